@@ -15,20 +15,31 @@ enum {
     FIRST_BYTES = 4096,
     MAX_PATH_BYTES = 200, /* of an advice */
     MAX_TRIES = 24,       /* how often the payload is read for one message */
+    /* A long one is read less often, but often enough to find a misspelt name in .a.b. */
+    MAX_READ_BYTES = 6 * SF_MAX_PAYLOAD_BYTES,
 };
 
 struct search {
     const struct sf_filter *filter;
     const char *payload;
     size_t bytes;
-    unsigned n_tries;
+    size_t tries_left;
     struct sf_text element; /* of a list: "*", or "0" for options, which take one value */
     struct sf_arena arena;
 };
 
+static size_t tries_for(size_t bytes) {
+    if (bytes > SF_MAX_PAYLOAD_BYTES) {
+        return 0;
+    }
+    return bytes > MAX_READ_BYTES / MAX_TRIES ? MAX_READ_BYTES / bytes : MAX_TRIES;
+}
+
 /* Whether the payload can be read once more. */
 static bool may_try(struct search *search) {
-    return ++search->n_tries <= MAX_TRIES;
+    bool may = search->tries_left > 0;
+    search->tries_left -= may;
+    return may;
 }
 
 /* The value at a path of the payload, in a schema of its own. */
@@ -226,7 +237,7 @@ static bool mend_step(struct search *search, const struct steps *steps, size_t w
     if (!may_try(search)) {
         return false;
     }
-    while (search->n_tries <= MAX_TRIES && next_name(json, &at, &mended.list[wrong])) {
+    while (search->tries_left > 0 && next_name(json, &at, &mended.list[wrong])) {
         if (mended.list[wrong].bytes > 0 && is_similar(mended.list[wrong], steps->list[wrong])) {
             *path_out = path_of(search, &mended, steps->n);
             if (has_value(search, path_out)) {
@@ -335,14 +346,14 @@ void sf_filter_write_missing(const struct sf_filter *filter, struct sf_message *
     struct search search = {.filter = filter,
                             .payload = payload,
                             .bytes = bytes,
-                            .n_tries = bytes <= SF_MAX_PAYLOAD_BYTES ? 0 : MAX_TRIES,
+                            .tries_left = tries_for(bytes),
                             .element = {"0", 1}};
     uint32_t slot;
-    for (size_t i = 0; i < n_of_options && search.n_tries < MAX_TRIES; i++) {
+    for (size_t i = 0; i < n_of_options && search.tries_left > 0; i++) {
         note_slot(&search, SF_DIALECT_KV, message, options->slots[i], all, &notes);
     }
     search.element = (struct sf_text){"*", 1};
-    for (size_t i = 0; reads_fields && search.n_tries < MAX_TRIES &&
+    for (size_t i = 0; reads_fields && search.tries_left > 0 &&
                        (slot = sf_filter_field(filter, i)) != SF_NO_FIELD;
          i++) {
         note_slot(&search, dialect, message, slot, all, &notes);

@@ -214,6 +214,25 @@ static void test_limit_of_steps(void) {
     }
 }
 
+static void test_the_field_that_was_meant_is_found_in_the_longest_payload(void) {
+    static const char *const slips[] = {"room.humidity>80", ".rom.humidity>80", ".room.humidty>80"};
+    static char payload[SF_MAX_PAYLOAD_BYTES + 1];
+    snprintf(payload, sizeof payload, "{%*s", SF_MAX_PAYLOAD_BYTES - 1,
+             "\"room\":{\"humidity\":85}}");
+    open_fixture();
+    for (size_t i = 0; i < N_ROWS(slips); i++) {
+        const struct sf_filter *filter = compile(slips[i]);
+        struct engine_text notes = {.text = NULL};
+        reset();
+        (void)set(payload);
+        sf_filter_write_missing(filter, fixture.message, payload, strlen(payload), true,
+                                engine_write, &notes);
+        CHECK(notes.text != NULL && strstr(notes.text, "has .room.humidity") != NULL, "%s",
+              slips[i]);
+        free(notes.text);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_payload_is_not_read_for_other_fields),
@@ -225,6 +244,7 @@ int main(int argc, char **argv) {
         TEST(test_limit_of_payload_bytes),
         TEST(test_payloads_can_be_switched_off),
         TEST(test_limit_of_steps),
+        TEST(test_the_field_that_was_meant_is_found_in_the_longest_payload),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
