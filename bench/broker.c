@@ -14,7 +14,8 @@
  *
  * `--json` prints a list of objects, `--smoke` runs everything shortly, `--scale FILE` writes the figures of the scale part
  * as a table for gnuplot (docs/performance.gp), `--filters N` measures only what N filters cost, and a rule
- * and get: for N readers (0: what the plugin costs where there is neither, and what plugin_opt_publisher costs).
+ * and get: for N readers (0: what the plugin costs where there is neither, and what plugin_opt_publisher costs). `--filter PATH`
+ * measures another build of the plugin, and `--released` leaves out what version 1.0.0 does not have.
  */
 #include "wire.h"
 
@@ -44,9 +45,11 @@ static struct {
     const char *deny;
     bool json;
     bool smoke;
+    bool released;
     FILE *scale;
     size_t only; /* so many filters */
-} options = {BENCH_BROKER, BENCH_FILTER, BENCH_PASS, BENCH_DENY, false, false, NULL, ALL_PARTS};
+} options = {BENCH_BROKER, BENCH_FILTER, BENCH_PASS, BENCH_DENY, false,
+             false,        false,        NULL,       ALL_PARTS};
 
 static bool printed;
 
@@ -313,8 +316,8 @@ static void bench_payload(size_t n) {
 }
 
 /* What the rule "location = $username" costs for each of `n` readers. All of them satisfy it, and another plugin denies
- * everything after it, so nothing else differs. */
-static void bench_rule(size_t n, size_t n_properties) {
+ * everything after it, so nothing else differs. Their filters, if they have some, deliver every message. */
+static void bench_rule(size_t n, size_t n_properties, bool have_filters) {
     static struct side sides[2];
     char with_deny[2 * PATH_MAX], with_rule[3 * PATH_MAX];
     size_t n_messages = options.smoke ? 32 : 1000;
@@ -323,12 +326,13 @@ static void bench_rule(size_t n, size_t n_properties) {
              options.filter, BENCH_RULE, options.deny);
     start_side(&sides[0], "no rule", with_deny, &sides[0], n_messages);
     start_side(&sides[1], "rule", with_rule, &sides[0], n_messages);
-    subscribe_many(&sides[0].broker, n, 1, 0, NULL);
-    subscribe_many(&sides[1].broker, n, 1, 0, NULL);
+    subscribe_many(&sides[0].broker, n, 1, n, have_filters ? "" : NULL);
+    subscribe_many(&sides[1].broker, n, 1, n, have_filters ? "" : NULL);
     make_messages("sensor/1/temperature", n_properties, false);
     measure(sides, 2, options.smoke ? 2 : MAX_BLOCKS);
     char name[64];
-    snprintf(name, sizeof name, "a rule, %zu readers, properties: %zu", n, n_properties);
+    snprintf(name, sizeof name, "a rule, %zu %s, properties: %zu", n,
+             have_filters ? "filters" : "readers", n_properties);
     print_sides(name, sides, 2);
     double each = (sides[1].least - sides[0].least) / (double)n;
     print_row(name, "per reader", "ns", each, each, each, sides[1].least, sides[0].least);
@@ -465,16 +469,21 @@ static void bench_subscriptions(void) {
 
 static void print_help(void) {
     printf("Usage: broker [--json] [--smoke] [--scale FILE] [--filters N] [--broker PATH] "
-           "[--filter PATH]\n"
+           "[--filter PATH] [--released]\n"
            "Measures what the plugin costs the broker, beside plugins that do nothing.\n");
 }
 
 static bool read_arguments(int argc, char **argv) {
     static const struct option known[] = {
-        {"json", no_argument, NULL, 'j'},         {"smoke", no_argument, NULL, 's'},
-        {"scale", required_argument, NULL, 'f'},  {"filters", required_argument, NULL, 'n'},
-        {"broker", required_argument, NULL, 'b'}, {"filter", required_argument, NULL, 'p'},
-        {"help", no_argument, NULL, 'h'},         {NULL, 0, NULL, 0},
+        {"json", no_argument, NULL, 'j'},
+        {"smoke", no_argument, NULL, 's'},
+        {"scale", required_argument, NULL, 'f'},
+        {"filters", required_argument, NULL, 'n'},
+        {"broker", required_argument, NULL, 'b'},
+        {"filter", required_argument, NULL, 'p'},
+        {"released", no_argument, NULL, 'r'},
+        {"help", no_argument, NULL, 'h'},
+        {NULL, 0, NULL, 0},
     };
     for (int c; (c = getopt_long(argc, argv, "", known, NULL)) != -1;) {
         switch (c) {
@@ -483,6 +492,9 @@ static bool read_arguments(int argc, char **argv) {
             break;
         case 's':
             options.smoke = true;
+            break;
+        case 'r':
+            options.released = true;
             break;
         case 'f':
             options.scale = fopen(optarg, "w");
@@ -559,9 +571,12 @@ int main(int argc, char **argv) {
     if (options.only > 0) {
         size_t n = options.only != ALL_PARTS ? options.only : options.smoke ? 10 : 1000;
         bench_payload(n);
-        bench_rule(n, 1);
-        bench_rule(n, 5);
-        bench_value(n);
+        bench_rule(n, 1, false);
+        bench_rule(n, 5, false);
+        bench_rule(n, 5, true);
+        if (!options.released) {
+            bench_value(n);
+        }
     }
     if (options.only == ALL_PARTS) {
         bench_scale();
@@ -569,7 +584,7 @@ int main(int argc, char **argv) {
     } else if (options.only > 0) {
         bench_filters(options.only);
     }
-    if (options.only == ALL_PARTS || options.only == 0) {
+    if ((options.only == ALL_PARTS || options.only == 0) && !options.released) {
         bench_publisher(0);
         bench_publisher(5);
     }

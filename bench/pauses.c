@@ -3,15 +3,20 @@
  * How long the broker is busy while clients wait: the worst that one other client can make it do, what many do at once, and the
  * state file. Each step ends when the broker has answered a PINGREQ, and its length is the CPU time that the broker's process
  * has used, so that other processes do not count. Shown are the least, the median and the longest of the steps.
+ *
+ * `--json` prints a list of objects, `--smoke` runs everything shortly, `--filter PATH` measures another build of the plugin, and
+ * `--released` leaves out what version 1.0.0 does not have.
  */
 #include "wire.h"
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 enum {
     MAX_STEPS = 200000,
@@ -299,6 +304,105 @@ static void bench_sessions(const char *name, const char *plugin) {
     broker_stop(&broker);
 }
 
+/* ---- new rules ---- */
+
+static void write_rule(int file, size_t number) {
+    if (ftruncate(file, 0) != 0 || lseek(file, 0, SEEK_SET) != 0 ||
+        dprintf(
+            file,
+            "{\"rules\": [{\"name\": \"r\", \"topic\": \"#\", \"read\": \"p%zu = $username\"}]}",
+            number) < 0) {
+        perror("bench: cannot write a rule");
+        exit(1);
+    }
+}
+
+/* Each new rule moves all members into other share groups. */
+static void bench_reload(const char *plugin) {
+    enum { N_GROUPS = 8 };
+    char path[] = "/tmp/bench-rules-XXXXXX", text[2 * PATH_MAX];
+    struct bench_broker broker;
+    size_t n_members = smoke ? 16 : 8000;
+    int file = mkstemp(path);
+    write_rule(file, 0);
+    snprintf(text, sizeof text, "%s\nplugin_opt_config_file %s", plugin, path);
+    broker_start(&broker, BENCH_BROKER, text);
+    for (size_t i = 0; i < n_members; i++) {
+        snprintf(text, sizeof text, "$share/g%zu/jobs?size>1", i % N_GROUPS);
+        broker_subscribe(&broker, broker_connect(&broker), (const char *[]){text}, 1);
+    }
+    for (size_t i = 1; i <= (smoke ? 1 : 5); i++) {
+        write_rule(file, i);
+        uint64_t start = broker_cpu_ns(&broker);
+        broker_reload(&broker, 0);
+        add_step(&broker, start);
+    }
+    snprintf(text, sizeof text, "a new rule for %zu members of share groups", n_members);
+    print_steps(text);
+    broker_stop(&broker);
+    close(file);
+    unlink(path);
+}
+
+/* ---- late copies ---- */
+
+enum { PUBLISHER, READER, LATE_TOPICS = 20000, LATE_AFTER_S = 2 };
+
+static double now_ms(void) {
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (double)now.tv_sec * 1e3 + (double)now.tv_nsec / 1e6;
+}
+
+/* Start a broker, and send two messages on each topic: the second one waits. Returns the bytes that READER has still to get, and
+ * when the first of them are due. */
+static uint64_t start_waiting(struct bench_broker *broker, const char *plugin, size_t n_topics,
+                              double *due_ms_out) {
+    static uint8_t bytes[LATE_TOPICS][32];
+    static const uint8_t *packets[LATE_TOPICS];
+    static size_t lengths[LATE_TOPICS];
+    char text[32];
+    uint64_t total = 0;
+    for (size_t i = 0; i < n_topics; i++) {
+        snprintf(text, sizeof text, "late/%zu", i);
+        lengths[i] = wire_publish(bytes[i], sizeof bytes[i], text, (const char *[]){NULL}, "21.5");
+        packets[i] = bytes[i];
+        total += 2 * lengths[i];
+    }
+    broker_start(broker, BENCH_BROKER, plugin);
+    (void)broker_connect(broker);
+    snprintf(text, sizeof text, "late/%%23?every:%ds", LATE_AFTER_S);
+    broker_subscribe(broker, broker_connect(broker), (const char *[]){text}, 1);
+    *due_ms_out = now_ms() + LATE_AFTER_S * 1e3;
+    return total - broker_publish(broker, PUBLISHER, packets, lengths, n_topics, 2 * n_topics);
+}
+
+/* How long others wait while late copies are sent; and, by the clock, how late the last one is if nobody wakes the broker. */
+static void bench_late(const char *plugin) {
+    struct bench_broker broker;
+    size_t n_topics = smoke ? 10 : LATE_TOPICS;
+    char row[128];
+    double due_ms;
+    uint64_t left = start_waiting(&broker, plugin, n_topics, &due_ms);
+    do {
+        uint64_t start = broker_cpu_ns(&broker);
+        uint64_t got = broker_ping(&broker, PUBLISHER);
+        left -= got;
+        if (got > 0 || left == 0) {
+            add_step(&broker, start);
+        }
+    } while (left > 0);
+    snprintf(row, sizeof row, "%zu late copies: others wait", n_topics);
+    print_steps(row);
+    broker_stop(&broker);
+
+    broker_await(&broker, READER, start_waiting(&broker, plugin, n_topics, &due_ms));
+    steps_ms[n_steps++] = now_ms() - due_ms;
+    snprintf(row, sizeof row, "%zu late copies: the last one, by the clock", n_topics);
+    print_steps(row);
+    broker_stop(&broker);
+}
+
 /* ---- many clients at once ---- */
 
 /* What each of `n_clients` does, all in one turn of the broker's loop. */
@@ -353,10 +457,14 @@ static void bench_crowd(const struct crowd *crowd, const char *name, const char 
 }
 
 int main(int argc, char **argv) {
+    const char *plugin = BENCH_FILTER;
+    bool released = false;
     struct rlimit files;
     for (int i = 1; i < argc; i++) {
         smoke |= strcmp(argv[i], "--smoke") == 0;
         json |= strcmp(argv[i], "--json") == 0;
+        released |= strcmp(argv[i], "--released") == 0;
+        plugin = strcmp(argv[i - 1], "--filter") == 0 ? argv[i] : plugin;
     }
     if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
         files.rlim_cur = files.rlim_max;
@@ -366,19 +474,23 @@ int main(int argc, char **argv) {
         printf("%-58s %9s %9s %9s\n", "CPU time of the broker in ms", "least", "median", "longest");
     }
     for (size_t i = 0; i < sizeof attacks / sizeof attacks[0]; i++) {
-        bench_attack(BENCH_FILTER, &attacks[i]);
+        bench_attack(plugin, &attacks[i]);
     }
-    bench_state_file(BENCH_FILTER);
+    bench_state_file(plugin);
     bench_topics("no plugin", NULL);
-    bench_topics("filters", BENCH_FILTER);
+    bench_topics("filters", plugin);
     for (size_t i = 0; i < sizeof crowds / sizeof crowds[0]; i++) {
         bench_crowd(&crowds[i], "no plugin", NULL);
-        bench_crowd(&crowds[i], "filters", BENCH_FILTER);
+        bench_crowd(&crowds[i], "filters", plugin);
     }
     bench_restart("pass", BENCH_PASS);
-    bench_restart("filter", BENCH_FILTER);
+    bench_restart("filter", plugin);
     bench_sessions("no plugin", NULL);
-    bench_sessions("filters", BENCH_FILTER);
+    bench_sessions("filters", plugin);
+    bench_reload(plugin);
+    if (!released) {
+        bench_late(plugin);
+    }
     if (json) {
         printf("]\n");
     }

@@ -237,8 +237,7 @@ static uint64_t drain_others(const struct bench_broker *broker, size_t client) {
     return total;
 }
 
-/* PINGREQ, and PINGRESP while the others read. */
-static uint64_t fence(const struct bench_broker *broker, size_t client) {
+uint64_t broker_ping(const struct bench_broker *broker, size_t client) {
     static const uint8_t ping[] = {0xC0, 0x00};
     uint8_t body[16];
     uint64_t total = 0;
@@ -258,10 +257,18 @@ uint64_t broker_publish(struct bench_broker *broker, size_t client, const uint8_
     for (size_t i = 0; i < n; i++) {
         send_all(broker->connections[client], packets[i % n_packets], lengths[i % n_packets]);
         if (i % BATCH == BATCH - 1) {
-            total += fence(broker, client);
+            total += broker_ping(broker, client);
         }
     }
-    return total + fence(broker, client);
+    return total + broker_ping(broker, client);
+}
+
+void broker_await(const struct bench_broker *broker, size_t client, uint64_t bytes) {
+    static uint8_t ignored[READ_BYTES];
+    for (size_t part; bytes > 0; bytes -= part) {
+        part = bytes < sizeof ignored ? bytes : sizeof ignored;
+        read_exactly(broker->connections[client], ignored, part);
+    }
 }
 
 /* ---- several clients at once ---- */
@@ -302,7 +309,7 @@ static void send_beginnings(const struct bench_broker *broker, const struct benc
         const struct bench_packet *packet = &packets->list[i];
         send_all(broker->connections[packet->client], packet->bytes, packet->n - 1);
     }
-    (void)fence(broker, bystander);
+    (void)broker_ping(broker, bystander);
 }
 
 uint64_t broker_send_together(struct bench_broker *broker, struct bench_packets *packets,
@@ -321,7 +328,7 @@ uint64_t broker_send_together(struct bench_broker *broker, struct bench_packets 
     uint64_t last_ns = broker_cpu_ns(broker), before_last_ns = last_ns;
     kill(broker->pid, SIGCONT);
     for (size_t i = 0; i < PINGS; i++) {
-        (void)fence(broker, bystander);
+        (void)broker_ping(broker, bystander);
         uint64_t now_ns = broker_cpu_ns(broker);
         longest_ns = now_ns - before_last_ns > longest_ns ? now_ns - before_last_ns : longest_ns;
         before_last_ns = last_ns;
@@ -416,6 +423,12 @@ static void end(struct bench_broker *broker) {
 void broker_restart(struct bench_broker *broker) {
     end(broker);
     launch(broker);
+}
+
+void broker_reload(struct bench_broker *broker, size_t client) {
+    kill(broker->pid, SIGHUP);
+    (void)broker_ping(broker, client); /* it may answer this one before it looks at signals */
+    (void)broker_ping(broker, client);
 }
 
 void broker_stop(struct bench_broker *broker) {

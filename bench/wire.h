@@ -31,6 +31,9 @@ void broker_start(struct bench_broker *broker, const char *path, const char *plu
 /* Stop it and start it again; the sessions of its clients go on, without their connections. */
 void broker_restart(struct bench_broker *broker);
 
+/* Send it SIGHUP, and wait until it has read its configuration again: `client` gets answers then. */
+void broker_reload(struct bench_broker *broker, size_t client);
+
 /* Stop it, close its connections, remove its folder. */
 void broker_stop(struct bench_broker *broker);
 
@@ -85,5 +88,11 @@ size_t wire_publish(uint8_t *out, size_t capacity, const char *topic, const char
  * other connections have received. */
 uint64_t broker_publish(struct bench_broker *broker, size_t client, const uint8_t *const *packets,
                         const size_t *lengths, size_t n_packets, size_t n);
+
+/* Only the PINGREQ of broker_publish. */
+uint64_t broker_ping(const struct bench_broker *broker, size_t client);
+
+/* Wait until `client` has received `bytes` more, and send nothing. */
+void broker_await(const struct bench_broker *broker, size_t client, uint64_t bytes);
 
 #endif
