@@ -58,8 +58,8 @@ The defaults hold for options that are not given. The configuration of a new ins
 	How many filters a client may have; 0: no limit. Default: 1000.
 
 *plugin_opt_max_searches_per_client* _number_
-	How many searches all different filters of a client may have together: LIKE, CONTAINS, comparisons of two names, and functions. 0: no
-	limit. Default: 64.
+	How many searches all different filters of a client may have together: LIKE, CONTAINS, comparisons of two names, functions, and paths with *[\*]*. 0:
+	no limit. Default: 64.
 
 *plugin_opt_max_operators_per_client* _number_
 	The same for operators. Default: 10000.
@@ -100,7 +100,8 @@ The defaults hold for options that are not given. The configuration of a new ins
 	Whether the plugin answers on _$CONTROL/subscription-filter/v1_. Restrict that topic to administrators. Default: false.
 
 *plugin_opt_sys_interval* _seconds_
-	How often the counters in _$SYS/broker/subscription-filter/_ are updated. With 0 nothing is published there. Default: 10.
+	How often the counters in _$SYS/broker/subscription-filter/_ are updated. With 0 nothing is published there, not even refusals and notes for clients.
+	Default: 10.
 
 # EXAMPLE
 

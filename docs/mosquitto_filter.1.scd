@@ -17,7 +17,7 @@ mosquitto_filter - check, explain and try filters of MQTT subscriptions
 
 # DESCRIPTION
 
-With the plugin *subscription-filter*, an MQTT 5 client that subscribes to _topic_?_expression_ gets only the messages
+With the plugin *subscription-filter*, a client that subscribes to _topic_?_expression_ gets only the messages
 that satisfy the expression. *mosquitto\_filter* checks and evaluates such expressions without a broker, exactly as the plugin does. The
 language is described in *mosquitto-subscription-filter*(7).
 
