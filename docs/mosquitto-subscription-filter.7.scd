@@ -47,7 +47,7 @@ subscription as _topic-filter_*?*_expression_, and *$share/*_group_*?*_expressio
 # PAYLOAD
 
 A name that begins with a dot is a field of a JSON payload: *.AM2301.Temperature*, *.list[0].name*. *$payload* is the whole payload as
-text. In *sql*, names with other characters than letters (of any language), digits, \_ and $ stand in double quotes: *."device-type"*; in *kv* they need
+text. In *sql*, names with other characters than letters (of any language), digits, \_ and $ need double quotes: *."device-type"*; in *kv* they need
 none, but *. [ ]* in them are written *%HH*. A field that is *null* counts as missing. If a payload begins like JSON but is not, or is
 longer than the option *max_payload_bytes*, its fields are unknown, and *IS NULL* is unknown too.
 
@@ -120,7 +120,7 @@ condition).
 
 # OPTIONS
 
-Options say which of the messages that satisfy the expression arrive, and when. They stand before it, also before *sql:* and *tag:*, and
+Options say which of the messages that satisfy the expression arrive, and when. They come before it, also before *sql:* and *tag:*, and
 *&* joins them. Without an expression they hold for every message. These are for each topic:
 
 *every:*_time_
@@ -128,7 +128,7 @@ Options say which of the messages that satisfy the expression arrive, and when. 
 *changed*, *changed:*_fields_
 	Only messages whose payload, or one of these fields, differs from what arrived last.
 *becomes*, *becomes:*_time_
-	One message when the expression becomes true, or has been true for this time. Then none until it was false.
+	One message when the expression becomes true, or has been true for this time. Then none until it has been false again.
 *silent:*_time_
 	The last message again, when none has followed in this time. Nothing else arrives.
 *get:*_fields_
@@ -139,7 +139,7 @@ Options say which of the messages that satisfy the expression arrive, and when. 
 *by:*_number_
 	With *changed:*, numbers must differ by at least this much.
 *refresh:*_time_
-	With *changed*, an unchanged message arrives if the last one arrived so long ago.
+	With *changed*, an unchanged message arrives if the last one arrived at least this long ago.
 *unless:*_fields_, *unless:changed:*_fields_
 	With *every* and *changed*, a message arrives at once if one of these fields says something, or has changed.
 *per:*_fields_

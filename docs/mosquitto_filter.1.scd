@@ -44,7 +44,7 @@ double quotes if it contains strings. If it begins with a dash, write *--* befor
 *split*
 	Print the parts of a whole subscription string: the topic filter as the broker will see it, the share group if
 	there is one, the dialect, the expression as written, and its canonical spelling. Two spellings that mean the same
-	have the same canonical one. The expression may also stand in the share name, as in *$share/?x=1/topic*: see
+	have the same canonical one. The expression may also be in the share name, as in *$share/?x=1/topic*: see
 	*mosquitto-subscription-filter*(7).
 
 *rules*
