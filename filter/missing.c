@@ -107,7 +107,7 @@ static bool is_similar(struct sf_text a, struct sf_text b) {
     size_t differ = most - start - end;
     bool is_swapped = differ == 2 && a.bytes == b.bytes && a.data[start] == b.data[start + 1] &&
                       a.data[start + 1] == b.data[start];
-    return differ == 0 || (least > 2 && (differ == 1 || is_swapped));
+    return differ == 0 ? !sf_text_equal(a, b) : least > 2 && (differ == 1 || is_swapped);
 }
 
 /* The end of the string that begins at `at`, after its closing quote. */
