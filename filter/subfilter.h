@@ -62,8 +62,8 @@ extern "C" {
 #define SF_MAX_NESTING          200   /* of parentheses, NOTs and signs */
 #define SF_MAX_LIST             256   /* literals of one IN list */
 #define SF_MAX_PATTERN          64    /* characters between two % of a LIKE pattern with a _ */
-#define SF_MAX_SEARCHES         16    /* LIKE, CONTAINS, functions, and = <> between two names */
-#define SF_MAX_PROPERTIES       256   /* of a message; with more it matches no filter */
+#define SF_MAX_SEARCHES         16  /* LIKE, CONTAINS, functions, [*], and = <> between two names */
+#define SF_MAX_PROPERTIES       256 /* of a message; with more it matches no filter */
 
 /* ---- outcomes ------------------------------------------------------------------------------------------------ */
 

@@ -92,10 +92,11 @@ static bool is_affordable(struct requests *requests, const struct session *sessi
         return refuse(error, "out of memory");
     }
     if (live->max_searches_per_client != 0 && cost.searches > live->max_searches_per_client) {
-        return refuse(error,
-                      "the client's filters have %zu searches (LIKE, CONTAINS, comparisons of two names, functions); "
-                      "plugin_opt_max_searches_per_client allows %zu",
-                      cost.searches, live->max_searches_per_client);
+        return refuse(
+            error,
+            "the client's filters have %zu searches (LIKE, CONTAINS, functions, [*], comparisons of two names); "
+            "plugin_opt_max_searches_per_client allows %zu",
+            cost.searches, live->max_searches_per_client);
     }
     if (live->max_operators_per_client != 0 && cost.operators > live->max_operators_per_client) {
         return refuse(error, "the client's filters have %zu operators; plugin_opt_max_operators_per_client allows %zu",
