@@ -465,6 +465,35 @@ static void bench_subscriptions(void) {
     stop_sides(sides, 2);
 }
 
+/* The most that a filter takes: its topic and its expression are its own, and a message has come, so it has all its markers. */
+static void bench_own_topics(void) {
+    static struct side sides[2];
+    size_t n = options.smoke ? 1000 : 100000;
+    double bytes[2];
+    start_side(&sides[0], "deny", options.deny, &sides[0], 1);
+    start_side(&sides[1], "filter", options.filter, &sides[0], 1);
+    make_messages("plant/0/sensor/0", 5, false);
+    for (size_t k = 0; k < 2; k++) {
+        struct bench_broker *broker = &sides[k].broker;
+        for (size_t i = 1; i < n / PER_CLIENT; i++) {
+            (void)broker_connect(broker);
+        }
+        uint64_t before = broker_resident_bytes(broker);
+        for (size_t i = 0; i < n; i++) {
+            char text[FILTER_BYTES];
+            snprintf(text, sizeof text,
+                     k == 0 ? "plant/%zu/sensor/%zu" : "plant/%zu/sensor/%zu?location=room%zu",
+                     i % 10, i, i + 1);
+            broker_subscribe(broker, i / PER_CLIENT, (const char *[]){text}, 1);
+        }
+        (void)broker_publish(broker, sides[k].publisher, packets, lengths, N_MESSAGES, 1);
+        bytes[k] = resident_per_subscription(&sides[k], before, n);
+        print_once("memory with a topic and filter of its own", sides[k].name, "bytes", bytes[k],
+                   bytes[0]);
+    }
+    stop_sides(sides, 2);
+}
+
 /* ---- */
 
 static void print_help(void) {
@@ -581,6 +610,7 @@ int main(int argc, char **argv) {
     if (options.only == ALL_PARTS) {
         bench_scale();
         bench_subscriptions();
+        bench_own_topics();
     } else if (options.only > 0) {
         bench_filters(options.only);
     }
