@@ -23,7 +23,7 @@ from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'tests' / 'recall'))
-from model import Message, Options, Subscriber, Value  # noqa: E402
+from model import Memory, Message, Options, Subscriber, Value  # noqa: E402
 
 DAY_S = 86400
 START = datetime(2026, 1, 1, tzinfo=timezone.utc)
@@ -31,7 +31,7 @@ FILTER = 'every:1m&unless:.action&unless:changed:.state,.brightness,.contact,.oc
 OPTIONS = Options(every=60, unless=('.action',), unless_changed=('.state', '.brightness', '.contact', '.occupancy'))
 AT_ONCE = {'action', 'state', 'brightness', 'contact', 'occupancy'}
 
-State = dict[str, Value]
+State = dict[str, str | float]
 Event = tuple[float, str, State]
 Device = Callable[[random.Random, str], Iterator[Event]]
 
@@ -136,7 +136,7 @@ class Clock(Subscriber):
         super().__init__(options)
         self.arrivals: dict[int, float] = {}
 
-    def deliver(self, message: Message, memory, at: float) -> None:  # type: ignore[no-untyped-def]
+    def deliver(self, message: Message, memory: Memory, at: float) -> None:
         super().deliver(message, memory, at)
         self.arrivals[message.number] = at
 
@@ -145,7 +145,6 @@ def judge(events: list[Event], arrivals: dict[int, float]) -> tuple[float, float
     """How late a state is at most, and an event that must arrive at once."""
     latest = urgent = 0.0
     newest: dict[str, float] = {}  # when the next message of the topic arrives, seen from the end of the day
-    following: dict[str, State] = {}
     is_urgent = [False] * len(events)
     before: dict[str, State] = {}
     for number, (_, topic, state) in enumerate(events):
@@ -153,9 +152,8 @@ def judge(events: list[Event], arrivals: dict[int, float]) -> tuple[float, float
         is_urgent[number] = any(state.get(key) != old.get(key) and state.get(key) != '' for key in AT_ONCE)
         before[topic] = state
     for number in range(len(events) - 1, -1, -1):
-        at, topic, state = events[number]
+        at, topic, _ = events[number]
         newest[topic] = min(arrivals.get(number, float('inf')), newest.get(topic, float('inf')))
-        following[topic] = state
         latest = max(latest, newest[topic] - at)
         if is_urgent[number]:
             urgent = max(urgent, arrivals.get(number, float('inf')) - at)
@@ -172,7 +170,8 @@ def main() -> None:
         sys.exit(__doc__)
     clock = Clock(OPTIONS)
     for number, (at, topic, state) in enumerate(events):
-        message = Message(number, round(at, 3), topic, {f'.{key}': value for key, value in state.items()}, True)
+        fields: dict[str, Value] = {f'.{key}': str(value) for key, value in state.items()}
+        message = Message(number, round(at, 3), topic, json.dumps(state), is_readable=True, fields=fields, verdict=True)
         clock.wake_until(message.at)
         clock.take(message)
     clock.end()

@@ -21,6 +21,12 @@ test(
     suite: 'bench',
 )
 
+# It fails if mosquitto_filter and the model of options disagree.
+if get_option('cli')
+    test('bench-house', import('python').find_installation('python3'), args: [files('house.py'), cli_exe],
+        env: {'PYTHONDONTWRITEBYTECODE': '1'}, suite: 'bench', timeout: 300)
+endif
+
 if get_option('plugin')
     bench_plugins = []
     foreach name : ['pass', 'deny']
