@@ -220,8 +220,9 @@ static void feed_log(FILE *to, int n_lines) {
     }
 }
 
-static void feed_an_hour(FILE *to) {
-    feed_log(to, 3600);
+/* Enough to fill what AddressSanitizer keeps of freed memory. */
+static void feed_a_day(FILE *to) {
+    feed_log(to, 86400);
 }
 
 static void feed_a_week(FILE *to) {
@@ -231,17 +232,17 @@ static void feed_a_week(FILE *to) {
 static void test_a_long_log_needs_no_more_memory_than_a_short_one(void) {
     static const char *const filters[] = {".t>3", "every:1h&get:.t", "silent:1m"};
     for (size_t i = 0; i < N_ROWS(filters); i++) {
-        struct cli_call call = {.arguments = {"grep", filters[i]}, .feed = feed_an_hour};
-        struct cli_result hour, week;
-        REQUIRE(cli_run(&call, &hour), "cannot be run");
+        struct cli_call call = {.arguments = {"grep", filters[i]}, .feed = feed_a_day};
+        struct cli_result day, week;
+        REQUIRE(cli_run(&call, &day), "cannot be run");
         call.feed = feed_a_week;
         REQUIRE(cli_run(&call, &week), "cannot be run");
-        CHECK(week.exit_code == hour.exit_code && week.err_bytes == 0, "%s: %d, %s", filters[i],
+        CHECK(week.exit_code == day.exit_code && week.err_bytes == 0, "%s: %d, %s", filters[i],
               week.exit_code, week.err);
-        /* Four bytes for each line would be more. */
-        CHECK(week.max_rss_kib <= hour.max_rss_kib + 2048, "%s: %ld KiB, and %ld KiB for an hour",
-              filters[i], week.max_rss_kib, hour.max_rss_kib);
-        cli_result_free(&hour);
+        /* Five bytes for each line would be more. */
+        CHECK(week.max_rss_kib <= day.max_rss_kib + 2048, "%s: %ld KiB, and %ld KiB for a day",
+              filters[i], week.max_rss_kib, day.max_rss_kib);
+        cli_result_free(&day);
         cli_result_free(&week);
     }
 }
