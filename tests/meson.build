@@ -64,8 +64,10 @@ if get_option('plugin') and get_option('b_sanitize') == 'none'
     endforeach
 endif
 
-test('links', import('python').find_installation('python3'), args: files('links.py'), suite: 'unit')
-test('architecture', import('python').find_installation('python3'), args: files('architecture.py'), suite: 'unit')
+# These only read sources. But for a test that depends on nothing, meson builds everything.
+foreach name : ['links', 'architecture']
+    test(name, import('python').find_installation('python3'), args: files(name + '.py'), depends: subfilter_static, suite: 'unit')
+endforeach
 
 # The manuals are made only where scdoc is.
 if get_option('plugin') and get_option('cli') and find_program('scdoc', required: false).found()

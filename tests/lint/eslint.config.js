@@ -23,7 +23,8 @@ const globals = [
     'TextDecoder', 'TextEncoder', 'URL', 'URLSearchParams', 'clearInterval', 'clearTimeout', 'performance', 'setInterval',
     'setTimeout',
     // only in a browser
-    'Blob', 'Node', 'WebSocket', 'document', 'fetch', 'getSelection', 'history', 'location', 'onhashchange', 'open', 'window',
+    'Blob', 'Node', 'WebSocket', 'document', 'fetch', 'getSelection', 'history', 'innerHeight', 'location', 'onhashchange',
+    'open', 'window',
     // only in Node.js
     'module', 'process', 'require',
 ];
