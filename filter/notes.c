@@ -363,17 +363,44 @@ static size_t payload_prefix(struct sf_text name) {
     return 0;
 }
 
+/* Add indices such as [0][*]. False: the text is something else. */
+static bool add_indices(struct sf_buffer *path, struct sf_text text) {
+    while (sf_text_starts_with(text, "[") && has(text, ']')) {
+        size_t end = (size_t)((const char *)memchr(text.data, ']', text.bytes) - text.data);
+        if (!sf_path_add_index(path, (struct sf_text){text.data + 1, end - 1})) {
+            return false;
+        }
+        text.data += end + 1;
+        text.bytes -= end + 1;
+    }
+    return text.bytes == 0;
+}
+
+/* zones[*] is a name with an index, but temp[C] is only a name. */
+static void add_member(struct sf_buffer *path, struct sf_text name) {
+    struct sf_buffer indices = {.arena = path->arena};
+    const char *open = has(name, '[') ? memchr(name.data, '[', name.bytes) : name.data;
+    size_t bytes = (size_t)(open - name.data);
+    if (bytes > 0 && add_indices(&indices, (struct sf_text){open, name.bytes - bytes})) {
+        sf_path_add_name(path, (struct sf_text){name.data, bytes});
+        sf_buffer_add(path, indices.data, indices.bytes);
+        path->failed |= indices.failed;
+    } else {
+        sf_path_add_name(path, name);
+    }
+}
+
 void sf_notes_add_nested(struct sf_buffer *path, struct sf_text name) {
     size_t prefix = payload_prefix(name);
     name.data += prefix;
     name.bytes -= prefix;
     while (is_nested(name)) {
         size_t bytes = (size_t)((const char *)memchr(name.data, '.', name.bytes) - name.data);
-        sf_path_add_name(path, (struct sf_text){name.data, bytes});
+        add_member(path, (struct sf_text){name.data, bytes});
         name.data += bytes + 1;
         name.bytes -= bytes + 1;
     }
-    sf_path_add_name(path, name);
+    add_member(path, name);
 }
 
 /* Few publishers set User Properties, so the payload may be meant. */

@@ -80,6 +80,9 @@ static void test_fields_that_were_meant(void) {
         {"", ".rxInfo.rssi", "{\"rxInfo\":[{\"rssi\":1},{\"rssi\":85}]}"},
         {"sql:", ".up.rxInfo.rssi", "{\"up\":{\"rxInfo\":[{\"rssi\":85}]}}"},
         {"", "rxInfo.rssi", "{\"rxInfo\":[{\"rssi\":85}]}"},
+        {"", "list[*]", "{\"list\":[1,85]}"},
+        {"", "up.rx-info[1][*].rssi", "{\"up\":{\"rx-info\":[[],[{\"rssi\":85}]]}}"},
+        {"", "list[0]", "{\"list[0]\":85}"},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         char filter[TEXT], output[TEXT], advice[TEXT], better[2 * TEXT];
@@ -152,6 +155,9 @@ static void test_spellings(void) {
         {"1.7.0>20", "JSON payload is ", NULL, "%s>20", "{\"1.7.0\":21}", NULL},
         {"sql:\"1.7.0\">20", "JSON payload is ", NULL, "sql:%s>20", "{\"1.7.0\":21}", NULL},
         {"a.b c>20", "JSON payload is ", NULL, "%s>20", "{\"a\":{\"b c\":21}}", NULL},
+        {"a[*].b[1]>20", "JSON payload is ", NULL, "%s>20", "{\"a\":[{\"b\":[1,21]}]}", NULL},
+        {"temp[C]>20", "JSON payload is ", NULL, "%s>20", "{\"temp[C]\":21}", NULL},
+        {"a[1]b>20", "JSON payload is ", NULL, "%s>20", "{\"a[1]b\":21}", NULL},
         {"payload>20", "itself is ", NULL, "%s>20", "21", NULL},
         {"sql:payload>20", "itself is ", NULL, "sql:%s>20", "21", NULL},
         {"sql:name LIKE '%250%'", "write ", NULL, "sql:name %s", "", "name=R-250-a"},
