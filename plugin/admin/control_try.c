@@ -192,6 +192,16 @@ static json_t *decide(const struct rules *rules, json_t *command, const char *us
     return data;
 }
 
+static void note_rules(const struct rules *rules, json_t *data) {
+    for (size_t i = 0; data != NULL && i < rules->n; i++) {
+        size_t index;
+        json_t *note;
+        json_array_foreach(rules->list[i].notes, index, note) {
+            control_note(data, json_string_value(note), json_string_length(note));
+        }
+    }
+}
+
 json_t *control_try_rules(const struct status *status, json_t *command, const char **error) {
     static char why[RULES_ERROR_BYTES];
     const char *access = NULL, *topic = NULL, *username = NULL, *clientid = "";
@@ -213,6 +223,7 @@ json_t *control_try_rules(const struct status *status, json_t *command, const ch
         *error = why;
     } else {
         data = decide(rules, command, username, clientid, is_write, error);
+        note_rules(rules, data);
     }
     rules_free(rules);
     return data;

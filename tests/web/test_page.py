@@ -112,6 +112,29 @@ def test_whole_subscription_in_the_filter_field():
     says('#uses dd', "home/+/climate?sql:.note = 'a?b'")
 
 
+def test_pasted_subscription_with_the_filter_in_its_share_name():
+    open_page(start().address + '#topic=t&filter=')
+    for field, text, parts in (('topic', '$share/?.v>25/a/+/#', ['a/+/#', '.v>25']),
+                               ('filter', "$share/g?sql:.unit = 'm%2Fs'/b/+", ['$share/g/b/+', "sql:.unit = 'm/s'"])):
+        got = browser.run('''const field = document.getElementById(arguments[0]);
+            field.value = arguments[1];
+            field.dispatchEvent(new InputEvent('input', {inputType: 'insertFromPaste'}));
+            return ['topic', 'filter'].map(id => document.getElementById(id).value)''', field, text)
+        check(got == parts, got)
+
+
+def test_suggested_filters_deliver_the_message():
+    broker = start()
+    open_page(broker.address + '#topic=t&filter=')
+    broker.publish('t', '{"serial":"0x1F","zones":["porch"],"error":null,"id":18446744073709551615,"on":true,"v":2.5}')
+    says('#summary', 'Try .serial')
+    filters = browser.run('return [...document.querySelectorAll("#summary a")].map(a => a.textContent)')
+    check(filters == ['.serial=0x1F', '.on=true', '.v>=2.5'], filters)
+    for filter in filters:
+        browser.type('#filter', filter)
+        says('#reason', filter + ' is true')
+
+
 def test_message_that_the_topic_filter_is_not_for():
     open_page(start().address + '#topic=home&filter=.temperature>20')
     for topic, verdict in (('home', 'delivered'), ('home/office/climate', 'another topic')):
@@ -360,6 +383,15 @@ def test_rules_are_tried_and_named():
     says('#access-verdict', 'denied')
     browser.type('#access-rule', 'tenant =')
     says('#access-reason', 'rule "new"')
+
+
+def test_notes_on_rules():
+    rule = '{"rules": [{"name": "own", "topic": "s/%u/#", "read": "FALSE"}]}'
+    broker = start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/rules\n', files=[('rules', rule)])
+    open_page(broker.address + '#rules')
+    says('#rules', 'only an acl_file replaces %u')
+    browser.type('#access-rule', "username = 'staff'")
+    says('#access-reason', 'that of the client is $username')
 
 
 def test_nothing_that_clients_send_is_more_than_text():
