@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "canonical.h"
+#include "elements.h"
 #include "filter.h"
 #include "notes.h"
 #include "options.h"
@@ -24,7 +25,7 @@ struct search {
     const char *payload;
     size_t bytes;
     size_t tries_left;
-    struct sf_text element; /* of a list: "*", or "0" for options, which take one value */
+    bool is_for_option;
     struct sf_arena arena;
 };
 
@@ -203,9 +204,7 @@ static bool mend_indices(struct search *search, const struct steps *steps,
     bool is_mended = false;
     *path_out = (struct sf_buffer){.arena = &search->arena};
     for (size_t i = 0; i < steps->n; i++) {
-        bool is_any = sf_text_equal(steps->list[i], (struct sf_text){"*", 1});
-        bool is_index =
-            i > 0 && sf_path_add_index(path_out, is_any ? search->element : steps->list[i]);
+        bool is_index = i > 0 && sf_path_add_index(path_out, steps->list[i]);
         if (!is_index) {
             add_step(path_out, steps->list[i]);
         }
@@ -220,7 +219,7 @@ static bool enter_list(struct search *search, const struct steps *steps,
     bool found = false;
     for (size_t list = 1; list < steps->n && steps->n < SF_MAX_STEPS && !found; list++) {
         *path_out = path_of(search, steps, list);
-        (void)sf_path_add_index(path_out, search->element);
+        (void)sf_path_add_index(path_out, (struct sf_text){"*", 1});
         for (size_t i = list; i < steps->n; i++) {
             add_step(path_out, steps->list[i]);
         }
@@ -298,6 +297,16 @@ static bool find_for_path(struct search *search, struct sf_text path, struct sf_
 
 /* ---- notes ------------------------------------------------------------------------------------------------------ */
 
+/* Options take one value: write [0] for each [*]. False: the payload has no value there. */
+static bool take_first_elements(struct search *search, struct sf_buffer *path) {
+    bool is_changed = false;
+    for (size_t at; (at = sf_elements_start(sf_buffer_text(path))) < path->bytes;
+         is_changed = true) {
+        path->data[at + 1] = '0';
+    }
+    return !is_changed || has_value(search, path);
+}
+
 static void note_field(struct search *search, enum sf_dialect dialect, const struct sf_field *field,
                        const struct sf_notes *notes) {
     struct sf_buffer path = {.arena = &search->arena};
@@ -306,6 +315,9 @@ static void note_field(struct search *search, enum sf_dialect dialect, const str
     bool is_property = field->source == SF_SOURCE_PROPERTY;
     if (is_property ? !find_for_property(search, field->name, &path)
                     : !find_for_path(search, field->name, &path)) {
+        return;
+    }
+    if (search->is_for_option && !take_first_elements(search, &path)) {
         return;
     }
     const struct sf_field found = sf_field_of_payload(sf_buffer_text(&path));
@@ -347,12 +359,12 @@ void sf_filter_write_missing(const struct sf_filter *filter, struct sf_message *
                             .payload = payload,
                             .bytes = bytes,
                             .tries_left = tries_for(bytes),
-                            .element = {"0", 1}};
+                            .is_for_option = true};
     uint32_t slot;
     for (size_t i = 0; i < n_of_options && search.tries_left > 0; i++) {
         note_slot(&search, SF_DIALECT_KV, message, options->slots[i], all, &notes);
     }
-    search.element = (struct sf_text){"*", 1};
+    search.is_for_option = false;
     for (size_t i = 0; reads_fields && search.tries_left > 0 &&
                        (slot = sf_filter_field(filter, i)) != SF_NO_FIELD;
          i++) {

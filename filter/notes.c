@@ -98,6 +98,11 @@ static bool is_of_other_dialect(struct sf_text key) {
 
 /* A key that looks like SQL, a tag expression, or several clauses. */
 static void note_key(struct noter *noter, struct sf_text key) {
+    if (sf_option_find(key) != NULL) {
+        sf_note(&noter->notes,
+                "%.*s is a User Property; the option is written %.*s:", (int)key.bytes, key.data,
+                (int)key.bytes, key.data);
+    }
     if (is_of_other_dialect(key)) {
         sf_note(&noter->notes,
                 "this is key=value with the key \"%.*s\"; sql: in front makes it SQL, tag: a list "
@@ -411,7 +416,7 @@ static void note_property(struct noter *noter) {
         return;
     }
     struct sf_text property = {name, strlen(name)};
-    if (is_of_other_dialect(property)) {
+    if (is_of_other_dialect(property) || sf_option_find(property) != NULL) {
         return; /* note_key says more */
     }
     struct sf_buffer attribute = {.arena = &noter->arena};
@@ -430,10 +435,6 @@ static void note_property(struct noter *noter) {
     if (is_payload || sf_field_find_attribute(sf_buffer_text(&attribute), false, &found)) {
         sf_note(&noter->notes, "%s is a User Property; the %s of the message itself is $%s", name,
                 meant_name, meant_name);
-        return;
-    }
-    if (sf_option_find(property) != NULL) {
-        sf_note(&noter->notes, "%s is a User Property; the option is written %s:", name, name);
         return;
     }
     struct sf_field field = sf_field_of_payload(sf_buffer_text(&path));

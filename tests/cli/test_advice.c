@@ -102,7 +102,7 @@ static void test_fields_of_options(void) {
         const char *option, *field;
     } rows[] = {
         {"get:", "humidity"},  {"changed:", ".humidty"},    {"get:", ".rxInfo.rssi"},
-        {"get:", ".rxInfo.*"}, {"changed:", "rxInfo.rssi"},
+        {"get:", ".rxInfo.*"}, {"changed:", "rxInfo.rssi"}, {"get:", "rxInfo[*].rssi"},
     };
     const char *payload = "{\"humidity\":85,\"rxInfo\":[{\"rssi\":-90}]}";
     for (size_t i = 0; i < N_ROWS(rows); i++) {

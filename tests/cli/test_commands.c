@@ -180,6 +180,7 @@ static void test_check_notes_the_payload(void) {
         {{"check", "T%2B1>25"}, 0, "valid\n", "...T+1 is a User Property; the same in a JSON payload is .T%2B1\n"},
         {{"check", "payload.temp>25"}, 0, "valid\n",
          "...payload.temp is a User Property; the same in a JSON payload is .temp\n"},
+        {{"match", ".t>5&every=10s"}, 1, "...nomatch\n", "...every is a User Property; the option is written every:\n"},
         {{"check", "every=10s"}, 0, "valid\n", "...every is a User Property; the option is written every:\n"},
         {{"check", "every:10s.temp>25"}, 0, "valid\n", "...a & stands between options and the expression, as in every:1m&.temperature>25\n"},
         {{"check", "sql:NOT temp > 25"}, 0, "valid\n", "...temp is a User Property; the same in a JSON payload is .temp\n"},
