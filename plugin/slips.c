@@ -231,7 +231,8 @@ static void write_reason(const struct sf_filter *filter, struct sf_message *mess
     bool is_true = sf_eval(filter, message) == SF_TRUE;
     uint32_t field;
     snprintf(reason, NOTE_BYTES, "%s",
-             is_true ? "a value that get: or changed: names is missing" : "a value is not a number");
+             is_true ? "a value that get: or changed: names is missing"
+                     : "a value is not a number, or is missing in a list");
     for (size_t i = 0; !is_true && (field = sf_filter_field(filter, i)) != SF_NO_FIELD; i++) {
         const char *text;
         size_t bytes;
@@ -285,7 +286,7 @@ static void explain(struct slips *slips, struct subscription *subscription, stru
         free(entry);
         return;
     }
-    slip.is_for_client = true;
+    slip.is_for_client = is_first;
     if (is_first) {
         note_missing(&slip, subscription, message, check, true);
     }

@@ -211,7 +211,7 @@ static void test_a_filter_that_has_passed_is_right(void) {
     CHECK(client_fence(reader, writer) == 1, "only the message: %zu", client_count(reader));
 }
 
-/* It may also be right: the messages that it waits for are rare. So only the client is told, and learns no values. */
+/* It may also be right: the messages that it waits for are rare. So at first only the client is told. It learns no values. */
 static void test_a_filter_that_holds_back_everything(void) {
     static const struct {
         const char *payload, *reason, *filter;
@@ -219,6 +219,7 @@ static void test_a_filter_that_holds_back_everything(void) {
         {"{\"temp\":21.5,}", "the payload cannot be read as JSON"},
         {"{\"temp\":\"21.5 C\"}", "a value is not a number"},
         {"{\"data\":{\"celsius\":21.5}}", ": .temp is missing"},
+        {"{\"rx\":[{\"rssi\":21.5}]}", "is missing in a list", "t?.rx[*].snr>5"},
         {"21.5", ": .temp is missing"},
         {"{\"celsius\":21.5}", ": the User Property temp is missing", "t?temp>20"},
         {"{\"on\":\"21.5\"}", ": the User Property amp;.temp is missing",
@@ -240,6 +241,19 @@ static void test_a_filter_that_holds_back_everything(void) {
     const json_t *data = admin_data(admin, "{'command':'listNotes'}");
     CHECK(json_array_size(json_object_get(data, "noted")) == 0, "listNotes");
     CHECK(broker_log_count(broker, "note on subscription") == 0, "log");
+}
+
+static void test_the_operator_is_told_after_twenty_messages(void) {
+    struct broker *broker = start_plugin("");
+    struct client *writer = client_open(broker, "writer");
+    subscribe(client_open(broker, "reader"), "t?.temp>20", 1);
+    for (size_t i = 1; i <= 20; i++) {
+        publish_json(writer, "t", "{\"celsius\":21.5}");
+        if (i >= 19) {
+            await_last_note(broker);
+            CHECK(broker_log_count(broker, ".temp is missing") == (i == 20), "after %zu", i);
+        }
+    }
 }
 
 /* The values differ, here only in letter case. It does not matter whether other messages lack the field. */
@@ -405,6 +419,7 @@ int main(int argc, char **argv) {
         TEST(test_a_dot_too_much),
         TEST(test_a_filter_that_has_passed_is_right),
         TEST(test_a_filter_that_holds_back_everything),
+        TEST(test_the_operator_is_told_after_twenty_messages),
         TEST(test_a_filter_that_is_always_false),
         TEST(test_a_topic_without_messages),
         TEST(test_messages_that_rules_hide),
