@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Steady traffic through the cluster of examples/cluster while nodes, lines and readers fail: no acknowledged message is lost.
 
-The exception is what a node receives in the last moment before it is killed: Mosquitto acknowledges a message, and saves it in the
-next turn of its loop.
+The exception is the last message that a killed node has read from each connection. Mosquitto, also without the plugin, acknowledges a
+message and saves it in the next turn of its loop; with packet_buffer_size 1 it reads one packet of a connection in each turn.
 
     TEST_SEED=7 TEST_SECONDS=600 meson test -C build --setup long -v cluster_faults
 """
@@ -23,7 +23,6 @@ from pathlib import Path
 NAMES = 'abc'
 PACE_S = 0.05  # between two messages of one publisher
 QUIET_S = 60  # nothing happens for so long: it never will
-MOMENT_S = 1  # longer than a turn of a node's loop
 
 
 def free_ports(n: int) -> list[int]:
@@ -80,7 +79,7 @@ class Node:
     folder: Path
     process: asyncio.subprocess.Process | None = None
     runs: asyncio.Event = field(default_factory=asyncio.Event)  # it takes connections and signals
-    received: dict[str, float] = field(default_factory=dict)  # when
+    last: dict[str, str] = field(default_factory=dict)  # the last message since its start, by the node where it was published
 
     async def start(self) -> None:
         self.process = await asyncio.create_subprocess_exec(os.environ['MOSQUITTO'], '-c', str(self.folder / 'mosquitto.conf'),
@@ -90,14 +89,13 @@ class Node:
 
     async def read_log(self, process: asyncio.subprocess.Process) -> None:
         assert process.stderr is not None
+        self.last.clear()
         async for line in process.stderr:
             if re.search(rb'mosquitto version \S+ running', line):
                 self.runs.set()
             elif message := re.search(rb"Received PUBLISH .*'load/(\w+)'", line):
-                self.received[message[1].decode()] = asyncio.get_running_loop().time()
-
-    def received_since(self, start: float) -> set[str]:
-        return {text for text, time in self.received.items() if time >= start}
+                text = message[1].decode()
+                self.last[text[0]] = text
 
     async def end(self, how: signal.Signals) -> None:
         assert self.process is not None
@@ -151,6 +149,7 @@ class Reader:
     """A kept session that reads everything."""
     node: Node
     got: Counter[str] = field(default_factory=Counter)
+    excused: set[str] = field(default_factory=set)  # the last messages of killed nodes on their way to this reader
     is_away: bool = False
     news: asyncio.Event = field(default_factory=asyncio.Event)
 
@@ -194,7 +193,6 @@ class Cluster:
         self.lines = {(a, b): Relay(ports.pop(), self.nodes[b].port) for a in NAMES for b in NAMES if a != b}
         self.publishers = [Publisher(node) for node in self.nodes.values()]
         self.readers = [Reader(node) for node in self.nodes.values()]
-        self.unsaved: set[str] = set()  # what nodes received in the last moment before they were killed
 
     def configure(self, node: Node) -> None:
         """The example's configuration, with other names, ports and folders."""
@@ -241,10 +239,10 @@ async def outage(choose: random.Random, least_s: float, most_s: float) -> None:
 
 async def end_node(cluster: Cluster, choose: random.Random, how: signal.Signals) -> str:
     node = cluster.nodes[choose.choice(NAMES)]
-    last_moment = asyncio.get_running_loop().time() - MOMENT_S
     await node.end(how)
     if how == signal.SIGKILL:
-        cluster.unsaved |= node.received_since(last_moment)
+        for reader in cluster.readers:
+            reader.excused |= {text for origin, text in node.last.items() if node.name in (origin, reader.node.name)}
     await outage(choose, 0, 8)
     await node.start()
     return node.name
@@ -312,7 +310,7 @@ async def await_everybody(cluster: Cluster) -> None:
 async def await_rest(readers: list[Reader], expected: set[str]) -> None:
     """Return when everybody has everything, or when nothing new comes any more."""
     for reader in readers:
-        while expected - reader.got.keys():
+        while expected - reader.excused - reader.got.keys():
             reader.news.clear()
             try:
                 await asyncio.wait_for(reader.news.wait(), QUIET_S)
@@ -339,20 +337,19 @@ async def run(folder: Path, seed: int, seconds: float) -> bool:
             publisher.is_done = True
         await asyncio.wait_for(asyncio.gather(*traffic), QUIET_S)
         acknowledged = set().union(*(publisher.acknowledged for publisher in cluster.publishers))
-        expected = acknowledged - cluster.unsaved
-        await await_rest(cluster.readers, expected)
+        await await_rest(cluster.readers, acknowledged)
     finally:
         await cluster.close()
     print(f'# seed {seed}, {seconds:g} s: {len(acknowledged)} messages acknowledged, {faults.total()} faults: {dict(sorted(faults.items()))}')
     lost = 0
     for reader in cluster.readers:
-        missing = expected - reader.got.keys()
+        missing = acknowledged - reader.excused - reader.got.keys()
         lost += len(missing)
         doubled = sum(reader.got.values()) - len(reader.got)
-        unsaved = acknowledged & cluster.unsaved - reader.got.keys()
-        print(f'# reader {reader.node.name}: {len(missing)} lost, {len(unsaved)} more in the last moment of a node, {doubled} doubled',
-              *sorted(missing)[:20])
-    return len(expected) > 0 and lost == 0
+        unsaved = acknowledged & reader.excused - reader.got.keys()
+        print(f'# reader {reader.node.name}: {len(missing)} lost, {len(unsaved)} more of the {len(reader.excused)} last messages of killed nodes,',
+              f'{doubled} doubled', *sorted(missing)[:20])
+    return len(acknowledged) > 0 and lost == 0
 
 
 def main() -> None:
