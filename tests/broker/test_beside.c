@@ -45,7 +45,7 @@ static void await_everything(void) {
 }
 
 static void start(void) {
-    old = broker_start(PERSISTENT LISTENER(""));
+    old = broker_start(SQLITE LISTENER(""));
     new = broker_new(" ");
     open_line();
     char address[64];
@@ -134,11 +134,34 @@ static void test_the_new_broker_is_killed(void) {
     CHECK_ARRIVED(display, display, "missed");
 }
 
+/* The new broker has missed a change and a deletion when both crash. */
+static void test_both_brokers_are_killed(void) {
+    start();
+    retain("home/lamp", "on");
+    retain("home/old", "there");
+    await_everything();
+    client_ping(reader);
+    broker_kill(new);
+    retain("home/lamp", "off");
+    retain("home/old", "");
+    save(old, device);
+    broker_kill(old);
+    broker_run(old);
+    broker_run(new);
+    await_bridge(2);
+    device = client_open(old, "device");
+    client_reconnect(reader);
+    await_everything();
+    check_retained(old, "home/#", "off");
+    check_retained(new, "home/#", "off");
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_filters_and_commands),
         TEST(test_the_line_is_cut),
         TEST(test_the_new_broker_is_killed),
+        TEST(test_both_brokers_are_killed),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
