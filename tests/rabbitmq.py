@@ -26,6 +26,7 @@ TOPIC = 'load?kind=counted'
 N_MESSAGES = 900  # an edge queues 1000 for its bridge
 CLUSTER = '''
 listeners.tcp = none
+distribution.listener.interface = 127.0.0.1
 mqtt.listeners.tcp.1 = 127.0.0.1:{port}
 cluster_formation.peer_discovery_backend = classic_config
 ''' + ''.join(f'cluster_formation.classic_config.nodes.{i} = {node}\n' for i, node in enumerate(NODES, 1))
