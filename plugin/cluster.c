@@ -3,6 +3,7 @@
 
 #include "broker.h"
 #include "log.h"
+#include "text_hash.h"
 #include "user_property.h"
 
 #include <stdio.h>
@@ -14,7 +15,7 @@
 
 enum { MAX_LOST = 32 };
 
-/* The last nodes that have lost their data, by the hash of their identifiers. */
+/* The last nodes that have lost their data, by the hash of their names. */
 static uint32_t lost[MAX_LOST];
 static unsigned n_lost;
 
@@ -55,11 +56,13 @@ static const mosquitto_property *find_mark(const mosquitto_property *properties)
     return user_property_find(properties, (const char *const[]){MARK}, 1);
 }
 
-/* Whether we have a bridge to a node. */
+/* Whether we have a bridge to a node. persist-sqlite also brings back the session of a bridge that was removed, but without a
+ * protocol version (docs/broker.md, F30). */
 static bool is_known(const char *node) {
     char bridge[256];
     int bytes = snprintf(bridge, sizeof bridge, BRIDGE_PREFIX "%s", node);
-    return bytes >= (int)sizeof bridge || mosquitto_client(bridge) != NULL;
+    const struct mosquitto *client = mosquitto_client(bridge);
+    return bytes >= (int)sizeof bridge || (client != NULL && mosquitto_client_protocol_version(client) != 0);
 }
 
 /* The node where a message with a mark was published. Free it with mosquitto_free. NULL: no mark, or out of memory. */
@@ -75,13 +78,13 @@ static char *read_mark(const mosquitto_property *properties) {
 
 void cluster_connected(const struct mosquitto *client) {
     if (cluster_is_node(client) && mosquitto_client_clean_session(client)) {
-        lost[n_lost++ % MAX_LOST] = mosquitto_client_id_hashv(client);
+        lost[n_lost++ % MAX_LOST] = text_hash(TEXT_HASH_START, mosquitto_client_id(client) + strlen(NODE_PREFIX));
     }
 }
 
-static bool has_lost_data(const struct mosquitto *client) {
+static bool has_lost_data(const char *node) {
     for (unsigned i = 0; i < n_lost && i < MAX_LOST; i++) {
-        if (lost[i] == mosquitto_client_id_hashv(client)) {
+        if (lost[i] == text_hash(TEXT_HASH_START, node)) {
             return true;
         }
     }
@@ -92,7 +95,7 @@ static bool has_lost_data(const struct mosquitto *client) {
 bool cluster_must_replay(const struct mosquitto_evt_acl_check *check) {
     char *node = cluster_is_node(check->client) ? read_mark(check->properties) : NULL;
     bool is_own = node != NULL && strcmp(node, mosquitto_client_id(check->client) + strlen(NODE_PREFIX)) == 0;
-    bool must_replay = node != NULL && (is_own ? has_lost_data(check->client) : !is_known(node));
+    bool must_replay = node != NULL && (is_own ? has_lost_data(node) : !is_known(node));
     mosquitto_free(node);
     return must_replay;
 }
@@ -101,14 +104,25 @@ bool cluster_may_write(const struct mosquitto_evt_acl_check *check) {
     return find_mark(check->properties) == NULL;
 }
 
+/* Each refused message with QoS 2 takes a place of the sender's window until the next connection, and 20 stop the line. So
+ * retained ones, which come in numbers, are delivered, but not kept. */
+static int refuse(struct mosquitto_evt_message *message) {
+    if (message->qos < 2 || !message->retain) {
+        return MOSQ_ERR_ACL_DENIED;
+    }
+    message->retain = false;
+    return MOSQ_ERR_SUCCESS;
+}
+
 int cluster_mark(struct mosquitto_evt_message *message, const char *here) {
     const char *sender = mosquitto_client_id(message->client) + strlen(BRIDGE_PREFIX);
     if (find_mark(message->properties) == NULL) {
         return user_property_add(message, &(struct user_property){MARK, sender}, 1);
     }
     char *node = read_mark(message->properties);
-    bool is_needed =
-        message->retain && node != NULL && (strcmp(node, here) == 0 || strcmp(node, sender) == 0 || !is_known(node));
+    /* A sender that has lost its data got this from us, or from a node like us. What we have may be newer by now. */
+    bool is_needed = message->retain && node != NULL && !has_lost_data(sender) &&
+                     (strcmp(node, here) == 0 || strcmp(node, sender) == 0 || !is_known(node));
     mosquitto_free(node);
-    return is_needed ? MOSQ_ERR_SUCCESS : MOSQ_ERR_ACL_DENIED;
+    return is_needed ? MOSQ_ERR_SUCCESS : refuse(message);
 }

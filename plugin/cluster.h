@@ -26,7 +26,7 @@ bool cluster_may_write(const struct mosquitto_evt_acl_check *check);
 
 /* For MESSAGE_IN: add the User Property `cluster` to a message from our bridge to another node. `here` is the name of this node.
  * MOSQ_ERR_SUCCESS; MOSQ_ERR_ACL_DENIED: it already has the property, and we also get it directly from the node where it was
- * published; MOSQ_ERR_NOMEM. */
+ * published, or have had it before the sender; MOSQ_ERR_NOMEM. */
 int cluster_mark(struct mosquitto_evt_message *message, const char *here);
 
 /* For CONNECT: a node that ends its session has lost its data. */

@@ -419,12 +419,16 @@ static void end_sessions(const struct cluster *cluster, size_t i) {
 }
 
 /* The node loses its disk, and starts again. */
-static void replace_node(struct cluster *cluster, size_t i) {
+static void lose_disk(const struct cluster *cluster, size_t i) {
     broker_kill(cluster->nodes[i]);
     remove_file(cluster->nodes[i], "mosquitto.sqlite3");
     remove_file(cluster->nodes[i], STATE_FILE);
     end_sessions(cluster, i);
     broker_run(cluster->nodes[i]);
+}
+
+static void replace_node(struct cluster *cluster, size_t i) {
+    lose_disk(cluster, i);
     for (size_t k = 0; k < cluster->n; k++) {
         if (k != i) { /* those before it have been replaced, too */
             await_line(cluster, i, k, k < i ? 3 : 2);
@@ -451,6 +455,42 @@ static void test_nodes_are_replaced(void) {
             check_retained(&cluster, names[k], names[k]);
         }
     }
+}
+
+/* What a replaced node has got back is not news for the others: it would replace what has changed there since. */
+static void test_a_replaced_node_brings_nothing_old(void) {
+    enum { N = 30 }; /* more than can be on their way at once */
+    struct cluster cluster = {0};
+    prepare_cluster(&cluster, 2);
+    struct broker *a = cluster.nodes[0], *b = cluster.nodes[1];
+    cluster.ports[0][1] = broker_port(b, 2);
+    cluster.ports[1][0] = broker_port(a, 2);
+    pid_t to_a = relay_open(broker_port(a, 2), broker_port(a, 1));
+    pid_t to_b = relay_open(broker_port(b, 2), broker_port(b, 1));
+    run_cluster(&cluster);
+    for (int i = 0; i < 2 * N; i++) {
+        char topic[16];
+        snprintf(topic, sizeof topic, "r/%d", i);
+        const struct publish old = {
+            .topic = topic, .payload = "old", .qos = 1 + i % 2, .retain = true};
+        REQUIRE(client_publish(cluster.writers[1], &old) == 0, "%s", topic);
+    }
+    await_all(&cluster);
+    forget_messages(&cluster);
+
+    relay_cut(to_b);
+    lose_disk(&cluster, 1);
+    open_clients(&cluster, 1);
+    REQUIRE(client_await(cluster.readers[1], (size_t)2 * N), "b does not get its messages back");
+    relay_cut(to_a);
+    retain(cluster.writers[0], "r/0", "new");
+    retain(cluster.writers[0], "r/1", "new");
+    relay_open(broker_port(b, 2), broker_port(b, 1));
+    await_line(&cluster, 0, 1, 2); /* b still has the old ones */
+    relay_open(broker_port(a, 2), broker_port(a, 1));
+    await_all(&cluster);
+    check_retained(&cluster, "r/0", "new");
+    check_retained(&cluster, "r/1", "new");
 }
 
 /* More has waited for a node than may wait. What did not fit comes when its session has ended. */
@@ -505,6 +545,24 @@ static void test_a_node_is_removed(void) {
         CHECK(!client_session_present(client_connect(cluster.nodes[i], &node)), "node %s",
               names[i]);
     }
+}
+
+/* What was published at a node that is gone reaches new nodes, although persist-sqlite brings back the session of its bridge. */
+static void test_retained_messages_outlive_their_node(void) {
+    struct cluster cluster = {0};
+    start_cluster(&cluster, 2);
+    retain(cluster.writers[1], "kept", "from b");
+    await_all(&cluster);
+    broker_kill(cluster.nodes[1]);
+    cluster.n = 1;
+    configure(&cluster, 0);
+    broker_stop(cluster.nodes[0]);
+    broker_run(cluster.nodes[0]);
+    struct client *c = client_connect(
+        cluster.nodes[0],
+        &(struct client_options){.id = "node.c", .username = "node.c", .keep = true});
+    subscribe(c, "%23?sql:cluster IS NULL", 1);
+    CHECK_ARRIVED(c, c, "from b");
 }
 
 /* ---- the example ---- */
@@ -617,6 +675,8 @@ int main(int argc, char **argv) {
         TEST(test_publishers),
         TEST(test_an_existing_broker_becomes_a_node),
         TEST(test_the_queue_of_a_node_was_full),
+        TEST(test_a_replaced_node_brings_nothing_old),
+        TEST(test_retained_messages_outlive_their_node),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
