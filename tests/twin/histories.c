@@ -126,12 +126,27 @@ static void test_denials_in_a_queue_that_the_filter_has_kept_short(void) {
     }
 }
 
+/* Another plugin changes the QoS and the identifier of one subscription, and removes another one. Those that the client asked for
+ * may come back (docs/operations.md), but the filter stays, and nothing is lost. */
+static void test_options_that_a_plugin_has_set(void) {
+    struct broker *broker = broker_start(PLUGIN NO_STATE OTHER("command"));
+    struct client *writer = client_open(broker, "writer");
+    struct client *reader = client_open(broker, "reader");
+    subscribe(reader, "a/%2B?x=1", 2);
+    subscribe(reader, "x?x=1", 1);
+    command(writer, "add reader 15 0 a/+");
+    command(writer, "remove reader x");
+    publish_pairs(writer, "a/b x a/c");
+    CHECK_ARRIVED(reader, writer, "a/b1 a/c1");
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_no_local_subscription_that_a_plugin_removes),
         TEST(test_what_a_crash_brings_back),
         TEST(test_what_persist_sqlite_brings_back),
         TEST(test_denials_in_a_queue_that_the_filter_has_kept_short),
+        TEST(test_options_that_a_plugin_has_set),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
