@@ -385,6 +385,13 @@ static void repair_markers(struct store *store) {
     }
 }
 
+void store_start_clean(struct store *store, const struct mosquitto *client) {
+    const struct session *session = store_session(store, client);
+    for (struct subscription *s = session == NULL ? NULL : session->subscriptions; s != NULL; s = s->next_of_session) {
+        s->is_out = false;
+    }
+}
+
 void store_check_sessions(struct store *store) {
     comebacks_begin_event(&store->comebacks);
     while (store->subscriptions.unsure != NULL) {

@@ -104,6 +104,10 @@ struct session *store_session(const struct store *store, const struct mosquitto 
  * at each event that cannot come in the middle of a delivery. */
 void store_check_sessions(struct store *store);
 
+/* A client has connected with Clean Start. Call this before store_check_sessions, which would otherwise give the new session
+ * what a repair of markers had no memory for. */
+void store_start_clean(struct store *store, const struct mosquitto *client);
+
 /* Set the counters of all subscriptions to 0. */
 void store_reset_counters(struct store *store);
 

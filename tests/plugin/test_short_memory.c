@@ -79,13 +79,17 @@ static void end_hidden_sessions(void) {
 }
 
 /* Place all markers again while allocation n fails. Returns whether one has failed. */
-static bool repair(size_t n, bool only_one) {
+static bool try_repair(size_t n, bool only_one) {
     end_hidden_sessions();
     (only_one ? memory_arm_one : memory_arm)(n);
     world.lacks_memory = true;
     const struct mosquitto_evt_tick tick = {.now_s = ++world.now_s};
     broker_call(MOSQ_EVT_TICK, (void *)(uintptr_t)&tick);
-    bool has_failed = memory_disarm();
+    return memory_disarm();
+}
+
+static bool repair(size_t n, bool only_one) {
+    bool has_failed = try_repair(n, only_one);
     publish_all();
     world_tick();
     world_tick();
@@ -108,10 +112,24 @@ static void test_repairs(void) {
     }
 }
 
+static void test_a_new_session_gets_nothing_that_a_repair_left_out(void) {
+    world_load(NULL, NULL);
+    bool has_failed = true;
+    for (size_t n = 0; has_failed; n++) {
+        set(1, 0, 1);
+        has_failed = try_repair(n, false);
+        world_connect(1, CLEAN_START | KEEP_SESSION);
+        world_tick();
+        world_tick();
+        CHECK(mosquitto_client_sub_count(world_client(1)) == 0, "allocation %zu", n);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_changes),
         TEST(test_repairs),
+        TEST(test_a_new_session_gets_nothing_that_a_repair_left_out),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
