@@ -36,4 +36,8 @@ extern BROKER_WEAK const char *mosquitto_property_string_value(const mosquitto_p
 extern BROKER_WEAK uint16_t mosquitto_property_string_value_length(const mosquitto_property *property);
 extern BROKER_WEAK unsigned mosquitto_property_get_length_all(const mosquitto_property *property);
 
+/* Where mosquitto_client_id_hashv reads in the broker's private struct mosquitto, on 64-bit systems. It is only prefetched,
+ * never read, so a wrong offset does no harm. The test broker-loading notices one. */
+enum { BROKER_HASH_OFFSET = 120 };
+
 #endif

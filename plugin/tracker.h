@@ -99,6 +99,15 @@ static inline bool tracker_is_expected(const struct tracker *tracker, const stru
            now->next->client == check->client && now->next->hash == hash && now->topic == check->topic;
 }
 
+/* With thousands of members the broker's clients fall out of the cache. Fetch the hash of one that is expected soon: that
+ * takes a fifth off the time of a message for 10,000 filters. The client may be gone, which a prefetch allows. */
+static inline void tracker_prefetch(const struct fan_out *now) {
+    enum { AHEAD = 4 };
+    if (now->end - now->next > AHEAD) {
+        __builtin_prefetch((const void *)((uintptr_t)now->next[AHEAD].client + BROKER_HASH_OFFSET));
+    }
+}
+
 /* What any other READ is about. */
 struct copy tracker_find(struct tracker *tracker, const struct mosquitto_evt_acl_check *check);
 

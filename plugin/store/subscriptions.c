@@ -141,8 +141,20 @@ static void leave_group(struct subscriptions *subscriptions, struct subscription
 
 /* ---- seats ---- */
 
+/* Move what the seats have counted to their subscriptions. */
+static void collect_dropped(struct section *section) {
+    for (uint32_t i = 0; section->seats != NULL && i < section->n_members; i++) {
+        section->seated[i]->dropped += section->seats[i].dropped;
+        section->seats[i].dropped = 0;
+    }
+    section->n_messages = 0;
+}
+
 bool section_seat_members(struct section *section) {
     uint32_t n = section->n_members;
+    if (++section->n_messages == UINT8_MAX) {
+        collect_dropped(section);
+    }
     if (section->seats != NULL || n == 0) {
         return section->seats != NULL;
     }
@@ -176,9 +188,7 @@ static struct seat *find_seat(const struct subscription *subscription) {
 /* A member is about to come or go. */
 static void free_seats(struct subscriptions *subscriptions, struct section *section) {
     subscriptions->changes++;
-    for (uint32_t i = 0; section->seats != NULL && i < section->n_members; i++) {
-        section->seated[i]->dropped += section->seats[i].dropped;
-    }
+    collect_dropped(section);
     if (section->n_members > 1) {
         free(section->seats);
     }

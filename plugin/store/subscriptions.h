@@ -58,6 +58,7 @@ struct section {
     bool open;             /* its end marker is missing; it is in sections.open */
     bool unused;           /* it is in sections.unused */
     bool is_in_doubt;      /* its markers may be missing, or members may not be between them: see section_doubt */
+    uint8_t n_messages;    /* since the counters of its seats were collected */
     uint32_t unused_since; /* sections.round */
     uint32_t text_bytes;
     uint32_t topic_offset; /* where the topic filter begins in the text */
@@ -225,8 +226,8 @@ struct subscription *subscription_new(struct subscriptions *subscriptions, struc
  * filter, the counters start at 0. */
 void subscription_set_terms(struct subscriptions *subscriptions, struct subscription *subscription, struct terms terms);
 
-/* Make `seats` and `seated`, unless they are there. They are valid until subscriptions.changes increases. false: out of
- * memory. */
+/* Make `seats` and `seated`, unless they are there. They are valid until subscriptions.changes increases. Call this for
+ * each message: it keeps the counters of the seats from overflowing. false: out of memory. */
 bool section_seat_members(struct section *section) __attribute__((warn_unused_result));
 
 /* Change the state. This moves the subscription to the end of section->members (held) or subscriptions.gone. */

@@ -129,9 +129,23 @@ static void test_members_that_come_and_go(void) {
     }
 }
 
+static void test_copies_are_counted_beyond_32_bits(void) {
+    open_world();
+    publish();
+    const struct subscription *odd = store_find(&world.store, reader(1), "t");
+    odd->section->seats[odd->place].dropped = UINT32_MAX - 500;
+    for (int i = 0; i < 1000; i++) {
+        publish();
+    }
+    CHECK(subscription_dropped(odd) == UINT32_MAX + 500ULL, "%llu",
+          (unsigned long long)subscription_dropped(odd));
+    close_world();
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_members_that_come_and_go),
+        TEST(test_copies_are_counted_beyond_32_bits),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
