@@ -456,6 +456,7 @@ static void write_first(struct state_file *file) {
     }
     if (file->new_error == 0) {
         rename_new(file);
+        file->synced_bytes = file->bytes;
     }
     file->error = file->new_error;
     discard_new(file);

@@ -341,6 +341,17 @@ static void test_changes_are_synced(void) {
     }
 }
 
+/* Syncing starts a thread, and from then on malloc takes locks: a broker without filters would pay for that. */
+static void test_nothing_is_synced_without_a_change(void) {
+    world_set_up();
+    world_open();
+    world.synced_bytes = 0;
+    for (int n = 0; n < 100; n++) {
+        (void)world_tick();
+    }
+    CHECK(world.synced_bytes == 0, "%zu bytes", world.synced_bytes);
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_killed_at_any_moment),
@@ -354,6 +365,7 @@ int main(int argc, char **argv) {
         TEST(test_it_never_grows_beyond_its_limit),
         TEST(test_a_copy_stays),
         TEST(test_changes_are_synced),
+        TEST(test_nothing_is_synced_without_a_change),
         TEST(test_no_file_is_kept),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
