@@ -416,6 +416,11 @@ static void note_property(struct noter *noter) {
         return;
     }
     struct sf_text property = {name, strlen(name)};
+    bool is_payload =
+        sf_text_is_word(property, "payload") || sf_text_is_word(property, "msg.payload");
+    if (!noter->all && !is_payload && payload_prefix(property) == 0) {
+        return;
+    }
     if (is_of_other_dialect(property) || sf_option_find(property) != NULL) {
         return; /* note_key says more */
     }
@@ -425,11 +430,8 @@ static void note_property(struct noter *noter) {
     sf_buffer_add_char(&attribute, '$');
     sf_buffer_add(&attribute, property.data, property.bytes);
     sf_notes_add_nested(&path, property);
-    bool is_payload =
-        sf_text_is_word(property, "payload") || sf_text_is_word(property, "msg.payload");
     const char *meant_name = is_payload ? "payload" : name;
-    if (attribute.failed || path.failed ||
-        !(noter->all || is_payload || payload_prefix(property) > 0)) {
+    if (attribute.failed || path.failed) {
         return;
     }
     if (is_payload || sf_field_find_attribute(sf_buffer_text(&attribute), false, &found)) {
