@@ -61,12 +61,22 @@ static bool split(struct noter *noter) {
     return noter->split.has_expression;
 }
 
+static bool is_visible_ascii(const char *text) {
+    while (*text > ' ' && *text <= '~') {
+        text++;
+    }
+    return *text == '\0';
+}
+
 void subscription_notes(const char *entry, bool all, sf_write_fn *write, void *user) {
     static const char escaped[] = "a filter begins with a ?, and %3F is an ordinary part of the topic";
     if (strchr(entry, '?') == NULL) {
         if (strstr(entry, "%3F") != NULL) {
             write(user, escaped, strlen(escaped));
         }
+        return;
+    }
+    if (!all && is_visible_ascii(entry)) {
         return;
     }
     struct noter noter = {.write = write, .user = user, .text = strdup(entry)};

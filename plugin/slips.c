@@ -8,6 +8,7 @@
 #include "subscription_notes.h"
 #include "subscription_text.h"
 #include "subscriptions.h"
+#include "text_hash.h"
 #include "user_property.h"
 
 #include <stdarg.h>
@@ -71,7 +72,15 @@ void slips_note_filter(struct slips *slips, const char *client_id, const char *e
                        const char *expression, size_t expression_bytes) {
     struct slip slip = {.slips = slips, .client_id = client_id, .entry = entry};
     subscription_notes(entry, false, add_note, &slip);
-    sf_filter_write_notes(filter, expression, expression_bytes, false, add_note, &slip);
+    uint32_t hash = TEXT_HASH_START;
+    for (size_t i = 0; i < expression_bytes; i++) {
+        hash = text_hash_add(hash, (uint8_t)expression[i]);
+    }
+    uint32_t *flawless = &slips->flawless[hash % SLIPS_FLAWLESS];
+    if (*flawless != hash) {
+        sf_filter_write_notes(filter, expression, expression_bytes, false, add_note, &slip);
+        *flawless = slip.n == 0 ? hash : *flawless;
+    }
 }
 
 void slips_note_plain(struct slips *slips, const char *client_id, const char *entry, const char *why) {

@@ -15,7 +15,7 @@ struct subscription;
 struct subscriptions;
 
 /* How many copies that a new filter holds back because of a missing value are counted. */
-enum { SLIPS_WATCHED = 20, SLIPS_NEWCOMERS = 32 };
+enum { SLIPS_WATCHED = 20, SLIPS_NEWCOMERS = 32, SLIPS_FLAWLESS = 1024 };
 
 /* A new subscription that has got nothing yet. If no message comes, or its guard (guard.h) excludes all of them, only the
  * counters show it. */
@@ -35,7 +35,8 @@ struct slips {
     struct newcomer newcomers[SLIPS_NEWCOMERS]; /* a ring; each TICK looks at one */
     unsigned next_newcomer;
     unsigned looked_at;
-    size_t work; /* bytes of payloads since the last TICK, about */
+    uint32_t flawless[SLIPS_FLAWLESS]; /* hashes of expressions that got no note: many clients send the same */
+    size_t work;                       /* bytes of payloads since the last TICK, about */
 };
 
 /* A client subscribes with `filter`. Both texts are borrowed: `entry` is NUL-terminated, as the client sent it, and
