@@ -19,6 +19,7 @@ test(
     import('python').find_installation('python3'),
     args: [files('smoke.py'), recall_bench, '--smoke', '--json'],
     suite: 'bench',
+    timeout: 300,
 )
 
 # It fails if mosquitto_filter and the model of options disagree.

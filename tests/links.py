@@ -50,7 +50,7 @@ def broken_links(page: Path) -> list[str]:
 @cache
 def plugin_options() -> set[str]:
     """Those of this plugin, and those of persist-sqlite that the manual names."""
-    return {'flush_period'} | set(re.findall(r'^    {"(\w+)", "', (ROOT / 'config/settings.c').read_text(encoding='utf-8'), flags=re.MULTILINE))
+    return {'flush_period', 'sync'} | set(re.findall(r'^    {"(\w+)", "', (ROOT / 'config/settings.c').read_text(encoding='utf-8'), flags=re.MULTILINE))
 
 
 def main() -> int:

@@ -232,7 +232,9 @@ static void feed_a_week(FILE *to) {
 static void test_a_long_log_needs_no_more_memory_than_a_short_one(void) {
     static const char *const filters[] = {".t>3", "every:1h&get:.t", "silent:1m"};
     for (size_t i = 0; i < N_ROWS(filters); i++) {
-        struct cli_call call = {.arguments = {"grep", filters[i]}, .feed = feed_a_day};
+        /* Output that this process kept would count for the next child. */
+        struct cli_call call = {
+            .arguments = {"grep", filters[i]}, .feed = feed_a_day, .output_path = "/dev/null"};
         struct cli_result day, week;
         REQUIRE(cli_run(&call, &day), "cannot be run");
         call.feed = feed_a_week;
