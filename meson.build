@@ -3,6 +3,7 @@
 # The whole tree. Each folder has a meson.build of its own; what they share is set here:
 #
 #   fs, cc          the file system module and the C compiler
+#   root_inc        the one include directory: every include names its folder
 #   threads_dep     POSIX threads
 #   jansson_dep     JSON, for the plugin, the CLI and tests; the engine does not use it
 #   cunit_dep       CUnit, for tests
@@ -13,16 +14,14 @@
 # and by the folders, for those that come after them:
 #
 #   subfilter_dep   the engine (filter/)
-#   recall_dep      what subscriptions remember (recall/)
-#   rules_dep       the operator's rules (rules/)
-#   config_dep      the operator's settings, and the file that has them and the rules (config/)
+#   throttle_dep, util_dep, config_dep, dryrun_dep   the folders of these names
 #   plugin_module   the broker plugin (plugin/), when option 'plugin' is on
 #   cli_exe         mosquitto_filter (cli/), when option 'cli' is on
 #
 # Nothing newer than meson 1.0 is used: that is what Debian 12 has.
 
 project('mosquitto-subscription-filter', 'c',
-    version: '1.1.0',
+    version: '1.2.0',
     license: 'BSD-3-Clause',
     meson_version: '>= 1.0.0',
     default_options: [
@@ -34,6 +33,7 @@ project('mosquitto-subscription-filter', 'c',
 
 fs = import('fs')
 cc = meson.get_compiler('c')
+root_inc = include_directories('.')
 
 # Each flag beyond -Wall -Wextra with its reason. A compiler that does not know one is not asked for it. (-Wextra of gcc
 # has -Wimplicit-fallthrough; clang's would complain about uthash.)
@@ -121,10 +121,11 @@ endif
 # ---- the folders, each only using those before it ----------------------------------------------------------------
 
 subdir('filter')
-subdir('recall')
-if get_option('plugin') or get_option('cli')
-    subdir('rules')
+subdir('throttle')
+if get_option('plugin') or get_option('cli') or get_option('tests')
+    subdir('util')
     subdir('config')
+    subdir('dryrun')
 endif
 if get_option('plugin')
     subdir('plugin')

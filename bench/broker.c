@@ -17,7 +17,7 @@
  * and get: for N readers (0: what the plugin costs where there is neither, and what plugin_opt_publisher costs). `--filter PATH`
  * measures another build of the plugin, and `--released` leaves out what version 1.0.0 does not have.
  */
-#include "wire.h"
+#include "bench/wire.h"
 
 #include <getopt.h>
 #include <limits.h>

@@ -40,7 +40,7 @@ def count(function: str, command: list[str]) -> float:
     return instructions / calls
 
 
-def workloads(decision: str, engine: str, recall: str) -> Iterator[tuple[str, str, list[str]]]:
+def workloads(decision: str, engine: str, throttle: str) -> Iterator[tuple[str, str, list[str]]]:
     for case in CASES:
         command = [decision, "--count", "--case", case, "--clients", "1000", "--messages", "200"]
         yield f"decision/{case}", "read_copy", command
@@ -48,7 +48,7 @@ def workloads(decision: str, engine: str, recall: str) -> Iterator[tuple[str, st
     yield "payload", "bench_payload", [engine, "--count", "payloads"]
     yield "compiling", "bench_compile", [engine, "--count", "filters"]
     for name, row in OPTIONS.items():
-        yield name, "bench_message", [recall, "--count", row]
+        yield name, "bench_message", [throttle, "--count", row]
 
 
 def main(arguments: list[str], update: bool) -> int:

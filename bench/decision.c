@@ -6,10 +6,10 @@
  *     decision [--clients N] [--messages N] [--case NAME]     nanoseconds per decision; `--list` names the cases
  *     decision --count …                                      runs a fixed workload for callgrind (see budget.py)
  */
-#include "delivery.h"
-#include "permissions.h"
-#include "small_broker.h"
-#include "store.h"
+#include "plugin/access/permissions.h"
+#include "plugin/deliver/delivery.h"
+#include "plugin/store/store.h"
+#include "tests/support/small_broker.h"
 
 #include <getopt.h>
 #include <limits.h>

@@ -21,7 +21,7 @@
  * and different values.
  *
  * Everything is repeated. The table shows the median, least and greatest of the repetitions. */
-#include "subfilter.h"
+#include "filter/subfilter.h"
 
 #include <getopt.h>
 #include <stdarg.h>

@@ -22,7 +22,7 @@ from collections.abc import Callable, Iterator
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'tests' / 'recall'))
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'tests' / 'throttle'))
 from model import Memory, Message, Options, Subscriber, Value  # noqa: E402
 
 DAY_S = 86400

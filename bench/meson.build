@@ -12,12 +12,12 @@ test(
     timeout: 300, # however busy the machine is
 )
 
-recall_bench = executable('recall', 'recall.c', dependencies: recall_dep)
-benchmark('recall', recall_bench)
+throttle_bench = executable('throttle', 'throttle.c', dependencies: throttle_dep)
+benchmark('throttle', throttle_bench)
 test(
-    'bench-recall-smoke',
+    'bench-throttle-smoke',
     import('python').find_installation('python3'),
-    args: [files('smoke.py'), recall_bench, '--smoke', '--json'],
+    args: [files('smoke.py'), throttle_bench, '--smoke', '--json'],
     suite: 'bench',
     timeout: 300,
 )
@@ -40,7 +40,7 @@ if get_option('plugin')
     endforeach
     foreach name : ['broker', 'pauses']
         broker_bench = executable(name, name + '.c', 'wire.c', '../tests/support/mqtt_fields.c', '../tests/support/ports.c',
-            include_directories: '../tests/support',
+            include_directories: root_inc,
             c_args: [
                 '-DBENCH_BROKER="' + (broker_prefix == '' ? '/usr' : broker_prefix) / 'sbin' / 'mosquitto"',
                 '-DBENCH_FILTER="' + plugin_module.full_path() + '"',
@@ -88,8 +88,8 @@ if get_option('plugin')
         '../tests/support/broker_functions.c', '../tests/support/broker_message.c', '../tests/support/broker_tree.c',
         '../tests/support/small_broker.c',
         link_with: plugin_parts,
-        dependencies: [config_dep, recall_dep, subfilter_dep, jansson_dep],
-        include_directories: [plugin_inc, mosquitto_inc, include_directories('../tests/support')],
+        dependencies: [config_dep, dryrun_dep, subfilter_dep, jansson_dep],
+        include_directories: mosquitto_inc,
     )
     benchmark('decision', decision_bench)
 
@@ -101,7 +101,7 @@ if get_option('plugin')
             build_name += ' @0@=@1@'.format(name, get_option(name))
         endif
     endforeach
-    count_instructions = [files('budget.py'), build_name, decision_bench, engine_bench, recall_bench]
+    count_instructions = [files('budget.py'), build_name, decision_bench, engine_bench, throttle_bench]
     test(
         'bench-instructions',
         import('python').find_installation('python3'),

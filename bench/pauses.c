@@ -7,7 +7,7 @@
  * `--json` prints a list of objects, `--smoke` runs everything shortly, `--filter PATH` measures another build of the plugin, and
  * `--released` leaves out what version 1.0.0 does not have.
  */
-#include "wire.h"
+#include "bench/wire.h"
 
 #include <limits.h>
 #include <stdbool.h>

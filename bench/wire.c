@@ -2,10 +2,10 @@
  *
  * wire: see the header.
  */
-#include "wire.h"
+#include "bench/wire.h"
 
-#include "mqtt_fields.h"
-#include "ports.h"
+#include "tests/support/mqtt_fields.h"
+#include "tests/support/ports.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

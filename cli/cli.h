@@ -4,8 +4,8 @@
 #ifndef CLI_H
 #define CLI_H
 
-#include "attributes.h"
-#include "subfilter.h"
+#include "dryrun/attributes.h"
+#include "filter/subfilter.h"
 
 #include <stdio.h>
 

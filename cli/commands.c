@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * The commands check, explain, match and split. Answers go to standard output, errors to standard error. */
-#include "cli.h"
-#include "replay.h"
-#include "subscription_notes.h"
+#include "cli/cli.h"
+#include "cli/replay.h"
+#include "dryrun/topic_lint.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -29,7 +29,7 @@ static void print_note(void *user, const char *text, size_t bytes) {
 /* Say on standard error why a valid argument may not be what was meant. */
 static void print_notes(const struct subject *subject, const struct cli *cli, bool all) {
     if (cli->subscription) {
-        subscription_notes(subject->sent, true, print_note, NULL);
+        topic_lint(subject->sent, true, print_note, NULL);
     }
     if (subject->filter) {
         sf_filter_write_notes(subject->filter, subject->text + subject->split.expression_offset,

@@ -9,10 +9,10 @@
  */
 #define _GNU_SOURCE /* memmem */
 
-#include "cli.h"
-#include "options.h"
-#include "raw.h"
-#include "replay.h"
+#include "cli/cli.h"
+#include "cli/log_record.h"
+#include "cli/replay.h"
+#include "filter/host.h"
 
 #include <jansson.h>
 
@@ -24,8 +24,8 @@ enum { MAX_NAMED = 5 }; /* lines that are left out */
 struct search {
     const struct sf_filter *filter; /* NULL: all messages match */
     struct sf_message *message;
-    struct raw raw;        /* the line of the message */
-    struct replay *replay; /* NULL: the filter has no options */
+    struct log_record record; /* the line of the message */
+    struct replay *replay;    /* NULL: the filter has no options */
     bool found;
     bool notes_length; /* the filter reads payloads, and none was too long so far */
     size_t n_read;
@@ -40,9 +40,9 @@ static const char not_printed[] = "this is not what mosquitto_sub -F %j prints";
 
 /* ---- the message ---- */
 
-static void set_text(struct sf_message *message, const struct raw_value *value,
+static void set_text(struct sf_message *message, const struct log_record_value *value,
                      void (*set)(struct sf_message *message, const char *text, size_t bytes)) {
-    if (raw_is_string(value)) {
+    if (log_record_is_string(value)) {
         set(message, value->text.data, value->text.bytes);
     }
 }
@@ -59,20 +59,21 @@ static void add_properties(struct sf_message *message, json_t *members) {
 }
 
 /* `properties` must live as long as the message. */
-static void bind_message(struct sf_message *message, const struct raw *raw, json_t *properties) {
-    const struct raw_value *values = raw->values;
-    const struct sf_text retain = values[RAW_RETAIN].text;
-    const struct sf_text payload = raw_payload(raw);
+static void bind_message(struct sf_message *message, const struct log_record *record,
+                         json_t *properties) {
+    const struct log_record_value *values = record->values;
+    const struct sf_text retain = values[LOG_RETAIN].text;
+    const struct sf_text payload = log_record_payload(record);
     size_t i;
     json_t *members;
-    set_text(message, &values[RAW_TOPIC], sf_message_set_topic);
-    set_text(message, &values[RAW_CONTENT_TYPE], sf_message_set_content_type);
-    set_text(message, &values[RAW_RESPONSE_TOPIC], sf_message_set_response_topic);
-    sf_message_set_qos(message, (int)raw_number(&values[RAW_QOS]));
+    set_text(message, &values[LOG_TOPIC], sf_message_set_topic);
+    set_text(message, &values[LOG_CONTENT_TYPE], sf_message_set_content_type);
+    set_text(message, &values[LOG_RESPONSE_TOPIC], sf_message_set_response_topic);
+    sf_message_set_qos(message, (int)log_record_number(&values[LOG_QOS]));
     sf_message_set_retain(message, sf_text_is_word(retain, "true") || sf_text_is_word(retain, "1"));
     /* mosquitto_sub prints a payload up to its first NUL. Mostly this is the end of a text, so the rest is not missed. */
-    sf_message_set_payload_bytes(message, values[RAW_PAYLOAD_BYTES].json.data
-                                              ? raw_number(&values[RAW_PAYLOAD_BYTES])
+    sf_message_set_payload_bytes(message, values[LOG_PAYLOAD_BYTES].json.data
+                                              ? log_record_number(&values[LOG_PAYLOAD_BYTES])
                                               : payload.bytes);
     add_properties(message, properties);
     json_array_foreach(properties, i, members) {
@@ -101,12 +102,13 @@ static enum cli_exit print_if_it_matches(struct search *search, const struct lin
 /* Read the message of a line. If that is CLI_DATA, `fault` says why. */
 static enum cli_exit read_message(struct search *search, const struct line *line,
                                   json_t **properties_out) {
-    const struct raw_value *values = search->raw.values;
-    enum cli_exit result = raw_read(&search->raw, line);
-    const struct sf_text list = values[RAW_USER_PROPERTIES].json;
+    const struct log_record_value *values = search->record.values;
+    enum cli_exit result = log_record_read(&search->record, line);
+    const struct sf_text list = values[LOG_USER_PROPERTIES].json;
     *properties_out = list.data ? json_loadb(list.data, list.bytes, 0, NULL) : json_array();
-    search->fault = result == CLI_DATA && raw_is_cut_off(&search->raw) ? cut_off : not_printed;
-    if (result == CLI_OK && (!*properties_out || !raw_is_string(&values[RAW_TOPIC]))) {
+    search->fault =
+        result == CLI_DATA && log_record_is_cut_off(&search->record) ? cut_off : not_printed;
+    if (result == CLI_OK && (!*properties_out || !log_record_is_string(&values[LOG_TOPIC]))) {
         return CLI_DATA;
     }
     return result == CLI_OK && sf_message_reset(search->message) != SF_OK ? out_of_memory()
@@ -115,7 +117,7 @@ static enum cli_exit read_message(struct search *search, const struct line *line
 
 /* Such a message may be missing in what is printed, so say it once. */
 static void note_length(struct search *search, const struct line *line) {
-    if (search->notes_length && raw_payload(&search->raw).bytes > SF_MAX_PAYLOAD_BYTES) {
+    if (search->notes_length && log_record_payload(&search->record).bytes > SF_MAX_PAYLOAD_BYTES) {
         search->notes_length = false;
         complain(
             "note: line %zu: filters do not read payloads above %d bytes, unless the broker has a "
@@ -128,11 +130,12 @@ static enum cli_exit search_message(struct search *search, const struct line *li
     json_t *properties = NULL;
     enum cli_exit result = read_message(search, line, &properties);
     if (result == CLI_OK) {
-        bind_message(search->message, &search->raw, properties);
+        bind_message(search->message, &search->record, properties);
         note_length(search, line);
         search->fault = "\"tst\" is not a time as mosquitto_sub prints it";
-        result = search->replay ? replay_line(search->replay, line, &search->raw, search->message)
-                                : print_if_it_matches(search, line);
+        result = search->replay
+                     ? replay_line(search->replay, line, &search->record, search->message)
+                     : print_if_it_matches(search, line);
     }
     search->n_read += result == CLI_OK;
     json_decref(properties);
@@ -207,7 +210,7 @@ enum cli_exit command_grep(const struct cli *cli) {
         search.filter = subject.filter;
         search.notes_length = sf_schema_reads_payload(subject.schema);
         search.message = sf_message_new(subject.schema);
-        result = search.message ? raw_init(&search.raw) : out_of_memory();
+        result = search.message ? log_record_init(&search.record) : out_of_memory();
     }
     if (result == CLI_OK) {
         result = search_input(&search, subject.filter);
@@ -215,7 +218,7 @@ enum cli_exit command_grep(const struct cli *cli) {
     if (result == CLI_OK) {
         result = end_search(&search);
     }
-    raw_deinit(&search.raw);
+    log_record_deinit(&search.record);
     sf_message_free(search.message);
     subject_free(&subject);
     return result;

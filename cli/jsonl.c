@@ -7,9 +7,9 @@
  * Other members are ignored, so lines can contain notes or the expected answer. Memory does not grow with the input:
  * filters are cached in a table of fixed size.
  */
-#include "cli.h"
-#include "raw.h"
-#include "replay.h"
+#include "cli/cli.h"
+#include "cli/log_record.h"
+#include "cli/replay.h"
 
 #include <jansson.h>
 
@@ -30,7 +30,7 @@ struct matcher {
     struct sf_schema *schema;
     struct sf_message *message;
     struct slot slots[N_SLOTS];
-    struct raw raw; /* the line, for its payload */
+    struct log_record record; /* the line, for its payload */
     const struct line *line;
 };
 
@@ -107,7 +107,7 @@ static enum cli_exit bind_attributes(struct matcher *matcher, json_t *object) {
 
 /* The payload is a text, or JSON as it is sent. */
 static enum cli_exit bind_payload(struct matcher *matcher, const json_t *object) {
-    const struct raw_value *payload = &matcher->raw.values[RAW_PAYLOAD];
+    const struct log_record_value *payload = &matcher->record.values[LOG_PAYLOAD];
     if (!payload->json.data && json_object_get(object, "payload")) {
         return bad_line(matcher->line, "the payload is nested too deeply");
     }
@@ -159,9 +159,9 @@ static enum cli_exit answer_object(struct matcher *matcher, json_t *object) {
 }
 
 /* Read the payload, and put a 0 in its place: jansson cannot read all that can be sent. */
-static enum cli_exit take_payload(struct raw *raw, const struct line *line) {
-    enum cli_exit result = raw_read(raw, line);
-    const struct sf_text payload = raw->values[RAW_PAYLOAD].json;
+static enum cli_exit take_payload(struct log_record *record, const struct line *line) {
+    enum cli_exit result = log_record_read(record, line);
+    const struct sf_text payload = record->values[LOG_PAYLOAD].json;
     if (payload.data) {
         size_t offset = (size_t)(payload.data - line->text);
         memset(line->text + offset, ' ', payload.bytes);
@@ -172,7 +172,7 @@ static enum cli_exit take_payload(struct raw *raw, const struct line *line) {
 
 static enum cli_exit answer_line(void *user, const struct line *line) {
     struct matcher *matcher = user;
-    enum cli_exit result = take_payload(&matcher->raw, line);
+    enum cli_exit result = take_payload(&matcher->record, line);
     if (result != CLI_OK) {
         return result;
     }
@@ -193,11 +193,11 @@ static enum cli_exit answer_line(void *user, const struct line *line) {
 enum cli_exit match_lines(const struct cli *cli, FILE *in) {
     struct matcher matcher = {.options = &cli->options, .schema = sf_schema_new()};
     matcher.message = matcher.schema ? sf_message_new(matcher.schema) : NULL;
-    enum cli_exit result = matcher.message ? raw_init(&matcher.raw) : out_of_memory();
+    enum cli_exit result = matcher.message ? log_record_init(&matcher.record) : out_of_memory();
     if (result == CLI_OK) {
         result = read_lines(in, answer_line, &matcher);
     }
-    raw_deinit(&matcher.raw);
+    log_record_deinit(&matcher.record);
     sf_message_free(matcher.message);
     for (size_t i = 0; i < N_SLOTS; i++) {
         empty_slot(&matcher.slots[i]);

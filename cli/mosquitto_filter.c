@@ -2,8 +2,10 @@
  *
  * mosquitto_filter makes the filter language available on the command line, with the same engine as the broker. This
  * file reads the command line. */
-#include "cli.h"
-#include "settings.h"
+#include "cli/cli.h"
+
+#include "config/settings.h"
+#include "util/parse_number.h"
 
 #include <getopt.h>
 #include <stdlib.h>

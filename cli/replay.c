@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "replay.h"
+#include "cli/replay.h"
 
-#include "buffer.h"
-#include "hash.h"
-#include "options.h"
+#include "filter/base/buffer.h"
+#include "filter/base/hash.h"
+#include "filter/host.h"
 
 #include <stddef.h>
 #include <stdlib.h>
@@ -46,7 +46,7 @@ static bool parse_time(const char *text, uint64_t *ms_out) {
 }
 
 /* When a message came. Without a time stamp it is now. False: the time stamp is something else. */
-static bool read_time(const struct raw_value *stamp, uint64_t *ms_out) {
+static bool read_time(const struct log_record_value *stamp, uint64_t *ms_out) {
     char text[64] = {0};
     if (stamp->json.data) {
         memcpy(text, stamp->text.data, stamp->text.bytes < sizeof text ? stamp->text.bytes : 0);
@@ -117,10 +117,10 @@ static void go_to_end(struct edit *edit, struct sf_text container) {
 }
 
 /* Add the User Property silent where mosquitto_sub prints it. */
-static void add_silence(struct edit *edit, const struct raw *raw, unsigned seconds) {
-    const struct sf_text list = raw->values[RAW_USER_PROPERTIES].json;
-    const struct sf_text properties = raw->values[RAW_PROPERTIES].json;
-    const struct sf_text topic = raw->values[RAW_TOPIC].json;
+static void add_silence(struct edit *edit, const struct log_record *record, unsigned seconds) {
+    const struct sf_text list = record->values[LOG_USER_PROPERTIES].json;
+    const struct sf_text properties = record->values[LOG_PROPERTIES].json;
+    const struct sf_text topic = record->values[LOG_TOPIC].json;
     if (is_container(list)) {
         bool is_object = list.data[0] == '{'; /* mosquitto_sub 2.0 */
         go_to_end(edit, list);
@@ -167,17 +167,17 @@ static void add_escaped(void *user, const char *text, size_t bytes) {
 struct own {
     const struct replay *replay;
     const struct line *line;
-    const struct raw *raw;
+    const struct log_record *record;
     struct sf_message *message;
 };
 
 /* Put the value of get: in the place of the payload. Returns the number of edits. */
 static size_t edit_payload(const struct own *own, struct edit edits[2]) {
-    const struct sf_text payload = own->raw->values[RAW_PAYLOAD].json;
-    const struct sf_text topic = own->raw->values[RAW_TOPIC].json;
+    const struct sf_text payload = own->record->values[LOG_PAYLOAD].json;
+    const struct sf_text topic = own->record->values[LOG_TOPIC].json;
     struct value value = {.json = &edits[0].new};
     edits[0].old = payload.data ? payload : (struct sf_text){topic.data + topic.bytes, 0};
-    edits[1].old = own->raw->values[RAW_PAYLOAD_BYTES].json;
+    edits[1].old = own->record->values[LOG_PAYLOAD_BYTES].json;
     sf_buffer_add_string(value.json, payload.data ? "\"" : ",\"payload\":\"");
     if (sf_write_payload(own->replay->filter, own->message, add_escaped, &value) !=
         SF_CONTENT_TEXT) {
@@ -196,7 +196,7 @@ static char *copy_line(const struct own *own, uint32_t silent_s) {
     struct edit edits[3] = {{.new.arena = &arena}, {.new.arena = &arena}, {.new.arena = &arena}};
     size_t n_edits = 0;
     if (silent_s > 0) {
-        add_silence(&edits[n_edits++], own->raw, silent_s);
+        add_silence(&edits[n_edits++], own->record, silent_s);
     }
     n_edits += edit_payload(own, edits + n_edits);
     char *copy = copy_with(own->line, edits, n_edits);
@@ -204,7 +204,7 @@ static char *copy_line(const struct own *own, uint32_t silent_s) {
     return copy;
 }
 
-/* ---- the host of a recall -------------------------------------------------------------------------------------- */
+/* ---- the host of a throttle -------------------------------------------------------------------------------------- */
 
 static void *copy_waiting(const void *user) {
     const struct own *own = user;
@@ -227,26 +227,26 @@ static enum cli_exit print_copy(struct replay *replay, char *text) {
 /* Print what is due until `now_ms`, each message at its time. */
 static enum cli_exit print_due(struct replay *replay, uint64_t now_ms) {
     enum cli_exit result = CLI_OK;
-    for (uint64_t next; result == CLI_OK && (next = recall_next_ms(replay->recall)) <= now_ms &&
-                        next != RECALL_NEVER;) {
-        char *text = recall_due(replay->recall, next);
+    for (uint64_t next; result == CLI_OK && (next = throttle_next_ms(replay->throttle)) <= now_ms &&
+                        next != THROTTLE_NEVER;) {
+        char *text = throttle_due(replay->throttle, next);
         result = text ? print_copy(replay, text) : CLI_OK;
     }
     return result;
 }
 
-enum cli_exit replay_line(struct replay *replay, const struct line *line, const struct raw *raw,
-                          struct sf_message *message) {
+enum cli_exit replay_line(struct replay *replay, const struct line *line,
+                          const struct log_record *record, struct sf_message *message) {
     uint64_t now_ms = 0;
-    if (!read_time(&raw->values[RAW_TIME], &now_ms)) {
+    if (!read_time(&record->values[LOG_TIME], &now_ms)) {
         return CLI_DATA;
     }
     replay->now_ms = now_ms > replay->now_ms ? now_ms : replay->now_ms;
     enum cli_exit result = print_due(replay, replay->now_ms);
-    const struct sf_text topic = raw->values[RAW_TOPIC].text;
-    const struct sf_text payload = raw_payload(raw);
-    const struct own own = {replay, line, raw, message};
-    struct recall_message offered = {
+    const struct sf_text topic = record->values[LOG_TOPIC].text;
+    const struct sf_text payload = log_record_payload(record);
+    const struct own own = {replay, line, record, message};
+    struct throttle_message offered = {
         .topic = topic.data,
         .topic_bytes = topic.bytes,
         .payload = payload.data,
@@ -256,14 +256,14 @@ enum cli_exit replay_line(struct replay *replay, const struct line *line, const 
     };
     enum sf_truth truth = sf_eval(replay->filter, message);
     if (result == CLI_OK &&
-        recall_take(replay->recall, &offered, truth, replay->now_ms) == RECALL_DELIVER) {
+        throttle_take(replay->throttle, &offered, truth, replay->now_ms) == THROTTLE_DELIVER) {
         result = print_copy(replay, copy_line(&own, 0));
     }
     return result;
 }
 
 enum cli_exit replay_finish(struct replay *replay) {
-    return sf_filter_delivery(replay->filter)->every_s > 0 ? print_due(replay, RECALL_NEVER)
+    return sf_filter_delivery(replay->filter)->every_s > 0 ? print_due(replay, THROTTLE_NEVER)
                                                            : CLI_OK;
 }
 
@@ -275,12 +275,12 @@ bool replay_begin(struct replay *replay, struct sf_filter *filter) {
     };
     replay->host.all = replay->budget;
     sf_hash_make_key(replay->host.key);
-    replay->recall = recall_new(filter, &replay->host, &replay->budget);
-    return replay->recall != NULL;
+    replay->throttle = throttle_new(filter, &replay->host, &replay->budget);
+    return replay->throttle != NULL;
 }
 
 void replay_end(struct replay *replay) {
-    recall_free(replay->recall);
+    throttle_free(replay->throttle);
 }
 
 /* ---- match ----------------------------------------------------------------------------------------------------- */
@@ -291,20 +291,20 @@ static void *copy_nothing(const void *own) {
 }
 
 /* What happens to the first message of a topic. */
-static enum recall_answer offer(struct sf_filter *filter, struct sf_message *message) {
+static enum throttle_answer offer(struct sf_filter *filter, struct sf_message *message) {
     struct replay replay;
-    struct recall_message offered = {.topic = "", .payload = "", .content = message};
-    enum recall_answer answer = RECALL_DELIVER;
+    struct throttle_message offered = {.topic = "", .payload = "", .content = message};
+    enum throttle_answer answer = THROTTLE_DELIVER;
     if (sf_filter_delivery(filter) && replay_begin(&replay, filter)) {
         replay.host.copy = copy_nothing;
-        answer = recall_take(replay.recall, &offered, SF_TRUE, 0);
+        answer = throttle_take(replay.throttle, &offered, SF_TRUE, 0);
         replay_end(&replay);
     }
     return answer;
 }
 
 bool options_allow(struct sf_filter *filter, struct sf_message *message) {
-    return offer(filter, message) != RECALL_DROP;
+    return offer(filter, message) != THROTTLE_DROP;
 }
 
 /* Count the bytes, too. */
@@ -315,12 +315,12 @@ static void print_part(void *user, const char *text, size_t bytes) {
 }
 
 void print_options(struct sf_filter *filter, struct sf_message *message) {
-    enum recall_answer answer = offer(filter, message);
-    if (answer == RECALL_DROP) {
+    enum throttle_answer answer = offer(filter, message);
+    if (answer == THROTTLE_DROP) {
         puts("the message has none of the fields that the options need");
         return;
     }
-    if (answer == RECALL_WAIT) {
+    if (answer == THROTTLE_WAIT) {
         puts("it arrives when the time of the options is over");
     }
     const struct sf_delivery *delivery = sf_filter_delivery(filter);

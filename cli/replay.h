@@ -4,15 +4,15 @@
 #ifndef CLI_REPLAY_H
 #define CLI_REPLAY_H
 
-#include "cli.h"
-#include "raw.h"
-#include "recall.h"
+#include "cli/cli.h"
+#include "cli/log_record.h"
+#include "throttle/throttle.h"
 
 struct replay {
     const struct sf_filter *filter; /* has options */
-    struct recall *recall;
-    struct recall_host host;
-    struct recall_budget budget;
+    struct throttle *throttle;
+    struct throttle_host host;
+    struct throttle_budget budget;
     uint64_t now_ms;
     bool has_printed;
 };
@@ -22,8 +22,8 @@ bool replay_begin(struct replay *replay, struct sf_filter *filter);
 
 /* A line of the log. `message` is bound to `raw`, which has read it. CLI_DATA: its time cannot be read, which was not
  * reported. */
-enum cli_exit replay_line(struct replay *replay, const struct line *line, const struct raw *raw,
-                          struct sf_message *message);
+enum cli_exit replay_line(struct replay *replay, const struct line *line,
+                          const struct log_record *record, struct sf_message *message);
 
 /* The end of the log: print what still waits for every:. */
 enum cli_exit replay_finish(struct replay *replay);

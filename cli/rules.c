@@ -3,16 +3,16 @@
  * The command rules: whether the rules in a config_file of the plugin allow a client to read or write a message, and
  * which rule decides; or which filter its "subscriptions" give to a client. Without a topic it only checks the file, with its
  * settings, as the broker does. */
-#include "cli.h"
-#include "settings.h"
-#include "topics.h"
+#include "cli/cli.h"
+#include "config/settings.h"
+#include "util/topics.h"
 
 #include <string.h>
 
 /* What a config_file has beside settings. */
 struct content {
     struct rules *rules;
-    struct gifts *gifts;
+    struct default_filters *default_filters;
     bool is_on; /* new subscriptions can have filters (option enabled) */
 };
 
@@ -27,7 +27,8 @@ static bool load(char *path, struct content *content) {
     struct live_settings live = settings.live;
     settings.config_file = path;
     settings.may_wait = true;
-    bool good = settings_read_file(&settings, &live, &content->rules, &content->gifts, error);
+    bool good =
+        settings_read_file(&settings, &live, &content->rules, &content->default_filters, error);
     if (!good) {
         complain("%s", error);
     }
@@ -47,18 +48,19 @@ static void print_notes(const char *kind, const char *name, const char *topic,
 
 static void print_summary(const struct content *content) {
     const struct rules *rules = content->rules;
-    const struct gifts *gifts = content->gifts;
+    const struct default_filters *default_filters = content->default_filters;
     for (size_t i = 0; i < rules->n; i++) {
         const struct rule *rule = &rules->list[i];
         print_notes("rule", rule->name, rule->topic, rule->notes);
     }
-    for (size_t i = 0; i < gifts->n; i++) {
-        const struct gift *gift = &gifts->list[i];
-        print_notes("subscription", gift->name, gift->topic, gift->notes);
+    for (size_t i = 0; i < default_filters->n; i++) {
+        const struct default_filter *default_filter = &default_filters->list[i];
+        print_notes("subscription", default_filter->name, default_filter->topic,
+                    default_filter->notes);
     }
     printf("valid, %zu rule%s", rules->n, rules->n == 1 ? "" : "s");
-    if (gifts->n > 0) {
-        printf(", %zu subscription%s", gifts->n, gifts->n == 1 ? "" : "s");
+    if (default_filters->n > 0) {
+        printf(", %zu subscription%s", default_filters->n, default_filters->n == 1 ? "" : "s");
     }
     puts("");
 }
@@ -138,21 +140,22 @@ static enum cli_exit decide_message(struct rules *rules, const struct cli *cli) 
 /* ---- one subscription ---- */
 
 /* Why an entry is for a subscription, or why it is not. Nothing, if they have no topic in common. */
-static enum cli_exit explain_gift(const struct gifts *gifts, const struct gift *gift,
-                                  const char *topic) {
-    if (!topic_filters_overlap(topic, gift->topic)) {
+static enum cli_exit explain_default_filter(const struct default_filters *default_filters,
+                                            const struct default_filter *default_filter,
+                                            const char *topic) {
+    if (!topic_filters_overlap(topic, default_filter->topic)) {
         return CLI_OK;
     }
-    if (!topic_filter_is_within(topic, gift->topic)) {
-        printf("%s: not for %s, which has other topics than %s too\n", gift->name, topic,
-               gift->topic);
+    if (!topic_filter_is_within(topic, default_filter->topic)) {
+        printf("%s: not for %s, which has other topics than %s too\n", default_filter->name, topic,
+               default_filter->topic);
         return CLI_OK;
     }
-    if (!gift->for_client) {
-        printf("%s: for every client\n", gift->name);
+    if (!default_filter->for_client) {
+        printf("%s: for every client\n", default_filter->name);
         return CLI_OK;
     }
-    return explain(gift->name, gift->for_client, gifts->client);
+    return explain(default_filter->name, default_filter->for_client, default_filters->client);
 }
 
 /* Why a subscription string gets no filter, whatever the entries say. NULL: they decide. */
@@ -165,7 +168,7 @@ static const char *exception(const char *subscription, bool is_on) {
 }
 
 static enum cli_exit decide_subscription(const struct content *content, const struct cli *cli) {
-    const struct gifts *gifts = content->gifts;
+    const struct default_filters *default_filters = content->default_filters;
     const char *topic = cli->subscribe;
     const char *why = exception(topic, content->is_on);
     if (why) {
@@ -176,13 +179,15 @@ static enum cli_exit decide_subscription(const struct content *content, const st
         complain("--subscribe: '%s' is not a topic filter such as sensors/+/temperature", topic);
         return CLI_USAGE;
     }
-    const struct gift *found =
-        gifts_find(gifts, topic, cli->username, cli->clientid ? cli->clientid : "");
-    const struct gift *end = found ? found + 1 : gifts->list + gifts->n;
+    const struct default_filter *found = default_filters_find(default_filters, topic, cli->username,
+                                                              cli->clientid ? cli->clientid : "");
+    const struct default_filter *end =
+        found ? found + 1 : default_filters->list + default_filters->n;
     puts(found && found->filter ? sf_filter_text(found->filter, NULL) : "no filter is given");
     enum cli_exit result = CLI_OK;
-    for (const struct gift *gift = gifts->list; gift < end && result == CLI_OK; gift++) {
-        result = explain_gift(gifts, gift, topic);
+    for (const struct default_filter *default_filter = default_filters->list;
+         default_filter < end && result == CLI_OK; default_filter++) {
+        result = explain_default_filter(default_filters, default_filter, topic);
     }
     return result == CLI_OK && !(found && found->filter) ? CLI_NO : result;
 }
@@ -201,6 +206,6 @@ enum cli_exit command_rules(const struct cli *cli) {
         print_summary(&content);
     }
     rules_free(content.rules);
-    gifts_free(content.gifts);
+    default_filters_free(content.default_filters);
     return result;
 }

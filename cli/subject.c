@@ -2,9 +2,9 @@
  *
  * Compiles the first argument of a command: an expression, or a whole subscription string. Errors are shown with a
  * caret. */
-#include "cli.h"
-#include "subscription.h"
-#include "utf8.h"
+#include "cli/cli.h"
+#include "filter/base/subscription.h"
+#include "filter/base/utf8.h"
 
 #include <stdlib.h>
 #include <string.h>

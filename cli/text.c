@@ -5,8 +5,8 @@
  * shown, and the caret is in the right place. */
 #define _XOPEN_SOURCE 700
 
-#include "cli.h"
-#include "visible.h"
+#include "cli/cli.h"
+#include "filter/base/visible.h"
 
 #include <locale.h>
 #include <stdarg.h>

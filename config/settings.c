@@ -2,11 +2,11 @@
  *
  * settings: one row for each option: its name, what it takes, how it is read, and where it is kept.
  */
-#include "settings_internal.h"
+#include "config/settings_internal.h"
 
-#include "attributes.h"
-#include "log_text.h"
-#include "subfilter.h"
+#include "filter/subfilter.h"
+#include "util/log_text.h"
+#include "util/parse_number.h"
 
 #include <errno.h>
 #include <stddef.h>

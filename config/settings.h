@@ -9,9 +9,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "gifts.h"
-#include "rules.h"
-#include "subfilter.h"
+#include "config/default_filters.h"
+#include "config/rules.h"
+#include "filter/subfilter.h"
 
 #include <jansson.h>
 
@@ -71,11 +71,12 @@ struct sf_options settings_compile_options(const struct settings *settings);
 /* The same for a filter that the operator wrote: what clients may use does not limit it. */
 struct sf_options settings_operator_options(const struct settings *settings);
 
-/* Apply the settings in settings->config_file to `live`, and read its rules and gifts. These are new; free them with
- * rules_free and gifts_free. false: `live` is unchanged, both are NULL, and `error` names the file and the key or entry, and
+/* Apply the settings in settings->config_file to `live`, and read its rules and default filters. These are new; free them with
+ * rules_free and default_filters_free. false: `live` is unchanged, both are NULL, and `error` names the file and the key or entry, and
  * says what is wrong. */
 bool settings_read_file(const struct settings *settings, struct live_settings *live, struct rules **rules_out,
-                        struct gifts **gifts_out, char error[SETTINGS_ERROR_BYTES]) __attribute__((warn_unused_result));
+                        struct default_filters **default_filters_out, char error[SETTINGS_ERROR_BYTES])
+    __attribute__((warn_unused_result));
 
 /* Read a list of dialects with commas, in any letter case. false: it has something else. */
 bool settings_read_dialects(const char *text, unsigned *dialects_out) __attribute__((warn_unused_result));

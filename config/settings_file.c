@@ -3,12 +3,12 @@
  * settings_file: the JSON file with settings that is read again on SIGHUP. Values are converted to the text that
  * mosquitto.conf would have, so both use the same table of options.
  */
-#include "settings_internal.h"
+#include "config/settings_internal.h"
 
-#include "json_text.h"
-#include "log_text.h"
-#include "read_file.h"
-#include "write_file.h"
+#include "util/json_text.h"
+#include "util/log_text.h"
+#include "util/read_file.h"
+#include "util/write_file.h"
 
 #include <jansson.h>
 
@@ -18,9 +18,9 @@
 #include <string.h>
 #include <strings.h>
 
-#define RULES   "rules"
-#define GIFTS   "subscriptions"
-#define COMMENT "comment" /* says anything, here and in each rule */
+#define RULES           "rules"
+#define DEFAULT_FILTERS "subscriptions"
+#define COMMENT         "comment" /* says anything, here and in each rule */
 
 enum { VALUE_BYTES = 64 };
 
@@ -145,7 +145,7 @@ static bool read_members(struct settings *settings, json_t *object, char error[S
     const char *key;
     json_t *value;
     json_object_foreach(object, key, value) {
-        bool is_setting = strcmp(key, RULES) != 0 && strcmp(key, GIFTS) != 0 && strcmp(key, COMMENT) != 0;
+        bool is_setting = strcmp(key, RULES) != 0 && strcmp(key, DEFAULT_FILTERS) != 0 && strcmp(key, COMMENT) != 0;
         if (is_setting && !read_member(settings, key, value, error)) {
             return false;
         }
@@ -153,33 +153,35 @@ static bool read_members(struct settings *settings, json_t *object, char error[S
     return true;
 }
 
-/* Read the rules and gifts. false: `error` says why. */
+/* Read the rules and default filters. false: `error` says why. */
 static bool read_lists(const struct settings *settings, const json_t *object, struct rules **rules_out,
-                       struct gifts **gifts_out, char error[SETTINGS_ERROR_BYTES]) {
+                       struct default_filters **default_filters_out, char error[SETTINGS_ERROR_BYTES]) {
     char why[RULES_ERROR_BYTES];
     const struct sf_options options = settings_operator_options(settings);
     struct rules *rules = rules_read(json_object_get(object, RULES), settings->max_payload_bytes, why);
-    struct gifts *gifts =
-        rules == NULL ? NULL : gifts_read(json_object_get(object, GIFTS), &options, settings->max_payload_bytes, why);
-    if (gifts == NULL) {
+    struct default_filters *default_filters = rules == NULL
+                                                  ? NULL
+                                                  : default_filters_read(json_object_get(object, DEFAULT_FILTERS),
+                                                                         &options, settings->max_payload_bytes, why);
+    if (default_filters == NULL) {
         rules_free(rules);
         snprintf(error, SETTINGS_ERROR_BYTES, "config_file '%s': %s", settings->config_file, why);
         return false;
     }
     *rules_out = rules;
-    *gifts_out = gifts;
+    *default_filters_out = default_filters;
     return true;
 }
 
 bool settings_read_file(const struct settings *settings, struct live_settings *live, struct rules **rules_out,
-                        struct gifts **gifts_out, char error[SETTINGS_ERROR_BYTES]) {
+                        struct default_filters **default_filters_out, char error[SETTINGS_ERROR_BYTES]) {
     struct settings changed = *settings;
     changed.live = *live;
     *rules_out = NULL;
-    *gifts_out = NULL;
+    *default_filters_out = NULL;
     json_t *object = parse_file(settings, error);
     bool done = object != NULL && read_members(&changed, object, error) &&
-                read_lists(settings, object, rules_out, gifts_out, error);
+                read_lists(settings, object, rules_out, default_filters_out, error);
     json_decref(object);
     if (done) {
         *live = changed.live;
@@ -191,10 +193,10 @@ bool settings_read_file(const struct settings *settings, struct live_settings *l
 static bool is_good_file(const struct settings *settings, char error[SETTINGS_ERROR_BYTES]) {
     struct live_settings ignored = settings->live;
     struct rules *rules = NULL;
-    struct gifts *gifts = NULL;
-    bool good = settings_read_file(settings, &ignored, &rules, &gifts, error);
+    struct default_filters *default_filters = NULL;
+    bool good = settings_read_file(settings, &ignored, &rules, &default_filters, error);
     rules_free(rules);
-    gifts_free(gifts);
+    default_filters_free(default_filters);
     return good;
 }
 

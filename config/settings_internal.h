@@ -5,7 +5,7 @@
 #ifndef CONFIG_SETTINGS_INTERNAL_H
 #define CONFIG_SETTINGS_INTERNAL_H
 
-#include "settings.h"
+#include "config/settings.h"
 
 /* Whether config_file can contain an option, and as what kind of JSON value. */
 enum option_kind {

@@ -2,70 +2,64 @@
 #
 # The engine: a library that knows nothing of Mosquitto. It reads JSON itself.
 #
-#   subfilter_inc   where subfilter.h is
+#   subfilter_inc   where subfilter.h is, for programs that include it as it is installed
 #   subfilter_dep   the static library, for the plugin, the command line and the tests
 
 subfilter_inc = include_directories('.')
 subfilter_version = meson.project_version()
 
 subfilter_sources = files(
-    # filters and schemas: sf_compile, sf_eval
-    'filter.c',
-    'schema.c',
-    'subscription.c',
-    # from text to tree
-    'ast.c',
-    'canonical.c',
-    'check.c',
-    'lexer.c',
-    'name.c',
-    'operator.c',
-    'options.c',
-    'options_text.c',
-    'parse.c',
-    'parse_kv.c',
-    'parse_sql.c',
-    'parse_tag.c',
-    # from tree to program
-    'compile.c',
-    'emit.c',
-    'program.c',
-    'set.c',
-    # a program and a message give a truth
-    'eval.c',
-    'eval_steps.c',
-    'function.c',
-    'like.c',
-    # what filters read in messages
-    'elements.c',
-    'field.c',
-    'get.c',
-    'json.c',
-    'json_fault.c',
-    'json_scan.c',
-    'message.c',
-    'message_read.c',
-    'number.c',
-    'path.c',
-    # for people, and for rules
-    'explain.c',
-    'listing.c',
-    'missing.c',
-    'notes.c',
-    'simplify.c',
-    # texts and memory
-    'arena.c',
-    'buffer.c',
-    'error.c',
-    'escape.c',
-    'hash.c',
-    'intern.c',
-    'utf8.c',
-    'visible.c',
+    'base/arena.c',
+    'base/buffer.c',
+    'base/error.c',
+    'base/escape.c',
+    'base/hash.c',
+    'base/intern.c',
+    'base/like.c',
+    'base/name.c',
+    'base/number.c',
+    'base/subscription.c',
+    'base/utf8.c',
+    'base/visible.c',
+    'json/json.c',
+    'json/json_fault.c',
+    'json/json_scan.c',
+    'json/path.c',
+    'model/ast.c',
+    'model/field.c',
+    'model/function.c',
+    'model/operator.c',
+    'model/schema.c',
+    'parse/canonical.c',
+    'parse/check.c',
+    'parse/lexer.c',
+    'parse/options.c',
+    'parse/options_text.c',
+    'parse/parse.c',
+    'parse/parse_kv.c',
+    'parse/parse_sql.c',
+    'parse/parse_tag.c',
+    'compile/compile.c',
+    'compile/emit.c',
+    'compile/program.c',
+    'compile/set.c',
+    'eval/elements.c',
+    'eval/eval.c',
+    'eval/eval_steps.c',
+    'eval/filter.c',
+    'eval/message.c',
+    'eval/message_read.c',
+    'eval/projection.c',
+    'explain/explain.c',
+    'explain/listing.c',
+    'explain/notes.c',
+    'explain/simplify.c',
+    'explain/suggest.c',
 )
 
 subfilter_both = both_libraries('subfilter', subfilter_sources,
     c_args: ['-DSF_VERSION="@0@"'.format(subfilter_version)],
+    include_directories: root_inc,
     gnu_symbol_visibility: 'hidden', # but for what subfilter.h marks SF_PUBLIC
     version: subfilter_version,
     soversion: '1',
@@ -78,7 +72,7 @@ subfilter_shared = subfilter_both.get_shared_lib()
 subfilter_dep = declare_dependency(
     link_with: subfilter_static,
     link_args: cc.get_supported_link_arguments('-Wl,--exclude-libs,libsubfilter.a'),
-    include_directories: subfilter_inc,
+    include_directories: root_inc,
 )
 
 install_headers('subfilter.h')

@@ -1,41 +1,130 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Dependencies point downward, as docs/architecture.md says: no module of the plugin needs itself through others, and no folder
-needs one above it. The files that the page names exist."""
+"""Folders are layers (docs/architecture.md). Checks every include of the product against the table, and the symbols of
+the object files in the build folder that the argument names."""
+import json
 import re
+import subprocess
 import sys
+from collections.abc import Iterator
 from graphlib import CycleError, TopologicalSorter
 from pathlib import Path
+from posixpath import dirname, splitext
 
 ROOT = Path(__file__).resolve().parent.parent
-FOLDERS = ['filter', 'recall', 'rules', 'config', 'plugin']  # each may use those before it
+NOT_PRODUCT = ('bench', 'build', 'debian', 'examples', 'obj-', 'tests', '.')
+MOSQUITTO = '<mosquitto>'
 
 
-def includes(file: Path) -> set[str]:
-    return set(re.findall(r'^#include "(?:.*/)?(\w+)\.h"', file.read_text(encoding='utf-8'), flags=re.MULTILINE))
+def stack(folders: list[str], below: list[str]) -> dict[str, list[str]]:
+    """Each folder may use those before it."""
+    return {folder: below + folders[:place] for place, folder in enumerate(folders)}
 
 
-def main() -> int:
-    wrong = []
-    sources = {folder: sorted((ROOT / folder).rglob('*.[ch]')) for folder in FOLDERS}
-    headers = {folder: {file.stem for file in files if file.suffix == '.h'} for folder, files in sources.items()}
+ENGINE = ['filter', 'filter/base']  # filter/ itself has only subfilter.h and host.h
+SHARED = ENGINE + ['util', 'throttle', 'formats', 'config', 'dryrun']
+
+# What a folder may use beside its own files.
+LAYERS = {
+    'filter': ['filter/base'],
+    **stack(['filter/base', 'filter/json', 'filter/model', 'filter/parse', 'filter/compile', 'filter/eval',
+             'filter/explain'], ['filter']),
+    'util': ENGINE,
+    'throttle': ENGINE,
+    'formats': ENGINE + ['util'],
+    'config': ENGINE + ['util', 'formats'],
+    'dryrun': ENGINE + ['util', 'throttle', 'formats'],
+    **stack(['plugin/broker', 'plugin/store', 'plugin/access', 'plugin/report', 'plugin/deliver', 'plugin/subscribe',
+             'plugin/admin', 'plugin'], SHARED + [MOSQUITTO]),
+    'cli': SHARED + ['filter/json'],
+}
+
+WRONG_INCLUDES = [
+    ('plugin/store/store.c', '"plugin/admin/control.h"'),
+    ('config/settings.c', '"plugin/report/note_queue.h"'),
+    ('config/settings.c', '"../plugin/report/note_queue.h"'),
+    ('config/settings.c', '"config/../plugin/report/note_queue.h"'),
+    ('config/settings.c', '"settings.h"'),
+    ('config/settings.c', '<mosquitto/broker.h>'),
+    ('cli/grep.c', '"plugin/store/store.h"'),
+    ('cli/grep.c', '<plugin/store/store.h>'),
+    ('util/map.c', '"filter/parse/lexer.h"'),
+    ('plugin/plugin.c', '"filter/eval/message.h"'),
+    ('filter/parse/parse.c', '"filter/eval/elements.h"'),
+    ('filter/base/hash.c', '"util/map.h"'),
+    ('throttle/throttle.c', '"config/settings.h"'),
+    ('unlisted/file.c', '"filter/subfilter.h"'),
+]
+
+
+def may_use(file: str, folder: str) -> bool:
+    return dirname(file) in LAYERS and folder in [dirname(file), *LAYERS[dirname(file)]]
+
+
+def may_include(file: str, header: str) -> bool:
+    """`header` has its quotes or angle brackets."""
+    if header.startswith(('<mosquitto', '<mqtt_protocol')):
+        return may_use(file, MOSQUITTO)
+    if header.startswith('<'):
+        return not (ROOT / header[1:-1]).exists()
+    return may_use(file, dirname(header[1:-1]))
+
+
+def check_includes(sources: dict[str, str]) -> Iterator[str]:
     modules: dict[str, set[str]] = {}
-    for place, folder in enumerate(FOLDERS):
-        below = set().union(*(headers[name] for name in FOLDERS[:place + 1]))
-        for file in sources[folder]:
-            above = set().union(*headers.values()) - below
-            wrong += [f'{file.relative_to(ROOT)} includes {name}.h of a folder above' for name in includes(file) & above]
-            if folder == 'plugin':
-                modules.setdefault(file.stem, set()).update(includes(file) & headers[folder] - {file.stem})
+    for file, text in sources.items():
+        if dirname(file) not in LAYERS or (dirname(file) == 'filter' and Path(file).stem not in ('subfilter', 'host')):
+            yield f'{file} is in no layer of tests/architecture.py'
+        for header in re.findall(r'^\s*#\s*include\s*(\S+)', text, flags=re.MULTILINE):
+            if not may_include(file, header):
+                yield f'{file} must not include {header}'
+            module, used = splitext(file)[0], splitext(header[1:-1])[0]
+            if file.startswith('plugin/') and used != module:
+                modules.setdefault(module, set()).add(used)
     try:
         TopologicalSorter(modules).prepare()
     except CycleError as error:
-        wrong.append(f'a circle in plugin/: {" <- ".join(error.args[1])}')
+        yield f'a cycle: {" <- ".join(error.args[1])}'
+
+
+def check_symbols(sources: dict[str, str], build: Path) -> Iterator[str]:
+    """Finds a function that is declared in one layer and defined in a higher one."""
+    defined, used = {}, []
+    for unit in json.loads((build / 'compile_commands.json').read_text(encoding='utf-8')):
+        file = str((build / unit['file']).resolve()).removeprefix(f'{ROOT}/')
+        if file in sources and not unit['output'].startswith(NOT_PRODUCT) and (build / unit['output']).exists():
+            for line in subprocess.check_output(['nm', '-gP', build / unit['output']], text=True).splitlines():
+                symbol, kind = line.split()[:2]
+                if kind in 'Uwv':
+                    used.append((file, symbol))
+                else:
+                    defined[symbol] = file
+    if not used:
+        yield f'{build} has no object files'
+    public = set(re.findall(r'(sf_\w+)\(', sources['filter/subfilter.h'] + sources['filter/host.h']))
+    for file, symbol in used:
+        if symbol in defined and symbol not in public and not may_use(file, dirname(defined[symbol])):
+            yield f'{file} must not use {symbol} of {defined[symbol]}'
+
+
+def check_page(sources: dict[str, str]) -> Iterator[str]:
     page = (ROOT / 'docs/architecture.md').read_text(encoding='utf-8')
-    files = re.findall(r'`((?:cli|config|filter|plugin|recall|rules|tests|web)/[\w/.]+\.\w+)`', page)
-    wrong += [f'docs/architecture.md names {file}' for file in files if not (ROOT / file).exists()]
+    for file in re.findall(r'`(\w+/[\w/.]+\.\w+)`', page):
+        if not (ROOT / file).exists():
+            yield f'docs/architecture.md names {file}, which does not exist'
+    for folder in sorted({dirname(file) for file in sources}):
+        if not re.search(rf'^ +{Path(folder).name}/ ', page, flags=re.MULTILINE):
+            yield f'the tree in docs/architecture.md lacks {folder}/'
+
+
+def main() -> int:
+    sources = {str(file.relative_to(ROOT)): file.read_text(encoding='utf-8')
+               for top in ROOT.iterdir() if top.is_dir() and not top.name.startswith(NOT_PRODUCT)
+               for file in top.rglob('*.[ch]')}
+    wrong = [f'the table allows {header} in {file}' for file, header in WRONG_INCLUDES if may_include(file, header)]
+    wrong += [*check_includes(sources), *check_symbols(sources, Path(sys.argv[1])), *check_page(sources)]
     print(*wrong, sep='\n')
-    return 1 if wrong or len(files) < 10 or len(modules) < 10 else 0
+    return 1 if wrong else 0
 
 
 if __name__ == '__main__':

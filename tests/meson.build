@@ -31,12 +31,13 @@ subdir('support')
 subdir('filter')
 subdir('released')
 subdir('cli')
-subdir('recall')
+subdir('throttle')
 if fs.exists('fuzz/meson.build')
     subdir('fuzz')
 endif
 if get_option('plugin')
-    subdir('rules')
+    subdir('util')
+    subdir('config')
     subdir('plugin')
     subdir('broker')
     subdir('twin')
@@ -64,10 +65,15 @@ if get_option('plugin') and get_option('b_sanitize') == 'none'
     endforeach
 endif
 
-# These only read sources. But for a test that depends on nothing, meson builds everything.
-foreach name : ['links', 'architecture']
-    test(name, import('python').find_installation('python3'), args: files(name + '.py'), depends: subfilter_static, suite: 'unit')
-endforeach
+# It only reads sources. But for a test that depends on nothing, meson builds everything.
+test('links', import('python').find_installation('python3'), args: files('links.py'), depends: subfilter_static, suite: 'unit')
+
+test('architecture', import('python').find_installation('python3'),
+    args: [files('architecture.py'), meson.project_build_root()],
+    depends: [subfilter_static, get_variable('plugin_module', []), get_variable('cli_exe', [])],
+    suite: 'unit',
+    timeout: 120,
+)
 
 # The manuals are made only where scdoc is.
 if get_option('plugin') and get_option('cli') and find_program('scdoc', required: false).found()

@@ -4,14 +4,14 @@
  * schema, so it does not affect the filters of clients. If the commands of a message take too long, the rest waits for
  * the next TICK, and so do later messages.
  */
-#include "control.h"
+#include "plugin/admin/control.h"
 
-#include "broker.h"
-#include "clock.h"
-#include "control_try.h"
-#include "filter_list.h"
-#include "json_text.h"
-#include "log.h"
+#include "plugin/admin/control_try.h"
+#include "plugin/admin/filter_list.h"
+#include "plugin/broker/broker.h"
+#include "plugin/broker/log.h"
+#include "util/clock.h"
+#include "util/json_text.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -52,8 +52,8 @@ static void forget_list(struct batch *batch) {
 /* NULL with batch->list: it is not ready yet. */
 static json_t *list_filters(struct batch *batch, json_t *command, const char **error) {
     if (batch->list == NULL) {
-        batch->list =
-            filter_list_new(batch->control->subscriptions, batch->control->status.given, command, batch->room, error);
+        batch->list = filter_list_new(batch->control->subscriptions, batch->control->status.defaults, command,
+                                      batch->room, error);
         if (batch->list == NULL) {
             return NULL;
         }
@@ -96,7 +96,7 @@ static json_t *list_refused(struct batch *batch, json_t *command, const char **e
 /* The newest first. */
 static json_t *list_notes(struct batch *batch, json_t *command, const char **error) {
     (void)command, (void)error;
-    const struct notes *notes = batch->control->status.notes;
+    const struct note_queue *notes = batch->control->status.notes;
     json_t *items = json_array();
     bool done = items != NULL;
     for (uint32_t i = notes->n_kept; done && i > 0; i--) {
@@ -156,12 +156,12 @@ static json_t *test_rules(struct batch *batch, json_t *command, const char **err
 
 /* ---- getStats, resetStats, setEnabled, testFilter ---- */
 
-static json_t *count_messages(const struct delivery_counts *counts, const struct recall_counts *recalls) {
+static json_t *count_messages(const struct delivery_counts *counts, const struct throttle_counts *throttle_counts) {
     return json_pack("{sI, sI, sI, sI, sI, sI, sI, sI, sI}", "passed", (json_int_t)counts->passed, "dropped",
                      (json_int_t)counts->dropped, "unknown", (json_int_t)counts->unknown, "undecided",
                      (json_int_t)counts->undecided, "payloadTooLong", (json_int_t)counts->too_long, "waiting",
-                     (json_int_t)recalls->waiting, "late", (json_int_t)recalls->late, "unchanged",
-                     (json_int_t)recalls->unchanged, "beyondLimit", (json_int_t)recalls->beyond_limit);
+                     (json_int_t)throttle_counts->waiting, "late", (json_int_t)throttle_counts->late, "unchanged",
+                     (json_int_t)throttle_counts->unchanged, "beyondLimit", (json_int_t)throttle_counts->beyond_limit);
 }
 
 static json_t *get_stats(struct batch *batch, json_t *command, const char **error) {
@@ -169,13 +169,13 @@ static json_t *get_stats(struct batch *batch, json_t *command, const char **erro
     const struct status *status = &batch->control->status;
     const struct subscriptions *subscriptions = &status->store->subscriptions;
     enum filtering enabled = status->settings->live.enabled;
-    return json_pack("{sb, sb, sI, sI, sI, so, sI, sI, sI, sb}", "enabled", enabled == FILTERING_ON, "deliver",
-                     enabled == FILTERING_DELIVER, "sessions", (json_int_t)HASH_COUNT(subscriptions->sessions),
-                     "subscriptions", (json_int_t)subscriptions->n_held, "filters",
-                     (json_int_t)sf_schema_filters(status->schema), "messages",
-                     count_messages(status->counts, status->recalls), "refused", (json_int_t)status->refusals->count,
-                     "noted", (json_int_t)status->notes->count, "notGiven", (json_int_t)status->given->missing,
-                     "stateFileWell", state_file_error(status->store->file) == 0);
+    return json_pack(
+        "{sb, sb, sI, sI, sI, so, sI, sI, sI, sb}", "enabled", enabled == FILTERING_ON, "deliver",
+        enabled == FILTERING_DELIVER, "sessions", (json_int_t)HASH_COUNT(subscriptions->sessions), "subscriptions",
+        (json_int_t)subscriptions->n_held, "filters", (json_int_t)sf_schema_filters(status->schema), "messages",
+        count_messages(status->counts, status->throttle_counts), "refused", (json_int_t)status->refusals->count,
+        "noted", (json_int_t)status->notes->count, "notGiven", (json_int_t)status->defaults->missing, "stateFileWell",
+        state_file_error(status->store->file) == 0);
 }
 
 static json_t *reset_stats(struct batch *batch, json_t *command, const char **error) {
@@ -196,7 +196,7 @@ static json_t *set_enabled(struct batch *batch, json_t *command, const char **er
         return NULL;
     }
     json_t *data = json_pack("{sO}", "enabled", value);
-    if (data != NULL && !config_file_set_enabled(batch->control->config_file, enabled, reason)) {
+    if (data != NULL && !reload_set_enabled(batch->control->reload, enabled, reason)) {
         *error = reason;
         json_decref(data);
         return NULL;

@@ -6,8 +6,8 @@
 #ifndef PLUGIN_CONTROL_H
 #define PLUGIN_CONTROL_H
 
-#include "config_file.h"
-#include "status.h"
+#include "plugin/admin/reload.h"
+#include "plugin/admin/status.h"
 
 #define CONTROL_TOPIC "$CONTROL/subscription-filter/v1"
 
@@ -17,7 +17,7 @@ struct mosquitto_evt_control;
 struct control {
     struct status status;
     struct subscriptions *subscriptions; /* of status.store; listFilters stores its position there */
-    struct config_file *config_file;     /* setEnabled changes it */
+    struct reload *reload;               /* setEnabled changes it */
     void (*reset_stats)(void);           /* set all counters to 0 */
 };
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "control_try.h"
+#include "plugin/admin/control_try.h"
 
-#include "arrivals.h"
-#include "broker.h"
-#include "control_message.h"
-#include "publisher.h"
-#include "subscription_notes.h"
-#include "subscription_text.h"
+#include "dryrun/topic_lint.h"
+#include "plugin/access/provenance.h"
+#include "plugin/admin/sample_message.h"
+#include "plugin/admin/timeline.h"
+#include "plugin/broker/broker.h"
+#include "plugin/store/subscription_text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -30,19 +30,18 @@ static bool check_topic(const char *text, size_t bytes, json_t **data_out) {
 }
 
 /* The result for the next message, and when it would arrive. */
-static json_t *test_message(struct arrivals *arrivals, struct sf_message *message, json_t *described,
+static json_t *test_message(struct timeline *timeline, struct sf_message *message, json_t *described,
                             const char **error) {
-    json_t *answer = control_message_bind(message, described, false, error)
-                         ? control_message_judge(arrivals->filter, message)
-                         : NULL;
-    if (answer == NULL || arrivals_take(arrivals, described, message, answer, error)) {
+    json_t *answer =
+        sample_message_bind(message, described, false, error) ? sample_message_judge(timeline->filter, message) : NULL;
+    if (answer == NULL || timeline_take(timeline, described, message, answer, error)) {
         return answer;
     }
     json_decref(answer);
     return NULL;
 }
 
-static json_t *test_messages(struct arrivals *arrivals, struct sf_message *message, json_t *messages,
+static json_t *test_messages(struct timeline *timeline, struct sf_message *message, json_t *messages,
                              const char **error) {
     if (!json_is_array(messages) || json_array_size(messages) > MAX_MESSAGES) {
         *error = "messages is a list of up to 1000 objects with payload, properties, attributes and time";
@@ -52,7 +51,7 @@ static json_t *test_messages(struct arrivals *arrivals, struct sf_message *messa
     size_t index;
     json_t *described;
     json_array_foreach(messages, index, described) {
-        if (json_array_append_new(results, test_message(arrivals, message, described, error)) != 0) {
+        if (json_array_append_new(results, test_message(timeline, message, described, error)) != 0) {
             json_decref(results);
             return NULL;
         }
@@ -61,12 +60,12 @@ static json_t *test_messages(struct arrivals *arrivals, struct sf_message *messa
 }
 
 /* The answer for one message, or for a list. */
-static json_t *test_with(struct arrivals *arrivals, struct sf_message *message, json_t *command, const char **error) {
+static json_t *test_with(struct timeline *timeline, struct sf_message *message, json_t *command, const char **error) {
     json_t *messages = json_object_get(command, "messages");
     if (messages == NULL) {
-        return test_message(arrivals, message, command, error);
+        return test_message(timeline, message, command, error);
     }
-    json_t *data = json_pack("{so}", "results", test_messages(arrivals, message, messages, error));
+    json_t *data = json_pack("{so}", "results", test_messages(timeline, message, messages, error));
     size_t index;
     json_t *described;
     json_array_foreach(messages, index, described) {
@@ -77,11 +76,11 @@ static json_t *test_with(struct arrivals *arrivals, struct sf_message *message, 
 
 /* The answer for a valid filter. */
 static json_t *test_valid(struct sf_filter *filter, struct sf_message *message, json_t *command, const char **error) {
-    struct arrivals arrivals;
-    json_t *data = arrivals_begin(&arrivals, filter) ? test_with(&arrivals, message, command, error) : NULL;
-    bool done = arrivals_finish(&arrivals) && json_object_set_new(data, "valid", json_true()) == 0 &&
-                (!arrivals_remember(filter) || json_object_set_new(data, "remembers", json_true()) == 0);
-    arrivals_end(&arrivals);
+    struct timeline timeline;
+    json_t *data = timeline_begin(&timeline, filter) ? test_with(&timeline, message, command, error) : NULL;
+    bool done = timeline_finish(&timeline) && json_object_set_new(data, "valid", json_true()) == 0 &&
+                (!timeline_remember(filter) || json_object_set_new(data, "remembers", json_true()) == 0);
+    timeline_end(&timeline);
     if (!done) {
         json_decref(data);
     }
@@ -94,7 +93,7 @@ static void add_note(void *user, const char *text, size_t bytes) {
 
 /* Add notes about fields of the payload that `filter` probably means. */
 static void note_missing(const struct sf_filter *filter, struct sf_message *message, json_t *command, json_t *data) {
-    const json_t *payload = control_message_text(command, "payload");
+    const json_t *payload = sample_message_text(command, "payload");
     if (data != NULL && json_is_string(payload)) {
         sf_filter_write_missing(filter, message, json_string_value(payload), json_string_length(payload), true,
                                 add_note, data);
@@ -120,7 +119,7 @@ static json_t *test_in(struct sf_schema *schema, const struct sf_options *option
     data = test_valid(filter, message, command, error);
     if (data != NULL) {
         if (split->has_expression) {
-            subscription_notes(text, true, add_note, data);
+            topic_lint(text, true, add_note, data);
         }
         sf_filter_write_notes(filter, text + start, bytes - start, false, add_note, data);
         note_missing(filter, message, command, data);
@@ -168,7 +167,7 @@ static json_t *describe_decision(const struct rule *denial, struct sf_message *m
         return json_pack("{sb}", "allowed", 1);
     }
     const char *repeated = is_write ? sf_repeated_name(denial->write, message) : NULL;
-    json_t *data = control_message_judge(is_write ? denial->write : denial->read, message);
+    json_t *data = sample_message_judge(is_write ? denial->write : denial->read, message);
     json_t *reason = repeated == NULL ? json_incref(json_object_get(data, "reason"))
                                       : json_sprintf("the message has %s several times", repeated);
     json_decref(data);
@@ -183,7 +182,7 @@ static json_t *decide(const struct rules *rules, json_t *command, const char *us
     }
     struct sf_message *message = sf_message_new(rules->schema);
     json_t *data = NULL;
-    if (control_message_bind(message, command, true, error)) {
+    if (sample_message_bind(message, command, true, error)) {
         const char *topic = json_string_value(json_object_get(command, "topic"));
         set_client(message, username, clientid);
         data = describe_decision(rules_find_denial(rules, message, topic, is_write), message, is_write);
@@ -219,7 +218,7 @@ json_t *control_try_rules(const struct status *status, json_t *command, const ch
     }
     struct rules *rules = rules_read(others, status->settings->max_payload_bytes, why);
     json_t *data = NULL;
-    if (rules == NULL || (status->settings->publisher && !publisher_accepts_rules(rules, why))) {
+    if (rules == NULL || (status->settings->publisher && !provenance_accepts_rules(rules, why))) {
         *error = why;
     } else {
         data = decide(rules, command, username, clientid, is_write, error);
@@ -267,9 +266,9 @@ static json_t *try_subscription(const struct settings *settings, const struct su
     json_t *data = NULL;
     if (schema != NULL && sf_compile_delivery(schema, &options, expression, bytes, &filter, NULL) == SF_OK) {
         struct sf_message *message = sf_message_new(schema);
-        data = control_message_bind(message, command, true, error) ? control_message_judge(filter, message) : NULL;
-        if (data != NULL && (!control_message_add_payload(filter, message, data) ||
-                             (arrivals_remember(filter) && json_object_set_new(data, "remembers", json_true()) != 0))) {
+        data = sample_message_bind(message, command, true, error) ? sample_message_judge(filter, message) : NULL;
+        if (data != NULL && (!sample_message_add_payload(filter, message, data) ||
+                             (timeline_remember(filter) && json_object_set_new(data, "remembers", json_true()) != 0))) {
             json_decref(data);
             data = NULL;
         }

@@ -7,15 +7,15 @@
 #ifndef PLUGIN_CONTROL_TRY_H
 #define PLUGIN_CONTROL_TRY_H
 
-#include "control_message.h"
-#include "status.h"
+#include "plugin/admin/sample_message.h"
+#include "plugin/admin/status.h"
 
 #include <jansson.h>
 
-#define CONTROL_TRY_MESSAGE_KEYS  "time " CONTROL_MESSAGE_KEYS
+#define CONTROL_TRY_MESSAGE_KEYS  "time " SAMPLE_MESSAGE_KEYS
 #define CONTROL_TRY_FILTER_KEYS   "expression subscription messages " CONTROL_TRY_MESSAGE_KEYS
-#define CONTROL_TRY_RULES_KEYS    "access username clientid rules " CONTROL_MESSAGE_KEYS
-#define CONTROL_TRY_DELIVERY_KEYS "clientid " CONTROL_MESSAGE_KEYS
+#define CONTROL_TRY_RULES_KEYS    "access username clientid rules " SAMPLE_MESSAGE_KEYS
+#define CONTROL_TRY_DELIVERY_KEYS "clientid " SAMPLE_MESSAGE_KEYS
 
 /* Whether a rule can hide messages from a client. `username` NULL: it has none. */
 bool control_try_hides(const struct rule *rule, const char *username, const char *clientid);

@@ -3,14 +3,14 @@
  * A sorted list keeps only the best rows: when there are twice as many as needed, or their texts are twice as long, it
  * sorts them and drops the second half.
  */
-#include "filter_list.h"
+#include "plugin/admin/filter_list.h"
 
-#include "broker.h"
-#include "clock.h"
-#include "given.h"
-#include "sections.h"
-#include "subscription_text.h"
-#include "text.h"
+#include "filter/base/text.h"
+#include "plugin/broker/broker.h"
+#include "plugin/store/sections.h"
+#include "plugin/store/subscription_text.h"
+#include "plugin/subscribe/defaults.h"
+#include "util/clock.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -24,9 +24,9 @@ enum {
 
 struct row {
     const char *client, *topic, *expression; /* in `item`, if there is one */
-    const char *given;                       /* the entry that gave the filter; NULL: the client wrote it */
+    const char *default_name;                /* the entry that gave the filter; NULL: the client wrote it */
     uint64_t passed, dropped;
-    const struct recall_counts *recalls; /* NULL: the filter has no options that remember */
+    const struct throttle_counts *throttle_counts; /* NULL: the filter has no options that remember */
     size_t bytes;
     json_t *item;
 };
@@ -35,7 +35,7 @@ typedef int compare_fn(const void *a, const void *b);
 
 struct filter_list {
     struct subscriptions *subscriptions;
-    const struct given *given;
+    const struct defaults *defaults;
     const char *client;  /* NULL: all */
     const char *search;  /* "": everything */
     compare_fn *compare; /* NULL: in the order of the subscriptions */
@@ -145,7 +145,7 @@ static void keep_best(struct filter_list *list) {
 static json_t *describe(const struct row *row) {
     json_t *item = json_pack("{ss, ss, ss, sI, sI}", "clientid", row->client, "topic", row->topic, "expression",
                              row->expression, "passed", (json_int_t)row->passed, "dropped", (json_int_t)row->dropped);
-    const struct recall_counts *counts = row->recalls;
+    const struct throttle_counts *counts = row->throttle_counts;
     json_t *more = counts == NULL ? NULL
                                   : json_pack("{sI, sI, sI, sI}", "waiting", (json_int_t)counts->waiting, "unchanged",
                                               (json_int_t)counts->unchanged, "late", (json_int_t)counts->late,
@@ -161,7 +161,7 @@ static json_t *describe(const struct row *row) {
 static bool add_row(struct filter_list *list, struct row row) {
     row.item = describe(&row);
     if (row.item == NULL ||
-        (row.given != NULL && json_object_set_new(row.item, "given", json_string(row.given)) != 0)) {
+        (row.default_name != NULL && json_object_set_new(row.item, "given", json_string(row.default_name)) != 0)) {
         json_decref(row.item);
         return false;
     }
@@ -209,7 +209,8 @@ static bool contains(const char *text, const char *part) {
 /* Whether the search finds the row, which is counted then. */
 static bool is_found(struct filter_list *list, const struct row *row) {
     bool found = contains(row->client, list->search) || contains(row->topic, list->search) ||
-                 contains(row->expression, list->search) || (row->given != NULL && contains(row->given, list->search));
+                 contains(row->expression, list->search) ||
+                 (row->default_name != NULL && contains(row->default_name, list->search));
     list->total += found ? 1 : 0;
     return found;
 }
@@ -228,8 +229,8 @@ static bool look_at(struct filter_list *list, const struct subscription *subscri
         .expression = sf_filter_text(subscription->terms.filter, &filter_bytes),
         .passed = subscription->passed,
         .dropped = subscription_dropped(subscription),
-        .recalls = recalls_counts(subscription),
-        .given = given_name(list->given, subscription->terms.given_by),
+        .throttle_counts = scheduler_counts(subscription),
+        .default_name = defaults_name(list->defaults, subscription->terms.default_number),
     };
     subscription_write_plain(subscription->section->text, list->topic);
     if (has_search && !is_found(list, &row)) {
@@ -240,7 +241,8 @@ static bool look_at(struct filter_list *list, const struct subscription *subscri
         return true;
     }
     row.bytes = strlen(row.client) + strlen(row.topic) + filter_bytes + ROW_BYTES +
-                (row.recalls == NULL ? 0 : ROW_BYTES) + (row.given == NULL ? 0 : strlen(row.given));
+                (row.throttle_counts == NULL ? 0 : ROW_BYTES) +
+                (row.default_name == NULL ? 0 : strlen(row.default_name));
     return list->compare == NULL ? add_unsorted(list, &row) : add_sorted(list, &row);
 }
 
@@ -279,8 +281,8 @@ static const struct session *find_session(const struct subscriptions *subscripti
     return client == NULL ? NULL : session_find(subscriptions, id, mosquitto_client_id_hashv(client));
 }
 
-struct filter_list *filter_list_new(struct subscriptions *subscriptions, const struct given *given, json_t *command,
-                                    size_t room, const char **error) {
+struct filter_list *filter_list_new(struct subscriptions *subscriptions, const struct defaults *defaults,
+                                    json_t *command, size_t room, const char **error) {
     json_int_t count = ROWS, offset = 0;
     const char *client = NULL, *search = "", *sort = NULL;
     if (json_unpack(command, "{s?I, s?I, s?s, s?s, s?s}", "count", &count, "offset", &offset, "clientid", &client,
@@ -299,7 +301,7 @@ struct filter_list *filter_list_new(struct subscriptions *subscriptions, const s
         return NULL;
     }
     list->subscriptions = subscriptions;
-    list->given = given;
+    list->defaults = defaults;
     list->client = client;
     list->search = search;
     list->compare = sort == NULL ? NULL : find_order(sort);

@@ -5,23 +5,23 @@
 #ifndef PLUGIN_STATUS_H
 #define PLUGIN_STATUS_H
 
-#include "delivery.h"
-#include "given.h"
-#include "notes.h"
-#include "permissions.h"
-#include "refusals.h"
-#include "settings.h"
-#include "store.h"
+#include "config/settings.h"
+#include "plugin/access/permissions.h"
+#include "plugin/deliver/delivery.h"
+#include "plugin/report/note_queue.h"
+#include "plugin/report/refusals.h"
+#include "plugin/store/store.h"
+#include "plugin/subscribe/defaults.h"
 
 struct status {
     const struct settings *settings;
     const struct store *store;
     const struct delivery_counts *counts;
-    const struct recall_counts *recalls; /* of options before an expression */
+    const struct throttle_counts *throttle_counts; /* of options before an expression */
     const struct refusals *refusals;
-    const struct notes *notes;
+    const struct note_queue *notes;
     const struct permissions *permissions;
-    const struct given *given;
+    const struct defaults *defaults;
     const struct sf_schema *schema;
 };
 

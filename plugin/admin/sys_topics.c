@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "sys_topics.h"
+#include "plugin/admin/sys_topics.h"
 
-#include "broker.h"
-#include "config_version.h"
+#include "config/fingerprint.h"
+#include "plugin/broker/broker.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -34,19 +34,19 @@ static uint64_t unknown(const struct status *status) {
 }
 
 static uint64_t waiting(const struct status *status) {
-    return status->recalls->waiting;
+    return status->throttle_counts->waiting;
 }
 
 static uint64_t unchanged(const struct status *status) {
-    return status->recalls->unchanged;
+    return status->throttle_counts->unchanged;
 }
 
 static uint64_t late(const struct status *status) {
-    return status->recalls->late;
+    return status->throttle_counts->late;
 }
 
 static uint64_t beyond_limit(const struct status *status) {
-    return status->recalls->beyond_limit;
+    return status->throttle_counts->beyond_limit;
 }
 
 static uint64_t refused(const struct status *status) {
@@ -58,7 +58,7 @@ static uint64_t notes(const struct status *status) {
 }
 
 static uint64_t version(const struct status *status) {
-    return config_version(status->settings, status->permissions->rules, status->given->gifts);
+    return config_fingerprint(status->settings, status->permissions->rules, status->defaults->default_filters);
 }
 
 /* clang-format off */

@@ -5,7 +5,7 @@
 #ifndef PLUGIN_SYS_TOPICS_H
 #define PLUGIN_SYS_TOPICS_H
 
-#include "status.h"
+#include "plugin/admin/status.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "broker_saves.h"
+#include "plugin/store/broker_saves.h"
 
 #include <fcntl.h>
 #include <limits.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "filter_costs.h"
+#include "plugin/store/filter_costs.h"
 
 #include <stdlib.h>
 #include <string.h>

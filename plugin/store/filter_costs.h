@@ -9,7 +9,7 @@
 #ifndef PLUGIN_FILTER_COSTS_H
 #define PLUGIN_FILTER_COSTS_H
 
-#include "subfilter.h"
+#include "filter/subfilter.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -3,10 +3,10 @@
  * The identifier of a hidden session is the byte 0x01, a letter for the kind, a number, ':' and
  * the pattern, for example "\x01b17:/+".
  */
-#include "markers.h"
+#include "plugin/store/markers.h"
 
-#include "broker.h"
-#include "tree.h"
+#include "plugin/broker/broker.h"
+#include "plugin/store/broker_tree.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -281,7 +281,7 @@ struct hidden_session *marker_add(struct markers *markers, enum marker_kind kind
 
 void marker_remove(struct markers *markers, struct hidden_session *session, const char *topic_filter, uint32_t group) {
     struct pattern *pattern = session->pattern;
-    (void)tree_remove(session->id, subscribed_text(markers, session->kind, topic_filter, group));
+    (void)broker_tree_remove(session->id, subscribed_text(markers, session->kind, topic_filter, group));
     session->n_markers--;
     if (!session->is_ended) {
         DL_DELETE(pattern->sessions[session->kind], session);

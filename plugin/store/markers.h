@@ -18,8 +18,8 @@
 #ifndef PLUGIN_MARKERS_H
 #define PLUGIN_MARKERS_H
 
-#include "client_set.h"
-#include "table.h"
+#include "plugin/store/client_set.h"
+#include "util/table.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "sections.h"
+#include "plugin/store/sections.h"
 
-#include "broker.h"
-#include "hash.h"
-#include "subscription_text.h"
-#include "tree.h"
+#include "filter/base/hash.h"
+#include "plugin/broker/broker.h"
+#include "plugin/store/broker_tree.h"
+#include "plugin/store/subscription_text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -20,7 +20,7 @@ void sections_init(struct sections *sections, struct subscriptions *subscription
     sections->subscriptions = subscriptions;
     sf_hash_make_key(sections->hash_key);
     markers_init(&sections->markers, subscriptions->clients);
-    tree_init();
+    broker_tree_init();
 }
 
 /* ---- finding and making ---- */
@@ -133,7 +133,7 @@ void sections_deinit(struct sections *sections) {
     sections->open = NULL;
     sections->unused = NULL;
     markers_deinit(&sections->markers);
-    tree_deinit();
+    broker_tree_deinit();
 }
 
 /* ---- markers ---- */
@@ -195,12 +195,12 @@ static enum section_join join_topic(struct sections *sections, struct subscripti
     /* If the client has a subscription without a filter before the marker, the broker would keep it in that place. So
      * we move it here. Removing it is not enough: the broker would take the new one for a first subscription, and send
      * all retained messages. */
-    bool was_there = tree_remove(subscription->session->id, section->text);
+    bool was_there = broker_tree_remove(subscription->session->id, section->text);
     open_section(sections, section);
     if (!was_there) {
         return JOIN_BROKER_ADDS;
     }
-    return tree_add(subscription) ? JOIN_IS_ADDED : JOIN_FAILED;
+    return broker_tree_add(subscription) ? JOIN_IS_ADDED : JOIN_FAILED;
 }
 
 /* Whether the broker may still have members of this group whose sessions have ended. */
@@ -211,7 +211,7 @@ static bool may_linger(const struct sections *sections, const struct section *se
 static bool is_alive(const struct section *group) {
     const struct subscription *member;
     DL_FOREACH(group->members, member) {
-        if (tree_has(member)) {
+        if (broker_tree_has(member)) {
             return true;
         }
     }
@@ -259,13 +259,13 @@ struct section *section_for_group(struct sections *sections, const char *text, c
 enum section_join section_join(struct sections *sections, struct subscription *subscription) {
     struct section *section = subscription->section;
     if (section->begin == NULL &&
-        !place_begin(sections, section, marker_maker(subscription->session, subscription->terms.given_by != 0))) {
+        !place_begin(sections, section, marker_maker(subscription->session, subscription->terms.default_number != 0))) {
         return JOIN_FAILED;
     }
     if (section->shared == NULL) {
         return join_topic(sections, subscription);
     }
-    return tree_add(subscription) ? JOIN_IS_ADDED : JOIN_FAILED;
+    return broker_tree_add(subscription) ? JOIN_IS_ADDED : JOIN_FAILED;
 }
 
 /* ---- doubt ---- */
@@ -309,7 +309,7 @@ static void clear(struct sections *sections, struct section *section, void (*los
     remove_end(sections, section);
     struct subscription *member, *next;
     DL_FOREACH_SAFE(section->members, member, next) {
-        if (!tree_remove(member->session->id, section->text) && !member->is_out) {
+        if (!broker_tree_remove(member->session->id, section->text) && !member->is_out) {
             lost(user, member);
         }
     }
@@ -324,7 +324,7 @@ static bool fill(struct sections *sections, struct section *section, void (*lost
     bool done = place_begin(sections, section, NULL);
     struct subscription *member, *next;
     DL_FOREACH_SAFE(section->members, member, next) {
-        member->is_out = !tree_add(member);
+        member->is_out = !broker_tree_add(member);
         done &= !member->is_out;
         if (member->is_out && mosquitto_client(member->session->id) == NULL) {
             lost(user, member);

@@ -10,7 +10,7 @@
  *     $share/workers/orders?amount>5       as the client writes it
  *     $share/workers<0x02>amount>5/orders  in the broker
  *
- * If there are rules, the name also contains what they let the member read (members.h).
+ * If there are rules, the name also contains what they let the member read (share_groups.h).
  *
  * When a session ends, the broker removes its subscriptions from the tree only in the next round of its loop. So we
  * cannot know whether a group without members is still there, and whether a new member would come before or after the
@@ -22,9 +22,9 @@
 #ifndef PLUGIN_SECTIONS_H
 #define PLUGIN_SECTIONS_H
 
-#include "map.h"
-#include "markers.h"
-#include "subscriptions.h"
+#include "plugin/store/markers.h"
+#include "plugin/store/subscriptions.h"
+#include "util/map.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -6,13 +6,13 @@
  * thread of the C library syncs it to disk, and it is renamed. Meanwhile each change goes to both files, even if its
  * subscription is not copied yet: the last line counts.
  */
-#include "state_file.h"
+#include "plugin/store/state_file.h"
 
-#include "clock.h"
-#include "json_text.h"
-#include "sections.h"
-#include "subscription_text.h"
-#include "write_file.h"
+#include "plugin/store/sections.h"
+#include "plugin/store/subscription_text.h"
+#include "util/clock.h"
+#include "util/json_text.h"
+#include "util/write_file.h"
 
 #include <aio.h>
 #include <errno.h>
@@ -104,7 +104,7 @@ static size_t add_line(struct json_text *lines, const struct subscription *subsc
                json_text_add_number(lines, subscription->terms.options) &&
                json_text_add_characters(lines, ",\"identifier\":") &&
                json_text_add_number(lines, subscription->terms.identifier) &&
-               (subscription->terms.given_by == 0 || json_text_add_characters(lines, ",\"given\":true"));
+               (subscription->terms.default_number == 0 || json_text_add_characters(lines, ",\"given\":true"));
     }
     if (!done || !json_text_add_characters(lines, "}\n")) {
         lines->used = before;
@@ -124,7 +124,7 @@ static bool add_subscription(struct state_file *file, struct subscription *subsc
         file->most_live_bytes = file->live_bytes;
     }
     subscription->record_bytes = (uint32_t)bytes;
-    file->lines_format = subscription->terms.given_by != 0 ? FORMAT_2 : file->lines_format;
+    file->lines_format = subscription->terms.default_number != 0 ? FORMAT_2 : file->lines_format;
     return true;
 }
 
@@ -497,7 +497,7 @@ static void close_if_open(int fd) {
 /* Whether version 1.0.0 could read the file if it were written anew. */
 static bool is_needlessly_new(const struct state_file *file) {
     const struct subscription *subscription = subscriptions_first(file->subscriptions->sessions);
-    while (subscription != NULL && subscription->terms.given_by == 0) {
+    while (subscription != NULL && subscription->terms.default_number == 0) {
         subscription = subscription_after(subscription);
     }
     return file->format == FORMAT_2 && !file->has_waiting && subscription == NULL;

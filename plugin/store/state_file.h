@@ -15,8 +15,8 @@
  *
  *     {"client":"c1","topic":"a/+","waiting":{"topic":"a/b", … }}   after the line with its filter
  *
- * "waiting": a message that waited when the broker was stopped (waiting.h); there can be several such lines.
- * "given": the operator gave the filter to the client (given.h). The number in the first line is the format: 2 if the file has
+ * "waiting": a message that waited when the broker was stopped (deferred_state.h); there can be several such lines.
+ * "given": the operator gave the filter to the client (defaults.h). The number in the first line is the format: 2 if the file has
  * or had such a line, because version 1.0.0 does not know them, and says so if it finds a 2. Otherwise it is 1.
  *
  * "topic" is as the client wrote it, without the filter. Only version 1.0.0 wrote the names that share groups have in the
@@ -30,8 +30,8 @@
 #ifndef PLUGIN_STATE_FILE_H
 #define PLUGIN_STATE_FILE_H
 
-#include "subscriptions.h"
-#include "table.h"
+#include "plugin/store/subscriptions.h"
+#include "util/table.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -47,7 +47,7 @@ struct state_record {
     bool in_table;
     bool replaced;
     struct terms terms; /* without the filter */
-    json_t *waiting;    /* an array of messages (waiting.h); NULL: none */
+    json_t *waiting;    /* an array of messages (deferred_state.h); NULL: none */
     const char *client; /* these texts are in `text`, each NUL-terminated */
     const char *topic;
     const char *filter; /* NULL when `replaced` */
@@ -86,7 +86,7 @@ void state_file_write_anyway(struct state_file *file, struct subscription *subsc
 bool state_file_move(struct state_file *file, struct subscription *from, struct subscription *to)
     __attribute__((warn_unused_result));
 
-/* Add a message that waits for a subscription (waiting.h). It is there until the file is written anew. */
+/* Add a message that waits for a subscription (deferred_state.h). It is there until the file is written anew. */
 void state_file_add_waiting(struct state_file *file, const struct subscription *subscription, const json_t *message);
 
 /* Another subscription of the client in the same share group was written. It has the same name in the file, so this one is

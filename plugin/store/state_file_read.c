@@ -4,9 +4,9 @@
  * because clients would get unfiltered messages. Only the last line may be incomplete, as after a crash: its client has
  * not received an acknowledgement.
  */
-#include "state_file.h"
+#include "plugin/store/state_file.h"
 
-#include "write_file.h"
+#include "util/write_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -119,13 +119,13 @@ static bool take_waiting(struct reader *reader, const char *client, const char *
 
 static bool read_record(struct reader *reader, json_t *line) {
     const char *client = NULL, *topic = NULL, *filter = NULL;
-    int replaced = 0, given = 0;
+    int replaced = 0, is_default = 0;
     json_int_t options = 0, identifier = 0;
     json_t *waiting = NULL;
     json_error_t error;
     if (json_unpack_ex(line, &error, 0, "{ss, ss, s?s, s?I, s?I, s?b, s?b, s?o !}", "client", &client, "topic", &topic,
                        "filter", &filter, "options", &options, "identifier", &identifier, "replaced", &replaced,
-                       "given", &given, "waiting", &waiting) != 0) {
+                       "given", &is_default, "waiting", &waiting) != 0) {
         return fail_line(reader, "this is not a line of a state file (%s)", error.text);
     }
     if (topic[0] == '\0' || options < 0 || options > UINT8_MAX || identifier < 0 || identifier > UINT32_MAX ||
@@ -139,7 +139,7 @@ static bool read_record(struct reader *reader, json_t *line) {
     if (record != NULL) {
         record->terms.options = (uint8_t)options;
         record->terms.identifier = (uint32_t)identifier;
-        record->terms.given_by = given ? 1 : 0; /* by which entry, given_check finds out */
+        record->terms.default_number = is_default ? 1 : 0; /* by which entry, defaults_compare finds out */
         record->replaced = replaced;
     }
     return take_record(reader, record);

@@ -3,13 +3,13 @@
  * The state file is written first, then the broker's tree and memory are changed. So after a crash at any moment, all
  * acknowledged filters are still there.
  */
-#include "store.h"
+#include "plugin/store/store.h"
 
-#include "broker.h"
-#include "clock.h"
-#include "log.h"
-#include "subscription_text.h"
-#include "tree.h"
+#include "plugin/broker/broker.h"
+#include "plugin/broker/log.h"
+#include "plugin/store/broker_tree.h"
+#include "plugin/store/subscription_text.h"
+#include "util/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,7 +28,7 @@ bool store_init(struct store *store, char *path, const char *folder, char error[
     subscriptions_init(&store->subscriptions, &store->clients);
     sections_init(&store->sections, &store->subscriptions);
     store->path = path;
-    comebacks_init(&store->comebacks, &store->subscriptions, folder);
+    tombstones_init(&store->tombstones, &store->subscriptions, folder);
     store->torn = false;
     return path == NULL || state_file_read(path, &store->restored, &store->torn, error);
 }
@@ -38,7 +38,7 @@ void store_deinit(struct store *store) {
     state_file_close(store->file);
     subscriptions_deinit(&store->subscriptions);
     sections_deinit(&store->sections);
-    comebacks_deinit(&store->comebacks);
+    tombstones_deinit(&store->tombstones);
     free(store->path);
 }
 
@@ -89,7 +89,7 @@ static void forget(struct store *store, struct subscription *subscription) {
 
 /* The broker no longer has a subscription, or is about to remove it. */
 static void end(struct store *store, struct subscription *subscription, enum ended why) {
-    if (store->file == NULL || !comebacks_keep(&store->comebacks, subscription, why)) {
+    if (store->file == NULL || !tombstones_keep(&store->tombstones, subscription, why)) {
         forget(store, subscription);
     } else {
         section_check_unused(&store->sections, subscription->section);
@@ -98,7 +98,7 @@ static void end(struct store *store, struct subscription *subscription, enum end
 
 void store_limit_gone(struct store *store) {
     struct subscription *surplus;
-    for (int n = 0; n < 2 && (surplus = comebacks_surplus(&store->comebacks)) != NULL; n++) {
+    for (int n = 0; n < 2 && (surplus = tombstones_surplus(&store->tombstones)) != NULL; n++) {
         forget(store, surplus);
     }
 }
@@ -117,7 +117,7 @@ static struct subscription *get(struct store *store, struct session *session, st
 }
 
 /* Whether persist-sqlite brings back an earlier subscription of the client in this share group, under a name that only
- * version 1.0.0 gave it (comebacks.h). */
+ * version 1.0.0 gave it (tombstones.h). */
 static bool has_replaced(const struct store *store, const struct subscription *subscription) {
     return subscription->session->n_replaced > 0 && subscription->section->shared != NULL &&
            subscription_find_in_group(&store->subscriptions, subscription->session, subscription->section->text,
@@ -146,7 +146,8 @@ static bool place(struct store *store, struct subscription *subscription) {
 /* Whether the client already has exactly this subscription. Many clients subscribe again whenever they connect. */
 static bool has_terms(const struct subscription *subscription, const struct terms *terms) {
     return subscription->terms.filter == terms->filter && subscription->terms.options == terms->options &&
-           subscription->terms.identifier == terms->identifier && subscription->terms.given_by == terms->given_by;
+           subscription->terms.identifier == terms->identifier &&
+           subscription->terms.default_number == terms->default_number;
 }
 
 /* Give a subscription other terms. `in_group`: the one that it replaces in a share group, or NULL. false: it is unchanged,
@@ -213,9 +214,9 @@ static struct subscription *get_wanted(struct store *store, struct session *sess
 static void leave_others(struct store *store, struct subscription *member, struct subscription *held,
                          const char *plain) {
     const struct session *session = member->session;
-    (void)tree_remove(session->id, plain);
+    (void)broker_tree_remove(session->id, plain);
     if (held != NULL && held != member) {
-        (void)tree_remove(session->id, held->section->text);
+        (void)broker_tree_remove(session->id, held->section->text);
         state_file_replaced(store->file, held);
         forget(store, held);
     }
@@ -318,11 +319,11 @@ void store_subscribe_plain(struct store *store, const struct wanted *wanted) {
             return; /* it is remembered already */
         }
         if (known->state == SUBSCRIPTION_HELD && known->section->shared != NULL) {
-            (void)tree_remove(known->session->id, known->section->text);
+            (void)broker_tree_remove(known->session->id, known->section->text);
         }
         forget(store, known);
     }
-    if (wanted->terms.filter != NULL && store->file != NULL && comebacks_have_groups(&store->comebacks)) {
+    if (wanted->terms.filter != NULL && store->file != NULL && tombstones_have_groups(&store->tombstones)) {
         remember_member(store, wanted);
     }
     state_file_flush(store->file);
@@ -330,7 +331,7 @@ void store_subscribe_plain(struct store *store, const struct wanted *wanted) {
 
 bool store_release(struct store *store, struct subscription *member) {
     /* One of version 1.0.0 must be remembered, or the next restart would remove it. */
-    bool is_remembered = !has_replaced(store, member) || comebacks_have_groups(&store->comebacks);
+    bool is_remembered = !has_replaced(store, member) || tombstones_have_groups(&store->tombstones);
     if (share_has_filter(member->section->text) || !is_remembered) {
         return false;
     }
@@ -350,8 +351,8 @@ void store_unsubscribe_plain(struct store *store, const struct mosquitto *client
 /* Whether a held subscription of an unsure session is gone. */
 static bool must_go(const struct session *session, const struct subscription *subscription) {
     return mosquitto_client(session->id) == NULL ||
-           (subscription->denied && tree_remove(session->id, subscription->section->text)) ||
-           (!subscription->is_out && !tree_has(subscription));
+           (subscription->denied && broker_tree_remove(session->id, subscription->section->text)) ||
+           (!subscription->is_out && !broker_tree_has(subscription));
 }
 
 /* The broker no longer has a subscription. */
@@ -393,7 +394,7 @@ void store_start_clean(struct store *store, const struct mosquitto *client) {
 }
 
 void store_check_sessions(struct store *store) {
-    comebacks_begin_event(&store->comebacks);
+    tombstones_begin_event(&store->tombstones);
     while (store->subscriptions.unsure != NULL) {
         struct session *session = store->subscriptions.unsure;
         store->subscriptions.unsure = session->next_unsure;
@@ -433,7 +434,7 @@ static void forget_past(struct store *store) {
         if (n == FORGOTTEN_AT_ONCE) {
             return;
         }
-        if (comebacks_is_past(&store->comebacks, subscription)) {
+        if (tombstones_is_past(&store->tombstones, subscription)) {
             forget(store, subscription);
             n++;
         }
@@ -474,7 +475,7 @@ void store_tick(struct store *store, time_t now_s) {
 /* Version 1.0.0 had persist-sqlite save share groups under the names that they have in the broker. Remove the client from
  * such a group, and remember to do so at the next restart. Returns whether it was in the group. */
 static bool leave_old_group(struct store *store, struct session *session, const char *text) {
-    if (!tree_remove(session->id, text)) {
+    if (!broker_tree_remove(session->id, text)) {
         return false;
     }
     struct subscription *old = get(store, session, section_get(&store->sections, text));
@@ -485,7 +486,7 @@ static bool leave_old_group(struct store *store, struct session *session, const 
     return true;
 }
 
-/* The section for a record. A share group gets the name that the client uses, until members_regroup_all. */
+/* The section for a record. A share group gets the name that the client uses, until share_groups_regroup_all. */
 static struct section *section_of(struct store *store, const struct state_record *record) {
     char *plain = strdup(record->topic);
     if (plain != NULL) {
@@ -522,7 +523,7 @@ static bool restore(struct store *store, const struct state_record *record, stor
 static bool restore_members(const struct store *store) {
     for (const struct session *session = store->subscriptions.sessions; session != NULL; session = session->hh.next) {
         for (const struct subscription *s = session->subscriptions; s != NULL; s = s->next_of_session) {
-            if (s->state == SUBSCRIPTION_HELD && has_replaced(store, s) && !tree_add(s)) {
+            if (s->state == SUBSCRIPTION_HELD && has_replaced(store, s) && !broker_tree_add(s)) {
                 return false;
             }
         }
@@ -537,7 +538,7 @@ static void drop_unrestored(void *user, struct subscription *subscription) {
 
 bool store_restore(struct store *store, store_compile_fn *compile, void *user, char error[STATE_FILE_ERROR_BYTES]) {
     snprintf(error, STATE_FILE_ERROR_BYTES, "out of memory");
-    comebacks_begin_event(&store->comebacks);
+    tombstones_begin_event(&store->tombstones);
     /* 1. The state file says which filter each subscription had last. */
     for (const struct state_record *record = store->restored; record != NULL; record = record->hh.next) {
         if (!restore(store, record, compile, user)) {

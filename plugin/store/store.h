@@ -6,10 +6,10 @@
 #ifndef PLUGIN_STORE_H
 #define PLUGIN_STORE_H
 
-#include "comebacks.h"
-#include "sections.h"
-#include "state_file.h"
-#include "subscriptions.h"
+#include "plugin/store/sections.h"
+#include "plugin/store/state_file.h"
+#include "plugin/store/subscriptions.h"
+#include "plugin/store/tombstones.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -24,9 +24,9 @@ struct store {
     struct sections sections;
     struct state_file *file;       /* NULL: there is none, or store_restore has not run yet */
     char *path;                    /* of that file; NULL: there is none */
-    struct state_record *restored; /* the content of the file at the start, until waiting_restore */
+    struct state_record *restored; /* the content of the file at the start, until deferred_state_restore */
     bool torn;                     /* its last line was incomplete */
-    struct comebacks comebacks;
+    struct tombstones tombstones;
     unsigned lingering;   /* for so many TICKs the tree may have subscriptions of sessions that have ended */
     int64_t repair_at_ms; /* do not repair markers before this time */
     time_t swept_at_s;

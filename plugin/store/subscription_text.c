@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "subscription_text.h"
+#include "plugin/store/subscription_text.h"
 
 #include <stdio.h>
 #include <stdlib.h>

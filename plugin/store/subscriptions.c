@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "subscriptions.h"
+#include "plugin/store/subscriptions.h"
 
-#include "options.h"
-#include "subscription_text.h"
+#include "filter/host.h"
+#include "plugin/store/subscription_text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -139,73 +139,74 @@ static void leave_group(struct subscriptions *subscriptions, struct subscription
     }
 }
 
-/* ---- seats ---- */
+/* ---- recipients ---- */
 
-/* Move what the seats have counted to their subscriptions. */
+/* Move what the recipients have counted to their subscriptions. */
 static void collect_dropped(struct section *section) {
-    for (uint32_t i = 0; section->seats != NULL && i < section->n_members; i++) {
-        section->seated[i]->dropped += section->seats[i].dropped;
-        section->seats[i].dropped = 0;
+    for (uint32_t i = 0; section->recipients != NULL && i < section->n_members; i++) {
+        section->listed[i]->dropped += section->recipients[i].dropped;
+        section->recipients[i].dropped = 0;
     }
     section->n_messages = 0;
 }
 
-bool section_seat_members(struct section *section) {
+bool section_list_recipients(struct section *section) {
     uint32_t n = section->n_members;
     if (++section->n_messages == UINT8_MAX) {
         collect_dropped(section);
     }
-    if (section->seats != NULL || n == 0) {
-        return section->seats != NULL;
+    if (section->recipients != NULL || n == 0) {
+        return section->recipients != NULL;
     }
-    struct seat *seats = &section->members->seat;
-    struct subscription **seated = &section->members;
+    struct recipient *recipients = &section->members->recipient;
+    struct subscription **listed = &section->members;
     if (n > 1) {
-        seats = malloc(n * (sizeof *seats + sizeof *seated));
-        seated = (struct subscription **)(seats + n);
+        recipients = malloc(n * (sizeof *recipients + sizeof *listed));
+        listed = (struct subscription **)(recipients + n);
     }
-    if (seats == NULL) {
+    if (recipients == NULL) {
         return false;
     }
     uint32_t place = 0;
     for (struct subscription *member = section->members; member != NULL; member = member->next, place++) {
         const struct session *session = member->session;
-        seats[place] = (struct seat){.client = session->client, .hash = session->hash, .guard = member->seat.guard};
-        seated[place] = member;
+        recipients[place] =
+            (struct recipient){.client = session->client, .hash = session->hash, .guard = member->recipient.guard};
+        listed[place] = member;
         member->place = place;
     }
-    section->seats = seats;
-    section->seated = seated;
+    section->recipients = recipients;
+    section->listed = listed;
     return true;
 }
 
-/* Its seat in the array. NULL: there is none. */
-static struct seat *find_seat(const struct subscription *subscription) {
-    struct seat *seats = subscription->state == SUBSCRIPTION_HELD ? subscription->section->seats : NULL;
-    return seats == NULL ? NULL : &seats[subscription->place];
+/* Its recipient in the array. NULL: there is none. */
+static struct recipient *find_recipient(const struct subscription *subscription) {
+    struct recipient *recipients = subscription->state == SUBSCRIPTION_HELD ? subscription->section->recipients : NULL;
+    return recipients == NULL ? NULL : &recipients[subscription->place];
 }
 
 /* A member is about to come or go. */
-static void free_seats(struct subscriptions *subscriptions, struct section *section) {
+static void free_recipients(struct subscriptions *subscriptions, struct section *section) {
     subscriptions->changes++;
     collect_dropped(section);
     if (section->n_members > 1) {
-        free(section->seats);
+        free(section->recipients);
     }
-    section->seats = NULL;
+    section->recipients = NULL;
 }
 
 uint64_t subscription_dropped(const struct subscription *subscription) {
-    const struct seat *seat = find_seat(subscription);
-    return subscription->dropped + (seat == NULL ? 0 : seat->dropped);
+    const struct recipient *recipient = find_recipient(subscription);
+    return subscription->dropped + (recipient == NULL ? 0 : recipient->dropped);
 }
 
 void subscription_reset_counters(struct subscription *subscription) {
-    struct seat *seat = find_seat(subscription);
+    struct recipient *recipient = find_recipient(subscription);
     subscription->passed = 0;
     subscription->dropped = 0;
-    if (seat != NULL) {
-        seat->dropped = 0;
+    if (recipient != NULL) {
+        recipient->dropped = 0;
     }
 }
 
@@ -221,7 +222,7 @@ static void count_gone(struct subscriptions *subscriptions, const struct subscri
 
 /* Count the filter of a held subscription for the limits of its client. */
 static void count_own(struct subscriptions *subscriptions, const struct subscription *subscription, int change) {
-    if (subscription->terms.given_by != 0) {
+    if (subscription->terms.default_number != 0) {
         return;
     }
     subscription->session->n_own += (uint32_t)change;
@@ -240,7 +241,7 @@ bool subscriptions_add_up_costs(struct subscriptions *subscriptions, const struc
         filter_costs_begin(costs, session);
         const struct subscription *s = session == NULL ? NULL : session->subscriptions;
         for (; s != NULL; s = s->next_of_session) {
-            if (s->state == SUBSCRIPTION_HELD && s->terms.given_by == 0) {
+            if (s->state == SUBSCRIPTION_HELD && s->terms.default_number == 0) {
                 filter_costs_held(costs, session, s->terms.filter);
             }
         }
@@ -262,17 +263,17 @@ static void count_held(struct subscriptions *subscriptions, const struct subscri
     count_own(subscriptions, subscription, change);
 }
 
-static void forget(const struct subscriptions *subscriptions, struct memory **memory) {
-    if (*memory != NULL) {
-        subscriptions->end_memory(*memory);
-        *memory = NULL;
+static void forget(const struct subscriptions *subscriptions, struct schedule **schedule) {
+    if (*schedule != NULL) {
+        subscriptions->end_schedule(*schedule);
+        *schedule = NULL;
     }
 }
 
 /* Add a subscription to the list for its state. */
 static void enlist(struct subscriptions *subscriptions, struct subscription *subscription) {
     if (subscription->state == SUBSCRIPTION_HELD) {
-        free_seats(subscriptions, subscription->section);
+        free_recipients(subscriptions, subscription->section);
         DL_APPEND(subscription->section->members, subscription);
         count_held(subscriptions, subscription, 1);
     } else {
@@ -283,12 +284,12 @@ static void enlist(struct subscriptions *subscriptions, struct subscription *sub
 
 static void delist(struct subscriptions *subscriptions, struct subscription *subscription) {
     if (subscription->state == SUBSCRIPTION_HELD) {
-        free_seats(subscriptions, subscription->section);
+        free_recipients(subscriptions, subscription->section);
         DL_DELETE(subscription->section->members, subscription);
         count_held(subscriptions, subscription, -1);
-        forget(subscriptions, &subscription->memory);
+        forget(subscriptions, &subscription->schedule);
         if (subscription->section->n_members == 0) {
-            forget(subscriptions, &subscription->section->memory);
+            forget(subscriptions, &subscription->section->schedule);
         }
     } else {
         DL_DELETE(subscriptions->gone, subscription);
@@ -311,7 +312,7 @@ struct subscription *subscription_new(struct subscriptions *subscriptions, struc
         free(subscription);
         return NULL;
     }
-    subscription->seat.guard = sf_filter_guard(NULL);
+    subscription->recipient.guard = sf_filter_guard(NULL);
     DL_PREPEND2(session->subscriptions, subscription, prev_of_session, next_of_session);
     enlist(subscriptions, subscription);
     section->n_users++;
@@ -363,15 +364,15 @@ void subscription_set_terms(struct subscriptions *subscriptions, struct subscrip
     }
     if (filter != old) {
         subscription_reset_counters(subscription);
-        forget(subscriptions, &subscription->memory);
+        forget(subscriptions, &subscription->schedule);
     }
     sf_filter_unref(old);
     subscription->filter_id = filter == NULL ? 0 : sf_filter_id(filter);
     subscription->remembers = remembers(filter);
-    subscription->seat.guard = guard_of(filter);
-    struct seat *seat = find_seat(subscription);
-    if (seat != NULL) {
-        seat->guard = subscription->seat.guard;
+    subscription->recipient.guard = guard_of(filter);
+    struct recipient *recipient = find_recipient(subscription);
+    if (recipient != NULL) {
+        recipient->guard = subscription->recipient.guard;
     }
     subscriptions->changes++;
     subscription->takes_all = takes_all(subscription);

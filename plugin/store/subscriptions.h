@@ -10,20 +10,20 @@
 #ifndef PLUGIN_SUBSCRIPTIONS_H
 #define PLUGIN_SUBSCRIPTIONS_H
 
-#include "client_set.h"
-#include "filter_costs.h"
-#include "guard.h"
-#include "map.h"
-#include "subfilter.h"
-#include "table.h"
+#include "filter/host.h"
+#include "filter/subfilter.h"
+#include "plugin/store/client_set.h"
+#include "plugin/store/filter_costs.h"
+#include "util/map.h"
+#include "util/table.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
 struct mosquitto;
 struct hidden_session;
-struct memory;
-struct recall_budget;
+struct schedule;
+struct throttle_budget;
 
 /* ---- sections: see sections.h ---- */
 
@@ -36,8 +36,8 @@ struct shared_topic {
 };
 
 struct section {
-    struct seat *seats;           /* of the members, in their order; NULL: section_seat_members has to make them */
-    struct subscription **seated; /* the members in the same order */
+    struct recipient *recipients; /* of the members, in their order; NULL: section_list_recipients has to make them */
+    struct subscription **listed; /* the members in the same order */
     struct subscription *members; /* utlist: the subscriptions with filters, in the broker's order */
     uint32_t n_members;
     uint32_t n_users;             /* subscriptions that refer to it, in any state */
@@ -45,7 +45,7 @@ struct section {
     struct hidden_session *begin; /* has the marker before it; NULL: no marker, and no members */
     struct hidden_session *end;   /* has the marker after it; NULL: no marker; share groups need none */
     struct shared_topic *shared;  /* NULL: not a share group */
-    struct memory *memory;        /* of a share group with options (recalls.h); NULL: none yet */
+    struct schedule *schedule;    /* of a share group with options (scheduler.h); NULL: none yet */
     uintptr_t share_hash;         /* of the client's name for the group; 0: not a share group */
     struct section *prev;         /* utlist, in shared->groups while it has a marker */
     struct section *next;
@@ -58,7 +58,7 @@ struct section {
     bool open;             /* its end marker is missing; it is in sections.open */
     bool unused;           /* it is in sections.unused */
     bool is_in_doubt;      /* its markers may be missing, or members may not be between them: see section_doubt */
-    uint8_t n_messages;    /* since the counters of its seats were collected */
+    uint8_t n_messages;    /* since the counters of its recipients were collected */
     uint32_t unused_since; /* sections.round */
     uint32_t text_bytes;
     uint32_t topic_offset; /* where the topic filter begins in the text */
@@ -91,12 +91,13 @@ struct terms {
     struct sf_filter *filter;
     uint32_t identifier; /* Subscription Identifier; 0: none */
     uint8_t options;     /* as in SUBSCRIBE: QoS, no local, retain as published, retain handling */
-    uint16_t given_by;   /* the operator's entry that gave the filter, from 1 (given.h); 0: the client wrote it */
+    uint16_t
+        default_number; /* the operator's entry that gave the filter, from 1 (defaults.h); 0: the client wrote it */
 };
 
-/* What READ needs of a member. The seats of a section are one array, so that the processor fetches the next ones while the
+/* What READ needs of a member. The recipients of a section are one array, so that the processor fetches the next ones while the
  * broker is busy with this one. */
-struct seat {
+struct recipient {
     const struct mosquitto *client; /* the last connection of the session; only compared */
     uint32_t hash;                  /* of the session */
     uint32_t dropped;               /* copies that the guard held back, in addition to subscription->dropped */
@@ -105,13 +106,13 @@ struct seat {
 
 struct subscription {
     struct session *session;
-    struct subscription *next; /* utlist: section->members if it is held, otherwise subscriptions.gone */
-    struct seat seat;          /* used if it is the only member of its section; `guard` is always right */
-    uint32_t filter_id;        /* of the filter */
-    uint32_t place;            /* in section->seats */
-    uint32_t asked;            /* number of the last message for which READ was about this subscription */
-    uint64_t passed;           /* copies that the filter let through … */
-    uint64_t dropped;          /* … and held back: see subscription_dropped */
+    struct subscription *next;  /* utlist: section->members if it is held, otherwise subscriptions.gone */
+    struct recipient recipient; /* used if it is the only member of its section; `guard` is always right */
+    uint32_t filter_id;         /* of the filter */
+    uint32_t place;             /* in section->recipients */
+    uint32_t asked;             /* number of the last message for which READ was about this subscription */
+    uint64_t passed;            /* copies that the filter let through … */
+    uint64_t dropped;           /* … and held back: see subscription_dropped */
 
     struct section *section;
     struct subscription *prev;
@@ -119,19 +120,19 @@ struct subscription {
     struct subscription *next_of_session;
     struct subscription *prev_in_group; /* utlist: the session's subscriptions in one share group, by state */
     struct subscription *next_in_group;
-    struct terms terms;    /* the filter is a reference; NULL: it was replaced */
-    uint32_t record_bytes; /* length of its line in the state file */
-    uint32_t save;         /* the last save before it was added or removed, or one of the above */
-    struct memory *memory; /* of a filter with options (recalls.h); NULL: none yet */
-    uint8_t state;         /* enum subscription_state */
-    bool remembers;        /* its filter has options other than get: (recalls.h) */
-    bool takes_all;        /* in a share group with the filter ALWAYS_TRUE, which means none */
-    bool has_value;        /* the filter has get: (values.h) */
-    bool has_value_note;   /* the client was told that this affects its other subscriptions */
-    bool denied;           /* another plugin denied it when the client was kicked: remove it */
-    bool is_out;           /* it is not in the broker's tree for lack of memory: sections_repair adds it */
-    uint8_t watched;       /* so many held-back copies are still looked at (slips_watch); 0: none */
-    uint32_t connection;   /* session->connection when the client last subscribed */
+    struct terms terms;        /* the filter is a reference; NULL: it was replaced */
+    uint32_t record_bytes;     /* length of its line in the state file */
+    uint32_t save;             /* the last save before it was added or removed, or one of the above */
+    struct schedule *schedule; /* of a filter with options (scheduler.h); NULL: none yet */
+    uint8_t state;             /* enum subscription_state */
+    bool remembers;            /* its filter has options other than get: (scheduler.h) */
+    bool takes_all;            /* in a share group with the filter ALWAYS_TRUE, which means none */
+    bool has_value;            /* the filter has get: (projection.h) */
+    bool has_value_note;       /* the client was told that this affects its other subscriptions */
+    bool denied;               /* another plugin denied it when the client was kicked: remove it */
+    bool is_out;               /* it is not in the broker's tree for lack of memory: sections_repair adds it */
+    uint8_t watched;           /* so many held-back copies are still looked at (slips_watch); 0: none */
+    uint32_t connection;       /* session->connection when the client last subscribed */
 };
 
 struct session {
@@ -146,15 +147,15 @@ struct session {
     bool in_table;
     struct subscription *subscriptions; /* by next_of_session, in any state */
     struct session *next_unsure;
-    struct recall_budget *budget; /* of all its memories (recalls.h); NULL: it never had one */
+    struct throttle_budget *budget; /* of all its schedules (scheduler.h); NULL: it never had one */
     bool is_offline;
     UT_hash_handle hh;
     char id[]; /* NUL-terminated */
 };
 
 /* Who needs markers in a new place (markers.h): the client, or the operator who gives it a filter. Each may need only so many. */
-static inline const void *marker_maker(const struct session *session, bool is_given) {
-    return session != NULL && is_given ? (const void *)session->id : session;
+static inline const void *marker_maker(const struct session *session, bool is_default) {
+    return session != NULL && is_default ? (const void *)session->id : session;
 }
 
 struct subscriptions {
@@ -166,7 +167,7 @@ struct subscriptions {
     struct subscription *gone;  /* utlist, the oldest first */
     struct subscription *walk;  /* where filter_list.c continues; NULL: at the end */
     struct filter_costs costs;
-    void (*end_memory)(struct memory *memory); /* of recalls.h, which is above this module */
+    void (*end_schedule)(struct schedule *schedule); /* of scheduler.h, which is above this module */
     uint64_t changes; /* of members, their filters and sections, and events: afterwards no place in them is valid */
     size_t n_held;
     size_t n_values; /* those with get: */
@@ -226,9 +227,9 @@ struct subscription *subscription_new(struct subscriptions *subscriptions, struc
  * filter, the counters start at 0. */
 void subscription_set_terms(struct subscriptions *subscriptions, struct subscription *subscription, struct terms terms);
 
-/* Make `seats` and `seated`, unless they are there. They are valid until subscriptions.changes increases. Call this for
- * each message: it keeps the counters of the seats from overflowing. false: out of memory. */
-bool section_seat_members(struct section *section) __attribute__((warn_unused_result));
+/* Make `recipients` and `listed`, unless they are there. They are valid until subscriptions.changes increases. Call this for
+ * each message: it keeps the counters of the recipients from overflowing. false: out of memory. */
+bool section_list_recipients(struct section *section) __attribute__((warn_unused_result));
 
 /* Change the state. This moves the subscription to the end of section->members (held) or subscriptions.gone. */
 void subscription_set_state(struct subscriptions *subscriptions, struct subscription *subscription,

@@ -2,7 +2,7 @@
  *
  * See admin.h.
  */
-#include "admin.h"
+#include "tests/broker/admin.h"
 
 #include <stdio.h>
 #include <stdlib.h>

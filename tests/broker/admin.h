@@ -5,7 +5,7 @@
 #ifndef TEST_ADMIN_H
 #define TEST_ADMIN_H
 
-#include "harness.h"
+#include "tests/broker/harness.h"
 
 #include <jansson.h>
 

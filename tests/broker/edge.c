@@ -2,7 +2,7 @@
  *
  * edge: see the header.
  */
-#include "edge.h"
+#include "tests/broker/edge.h"
 
 #include <stdio.h>
 

@@ -8,7 +8,7 @@
 #ifndef TEST_EDGE_H
 #define TEST_EDGE_H
 
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #define HUB       PLUGIN PERSISTENT
 #define MQTT_5    "bridge_protocol_version mqttv50\n"

@@ -24,8 +24,8 @@
 #ifndef TEST_HARNESS_H
 #define TEST_HARNESS_H
 
-#include "runner.h"
-#include "test_paths.h"
+#include "tests/support/runner.h"
+#include "tests/support/test_paths.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -6,9 +6,9 @@
  * other end only the broker holds says when it has ended. */
 #define _XOPEN_SOURCE 700 /* nftw */
 
-#include "harness.h"
-#include "harness_internal.h"
-#include "ports.h"
+#include "tests/broker/harness.h"
+#include "tests/broker/harness_internal.h"
+#include "tests/support/ports.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

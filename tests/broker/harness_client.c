@@ -4,8 +4,8 @@
  * sockets of all clients and lets the library read and write. The callbacks only note what came; the functions
  * that wait look at the notes.
  */
-#include "harness.h"
-#include "harness_internal.h"
+#include "tests/broker/harness.h"
+#include "tests/broker/harness_internal.h"
 
 #include <errno.h>
 #include <fcntl.h>

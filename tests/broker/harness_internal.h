@@ -5,7 +5,7 @@
 #ifndef TEST_HARNESS_INTERNAL_H
 #define TEST_HARNESS_INTERNAL_H
 
-#include "harness.h"
+#include "tests/broker/harness.h"
 
 #include <mosquitto.h>
 #include <stdbool.h>

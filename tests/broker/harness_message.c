@@ -3,8 +3,8 @@
  * Messages of the harness's clients, in both directions: the properties of one to publish, and the inbox that keeps
  * what was received (see harness.h).
  */
-#include "harness.h"
-#include "harness_internal.h"
+#include "tests/broker/harness.h"
+#include "tests/broker/harness_internal.h"
 
 #include <mosquitto.h>
 #include <stdio.h>

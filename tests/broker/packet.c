@@ -2,9 +2,9 @@
  *
  * See packet.h.
  */
-#include "packet.h"
-#include "harness_internal.h"
-#include "raw.h"
+#include "tests/broker/packet.h"
+#include "tests/broker/harness_internal.h"
+#include "tests/broker/raw.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

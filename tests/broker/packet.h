@@ -5,8 +5,8 @@
 #ifndef TEST_PACKET_H
 #define TEST_PACKET_H
 
-#include "harness.h"
-#include "mqtt_fields.h"
+#include "tests/broker/harness.h"
+#include "tests/support/mqtt_fields.h"
 
 struct mqtt_connect {
     const char *id;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "program.h"
+#include "tests/broker/program.h"
 
-#include "runner.h"
+#include "tests/support/runner.h"
 
 #include <errno.h>
 #include <poll.h>

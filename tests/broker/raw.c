@@ -2,9 +2,9 @@
  *
  * The raw client (see raw.h): a socket, and a reader that takes packets apart only as far as the cases need.
  */
-#include "raw.h"
-#include "harness_internal.h"
-#include "packet.h"
+#include "tests/broker/raw.h"
+#include "tests/broker/harness_internal.h"
+#include "tests/broker/packet.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -15,7 +15,7 @@
 #ifndef TEST_RAW_H
 #define TEST_RAW_H
 
-#include "harness.h"
+#include "tests/broker/harness.h"
 
 /* First byte of a packet without its flags. */
 enum raw_type {

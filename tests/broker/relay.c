@@ -2,9 +2,9 @@
  *
  * relay: see the header.
  */
-#include "relay.h"
+#include "tests/broker/relay.h"
 
-#include "runner.h"
+#include "tests/support/runner.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -2,8 +2,8 @@
  *
  * See scenario.h.
  */
-#include "scenario.h"
-#include "packet.h"
+#include "tests/broker/scenario.h"
+#include "tests/broker/packet.h"
 
 #include <errno.h>
 #include <limits.h>

@@ -13,8 +13,8 @@
 #ifndef TEST_SCENARIO_H
 #define TEST_SCENARIO_H
 
-#include "harness.h"
-#include "raw.h"
+#include "tests/broker/harness.h"
+#include "tests/broker/raw.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
  * Access control with filters: dynamic security, acl_file and passwords see the topic filter without the expression, and
  * what they deny stays denied.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 

@@ -2,8 +2,8 @@
  *
  * examples/beside: a broker with filters beside one without the plugin, which stays as it is.
  */
-#include "relay.h"
-#include "scenario.h"
+#include "tests/broker/relay.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 

@@ -3,7 +3,7 @@
  * Two brokers: a hub with the plugin, and an edge whose bridge subscribes at the hub with filters. The examples of
  * docs/bridges.md, and what that says about a bridge's options.
  */
-#include "edge.h"
+#include "tests/broker/edge.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -3,8 +3,8 @@
  * What arrives at an edge, and at the hub, after either of them or the line between them was away. Also in the star of
  * docs/cluster.md.
  */
-#include "edge.h"
-#include "relay.h"
+#include "tests/broker/edge.h"
+#include "tests/broker/relay.h"
 
 #include <stdio.h>
 

@@ -3,8 +3,8 @@
  * The plugin among others. Whatever they do to subscriptions and messages, no filter is silently ignored. The small plugins
  * are in plugins/.
  */
-#include "scenario.h"
-#include "visitor.h"
+#include "tests/broker/scenario.h"
+#include "tests/broker/visitor.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,7 +43,7 @@ static void test_subscriptions_that_a_plugin_removes(void) {
     CHECK_ARRIVED(reader, writer, "t2 u1 v1 v2");
 }
 
-/* The plugin finds out by itself which subscription a copy is for (plugin/delivery.h). Whatever is done to the order of
+/* The plugin finds out by itself which subscription a copy is for (plugin/deliver/delivery.h). Whatever is done to the order of
  * subscriptions, or to the sessions that help it, a copy may be missing once, but none comes unfiltered. */
 static void test_nothing_comes_unfiltered_when_the_order_changes(void) {
     static const char *const changes[][2] = {

@@ -9,8 +9,8 @@
  * All js blocks after the first one replace its last line. The broker is localhost, port 1883, which mosquitto_sub and
  * mosquitto_pub need not be told.
  */
-#include "program.h"
-#include "scenario.h"
+#include "tests/broker/program.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,9 +3,9 @@
  * Three nodes, each of which subscribes at the other two with `cluster IS NULL` (docs/cluster.md). A reader at each node takes
  * everything: it must get what is published anywhere once, and what comes from one publisher in order.
  */
-#include "program.h"
-#include "relay.h"
-#include "scenario.h"
+#include "tests/broker/program.h"
+#include "tests/broker/relay.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

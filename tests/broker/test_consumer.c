@@ -2,8 +2,8 @@
  *
  * examples/consumer, the second filter, against real brokers: with our plugin, and without it.
  */
-#include "harness.h"
-#include "program.h"
+#include "tests/broker/harness.h"
+#include "tests/broker/program.h"
 
 #include <signal.h>
 #include <stdio.h>

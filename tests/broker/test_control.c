@@ -3,8 +3,8 @@
  * The commands of the control API: what each answers, and that setEnabled lasts when it has said so. What clients may
  * send instead of commands is in test_control_input.c.
  */
-#include "admin.h"
-#include "scenario.h"
+#include "tests/broker/admin.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,8 +3,8 @@
  * What clients send to the control API that is not a good command, or that they may not send: the answer is an error, and
  * nothing more comes of it. Everything is logged with the client that sent it.
  */
-#include "admin.h"
-#include "scenario.h"
+#include "tests/broker/admin.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

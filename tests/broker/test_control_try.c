@@ -2,8 +2,8 @@
  *
  * testFilter, testRules and testDelivery: what the control API says about a message is what happens to it.
  */
-#include "admin.h"
-#include "scenario.h"
+#include "tests/broker/admin.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
  * Filters at work in the broker: who gets which message, whatever its QoS, its topic and its properties. Each case that
  * expects nothing proves it by a fence, and most have a subscriber beside it that does get the message.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

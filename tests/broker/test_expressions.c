@@ -3,7 +3,7 @@
  * What subscription strings mean in the broker: escapes, the dialects, system attributes and large messages, with real
  * messages. That the engine answers right is tested without a broker (tests/filter); here it is what reaches it.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <string.h>

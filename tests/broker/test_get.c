@@ -2,8 +2,8 @@
  *
  * The option get: clients receive values instead of the payload. Everything else about a copy stays as it is, and all
  * other clients get the whole message. */
-#include "program.h"
-#include "scenario.h"
+#include "tests/broker/program.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,8 +3,8 @@
  * The harness against a plain broker, without our plugin: that messages, sessions, logs and ends of brokers are what it
  * says they are, and above all that a fence proves what it claims.
  */
-#include "harness.h"
-#include "raw.h"
+#include "tests/broker/harness.h"
+#include "tests/broker/raw.h"
 
 #include <stdio.h>
 #include <string.h>

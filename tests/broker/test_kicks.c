@@ -3,7 +3,7 @@
  * Another plugin disconnects a client, as dynamic security does when a role changes, and takes subscriptions away from its
  * session. One with a filter stays or goes as it would without the filter.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <signal.h>
 #include <stdio.h>

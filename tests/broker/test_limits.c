@@ -3,7 +3,7 @@
  * How large a filter may be, and how many a client may have. What goes beyond a limit is refused; the rest of the client's
  * subscriptions stay.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

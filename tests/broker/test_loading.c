@@ -3,7 +3,7 @@
  * How the plugin is loaded: the order among plugins, its options, and the lists of plugins that listeners have. What
  * would let a filter be ignored stops the start, or every filter is refused.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -200,20 +200,6 @@ static void test_global_plugin_works_on_all_listeners(void) {
     }
 }
 
-/* ---- the broker's private struct ---- */
-
-static void test_the_hash_of_a_client_is_where_it_is_prefetched(void) {
-    if (sizeof(void *) != 8) {
-        test_skip("the offset is that of 64-bit systems");
-        return;
-    }
-    struct broker *broker = start_plugin(OTHER("layout"));
-    subscribe(client_open(broker, "reader"), "t", 0);
-    REQUIRE(broker_await_log(broker, "layout: "), "the plugin says nothing");
-    CHECK(broker_log_count(broker, "layout: the hash has moved") == 0,
-          "set BROKER_HASH_OFFSET to the offset of id_hashv in struct mosquitto");
-}
-
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_wrong_order_stops_the_start),
@@ -222,7 +208,6 @@ int main(int argc, char **argv) {
         TEST(test_in_the_list_of_a_listener_every_filter_is_refused),
         TEST(test_a_filter_that_went_past_us_closes_the_connection),
         TEST(test_global_plugin_works_on_all_listeners),
-        TEST(test_the_hash_of_a_client_is_where_it_is_prefetched),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -3,8 +3,8 @@
  * The module as a file: what it exports, and what it says to a broker that is too old. This program stands for
  * Mosquitto 2.0: it exports what the module may count on there, and nothing that came later.
  */
-#include "runner.h"
-#include "test_paths.h"
+#include "tests/support/runner.h"
+#include "tests/support/test_paths.h"
 
 #include <mosquitto.h>
 #include <mosquitto/broker.h>

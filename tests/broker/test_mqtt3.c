@@ -3,7 +3,7 @@
  * Where a '?' begins a filter and where it is a character like any other: option mqtt3 for clients of MQTT 3.1 and 3.1.1,
  * option enabled for all.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,8 +2,8 @@
  *
  * Filters that are valid, but are probably mistakes: the client learns it on a topic of its own, and the log says it
  * once for each client and subscription. */
-#include "admin.h"
-#include "scenario.h"
+#include "tests/broker/admin.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <string.h>

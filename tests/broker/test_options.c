@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Options before an expression, such as every:1s: late copies reach exactly the subscription that is due, once, and nobody
- * else notices. What each option lets through is tested in tests/recall/; when memory begins and ends, in
+ * else notices. What each option lets through is tested in tests/throttle/; when memory begins and ends, in
  * test_options_memory.c.
  */
-#include "admin.h"
-#include "scenario.h"
+#include "tests/broker/admin.h"
+#include "tests/broker/scenario.h"
 
 #include <stdlib.h>
 

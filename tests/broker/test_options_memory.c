@@ -3,7 +3,7 @@
  * When what a subscription with options remembers begins and ends. `changed` shows whether it knows what was delivered, and
  * every:1s has a message that waits. That nothing more comes is proved by a second client, `watch`, which gets the same late copy.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
  *     every:1s lets at most one message through in a second
  *     changed lets through exactly what a loop of five lines does
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

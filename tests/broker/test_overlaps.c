@@ -4,7 +4,7 @@
  * for which one it was sent: a subscription gets its copy if its filter holds, and else none. tests/twin does the same
  * with random subscriptions; here is each way in which a message can come.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <mosquitto.h>
 #include <stdio.h>

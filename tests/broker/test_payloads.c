@@ -3,7 +3,7 @@
  * Filters on the payload, with messages of all kinds of publishers. What expressions mean is tested without a broker
  * (tests/filter); here it is whether the right payload reaches them.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

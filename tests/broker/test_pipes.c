@@ -3,8 +3,8 @@
  * mosquitto_filter in pipes: after mosquitto_sub, on a broker without the plugin, and answering questions. Each line must
  * come out before the next one goes in.
  */
-#include "harness.h"
-#include "program.h"
+#include "tests/broker/harness.h"
+#include "tests/broker/program.h"
 
 #include <stdio.h>
 #include <stdlib.h>

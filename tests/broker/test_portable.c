@@ -2,7 +2,7 @@
  *
  * The modules of scripts/portable: each needs nothing but its C library, and loads.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,8 +2,8 @@
  *
  * plugin_opt_publisher: each published message says who has published it, and when, and nobody can forge that.
  */
-#include "admin.h"
-#include "scenario.h"
+#include "tests/broker/admin.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

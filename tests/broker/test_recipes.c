@@ -10,8 +10,8 @@
  *     Node-RED         the program itself, if it is there
  *
  * All compare the topics of messages with their subscriptions, so these must arrive unchanged. */
-#include "program.h"
-#include "scenario.h"
+#include "tests/broker/program.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
  * What the plugin refuses, and that a refusal costs the one entry only: SUBACK 0x87 for it, a line in the log that says
  * who, what, why and where, and nothing else of the client or of anybody changes.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
  * persist-sqlite has the names that share groups had in the broker, and these contain the texts of filters and rules. If
  * one character of such a name is not the same in both files, the test fails.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <limits.h>
 #include <stdio.h>

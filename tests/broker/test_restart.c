@@ -4,8 +4,8 @@
  * that it had last. Which subscriptions there are is the broker's business: mosquitto.db is as old as its last save and
  * has no shared subscriptions; persist-sqlite has everything.
  */
-#include "harness_internal.h"
-#include "scenario.h"
+#include "tests/broker/harness_internal.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
  * Retained messages: on subscribe they come whatever the filter says, unless the option `retained` is `filter`; a
  * live message with the retain flag is filtered like any other.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,8 +3,8 @@
  * Rules: what the operator lets clients read and write. Each way in which a message can come to a client or from one has a
  * case here; docs/rules.md is run by test_rules_docs, random clients by test_rules_random.
  */
-#include "admin.h"
-#include "scenario.h"
+#include "tests/broker/admin.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
  * them with a filter, which is one of those as well. plugin-permissions_random draws rules from the whole language, without a
  * broker.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

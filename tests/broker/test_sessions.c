@@ -3,7 +3,7 @@
  * Filters over the life of a session: offline, resumed, taken over, ended, expired; and what the broker does to a queue
  * when its client comes back.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,8 +3,8 @@
  * The settings of a running broker: config_file at start and on SIGHUP. A file is taken as a whole or not at all; what is
  * wrong with it is named with file, line and key; what changes is logged, and concerns new subscriptions only.
  */
-#include "admin.h"
-#include "scenario.h"
+#include "tests/broker/admin.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

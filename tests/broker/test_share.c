@@ -3,8 +3,8 @@
  * Shared subscriptions with filters. Members of a group that have the same filter share the messages that satisfy it;
  * members with different filters are different groups. So no message is lost because of whose turn it was.
  */
-#include "packet.h"
-#include "scenario.h"
+#include "tests/broker/packet.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

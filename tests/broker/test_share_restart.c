@@ -3,7 +3,7 @@
  * Share groups over a restart with persist-sqlite, which saves them. Whatever has become of the state file and of the rules:
  * each message arrives once in each group, and who leaves a group gets nothing more.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

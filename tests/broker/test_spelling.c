@@ -4,7 +4,7 @@
  * expression stands in the name of a share group, which they leave out there. `$share/?x=1/t` is t?x=1, not shared, and
  * `$share/g?x=1/t` is $share/g/t?x=1.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

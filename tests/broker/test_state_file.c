@@ -5,7 +5,7 @@
  */
 #define _GNU_SOURCE /* prlimit */
 
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <errno.h>
 #include <limits.h>

@@ -3,8 +3,8 @@
  * What the plugin tells about itself: counters that are exact when every message is counted by hand, the $SYS topics that
  * carry them, and the messages and log lines about refused subscriptions.
  */
-#include "admin.h"
-#include "scenario.h"
+#include "tests/broker/admin.h"
+#include "tests/broker/scenario.h"
 
 #include <inttypes.h>
 #include <stdio.h>

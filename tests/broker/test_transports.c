@@ -3,8 +3,8 @@
  * Filters over TLS, WebSockets, both, and with a mount point; with libmosquitto, the Paho C library and MQTT.js, which
  * check topic filters each in its own way before they send them.
  */
-#include "program.h"
-#include "scenario.h"
+#include "tests/broker/program.h"
+#include "tests/broker/scenario.h"
 
 #include <errno.h>
 #include <poll.h>

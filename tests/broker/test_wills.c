@@ -3,7 +3,7 @@
  * Messages that no PUBLISH announces: wills, delayed wills, what other plugins publish, $SYS. The same rules hold
  * for them.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>

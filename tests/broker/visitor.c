@@ -2,7 +2,7 @@
  *
  * See visitor.h.
  */
-#include "visitor.h"
+#include "tests/broker/visitor.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
 #ifndef TEST_VISITOR_H
 #define TEST_VISITOR_H
 
-#include "harness.h"
+#include "tests/broker/harness.h"
 
 #include <stdatomic.h>
 #include <stdbool.h>

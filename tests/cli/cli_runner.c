@@ -3,9 +3,9 @@
  * Output goes to temporary files, so only standard input needs a pipe, and no process can block another. */
 #define _DEFAULT_SOURCE /* wait4 */
 
-#include "cli_runner.h"
+#include "tests/cli/cli_runner.h"
 
-#include "test_paths.h"
+#include "tests/support/test_paths.h"
 
 #include <errno.h>
 #include <fcntl.h>

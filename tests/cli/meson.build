@@ -15,15 +15,13 @@ cli_tests = [
 if get_option('cli')
     cli_test_lib = static_library('cli_test',
         'cli_runner.c', '../../cli/text.c',
-        include_directories: '../../cli',
-        dependencies: [test_support_dep, config_dep],
+        dependencies: [test_support_dep, config_dep, dryrun_dep],
     )
     foreach name : cli_tests
         test('cli-' + name,
             executable('test_cli_' + name, 'test_' + name + '.c',
                 link_with: cli_test_lib,
-                include_directories: '../../cli',
-                dependencies: [test_support_dep, config_dep],
+                dependencies: [test_support_dep, config_dep, dryrun_dep],
             ),
             suite: 'unit',
             protocol: 'tap',

@@ -2,8 +2,8 @@
  *
  * Whatever mosquitto_filter suggests is valid and does what it says: each suggestion is taken out of its output and tried. The
  * names have dots, dashes, quotes, colons and blanks, as those of real devices. */
-#include "cli_runner.h"
-#include "runner.h"
+#include "tests/cli/cli_runner.h"
+#include "tests/support/runner.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -10,10 +10,10 @@
  *   json NAME     a file for these commands
  *
  * The table after <!-- truth: message --> has expressions and their values, the one after <!-- errors --> error codes. */
-#include "cli.h"
-#include "cli_runner.h"
-#include "runner.h"
-#include "test_paths.h"
+#include "cli/cli.h"
+#include "tests/cli/cli_runner.h"
+#include "tests/support/runner.h"
+#include "tests/support/test_paths.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,8 +2,8 @@
  *
  * mosquitto_filter grep, with lines as mosquitto_sub prints them. tests/broker/test_pipes.c runs it with mosquitto_sub itself.
  */
-#include "cli_runner.h"
-#include "runner.h"
+#include "tests/cli/cli_runner.h"
+#include "tests/support/runner.h"
 
 #include <string.h>
 

@@ -2,8 +2,8 @@
  *
  * mosquitto_filter match --jsonl: one word a line, clear errors, no growth.
  */
-#include "cli_runner.h"
-#include "runner.h"
+#include "tests/cli/cli_runner.h"
+#include "tests/support/runner.h"
 
 #include <stdlib.h>
 #include <string.h>

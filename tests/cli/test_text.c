@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * The caret must be in the right place, whatever is before it on the line. */
-#include "cli.h"
-#include "runner.h"
+#include "cli/cli.h"
+#include "tests/support/runner.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -19,7 +19,6 @@ reference_sources = files(
 reference_lib = static_library('reference', reference_sources, dependencies: [subfilter_dep, jansson_dep])
 reference_dep = declare_dependency(
     link_with: reference_lib,
-    include_directories: include_directories('../support'),
     dependencies: [subfilter_dep, m_dep, threads_dep],
 )
 rows_lib = static_library('rows',
@@ -81,7 +80,7 @@ endforeach
 
 # The reader of JSON as machines without SSE2 have it.
 test('filter-json-plain',
-    executable('test_filter_json_plain', 'test_json.c', '../../filter/json.c', '../../filter/json_scan.c',
+    executable('test_filter_json_plain', 'test_json.c', '../../filter/json/json.c', '../../filter/json/json_scan.c',
         c_args: '-U__SSE2__',
         dependencies: [test_support_dep, reference_dep, jansson_dep],
     ),

@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "engine.h"
-#include "generator.h"
-#include "runner.h"
+#include "tests/support/engine.h"
+#include "tests/support/generator.h"
+#include "tests/support/runner.h"
 
 #define N_FILTERS    32
 #define N_REPLACED   8 /* per round */

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "engine.h"
-#include "runner.h"
+#include "tests/support/engine.h"
+#include "tests/support/runner.h"
 
 struct row {
     const char *text;

@@ -12,9 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "engine.h"
-#include "runner.h"
-#include "test_paths.h"
+#include "tests/support/engine.h"
+#include "tests/support/runner.h"
+#include "tests/support/test_paths.h"
 
 enum { MAX_PROPERTIES = 16, MAX_LINE_BYTES = 1024 };
 

@@ -2,13 +2,13 @@
  *
  * Which filters have a guard, and for which messages it can answer. Whether its answers are right is checked in
  * tests/support/engine.c, for every evaluation in the tests. */
-#include "guard.h"
+#include "filter/host.h"
 
 #include <string.h>
 
-#include "runner.h"
-#include "schema.h"
-#include "text.h"
+#include "filter/base/text.h"
+#include "filter/model/schema.h"
+#include "tests/support/runner.h"
 
 static struct sf_schema *schema;
 static struct sf_filter *filter;

@@ -2,9 +2,9 @@
  *
  * The published test vectors of SipHash-1-3. The key is 00 01 ... 0F, and the texts are 00 01 ... of each length
  * from 0 on. */
-#include "hash.h"
+#include "filter/base/hash.h"
 
-#include "runner.h"
+#include "tests/support/runner.h"
 
 /* These are for machines with little-endian byte order. */
 static const uint8_t vectors[][8] = {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Compares filter/intern.h with a simple list, and checks that it frees memory. */
-#include "intern.h"
+ * Compares filter/base/intern.h with a simple list, and checks that it frees memory. */
+#include "filter/base/intern.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "runner.h"
+#include "tests/support/runner.h"
 
 enum { MAX_TEXTS = 500 };
 

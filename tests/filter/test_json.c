@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * filter/json.h by itself: rows of documents, random ones beside jansson, and documents that are made to be slow. */
-#include "json.h"
+ * filter/json/json.h by itself: rows of documents, random ones beside jansson, and documents that are made to be slow. */
+#include "filter/json/json.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "json_reference.h"
-#include "runner.h"
+#include "tests/support/json_reference.h"
+#include "tests/support/runner.h"
 
 /* ---- what is JSON ----------------------------------------------------------------------------------------------- */
 

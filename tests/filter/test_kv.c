@@ -3,8 +3,8 @@
  * The key-value dialect and its escapes (LANGUAGE, kv). */
 #include <string.h>
 
-#include "rows.h"
-#include "runner.h"
+#include "tests/support/rows.h"
+#include "tests/support/runner.h"
 
 /* clang-format off */
 #define YES ROW_TRUE

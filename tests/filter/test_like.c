@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Compares filter/like.h with the definition of LIKE, for random patterns and texts. */
-#include "like.h"
+ * Compares filter/base/like.h with the definition of LIKE, for random patterns and texts. */
+#include "filter/base/like.h"
 
-#include "runner.h"
-#include "subfilter.h"
+#include "filter/subfilter.h"
+#include "tests/support/runner.h"
 
 /* Of one to four bytes; some differ only in the first or only in the last one. */
 static const char *const letters[] = {"a",

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "rows.h"
-#include "runner.h"
+#include "tests/support/rows.h"
+#include "tests/support/runner.h"
 
 /* ---- building long expressions --------------------------------------------------------------- */
 

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "engine.h"
-#include "fixture.h"
-#include "runner.h"
+#include "tests/support/engine.h"
+#include "tests/support/fixture.h"
+#include "tests/support/runner.h"
 
 static bool add(const char *name, const char *value) {
     return sf_message_add(fixture.message, name, strlen(name), value, strlen(value));

@@ -2,15 +2,15 @@
  *
  * Numbers (LANGUAGE, numbers): which texts are numbers, which double a text is, to the last bit, and that comparison
  * and arithmetic are exact where they must be. */
-#include "number.h"
+#include "filter/base/number.h"
 
 #include <float.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "decimal_comma.h"
-#include "rows.h"
-#include "runner.h"
+#include "tests/support/decimal_comma.h"
+#include "tests/support/rows.h"
+#include "tests/support/runner.h"
 
 #define T   ROW_TRUE
 #define F   ROW_FALSE

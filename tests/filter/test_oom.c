@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "engine.h"
-#include "failing_memory.h"
-#include "runner.h"
+#include "tests/support/engine.h"
+#include "tests/support/failing_memory.h"
+#include "tests/support/runner.h"
 
 /* ---- fixture --------------------------------------------------------------------------------- */
 

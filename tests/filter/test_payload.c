@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "engine.h"
-#include "fixture.h"
-#include "runner.h"
+#include "tests/support/engine.h"
+#include "tests/support/fixture.h"
+#include "tests/support/runner.h"
 
 static bool set(const char *payload) {
     return sf_message_set_payload(fixture.message, payload, strlen(payload));

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Programs (filter/program.h): equal expressions have equal programs, and damaged programs are detected. */
-#include "program.h"
+ * Programs (filter/compile/program.h): equal expressions have equal programs, and damaged programs are detected. */
+#include "filter/compile/program.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "filter.h"
-#include "runner.h"
-#include "value.h"
+#include "filter/base/value.h"
+#include "filter/eval/filter.h"
+#include "tests/support/runner.h"
 
 static const char *const expressions[] = {
     "location=roomA&value>25&text=longer than a word",

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "fixture.h"
-#include "runner.h"
+#include "tests/support/fixture.h"
+#include "tests/support/runner.h"
 
 static const char *const names[] = {
     [SF_CONTENT_MISSING] = "missing",       [SF_CONTENT_TEXT] = "text",

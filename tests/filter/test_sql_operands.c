@@ -4,8 +4,8 @@
  * special numbers in test_number.c. */
 #include <string.h>
 
-#include "rows.h"
-#include "runner.h"
+#include "tests/support/rows.h"
+#include "tests/support/runner.h"
 
 /* clang-format off */
 #define T ROW_TRUE

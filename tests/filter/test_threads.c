@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "engine.h"
-#include "generator.h"
-#include "runner.h"
+#include "tests/support/engine.h"
+#include "tests/support/generator.h"
+#include "tests/support/runner.h"
 
 enum {
     N_READERS = 3,

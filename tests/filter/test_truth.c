@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "rows.h"
-#include "runner.h"
+#include "tests/support/rows.h"
+#include "tests/support/runner.h"
 
 struct truth_row {
     const char *expr;

@@ -9,9 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "engine.h"
-#include "runner.h"
-#include "test_paths.h"
+#include "tests/support/engine.h"
+#include "tests/support/runner.h"
+#include "tests/support/test_paths.h"
 
 /* More than any message may have. */
 #define MAX_ROW_PROPERTIES 400

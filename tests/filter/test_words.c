@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "operator.h"
-#include "runner.h"
+#include "filter/model/operator.h"
+#include "tests/support/runner.h"
 
 static bool is_reserved(const char *word) {
     static const char *const reserved[] = {"AND",     "OR",   "NOT",      "IS",         "IN",

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fuzz.h"
-#include "runner.h"
+#include "tests/fuzz/fuzz.h"
+#include "tests/support/runner.h"
 
 static const char *folder;
 

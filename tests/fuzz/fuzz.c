@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "fuzz.h"
+#include "tests/fuzz/fuzz.h"
 
 _Noreturn void fuzz_fault(const char *what, const void *data, size_t size) {
     const unsigned char *bytes = data;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Fuzz target: a JSON document, for the engine's reader and for jansson. */
-#include "fuzz.h"
-#include "json_reference.h"
+#include "tests/fuzz/fuzz.h"
+#include "tests/support/json_reference.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     bool is_json = false;

@@ -9,10 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../cli/cli.h"
-#include "engine.h"
-#include "fuzz.h"
-#include "options.h"
+#include "cli/cli.h"
+#include "filter/parse/options.h"
+#include "tests/fuzz/fuzz.h"
+#include "tests/support/engine.h"
 
 #define MAX_PROPERTIES 400
 #define MAX_LINES      100

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fuzz.h"
-#include "reference.h"
-#include "subfilter.h"
+#include "filter/subfilter.h"
+#include "tests/fuzz/fuzz.h"
+#include "tests/support/reference.h"
 
 enum { MAX_TEXTS = 64, N_CLIENTS = 2, FIRST_VALUE = 1 + 2 * N_CLIENTS };
 

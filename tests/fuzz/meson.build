@@ -14,9 +14,9 @@ fuzz_targets = {
     'subscription': [files('fuzz.c', 'fuzz_subscription.c'), []],
     'json': [files('fuzz.c', 'fuzz_json.c'), []],
     'rule': [files('fuzz.c', 'fuzz_rule.c'), []],
-    'recall': [files('fuzz.c', 'fuzz_recall.c'), []],
+    'throttle': [files('fuzz.c', 'fuzz_throttle.c'), []],
     'jsonl': [
-        files('fuzz.c', 'fuzz_jsonl.c', '../../config/attributes.c', '../../cli/jsonl.c', '../../cli/lines.c', '../../cli/raw.c',
+        files('fuzz.c', 'fuzz_jsonl.c', '../../cli/jsonl.c', '../../cli/lines.c', '../../cli/log_record.c',
             '../../cli/replay.c', '../../cli/text.c'),
         [fuzz_wrap],
     ],
@@ -26,8 +26,7 @@ foreach name, parts : fuzz_targets
     test('fuzz-' + name,
         executable('corpus_' + name, parts[0], 'corpus.c',
             link_args: parts[1],
-            include_directories: include_directories('../../config'),
-            dependencies: [test_support_dep, reference_dep, recall_dep, jansson_dep],
+            dependencies: [test_support_dep, reference_dep, dryrun_dep],
         ),
         args: meson.current_source_dir() / 'corpus' / name,
         suite: 'fuzz',
@@ -43,10 +42,10 @@ if get_option('fuzz')
     fuzz_flags = ['-fsanitize=fuzzer,address,undefined', '-fno-sanitize-recover=undefined']
     foreach name, parts : fuzz_targets
         # The engine is compiled again, with what tells the fuzzer where it has been.
-        executable('fuzz_' + name, parts[0], subfilter_sources, recall_sources, reference_sources,
+        executable('fuzz_' + name, parts[0], subfilter_sources, throttle_sources, util_sources, dryrun_sources, reference_sources,
             c_args: fuzz_flags + ['-DSF_VERSION="fuzz"'],
             link_args: fuzz_flags + parts[1],
-            include_directories: [subfilter_inc, include_directories('../../config', '../../recall', '../support')],
+            include_directories: root_inc,
             dependencies: [jansson_dep, m_dep, threads_dep],
         )
     endforeach

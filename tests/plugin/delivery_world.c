@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * See the header. */
-#include "delivery_world.h"
+#include "tests/plugin/delivery_world.h"
 
-#include "runner.h"
+#include "tests/support/runner.h"
 
 #include <stdio.h>
 #include <stdlib.h>

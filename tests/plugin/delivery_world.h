@@ -7,7 +7,7 @@
 #ifndef TESTS_PLUGIN_DELIVERY_WORLD_H
 #define TESTS_PLUGIN_DELIVERY_WORLD_H
 
-#include "small_broker.h"
+#include "tests/support/small_broker.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -4,16 +4,11 @@
 
 plugin_parts_dep = declare_dependency(
     link_with: plugin_parts,
-    include_directories: [plugin_inc, mosquitto_inc],
-    dependencies: [config_dep, recall_dep],
+    include_directories: mosquitto_inc,
+    dependencies: [config_dep, dryrun_dep],
 )
 
 plugin_tests = [
-    'config_version',
-    'log',
-    'map',
-    'settings',
-    'settings_file',
     'subscription_entry',
 ]
 

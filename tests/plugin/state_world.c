@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * See the header. */
-#include "state_world.h"
+#include "tests/plugin/state_world.h"
 
-#include "runner.h"
-#include "subscription_text.h"
+#include "plugin/store/subscription_text.h"
+#include "tests/support/runner.h"
 
 #include <aio.h>
 #include <errno.h>

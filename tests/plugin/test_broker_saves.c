@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * broker_saves: each save of the broker counts, and nothing else does. */
-#include "broker_saves.h"
-#include "runner.h"
+#include "plugin/store/broker_saves.h"
+#include "tests/support/runner.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,8 +5,8 @@
  *
  * persist-sqlite saves what clients ask for, but not what plugins change. mosquitto.db has no shared subscriptions, and no
  * sessions that began with Clean Start. */
-#include "delivery_world.h"
-#include "runner.h"
+#include "tests/plugin/delivery_world.h"
+#include "tests/support/runner.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,8 +2,8 @@
  *
  * delivery: whatever clients and other plugins do, a copy is delivered exactly if the filter of the subscription that it is
  * for holds. delivery_world checks each READ. */
-#include "delivery_world.h"
-#include "runner.h"
+#include "tests/plugin/delivery_world.h"
+#include "tests/support/runner.h"
 
 #include <stdio.h>
 #include <stdlib.h>

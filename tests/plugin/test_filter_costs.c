@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * filter_costs: equal filters count once, and only those that are held. */
-#include "filter_costs.h"
-#include "runner.h"
-#include "state_world.h"
+#include "plugin/store/filter_costs.h"
+#include "tests/plugin/state_world.h"
+#include "tests/support/runner.h"
 
 #include <string.h>
 

@@ -2,9 +2,9 @@
  *
  * The answer to listFilters is the same however often it is interrupted, and whatever subscriptions come and go meanwhile.
  */
-#include "filter_list.h"
-#include "runner.h"
-#include "state_world.h"
+#include "plugin/admin/filter_list.h"
+#include "tests/plugin/state_world.h"
+#include "tests/support/runner.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,14 +3,14 @@
  * Two clients have a subscription with every:1s in the small broker. One of them comes and goes, is kicked in the middle of a
  * message and subscribes again; the configuration is reloaded, another plugin ends hidden sessions, and memory runs out. Nothing
  * comes twice or after a newer message, nobody else gets a late copy, and when all is well again the last message arrives. */
-#include "delivery_world.h"
-#include "failing_memory.h"
-#include "runner.h"
+#include "tests/plugin/delivery_world.h"
+#include "tests/support/failing_memory.h"
+#include "tests/support/runner.h"
 
 #include <stdio.h>
 #include <string.h>
 
-enum { N_ROUNDS = 3000, N_LONG_ROUNDS = 100000, STEPS = 8, MAX_LETTERS = 100 };
+enum { N_ROUNDS = 3000, N_LONG_ROUNDS = 100000, STEPS = 8, MAX_DEFERRED = 100 };
 
 static const char *subscription;
 static const char *const topics[] = {"a/b", "a/c", "a/d"};
@@ -23,17 +23,17 @@ static bool
     is_in_doubt; /* markers are gone: a message may arrive at once, and before an older one that waits */
 
 /* What the plugin has published for the reader: the broker delivers it before the next TICK. */
-static struct letter {
+static struct deferred_message {
     char topic[64];
     int payload;
-} letters[MAX_LETTERS];
-static int n_letters;
+} deferred[MAX_DEFERRED];
+static int n_deferred;
 
 static void post(const char *topic, const void *payload, size_t bytes) {
     if (strncmp(topic, "$lat\x01/", 6) == 0) {
-        REQUIRE(n_letters < MAX_LETTERS && bytes == sizeof(int), "%d letters", n_letters);
-        snprintf(letters[n_letters].topic, sizeof letters[0].topic, "%s", topic);
-        memcpy(&letters[n_letters++].payload, payload, bytes);
+        REQUIRE(n_deferred < MAX_DEFERRED && bytes == sizeof(int), "%d letters", n_deferred);
+        snprintf(deferred[n_deferred].topic, sizeof deferred[0].topic, "%s", topic);
+        memcpy(&deferred[n_deferred++].payload, payload, bytes);
     }
 }
 
@@ -73,10 +73,10 @@ static void note_copy(const struct leaf *leaf, const struct mosquitto_evt_acl_ch
 
 /* One turn of the broker's loop. */
 static void turn(void) {
-    for (int i = 0; i < n_letters; i++) {
-        publish(letters[i].topic, letters[i].payload);
+    for (int i = 0; i < n_deferred; i++) {
+        publish(deferred[i].topic, deferred[i].payload);
     }
-    n_letters = 0;
+    n_deferred = 0;
     broker_tick(++world.now_s);
 }
 
@@ -146,7 +146,7 @@ static void run(const char *text) {
     subscription = text;
     memset(last, 0, sizeof last);
     memset(got, 0, sizeof got);
-    n_letters = 0;
+    n_deferred = 0;
     world_load(NULL, NULL);
     broker.after_read = note_copy;
     broker.on_publish = post;

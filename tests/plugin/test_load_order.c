@@ -2,8 +2,8 @@
  *
  * load_order: objects that export one of the version functions of a plugin are found, others are not. The executable
  * stands for the broker and for us at once, so it exports such a function itself, as our module does. */
-#include "load_order.h"
-#include "runner.h"
+#include "plugin/broker/load_order.h"
+#include "tests/support/runner.h"
 
 #include <dlfcn.h>
 #include <string.h>

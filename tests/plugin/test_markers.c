@@ -2,9 +2,9 @@
  *
  * markers: from the pattern and the topic of a message comes the topic filter, for random ones; and few hidden sessions hold many
  * markers. */
-#include "markers.h"
-#include "runner.h"
-#include "small_broker.h"
+#include "plugin/store/markers.h"
+#include "tests/support/runner.h"
+#include "tests/support/small_broker.h"
 
 #include <stdio.h>
 #include <string.h>

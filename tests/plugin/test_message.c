@@ -2,9 +2,9 @@
  *
  * message: what the engine sees of a message of the broker. Built twice: with the accessors that hand out a property's
  * own text, and without them, when each text has to be copied (docs/broker.md, F23). */
-#include "broker_message.h"
-#include "message.h"
-#include "runner.h"
+#include "plugin/broker/message.h"
+#include "tests/support/broker_message.h"
+#include "tests/support/runner.h"
 
 #include <stdio.h>
 #include <stdlib.h>

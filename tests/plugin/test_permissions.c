@@ -2,10 +2,10 @@
  *
  * permissions: each answer is right whatever was asked before: about messages whose memory has been used again, messages that
  * come in the middle of others, and when memory runs out. Built twice, like test_message. */
-#include "failing_memory.h"
-#include "permissions.h"
-#include "runner.h"
-#include "small_broker.h"
+#include "plugin/access/permissions.h"
+#include "tests/support/failing_memory.h"
+#include "tests/support/runner.h"
+#include "tests/support/small_broker.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,11 +6,11 @@
  * only.
  *
  * TEST_SEED=<number> repeats a run. */
-#include "engine.h"
-#include "generator.h"
-#include "permissions.h"
-#include "runner.h"
-#include "small_broker.h"
+#include "plugin/access/permissions.h"
+#include "tests/support/engine.h"
+#include "tests/support/generator.h"
+#include "tests/support/runner.h"
+#include "tests/support/small_broker.h"
 
 #include <stdlib.h>
 #include <string.h>

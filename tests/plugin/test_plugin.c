@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * The plugin's entry points, and what depends on who asks READ, and when. */
-#include "delivery_world.h"
-#include "runner.h"
+#include "tests/plugin/delivery_world.h"
+#include "tests/support/runner.h"
 
 #include <pthread.h>
 #include <string.h>

@@ -2,9 +2,9 @@
  *
  * The log gets a few refusals of each client; later it learns how many there were more.
  */
-#include "refusals.h"
-#include "runner.h"
-#include "small_broker.h"
+#include "plugin/report/refusals.h"
+#include "tests/support/runner.h"
+#include "tests/support/small_broker.h"
 
 #include <string.h>
 

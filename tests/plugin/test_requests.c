@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * What the broker has after SUBSCRIBE and UNSUBSCRIBE, for each way to write an entry. */
-#include "delivery_world.h"
-#include "runner.h"
+#include "tests/plugin/delivery_world.h"
+#include "tests/support/runner.h"
 
 #include <string.h>
 

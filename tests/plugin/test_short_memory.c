@@ -3,9 +3,9 @@
  * Out of memory at each allocation in turn, the broker's included: a request may be refused or close the connection, and copies
  * may be missing until there is memory again. But nobody gets a message that his filter excludes (delivery_world checks each
  * READ), and afterwards everything works. */
-#include "delivery_world.h"
-#include "failing_memory.h"
-#include "runner.h"
+#include "tests/plugin/delivery_world.h"
+#include "tests/support/failing_memory.h"
+#include "tests/support/runner.h"
 
 enum { NONE = -1 }; /* no subscription */
 

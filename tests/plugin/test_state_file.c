@@ -3,8 +3,8 @@
  * state_file: at any moment the file says what was in memory when the last change was acknowledged, and it never grows
  * beyond its limit. It is read by state_file_read, which has a test of its own.
  */
-#include "runner.h"
-#include "state_world.h"
+#include "tests/plugin/state_world.h"
+#include "tests/support/runner.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -54,7 +54,7 @@ static void test_given_filters_change_the_format(void) {
     check_bytes(OWN(1) "}\n", "the client's own filter");
     struct terms terms = subscription->terms;
     terms.filter = sf_filter_ref(terms.filter);
-    terms.given_by = 3;
+    terms.default_number = 3;
     subscription_set_terms(&world.subscriptions, subscription, terms);
     CHECK(state_file_write(world.file, subscription), "write");
     check_bytes(OWN(2) "}\n{\"client\":\"c\",\"topic\":\"t\",\"filter\":\"kv:a=1\",\"options\":0,"
@@ -66,7 +66,7 @@ static void test_given_filters_change_the_format(void) {
     struct state_record *records = NULL;
     char error[STATE_FILE_ERROR_BYTES];
     REQUIRE(state_file_read(world.path, &records, &(bool){false}, error), "%s", error);
-    CHECK(records->terms.given_by != 0, "read");
+    CHECK(records->terms.default_number != 0, "read");
     state_records_free(records);
     state_file_close(world.file);
     world_set("c", "t", "a=1", 0, 0);
@@ -75,7 +75,7 @@ static void test_given_filters_change_the_format(void) {
     subscription = world_get("c", "t");
     terms = subscription->terms;
     terms.filter = sf_filter_ref(terms.filter);
-    terms.given_by = 3;
+    terms.default_number = 3;
     subscription_set_terms(&world.subscriptions, subscription, terms);
     CHECK(state_file_write(world.file, subscription), "write");
     world_set("c", "t", "a=1", 0, 0);

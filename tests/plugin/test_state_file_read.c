@@ -3,9 +3,9 @@
  * state_file_read, with files written by hand: the last line for a subscription counts; what is damaged, or is not a file,
  * stops the start with a reason and a way out.
  */
-#include "failing_memory.h"
-#include "runner.h"
-#include "state_world.h"
+#include "tests/plugin/state_world.h"
+#include "tests/support/failing_memory.h"
+#include "tests/support/runner.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -3,9 +3,9 @@
  * state_file when the disk is full, the folder is gone, or memory is short: what cannot be written is refused, what was
  * written stays, and the file is mended later.
  */
-#include "failing_memory.h"
-#include "runner.h"
-#include "state_world.h"
+#include "tests/plugin/state_world.h"
+#include "tests/support/failing_memory.h"
+#include "tests/support/runner.h"
 
 #include <errno.h>
 #include <jansson.h>

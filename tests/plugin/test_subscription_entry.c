@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * subscription_entry: what notes tell a client to send gives it the topic filter and the filter that they mean. */
-#include "runner.h"
-#include "subfilter.h"
-#include "subscription_text.h"
+#include "filter/subfilter.h"
+#include "plugin/store/subscription_text.h"
+#include "tests/support/runner.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,9 +2,9 @@
  *
  * tracker: members may come and go while a message is on its way, although no event of the broker does that. A line of its log can be
  * a message that is delivered in the middle of a change, and another plugin can break that delivery off. */
-#include "delivery.h"
-#include "runner.h"
-#include "small_broker.h"
+#include "plugin/deliver/delivery.h"
+#include "tests/support/runner.h"
+#include "tests/support/small_broker.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -133,7 +133,7 @@ static void test_copies_are_counted_beyond_32_bits(void) {
     open_world();
     publish();
     const struct subscription *odd = store_find(&world.store, reader(1), "t");
-    odd->section->seats[odd->place].dropped = UINT32_MAX - 500;
+    odd->section->recipients[odd->place].dropped = UINT32_MAX - 500;
     for (int i = 0; i < 1000; i++) {
         publish();
     }

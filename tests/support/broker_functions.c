@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * The functions of small_broker that plugins call to ask or change one thing. */
-#include "small_broker.h"
+#include "tests/support/small_broker.h"
 
 #include <stdarg.h>
 #include <stdio.h>

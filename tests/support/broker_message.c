@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * See the header. */
-#include "broker_message.h"
+#include "tests/support/broker_message.h"
 
 #include <stdlib.h>
 #include <string.h>

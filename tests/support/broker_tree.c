@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * See the header. There is no tree: for each message the next topic filter is looked for among all. */
-#include "broker_tree.h"
+#include "tests/support/broker_tree.h"
 
-#include "small_broker.h"
+#include "tests/support/small_broker.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Compiles tests/data/decimal_comma.locale with localedef, which needs neither root nor the locales of the system. */
-#include "decimal_comma.h"
+#include "tests/support/decimal_comma.h"
 
-#include "runner.h"
-#include "test_paths.h"
+#include "tests/support/runner.h"
+#include "tests/support/test_paths.h"
 
 #include <locale.h>
 #include <stdio.h>

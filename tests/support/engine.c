@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "engine.h"
+#include "tests/support/engine.h"
 
-#include "filter.h"
-#include "guard.h"
+#include "filter/eval/filter.h"
+#include "filter/host.h"
 
 static const char *fault(const char *format, ...) __attribute__((format(printf, 1, 2)));
 

@@ -5,7 +5,7 @@
 #ifndef TESTS_SUPPORT_ENGINE_H
 #define TESTS_SUPPORT_ENGINE_H
 
-#include "reference.h"
+#include "tests/support/reference.h"
 
 #define ENGINE_MAX_ROW_PROPERTIES 12
 

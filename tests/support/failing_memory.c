@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * See the header. */
-#include "failing_memory.h"
+#include "tests/support/failing_memory.h"
 
 #include <errno.h>
 #include <malloc.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "fixture.h"
-#include "runner.h"
+#include "tests/support/fixture.h"
+#include "tests/support/runner.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
 #ifndef TESTS_SUPPORT_FIXTURE_H
 #define TESTS_SUPPORT_FIXTURE_H
 
-#include "subfilter.h"
+#include "filter/subfilter.h"
 
 #include <stddef.h>
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "generator_internal.h"
-#include "runner.h"
+#include "tests/support/generator_internal.h"
+#include "tests/support/runner.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 

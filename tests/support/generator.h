@@ -6,7 +6,7 @@
 #ifndef TESTS_SUPPORT_GENERATOR_H
 #define TESTS_SUPPORT_GENERATOR_H
 
-#include "reference.h"
+#include "tests/support/reference.h"
 
 #define GENERATOR_MAX_BYTES      16384
 #define GENERATOR_MAX_PROPERTIES 300

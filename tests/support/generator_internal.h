@@ -4,7 +4,7 @@
 #ifndef TESTS_SUPPORT_GENERATOR_INTERNAL_H
 #define TESTS_SUPPORT_GENERATOR_INTERNAL_H
 
-#include "generator.h"
+#include "tests/support/generator.h"
 
 #define GEN_N_NAMES   25
 #define GEN_N_TEXTS   56

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "generator_internal.h"
-#include "runner.h"
+#include "tests/support/generator_internal.h"
+#include "tests/support/runner.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 

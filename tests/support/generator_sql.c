@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "generator_internal.h"
+#include "tests/support/generator_internal.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 

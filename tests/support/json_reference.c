@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "json_reference.h"
+#include "tests/support/json_reference.h"
 
 #include <jansson.h>
 #include <stddef.h>
@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "json.h"
-#include "reference.h"
+#include "filter/json/json.h"
+#include "tests/support/reference.h"
 
 const char *const json_steps[] = {"a", "b", "\xC3\xA9\"/", "a name of seventeen"};
 const size_t n_json_steps = sizeof json_steps / sizeof json_steps[0];

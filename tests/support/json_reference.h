@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The engine's JSON reader (filter/json.h) beside jansson: the same verdict on what is JSON, the same values at the same
+ * The engine's JSON reader (filter/json/json.h) beside jansson: the same verdict on what is JSON, the same values at the same
  * paths. They differ on purpose in this:
  *
  * - jansson refuses a byte order mark, NULs at the end, NaN, Infinity and strings that are not UTF-8, so it gets others;

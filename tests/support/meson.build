@@ -45,17 +45,17 @@ test_paths.set_quoted('TEST_CLI', meson.project_build_root() / 'cli' / 'mosquitt
 test_paths.set_quoted('TEST_SOURCE_DIR', meson.project_source_root(), description: 'the tree')
 configure_file(output: 'test_paths.h', configuration: test_paths)
 
-test_support_lib = static_library('test_support', 'runner.c', dependencies: cunit_dep)
+test_support_lib = static_library('test_support', 'runner.c', include_directories: root_inc, dependencies: cunit_dep)
 test_support_dep = declare_dependency(
     link_with: test_support_lib,
-    include_directories: include_directories('.'),
+    include_directories: root_inc,
     dependencies: cunit_dep,
 )
 
 # Memory that fails when a test wants it to (failing_memory.h).
 failing_memory_dep = declare_dependency(
     sources: files('failing_memory.c'),
-    include_directories: include_directories('.'),
+    include_directories: root_inc,
     link_args: [
         '-Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=free',
         '-Wl,--wrap=strdup,--wrap=strndup,--wrap=realpath,--wrap=getline',
@@ -66,7 +66,7 @@ failing_memory_dep = declare_dependency(
 # the functions weakly, and the linker takes nothing from a library for that.
 broker_message_dep = declare_dependency(
     sources: files('broker_message.c'),
-    include_directories: [include_directories('.'), mosquitto_inc],
+    include_directories: [root_inc, mosquitto_inc],
 )
 small_broker_dep = declare_dependency(
     sources: files('broker_functions.c', 'broker_tree.c', 'small_broker.c'),

@@ -2,7 +2,7 @@
  *
  * See mqtt_fields.h.
  */
-#include "mqtt_fields.h"
+#include "tests/support/mqtt_fields.h"
 
 #include <stdio.h>
 #include <stdlib.h>

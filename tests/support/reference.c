@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "reference_internal.h"
+#include "tests/support/reference_internal.h"
 
 struct ref_chunk {
     struct ref_chunk *next;

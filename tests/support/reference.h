@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "subfilter.h"
+#include "filter/subfilter.h"
 
 struct ref_text {
     const char *text; /* NULL: missing */

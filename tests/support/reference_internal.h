@@ -4,7 +4,7 @@
 #ifndef TESTS_SUPPORT_REFERENCE_INTERNAL_H
 #define TESTS_SUPPORT_REFERENCE_INTERNAL_H
 
-#include "reference.h"
+#include "tests/support/reference.h"
 
 enum ref_kind {
     REF_NAME,

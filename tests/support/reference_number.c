@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "reference_internal.h"
+#include "tests/support/reference_internal.h"
 
 struct ref_number ref_number_integer(int64_t integer) {
     return (struct ref_number){.known = true, .is_integer = true, .integer = integer};

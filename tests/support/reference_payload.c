@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "reference_internal.h"
+#include "tests/support/reference_internal.h"
 
 /* What is left of a document. After a fault `fine` is false, and nothing counts any more. */
 struct reader {

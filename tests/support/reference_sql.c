@@ -6,7 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "reference_tokens.h"
+#include "tests/support/reference_tokens.h"
 
 /* ---- tokens ---------------------------------------------------------------------------------- */
 

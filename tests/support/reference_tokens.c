@@ -3,7 +3,7 @@
  * The lexer of the reference. */
 #include <string.h>
 
-#include "reference_tokens.h"
+#include "tests/support/reference_tokens.h"
 
 _Noreturn void ref_stop(struct ref_parser *parser, ref_codes codes) {
     parser->filter->codes |= codes;

@@ -6,7 +6,7 @@
 
 #include <setjmp.h>
 
-#include "reference_internal.h"
+#include "tests/support/reference_internal.h"
 
 enum ref_token_type {
     REF_TOKEN_END,

@@ -3,8 +3,8 @@
  * Checks tables of expressions, see rows.h. */
 #include <string.h>
 
-#include "rows.h"
-#include "runner.h"
+#include "tests/support/rows.h"
+#include "tests/support/runner.h"
 
 static bool is_expected(const struct engine_result *result, enum row_answer expected) {
     if (expected == ROW_BAD) {

@@ -4,7 +4,7 @@
 #ifndef TESTS_SUPPORT_ROWS_H
 #define TESTS_SUPPORT_ROWS_H
 
-#include "engine.h"
+#include "tests/support/engine.h"
 
 enum row_answer {
     ROW_FALSE = SF_FALSE,

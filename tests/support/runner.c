@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Runs CUnit and prints TAP, see runner.h. CUnit calls on_complete after each case, with a list of its failures. */
-#include "runner.h"
+#include "tests/support/runner.h"
 
 #include <CUnit/TestRun.h>
 

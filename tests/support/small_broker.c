@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * See the header. */
-#include "small_broker.h"
+#include "tests/support/small_broker.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -9,8 +9,8 @@
 #ifndef TESTS_SUPPORT_SMALL_BROKER_H
 #define TESTS_SUPPORT_SMALL_BROKER_H
 
-#include "broker_message.h"
-#include "broker_tree.h"
+#include "tests/support/broker_message.h"
+#include "tests/support/broker_tree.h"
 
 #include <stdbool.h>
 #include <stddef.h>

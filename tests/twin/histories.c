@@ -3,7 +3,7 @@
  * What remained of random histories (twin.h) in which a broker with the plugin once did not deliver the same as one without,
  * as plain steps. They stay the same when the generator changes.
  */
-#include "scenario.h"
+#include "tests/broker/scenario.h"
 
 enum { BURST = 200, NO_LOCAL = 4 };
 

@@ -2,7 +2,7 @@
  *
  * Whether the broker with the plugin has delivered the right copies (see twin.h).
  */
-#include "twin.h"
+#include "tests/twin/twin.h"
 
 #include <stdlib.h>
 #include <string.h>

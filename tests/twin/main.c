@@ -33,7 +33,7 @@
  *    subscribe again, they get what is not for them, and members of a share group get messages twice or not at all. With an
  *    old one it uses the filters and the QoS of that time.
  */
-#include "twin.h"
+#include "tests/twin/twin.h"
 
 #include <getopt.h>
 #include <inttypes.h>

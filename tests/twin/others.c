@@ -2,7 +2,7 @@
  *
  * What other plugins do at random, to both brokers alike (see twin.h): plugins/command.c, and dynamic security.
  */
-#include "twin.h"
+#include "tests/twin/twin.h"
 
 #include <stdio.h>
 #include <string.h>

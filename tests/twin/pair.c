@@ -2,7 +2,7 @@
  *
  * The two brokers, and what is done to both (see twin.h).
  */
-#include "twin.h"
+#include "tests/twin/twin.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
  * What clients publish and subscribe to (see twin.h). There are few filters, so that a few lines can say what they mean;
  * the language has tests of its own.
  */
-#include "twin.h"
+#include "tests/twin/twin.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
  *
  * How connections, sessions and brokers end and come back (see twin.h).
  */
-#include "twin.h"
+#include "tests/twin/twin.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,7 +2,7 @@
  *
  * What clients publish and subscribe to, and which step comes next (see twin.h).
  */
-#include "twin.h"
+#include "tests/twin/twin.h"
 
 #include <stdlib.h>
 #include <string.h>

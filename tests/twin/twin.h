@@ -20,8 +20,8 @@
 #ifndef TEST_TWIN_H
 #define TEST_TWIN_H
 
-#include "visitor.h"
-#include "wire.h"
+#include "tests/broker/visitor.h"
+#include "tests/twin/wire.h"
 
 #include <stdbool.h>
 #include <stddef.h>

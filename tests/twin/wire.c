@@ -2,8 +2,8 @@
  *
  * See wire.h.
  */
-#include "wire.h"
-#include "harness_internal.h"
+#include "tests/twin/wire.h"
+#include "tests/broker/harness_internal.h"
 
 #include <errno.h>
 #include <stdlib.h>

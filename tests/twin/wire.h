@@ -12,9 +12,9 @@
 #ifndef TEST_WIRE_H
 #define TEST_WIRE_H
 
-#include "harness.h"
-#include "packet.h"
-#include "raw.h"
+#include "tests/broker/harness.h"
+#include "tests/broker/packet.h"
+#include "tests/broker/raw.h"
 
 /* In place of a reason code, which is 0 to 255. */
 enum {

@@ -3,7 +3,7 @@
  * Breaks off the delivery of each line of the broker's log (log_dest topic) at the client "breaker": an error other than "denied" makes
  * the broker skip all subscribers that come after it (F9).
  */
-#include "test_plugin.h"
+#include "tests/broker/plugins/test_plugin.h"
 
 #include <string.h>
 

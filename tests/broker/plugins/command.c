@@ -16,7 +16,7 @@
  *
  * Clients may have any user name, without a password.
  */
-#include "test_plugin.h"
+#include "tests/broker/plugins/test_plugin.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
  * Grants every SUBSCRIBE and UNSUBSCRIBE by itself: MOSQ_ERR_SUCCESS from ACL_CHECK ends the chain, so plugins after it
  * are not asked.
  */
-#include "test_plugin.h"
+#include "tests/broker/plugins/test_plugin.h"
 
 TEST_PLUGIN_VERSION
 

@@ -3,7 +3,7 @@
  * Lets each copy on the topic "t" wait until the broker, in its other thread, has asked all plugins about a request to its
  * HTTP listener. So there is a request in the middle of each delivery.
  */
-#include "test_plugin.h"
+#include "tests/broker/plugins/test_plugin.h"
 
 #include <pthread.h>
 #include <semaphore.h>

@@ -3,11 +3,11 @@
 # Small plugins that the broker tests load beside ours: each does one thing that another plugin of a real broker may do.
 
 test_plugins = []
-foreach name : ['break', 'command', 'grant', 'layout', 'meet', 'old', 'properties', 'publish', 'rewrite', 'wrap']
+foreach name : ['break', 'command', 'grant', 'meet', 'old', 'properties', 'publish', 'rewrite', 'wrap']
     test_plugins += shared_module('test_' + name,
         name + '.c',
         name_prefix: '',
-        include_directories: mosquitto_inc,
+        include_directories: [root_inc, mosquitto_inc],
         gnu_symbol_visibility: 'hidden',
     )
 endforeach

@@ -2,7 +2,7 @@
  *
  * A plugin of the old interface, version 4, which exports mosquitto_auth_plugin_version only. It grants everything.
  */
-#include "test_plugin.h"
+#include "tests/broker/plugins/test_plugin.h"
 
 EXPORT int mosquitto_auth_plugin_version(void) {
     return 4;

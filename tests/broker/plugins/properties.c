@@ -3,7 +3,7 @@
  * Rewrites messages as they come in: the payload "room=<value>" becomes the User Property "room", in place of all
  * properties that were there.
  */
-#include "test_plugin.h"
+#include "tests/broker/plugins/test_plugin.h"
 
 #include <string.h>
 

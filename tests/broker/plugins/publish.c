@@ -6,7 +6,7 @@
  *     a message on "retain"  does it at once, with the retain flag
  *     every MESSAGE_OUT of a message on "out" does it at once
  */
-#include "test_plugin.h"
+#include "tests/broker/plugins/test_plugin.h"
 
 #include <stdio.h>
 #include <stdlib.h>

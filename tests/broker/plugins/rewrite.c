@@ -5,7 +5,7 @@
  *     plugin_opt_where event   in MOSQ_EVT_SUBSCRIBE and MOSQ_EVT_UNSUBSCRIBE, by a new string
  *     plugin_opt_where acl     in ACL_CHECK, in the broker's own buffer ("move" becomes "mOVE")
  */
-#include "test_plugin.h"
+#include "tests/broker/plugins/test_plugin.h"
 
 #include <stdio.h>
 #include <string.h>

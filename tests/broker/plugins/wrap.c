@@ -2,7 +2,7 @@
  *
  * Puts the payload of each copy in angle brackets, in MOSQ_EVT_MESSAGE_OUT. Only on topics below w/.
  */
-#include "test_plugin.h"
+#include "tests/broker/plugins/test_plugin.h"
 
 #include <string.h>
 

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "cli/log_record.h"
+
+#include "filter/base/hash.h"
+
+#include <stdlib.h>
+
+enum { SPARE_BYTES = 4096 }; /* the next line may be a little longer */
+
+static const char *const names[LOG_MEMBERS] = {
+    [LOG_TIME] = ".tst",
+    [LOG_TOPIC] = ".topic",
+    [LOG_QOS] = ".qos",
+    [LOG_RETAIN] = ".retain",
+    [LOG_PAYLOAD_BYTES] = ".payloadlen",
+    [LOG_PROPERTIES] = ".properties",
+    [LOG_CONTENT_TYPE] = ".properties.\"content-type\"",
+    [LOG_RESPONSE_TOPIC] = ".properties.\"response-topic\"",
+    [LOG_USER_PROPERTIES] = ".properties.\"user-properties\"",
+    [LOG_PAYLOAD] = ".payload",
+};
+
+enum cli_exit log_record_init(struct log_record *record) {
+    uint64_t key[2];
+    sf_hash_make_key(key);
+    sf_paths_init(&record->paths, key);
+    for (uint32_t i = 0; i < LOG_MEMBERS; i++) {
+        struct sf_text name = {names[i], strlen(names[i])};
+        if (sf_paths_add(&record->paths, name, i + 1, &record->path_of[i]) != SF_OK) {
+            return out_of_memory();
+        }
+    }
+    return CLI_OK;
+}
+
+void log_record_deinit(struct log_record *record) {
+    sf_json_deinit(&record->reader);
+    sf_paths_deinit(&record->paths);
+}
+
+static void take_value(void *user, uint32_t slot, enum sf_json_type type, struct sf_text text) {
+    struct log_record *record = user;
+    struct sf_text json = sf_json_text_at(&record->reader, record->path_of[slot - 1]);
+    json.data = record->line + record->reader.skipped + (json.data - record->reader.text);
+    record->values[slot - 1] = (struct log_record_value){json, text, type};
+}
+
+enum cli_exit log_record_read(struct log_record *record, const struct line *line) {
+    bool has_room = record->reader.text != NULL && line->bytes <= record->reader.max_bytes;
+    if (!has_room &&
+        sf_json_reserve(&record->reader, line->bytes + SPARE_BYTES, &record->paths) != SF_OK) {
+        return out_of_memory();
+    }
+    memset(record->values, 0, sizeof record->values);
+    record->line = line->text;
+    sf_json_load(&record->reader, (struct sf_text){line->text, line->bytes});
+    return sf_json_read(&record->reader, &record->paths, take_value, record) ? CLI_OK : CLI_DATA;
+}
+
+bool log_record_is_cut_off(const struct log_record *record) {
+    return sf_json_find_fault(&record->reader).is_at_end;
+}
+
+uint64_t log_record_number(const struct log_record_value *value) {
+    bool is_number = value->json.data != NULL && value->type == SF_JSON_NUMBER;
+    return is_number ? strtoull(value->text.data, NULL, 10) : 0; /* a comma or brace follows */
+}
+
+struct sf_text log_record_payload(const struct log_record *record) {
+    const struct log_record_value *payload = &record->values[LOG_PAYLOAD];
+    bool is_empty =
+        payload->json.data == NULL || (payload->type == SF_JSON_NULL &&
+                                       log_record_number(&record->values[LOG_PAYLOAD_BYTES]) == 0);
+    return is_empty ? (struct sf_text){"", 0} : payload->text;
+}

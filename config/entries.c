@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "config/entries.h"
+
+#include "util/topics.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { MAX_NAME_CHARACTERS = 64 };
+
+bool entry_refuse(const struct entry_reader *reader, const char *format, ...) {
+    int used = reader->name == NULL
+                   ? snprintf(reader->error, RULES_ERROR_BYTES, "%s %zu: ", reader->kind, reader->index + 1)
+                   : snprintf(reader->error, RULES_ERROR_BYTES, "%s \"%s\": ", reader->kind, reader->name);
+    if (used > 0 && used < RULES_ERROR_BYTES) {
+        va_list arguments;
+        va_start(arguments, format);
+        vsnprintf(reader->error + used, RULES_ERROR_BYTES - (size_t)used, format, arguments);
+        va_end(arguments);
+    }
+    return false;
+}
+
+bool entry_has_same_filter(const struct sf_filter *a, const struct sf_filter *b) {
+    return a == NULL || b == NULL ? a == b : strcmp(sf_filter_text(a, NULL), sf_filter_text(b, NULL)) == 0;
+}
+
+/* Whether `text` can be a name. It becomes a level of a $SYS topic. */
+static bool is_name(const char *text) {
+    size_t characters = 0;
+    for (const char *p = text; *p != '\0'; p++) {
+        unsigned char c = (unsigned char)*p;
+        bool is_control = c < 0x20 || c == 0x7F || (c == 0xC2 && (unsigned char)p[1] < 0xA0);
+        if (is_control || strchr("/+#", *p) != NULL) {
+            return false;
+        }
+        characters += (c & 0xC0) != 0x80;
+    }
+    return characters > 0 && characters <= MAX_NAME_CHARACTERS;
+}
+
+static const char *name_at(const struct entry_reader *reader, size_t index) {
+    return json_string_value(json_object_get(json_array_get(reader->list, index), "name"));
+}
+
+static bool read_name(struct entry_reader *reader) {
+    const char *name = name_at(reader, reader->index);
+    if (name == NULL || !is_name(name)) {
+        return entry_refuse(reader, "it needs a \"name\" of 1 to 64 characters, without / + # and control characters");
+    }
+    reader->name = name;
+    for (size_t i = 0; i < reader->index; i++) {
+        if (strcmp(name_at(reader, i), name) == 0) {
+            return entry_refuse(reader, "there are two %ss of this name", reader->kind);
+        }
+    }
+    return true;
+}
+
+static bool is_member(const struct entry_reader *reader, const char *key) {
+    size_t i = 0;
+    while (strcmp(reader->members[i], key) != 0) {
+        if (strcmp(reader->members[i++], "comment") == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool refuse_member(const struct entry_reader *reader, const char *key) {
+    char known[100];
+    size_t used = 0;
+    for (size_t i = 0; strcmp(reader->members[i], "comment") != 0; i++) {
+        used += (size_t)snprintf(known + used, sizeof known - used, "%s%s", i == 0 ? "" : ", ", reader->members[i]);
+    }
+    return entry_refuse(reader, "\"%.40s\" is not %s or comment", key, known);
+}
+
+json_t *entry_begin(struct entry_reader *reader) {
+    json_t *object = json_array_get(reader->list, reader->index);
+    const char *key;
+    json_t *value;
+    reader->name = NULL;
+    if (!json_is_object(object)) {
+        entry_refuse(reader, "it is not an object");
+        return NULL;
+    }
+    if (!read_name(reader)) {
+        return NULL;
+    }
+    json_object_foreach(object, key, value) {
+        if (!is_member(reader, key)) {
+            refuse_member(reader, key);
+            return NULL;
+        }
+    }
+    return object;
+}
+
+char *entry_read_topic(const struct entry_reader *reader) {
+    const char *sent = json_string_value(json_object_get(json_array_get(reader->list, reader->index), "topic"));
+    char *topic = topic_clean(sent == NULL ? "" : sent);
+    if (topic != NULL && !topic_is_filter(topic) && sent != NULL) { /* " " is a topic */
+        free(topic);
+        topic = strdup(sent);
+    }
+    if (topic == NULL) {
+        entry_refuse(reader, "out of memory");
+    } else if (!topic_is_filter(topic)) {
+        entry_refuse(reader, "it needs a \"topic\", a topic filter such as sensors/+/temperature or sensors/#");
+        free(topic);
+        topic = NULL;
+    }
+    return topic;
+}

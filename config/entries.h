@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * entries: how the lists in config_file are read: "rules", and "subscriptions" (default_filters.h). Each entry is an object with a name
+ * and a topic filter. Whatever is wrong with one becomes an error that names it. */
+#ifndef CONFIG_ENTRIES_H
+#define CONFIG_ENTRIES_H
+
+#include "config/rules.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include <jansson.h>
+
+struct entry_reader {
+    const char *kind;           /* what errors call an entry: "rule" */
+    const json_t *list;         /* an array */
+    const char *const *members; /* that an entry can have; the last one is "comment" */
+    size_t index;               /* of the present entry */
+    const char *name;           /* of this entry; NULL: it has no valid one */
+    char *error;                /* RULES_ERROR_BYTES */
+};
+
+/* Begin with the entry reader->index: read its name, and refuse members that it cannot have. NULL: refused. */
+json_t *entry_begin(struct entry_reader *reader) __attribute__((warn_unused_result));
+
+/* Its "topic", without what its author cannot see (topic_clean). New, for free(). NULL: refused. */
+char *entry_read_topic(const struct entry_reader *reader) __attribute__((warn_unused_result));
+
+/* Whether two filters (NULL: none) mean the same. */
+bool entry_has_same_filter(const struct sf_filter *a, const struct sf_filter *b);
+
+/* Say what is wrong with the present entry. Returns false. */
+__attribute__((format(printf, 2, 3))) bool entry_refuse(const struct entry_reader *reader, const char *format, ...);
+
+#endif

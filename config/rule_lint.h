@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Notes about rules that are valid, but do not do what their author probably wants. */
+#ifndef CONFIG_RULE_LINT_H
+#define CONFIG_RULE_LINT_H
+
+#include "config/rules.h"
+
+/* The notes about one rule: sentences without their ends, which say what to write. New; an empty list if there are none. NULL:
+ * out of memory. */
+json_t *rule_lint(const struct rules *rules, const struct rule *rule) __attribute__((warn_unused_result));
+
+/* Add notes about the topic filter of a rule or another entry (entries.h). `sent`: as its author wrote it. `place`: where
+ * conditions belong. */
+void rule_lint_topic(json_t *list, const char *sent, const char *topic, const char *place);
+
+#endif

@@ -1,0 +1,236 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "config/rules.h"
+
+#include "config/entries.h"
+#include "config/rule_lint.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    MAX_CLIENT_BYTES = 1000, /* of a user name or client identifier, for share groups */
+};
+
+/* ---- reading ---- */
+
+/* Compile "read" or "write"; `value` can be NULL. */
+static bool read_expression(const struct entry_reader *reader, struct rules *rules, const char *key,
+                            const json_t *value, struct sf_filter **out) {
+    if (value == NULL) {
+        return true;
+    }
+    if (!json_is_string(value)) {
+        return entry_refuse(reader, "\"%s\" is not a string", key);
+    }
+    struct sf_options options = SF_OPTIONS_INIT;
+    struct sf_error why;
+    options.is_rule = true;
+    if (sf_compile(rules->schema, &options, json_string_value(value), json_string_length(value), out, &why) == SF_OK) {
+        rules->has_clientid |= strstr(sf_filter_text(*out, NULL), "$clientid") != NULL;
+        return true;
+    }
+    return entry_refuse(reader, "\"%s\", offset %zu: %s", key, why.offset, why.text);
+}
+
+static bool read_rule(struct entry_reader *reader, struct rules *rules) {
+    struct rule *rule = &rules->list[reader->index];
+    json_t *object = entry_begin(reader);
+    if (object == NULL) {
+        return false;
+    }
+    rule->source = json_incref(object);
+    rule->name = reader->name;
+    rule->topic = entry_read_topic(reader);
+    if (rule->topic == NULL || !read_expression(reader, rules, "read", json_object_get(object, "read"), &rule->read) ||
+        !read_expression(reader, rules, "write", json_object_get(object, "write"), &rule->write)) {
+        return false;
+    }
+    rules->has_read |= rule->read != NULL;
+    rules->has_write |= rule->write != NULL;
+    return rule->read != NULL || rule->write != NULL || entry_refuse(reader, "it needs a \"read\" or a \"write\"");
+}
+
+struct rules *rules_read(const json_t *value, size_t max_payload_bytes, char error[RULES_ERROR_BYTES]) {
+    size_t n = json_array_size(value);
+    if ((value != NULL && !json_is_array(value)) || n > RULES_MAX) {
+        snprintf(error, RULES_ERROR_BYTES, "\"rules\" takes a list of at most %d rules", RULES_MAX);
+        return NULL;
+    }
+    struct rules *rules = calloc(1, sizeof *rules + n * sizeof rules->list[0]);
+    if (rules != NULL) {
+        rules->schema = sf_schema_new();
+        rules->n = n;
+    }
+    if (rules == NULL || rules->schema == NULL) {
+        snprintf(error, RULES_ERROR_BYTES, "out of memory");
+        rules_free(rules);
+        return NULL;
+    }
+    sf_schema_set_max_payload_bytes(rules->schema, max_payload_bytes);
+    static const char *const members[] = {"name", "topic", "read", "write", "comment"};
+    struct entry_reader reader = {.kind = "rule", .list = value, .members = members, .error = error};
+    for (; reader.index < n; reader.index++) {
+        if (!read_rule(&reader, rules)) {
+            rules_free(rules);
+            return NULL;
+        }
+    }
+    for (size_t i = 0; i < n; i++) {
+        rules->list[i].notes = rule_lint(rules, &rules->list[i]);
+    }
+    rules->max_payload_bytes = sf_schema_reads_payload(rules->schema) ? max_payload_bytes : 0;
+    return rules;
+}
+
+static void forget_client(struct rules *rules) {
+    for (size_t i = 0; i < rules->n; i++) {
+        free(rules->list[i].text);
+        rules->list[i].text = NULL;
+    }
+    free(rules->clientid);
+    free(rules->username);
+    rules->clientid = NULL;
+    rules->username = NULL;
+}
+
+void rules_free(struct rules *rules) {
+    if (rules == NULL) {
+        return;
+    }
+    forget_client(rules);
+    for (size_t i = 0; i < rules->n; i++) {
+        json_decref(rules->list[i].source);
+        json_decref(rules->list[i].notes);
+        free(rules->list[i].topic);
+        sf_filter_unref(rules->list[i].read);
+        sf_filter_unref(rules->list[i].write);
+    }
+    sf_schema_free(rules->schema);
+    free(rules);
+}
+
+/* ---- one message ---- */
+
+const struct rule *rules_find_denial(const struct rules *rules, struct sf_message *message, const char *topic,
+                                     bool is_write) {
+    for (size_t i = 0; i < rules->n; i++) {
+        const struct rule *rule = &rules->list[i];
+        const struct sf_filter *filter = is_write ? rule->write : rule->read;
+        if (filter != NULL && rule_is_for(rule, topic) && !rule_part_allows(filter, message, is_write)) {
+            return rule;
+        }
+    }
+    return NULL;
+}
+
+/* ---- share groups ---- */
+
+/* A client can have a name of 64 KB, which would be in the name of each of its share groups. So only the beginning counts. */
+static bool is_same_name(const char *a, const char *b) {
+    return a == NULL || b == NULL ? a == b : strncmp(a, b, MAX_CLIENT_BYTES) == 0;
+}
+
+static char *copy_name(const char *name) {
+    size_t bytes = strnlen(name, MAX_CLIENT_BYTES);
+    while (bytes > 0 && ((unsigned char)name[bytes] & 0xC0) == 0x80) { /* in the middle of a character */
+        bytes--;
+    }
+    return strndup(name, bytes);
+}
+
+/* Remember the client, because it may subscribe to many share groups, and the texts of the rules are the same for all.
+ * false: out of memory. */
+static bool set_client(struct rules *rules, const char *username, const char *clientid) {
+    if (is_same_name(rules->clientid, clientid) && is_same_name(rules->username, username)) {
+        return true;
+    }
+    forget_client(rules);
+    rules->clientid = copy_name(clientid);
+    rules->username = username == NULL ? NULL : copy_name(username);
+    if (rules->clientid == NULL || (rules->username == NULL && username != NULL)) {
+        forget_client(rules);
+        return false;
+    }
+    return true;
+}
+
+static void keep_text(void *user, const char *text, size_t bytes) {
+    struct rule *rule = user;
+    rule->text = malloc(bytes + 1);
+    if (rule->text != NULL) {
+        memcpy(rule->text, text, bytes);
+        rule->text[bytes] = '\0';
+    }
+}
+
+/* Write rule->text for the client of set_client. false: out of memory. */
+static bool write_text(const struct rules *rules, struct rule *rule) {
+    return rule->text != NULL || (sf_rule_write_for(rule->read, rules->username, rules->clientid, keep_text, rule,
+                                                    &rule->has_clientid) == SF_OK &&
+                                  rule->text != NULL);
+}
+
+char *rules_describe_member(struct rules *rules, const char *topic_filter, const char *filter, const char *username,
+                            const char *clientid, const struct rule **rule_out) {
+    char *text = NULL;
+    size_t bytes = 0;
+    FILE *out = open_memstream(&text, &bytes);
+    *rule_out = NULL;
+    if (out == NULL) {
+        return NULL;
+    }
+    bool done = fputs(filter, out) >= 0 && set_client(rules, username, clientid);
+    for (size_t i = 0; i < rules->n && done; i++) {
+        struct rule *rule = &rules->list[i];
+        if (rule->read == NULL || !topic_filters_overlap(rule->topic, topic_filter)) {
+            continue;
+        }
+        done = write_text(rules, rule);
+        if (done && strcmp(rule->text, "sql:TRUE") != 0) { /* sql:TRUE: the rule allows this client everything */
+            fprintf(out, "\n%s\n%s", rule->topic, rule->text);
+        }
+        *rule_out = done && rule->has_clientid ? rule : *rule_out;
+    }
+    done = !ferror(out) && done;
+    if (fclose(out) != 0 || !done) {
+        free(text);
+        return NULL;
+    }
+    return text;
+}
+
+/* ---- for the log ---- */
+
+static const struct rule *find_rule(const struct rules *rules, const char *name) {
+    for (size_t i = 0; rules != NULL && i < rules->n; i++) {
+        if (strcmp(rules->list[i].name, name) == 0) {
+            return &rules->list[i];
+        }
+    }
+    return NULL;
+}
+
+static void add_name(char text[RULES_ERROR_BYTES], const char *what, const struct rule *rule) {
+    size_t used = strlen(text);
+    snprintf(text + used, RULES_ERROR_BYTES - used, "%srule \"%s\" %s", used == 0 ? "" : ", ", rule->name, what);
+}
+
+void rules_describe_change(const struct rules *old, const struct rules *new, char text[RULES_ERROR_BYTES]) {
+    text[0] = '\0';
+    for (size_t i = 0; i < new->n; i++) {
+        const struct rule *rule = &new->list[i];
+        const struct rule *before = find_rule(old, rule->name);
+        if (before == NULL) {
+            add_name(text, "added", rule);
+        } else if (strcmp(before->topic, rule->topic) != 0 || !entry_has_same_filter(before->read, rule->read) ||
+                   !entry_has_same_filter(before->write, rule->write)) {
+            add_name(text, "changed", rule);
+        }
+    }
+    for (size_t i = 0; old != NULL && i < old->n; i++) {
+        if (find_rule(new, old->list[i].name) == NULL) {
+            add_name(text, "removed", &old->list[i]);
+        }
+    }
+}

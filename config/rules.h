@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * rules: the operator's rules in config_file, which decide what messages clients may read and write (docs/rules.md):
+ *
+ *     [{"name": "tenants", "topic": "sensors/#", "read": "tenant = $username", "write": "tenant = $username"}, …]
+ *
+ * A message must satisfy every rule whose topic filter matches its topic: `read` before a client gets it, `write`
+ * before the broker accepts it. Unknown counts as not satisfied. This folder does not use the broker's headers, so the
+ * command line can use it too.
+ */
+#ifndef CONFIG_RULES_H
+#define CONFIG_RULES_H
+
+#include "filter/subfilter.h"
+#include "util/topics.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include <jansson.h>
+
+enum { RULES_ERROR_BYTES = 400, RULES_MAX = 1000, RULE_NAME_BYTES = 256 /* 64 characters */ };
+
+struct rule {
+    json_t *source;          /* as the operator wrote it */
+    const char *name;        /* can be a level of a topic */
+    char *topic;             /* a topic filter, without what its author cannot see (topic_clean) */
+    struct sf_filter *read;  /* NULL: this rule lets everybody read … */
+    struct sf_filter *write; /* … or write */
+    json_t *notes;           /* for its author: a list of sentences (notes.h) */
+    char *text;              /* `read` for the client rules->clientid (sf_rule_write_for); NULL: not written yet */
+    bool has_clientid;       /* `text` contains the client identifier */
+};
+
+/* The rules of one file. They never change; if the file changes, it is read into a new struct. */
+struct rules {
+    struct sf_schema *schema; /* only for these rules */
+    bool has_read;            /* some rule has a `read` */
+    bool has_write;
+    bool has_clientid;        /* some rule may read $clientid */
+    size_t max_payload_bytes; /* the fields of longer ones are unknown; 0: no rule reads the payload */
+    char *clientid;           /* the client of the last rules_describe_member; NULL: none */
+    char *username;           /* its user name; NULL: it has none */
+    size_t n;
+    struct rule list[]; /* in the order of the file */
+};
+
+/* Read the value of "rules" (borrowed; NULL: there are none). Rules can read payloads up to `max_payload_bytes`. New;
+ * free it with rules_free. NULL: `error` names the rule, and says what is wrong and where. */
+struct rules *rules_read(const json_t *value, size_t max_payload_bytes, char error[RULES_ERROR_BYTES])
+    __attribute__((warn_unused_result));
+
+/* Free the rules; NULL is allowed. First free all messages of their schema. */
+void rules_free(struct rules *rules);
+
+/* Whether a rule applies to messages on `topic`. */
+static inline bool rule_is_for(const struct rule *rule, const char *topic) {
+    return topic_filters_overlap(rule->topic, topic);
+}
+
+/* Whether a part of a rule, `read` or `write`, allows a message. A writer could give a User Property or a field of
+ * the payload two values: one for the rule, and one for readers who do not take the last. So then the message is denied. */
+static inline bool rule_part_allows(const struct sf_filter *part, struct sf_message *message, bool is_write) {
+    return sf_eval(part, message) == SF_TRUE && !(is_write && sf_repeated_name(part, message) != NULL);
+}
+
+/* The first rule that denies a message; NULL: all rules allow it. `message` belongs to rules->schema, and is bound with
+ * the client's user name and identifier. */
+const struct rule *rules_find_denial(const struct rules *rules, struct sf_message *message, const char *topic,
+                                     bool is_write);
+
+/* Describe which messages a member of a share group on `topic_filter` can get: its own `filter`, and the rules for this
+ * client (sf_rule_write_for). Members with the same text can take turns. *rule_out is set to a rule that treats each
+ * client differently, by $clientid; such clients never have the same text. `username` can be NULL. New, for free();
+ * NULL: out of memory. Another call for the same client is fast. */
+char *rules_describe_member(struct rules *rules, const char *topic_filter, const char *filter, const char *username,
+                            const char *clientid, const struct rule **rule_out) __attribute__((warn_unused_result));
+
+/* Write for the log which rules were added, changed or removed; "" if none. `old` can be NULL. */
+void rules_describe_change(const struct rules *old, const struct rules *new, char text[RULES_ERROR_BYTES]);
+
+#endif

@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: BSD-3-Clause
+#
+#   dryrun_dep   trying filters without a subscriber, for the plugin and the command line
+
+dryrun_sources = files(
+    'attributes.c',
+    'topic_lint.c',
+)
+dryrun_dep = declare_dependency(
+    link_with: static_library('dryrun', dryrun_sources,
+        dependencies: [util_dep, throttle_dep],
+        gnu_symbol_visibility: 'hidden',
+        pic: true,
+    ),
+    dependencies: [util_dep, throttle_dep],
+)

@@ -1,0 +1,363 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Converts, compares and calculates numbers. */
+#include "filter/base/number.h"
+
+#include <float.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* ---- from text ------------------------------------------------------------------------------------------------- */
+
+/* The form of the unsigned number at the start of a text. */
+struct form {
+    size_t bytes;        /* 0: there is no number */
+    size_t digits_bytes; /* without the exponent */
+    bool is_integer;     /* digits only */
+    int64_t exponent;
+};
+
+static bool starts_with_digit(struct sf_text text, size_t at) {
+    return at < text.bytes && sf_is_digit(text.data[at]);
+}
+
+/* Read an exponent after the digits, if there is one. */
+static void read_exponent(struct sf_text text, struct form *form) {
+    /* larger exponents make no difference, because no text is long enough to make up for them */
+    const int64_t max_exponent = INT64_MAX / 4;
+    size_t at = form->digits_bytes;
+    if (at >= text.bytes || sf_to_lower(text.data[at]) != 'e') {
+        return;
+    }
+    at++;
+    bool negative = at < text.bytes && text.data[at] == '-';
+    if (at < text.bytes && (text.data[at] == '-' || text.data[at] == '+')) {
+        at++;
+    }
+    if (!starts_with_digit(text, at)) {
+        return;
+    }
+    int64_t exponent = 0;
+    for (; starts_with_digit(text, at); at++) {
+        if (exponent < max_exponent / 10) {
+            exponent = exponent * 10 + (text.data[at] - '0');
+        }
+    }
+    form->exponent = negative ? -exponent : exponent;
+    form->bytes = at;
+    form->is_integer = false;
+}
+
+/* Read ( digits [ "." [digits] ] | "." digits ) [ exponent ]. */
+static struct form read_form(struct sf_text text) {
+    struct form form = {.is_integer = true};
+    size_t at = 0;
+    while (starts_with_digit(text, at)) {
+        at++;
+    }
+    if (at < text.bytes && text.data[at] == '.' && (at > 0 || starts_with_digit(text, at + 1))) {
+        form.is_integer = false;
+        at++;
+        while (starts_with_digit(text, at)) {
+            at++;
+        }
+    }
+    form.digits_bytes = at;
+    form.bytes = at;
+    if (at > 0) {
+        read_exponent(text, &form);
+    }
+    return form;
+}
+
+size_t sf_number_scan(struct sf_text text, bool *is_integer_out) {
+    struct form form = read_form(text);
+    *is_integer_out = form.is_integer;
+    return form.bytes;
+}
+
+/* Convert digits with this sign to an integer. False: it does not fit into 64 bits. */
+static bool to_integer(struct sf_text digits, bool negative, int64_t *integer_out) {
+    /* negative until the end, because the smallest integer has no positive counterpart */
+    int64_t integer = 0;
+    for (size_t i = 0; i < digits.bytes; i++) {
+        if (__builtin_mul_overflow(integer, 10, &integer) ||
+            __builtin_sub_overflow(integer, digits.data[i] - '0', &integer)) {
+            return false;
+        }
+    }
+    *integer_out = integer;
+    return negative || !__builtin_sub_overflow(0, integer, integer_out);
+}
+
+/* The nearest double; infinity if the number is too large. strtod reads the decimal point of the locale, so it gets
+ * the digits without a point. */
+static double to_double(struct sf_text digits, int64_t exponent) {
+    enum { MAX_DIGITS = 768 }; /* later digits only matter if they are not all 0 */
+    char text[MAX_DIGITS + sizeof "1e-9223372036854775808"];
+    size_t n = 0;
+    bool is_fraction = false;
+    bool has_more = false;
+    for (size_t i = 0; i < digits.bytes; i++) {
+        char c = digits.data[i];
+        if (c == '.') {
+            is_fraction = true;
+        } else if (n == MAX_DIGITS) {
+            has_more = has_more || c != '0';
+            exponent += is_fraction ? 0 : 1;
+        } else {
+            text[n] = c;
+            n += n > 0 || c != '0' ? 1 : 0;
+            exponent -= is_fraction ? 1 : 0;
+        }
+    }
+    if (n == 0) {
+        return 0.0;
+    }
+    if (has_more) {
+        text[n++] = '1';
+        exponent--;
+    }
+    snprintf(text + n, sizeof text - n, "e%lld", (long long)exponent);
+    return strtod(text, NULL);
+}
+
+/* Any number, with or without white space around it. */
+static struct sf_number parse_slowly(struct sf_text text) {
+    text = sf_text_trim(text);
+    bool negative = text.bytes > 0 && text.data[0] == '-';
+    if (text.bytes > 0 && (text.data[0] == '-' || text.data[0] == '+')) {
+        text.data++;
+        text.bytes--;
+    }
+    struct form form = read_form(text);
+    if (form.bytes == 0 || form.bytes < text.bytes) {
+        return sf_number_none();
+    }
+    struct sf_text digits = {text.data, form.digits_bytes};
+    int64_t integer = 0;
+    if (form.is_integer && to_integer(digits, negative, &integer)) {
+        return sf_number_integer(integer);
+    }
+    double real = to_double(digits, form.exponent);
+    if (form.is_integer && isfinite(real)) {
+        return (struct sf_number){
+            .kind = SF_NUMBER_DIGITS,
+            .n_digits = (uint32_t)digits.bytes + (negative ? 1 : 0),
+            .digits = digits.data - (negative ? 1 : 0),
+        };
+    }
+    return sf_number_real(negative ? -real : real);
+}
+
+/* The fast way is for most numbers: at most 16 characters, which are digits, with or without a point between them, after
+ * an optional minus. So few digits and their power of ten are exact doubles, and one division rounds once. */
+struct sf_number sf_number_parse(struct sf_text text) {
+    static const double powers[] = {1e0, 1e1, 1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
+                                    1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
+    const bool rounds_once = FLT_EVAL_METHOD == 0 || FLT_EVAL_METHOD == 1;
+    const size_t first = text.bytes > 0 && text.data[0] == '-' ? 1 : 0;
+    int64_t digits = 0;
+    size_t point = text.bytes;
+    if (text.bytes == first || text.bytes > 16) {
+        return parse_slowly(text);
+    }
+    for (size_t i = first; i < text.bytes; i++) {
+        unsigned digit = (unsigned char)text.data[i] - (unsigned)'0';
+        if (digit <= 9) {
+            digits = digits * 10 + digit;
+        } else if (text.data[i] == '.' && point == text.bytes && i > first && rounds_once) {
+            point = i;
+        } else {
+            return parse_slowly(text);
+        }
+    }
+    digits = first == 1 ? -digits : digits;
+    return point == text.bytes
+               ? sf_number_integer(digits)
+               : (struct sf_number){.kind = SF_NUMBER_REAL,
+                                    .real = (double)digits / powers[text.bytes - point - 1]};
+}
+
+/* ---- integers beyond 64 bits ----------------------------------------------------------------------------------- */
+
+static bool is_negative(struct sf_number number) {
+    return number.digits[0] == '-';
+}
+
+/* Without the sign and the zeros at the start. */
+static struct sf_text digits_of(struct sf_number number) {
+    struct sf_text digits = {number.digits, number.n_digits};
+    while (digits.data[0] == '-' || digits.data[0] == '0') {
+        digits.data++;
+        digits.bytes--;
+    }
+    return digits;
+}
+
+enum sf_relation sf_digits_compare(struct sf_number left, struct sf_number right) {
+    struct sf_text a = digits_of(left);
+    struct sf_text b = digits_of(right);
+    if (is_negative(left) != is_negative(right)) {
+        return is_negative(left) ? SF_LESS : SF_GREATER;
+    }
+    int order = a.bytes == b.bytes ? memcmp(a.data, b.data, a.bytes) : a.bytes < b.bytes ? -1 : 1;
+    order = is_negative(left) ? -order : order;
+    return order == 0 ? SF_EQUAL : order < 0 ? SF_LESS : SF_GREATER;
+}
+
+double sf_number_to_real(struct sf_number number) {
+    if (number.kind == SF_NUMBER_DIGITS) {
+        double real = to_double(digits_of(number), 0);
+        return is_negative(number) ? -real : real;
+    }
+    return number.kind == SF_NUMBER_INTEGER ? (double)number.integer : number.real;
+}
+
+/* ---- comparison ------------------------------------------------------------------------------------------------ */
+
+static const uint64_t sign_bit = SF_RANK_NO_REST;
+
+/* Convert a double to an integer so that integers are in the same order as doubles. */
+static uint64_t ordered_bits(double real) {
+    uint64_t bits;
+    real += 0.0; /* -0.0 becomes 0.0 */
+    memcpy(&bits, &real, sizeof bits);
+    return (bits & sign_bit) != 0 ? ~bits : bits | sign_bit;
+}
+
+static double from_ordered_bits(uint64_t ordered) {
+    uint64_t bits = (ordered & sign_bit) != 0 ? ordered ^ sign_bit : ~ordered;
+    double real;
+    memcpy(&real, &bits, sizeof real);
+    return real;
+}
+
+static struct sf_rank rank_beyond_integers(double real) {
+    return (struct sf_rank){real < 0 ? INT64_MIN : INT64_MAX, ordered_bits(real)};
+}
+
+struct sf_rank sf_number_rank(struct sf_number number) {
+    const double two_to_63 = 9223372036854775808.0;
+    if (number.kind == SF_NUMBER_INTEGER) {
+        return (struct sf_rank){number.integer, SF_RANK_NO_REST};
+    }
+    if (number.kind == SF_NUMBER_DIGITS) {
+        return rank_beyond_integers(sf_number_to_real(number));
+    }
+    if (number.real >= two_to_63 || number.real < -two_to_63) {
+        return rank_beyond_integers(number.real);
+    }
+    /* rounded towards 0, so the difference is exact and has the sign of the number */
+    int64_t whole = (int64_t)number.real;
+    return (struct sf_rank){whole, ordered_bits(number.real - (double)whole)};
+}
+
+struct sf_number sf_number_of_rank(enum sf_number_kind kind, struct sf_rank rank) {
+    if (kind == SF_NUMBER_INTEGER) {
+        return sf_number_integer(rank.whole);
+    }
+    double rest = from_ordered_bits(rank.rest);
+    bool is_beyond = rest >= 1.0 || rest <= -1.0;
+    return (struct sf_number){.kind = kind, .real = is_beyond ? rest : (double)rank.whole + rest};
+}
+
+/* ---- arithmetic ------------------------------------------------------------------------------------------------ */
+
+static bool are_known(struct sf_number left, struct sf_number right) {
+    return left.kind != SF_NUMBER_NONE && right.kind != SF_NUMBER_NONE;
+}
+
+static bool are_integers(struct sf_number left, struct sf_number right) {
+    return left.kind == SF_NUMBER_INTEGER && right.kind == SF_NUMBER_INTEGER;
+}
+
+struct sf_number sf_number_add(struct sf_number left, struct sf_number right) {
+    int64_t sum = 0;
+    if (!are_known(left, right)) {
+        return sf_number_none();
+    }
+    if (are_integers(left, right) && !__builtin_add_overflow(left.integer, right.integer, &sum)) {
+        return sf_number_integer(sum);
+    }
+    return sf_number_real(sf_number_to_real(left) + sf_number_to_real(right));
+}
+
+struct sf_number sf_number_subtract(struct sf_number left, struct sf_number right) {
+    int64_t difference = 0;
+    if (!are_known(left, right)) {
+        return sf_number_none();
+    }
+    if (are_integers(left, right) &&
+        !__builtin_sub_overflow(left.integer, right.integer, &difference)) {
+        return sf_number_integer(difference);
+    }
+    return sf_number_real(sf_number_to_real(left) - sf_number_to_real(right));
+}
+
+struct sf_number sf_number_multiply(struct sf_number left, struct sf_number right) {
+    int64_t product = 0;
+    if (!are_known(left, right)) {
+        return sf_number_none();
+    }
+    if (are_integers(left, right) &&
+        !__builtin_mul_overflow(left.integer, right.integer, &product)) {
+        return sf_number_integer(product);
+    }
+    return sf_number_real(sf_number_to_real(left) * sf_number_to_real(right));
+}
+
+struct sf_number sf_number_divide(struct sf_number left, struct sf_number right) {
+    if (!are_known(left, right) || sf_number_to_real(right) == 0.0) {
+        return sf_number_none();
+    }
+    return sf_number_real(sf_number_to_real(left) / sf_number_to_real(right));
+}
+
+struct sf_number sf_number_negate(struct sf_number number) {
+    if (number.kind == SF_NUMBER_INTEGER && number.integer != INT64_MIN) {
+        return sf_number_integer(-number.integer);
+    }
+    return number.kind == SF_NUMBER_NONE ? number : sf_number_real(-sf_number_to_real(number));
+}
+
+/* ---- to text --------------------------------------------------------------------------------------------------- */
+
+/* Replace the decimal point of the locale, which can have several bytes. */
+static size_t restore_point(char *text) {
+    size_t n = 0;
+    bool in_point = false;
+    for (size_t i = 0; text[i] != '\0'; i++) {
+        bool is_own = sf_is_digit(text[i]) || text[i] == 'e' || text[i] == '-' || text[i] == '+';
+        if (is_own) {
+            text[n++] = text[i];
+        } else if (!in_point) {
+            text[n++] = '.';
+        }
+        in_point = !is_own;
+    }
+    text[n] = '\0';
+    return n;
+}
+
+size_t sf_number_write(struct sf_number number, char *out) {
+    if (number.kind == SF_NUMBER_INTEGER) {
+        return (size_t)snprintf(out, SF_NUMBER_TEXT_BYTES, "%lld", (long long)number.integer);
+    }
+    size_t bytes = 0;
+    number = sf_number_real(sf_number_to_real(number));
+    for (int digits = 1; digits <= 17; digits++) {
+        snprintf(out, SF_NUMBER_TEXT_BYTES, "%.*g", digits, number.real);
+        bytes = restore_point(out);
+        struct sf_number back = sf_number_parse((struct sf_text){out, bytes});
+        if (back.kind != SF_NUMBER_NONE && sf_number_compare(back, number) == SF_EQUAL) {
+            break;
+        }
+    }
+    /* 5.0 must not look like the integer 5 */
+    if (strpbrk(out, ".e") == NULL) {
+        memcpy(out + bytes, ".0", 3);
+        bytes += 2;
+    }
+    return bytes;
+}

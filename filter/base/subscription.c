@@ -1,0 +1,353 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Subscription strings: their two spellings, where their parts are, and what their topic filter is once decoded. */
+#include "filter/base/subscription.h"
+
+#include "filter/base/error.h"
+#include "filter/base/escape.h"
+#include "filter/base/utf8.h"
+
+static const char share_prefix[] = "$share/";
+static const size_t share_prefix_bytes = sizeof share_prefix - 1;
+
+enum { MAX_TOPIC_BYTES = 65535 };
+
+static const struct {
+    const char *name;
+    enum sf_dialect dialect;
+} dialects[] = {
+    {"kv", SF_DIALECT_KV},
+    {"sql", SF_DIALECT_SQL},
+    {"tag", SF_DIALECT_TAG},
+};
+
+enum { N_DIALECTS = sizeof dialects / sizeof dialects[0] };
+
+const char *sf_dialect_name(enum sf_dialect dialect) {
+    for (size_t i = 0; i < N_DIALECTS; i++) {
+        if (dialects[i].dialect == dialect) {
+            return dialects[i].name;
+        }
+    }
+    return NULL;
+}
+
+enum sf_dialect sf_dialect_of(struct sf_text expression, size_t *body_out) {
+    size_t start = 0;
+    while (start < expression.bytes && sf_is_space(expression.data[start])) {
+        start++;
+    }
+    size_t end = start;
+    while (end < expression.bytes && sf_is_letter(expression.data[end])) {
+        end++;
+    }
+    bool has_colon = end < expression.bytes && expression.data[end] == ':';
+    for (size_t i = 0; has_colon && i < N_DIALECTS; i++) {
+        if (sf_text_is_word((struct sf_text){expression.data + start, end - start},
+                            dialects[i].name)) {
+            *body_out = end + 1;
+            return dialects[i].dialect;
+        }
+    }
+    *body_out = 0;
+    return SF_DIALECT_KV;
+}
+
+/* ---- splitting ------------------------------------------------------------------------------------------------- */
+
+static bool has_share_prefix(struct sf_text text) {
+    return text.bytes >= share_prefix_bytes &&
+           memcmp(text.data, share_prefix, share_prefix_bytes) == 0;
+}
+
+/* The length of the group name in $share/<group>/...; 0: there is no group. */
+static size_t share_bytes(struct sf_text topic) {
+    if (!has_share_prefix(topic)) {
+        return 0;
+    }
+    const char *group = topic.data + share_prefix_bytes;
+    const char *end = memchr(group, '/', topic.bytes - share_prefix_bytes);
+    return end == NULL ? 0 : (size_t)(end - group);
+}
+
+void sf_subscription_split(const char *text, size_t bytes, struct sf_subscription *split_out) {
+    const char *mark = bytes == 0 ? NULL : memchr(text, '?', bytes);
+    struct sf_subscription split = {.topic_bytes = bytes,
+                                    .expression_offset = bytes,
+                                    .body_offset = bytes,
+                                    .dialect = SF_DIALECT_KV};
+    if (mark != NULL) {
+        split.has_expression = true;
+        split.topic_bytes = (size_t)(mark - text);
+        split.expression_offset = split.topic_bytes + 1;
+        split.expression_bytes = bytes - split.expression_offset;
+        struct sf_text expression = {text + split.expression_offset, split.expression_bytes};
+        size_t body = 0;
+        split.dialect = sf_dialect_of(expression, &body);
+        split.body_offset = split.expression_offset + body;
+    }
+    split.share_bytes = share_bytes((struct sf_text){text, split.topic_bytes});
+    split.share_offset = split.share_bytes == 0 ? 0 : share_prefix_bytes;
+    *split_out = split;
+}
+
+/* ---- the expression in the share name --------------------------------------------------------------------------- */
+
+/* The parts of $share/<group>?<expression>/<topic filter>. Once rewritten, the topic filter follows the front, and the
+ * expression comes last. */
+struct share_spelling {
+    /* of "$share/<group>"; 0 if the group is empty, because then all of it is removed */
+    size_t front_bytes;
+    size_t expression_offset;
+    size_t expression_bytes;
+    size_t topic_offset; /* with a group, the offset of the '/' before the topic filter */
+};
+
+/* Find the parts. False: the share name contains no expression. */
+static bool find_share_spelling(struct sf_text text, struct share_spelling *found_out) {
+    if (!has_share_prefix(text)) {
+        return false;
+    }
+    size_t mark = share_prefix_bytes;
+    while (mark < text.bytes && text.data[mark] != '?' && text.data[mark] != '/') {
+        mark++;
+    }
+    bool has_mark = mark < text.bytes && text.data[mark] == '?';
+    const char *slash = has_mark ? memchr(text.data + mark, '/', text.bytes - mark) : NULL;
+    if (slash == NULL) {
+        return false;
+    }
+    bool has_group = mark > share_prefix_bytes;
+    size_t end = (size_t)(slash - text.data);
+    found_out->front_bytes = has_group ? mark : 0;
+    found_out->expression_offset = mark + 1;
+    found_out->expression_bytes = end - found_out->expression_offset;
+    found_out->topic_offset = has_group ? end : end + 1;
+    return true;
+}
+
+/* Refuse a second expression, and a second $share/. */
+static enum sf_status check_said_once(struct sf_text text, const struct share_spelling *found,
+                                      struct sf_error *error) {
+    struct sf_text topic = {text.data + found->topic_offset, text.bytes - found->topic_offset};
+    const char *mark = memchr(topic.data, '?', topic.bytes);
+    if (mark != NULL) {
+        return sf_error_set(error, SF_E_TOPIC, (size_t)(mark - text.data), 1,
+                            "the expression is in the share name already; write %%3F for a ? in "
+                            "the topic filter");
+    }
+    if (found->front_bytes == 0 && has_share_prefix(topic)) {
+        return sf_error_set(error, SF_E_TOPIC, found->topic_offset, share_prefix_bytes,
+                            "expected $share/<group>?<expression>/<topic filter>");
+    }
+    return SF_OK;
+}
+
+/* The length of the character at `offset`: 3 for %2F, otherwise 1. */
+static size_t sent_bytes_at(struct sf_text text, size_t offset) {
+    bool is_slash = text.bytes - offset >= 3 && text.data[offset] == '%' &&
+                    text.data[offset + 1] == '2' && sf_to_lower(text.data[offset + 2]) == 'f';
+    return is_slash ? 3 : 1;
+}
+
+/* Decode each %2F. `out` may be the text itself, or start before it. Returns the new length. */
+static size_t decode_slashes(struct sf_text text, char *out) {
+    size_t n = 0;
+    size_t bytes = 0;
+    for (size_t at = 0; at < text.bytes; at += bytes) {
+        bytes = sent_bytes_at(text, at);
+        out[n++] = bytes == 3 ? '/' : text.data[at];
+    }
+    return n;
+}
+
+/* Where a byte was before decode_slashes. */
+static size_t offset_before_decoding(struct sf_text text, size_t decoded) {
+    size_t at = 0;
+    for (size_t n = 0; n < decoded && at < text.bytes; n++) {
+        at += sent_bytes_at(text, at);
+    }
+    return at;
+}
+
+static void reverse(char *text, size_t bytes) {
+    for (size_t i = 0; i < bytes / 2; i++) {
+        char c = text[i];
+        text[i] = text[bytes - 1 - i];
+        text[bytes - 1 - i] = c;
+    }
+}
+
+/* Exchange the first `first_bytes` bytes and the rest. */
+static void swap_halves(char *text, size_t first_bytes, size_t bytes) {
+    reverse(text, first_bytes);
+    reverse(text + first_bytes, bytes - first_bytes);
+    reverse(text, bytes);
+}
+
+enum sf_status sf_subscription_reorder(char *text, size_t bytes, size_t *bytes_out,
+                                       struct sf_error *error) {
+    struct sf_text sent = {text, bytes};
+    struct share_spelling found;
+    *bytes_out = bytes;
+    if (!find_share_spelling(sent, &found)) {
+        return SF_OK;
+    }
+    enum sf_status status = check_said_once(sent, &found, error);
+    if (status != SF_OK) {
+        return status;
+    }
+    struct sf_text expression = {text + found.expression_offset, found.expression_bytes};
+    char *rest = text + found.front_bytes;
+    rest[0] = '?';
+    size_t expression_bytes = 1 + decode_slashes(expression, rest + 1);
+    size_t topic_bytes = bytes - found.topic_offset;
+    memmove(rest + expression_bytes, text + found.topic_offset, topic_bytes);
+    swap_halves(rest, expression_bytes, expression_bytes + topic_bytes);
+    *bytes_out = found.front_bytes + expression_bytes + topic_bytes;
+    return SF_OK;
+}
+
+void sf_subscription_restore_spot(const char *sent, size_t sent_bytes, struct sf_error *error) {
+    struct sf_text text = {sent, sent_bytes};
+    struct share_spelling found;
+    bool was_rewritten =
+        find_share_spelling(text, &found) && check_said_once(text, &found, NULL) == SF_OK;
+    if (!was_rewritten || error->offset < found.front_bytes) {
+        return;
+    }
+    size_t topic_end = found.front_bytes + sent_bytes - found.topic_offset;
+    if (error->offset <= topic_end) {
+        error->offset += found.topic_offset - found.front_bytes;
+        return;
+    }
+    struct sf_text expression = {sent + found.expression_offset, found.expression_bytes};
+    size_t start = error->offset - topic_end - 1; /* after the '?' */
+    size_t end = offset_before_decoding(expression, start + error->length);
+    start = offset_before_decoding(expression, start);
+    error->offset = found.expression_offset + start;
+    error->length = end - start;
+}
+
+/* ---- topic filters --------------------------------------------------------------------------------------------- */
+
+/* A topic filter as sent. It is decoded character by character while it is read. */
+struct topic {
+    struct sf_text text;
+    struct sf_error *error;
+};
+
+/* The character at `at`, and its length. */
+static char decoded_at(struct sf_text text, size_t at, size_t *bytes_out) {
+    char c = text.data[at];
+    *bytes_out = 1;
+    if (sf_escape_is_wildcard(text, at)) {
+        sf_escape_decode((struct sf_text){text.data + at, 3}, &c);
+        *bytes_out = 3;
+    }
+    return c;
+}
+
+size_t sf_topic_wrong_wildcard(struct sf_text topic, bool has_escapes) {
+    size_t bytes = 1;
+    for (size_t at = 0; at < topic.bytes; at += bytes) {
+        char c = has_escapes ? decoded_at(topic, at, &bytes) : topic.data[at];
+        bool is_last = at + bytes == topic.bytes;
+        bool is_level =
+            (at == 0 || topic.data[at - 1] == '/') && (is_last || topic.data[at + bytes] == '/');
+        if ((c == '+' && !is_level) || (c == '#' && !(is_level && is_last))) {
+            return at;
+        }
+    }
+    return topic.bytes;
+}
+
+static enum sf_status refuse(const struct topic *topic, size_t start, size_t bytes,
+                             const char *sentence) {
+    return sf_error_set(topic->error, SF_E_TOPIC, start, bytes, "%s", sentence);
+}
+
+/* Check the wildcards in all levels from `start` on. */
+static enum sf_status check_levels(const struct topic *topic, size_t start) {
+    struct sf_text text = topic->text;
+    size_t at = start + sf_topic_wrong_wildcard(
+                            (struct sf_text){text.data + start, text.bytes - start}, true);
+    if (at == text.bytes) {
+        return SF_OK;
+    }
+    size_t bytes = 0;
+    bool is_hash = decoded_at(text, at, &bytes) == '#';
+    return refuse(topic, at, bytes,
+                  is_hash ? "# must be the last level of the topic filter"
+                          : "+ must be a whole level of the topic filter");
+}
+
+/* Check the share group. *start_out is where the topic filter after it starts. */
+static enum sf_status check_share(const struct topic *topic, size_t *start_out) {
+    struct sf_text text = topic->text;
+    *start_out = 0;
+    if (!has_share_prefix(text)) {
+        return SF_OK;
+    }
+    size_t bytes = share_bytes(text);
+    size_t end = share_prefix_bytes + bytes;
+    if (bytes == 0) {
+        return refuse(topic, 0, text.bytes, "expected $share/<group>/<topic filter>");
+    }
+    size_t step = 0;
+    for (size_t at = share_prefix_bytes; at < end; at += step) {
+        char c = decoded_at(text, at, &step);
+        if (c == '+' || c == '#') {
+            return refuse(topic, at, step, "the name of a share group cannot contain wildcards");
+        }
+    }
+    if (end + 1 == text.bytes) {
+        return refuse(topic, end + 1, 0, "the topic filter after $share/<group>/ is empty");
+    }
+    *start_out = end + 1;
+    return SF_OK;
+}
+
+static enum sf_status check_topic(const struct topic *topic, size_t decoded_bytes) {
+    struct sf_text text = topic->text;
+    size_t valid = sf_utf8_valid_bytes(text.data, text.bytes);
+    if (valid < text.bytes) {
+        size_t fault = sf_utf8_fault_bytes(text.data + valid, text.bytes - valid);
+        struct sf_quoted quoted;
+        return sf_error_set(topic->error, SF_E_ESCAPE, valid, fault,
+                            text.data[valid] == '\0'
+                                ? "%s is a NUL, which a topic filter cannot contain"
+                                : "%s is not UTF-8",
+                            sf_quote(&quoted, (struct sf_text){text.data + valid, fault}));
+    }
+    if (decoded_bytes == 0) {
+        return refuse(topic, 0, 0, "the topic filter is empty");
+    }
+    if (decoded_bytes > MAX_TOPIC_BYTES) {
+        return refuse(topic, 0, text.bytes, "a topic filter has at most 65535 bytes");
+    }
+    size_t start = 0;
+    enum sf_status status = check_share(topic, &start);
+    return status == SF_OK ? check_levels(topic, start) : status;
+}
+
+/* The length after decoding. */
+static size_t decoded_length(struct sf_text text) {
+    size_t n = 0;
+    size_t bytes = 0;
+    for (size_t at = 0; at < text.bytes; at += bytes) {
+        decoded_at(text, at, &bytes);
+        n++;
+    }
+    return n;
+}
+
+enum sf_status sf_topic_decode(char *text, size_t bytes, size_t *decoded_bytes_out,
+                               struct sf_error *error) {
+    const struct topic topic = {.text = {text, bytes}, .error = error};
+    enum sf_status status = check_topic(&topic, decoded_length(topic.text));
+    if (status == SF_OK) {
+        *decoded_bytes_out = sf_escape_decode_wildcards(topic.text, text);
+    }
+    return status;
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The parts of subscription strings: the dialect prefix of expressions, and the wildcards of topic filters. */
+#ifndef SUBFILTER_SUBSCRIPTION_H
+#define SUBFILTER_SUBSCRIPTION_H
+
+#include "filter/base/text.h"
+#include "filter/subfilter.h"
+
+/* The dialect of an expression. *body_out is the offset after its prefix. */
+enum sf_dialect sf_dialect_of(struct sf_text expression, size_t *body_out);
+
+/* Where the first wildcard is that MQTT does not allow: one that is not a whole level, or a # that is not the last one. The length
+ * of `topic`: there is none. `has_escapes`: %2B and %23 are wildcards too. */
+size_t sf_topic_wrong_wildcard(struct sf_text topic, bool has_escapes);
+
+#endif

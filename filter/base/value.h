@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * A value of a message in the form that programs read. */
+#ifndef SUBFILTER_VALUE_H
+#define SUBFILTER_VALUE_H
+
+#include "filter/base/number.h"
+
+/* No text is that long. */
+#define SF_ABSENT    (UINT32_MAX - 1)
+#define SF_NO_RESULT UINT32_MAX /* missing, of a function that was calculated */
+
+/* What is known about a value: a set of bits. */
+enum sf_value_state {
+    SF_VALUE_ABSENT = 1,      /* there is no text */
+    SF_VALUE_EARLIER = 2,     /* the field has other values before this one */
+    SF_VALUE_UNCONVERTED = 4, /* it is not known yet whether the text is a number */
+    SF_VALUE_NOT_NUMBER = 8,  /* the text is not a number */
+    SF_VALUE_REAL = 16,       /* the number is not in integer form */
+    /* always a text, even if it looks like a number; JSON numbers do not have this bit */
+    SF_VALUE_TEXT = 32,
+    SF_VALUE_LOWER = 64,  /* read in lower case: `word` is already converted, the text is not */
+    SF_VALUE_UPPER = 128, /* the same in upper case */
+};
+
+/* 32 bytes with everything that comparisons look at first. The text is in another array. */
+struct sf_value {
+    uint64_t word;       /* sf_text_word of the text */
+    struct sf_rank rank; /* of a number */
+    uint32_t bytes;      /* of the text; SF_ABSENT, SF_NO_RESULT */
+    uint8_t state;       /* bits of enum sf_value_state */
+    /* with SF_VALUE_EARLIER: the index of the value before this one, counted from the end of the slots */
+    uint16_t earlier;
+};
+
+static inline struct sf_value sf_value_absent(void) {
+    return (struct sf_value){.bytes = SF_ABSENT, .state = SF_VALUE_ABSENT | SF_VALUE_NOT_NUMBER};
+}
+
+/* `kind`: SF_VALUE_TEXT, or 0 for a JSON number, and other bits that the value has from the start. */
+static inline void sf_value_set_text(struct sf_value *value, struct sf_text text, unsigned kind) {
+    value->word = sf_text_word(text.data, text.bytes);
+    value->bytes = (uint32_t)text.bytes;
+    value->state = (uint8_t)(SF_VALUE_UNCONVERTED | kind);
+}
+
+static inline void sf_value_set_number(struct sf_value *value, struct sf_number number) {
+    value->state &= (uint8_t) ~(SF_VALUE_UNCONVERTED | SF_VALUE_NOT_NUMBER | SF_VALUE_REAL);
+    if (number.kind == SF_NUMBER_NONE) {
+        value->state |= SF_VALUE_NOT_NUMBER;
+        return;
+    }
+    value->state |= number.kind != SF_NUMBER_INTEGER ? SF_VALUE_REAL : 0;
+    value->rank = sf_number_rank(number);
+}
+
+#endif

@@ -1,0 +1,681 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The compiler. The first walk over the tree finds the slots of fields and marks costly conditions; the second one
+ * emits instructions. There is no instruction for NOT: every condition can be negated, and a negated AND is an OR of
+ * negated conditions. */
+#include "filter/compile/compile.h"
+
+#include "filter/base/like.h"
+#include "filter/base/value.h"
+#include "filter/compile/emit.h"
+#include "filter/compile/set.h"
+#include "filter/model/operator.h"
+
+struct compiler {
+    struct sf_emitter out;
+    bool strict_integers;
+    uint16_t open_truths; /* how many truth registers are in use */
+    bool is_in_each;      /* a field with [*] is the present element */
+};
+
+static void emit_condition(struct compiler *c, const struct sf_node *node, bool negated,
+                           struct sf_group *group);
+
+/* ---- names and costs ------------------------------------------------------------------------------------------- */
+
+/* Longer lists are costly. */
+enum { LONG_LIST = 16 };
+
+/* Whether a tag expression contains the tag *. Then it does not read the message. */
+static bool has_star(const struct sf_node *node) {
+    const struct sf_node *literal = node->any && node->type == SF_NODE_IN ? node->first : NULL;
+    while (literal != NULL && literal->type != SF_NODE_TRUTH) {
+        literal = literal->next;
+    }
+    return literal != NULL;
+}
+
+/* Whether evaluating the node, without its children, costs more than a mispredicted branch. */
+static bool is_costly_itself(const struct sf_node *node) {
+    size_t n = 0;
+    switch (node->type) {
+    case SF_NODE_LIKE:
+    case SF_NODE_TEXT:
+        return node->op->is_search;
+    case SF_NODE_SIGN:
+    case SF_NODE_ARITHMETIC:
+        return !node->is_constant;
+    case SF_NODE_IN:
+        for (const struct sf_node *child = node->first; child != NULL; child = child->next) {
+            n++;
+        }
+        return n > LONG_LIST;
+    case SF_NODE_COMPARE: /* of two conditions */
+        return sf_node_reading(node) == SF_READS_TRUTH;
+    case SF_NODE_IS_NULL:
+        return sf_node_kind(node->first) == SF_KIND_CONDITION;
+    case SF_NODE_FIELD:
+        return sf_node_has_elements(node);
+    case SF_NODE_STRING:
+    case SF_NODE_NUMBER:
+    case SF_NODE_TRUTH:
+    case SF_NODE_NULL:
+    case SF_NODE_OR:
+    case SF_NODE_AND:
+    case SF_NODE_NOT:
+    case SF_NODE_BETWEEN:
+        break;
+    }
+    return false;
+}
+
+/* Find the slots of fields, in the order of the text, and what is costly. */
+static void prepare(struct compiler *c, struct sf_node *node) {
+    if (node->type == SF_NODE_FIELD) {
+        node->slot = sf_emit_field(&c->out, &node->field);
+    }
+    node->is_costly = is_costly_itself(node);
+    for (struct sf_node *child = has_star(node) ? NULL : node->first; child != NULL;
+         child = child->next) {
+        prepare(c, child);
+        node->is_costly = node->is_costly || child->is_costly;
+    }
+}
+
+/* ---- groups ---------------------------------------------------------------------------------------------------- */
+
+static enum sf_truth truth_of(bool value) {
+    return value ? SF_TRUE : SF_FALSE;
+}
+
+/* The truth that decides an AND or OR at once. */
+static enum sf_truth deciding_truth(const struct sf_node *node, bool negated) {
+    return truth_of((node->type == SF_NODE_OR) != negated);
+}
+
+/* Skip the NOTs before a condition. */
+static const struct sf_node *without_not(const struct sf_node *node, bool *negated) {
+    while (node->type == SF_NODE_NOT) {
+        node = node->first;
+        *negated = !*negated;
+    }
+    return node;
+}
+
+/* Whether a condition becomes a nested group. */
+static bool is_nested(const struct sf_node *node, bool negated, const struct sf_group *group) {
+    node = without_not(node, &negated);
+    return (node->type == SF_NODE_AND || node->type == SF_NODE_OR) &&
+           deciding_truth(node, negated) != group->deciding;
+}
+
+/* The order of the conditions in a group. A nested group at the start needs no BEGIN, so nested groups come first.
+ * Costly conditions come last. */
+enum phase { PHASE_NESTED, PHASE_CHEAP, PHASE_COSTLY, N_PHASES };
+
+static void emit_children(struct compiler *c, const struct sf_node *node, bool negated,
+                          struct sf_group *group) {
+    for (unsigned phase = 0; phase < N_PHASES; phase++) {
+        for (const struct sf_node *child = node->first; child != NULL; child = child->next) {
+            enum phase own = child->is_costly                   ? PHASE_COSTLY
+                             : is_nested(child, negated, group) ? PHASE_NESTED
+                                                                : PHASE_CHEAP;
+            if (own == phase) {
+                sf_group_add_exit(&c->out, group, child->is_costly);
+                emit_condition(c, child, negated, group);
+            }
+        }
+    }
+}
+
+static void emit_junction(struct compiler *c, const struct sf_node *node, bool negated,
+                          struct sf_group *group) {
+    enum sf_truth deciding = deciding_truth(node, negated);
+    if (group->deciding == deciding) {
+        emit_children(c, node, negated, group);
+        return;
+    }
+    bool is_first = group->last == 0;
+    struct sf_group inner = sf_group_inside(&c->out, deciding, group);
+    if (!is_first) {
+        sf_group_begin(&c->out, group);
+    }
+    emit_children(c, node, negated, &inner);
+    sf_group_join(&c->out, &inner, group, is_first);
+}
+
+/* Put the truth of a condition into a register. */
+static void emit_truth(struct compiler *c, const struct sf_node *node, uint16_t register_,
+                       const struct sf_group *group) {
+    struct sf_group inner = sf_group_inside(&c->out, SF_FALSE, group);
+    sf_group_begin(&c->out, group);
+    emit_condition(c, node, false, &inner);
+    sf_group_store(&c->out, &inner, group, register_);
+}
+
+/* ---- numbers --------------------------------------------------------------------------------------------------- */
+
+static void emit_constant_number(struct compiler *c, struct sf_number number, uint16_t register_) {
+    if (number.kind == SF_NUMBER_INTEGER) {
+        struct sf_instruction *load = sf_emit(&c->out, SF_OP_LOAD_INTEGER);
+        load->result = register_;
+        load->integer = number.integer;
+    } else if (number.kind == SF_NUMBER_REAL) {
+        struct sf_instruction *load = sf_emit(&c->out, SF_OP_LOAD_REAL);
+        load->result = register_;
+        load->real = number.real;
+    } else {
+        sf_emit(&c->out, SF_OP_LOAD_NONE)->result = register_;
+    }
+}
+
+/* Calculate a number into a register. Higher registers may be overwritten. */
+static void emit_number(struct compiler *c, const struct sf_node *node, uint16_t register_) {
+    sf_emit_use_number(&c->out, register_);
+    if (node->is_constant) {
+        emit_constant_number(c, node->number, register_);
+    } else if (node->type == SF_NODE_FIELD) {
+        struct sf_instruction *load = sf_emit(&c->out, SF_OP_LOAD_FIELD);
+        load->result = register_;
+        load->other_slot = node->slot;
+    } else if (node->type == SF_NODE_SIGN) {
+        emit_number(c, node->first, register_);
+        if (node->negated) {
+            sf_emit(&c->out, SF_OP_NEGATE)->result = register_;
+        }
+    } else {
+        emit_number(c, node->first, register_);
+        emit_number(c, node->first->next, (uint16_t)(register_ + 1));
+        struct sf_instruction *calculate = sf_emit(&c->out, SF_OP_CALCULATE);
+        calculate->left = register_;
+        calculate->right = register_ + 1u;
+        calculate->op = (uint64_t)(node->op - sf_operators);
+    }
+}
+
+/* ---- fields ---------------------------------------------------------------------------------------------------- */
+
+/* Emit a condition on the value of a field; `special` is described in program.h. */
+static struct sf_instruction *emit_field(struct compiler *c, enum sf_opcode opcode,
+                                         const struct sf_node *field, unsigned special,
+                                         bool accepted, struct sf_group *group) {
+    struct sf_instruction *condition = sf_group_emit(&c->out, group, opcode, accepted);
+    condition->slot = field->slot;
+    condition->special = (uint8_t)special;
+    return condition;
+}
+
+/* ---- comparisons ----------------------------------------------------------------------------------------------- */
+
+static enum sf_relation mirrored(enum sf_relation relation) {
+    return (relation & SF_EQUAL) | (relation & SF_LESS ? SF_GREATER : 0) |
+           (relation & SF_GREATER ? SF_LESS : 0);
+}
+
+/* The states of a value in which it cannot be compared with a number at once. */
+static unsigned special_states_of_number(const struct compiler *c, const struct sf_node *name,
+                                         const struct sf_node *literal) {
+    bool is_strict =
+        sf_node_is_strict(name, c->strict_integers) && sf_node_is_integer_literal(literal);
+    return SF_VALUE_UNCONVERTED | SF_VALUE_NOT_NUMBER | (is_strict ? SF_VALUE_REAL : 0);
+}
+
+static void emit_digits_comparison(struct compiler *c, const struct sf_node *field,
+                                   struct sf_text digits, enum sf_relation relation,
+                                   unsigned special, struct sf_group *group);
+
+/* One instruction is enough for all four orderings: x <= 5 is x < the next number, and x > 5 is its negation. */
+static void emit_slot_comparison(struct compiler *c, const struct sf_node *left,
+                                 const struct sf_node *right, enum sf_relation relation, bool any,
+                                 struct sf_group *group) {
+    bool is_equality = sf_relation_is_equality(relation);
+    bool accepted = is_equality ? relation == SF_EQUAL : (relation & SF_LESS) != 0;
+    unsigned special = any ? SF_VALUE_UNCONVERTED | SF_VALUE_NOT_NUMBER | SF_VALUE_EARLIER
+                           : special_states_of_number(c, left, right);
+    special |= any && is_equality && sf_field_is_path(&left->field) ? SF_VALUE_TEXT : 0;
+    if (right->number.kind == SF_NUMBER_DIGITS) {
+        emit_digits_comparison(c, left, right->text, relation, special, group);
+        return;
+    }
+    struct sf_instruction *compare = emit_field(
+        c, is_equality ? SF_OP_EQUAL_NUMBER : SF_OP_COMPARE_NUMBER, left, special, accepted, group);
+    compare->written = (uint32_t)relation;
+    compare->rank = sf_number_rank(right->number);
+    if (relation == (SF_LESS | SF_EQUAL) || relation == SF_GREATER) {
+        compare->rank = sf_rank_next(compare->rank);
+    }
+}
+
+static void emit_number_comparison(struct compiler *c, const struct sf_node *left,
+                                   const struct sf_node *right, enum sf_relation relation,
+                                   struct sf_group *group) {
+    if ((left->is_constant && left->number.kind == SF_NUMBER_NONE) ||
+        (right->is_constant && right->number.kind == SF_NUMBER_NONE)) {
+        sf_group_emit_constant(&c->out, group, SF_UNKNOWN);
+    } else if (left->is_constant && right->is_constant) {
+        bool holds = (sf_number_compare(left->number, right->number) & relation) != 0;
+        sf_group_emit_constant(&c->out, group, truth_of(holds));
+    } else if (left->type == SF_NODE_FIELD && right->is_constant) {
+        emit_slot_comparison(c, left, right, relation, false, group);
+    } else if (right->type == SF_NODE_FIELD && left->is_constant) {
+        emit_slot_comparison(c, right, left, mirrored(relation), false, group);
+    } else {
+        emit_number(c, left, 0);
+        emit_number(c, right, 1);
+        struct sf_instruction *compare = sf_group_emit(&c->out, group, SF_OP_COMPARE_NUMBERS, true);
+        compare->relation = (uint8_t)relation;
+        compare->left = 0;
+        compare->right = 1;
+    }
+}
+
+/* Emit a condition on a field and a text. A text of up to eight bytes is stored in the instruction itself if there
+ * is an opcode for it. */
+static struct sf_instruction *emit_text(struct compiler *c, enum sf_opcode opcode,
+                                        enum sf_opcode word_opcode, const struct sf_node *field,
+                                        struct sf_text text, bool accepted,
+                                        struct sf_group *group) {
+    const uint64_t all = UINT64_MAX;
+    bool is_word = text.bytes <= sizeof all && word_opcode != opcode;
+    uint32_t offset = is_word ? 0 : sf_emit_data(&c->out, text);
+    struct sf_instruction *instruction =
+        emit_field(c, is_word ? word_opcode : opcode, field, SF_VALUE_ABSENT, accepted, group);
+    instruction->bytes = (uint32_t)text.bytes;
+    instruction->word = sf_text_word(text.data, text.bytes);
+    if (is_word) {
+        instruction->mask = sf_text_word((const char *)&all, text.bytes);
+    } else {
+        instruction->offset = offset;
+    }
+    return instruction;
+}
+
+/* An integer beyond 64 bits does not fit into the instruction. */
+static void emit_digits_comparison(struct compiler *c, const struct sf_node *field,
+                                   struct sf_text digits, enum sf_relation relation,
+                                   unsigned special, struct sf_group *group) {
+    const char *word = sf_relation_name(relation);
+    struct sf_instruction *compare =
+        emit_text(c, SF_OP_COMPARE_DIGITS, SF_OP_COMPARE_DIGITS, field, digits, true, group);
+    compare->special = (uint8_t)special;
+    compare->op = (uint64_t)(sf_operator_find((struct sf_text){word, strlen(word)}) - sf_operators);
+}
+
+static struct sf_instruction *emit_equal(struct compiler *c, const struct sf_node *field,
+                                         struct sf_text text, bool accepted,
+                                         struct sf_group *group) {
+    struct sf_instruction *equal =
+        emit_text(c, SF_OP_EQUAL_LONG, SF_OP_EQUAL, field, text, accepted, group);
+    if (accepted) {
+        sf_group_guard(&c->out, group);
+    }
+    return equal;
+}
+
+static void emit_text_equality(struct compiler *c, const struct sf_node *left,
+                               const struct sf_node *right, bool accepted, struct sf_group *group) {
+    if (left->type != SF_NODE_FIELD && right->type != SF_NODE_FIELD) {
+        sf_group_emit_constant(&c->out, group,
+                               truth_of(sf_text_equal(left->text, right->text) == accepted));
+    } else if (left->type == SF_NODE_FIELD && right->type == SF_NODE_FIELD) {
+        emit_field(c, SF_OP_EQUAL_FIELDS, left, SF_VALUE_ABSENT, accepted, group)->other_slot =
+            right->slot;
+    } else if (left->type == SF_NODE_FIELD) {
+        emit_equal(c, left, right->text, accepted, group);
+    } else {
+        emit_equal(c, right, left->text, accepted, group);
+    }
+}
+
+/* At least one operand is a condition, so both are read as true or false. */
+static void emit_truth_equality(struct compiler *c, const struct sf_node *left,
+                                const struct sf_node *right, bool accepted,
+                                struct sf_group *group) {
+    if (right->type == SF_NODE_TRUTH) { /* a = TRUE is the same as a */
+        emit_condition(c, left, right->is_true != accepted, group);
+    } else if (left->type == SF_NODE_TRUTH) {
+        emit_condition(c, right, left->is_true != accepted, group);
+    } else {
+        uint16_t register_ = c->open_truths;
+        emit_truth(c, left, register_, group);
+        c->open_truths = (uint16_t)(register_ + 1);
+        emit_truth(c, right, c->open_truths, group);
+        c->open_truths = register_;
+        struct sf_instruction *equal = sf_group_emit(&c->out, group, SF_OP_EQUAL_TRUTHS, accepted);
+        equal->left = register_;
+        equal->right = register_ + 1u;
+    }
+}
+
+/* Make a comparison that is not in the expression. */
+static struct sf_node *make_comparison(struct compiler *c, const struct sf_node *left,
+                                       enum sf_relation relation, const struct sf_node *right,
+                                       bool any) {
+    struct sf_node *nodes = sf_emit_alloc(&c->out, 3 * sizeof *nodes);
+    if (nodes == NULL) {
+        return NULL;
+    }
+    nodes[0] = (struct sf_node){
+        .type = SF_NODE_COMPARE, .relation = relation, .any = any, .first = &nodes[1]};
+    nodes[1] = *left;
+    nodes[1].next = &nodes[2];
+    nodes[2] = *right;
+    nodes[2].next = NULL;
+    return nodes;
+}
+
+/* kv: key=value. For a path, equal numbers hold too: .t=25 holds for 25.0. */
+static void emit_clause(struct compiler *c, const struct sf_node *key, const struct sf_node *value,
+                        struct sf_group *group) {
+    struct sf_node number = *value;
+    number.type = SF_NODE_NUMBER;
+    number.is_constant = true;
+    number.number = sf_number_parse(value->text);
+    if (!sf_field_is_path(&key->field) || number.number.kind == SF_NUMBER_NONE) {
+        emit_equal(c, key, value->text, true, group)->special |= SF_VALUE_EARLIER;
+        return;
+    }
+    struct sf_node either = {.type = SF_NODE_OR};
+    either.first = make_comparison(c, key, SF_EQUAL, value, false);
+    if (either.first != NULL) {
+        either.first->next = make_comparison(c, key, SF_EQUAL, &number, true);
+        emit_junction(c, &either, false, group);
+    }
+}
+
+static void emit_comparison(struct compiler *c, const struct sf_node *node, bool negated,
+                            struct sf_group *group) {
+    const struct sf_node *left = node->first;
+    const struct sf_node *right = left->next;
+    enum sf_reading reading = sf_node_reading(node);
+    enum sf_relation relation = negated ? node->relation ^ SF_ANY_RELATION : node->relation;
+    bool accepted = (relation & SF_EQUAL) != 0;
+    if (node->any && right->type == SF_NODE_STRING) {
+        emit_clause(c, left, right, group);
+    } else if (node->any) {
+        emit_slot_comparison(c, left, right, relation, true, group);
+    } else if (reading == SF_READS_NUMBER) {
+        emit_number_comparison(c, left, right, relation, group);
+    } else if (reading == SF_READS_TRUTH) {
+        emit_truth_equality(c, left, right, accepted, group);
+    } else {
+        emit_text_equality(c, left, right, accepted, group);
+    }
+}
+
+/* x BETWEEN l AND h is x >= l AND x <= h. If l and h are integers, one instruction does both. */
+static void emit_between(struct compiler *c, const struct sf_node *node, bool negated,
+                         struct sf_group *group) {
+    const struct sf_node *operand = node->first;
+    const struct sf_node *low = operand->next;
+    const struct sf_node *high = low->next;
+    negated = negated != node->negated;
+    if (operand->type == SF_NODE_FIELD && low->is_constant && high->is_constant &&
+        low->number.kind == SF_NUMBER_INTEGER && high->number.kind == SF_NUMBER_INTEGER &&
+        special_states_of_number(c, operand, low) == special_states_of_number(c, operand, high)) {
+        struct sf_instruction *between = emit_field(
+            c, SF_OP_BETWEEN, operand, special_states_of_number(c, operand, low), !negated, group);
+        between->low = low->number.integer;
+        between->high = high->number.integer;
+        return;
+    }
+    struct sf_node both = {.type = SF_NODE_AND};
+    both.first = make_comparison(c, operand, SF_GREATER | SF_EQUAL, low, false);
+    if (both.first != NULL) {
+        both.first->next = make_comparison(c, operand, SF_LESS | SF_EQUAL, high, false);
+        emit_junction(c, &both, negated, group);
+    }
+}
+
+/* ---- other conditions ------------------------------------------------------------------------------------------ */
+
+static void emit_in(struct compiler *c, const struct sf_node *node, bool negated,
+                    struct sf_group *group) {
+    const struct sf_node *left = node->first;
+    negated = negated != node->negated;
+    if (has_star(node)) {
+        sf_group_emit_constant(&c->out, group, SF_TRUE);
+        return;
+    }
+    if (left->next->next == NULL) {
+        struct sf_node *comparison = make_comparison(c, left, SF_EQUAL, left->next, node->any);
+        if (comparison != NULL) {
+            emit_comparison(c, comparison, negated, group);
+        }
+        return;
+    }
+    bool is_strict = sf_node_is_strict(left, c->strict_integers);
+    struct sf_set set;
+    if (sf_set_build(&set, c->out.arena, &c->out.data, left->next, is_strict) != SF_OK) {
+        sf_emit_fail(&c->out);
+        return;
+    }
+    bool is_short = sf_set_is_short(&set, &c->out.data);
+    unsigned special = (set.n_numbers == 0 ? SF_VALUE_ABSENT : SF_VALUE_UNCONVERTED) |
+                       (node->any ? SF_VALUE_EARLIER : 0u);
+    struct sf_instruction *in =
+        emit_field(c, is_short ? SF_OP_IN_SHORT : SF_OP_IN, left, special, !negated, group);
+    in->n_texts = set.n_texts;
+    in->n_numbers = set.n_numbers;
+    in->offset = set.offset;
+}
+
+/* Replace a LIKE that another operator can do. NULL: it is an equality. */
+static const struct sf_operator *simplify_like(const struct sf_operator *like,
+                                               struct sf_text *pattern) {
+    static const char *const words[2][2] = {{NULL, "STARTSWITH"}, {"ENDSWITH", "CONTAINS"}};
+    struct sf_text text = *pattern;
+    bool open_start = text.bytes > 0 && text.data[0] == SF_LIKE_RUN;
+    if (open_start) {
+        text.data++;
+        text.bytes--;
+    }
+    bool open_end = text.bytes > 0 ? text.data[text.bytes - 1] == SF_LIKE_RUN : open_start;
+    text.bytes -= open_end && text.bytes > 0 ? 1 : 0;
+    if (text.bytes > 0 && (memchr(text.data, SF_LIKE_ONE, text.bytes) != NULL ||
+                           memchr(text.data, SF_LIKE_RUN, text.bytes) != NULL)) {
+        return like;
+    }
+    const char *word = words[open_start && text.bytes > 0][open_end];
+    *pattern = text;
+    return word == NULL ? NULL : sf_operator_find((struct sf_text){word, strlen(word)});
+}
+
+static void emit_text_operator(struct compiler *c, const struct sf_node *node, bool negated,
+                               struct sf_group *group) {
+    const struct sf_node *left = node->first;
+    bool accepted = negated == node->negated;
+    if (left->type == SF_NODE_STRING) {
+        sf_group_emit_constant(&c->out, group,
+                               truth_of(node->op->test(left->text, node->operand) == accepted));
+        return;
+    }
+    struct sf_text operand = node->operand;
+    const struct sf_operator *op =
+        node->type == SF_NODE_LIKE ? simplify_like(node->op, &operand) : node->op;
+    if (op == NULL) {
+        emit_equal(c, left, operand, accepted, group);
+        return;
+    }
+    enum sf_opcode word_opcode = op->test == sf_starts_with ? SF_OP_STARTS_WITH : SF_OP_TEXT;
+    struct sf_instruction *text =
+        emit_text(c, SF_OP_TEXT, word_opcode, left, operand, accepted, group);
+    if (text->opcode == SF_OP_TEXT) {
+        text->op = (uint64_t)(op - sf_operators);
+    }
+}
+
+static void emit_is_true(struct compiler *c, const struct sf_node *node, bool accepted,
+                         struct sf_group *group) {
+    struct sf_instruction *is_true =
+        emit_field(c, SF_OP_IS_TRUE, node, SF_VALUE_ABSENT, accepted, group);
+    is_true->word = sf_text_word("true    ", 8);
+    is_true->word_of_false = sf_text_word("false   ", 8);
+}
+
+/* The parts of the payload that an operand reads. */
+static unsigned parts_of(const struct sf_node *node) {
+    unsigned parts = node->type == SF_NODE_FIELD ? sf_field_part(&node->field) : 0;
+    for (const struct sf_node *child = node->first; child != NULL; child = child->next) {
+        parts |= parts_of(child);
+    }
+    return parts;
+}
+
+static void emit_is_null(struct compiler *c, const struct sf_node *node, bool negated,
+                         struct sf_group *group) {
+    const struct sf_node *operand = node->first;
+    bool accepted = negated != node->negated; /* the result if the operand is known */
+    struct sf_instruction *is_known = NULL;
+    switch (sf_node_kind(operand)) {
+    case SF_KIND_NAME:
+        emit_field(c, sf_field_is_pending(&operand->field) ? SF_OP_IS_FOUND : SF_OP_IS_PRESENT,
+                   operand, 0, accepted, group)
+            ->parts = parts_of(operand);
+        break;
+    case SF_KIND_STRING:
+        sf_group_emit_constant(&c->out, group, truth_of(accepted));
+        break;
+    case SF_KIND_NULL:
+        sf_group_emit_constant(&c->out, group, truth_of(!accepted));
+        break;
+    case SF_KIND_NUMBER:
+        emit_number(c, operand, 0);
+        is_known = sf_group_emit(&c->out, group, SF_OP_IS_NUMBER, accepted);
+        is_known->left = 0;
+        is_known->parts = parts_of(operand);
+        break;
+    case SF_KIND_CONDITION:
+        emit_truth(c, operand, c->open_truths, group);
+        is_known = sf_group_emit(&c->out, group, SF_OP_IS_KNOWN, accepted);
+        is_known->left = c->open_truths;
+        is_known->parts = parts_of(operand);
+        break;
+    }
+}
+
+/* The condition that is asked for each element: for <> and forms with NOT, the one that they negate. */
+static struct sf_node condition_of_element(const struct sf_node *node, bool *negated) {
+    struct sf_node one = *node;
+    one.next = NULL;
+    if (node->type == SF_NODE_IS_NULL) { /* whether there is a value */
+        one.negated = true;
+        *negated = *negated != !node->negated;
+    } else if (node->type == SF_NODE_COMPARE && node->relation == (SF_LESS | SF_GREATER)) {
+        one.relation = SF_EQUAL;
+        *negated = !*negated;
+    } else if (node->type != SF_NODE_FIELD) {
+        one.negated = false;
+        *negated = *negated != node->negated;
+    }
+    return one;
+}
+
+/* A condition on a field with [*] holds if it holds for any element. */
+static void emit_for_elements(struct compiler *c, const struct sf_node *node, bool negated,
+                              const struct sf_node *elements, struct sf_group *group) {
+    const struct sf_node one = condition_of_element(node, &negated);
+    uint16_t register_ = c->open_truths;
+    size_t each = sf_emit_each(&c->out, elements->slot, register_);
+    struct sf_group inner = sf_group_inside(&c->out, SF_FALSE, group);
+    c->is_in_each = true;
+    emit_condition(c, &one, false, &inner);
+    c->is_in_each = false;
+    sf_group_return(&c->out, &inner);
+    sf_emit_each_end(&c->out, each);
+    sf_group_emit(&c->out, group, SF_OP_HOLDS, !negated)->left = register_;
+}
+
+static void emit_condition(struct compiler *c, const struct sf_node *node, bool negated,
+                           struct sf_group *group) {
+    const struct sf_node *elements = c->is_in_each ? NULL : sf_node_elements(node);
+    if (elements != NULL) {
+        emit_for_elements(c, node, negated, elements, group);
+        return;
+    }
+    switch (node->type) {
+    case SF_NODE_FIELD:
+        emit_is_true(c, node, !negated, group);
+        break;
+    case SF_NODE_TRUTH:
+        sf_group_emit_constant(&c->out, group, truth_of(node->is_true != negated));
+        break;
+    case SF_NODE_NULL:
+        sf_group_emit_constant(&c->out, group, SF_UNKNOWN);
+        break;
+    case SF_NODE_OR:
+    case SF_NODE_AND:
+        emit_junction(c, node, negated, group);
+        break;
+    case SF_NODE_NOT:
+        emit_condition(c, node->first, !negated, group);
+        break;
+    case SF_NODE_COMPARE:
+        emit_comparison(c, node, negated, group);
+        break;
+    case SF_NODE_IS_NULL:
+        emit_is_null(c, node, negated, group);
+        break;
+    case SF_NODE_BETWEEN:
+        emit_between(c, node, negated, group);
+        break;
+    case SF_NODE_IN:
+        emit_in(c, node, negated, group);
+        break;
+    case SF_NODE_LIKE:
+    case SF_NODE_TEXT:
+        emit_text_operator(c, node, negated, group);
+        break;
+    case SF_NODE_STRING:
+    case SF_NODE_NUMBER:
+    case SF_NODE_SIGN:
+    case SF_NODE_ARITHMETIC:
+        break; /* sf_check does not allow these as conditions */
+    }
+}
+
+/* ---- the whole ------------------------------------------------------------------------------------------------- */
+
+static void emit_root(struct compiler *c, const struct sf_node *root) {
+    bool negated = false;
+    root = without_not(root, &negated);
+    bool is_junction = root->type == SF_NODE_OR || root->type == SF_NODE_AND;
+    enum sf_truth deciding = is_junction ? deciding_truth(root, negated) : SF_FALSE;
+    struct sf_group group = sf_group_outermost(&c->out, deciding);
+    emit_condition(c, root, negated, &group);
+    sf_group_return(&c->out, &group);
+}
+
+static const struct sf_program *compile(struct compiler *c, struct sf_node *root) {
+    prepare(c, root);
+    emit_root(c, root);
+    return sf_emit_program(&c->out);
+}
+
+static struct compiler start(struct sf_arena *arena, struct sf_fields *fields,
+                             bool strict_integers) {
+    return (struct compiler){
+        .out = {.arena = arena, .fields = fields, .status = SF_OK, .data = {.arena = arena}},
+        .strict_integers = strict_integers,
+    };
+}
+
+enum sf_status sf_compile_tree(struct sf_arena *arena, struct sf_fields *fields,
+                               bool strict_integers, struct sf_node *root,
+                               struct sf_compiled *compiled_out) {
+    struct compiler c = start(arena, fields, strict_integers);
+    const struct sf_program *program = compile(&c, root);
+    if (program == NULL) {
+        sf_emit_release_slots(&c.out);
+        return SF_E_NOMEM;
+    }
+    *compiled_out = (struct sf_compiled){program, c.out.slots, c.out.n_slots};
+    return SF_OK;
+}
+
+const struct sf_program *sf_compile_part(struct sf_arena *arena, struct sf_fields *fields,
+                                         bool strict_integers, struct sf_node *root) {
+    struct compiler c = start(arena, fields, strict_integers);
+    c.out.borrows_fields = true;
+    return compile(&c, root);
+}

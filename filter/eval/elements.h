@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Any element of a list: paths with [*], such as .rxInfo[*].rssi (LANGUAGE, any element of a list). Such a field has as
+ * many values as the list has elements. A program has an instruction that runs a condition for each of them.
+ *
+ * The list itself is an ordinary path, .rxInfo, so reading payloads costs nothing more. Its elements are found when the
+ * first condition needs them, and remembered for the next filters. */
+#ifndef SUBFILTER_ELEMENTS_H
+#define SUBFILTER_ELEMENTS_H
+
+#include "filter/base/buffer.h"
+#include "filter/eval/message.h"
+
+enum { SF_MAX_ELEMENTS = 256 };
+
+struct sf_elements {
+    uint32_t slot;    /* SF_NO_SLOT: this place is free */
+    uint32_t n;       /* how many values there are */
+    bool is_list;     /* false: there is something else, or nothing */
+    bool has_absent;  /* somewhere there is no value, or no list */
+    bool is_cut;      /* there are more values */
+    bool is_repeated; /* a member on the way has the same name as another one */
+    struct sf_value values[SF_MAX_ELEMENTS];
+    const char *texts[SF_MAX_ELEMENTS];
+};
+
+/* Make room, if any filter needs it. SF_OK or SF_E_NOMEM. */
+SF_MUST_CHECK enum sf_status sf_elements_reserve(struct sf_message *message);
+
+/* The payload has changed. */
+void sf_elements_forget(struct sf_message *message);
+
+/* The values of a field with [*]. Valid until another such field is read. */
+struct sf_elements *sf_elements_read(struct sf_message *message, uint32_t slot);
+
+/* Write the path of values[i], with an index for each [*]. */
+void sf_elements_write_path(struct sf_message *message, uint32_t slot, uint32_t i,
+                            struct sf_buffer *out);
+
+#endif

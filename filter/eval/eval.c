@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Runs programs, with an ordinary loop over their instructions. sf_eval has a faster way for the most frequent ones
+ * (eval_steps.c) and comes here with all others. */
+#include "filter/eval/eval.h"
+
+#include "filter/compile/set.h"
+#include "filter/eval/condition.h"
+#include "filter/eval/elements.h"
+#include "filter/model/operator.h"
+
+/* ---- conditions on a field ------------------------------------------------------------------------------------- */
+
+static unsigned test_set(const struct sf_instruction *ip, struct sf_message *message,
+                         uint32_t index) {
+    const struct sf_value *value = &message->values[index];
+    bool has_text = (value->state & SF_VALUE_ABSENT) == 0;
+    if (has_text && sf_set_has_text(ip, sf_message_text(message, index), value->word)) {
+        return sf_bits_of(1, ip);
+    }
+    enum sf_truth truth = ip->n_numbers > 0 ? sf_set_has_number(ip, value) : SF_FALSE;
+    return truth == SF_UNKNOWN ? (unsigned)SF_HAS_UNKNOWN : sf_bits_of(truth == SF_TRUE, ip);
+}
+
+/* Compare as numbers if both are JSON numbers, otherwise as texts. */
+static bool are_equal(struct sf_message *message, uint32_t left, uint32_t right) {
+    if (((message->values[left].state | message->values[right].state) & SF_VALUE_TEXT) == 0) {
+        struct sf_number a = sf_message_number(message, left);
+        struct sf_number b = sf_message_number(message, right);
+        if (a.kind != SF_NUMBER_NONE && b.kind != SF_NUMBER_NONE) {
+            return sf_number_compare(a, b) == SF_EQUAL;
+        }
+    }
+    return sf_text_equal(sf_message_text(message, left), sf_message_text(message, right));
+}
+
+static unsigned test_fields(const struct sf_instruction *ip, struct sf_message *message,
+                            uint32_t index) {
+    const struct sf_value *other = sf_message_value(message, ip->other_slot, 0);
+    return (other->state & SF_VALUE_ABSENT) != 0
+               ? (unsigned)SF_HAS_UNKNOWN
+               : sf_bits_of(are_equal(message, index, ip->other_slot), ip);
+}
+
+/* IS NULL. What is not known may still be there, if the payload cannot be read. */
+static unsigned test_known(const struct sf_instruction *ip, struct sf_message *message,
+                           bool is_known) {
+    bool may_be_there =
+        !is_known && ip->parts != 0 && (sf_message_unreadable(message) & ip->parts) != 0;
+    return may_be_there ? (unsigned)SF_HAS_UNKNOWN : sf_bits_of(is_known, ip);
+}
+
+/* Test values[index] alone. */
+static unsigned test_one(const struct sf_instruction *ip, struct sf_message *message,
+                         uint32_t index) {
+    const struct sf_value *value = sf_message_value(message, index, ip->special);
+    if ((value->state & ip->special & ~(unsigned)SF_VALUE_EARLIER) != 0) {
+        return SF_HAS_UNKNOWN;
+    }
+    switch ((enum sf_opcode)ip->opcode) {
+    case SF_OP_EQUAL:
+        return sf_equal(ip, value);
+    case SF_OP_EQUAL_LONG:
+        return sf_bits_of(sf_text_equal(sf_message_text(message, index), sf_instruction_text(ip)),
+                          ip);
+    case SF_OP_EQUAL_FIELDS:
+        return test_fields(ip, message, index);
+    case SF_OP_COMPARE_NUMBER:
+        return sf_compare_number(ip, value);
+    case SF_OP_EQUAL_NUMBER:
+        return sf_equal_number(ip, value);
+    case SF_OP_COMPARE_DIGITS:
+        return sf_bits_of((sf_number_compare(sf_message_number(message, index),
+                                             sf_number_parse(sf_instruction_text(ip))) &
+                           sf_operators[ip->op].relation) != 0,
+                          ip);
+    case SF_OP_BETWEEN:
+        return sf_between(ip, value);
+    case SF_OP_IN_SHORT:
+        return sf_in_short(ip, value);
+    case SF_OP_IN:
+        return test_set(ip, message, index);
+    case SF_OP_STARTS_WITH:
+        return sf_starts_with_word(ip, value);
+    case SF_OP_TEXT:
+        return sf_bits_of(
+            sf_operators[ip->op].test(sf_message_text(message, index), sf_instruction_text(ip)),
+            ip);
+    case SF_OP_IS_TRUE:
+        return sf_is_true(ip, value);
+    case SF_OP_IS_PRESENT:
+        return sf_is_present(ip, value);
+    case SF_OP_IS_FOUND:
+        return test_known(ip, message, (value->state & SF_VALUE_ABSENT) == 0);
+    case SF_OP_CONSTANT:
+    case SF_OP_COMPARE_NUMBERS:
+    case SF_OP_IS_NUMBER:
+    case SF_OP_EQUAL_TRUTHS:
+    case SF_OP_IS_KNOWN:
+    case SF_OP_HOLDS:
+    case SF_OP_EACH:
+    case SF_OP_LOAD_INTEGER:
+    case SF_OP_LOAD_REAL:
+    case SF_OP_LOAD_NONE:
+    case SF_OP_LOAD_FIELD:
+    case SF_OP_CALCULATE:
+    case SF_OP_NEGATE:
+    case SF_OP_BEGIN:
+    case SF_OP_JOIN:
+    case SF_OP_STORE:
+    case SF_OP_RETURN:
+        break; /* not conditions on a field */
+    }
+    return SF_HAS_UNKNOWN;
+}
+
+/* Test a field. If any of its values may hold, their truths are combined like those of an OR. */
+static unsigned test(const struct sf_instruction *ip, struct sf_message *message) {
+    unsigned when_true = ip->deciding == SF_TRUE ? SF_DECIDED : 0;
+    uint32_t index = ip->slot;
+    unsigned bits = test_one(ip, message, index);
+    while (bits != when_true &&
+           (message->values[index].state & ip->special & SF_VALUE_EARLIER) != 0) {
+        index = sf_message_earlier(message, index);
+        unsigned next = test_one(ip, message, index);
+        bits = next == when_true || next == SF_HAS_UNKNOWN ? next : bits;
+    }
+    return bits;
+}
+
+/* ---- registers ------------------------------------------------------------------------------------------------- */
+
+struct registers {
+    struct sf_number numbers[SF_MAX_REGISTERS];
+    uint8_t truths[SF_MAX_REGISTERS];
+    /* full words of group bits that were put aside */
+    uint64_t outer_bits[SF_MAX_DEPTHS / SF_DEPTHS_IN_WORD + 1];
+};
+
+static unsigned compare_numbers(const struct sf_instruction *ip, const struct sf_number *numbers) {
+    struct sf_number left = numbers[ip->left];
+    struct sf_number right = numbers[ip->right];
+    if (left.kind == SF_NUMBER_NONE || right.kind == SF_NUMBER_NONE) {
+        return SF_HAS_UNKNOWN;
+    }
+    return sf_bits_of((sf_number_compare(left, right) & ip->relation) != 0, ip);
+}
+
+static unsigned equal_truths(const struct sf_instruction *ip, const uint8_t *truths) {
+    unsigned left = truths[ip->left];
+    unsigned right = truths[ip->right];
+    bool is_unknown = left == SF_UNKNOWN || right == SF_UNKNOWN;
+    return is_unknown ? (unsigned)SF_HAS_UNKNOWN : sf_bits_of(left == right, ip);
+}
+
+/* Whether the condition after `each` holds for any element of its list. */
+static enum sf_truth run_for_elements(const struct sf_instruction *each,
+                                      struct sf_message *message) {
+    const uint32_t slot = each->other_slot;
+    struct sf_elements *list = sf_elements_read(message, slot);
+    enum sf_truth truth = list->is_cut ? SF_UNKNOWN : SF_FALSE;
+    for (uint32_t i = 0; i < list->n && truth != SF_TRUE; i++) {
+        message->values[slot] = list->values[i];
+        message->texts[slot] = list->texts[i];
+        enum sf_truth own = sf_run_fast(each + 1, message);
+        list->values[i] = message->values[slot]; /* it may have been converted */
+        truth = own == SF_FALSE ? truth : own;
+    }
+    message->values[slot] = sf_value_absent();
+    if (list->has_absent && truth != SF_TRUE) {
+        enum sf_truth own = sf_run_fast(each + 1, message);
+        truth = own == SF_FALSE ? truth : own;
+    }
+    return truth;
+}
+
+/* ---- the loop -------------------------------------------------------------------------------------------------- */
+
+static uint64_t begin_group(const struct sf_instruction *ip, uint64_t bits,
+                            struct registers *registers) {
+    if (!sf_is_word_full(ip->outer_depth)) {
+        return bits << 2;
+    }
+    registers->outer_bits[ip->outer_depth / SF_DEPTHS_IN_WORD] = bits;
+    return 0;
+}
+
+static uint64_t end_group(const struct sf_instruction *ip, uint64_t bits,
+                          const struct registers *registers) {
+    return sf_is_word_full(ip->outer_depth)
+               ? registers->outer_bits[ip->outer_depth / SF_DEPTHS_IN_WORD]
+               : bits >> 2;
+}
+
+enum sf_truth sf_run_from(const struct sf_instruction *ip, uint64_t bits,
+                          struct sf_message *message) {
+    struct registers registers;
+    struct sf_number *numbers = registers.numbers;
+    for (;;) {
+        switch ((enum sf_opcode)ip->opcode) {
+        /* conditions */
+        case SF_OP_EQUAL:
+        case SF_OP_EQUAL_LONG:
+        case SF_OP_EQUAL_FIELDS:
+        case SF_OP_COMPARE_NUMBER:
+        case SF_OP_EQUAL_NUMBER:
+        case SF_OP_COMPARE_DIGITS:
+        case SF_OP_BETWEEN:
+        case SF_OP_IN_SHORT:
+        case SF_OP_IN:
+        case SF_OP_STARTS_WITH:
+        case SF_OP_TEXT:
+        case SF_OP_IS_TRUE:
+        case SF_OP_IS_PRESENT:
+        case SF_OP_IS_FOUND:
+            bits |= test(ip, message);
+            break;
+        case SF_OP_CONSTANT:
+            bits |= ip->inverted;
+            break;
+        case SF_OP_COMPARE_NUMBERS:
+            bits |= compare_numbers(ip, numbers);
+            break;
+        case SF_OP_IS_NUMBER:
+            bits |= test_known(ip, message, numbers[ip->left].kind != SF_NUMBER_NONE);
+            break;
+        case SF_OP_EQUAL_TRUTHS:
+            bits |= equal_truths(ip, registers.truths);
+            break;
+        case SF_OP_IS_KNOWN:
+            bits |= test_known(ip, message, registers.truths[ip->left] != SF_UNKNOWN);
+            break;
+        case SF_OP_HOLDS:
+            bits |= registers.truths[ip->left] == SF_UNKNOWN
+                        ? (unsigned)SF_HAS_UNKNOWN
+                        : sf_bits_of(registers.truths[ip->left], ip);
+            break;
+        case SF_OP_JOIN:
+            bits = (ip->is_first ? bits & ~UINT64_C(3) : end_group(ip, bits, &registers)) |
+                   sf_bits_of_nested(bits & 3);
+            break;
+        /* everything else continues with the next instruction */
+        case SF_OP_LOAD_INTEGER:
+            numbers[ip->result] = sf_number_integer(ip->integer);
+            ip++;
+            continue;
+        case SF_OP_LOAD_REAL:
+            numbers[ip->result] = sf_number_real(ip->real);
+            ip++;
+            continue;
+        case SF_OP_LOAD_NONE:
+            numbers[ip->result] = sf_number_none();
+            ip++;
+            continue;
+        case SF_OP_LOAD_FIELD:
+            numbers[ip->result] = sf_message_number(message, ip->other_slot);
+            ip++;
+            continue;
+        case SF_OP_CALCULATE:
+            numbers[ip->result] =
+                sf_operators[ip->op].calculate(numbers[ip->left], numbers[ip->right]);
+            ip++;
+            continue;
+        case SF_OP_NEGATE:
+            numbers[ip->result] = sf_number_negate(numbers[ip->left]);
+            ip++;
+            continue;
+        case SF_OP_EACH:
+            registers.truths[ip->result] = (uint8_t)run_for_elements(ip, message);
+            ip += ip->jump;
+            continue;
+        case SF_OP_BEGIN:
+            bits = begin_group(ip, bits, &registers);
+            ip++;
+            continue;
+        case SF_OP_STORE:
+            registers.truths[ip->result] = (uint8_t)sf_truth_at_end(ip, bits);
+            bits = end_group(ip, bits, &registers);
+            ip++;
+            continue;
+        case SF_OP_RETURN:
+            return sf_truth_at_end(ip, bits);
+        }
+        if (ip->jump == SF_LAST) {
+            return sf_truth_at_end(ip, bits);
+        }
+        ip += ip->jump != 0 && (bits & SF_DECIDED) != 0 ? ip->jump : 1;
+    }
+}
+
+enum sf_truth sf_run(const struct sf_program *program, struct sf_message *message) {
+    return sf_run_from(program->code, 0, message);
+}

@@ -1,0 +1,460 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Filters, from text to verdict: sf_compile and sf_eval, and what a host can ask about a filter.
+ *
+ * Equal filters are found by a key: the canonical text, a NUL, and what else the meaning depends on (the tag property,
+ * strict_integers). Trees are not kept; to see one, the canonical text is parsed again. */
+#include "filter/eval/filter.h"
+
+#include <stddef.h>
+#include <stdlib.h>
+
+#include "filter/base/error.h"
+#include "filter/base/subscription.h"
+#include "filter/compile/compile.h"
+#include "filter/eval/eval.h"
+#include "filter/host.h"
+#include "filter/parse/canonical.h"
+#include "filter/parse/options.h"
+#include "filter/parse/parse.h"
+
+enum {
+    FIRST_BYTES = 6144,    /* on the stack, enough for most expressions */
+    FIXED_BYTES = 1 << 16, /* the arena is limited to this much, plus */
+    BYTES_PER_BYTE = 1024, /* this much for each byte of text */
+};
+
+/* ---- parsing --------------------------------------------------------------------------------------------------- */
+
+static struct sf_arena start_arena(void *first, size_t first_bytes, size_t text_bytes) {
+    struct sf_arena arena;
+    size_t allowed = text_bytes > (SIZE_MAX / 2 - FIXED_BYTES) / BYTES_PER_BYTE
+                         ? SIZE_MAX / 2
+                         : FIXED_BYTES + text_bytes * BYTES_PER_BYTE;
+    sf_arena_init(&arena, first, first_bytes, allowed);
+    return arena;
+}
+
+static struct sf_node *parse_and_check(struct sf_parse *parse, enum sf_dialect dialect) {
+    if (dialect == SF_DIALECT_KV) {
+        return sf_parse_kv(parse);
+    }
+    if (dialect == SF_DIALECT_TAG) {
+        return sf_parse_tag(parse);
+    }
+    struct sf_node *root = sf_parse_sql(parse);
+    return root != NULL && sf_check(parse, root) == SF_OK ? root : NULL;
+}
+
+/* Without an expression, options hold for every message. */
+static struct sf_node *parse_or_true(struct sf_parse *parse, enum sf_dialect dialect,
+                                     bool has_expression) {
+    struct sf_node *root = has_expression ? parse_and_check(parse, dialect)
+                                          : sf_parse_node(parse, SF_NODE_TRUTH, 0, 0);
+    if (root != NULL && !has_expression) {
+        root->is_true = true;
+    }
+    return root;
+}
+
+/* Check everything that is known before the text is parsed. */
+static enum sf_status check_options(const struct sf_options *options, struct sf_text text,
+                                    enum sf_dialect dialect, size_t start, size_t body,
+                                    struct sf_error *error) {
+    if (text.bytes > options->max_expression_bytes) {
+        return sf_error_set(error, SF_E_LIMIT, options->max_expression_bytes,
+                            text.bytes - options->max_expression_bytes,
+                            "an expression has at most %zu bytes, this one has %zu",
+                            options->max_expression_bytes, text.bytes);
+    }
+    if ((options->dialects & (unsigned)dialect) == 0) {
+        return sf_error_set(error, SF_E_DIALECT, start, (body > start ? body : text.bytes) - start,
+                            "the %s dialect is switched off", sf_dialect_name(dialect));
+    }
+    return SF_OK;
+}
+
+/* ---- slots of a filter ------------------------------------------------------------------------------------------ */
+
+/* Give slots back. Returns true if a field left the schema. */
+static bool release_slots(struct sf_schema *schema, const uint32_t *slots, uint32_t n_slots) {
+    bool has_left = false;
+    for (uint32_t i = 0; i < n_slots; i++) {
+        has_left = sf_fields_release(&schema->fields, slots[i]) || has_left;
+    }
+    return has_left;
+}
+
+/* The same for the slots of its options, which are freed. */
+static bool free_delivery(struct sf_schema *schema, struct sf_delivery *delivery) {
+    bool has_left =
+        delivery != NULL && release_slots(schema, delivery->slots, delivery->starts[SF_N_LISTS]);
+    free(delivery);
+    return has_left;
+}
+
+/* Get slots for all fields of options. False: out of memory; starts[SF_N_LISTS] says how many there are. */
+static bool acquire_slots(struct sf_schema *schema, struct sf_delivery *delivery,
+                          const struct sf_option_fields *lists) {
+    enum sf_status status = SF_OK;
+    size_t n = 0;
+    for (size_t list = 0; list < SF_N_LISTS; list++) {
+        delivery->starts[list] = (uint8_t)n;
+        for (size_t i = 0; i < lists[list].n && status == SF_OK; i++) {
+            status =
+                sf_fields_acquire(&schema->fields, &lists[list].at[i].field, &delivery->slots[n]);
+            n += status == SF_OK ? 1 : 0;
+        }
+    }
+    delivery->starts[SF_N_LISTS] = (uint8_t)n;
+    return status == SF_OK;
+}
+
+/* Make one block of memory for options, their slots and names. NULL: out of memory. */
+static struct sf_delivery *make_delivery(struct sf_schema *schema,
+                                         const struct sf_options_read *read) {
+    size_t n = 0;
+    for (size_t list = 0; list < SF_N_LISTS; list++) {
+        n += read->lists[list].n;
+    }
+    struct sf_delivery *delivery =
+        malloc(sizeof *delivery + n * sizeof *delivery->slots + read->names.bytes);
+    if (delivery == NULL) {
+        return NULL;
+    }
+    *delivery = read->delivery;
+    delivery->slots = (uint32_t *)(delivery + 1);
+    char *names = (char *)(delivery->slots + n);
+    if (read->names.bytes > 0) {
+        memcpy(names, read->names.data, read->names.bytes);
+    }
+    delivery->names = names;
+    if (!acquire_slots(schema, delivery, read->lists)) {
+        (void)free_delivery(schema, delivery);
+        return NULL;
+    }
+    return delivery;
+}
+
+/* ---- filters --------------------------------------------------------------------------------------------------- */
+
+/* An expression that was parsed, and the options before it. */
+struct source {
+    struct sf_options_read *options; /* NULL: there are none */
+    enum sf_dialect dialect;
+    bool strict_integers; /* only true if the dialect uses it */
+    struct sf_node *root;
+    struct sf_text key;
+    size_t text_bytes; /* of the canonical text, which the key begins with */
+    size_t n_operators;
+    size_t n_searches;
+};
+
+static enum sf_status make_key(struct source *source, const char *tag_key, struct sf_arena *arena) {
+    struct sf_buffer buffer = {.arena = arena};
+    if (source->options == NULL || source->options->has_expression) {
+        sf_canonical_write(&buffer, source->dialect, source->root);
+    }
+    if (source->options != NULL) {
+        struct sf_text expression = sf_buffer_text(&buffer);
+        buffer = (struct sf_buffer){.arena = arena, .failed = buffer.failed};
+        sf_options_write(&buffer, source->options, expression);
+    }
+    source->text_bytes = buffer.bytes;
+    sf_buffer_add_char(&buffer, '\0');
+    if (source->dialect == SF_DIALECT_TAG) {
+        sf_buffer_add_string(&buffer, tag_key);
+    } else {
+        sf_buffer_add_char(&buffer, source->strict_integers ? '1' : '0');
+    }
+    source->key = sf_buffer_text(&buffer);
+    return buffer.failed ? SF_E_NOMEM : SF_OK;
+}
+
+/* Make one block of memory for the filter, its program and its slots. NULL: out of memory. */
+static struct sf_filter *make_filter(struct sf_schema *schema, const struct source *source,
+                                     const struct sf_compiled *compiled) {
+    size_t slots_bytes = compiled->n_slots * sizeof *compiled->slots;
+    size_t program_bytes = sf_program_bytes(compiled->program);
+    size_t slots_offset = sizeof(struct sf_filter) + program_bytes;
+    slots_offset += -slots_offset % sizeof *compiled->slots;
+    char *block = malloc(slots_offset + slots_bytes);
+    if (block == NULL) {
+        return NULL;
+    }
+    void *head = block;
+    void *slots = block + slots_offset;
+    struct sf_filter *filter = head;
+    *filter = (struct sf_filter){
+        .schema = schema,
+        .slots = slots,
+        .n_slots = compiled->n_slots,
+        .text_bytes = (uint32_t)source->text_bytes,
+        .n_operators = (uint16_t)source->n_operators,
+        .n_searches = (uint16_t)source->n_searches,
+        .dialect = (uint8_t)source->dialect,
+        .strict_integers = source->strict_integers,
+    };
+    memcpy(filter + 1, compiled->program, program_bytes);
+    if (slots_bytes > 0) {
+        memcpy(slots, compiled->slots, slots_bytes);
+    }
+    return filter;
+}
+
+/* Compile a filter that is not in the schema yet; `id` belongs to its key. */
+static enum sf_status add_filter(struct sf_schema *schema, const struct source *source,
+                                 struct sf_arena *arena, uint32_t id) {
+    size_t n_names = schema->fields.names.n_living;
+    struct sf_compiled compiled;
+    if (sf_compile_tree(arena, &schema->fields, source->strict_integers, source->root, &compiled) !=
+        SF_OK) {
+        return SF_E_NOMEM;
+    }
+    struct sf_delivery *delivery =
+        source->options == NULL ? NULL : make_delivery(schema, source->options);
+    bool is_complete = source->options == NULL || delivery != NULL;
+    struct sf_filter *filter = is_complete ? make_filter(schema, source, &compiled) : NULL;
+    if (filter == NULL) {
+        /* no message has used the new slots, so the generation stays the same */
+        (void)free_delivery(schema, delivery);
+        (void)release_slots(schema, compiled.slots, compiled.n_slots);
+        return SF_E_NOMEM;
+    }
+    filter->delivery = delivery;
+    filter->id = id;
+    sf_intern_at(&schema->filters, id)->owner = filter;
+    schema->generation += schema->fields.names.n_living > n_names ? 1 : 0;
+    return SF_OK;
+}
+
+/* Find the filter of an expression, or make a new one. */
+static enum sf_status acquire_filter(struct sf_schema *schema, const struct source *source,
+                                     struct sf_arena *arena, struct sf_filter **filter_out) {
+    uint32_t id = 0;
+    if (sf_intern_acquire(&schema->filters, source->key, &id) != SF_OK) {
+        return SF_E_NOMEM;
+    }
+    if (sf_intern_at(&schema->filters, id)->owner == NULL &&
+        add_filter(schema, source, arena, id) != SF_OK) {
+        (void)sf_intern_release(&schema->filters, id);
+        return SF_E_NOMEM;
+    }
+    *filter_out = sf_intern_at(&schema->filters, id)->owner;
+    return SF_OK;
+}
+
+/* Replace options that are 0 or NULL by their defaults. */
+static struct sf_options complete(const struct sf_options *options) {
+    const struct sf_options defaults = SF_OPTIONS_INIT;
+    if (options == NULL) {
+        return defaults;
+    }
+    struct sf_options result = *options;
+    result.dialects = result.dialects == 0 ? defaults.dialects : result.dialects;
+    result.tag_key = result.tag_key == NULL ? defaults.tag_key : result.tag_key;
+    if (result.max_expression_bytes == 0) {
+        result.max_expression_bytes = defaults.max_expression_bytes;
+    }
+    return result;
+}
+
+/* Parse the options, if there may be some, and the expression. Returns parse->status. */
+static enum sf_status read_source(struct sf_parse *parse, const struct sf_options *options,
+                                  bool has_options, struct source *source) {
+    if (has_options && sf_options_read(parse, &source->options) != SF_OK) {
+        return parse->status;
+    }
+    size_t start = source->options == NULL ? 0 : source->options->bytes;
+    bool has_expression = source->options == NULL || source->options->has_expression;
+    parse->body = start;
+    if (!options->is_rule && has_expression) {
+        struct sf_text expression = {parse->sent.data + start, parse->sent.bytes - start};
+        source->dialect = sf_dialect_of(expression, &parse->body);
+        parse->body += start;
+    }
+    source->strict_integers = options->strict_integers && source->dialect == SF_DIALECT_SQL;
+    struct sf_options allowed = *options;
+    allowed.dialects = has_expression ? options->dialects : SF_DIALECT_ALL;
+    parse->status =
+        check_options(&allowed, parse->sent, source->dialect, start, parse->body, parse->error);
+    if (parse->status == SF_OK) {
+        source->root = parse_or_true(parse, source->dialect, has_expression);
+    }
+    if (has_options && parse->status != SF_OK) {
+        sf_options_explain_error(parse->sent, start, parse->error);
+    }
+    return parse->status;
+}
+
+static enum sf_status compile(struct sf_schema *schema, const struct sf_options *given_options,
+                              bool has_options, struct sf_text text, struct sf_filter **filter_out,
+                              struct sf_error *error) {
+    const struct sf_options options = complete(given_options);
+    *filter_out = NULL;
+    _Alignas(max_align_t) char first[FIRST_BYTES];
+    struct sf_arena arena = start_arena(first, sizeof first, text.bytes);
+    struct sf_parse parse = {
+        .sent = {text.bytes == 0 ? "" : text.data, text.bytes},
+        .tag_key = options.tag_key,
+        .arena = &arena,
+        .error = error,
+        .status = SF_OK,
+        .max_payload_bytes = schema->max_payload_bytes,
+        .is_plain = options.is_rule,
+        .has_client = options.is_rule,
+    };
+    struct source source = {.dialect = SF_DIALECT_SQL};
+    enum sf_status status = read_source(&parse, &options, has_options, &source);
+    source.n_operators = parse.n_operators;
+    source.n_searches = parse.n_searches;
+    if (status == SF_OK && (make_key(&source, options.tag_key, &arena) != SF_OK ||
+                            acquire_filter(schema, &source, &arena, filter_out) != SF_OK)) {
+        status = sf_error_no_memory(error);
+    }
+    sf_arena_deinit(&arena);
+    return status;
+}
+
+enum sf_status sf_compile(struct sf_schema *schema, const struct sf_options *options,
+                          const char *text, size_t bytes, struct sf_filter **filter_out,
+                          struct sf_error *error) {
+    return compile(schema, options, false, (struct sf_text){text, bytes}, filter_out, error);
+}
+
+enum sf_status sf_compile_delivery(struct sf_schema *schema, const struct sf_options *options,
+                                   const char *text, size_t bytes, struct sf_filter **filter_out,
+                                   struct sf_error *error) {
+    return compile(schema, options, true, (struct sf_text){text, bytes}, filter_out, error);
+}
+
+struct sf_filter *sf_filter_ref(struct sf_filter *filter) {
+    sf_intern_at(&filter->schema->filters, filter->id)->n_references++;
+    return filter;
+}
+
+void sf_filter_unref(struct sf_filter *filter) {
+    if (filter != NULL && sf_intern_release(&filter->schema->filters, filter->id)) {
+        struct sf_schema *schema = filter->schema;
+        bool has_left = free_delivery(schema, filter->delivery);
+        if (release_slots(schema, filter->slots, filter->n_slots) || has_left) {
+            schema->generation++;
+        }
+        free(filter);
+    }
+}
+
+/* ---- evaluation -------------------------------------------------------------------------------------------------- */
+
+enum sf_truth sf_eval(const struct sf_filter *filter, struct sf_message *message) {
+    return sf_message_is_bound(message) ? sf_run_fast(sf_filter_program(filter)->code, message)
+                                        : sf_message_verdict(message);
+}
+
+/* ---- what a filter is ------------------------------------------------------------------------------------------ */
+
+uint32_t sf_filter_id(const struct sf_filter *filter) {
+    return filter->id;
+}
+
+enum sf_dialect sf_filter_dialect(const struct sf_filter *filter) {
+    return (enum sf_dialect)filter->dialect;
+}
+
+const struct sf_delivery *sf_filter_delivery(const struct sf_filter *filter) {
+    return filter->delivery;
+}
+
+const char *sf_filter_text(const struct sf_filter *filter, size_t *bytes_out) {
+    if (bytes_out != NULL) {
+        *bytes_out = filter->text_bytes;
+    }
+    return sf_intern_at(&filter->schema->filters, filter->id)->text;
+}
+
+/* Whether this slot has the list of the path with [*] in the next slot. */
+static bool is_list_of_next(const struct sf_filter *filter, uint32_t i) {
+    const struct sf_fields *fields = &filter->schema->fields;
+    return i + 1 < filter->n_slots &&
+           sf_fields_source(fields, filter->slots[i + 1]) == SF_SOURCE_ELEMENTS &&
+           sf_fields_argument(fields, filter->slots[i + 1]) == filter->slots[i];
+}
+
+/* The name with this index among the User Properties, or among the fields of the payload. */
+static const char *name_at(const struct sf_filter *filter, bool is_in_payload, size_t index,
+                           size_t *bytes_out) {
+    for (uint32_t i = 0; i < filter->n_slots; i++) {
+        const struct sf_field field = sf_fields_at(&filter->schema->fields, filter->slots[i]);
+        bool is_wanted =
+            is_in_payload ? field.source == SF_SOURCE_ELEMENTS ||
+                                (field.source == SF_SOURCE_PAYLOAD && !is_list_of_next(filter, i))
+                          : field.source == SF_SOURCE_PROPERTY;
+        if (is_wanted && index-- == 0) {
+            if (bytes_out != NULL) {
+                *bytes_out = field.name.bytes;
+            }
+            return field.name.data;
+        }
+    }
+    return NULL;
+}
+
+const char *sf_filter_property(const struct sf_filter *filter, size_t index, size_t *bytes_out) {
+    return name_at(filter, false, index, bytes_out);
+}
+
+const char *sf_filter_path(const struct sf_filter *filter, size_t index, size_t *bytes_out) {
+    return name_at(filter, true, index, bytes_out);
+}
+
+size_t sf_filter_operators(const struct sf_filter *filter) {
+    return filter->n_operators;
+}
+
+size_t sf_filter_searches(const struct sf_filter *filter) {
+    return filter->n_searches;
+}
+
+size_t sf_filter_bytes(const struct sf_filter *filter) {
+    const struct sf_interned *entry = sf_intern_at(&filter->schema->filters, filter->id);
+    const struct sf_delivery *delivery = filter->delivery;
+    size_t options_bytes = delivery == NULL ? 0
+                                            : sizeof *delivery + delivery->starts[SF_N_LISTS] *
+                                                                     sizeof *delivery->slots;
+    return sizeof *filter + sf_program_bytes(sf_filter_program(filter)) +
+           filter->n_slots * sizeof *filter->slots + sf_intern_entry_bytes(entry->bytes) +
+           options_bytes;
+}
+
+struct sf_text sf_filter_field_name(const struct sf_filter *filter, uint32_t slot,
+                                    bool *is_property_out) {
+    const struct sf_field field = sf_fields_at(&filter->schema->fields, slot);
+    *is_property_out = field.source == SF_SOURCE_PROPERTY;
+    return field.name;
+}
+
+struct sf_guard sf_filter_guard(const struct sf_filter *filter) {
+    const struct sf_program *program = filter == NULL ? NULL : sf_filter_program(filter);
+    if (program == NULL || program->guard == 0) {
+        return (struct sf_guard){.slot = SF_NO_SLOT};
+    }
+    const struct sf_instruction *equal = &program->code[program->guard - 1];
+    return (struct sf_guard){.word = equal->word, .slot = equal->slot, .bytes = equal->bytes};
+}
+
+struct sf_node *sf_filter_parse(const struct sf_filter *filter, struct sf_arena *arena) {
+    const struct sf_interned *entry = sf_intern_at(&filter->schema->filters, filter->id);
+    struct sf_parse parse = {
+        .sent = {entry->text, filter->text_bytes},
+        .tag_key = entry->text + filter->text_bytes + 1,
+        .arena = arena,
+        .status = SF_OK,
+        .max_payload_bytes = filter->schema->max_payload_bytes,
+        .has_client = true, /* if it reads them it is a rule */
+    };
+    size_t start = filter->delivery == NULL ? 0 : sf_options_bytes(parse.sent);
+    struct sf_text expression = {parse.sent.data + start, parse.sent.bytes - start};
+    enum sf_dialect dialect = sf_dialect_of(expression, &parse.body);
+    parse.body += start;
+    return parse_or_true(&parse, dialect, expression.bytes > 0);
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * A compiled filter. */
+#ifndef SUBFILTER_FILTER_H
+#define SUBFILTER_FILTER_H
+
+#include "filter/base/arena.h"
+#include "filter/compile/program.h"
+#include "filter/model/ast.h"
+#include "filter/model/schema.h"
+
+/* One block of memory: this struct, the program, and the slots. */
+struct sf_filter {
+    struct sf_schema *schema;
+    /* of all fields that it reads except attributes, in order of first appearance, with a reference to each */
+    uint32_t *slots;
+    struct sf_delivery *delivery; /* options.h; NULL: there are no options */
+    uint32_t n_slots;
+    uint32_t id; /* in schema->filters, which has the text and counts the references */
+    uint32_t text_bytes;
+    uint16_t n_operators;
+    uint16_t n_searches;
+    uint8_t dialect;
+    bool strict_integers;
+};
+
+static inline const struct sf_program *sf_filter_program(const struct sf_filter *filter) {
+    const void *program = filter + 1;
+    return program;
+}
+
+_Static_assert(sizeof(struct sf_filter) % _Alignof(struct sf_program) == 0,
+               "the program follows the filter");
+
+/* Parse a filter again. The tree lives as long as the arena. NULL: out of memory. */
+struct sf_node *sf_filter_parse(const struct sf_filter *filter, struct sf_arena *arena);
+
+#endif

@@ -1,0 +1,303 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Binds messages: puts the values that filters read into the slots of their fields. */
+#include "filter/eval/message.h"
+
+#include <stdlib.h>
+
+#include "filter/eval/elements.h"
+#include "filter/eval/filter.h"
+
+#define ABSENT                                                                                     \
+    { .bytes = SF_ABSENT, .state = SF_VALUE_ABSENT | SF_VALUE_NOT_NUMBER }
+static const struct sf_value absent_attributes[] = {ABSENT, ABSENT, ABSENT, ABSENT,
+                                                    ABSENT, ABSENT, ABSENT, ABSENT};
+_Static_assert(sizeof absent_attributes == SF_N_ATTRIBUTES * sizeof(struct sf_value),
+               "one for each attribute");
+
+void sf_message_free(struct sf_message *message) {
+    if (message != NULL) {
+        free(message->values);
+        free(message->texts);
+        free(message->touched);
+        free(message->folded[0]);
+        free(message->folded[1]);
+        free(message->elements);
+        sf_json_deinit(&message->json);
+        free(message);
+    }
+}
+
+/* Make room for all slots that the schema can give out before it grows. */
+static enum sf_status reserve_slots(struct sf_message *message) {
+    uint32_t n_slots = sf_fields_n_slots(&message->schema->fields);
+    if (n_slots <= message->n_slots) {
+        return SF_OK;
+    }
+    size_t n = (size_t)n_slots + SF_MAX_PROPERTIES;
+    struct sf_value *values = malloc(n * sizeof *values);
+    const char **texts = malloc(n * sizeof *texts);
+    uint32_t *touched = malloc(n_slots * sizeof *touched);
+    if (values == NULL || texts == NULL || touched == NULL) {
+        free(values);
+        free(texts);
+        free(touched);
+        return SF_E_NOMEM;
+    }
+    for (size_t i = 0; i < n; i++) {
+        values[i] = sf_value_absent();
+        texts[i] = NULL;
+    }
+    free(message->values);
+    free(message->texts);
+    free(message->touched);
+    message->values = values;
+    message->texts = texts;
+    message->touched = touched;
+    message->n_slots = n_slots;
+    return SF_OK;
+}
+
+static enum sf_status reserve_payload(struct sf_message *message) {
+    const struct sf_schema *schema = message->schema;
+    return sf_fields_have_payload(&schema->fields)
+               ? sf_json_reserve(&message->json, schema->max_payload_bytes, &schema->fields.paths)
+               : SF_OK;
+}
+
+static enum sf_status reserve_folded(struct sf_message *message) {
+    for (size_t i = 0; message->schema->fields.n_functions > 0 && i < 2; i++) {
+        if (message->folded[i] == NULL) {
+            message->folded[i] = malloc(sf_max_folded_bytes(message->schema));
+        }
+        if (message->folded[i] == NULL) {
+            return SF_E_NOMEM;
+        }
+    }
+    return SF_OK;
+}
+
+/* Make room for all that the filters of the schema read now. */
+static enum sf_status reserve(struct sf_message *message) {
+    enum sf_status status = reserve_slots(message);
+    status = status == SF_OK ? reserve_payload(message) : status;
+    status = status == SF_OK ? reserve_folded(message) : status;
+    status = status == SF_OK ? sf_elements_reserve(message) : status;
+    message->generation = status == SF_OK ? message->schema->generation : 0;
+    return status;
+}
+
+struct sf_message *sf_message_new(struct sf_schema *schema) {
+    struct sf_message *message = calloc(1, sizeof *message);
+    if (message == NULL) {
+        return NULL;
+    }
+    message->schema = schema;
+    if (reserve(message) != SF_OK) {
+        sf_message_free(message);
+        return NULL;
+    }
+    return message;
+}
+
+/* As if no payload had been set. */
+static void clear_payload(struct sf_message *message) {
+    message->has_unread_payload = false;
+    message->has_read_payload = false;
+    message->payload_fault = NULL;
+    message->too_long_parts = 0;
+}
+
+enum sf_status sf_message_reset(struct sf_message *message) {
+    for (uint32_t i = 0; i < message->n_touched; i++) {
+        message->values[message->touched[i]] = sf_value_absent();
+    }
+    memcpy(message->values, absent_attributes, sizeof absent_attributes);
+    message->n_touched = 0;
+    message->n_earlier = 0;
+    message->n_properties = 0;
+    clear_payload(message);
+    return sf_message_is_bound(message) ? SF_OK : reserve(message);
+}
+
+static void set_text(struct sf_message *message, uint32_t slot, const char *text, size_t bytes) {
+    text = bytes == 0 ? "" : text;
+    sf_value_set_text(&message->values[slot], (struct sf_text){text, bytes}, SF_VALUE_TEXT);
+    message->texts[slot] = text;
+}
+
+/* A field gets another value: move the present one from its slot to the room after all slots. */
+static void keep_earlier(struct sf_message *message, uint32_t slot) {
+    uint32_t to = message->n_slots + message->n_earlier;
+    message->values[to] = message->values[slot];
+    message->texts[to] = message->texts[slot];
+    message->values[slot].earlier = (uint16_t)message->n_earlier;
+    message->n_earlier++;
+}
+
+bool sf_message_add(struct sf_message *message, const char *name, size_t name_bytes,
+                    const char *value, size_t value_bytes) {
+    if (message->n_properties >= SF_MAX_PROPERTIES || value_bytes >= SF_ABSENT) {
+        /* a value of 4 GiB or more counts as too many properties */
+        message->n_properties = SF_MAX_PROPERTIES + 1;
+        message->generation = 0;
+        return false;
+    }
+    message->n_properties++;
+    uint32_t slot =
+        sf_fields_find_property(&message->schema->fields, (struct sf_text){name, name_bytes});
+    if (slot >= message->n_slots) { /* also if it is SF_NO_SLOT */
+        return false;
+    }
+    bool is_first = (message->values[slot].state & SF_VALUE_ABSENT) != 0;
+    if (is_first) {
+        message->touched[message->n_touched++] = slot;
+    } else {
+        keep_earlier(message, slot);
+    }
+    set_text(message, slot, value, value_bytes);
+    message->values[slot].state |= is_first ? 0 : SF_VALUE_EARLIER;
+    return true;
+}
+
+/* ---- the payload ----------------------------------------------------------------------------------------------- */
+
+bool sf_message_set_payload(struct sf_message *message, const char *payload, size_t bytes) {
+    const struct sf_schema *schema = message->schema;
+    if (message->has_read_payload) {
+        return false;
+    }
+    message->payload = (struct sf_text){payload, bytes};
+    message->payload_fault = NULL;
+    message->too_long_parts = 0;
+    message->has_unread_payload =
+        sf_message_is_bound(message) && sf_fields_have_payload(&schema->fields);
+    if (bytes > schema->max_payload_bytes) {
+        message->has_unread_payload = false;
+        message->payload_fault = "the payload is too long for filters";
+        message->too_long_parts = SF_PART_ALL | sf_payload_parts(message->payload);
+    }
+    return message->has_unread_payload;
+}
+
+/* Forget the payload, and all functions: those of other fields are calculated again. */
+static void forget_payload(struct sf_message *message) {
+    const struct sf_fields *fields = &message->schema->fields;
+    uint32_t n_kept = 0;
+    for (uint32_t i = 0; i < message->n_touched; i++) {
+        uint32_t slot = message->touched[i];
+        if (sf_fields_source(fields, slot) == SF_SOURCE_PROPERTY) {
+            message->touched[n_kept++] = slot;
+        } else {
+            message->values[slot] = sf_value_absent();
+        }
+    }
+    message->n_touched = n_kept;
+    clear_payload(message);
+}
+
+/* Whether nothing was set, so that binding again loses nothing. */
+static bool is_empty(const struct sf_message *message) {
+    bool is_empty = message->n_properties == 0;
+    for (unsigned i = 0; i < SF_N_ATTRIBUTES; i++) {
+        is_empty = is_empty && (message->values[i].state & SF_VALUE_ABSENT) != 0 &&
+                   (message->values[i].state & SF_VALUE_NOT_NUMBER) != 0;
+    }
+    return is_empty;
+}
+
+enum sf_truth sf_eval_payload(const struct sf_filter *filter, struct sf_message *message,
+                              const char *payload, size_t bytes) {
+    if (!sf_message_is_bound(message) && is_empty(message) && sf_message_reset(message) != SF_OK) {
+        return SF_UNKNOWN;
+    }
+    if (sf_message_is_bound(message)) {
+        forget_payload(message);
+        (void)sf_message_set_payload(message, payload, bytes);
+    }
+    enum sf_truth truth = sf_eval(filter, message);
+    if (sf_message_is_bound(message)) {
+        forget_payload(message);
+    }
+    return truth;
+}
+
+/* ---- system attributes ----------------------------------------------------------------------------------------- */
+
+/* An attribute gets another value: forget the results of functions for the old one. */
+static void forget_functions(struct sf_message *message, enum sf_attribute attribute) {
+    const struct sf_fields *fields = &message->schema->fields;
+    uint32_t n_kept = 0;
+    for (uint32_t i = 0; i < message->n_touched; i++) {
+        uint32_t slot = message->touched[i];
+        if (sf_fields_source(fields, slot) == SF_SOURCE_FUNCTION &&
+            sf_fields_argument(fields, slot) == attribute) {
+            message->values[slot] = sf_value_absent();
+        } else {
+            message->touched[n_kept++] = slot;
+        }
+    }
+    message->n_touched = n_kept;
+}
+
+/* Set an attribute to `text`, or to `number` if that is NULL. With neither it is missing. Numbers have no text, so a
+ * condition on a text is unknown. */
+static void set_attribute(struct sf_message *message, enum sf_attribute attribute, const char *text,
+                          size_t bytes, struct sf_number number) {
+    if (message->schema->fields.n_functions > 0) {
+        forget_functions(message, attribute);
+    }
+    if (text != NULL && bytes >= SF_ABSENT) {
+        return;
+    }
+    if (text != NULL) {
+        set_text(message, attribute, text, bytes);
+        return;
+    }
+    message->values[attribute] = sf_value_absent();
+    sf_value_set_number(&message->values[attribute], number);
+}
+
+static void set_text_attribute(struct sf_message *message, enum sf_attribute attribute,
+                               const char *text, size_t bytes) {
+    set_attribute(message, attribute, bytes == 0 ? "" : text, bytes, sf_number_none());
+}
+
+void sf_message_set_topic(struct sf_message *message, const char *text, size_t bytes) {
+    set_text_attribute(message, SF_ATTRIBUTE_TOPIC, text, bytes);
+}
+
+void sf_message_set_content_type(struct sf_message *message, const char *text, size_t bytes) {
+    set_text_attribute(message, SF_ATTRIBUTE_CONTENT_TYPE, text, bytes);
+}
+
+void sf_message_set_response_topic(struct sf_message *message, const char *text, size_t bytes) {
+    set_text_attribute(message, SF_ATTRIBUTE_RESPONSE_TOPIC, text, bytes);
+}
+
+/* stored as a text, because conditions read fields as texts */
+void sf_message_set_retain(struct sf_message *message, bool retain) {
+    set_text_attribute(message, SF_ATTRIBUTE_RETAIN, retain ? "true" : "false", retain ? 4 : 5);
+}
+
+void sf_message_set_qos(struct sf_message *message, int qos) {
+    set_attribute(message, SF_ATTRIBUTE_QOS, NULL, 0, sf_number_integer(qos));
+}
+
+void sf_message_set_payload_bytes(struct sf_message *message, uint64_t bytes) {
+    set_attribute(message, SF_ATTRIBUTE_PAYLOAD_BYTES, NULL, 0,
+                  bytes <= INT64_MAX ? sf_number_integer((int64_t)bytes)
+                                     : sf_number_real((double)bytes));
+}
+
+void sf_message_set_username(struct sf_message *message, const char *text, size_t bytes) {
+    set_attribute(message, SF_ATTRIBUTE_USERNAME, text, bytes, sf_number_none());
+}
+
+void sf_message_set_clientid(struct sf_message *message, const char *text, size_t bytes) {
+    set_attribute(message, SF_ATTRIBUTE_CLIENTID, text, bytes, sf_number_none());
+}
+
+const struct sf_value *sf_message_values(const struct sf_message *message) {
+    return sf_message_is_bound(message) ? message->values : NULL;
+}

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * A message and the values that filters read from it. */
+#ifndef SUBFILTER_MESSAGE_H
+#define SUBFILTER_MESSAGE_H
+
+#include "filter/base/value.h"
+#include "filter/json/json.h"
+#include "filter/model/schema.h"
+
+struct sf_elements;
+
+struct sf_message {
+    /* of the schema when the message was bound; 0: filters must not look at it */
+    uint64_t generation;
+    const struct sf_schema *schema;
+    /* by slot: the last value of each field; then room for SF_MAX_PROPERTIES earlier values */
+    struct sf_value *values;
+    const char **texts; /* texts[i] belongs to values[i]; the host keeps it */
+    uint32_t n_slots;
+    uint32_t n_properties; /* how many there are; SF_MAX_PROPERTIES + 1 if there are too many */
+    uint32_t n_touched;
+    uint32_t n_earlier;
+    uint32_t *touched;       /* the slots that have a value, without attributes */
+    struct sf_text payload;  /* the host keeps it until it is read */
+    bool has_unread_payload; /* a filter reads the payload, but it was not needed yet */
+    bool has_read_payload;
+    const char *payload_fault; /* why paths have no values, for people; NULL: they may have */
+    uint8_t too_long_parts;    /* fields that a payload above the limit may have: enum sf_part */
+    struct sf_json json;
+    /* texts in another case, for the two sides of a comparison; sf_max_folded_bytes(schema) each */
+    char *folded[2];
+    unsigned n_folded;
+    struct sf_elements *elements; /* of lists that filters have read; NULL: none does */
+};
+
+/* Whether filters can look at the message. */
+static inline bool sf_message_is_bound(const struct sf_message *message) {
+    return message->generation == message->schema->generation;
+}
+
+/* What every filter gives for a message that is not bound. */
+static inline enum sf_truth sf_message_verdict(const struct sf_message *message) {
+    return message->n_properties > SF_MAX_PROPERTIES ? SF_FALSE : SF_UNKNOWN;
+}
+
+/* The fields that a payload may have if it cannot be read: an object has no elements, an array no names, a text
+ * neither. */
+uint8_t sf_payload_parts(struct sf_text payload);
+
+/* Do the work that was put off until somebody needs values[at]. */
+const struct sf_value *sf_message_prepare(struct sf_message *message, uint32_t at, unsigned states);
+
+/* Write why paths have no values: "the payload is not JSON: a colon is expected at offset 4". Only if there is a
+ * payload_fault. */
+void sf_message_write_fault(struct sf_message *message, struct sf_buffer *out);
+
+/* The fields that the payload may have, but that are unknown because it cannot be read: enum sf_part. */
+unsigned sf_message_unreadable(struct sf_message *message);
+
+/* The way to read values[at]. Work that was put off until somebody needs the value is done here: reading the payload,
+ * calculating a function, and with SF_VALUE_UNCONVERTED in `states` converting a text to a number. Only guards and
+ * eval_steps.c read values directly, and they leave values in such states alone. */
+static inline const struct sf_value *sf_message_value(struct sf_message *message, uint32_t at,
+                                                      unsigned states) {
+    const struct sf_value *value = &message->values[at];
+    bool may_be_pending = (value->state & SF_VALUE_ABSENT) != 0 &&
+                          (message->has_unread_payload || message->schema->fields.n_functions > 0);
+    return may_be_pending || (value->state & states & SF_VALUE_UNCONVERTED) != 0
+               ? sf_message_prepare(message, at, states)
+               : value;
+}
+
+/* A text in lower or upper case. It lives until two more are asked for. */
+struct sf_text sf_message_fold(struct sf_message *message, uint32_t at);
+
+/* The text of a value that is not missing. */
+static inline struct sf_text sf_message_text(struct sf_message *message, uint32_t at) {
+    const struct sf_value *value = &message->values[at];
+    return (value->state & (SF_VALUE_LOWER | SF_VALUE_UPPER)) == 0
+               ? (struct sf_text){message->texts[at], value->bytes}
+               : sf_message_fold(message, at);
+}
+
+/* If values[at] has the state SF_VALUE_EARLIER: the index of the value before it. */
+static inline uint32_t sf_message_earlier(const struct sf_message *message, uint32_t at) {
+    return message->n_slots + message->values[at].earlier;
+}
+
+/* values[at] as a number. */
+struct sf_number sf_message_number(struct sf_message *message, uint32_t at);
+
+#endif

@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Reads the values of a message when somebody first needs them: payload, functions and numbers. */
+#include "filter/eval/message.h"
+
+#include "filter/eval/elements.h"
+#include "filter/eval/filter.h"
+#include "filter/model/function.h"
+
+/* ---- the payload ----------------------------------------------------------------------------------------------- */
+
+/* NUL, 0xFE or 0xFF: in UTF-16 and UTF-32 they are around the first character of JSON, and never in UTF-8. */
+static bool is_of_utf16(char c) {
+    return c == '\0' || (unsigned char)c >= 0xFE;
+}
+
+uint8_t sf_payload_parts(struct sf_text payload) {
+    payload.bytes = payload.data == NULL ? 0 : payload.bytes;
+    if (sf_text_starts_with(payload, SF_JSON_MARK)) {
+        payload.data += sizeof SF_JSON_MARK - 1;
+        payload.bytes -= sizeof SF_JSON_MARK - 1;
+    }
+    size_t first = 0;
+    while (first < payload.bytes &&
+           (sf_is_space(payload.data[first]) || is_of_utf16(payload.data[first]))) {
+        first++;
+    }
+    char c = first < payload.bytes ? payload.data[first] : '\0';
+    return c == '{' ? SF_PART_MEMBERS : c == '[' ? SF_PART_ELEMENTS : 0;
+}
+
+static void set_payload_text(struct sf_message *message, uint32_t slot, struct sf_text text,
+                             unsigned kind) {
+    sf_value_set_text(&message->values[slot], text, kind);
+    message->texts[slot] = text.data;
+    message->touched[message->n_touched++] = slot;
+}
+
+static void take_value(void *user, uint32_t slot, enum sf_json_type type, struct sf_text text) {
+    if (type != SF_JSON_NULL) {
+        set_payload_text(user, slot, text, type == SF_JSON_NUMBER ? 0 : SF_VALUE_TEXT);
+    }
+}
+
+static void read_payload(struct sf_message *message) {
+    const struct sf_fields *fields = &message->schema->fields;
+    message->has_unread_payload = false;
+    message->has_read_payload = true;
+    sf_elements_forget(message);
+    sf_json_load(&message->json, message->payload);
+    if (fields->payload_slot != 0) {
+        struct sf_text text = sf_text_trim(sf_json_document(&message->json));
+        set_payload_text(message, fields->payload_slot, text, SF_VALUE_TEXT);
+    }
+    if (fields->paths.steps.n_living > 0 &&
+        !sf_json_read(&message->json, &fields->paths, take_value, message)) {
+        message->payload_fault = "the payload is not JSON";
+    }
+}
+
+unsigned sf_message_unreadable(struct sf_message *message) {
+    if (message->has_unread_payload) {
+        read_payload(message);
+    }
+    return message->has_read_payload && message->payload_fault != NULL
+               ? sf_payload_parts(sf_json_document(&message->json))
+               : message->too_long_parts;
+}
+
+void sf_message_write_fault(struct sf_message *message, struct sf_buffer *out) {
+    const struct sf_text payload = sf_json_document(&message->json);
+    bool looks_like_json = message->has_read_payload && sf_message_unreadable(message) != 0;
+    bool is_utf16 = looks_like_json && payload.bytes > 1 &&
+                    (is_of_utf16(payload.data[0]) || is_of_utf16(payload.data[1]));
+    sf_buffer_print(out, "%s",
+                    is_utf16 ? "the payload is UTF-16, not UTF-8" : message->payload_fault);
+    if (looks_like_json) {
+        struct sf_json_fault fault = sf_json_find_fault(&message->json);
+        sf_buffer_print(out, ": %s is expected at offset %zu%s", fault.expected, fault.offset,
+                        fault.is_at_end ? ", where it ends" : "");
+    }
+}
+
+/* ---- numbers --------------------------------------------------------------------------------------------------- */
+
+struct sf_number sf_message_number(struct sf_message *message, uint32_t at) {
+    const struct sf_value *value = sf_message_value(message, at, SF_VALUE_UNCONVERTED);
+    if ((value->state & SF_VALUE_NOT_NUMBER) != 0) {
+        return sf_number_none();
+    }
+    bool is_real = (value->state & SF_VALUE_REAL) != 0;
+    bool has_text = (value->state & SF_VALUE_ABSENT) == 0;
+    if (is_real && has_text && (value->rank.whole == INT64_MAX || value->rank.whole == INT64_MIN)) {
+        return sf_number_parse((struct sf_text){message->texts[at], value->bytes}); /* all digits */
+    }
+    return sf_number_of_rank(is_real ? SF_NUMBER_REAL : SF_NUMBER_INTEGER, value->rank);
+}
+
+/* ---- functions ------------------------------------------------------------------------------------------------- */
+
+static char fold(char c, unsigned state) {
+    return (state & SF_VALUE_LOWER) != 0 ? sf_to_lower(c) : sf_to_upper(c);
+}
+
+struct sf_text sf_message_fold(struct sf_message *message, uint32_t at) {
+    const struct sf_value *value = &message->values[at];
+    char *out = message->folded[message->n_folded++ % 2];
+    for (uint32_t i = 0; i < value->bytes; i++) {
+        out[i] = fold(message->texts[at][i], value->state);
+    }
+    return (struct sf_text){out, value->bytes};
+}
+
+/* Store the text of another value, to be read in lower or upper case. */
+static void set_folded(struct sf_message *message, uint32_t slot, struct sf_text text,
+                       unsigned state) {
+    char first[sizeof(uint64_t)];
+    size_t n = text.bytes < sizeof first ? text.bytes : sizeof first;
+    for (size_t i = 0; i < n; i++) {
+        first[i] = fold(text.data[i], state);
+    }
+    sf_value_set_text(&message->values[slot], text, SF_VALUE_TEXT | state);
+    message->values[slot].word = sf_text_word(first, n);
+    message->texts[slot] = text.data;
+}
+
+/* Not inline: reading a payload, which is much more frequent, would save and restore more registers. */
+__attribute__((noinline)) static void compute_function(struct sf_message *message, uint32_t slot) {
+    const struct sf_fields *fields = &message->schema->fields;
+    const uint32_t argument = sf_fields_argument(fields, slot);
+    const struct sf_function *function = sf_function_find(sf_fields_at(fields, slot).name);
+    const struct sf_value *value = sf_message_value(message, argument, 0);
+    struct sf_number number = sf_number_none();
+    if ((value->state & SF_VALUE_ABSENT) != 0) {
+        return; /* it may still come */
+    }
+    message->touched[message->n_touched++] = slot;
+    bool is_too_long = value->bytes > sf_max_folded_bytes(message->schema);
+    if (!is_too_long && function->number_of == NULL) {
+        set_folded(message, slot, sf_message_text(message, argument), function->letters);
+        return;
+    }
+    if (!is_too_long) {
+        number = function->number_of(sf_message_text(message, argument));
+    }
+    sf_value_set_number(&message->values[slot], number);
+    message->values[slot].bytes = number.kind == SF_NUMBER_NONE ? SF_NO_RESULT : SF_ABSENT;
+}
+
+/* ---- values that were put off ---------------------------------------------------------------------------------- */
+
+/* A value seems to be missing. Perhaps the payload was not read yet, or a function not calculated. */
+static void fetch(struct sf_message *message, uint32_t at) {
+    enum sf_source source = sf_fields_source(&message->schema->fields, at);
+    if (source == SF_SOURCE_PAYLOAD && message->has_unread_payload) {
+        read_payload(message);
+    } else if (source == SF_SOURCE_FUNCTION) {
+        compute_function(message, at);
+    }
+}
+
+const struct sf_value *sf_message_prepare(struct sf_message *message, uint32_t at,
+                                          unsigned states) {
+    const unsigned absent = SF_VALUE_ABSENT | SF_VALUE_NOT_NUMBER;
+    struct sf_value *value = &message->values[at];
+    if ((value->state & absent) == absent && value->bytes != SF_NO_RESULT) {
+        fetch(message, at);
+    }
+    if ((value->state & states & SF_VALUE_UNCONVERTED) != 0) {
+        sf_value_set_number(value, sf_number_parse(sf_message_text(message, at)));
+    }
+    return value;
+}
+
+/* ---- reading values -------------------------------------------------------------------------------------------- */
+
+uint32_t sf_filter_field(const struct sf_filter *filter, size_t index) {
+    for (uint32_t i = 0; i < filter->n_slots; i++) {
+        uint32_t slot = filter->slots[i];
+        enum sf_source source = sf_fields_source(&filter->schema->fields, slot);
+        /* a function or a path with [*] reads another field, which has a slot of its own */
+        bool is_derived = source == SF_SOURCE_FUNCTION || source == SF_SOURCE_ELEMENTS;
+        if (!is_derived && index-- == 0) {
+            return slot;
+        }
+    }
+    return SF_NO_FIELD;
+}
+
+/* A path as it stands in the payload; without data if it is something else, or not there. */
+static struct sf_text json_of(const struct sf_message *message, uint32_t slot) {
+    const struct sf_fields *fields = &message->schema->fields;
+    struct sf_text none = {NULL, 0};
+    if (!message->has_read_payload || message->payload_fault != NULL ||
+        sf_fields_source(fields, slot) != SF_SOURCE_PAYLOAD || slot == fields->payload_slot) {
+        return none;
+    }
+    return sf_json_text_at(&message->json, sf_fields_path(fields, slot));
+}
+
+static enum sf_content content_of(struct sf_message *message, uint32_t slot,
+                                  struct sf_text *json_out) {
+    *json_out = (struct sf_text){NULL, 0};
+    if (!sf_message_is_bound(message)) {
+        return SF_CONTENT_UNREADABLE;
+    }
+    const struct sf_value *value = sf_message_value(message, slot, 0); /* this reads the payload */
+    *json_out = json_of(message, slot);
+    if ((value->state & SF_VALUE_ABSENT) == 0) {
+        return (value->state & SF_VALUE_TEXT) != 0 ? SF_CONTENT_TEXT : SF_CONTENT_NUMBER;
+    }
+    struct sf_field field = sf_fields_at(&message->schema->fields, slot);
+    bool is_unreadable = (sf_message_unreadable(message) & sf_field_part(&field)) != 0;
+    return json_out->data != NULL ? SF_CONTENT_NULL
+           : is_unreadable        ? SF_CONTENT_UNREADABLE
+                                  : SF_CONTENT_MISSING;
+}
+
+enum sf_content sf_read_text(struct sf_message *message, uint32_t field, const char **text_out,
+                             size_t *bytes_out) {
+    struct sf_text text;
+    enum sf_content content = content_of(message, field, &text);
+    if (content == SF_CONTENT_TEXT || content == SF_CONTENT_NUMBER) {
+        text = sf_message_text(message, field);
+    }
+    *text_out = text.bytes == 0 ? "" : text.data;
+    *bytes_out = text.bytes;
+    return content;
+}
+
+enum sf_content sf_read_json(struct sf_message *message, uint32_t field, const char **text_out,
+                             size_t *bytes_out) {
+    struct sf_text text;
+    enum sf_content content = content_of(message, field, &text);
+    *text_out = text.data;
+    *bytes_out = text.bytes;
+    return content;
+}
+
+/* ---- several values -------------------------------------------------------------------------------------------- */
+
+static bool is_repeated(struct sf_message *message, uint32_t slot) {
+    const struct sf_fields *fields = &message->schema->fields;
+    const struct sf_value *value = sf_message_value(message, slot, 0); /* this reads the payload */
+    if (sf_fields_source(fields, slot) == SF_SOURCE_ELEMENTS) {
+        return sf_elements_read(message, slot)->is_repeated;
+    }
+    if (sf_fields_source(fields, slot) != SF_SOURCE_PAYLOAD) {
+        return (value->state & SF_VALUE_EARLIER) != 0;
+    }
+    uint32_t path = sf_fields_path(fields, slot);
+    return message->has_read_payload && message->payload_fault == NULL &&
+           sf_json_is_repeated(&message->json, &fields->paths, path);
+}
+
+const char *sf_repeated_name(const struct sf_filter *filter, struct sf_message *message) {
+    for (uint32_t i = 0; i < filter->n_slots && sf_message_is_bound(message); i++) {
+        if (is_repeated(message, filter->slots[i])) {
+            return sf_fields_at(&message->schema->fields, filter->slots[i]).name.data;
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,504 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Notes about filters that are valid, but are probably mistakes: they would never match, or match something else. */
+#include "filter/explain/notes.h"
+
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "filter/base/escape.h"
+#include "filter/base/utf8.h"
+#include "filter/base/visible.h"
+#include "filter/eval/filter.h"
+#include "filter/parse/canonical.h"
+#include "filter/parse/options.h"
+
+enum { FIRST_BYTES = 4096, NOTE_BYTES = 512 };
+
+struct noter {
+    struct sf_notes notes;
+    const struct sf_filter *filter;
+    struct sf_text text; /* as it was written */
+    bool all;
+    struct sf_arena arena;
+};
+
+void sf_note(const struct sf_notes *notes, const char *format, ...) {
+    char text[NOTE_BYTES];
+    char shown[NOTE_BYTES];
+    size_t used = 0;
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    size_t bytes = sf_utf8_valid_bytes(text, strlen(text));
+    for (size_t at = 0; at < bytes;) {
+        struct sf_glyph glyph = sf_glyph_at(text + at, bytes - at);
+        size_t n = strlen(glyph.shown);
+        if (used + n > sizeof shown) {
+            break;
+        }
+        memcpy(shown + used, glyph.shown, n);
+        used += n;
+        at += glyph.bytes;
+    }
+    notes->write(notes->user, shown, used);
+}
+
+static bool begins_with(struct sf_text text, const char *word) {
+    text.bytes = text.bytes > strlen(word) ? strlen(word) : text.bytes;
+    return sf_text_is_word(text, word);
+}
+
+static bool has(struct sf_text text, char c) {
+    return text.bytes > 0 && memchr(text.data, c, text.bytes) != NULL;
+}
+
+void sf_notes_write_field(struct sf_buffer *text, enum sf_dialect dialect,
+                          const struct sf_field *field) {
+    if (dialect == SF_DIALECT_KV) {
+        sf_canonical_write_key(text, field);
+    } else {
+        sf_canonical_write_field(text, field);
+    }
+}
+
+/* A field in the dialect of the filter. */
+static struct sf_text field_text(struct noter *noter, const struct sf_field *field) {
+    struct sf_buffer text = {.arena = &noter->arena};
+    sf_notes_write_field(&text, sf_filter_dialect(noter->filter), field);
+    return text.failed ? (struct sf_text){"", 0} : sf_buffer_text(&text);
+}
+
+/* Note that SQL is needed for a condition on a field. A filter in kv belongs to a subscription, where # and + must be
+ * escaped; one in SQL can also be a rule, which has no escapes. */
+static void note_sql(struct noter *noter, const char *why, const struct sf_field *field,
+                     struct sf_text condition) {
+    struct sf_buffer plain = {.arena = &noter->arena};
+    struct sf_buffer escaped = {.arena = &noter->arena};
+    sf_canonical_write_field(&plain, field);
+    sf_buffer_add(&plain, condition.data, condition.bytes);
+    sf_canonical_escape(&escaped, sf_buffer_text(&plain));
+    const struct sf_buffer *sql =
+        sf_filter_dialect(noter->filter) == SF_DIALECT_KV ? &escaped : &plain;
+    if (!plain.failed && !escaped.failed) {
+        sf_note(&noter->notes, "%s write sql:%.*s", why, (int)sql->bytes, sql->data);
+    }
+}
+
+/* ---- keys of kv ------------------------------------------------------------------------------------------------- */
+
+/* Whether a key begins with a misspelt dialect, such as "sq:", or with SQL that has no prefix. */
+static bool is_of_other_dialect(struct sf_text key) {
+    bool is_prefix = begins_with(key, "sq") || begins_with(key, "tag") || begins_with(key, "kv");
+    return (is_prefix && has(key, ':')) || begins_with(key, "sql ") || begins_with(key, "select ");
+}
+
+/* A key that looks like SQL, a tag expression, or several clauses. */
+static void note_key(struct noter *noter, struct sf_text key) {
+    if (sf_option_find(key) != NULL) {
+        sf_note(&noter->notes,
+                "%.*s is a User Property; the option is written %.*s:", (int)key.bytes, key.data,
+                (int)key.bytes, key.data);
+    }
+    if (is_of_other_dialect(key)) {
+        sf_note(&noter->notes,
+                "this is key=value with the key \"%.*s\"; sql: in front makes it SQL, tag: a list "
+                "of tags",
+                (int)key.bytes, key.data);
+    } else if (has(key, ' ')) {
+        sf_note(&noter->notes,
+                "the blanks belong to the key \"%.*s\"; & joins clauses, and sql: in front makes "
+                "it SQL",
+                (int)key.bytes, key.data);
+    }
+}
+
+/* ---- values ----------------------------------------------------------------------------------------------------- */
+
+static void note_quotes(struct noter *noter, struct sf_text value) {
+    char first = value.data[0];
+    if (value.bytes > 1 && (first == '\'' || first == '"') &&
+        value.data[value.bytes - 1] == first) {
+        sf_note(&noter->notes, "the quotes are part of the value %.*s; key=value needs none",
+                (int)value.bytes, value.data);
+    }
+}
+
+/* .state=ON|OFF */
+static void note_alternatives(struct noter *noter, const struct sf_field *field,
+                              struct sf_text value) {
+    struct sf_buffer list = {.arena = &noter->arena};
+    struct sf_text rest = value;
+    while (rest.bytes > 0) {
+        const char *end = memchr(rest.data, '|', rest.bytes);
+        size_t bytes = end == NULL ? rest.bytes : (size_t)(end - rest.data);
+        struct sf_text part = sf_text_trim((struct sf_text){rest.data, bytes});
+        if (part.bytes > 0) {
+            sf_buffer_add_string(&list, list.bytes > 0 ? ", " : " IN (");
+            sf_buffer_add_quoted(&list, part, '\'');
+        }
+        rest.data += end == NULL ? bytes : bytes + 1;
+        rest.bytes -= end == NULL ? bytes : bytes + 1;
+    }
+    if (list.bytes > 0 && !list.failed) {
+        sf_buffer_add_char(&list, ')');
+        note_sql(noter, "the | is part of the value; for any of them", field,
+                 sf_buffer_text(&list));
+    }
+}
+
+/* .on=True, .on=null: JSON has other words for them than Python. */
+static void note_word(struct noter *noter, const struct sf_field *field, struct sf_text value) {
+    struct sf_text name = field_text(noter, field);
+    bool is_kv = sf_filter_dialect(noter->filter) == SF_DIALECT_KV;
+    const char *word = sf_text_is_word(value, "true")    ? "true"
+                       : sf_text_is_word(value, "false") ? "false"
+                                                         : NULL;
+    if (word != NULL && memcmp(value.data, word, value.bytes) != 0) {
+        sf_note(&noter->notes, "%.*s is a text; the %s of JSON is %.*s%s%s", (int)value.bytes,
+                value.data, word, (int)name.bytes, name.data, is_kv ? "=" : " = ", word);
+    } else if (sf_text_is_word(value, "null") || sf_text_is_word(value, "none")) {
+        note_sql(noter, "a field that is null counts as missing;", field,
+                 (struct sf_text){" IS NULL", 8});
+    }
+}
+
+/* ---- names of SQL ----------------------------------------------------------------------------------------------- */
+
+/* A name that has quotes but does not need them. */
+static void note_quoted_name(struct noter *noter, struct sf_text name) {
+    bool is_plain = name.bytes > 0;
+    for (size_t i = 0; i < name.bytes; i++) {
+        is_plain &= sf_is_letter(name.data[i]) || sf_is_digit(name.data[i]) || name.data[i] == '_';
+    }
+    if (is_plain) {
+        sf_note(&noter->notes, "\"%.*s\" is the property of that name; a text is written '%.*s'",
+                (int)name.bytes, name.data, (int)name.bytes, name.data);
+    }
+}
+
+/* action = myAction. Names in quotes have a note already. */
+static void note_bare_name(struct noter *noter, const struct sf_field *field) {
+    struct sf_text name = field_text(noter, field);
+    if (name.bytes > 0 && name.data[0] != '"' && !has(noter->text, '"')) {
+        sf_note(&noter->notes, "%.*s is the property of that name; a text is written '%.*s'",
+                (int)name.bytes, name.data, (int)name.bytes, name.data);
+    }
+}
+
+/* .1 = 5 compares two numbers. */
+static void note_constant(struct noter *noter, const struct sf_node *number) {
+    struct sf_text digits = number->text;
+    if (digits.bytes > 1 && digits.data[0] == '.') {
+        sf_note(&noter->notes, "%.*s is a number; the field of that name is .\"%.*s\"",
+                (int)digits.bytes, digits.data, (int)digits.bytes - 1, digits.data + 1);
+    } else {
+        sf_note(&noter->notes, "this compares two numbers, and is the same for every message");
+    }
+}
+
+/* ---- conditions ------------------------------------------------------------------------------------------------- */
+
+static void note_comparison(struct noter *noter, const struct sf_node *node) {
+    const struct sf_node *left = node->first;
+    const struct sf_node *right = left->next;
+    bool is_kv = sf_filter_dialect(noter->filter) == SF_DIALECT_KV;
+    if (left->type == SF_NODE_NUMBER && right->type == SF_NODE_NUMBER) {
+        note_constant(noter, left);
+    }
+    if (left->type != SF_NODE_FIELD) {
+        return;
+    }
+    bool is_client = left->field.source == SF_SOURCE_ATTRIBUTE &&
+                     sf_attribute_is_of_client(left->field.attribute); /* $username = owner */
+    if (!is_client && right->type == SF_NODE_FIELD && right->field.source == SF_SOURCE_PROPERTY) {
+        note_bare_name(noter, &right->field);
+    } else if (right->type == SF_NODE_STRING && right->text.bytes > 0) {
+        if (is_kv) {
+            note_quotes(noter, right->text);
+        }
+        if (is_kv && has(right->text, '|')) {
+            note_alternatives(noter, &left->field, right->text);
+        }
+        if (sf_field_is_path(&left->field)) {
+            note_word(noter, &left->field, right->text);
+        }
+    }
+}
+
+static void note_conditions(struct noter *noter, const struct sf_node *node) {
+    if (node->type == SF_NODE_COMPARE) {
+        note_comparison(noter, node);
+        return;
+    }
+    for (const struct sf_node *child = node->first; child != NULL; child = child->next) {
+        note_conditions(noter, child);
+    }
+}
+
+/* ---- text as it was written ------------------------------------------------------------------------------------- */
+
+/* Invisible characters in a text. Elsewhere SQL refuses them. */
+static void note_unseen(struct noter *noter) {
+    size_t length = 0;
+    for (size_t i = 0; i < noter->text.bytes; i += length) {
+        uint32_t code = 0;
+        length = sf_utf8_next(noter->text.data + i, noter->text.bytes - i, &code);
+        if (code <= SF_UTF8_LAST && !sf_is_visible(code)) {
+            sf_note(&noter->notes,
+                    "" SF_CHARACTER_NAME " at offset %zu cannot be seen, and is part of the filter",
+                    (unsigned long)code, i);
+        }
+    }
+}
+
+/* Whether the escape at text.data[at] is there on purpose: %2523 is the way to write %23. */
+static bool is_escaped_escape(struct sf_text text, size_t at) {
+    return at + 5 <= text.bytes && memcmp(text.data + at, "%25", 3) == 0 &&
+           sf_escape_is_wildcard(
+               (struct sf_text){(char[]){'%', text.data[at + 3], text.data[at + 4]}, 3}, 0);
+}
+
+/* LIKE '%250%' searches for %0%, because %25 is an escape. */
+static void note_pattern(struct noter *noter, struct sf_text pattern) {
+    struct sf_buffer better = {.arena = &noter->arena};
+    const char *first = NULL;
+    for (size_t i = 0; i < pattern.bytes; i++) {
+        size_t bytes = is_escaped_escape(pattern, i) ? 5 : 1;
+        bool is_escape = bytes == 1 && sf_escape_is_wildcard(pattern, i);
+        first = is_escape && first == NULL ? pattern.data + i : first;
+        sf_buffer_add(&better, pattern.data + i, bytes);
+        sf_buffer_add_string(&better, is_escape ? "25" : "");
+        i += bytes - 1;
+    }
+    if (first != NULL && !better.failed) {
+        char character = 0;
+        (void)sf_escape_decode((struct sf_text){first, 3}, &character);
+        sf_note(&noter->notes, "%.3s is an escape for %c; for a %% and %.2s write LIKE '%.*s'",
+                first, character, first + 1, (int)better.bytes, better.data);
+    }
+}
+
+/* The length of the string or name that begins after the quote at `at`. Quotes in it are doubled. */
+static size_t quoted_bytes(struct sf_text text, size_t at) {
+    const char quote = text.data[at];
+    size_t end = at + 1;
+    while (end < text.bytes &&
+           (text.data[end] != quote || (end + 1 < text.bytes && text.data[end + 1] == quote))) {
+        end += text.data[end] == quote ? 2 : 1;
+    }
+    return end - at - 1;
+}
+
+/* The length of the comment at `at`; 0: there is none. */
+static size_t comment_bytes(struct sf_text text, size_t at) {
+    struct sf_text rest = {text.data + at, text.bytes - at};
+    bool is_block = sf_text_starts_with(rest, "/*");
+    if (!is_block && !sf_text_starts_with(rest, "--")) {
+        return 0;
+    }
+    size_t end = 2;
+    while (end < rest.bytes && (is_block ? memcmp(rest.data + end - 1, "*/", 2) != 0 || end == 2
+                                         : strchr("\r\n", rest.data[end]) == NULL)) {
+        end++;
+    }
+    return end + 1;
+}
+
+/* Names and patterns (strings after LIKE), as they were written. */
+static void note_quoted(struct noter *noter) {
+    struct sf_text text = noter->text;
+    for (size_t i = 0; i < text.bytes; i++) {
+        size_t comment = comment_bytes(text, i);
+        if (comment > 0 || (text.data[i] != '\'' && text.data[i] != '"')) {
+            i += comment > 0 ? comment - 1 : 0;
+            continue;
+        }
+        struct sf_text quoted = {text.data + i + 1, quoted_bytes(text, i)};
+        struct sf_text before = sf_text_trim((struct sf_text){text.data, i});
+        if (text.data[i] == '"') {
+            if (i == 0 || text.data[i - 1] != '.') {
+                note_quoted_name(noter, quoted);
+            }
+        } else if (before.bytes > 4 &&
+                   sf_text_is_word((struct sf_text){before.data + before.bytes - 4, 4}, "LIKE")) {
+            note_pattern(noter, quoted);
+        }
+        i += quoted.bytes + 1;
+    }
+}
+
+static void note_tags(struct noter *noter, const struct sf_node *root) {
+    for (const struct sf_node *tag = root->first; tag != NULL; tag = tag->next) {
+        for (size_t i = 0; tag->type == SF_NODE_STRING && i < tag->text.bytes; i++) {
+            if (strchr(",; '\"|", tag->text.data[i]) != NULL) {
+                sf_note(&noter->notes, "only || separates tags; everything else belongs to them");
+                return;
+            }
+        }
+    }
+}
+
+/* ---- fields of the payload -------------------------------------------------------------------------------------- */
+
+/* Whether a name with dots is a path and not, for example, the number 1.7.0. */
+static bool is_nested(struct sf_text name) {
+    bool is_start = true;
+    for (size_t i = 0; i < name.bytes; i++) {
+        if (is_start && (name.data[i] == '.' || sf_is_digit(name.data[i]))) {
+            return false;
+        }
+        is_start = name.data[i] == '.';
+    }
+    return !is_start && has(name, '.');
+}
+
+/* What programs put before the fields of a payload: Node-RED calls it msg.payload. 0: nothing. */
+static size_t payload_prefix(struct sf_text name) {
+    static const char *const prefixes[] = {"payload.", "msg.payload."};
+    for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
+        size_t bytes = strlen(prefixes[i]);
+        if (begins_with(name, prefixes[i]) && name.bytes > bytes) {
+            return bytes;
+        }
+    }
+    return 0;
+}
+
+/* Add indices such as [0][*]. False: the text is something else. */
+static bool add_indices(struct sf_buffer *path, struct sf_text text) {
+    while (sf_text_starts_with(text, "[") && has(text, ']')) {
+        size_t end = (size_t)((const char *)memchr(text.data, ']', text.bytes) - text.data);
+        if (!sf_path_add_index(path, (struct sf_text){text.data + 1, end - 1})) {
+            return false;
+        }
+        text.data += end + 1;
+        text.bytes -= end + 1;
+    }
+    return text.bytes == 0;
+}
+
+/* zones[*] is a name with an index, but temp[C] is only a name. */
+static void add_member(struct sf_buffer *path, struct sf_text name) {
+    struct sf_buffer indices = {.arena = path->arena};
+    const char *open = has(name, '[') ? memchr(name.data, '[', name.bytes) : name.data;
+    size_t bytes = (size_t)(open - name.data);
+    if (bytes > 0 && add_indices(&indices, (struct sf_text){open, name.bytes - bytes})) {
+        sf_path_add_name(path, (struct sf_text){name.data, bytes});
+        sf_buffer_add(path, indices.data, indices.bytes);
+        path->failed |= indices.failed;
+    } else {
+        sf_path_add_name(path, name);
+    }
+}
+
+void sf_notes_add_nested(struct sf_buffer *path, struct sf_text name) {
+    size_t prefix = payload_prefix(name);
+    name.data += prefix;
+    name.bytes -= prefix;
+    while (is_nested(name)) {
+        size_t bytes = (size_t)((const char *)memchr(name.data, '.', name.bytes) - name.data);
+        add_member(path, (struct sf_text){name.data, bytes});
+        name.data += bytes + 1;
+        name.bytes -= bytes + 1;
+    }
+    add_member(path, name);
+}
+
+/* Few publishers set User Properties, so the payload may be meant. */
+static void note_property(struct noter *noter) {
+    const char *name = sf_filter_property(noter->filter, 0, NULL);
+    bool is_subscription = name != NULL && strchr(name, '?') != NULL; /* topic?expression */
+    if (name == NULL || is_subscription || sf_filter_path(noter->filter, 0, NULL) != NULL) {
+        return;
+    }
+    struct sf_text property = {name, strlen(name)};
+    bool is_payload =
+        sf_text_is_word(property, "payload") || sf_text_is_word(property, "msg.payload");
+    if (!noter->all && !is_payload && payload_prefix(property) == 0) {
+        return;
+    }
+    if (is_of_other_dialect(property) || sf_option_find(property) != NULL) {
+        return; /* note_key says more */
+    }
+    struct sf_buffer attribute = {.arena = &noter->arena};
+    struct sf_buffer path = {.arena = &noter->arena};
+    struct sf_field found;
+    sf_buffer_add_char(&attribute, '$');
+    sf_buffer_add(&attribute, property.data, property.bytes);
+    sf_notes_add_nested(&path, property);
+    const char *meant_name = is_payload ? "payload" : name;
+    if (attribute.failed || path.failed) {
+        return;
+    }
+    if (is_payload || sf_field_find_attribute(sf_buffer_text(&attribute), false, &found)) {
+        sf_note(&noter->notes, "%s is a User Property; the %s of the message itself is $%s", name,
+                meant_name, meant_name);
+        return;
+    }
+    struct sf_field field = sf_field_of_payload(sf_buffer_text(&path));
+    struct sf_text meant = field_text(noter, &field);
+    sf_note(&noter->notes, "%s is a User Property; the same in a JSON payload is %.*s", name,
+            (int)meant.bytes, meant.data);
+}
+
+/* becomes:.battery<20 looks like an option, but is a key, and tag:A&every:10s has one tag. False: no option is meant. */
+static bool note_option(struct noter *noter) {
+    char hint[SF_OPTION_HINT_BYTES] =
+        "options stand before the expression; this one is part of a tag";
+    bool is_tag = sf_filter_dialect(noter->filter) == SF_DIALECT_TAG;
+    bool is_meant = false;
+    size_t end = noter->filter->delivery == NULL ? 0 : noter->text.bytes;
+    for (size_t at = end; at < noter->text.bytes && !is_meant; at = end + 1) {
+        struct sf_text clause = sf_option_clause(noter->text, at, &end);
+        is_meant = is_tag ? at > 0 && sf_option_find(sf_option_name(clause)) != NULL
+                          : sf_option_hint(clause, hint);
+    }
+    if (is_meant) {
+        sf_note(&noter->notes, "%s", hint);
+    }
+    return is_meant;
+}
+
+/* ---- all -------------------------------------------------------------------------------------------------------- */
+
+static void note_tree(struct noter *noter, const struct sf_node *root) {
+    const char *key;
+    switch (sf_filter_dialect(noter->filter)) {
+    case SF_DIALECT_KV:
+        if (!note_option(noter)) {
+            note_property(noter);
+        }
+        for (size_t i = 0; (key = sf_filter_property(noter->filter, i, NULL)) != NULL; i++) {
+            note_key(noter, (struct sf_text){key, strlen(key)});
+        }
+        note_conditions(noter, root);
+        break;
+    case SF_DIALECT_SQL:
+        note_property(noter);
+        note_quoted(noter);
+        note_conditions(noter, root);
+        break;
+    case SF_DIALECT_TAG:
+        (void)note_option(noter);
+        note_tags(noter, root);
+        break;
+    }
+}
+
+void sf_filter_write_notes(const struct sf_filter *filter, const char *text, size_t bytes, bool all,
+                           sf_write_fn *write, void *user) {
+    _Alignas(max_align_t) char first[FIRST_BYTES];
+    struct noter noter = {
+        .notes = {write, user}, .filter = filter, .text = {text, bytes}, .all = all};
+    sf_arena_init(&noter.arena, first, sizeof first, SIZE_MAX);
+    const struct sf_node *root = sf_filter_parse(filter, &noter.arena);
+    note_unseen(&noter);
+    if (root != NULL) {
+        note_tree(&noter, root);
+    }
+    sf_arena_deinit(&noter.arena);
+}

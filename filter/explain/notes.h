@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * How notes are written. */
+#ifndef SUBFILTER_NOTES_H
+#define SUBFILTER_NOTES_H
+
+#include "filter/base/buffer.h"
+#include "filter/model/field.h"
+#include "filter/subfilter.h"
+
+struct sf_notes {
+    sf_write_fn *write;
+    void *user;
+};
+
+/* Write one note. Characters that cannot be seen are written by name; a very long note is cut. */
+void sf_note(const struct sf_notes *notes, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* Write a field as the author of an expression in this dialect should write it. */
+void sf_notes_write_field(struct sf_buffer *text, enum sf_dialect dialect,
+                          const struct sf_field *field);
+
+/* Add the path that the name of a User Property probably means: a.b is the field b in a, and payload.a is a. */
+void sf_notes_add_nested(struct sf_buffer *path, struct sf_text name);
+
+#endif

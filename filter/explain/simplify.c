@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Simplifies a rule for one client. Conditions that read only $username and $clientid are evaluated, and AND, OR and
+ * NOT are simplified. In all other conditions, the two names are replaced by their values. */
+#include <stddef.h>
+
+#include "filter/compile/compile.h"
+#include "filter/eval/eval.h"
+#include "filter/eval/filter.h"
+#include "filter/eval/message.h"
+#include "filter/model/operator.h"
+#include "filter/parse/canonical.h"
+
+enum { FIRST_BYTES = 4096 };
+
+struct folder {
+    const struct sf_filter *rule;
+    struct sf_message *client; /* a message with $username and $clientid only */
+    struct sf_arena *arena;
+    bool has_clientid;
+    bool failed; /* out of memory */
+};
+
+/* The attribute of the client that `node` reads, perhaps through a function. SF_N_ATTRIBUTES: none. */
+static enum sf_attribute attribute_of_client(const struct sf_node *node) {
+    const struct sf_field *field =
+        node->field.argument == NULL ? &node->field : node->field.argument;
+    bool is_of_client = node->type == SF_NODE_FIELD && field->source == SF_SOURCE_ATTRIBUTE &&
+                        sf_attribute_is_of_client(field->attribute);
+    return is_of_client ? field->attribute : SF_N_ATTRIBUTES;
+}
+
+/* Whether `node` reads anything but the client. */
+static bool reads_message(const struct sf_node *node) {
+    if (node->type == SF_NODE_FIELD) {
+        return attribute_of_client(node) == SF_N_ATTRIBUTES;
+    }
+    for (const struct sf_node *child = node->first; child != NULL; child = child->next) {
+        if (reads_message(child)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Replace `node` by a constant. Its siblings stay. */
+static void set_truth(struct sf_node *node, enum sf_truth truth) {
+    struct sf_node *next = node->next;
+    *node = (struct sf_node){.type = truth == SF_UNKNOWN ? SF_NODE_NULL : SF_NODE_TRUTH,
+                             .is_true = truth == SF_TRUE,
+                             .next = next};
+}
+
+static bool is_truth(const struct sf_node *node, enum sf_truth truth) {
+    return truth == SF_UNKNOWN ? node->type == SF_NODE_NULL
+                               : node->type == SF_NODE_TRUTH && node->is_true == (truth == SF_TRUE);
+}
+
+static void evaluate(struct folder *folder, struct sf_node *node) {
+    struct sf_node alone = *node;
+    alone.next = NULL;
+    const struct sf_program *program = sf_compile_part(folder->arena, &folder->rule->schema->fields,
+                                                       folder->rule->strict_integers, &alone);
+    if (program == NULL) {
+        folder->failed = true;
+    } else {
+        set_truth(node, sf_run(program, folder->client));
+    }
+}
+
+/* Whether an operand is the user name of a client that has none. Then a comparison is unknown for all messages. */
+static bool has_null(const struct sf_node *node) {
+    for (const struct sf_node *child = node->first; child != NULL; child = child->next) {
+        if (child->type == SF_NODE_NULL ||
+            (sf_node_kind(child) != SF_KIND_CONDITION && has_null(child))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Replace a field by its value for the client. */
+static void put_value_in(struct folder *folder, struct sf_node *node) {
+    const unsigned absent = SF_VALUE_ABSENT | SF_VALUE_NOT_NUMBER;
+    uint32_t slot = sf_fields_find(&folder->rule->schema->fields, &node->field);
+    unsigned state = sf_message_value(folder->client, slot, 0)->state;
+    struct sf_buffer text = {.arena = folder->arena};
+    if ((state & absent) == absent) {
+        node->type = SF_NODE_NULL;
+    } else if ((state & SF_VALUE_ABSENT) != 0) { /* a length */
+        char number[SF_NUMBER_TEXT_BYTES];
+        sf_buffer_add(&text, number,
+                      sf_number_write(sf_message_number(folder->client, slot), number));
+        node->type = SF_NODE_NUMBER;
+    } else {
+        struct sf_text value = sf_message_text(folder->client, slot);
+        sf_buffer_add(&text, value.data, value.bytes);
+        node->type = SF_NODE_STRING;
+    }
+    node->text = sf_buffer_text(&text);
+    folder->failed |= text.failed;
+}
+
+/* Replace the fields of the client by their values. */
+static void put_client_in(struct folder *folder, struct sf_node *node) {
+    enum sf_attribute attribute = attribute_of_client(node);
+    if (attribute != SF_N_ATTRIBUTES) {
+        folder->has_clientid |= attribute == SF_ATTRIBUTE_CLIENTID;
+        put_value_in(folder, node);
+    }
+    for (struct sf_node *child = node->first; child != NULL; child = child->next) {
+        put_client_in(folder, child);
+    }
+}
+
+/* Simplify an AND or OR with simplified children: remove those that do not matter, and all but one that are unknown. */
+static void fold_junction(struct sf_node *node) {
+    enum sf_truth deciding = node->type == SF_NODE_AND ? SF_FALSE : SF_TRUE;
+    enum sf_truth neutral = node->type == SF_NODE_AND ? SF_TRUE : SF_FALSE;
+    bool has_unknown = false;
+    struct sf_node **link = &node->first;
+    while (*link != NULL) {
+        if (is_truth(*link, deciding)) {
+            set_truth(node, deciding);
+            return;
+        }
+        bool is_unknown = is_truth(*link, SF_UNKNOWN);
+        if (is_truth(*link, neutral) || (is_unknown && has_unknown)) {
+            *link = (*link)->next;
+        } else {
+            has_unknown |= is_unknown;
+            link = &(*link)->next;
+        }
+    }
+    if (node->first == NULL) {
+        set_truth(node, neutral);
+    } else if (node->first->next == NULL) {
+        struct sf_node *next = node->next;
+        *node = *node->first;
+        node->next = next;
+    }
+}
+
+static void fold(struct folder *folder, struct sf_node *node) {
+    if (folder->failed) {
+        return;
+    }
+    if (!reads_message(node)) {
+        evaluate(folder, node);
+        return;
+    }
+    if (node->type != SF_NODE_AND && node->type != SF_NODE_OR && node->type != SF_NODE_NOT) {
+        put_client_in(folder, node);
+        if (node->type == SF_NODE_COMPARE && has_null(node)) {
+            set_truth(node, SF_UNKNOWN);
+        }
+        return;
+    }
+    for (struct sf_node *child = node->first; child != NULL; child = child->next) {
+        fold(folder, child);
+    }
+    if (node->type != SF_NODE_NOT) {
+        fold_junction(node);
+    } else if (node->first->type == SF_NODE_TRUTH) {
+        set_truth(node, node->first->is_true ? SF_FALSE : SF_TRUE);
+    } else if (node->first->type == SF_NODE_NULL) {
+        set_truth(node, SF_UNKNOWN);
+    }
+}
+
+enum sf_status sf_rule_reads_message(const struct sf_filter *rule, bool *reads_out) {
+    _Alignas(max_align_t) char first[FIRST_BYTES];
+    struct sf_arena arena;
+    sf_arena_init(&arena, first, sizeof first, SIZE_MAX);
+    const struct sf_node *root = sf_filter_parse(rule, &arena);
+    *reads_out = root != NULL && reads_message(root);
+    sf_arena_deinit(&arena);
+    return root == NULL ? SF_E_NOMEM : SF_OK;
+}
+
+static void set_client(struct sf_message *message, const char *username, const char *clientid) {
+    sf_message_set_username(message, username, username == NULL ? 0 : strlen(username));
+    sf_message_set_clientid(message, clientid, clientid == NULL ? 0 : strlen(clientid));
+}
+
+enum sf_status sf_rule_write_for(const struct sf_filter *rule, const char *username,
+                                 const char *clientid, sf_write_fn *write, void *user,
+                                 bool *has_clientid_out) {
+    _Alignas(max_align_t) char first[FIRST_BYTES];
+    struct sf_arena arena;
+    sf_arena_init(&arena, first, sizeof first, SIZE_MAX);
+    struct folder folder = {.rule = rule, .client = sf_message_new(rule->schema), .arena = &arena};
+    struct sf_node *root = folder.client == NULL ? NULL : sf_filter_parse(rule, &arena);
+    struct sf_buffer text = {.arena = &arena};
+    if (root != NULL) {
+        set_client(folder.client, username, clientid);
+        fold(&folder, root);
+        sf_canonical_write(&text, SF_DIALECT_SQL, root);
+    }
+    bool failed = root == NULL || folder.failed || text.failed;
+    *has_clientid_out = folder.has_clientid;
+    if (!failed) {
+        write(user, text.data, text.bytes);
+    }
+    sf_message_free(folder.client);
+    sf_arena_deinit(&arena);
+    return failed ? SF_E_NOMEM : SF_OK;
+}

@@ -1,0 +1,373 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Notes about fields that a message lacks, although its payload has one that was probably meant: the dot is forgotten, a
+ * letter is wrong, a name contains dots, or the field is in a list. Each advice is tried before it is given: the payload has
+ * a value there. */
+#include <stddef.h>
+#include <string.h>
+
+#include "filter/eval/elements.h"
+#include "filter/eval/filter.h"
+#include "filter/explain/notes.h"
+#include "filter/parse/canonical.h"
+#include "filter/parse/options.h"
+
+enum {
+    FIRST_BYTES = 4096,
+    MAX_PATH_BYTES = 200, /* of an advice */
+    MAX_TRIES = 24,       /* how often the payload is read for one message */
+    /* A long one is read less often, but often enough to find a misspelt name in .a.b. */
+    MAX_READ_BYTES = 6 * SF_MAX_PAYLOAD_BYTES,
+};
+
+struct search {
+    const struct sf_filter *filter;
+    const char *payload;
+    size_t bytes;
+    size_t tries_left;
+    bool is_for_option;
+    struct sf_arena arena;
+};
+
+static size_t tries_for(size_t bytes) {
+    if (bytes > SF_MAX_PAYLOAD_BYTES) {
+        return 0;
+    }
+    return bytes > MAX_READ_BYTES / MAX_TRIES ? MAX_READ_BYTES / bytes : MAX_TRIES;
+}
+
+/* Whether the payload can be read once more. */
+static bool may_try(struct search *search) {
+    bool may = search->tries_left > 0;
+    search->tries_left -= may;
+    return may;
+}
+
+/* The value at a path of the payload, in a schema of its own. */
+struct probe {
+    struct sf_schema *schema;
+    struct sf_filter *filter;
+    struct sf_message *message;
+    const char *json; /* NULL: there is none, or several with [*] */
+    size_t bytes;
+};
+
+static void close_probe(struct probe *probe) {
+    sf_message_free(probe->message);
+    sf_filter_unref(probe->filter);
+    sf_schema_free(probe->schema);
+}
+
+/* False: there is no value, or memory ran out. Close it in any case. */
+static bool open_probe(struct search *search, struct sf_text path, struct probe *probe) {
+    static const char is_there[] = " IS NOT NULL";
+    struct sf_options options = SF_OPTIONS_INIT;
+    struct sf_buffer text = {.arena = &search->arena};
+    *probe = (struct probe){.schema = sf_schema_new()};
+    options.is_rule = true; /* so nothing in the path is an escape */
+    sf_buffer_add(&text, path.data, path.bytes);
+    sf_buffer_add_string(&text, is_there);
+    if (path.bytes > MAX_PATH_BYTES || !may_try(search) || probe->schema == NULL || text.failed ||
+        sf_compile(probe->schema, &options, text.data, text.bytes, &probe->filter, NULL) != SF_OK) {
+        return false;
+    }
+    probe->message = sf_message_new(probe->schema);
+    if (probe->message == NULL || sf_message_reset(probe->message) != SF_OK) {
+        return false;
+    }
+    (void)sf_message_set_payload(probe->message, search->payload, search->bytes);
+    (void)sf_read_json(probe->message, sf_filter_field(probe->filter, 0), &probe->json,
+                       &probe->bytes);
+    return sf_eval(probe->filter, probe->message) == SF_TRUE;
+}
+
+static bool has_value(struct search *search, const struct sf_buffer *path) {
+    struct probe probe;
+    bool found = !path->failed && open_probe(search, sf_buffer_text(path), &probe);
+    if (!path->failed) {
+        close_probe(&probe);
+    }
+    return found;
+}
+
+/* ---- names that are nearly the same ---------------------------------------------------------------------------- */
+
+/* Whether one letter is wrong, missing, too much, or in the place of the next one; or only the letter case differs. */
+static bool is_similar(struct sf_text a, struct sf_text b) {
+    size_t start = 0;
+    size_t end = 0;
+    size_t least = a.bytes < b.bytes ? a.bytes : b.bytes;
+    size_t most = a.bytes < b.bytes ? b.bytes : a.bytes;
+    while (start < least && sf_to_lower(a.data[start]) == sf_to_lower(b.data[start])) {
+        start++;
+    }
+    while (end < least - start &&
+           sf_to_lower(a.data[a.bytes - end - 1]) == sf_to_lower(b.data[b.bytes - end - 1])) {
+        end++;
+    }
+    size_t differ = most - start - end;
+    bool is_swapped = differ == 2 && a.bytes == b.bytes && a.data[start] == b.data[start + 1] &&
+                      a.data[start + 1] == b.data[start];
+    return differ == 0 ? !sf_text_equal(a, b) : least > 2 && (differ == 1 || is_swapped);
+}
+
+/* The end of the string that begins at `at`, after its closing quote. */
+static size_t string_end(struct sf_text json, size_t at) {
+    for (at++; at < json.bytes && json.data[at] != '"'; at++) {
+        at += json.data[at] == '\\';
+    }
+    return at + 1;
+}
+
+/* The next name in an object, from *at on. Names with escapes are left out. False: there is none. */
+static bool next_name(struct sf_text json, size_t *at, struct sf_text *name_out) {
+    size_t depth = *at == 0 ? 0 : 1;
+    while (*at < json.bytes) {
+        char c = json.data[*at];
+        if (c != '"') {
+            depth += c == '{' || c == '[' ? 1 : 0;
+            depth -= (c == '}' || c == ']') && depth > 0 ? 1 : 0;
+            ++*at;
+            continue;
+        }
+        size_t end = string_end(json, *at);
+        *name_out = (struct sf_text){json.data + *at + 1, end - *at - 2};
+        *at = end;
+        while (end < json.bytes && sf_is_space(json.data[end])) {
+            end++;
+        }
+        if (depth == 1 && end < json.bytes && json.data[end] == ':' &&
+            memchr(name_out->data, '\\', name_out->bytes) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- paths that were probably meant ---------------------------------------------------------------------------- */
+
+struct steps {
+    size_t n;
+    struct sf_text list[SF_MAX_STEPS];
+};
+
+static bool take_steps(struct search *search, struct sf_text path, struct steps *steps) {
+    steps->n = 0;
+    while (path.bytes > 0 && steps->n < SF_MAX_STEPS) {
+        char *copy = sf_arena_alloc(&search->arena, path.bytes + SF_INDEX_BYTES);
+        if (copy == NULL) {
+            return false;
+        }
+        steps->list[steps->n++] = sf_path_take_step(&path, copy);
+    }
+    return path.bytes == 0;
+}
+
+static void add_step(struct sf_buffer *path, struct sf_text step) {
+    if (step.data[0] == SF_INDEX_MARK) {
+        (void)sf_path_add_index(path, (struct sf_text){step.data + 1, step.bytes - 1});
+    } else {
+        sf_path_add_name(path, step);
+    }
+}
+
+static struct sf_buffer path_of(struct search *search, const struct steps *steps, size_t n) {
+    struct sf_buffer path = {.arena = &search->arena};
+    for (size_t i = 0; i < n; i++) {
+        add_step(&path, steps->list[i]);
+    }
+    return path;
+}
+
+/* People write .protocol.id for the one field "protocol.id". */
+static bool join_steps(struct search *search, const struct steps *steps,
+                       struct sf_buffer *path_out) {
+    for (size_t first = 0; first + 1 < steps->n; first++) {
+        struct sf_buffer name = {.arena = &search->arena};
+        for (size_t i = first; i < steps->n; i++) {
+            bool is_index = steps->list[i].data[0] == SF_INDEX_MARK;
+            sf_buffer_add(&name, ".", i > first ? 1 : 0);
+            sf_buffer_add(&name, steps->list[i].data + is_index, steps->list[i].bytes - is_index);
+        }
+        *path_out = path_of(search, steps, first);
+        sf_path_add_name(path_out, sf_buffer_text(&name));
+        if (!name.failed && has_value(search, path_out)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* People write .zones.0 for .zones[0], and .zones.* for .zones[*]. */
+static bool mend_indices(struct search *search, const struct steps *steps,
+                         struct sf_buffer *path_out) {
+    bool is_mended = false;
+    *path_out = (struct sf_buffer){.arena = &search->arena};
+    for (size_t i = 0; i < steps->n; i++) {
+        bool is_index = i > 0 && sf_path_add_index(path_out, steps->list[i]);
+        if (!is_index) {
+            add_step(path_out, steps->list[i]);
+        }
+        is_mended |= is_index;
+    }
+    return is_mended && has_value(search, path_out);
+}
+
+/* People write .rxInfo.rssi for .rxInfo[*].rssi: the fields are in a list. */
+static bool enter_list(struct search *search, const struct steps *steps,
+                       struct sf_buffer *path_out) {
+    bool found = false;
+    for (size_t list = 1; list < steps->n && steps->n < SF_MAX_STEPS && !found; list++) {
+        *path_out = path_of(search, steps, list);
+        (void)sf_path_add_index(path_out, (struct sf_text){"*", 1});
+        for (size_t i = list; i < steps->n; i++) {
+            add_step(path_out, steps->list[i]);
+        }
+        found = has_value(search, path_out);
+    }
+    return found;
+}
+
+/* Replace the step `wrong` by a similar name in `json`, the object before it. */
+static bool mend_step(struct search *search, const struct steps *steps, size_t wrong,
+                      struct sf_text json, struct sf_buffer *path_out) {
+    struct steps mended = *steps;
+    size_t at = 0;
+    if (!may_try(search)) {
+        return false;
+    }
+    while (search->tries_left > 0 && next_name(json, &at, &mended.list[wrong])) {
+        if (mended.list[wrong].bytes > 0 && is_similar(mended.list[wrong], steps->list[wrong])) {
+            *path_out = path_of(search, &mended, steps->n);
+            if (has_value(search, path_out)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* One name of the path is misspelt. */
+static bool mend_steps(struct search *search, const struct steps *steps,
+                       struct sf_buffer *path_out) {
+    bool found =
+        mend_step(search, steps, 0, (struct sf_text){search->payload, search->bytes}, path_out);
+    for (size_t wrong = 1; wrong < steps->n && !found; wrong++) {
+        struct probe probe;
+        struct sf_buffer before = path_of(search, steps, wrong);
+        bool is_there = !before.failed && open_probe(search, sf_buffer_text(&before), &probe);
+        found = is_there && mend_step(search, steps, wrong,
+                                      (struct sf_text){probe.json, probe.bytes}, path_out);
+        if (!before.failed) {
+            close_probe(&probe);
+        }
+        if (!is_there) {
+            break;
+        }
+    }
+    return found;
+}
+
+static bool mend_path(struct search *search, struct sf_text path, struct sf_buffer *path_out) {
+    struct steps steps;
+    return take_steps(search, path, &steps) &&
+           (mend_indices(search, &steps, path_out) || enter_list(search, &steps, path_out) ||
+            mend_steps(search, &steps, path_out));
+}
+
+/* Find the path that a User Property was probably meant to be. */
+static bool find_for_property(struct search *search, struct sf_text name,
+                              struct sf_buffer *path_out) {
+    struct steps steps = {.n = 1, .list = {name}};
+    *path_out = path_of(search, &steps, 1);
+    if (has_value(search, path_out)) {
+        return true;
+    }
+    *path_out = (struct sf_buffer){.arena = &search->arena};
+    sf_notes_add_nested(path_out, name);
+    return has_value(search, path_out) ||
+           (!path_out->failed && mend_path(search, sf_buffer_text(path_out), path_out));
+}
+
+static bool find_for_path(struct search *search, struct sf_text path, struct sf_buffer *path_out) {
+    struct steps steps;
+    return (take_steps(search, path, &steps) && join_steps(search, &steps, path_out)) ||
+           mend_path(search, path, path_out);
+}
+
+/* ---- notes ------------------------------------------------------------------------------------------------------ */
+
+/* Options take one value: write [0] for each [*]. False: the payload has no value there. */
+static bool take_first_elements(struct search *search, struct sf_buffer *path) {
+    bool is_changed = false;
+    for (size_t at; (at = sf_path_elements_start(sf_buffer_text(path))) < path->bytes;
+         is_changed = true) {
+        path->data[at + 1] = '0';
+    }
+    return !is_changed || has_value(search, path);
+}
+
+static void note_field(struct search *search, enum sf_dialect dialect, const struct sf_field *field,
+                       const struct sf_notes *notes) {
+    struct sf_buffer path = {.arena = &search->arena};
+    struct sf_buffer shown = {.arena = &search->arena};
+    struct sf_buffer meant = {.arena = &search->arena};
+    bool is_property = field->source == SF_SOURCE_PROPERTY;
+    if (is_property ? !find_for_property(search, field->name, &path)
+                    : !find_for_path(search, field->name, &path)) {
+        return;
+    }
+    if (search->is_for_option && !take_first_elements(search, &path)) {
+        return;
+    }
+    const struct sf_field found = sf_field_of_payload(sf_buffer_text(&path));
+    sf_canonical_write_plain(&shown, dialect,
+                             &(struct sf_node){.type = SF_NODE_FIELD, .field = *field});
+    sf_notes_write_field(&meant, dialect, &found);
+    if (!shown.failed && !meant.failed) {
+        sf_note(notes,
+                is_property ? "the message has no User Property %.*s; its payload has %.*s"
+                            : "the payload has no %.*s; it has %.*s",
+                (int)shown.bytes, shown.data, (int)meant.bytes, meant.data);
+    }
+}
+
+/* Note a field if the message lacks it. */
+static void note_slot(struct search *search, enum sf_dialect dialect, struct sf_message *message,
+                      uint32_t slot, bool all, const struct sf_notes *notes) {
+    const char *text;
+    size_t bytes;
+    struct sf_field field = sf_fields_at(&search->filter->schema->fields, slot);
+    bool can_be_meant = field.source == SF_SOURCE_PROPERTY || (all && sf_field_is_path(&field));
+    if (can_be_meant && sf_read_text(message, slot, &text, &bytes) == SF_CONTENT_MISSING) {
+        _Alignas(max_align_t) char first[FIRST_BYTES];
+        sf_arena_init(&search->arena, first, sizeof first, SIZE_MAX);
+        note_field(search, dialect, &field, notes);
+        sf_arena_deinit(&search->arena);
+    }
+}
+
+void sf_filter_write_missing(const struct sf_filter *filter, struct sf_message *message,
+                             const char *payload, size_t bytes, bool all, sf_write_fn *write,
+                             void *user) {
+    const struct sf_notes notes = {write, user};
+    const struct sf_delivery *options = sf_filter_delivery(filter);
+    const size_t n_of_options = options == NULL ? 0 : options->starts[SF_N_LISTS];
+    enum sf_dialect dialect = sf_filter_dialect(filter);
+    bool reads_fields = dialect != SF_DIALECT_TAG && sf_eval(filter, message) != SF_TRUE;
+    struct search search = {.filter = filter,
+                            .payload = payload,
+                            .bytes = bytes,
+                            .tries_left = tries_for(bytes),
+                            .is_for_option = true};
+    uint32_t slot;
+    for (size_t i = 0; i < n_of_options && search.tries_left > 0; i++) {
+        note_slot(&search, SF_DIALECT_KV, message, options->slots[i], all, &notes);
+    }
+    search.is_for_option = false;
+    for (size_t i = 0; reads_fields && search.tries_left > 0 &&
+                       (slot = sf_filter_field(filter, i)) != SF_NO_FIELD;
+         i++) {
+        note_slot(&search, dialect, message, slot, all, &notes);
+    }
+}

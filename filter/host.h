@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * What the plugin and the command line need of the engine beyond subfilter.h. This header is not installed, because it
+ * depends on how filters and values are stored. */
+#ifndef SUBFILTER_HOST_H
+#define SUBFILTER_HOST_H
+
+#include "filter/base/value.h"
+#include "filter/subfilter.h"
+
+/* ---- fields ---------------------------------------------------------------------------------------------------- */
+
+/* Each field that a filter reads has a slot: the index of its value in every message. */
+#define SF_NO_SLOT UINT32_MAX
+
+/* The name of a field from sf_filter_field: as in SQL, but a User Property without quotes. */
+struct sf_text sf_filter_field_name(const struct sf_filter *filter, uint32_t slot,
+                                    bool *is_property_out);
+
+/* ---- delivery options (docs/options.md) ------------------------------------------------------------------------ */
+
+enum { SF_MAX_OPTION_FIELDS = 16 }; /* of each option */
+
+/* The lists of fields, in the order in which they are stored. */
+enum sf_option_list {
+    SF_LIST_CHANGED,
+    SF_LIST_UNLESS,
+    SF_LIST_UNLESS_CHANGED,
+    SF_LIST_PER,
+    SF_LIST_GET,
+    SF_N_LISTS,
+};
+
+/* The options of a filter. Times are in seconds, 0: there is no such option. */
+struct sf_delivery {
+    uint32_t every_s;
+    uint32_t refresh_s;
+    uint32_t becomes_s; /* 0 also for becomes without a time */
+    uint32_t silent_s;
+    bool has_changed;
+    bool has_becomes;
+    double by;                      /* 0: there is none */
+    uint8_t starts[SF_N_LISTS + 1]; /* list i is slots[starts[i]] … slots[starts[i + 1] - 1] */
+    uint32_t *slots;                /* with a reference to each */
+    const char *names; /* of the fields of get: "a": and a NUL for each, as in a JSON object */
+};
+
+/* The options of a filter. NULL: it has none. */
+const struct sf_delivery *sf_filter_delivery(const struct sf_filter *filter);
+
+static inline size_t sf_delivery_n(const struct sf_delivery *delivery, enum sf_option_list list) {
+    return (size_t)(delivery->starts[list + 1] - delivery->starts[list]);
+}
+
+/* ---- guards ---------------------------------------------------------------------------------------------------- */
+
+/* A guard shows that a filter is false without running it. It is a text that one value of the message must be equal to.
+ * Most filters have one. A host with many filters keeps each guard next to its own data for the filter, so it rarely
+ * has to read the filter itself. */
+
+/* The value must have this length and these first eight bytes. */
+struct sf_guard {
+    uint64_t word; /* sf_text_word of the text */
+    uint32_t slot; /* SF_NO_SLOT: the filter has no guard */
+    uint32_t bytes;
+};
+
+/* The guard of a filter, valid as long as the filter lives. NULL is allowed and has no guard. */
+struct sf_guard sf_filter_guard(const struct sf_filter *filter);
+
+/* The values of a message for sf_guard_excludes, until the message is bound again. NULL: guards cannot be used for
+ * it. */
+const struct sf_value *sf_message_values(const struct sf_message *message);
+
+/* True: sf_eval would give SF_FALSE for the filter. False: ask sf_eval. */
+static inline bool sf_guard_excludes(const struct sf_guard *guard, const struct sf_value *values) {
+    if (guard->slot == SF_NO_SLOT) {
+        return false;
+    }
+    const struct sf_value *value = &values[guard->slot];
+    /* if the value is missing, the filter is unknown; if there are several, another one may be equal */
+    return (value->state & (SF_VALUE_ABSENT | SF_VALUE_EARLIER)) == 0 &&
+           (value->word != guard->word || value->bytes != guard->bytes);
+}
+
+#endif

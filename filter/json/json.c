@@ -1,0 +1,371 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Follows the structure of JSON documents and the paths that filters read. */
+#include "filter/json/json.h"
+
+#include <stdlib.h>
+
+#include "filter/json/json_scan.h"
+
+/* An array or object that is being read. The outermost container is the document itself. */
+struct container {
+    const char *start;
+    uint32_t path;  /* SF_NO_PATH: no filter reads anything in it */
+    uint32_t index; /* of the next element */
+    char end;       /* the closing bracket; for the document, the 0 after it */
+};
+
+struct reader {
+    struct sf_json *json;
+    const struct sf_paths *paths;
+    struct container *in;        /* the innermost container */
+    struct sf_json_guess *guess; /* of the next member */
+    struct container containers[SF_JSON_MAX_DEPTH + 1];
+};
+
+/* ---- memory ----------------------------------------------------------------------------------------------------- */
+
+static enum sf_status reserve_text(struct sf_json *json, size_t max_bytes) {
+    char *text = malloc(max_bytes + SF_JSON_ROOM);
+    char *decoded = malloc(max_bytes + 1);
+    struct sf_json_guess *guesses = malloc(SF_JSON_GUESSES * sizeof *guesses);
+    if (text == NULL || decoded == NULL || guesses == NULL) {
+        free(text);
+        free(decoded);
+        free(guesses);
+        return SF_E_NOMEM;
+    }
+    free(json->text);
+    free(json->decoded);
+    free(json->guesses);
+    json->guesses = guesses;
+    json->text = text;
+    json->decoded = decoded;
+    json->max_bytes = max_bytes;
+    json->bytes = 0;
+    return SF_OK;
+}
+
+static enum sf_status reserve_paths(struct sf_json *json, uint32_t n_paths) {
+    struct sf_json_found *found = calloc(n_paths, sizeof *found);
+    uint32_t *visited = malloc(n_paths * sizeof *visited);
+    if (found == NULL || visited == NULL) {
+        free(found);
+        free(visited);
+        return SF_E_NOMEM;
+    }
+    free(json->found);
+    free(json->visited);
+    json->found = found;
+    json->visited = visited;
+    json->n_visited = 0;
+    json->n_paths = n_paths;
+    return SF_OK;
+}
+
+enum sf_status sf_json_reserve(struct sf_json *json, size_t max_bytes,
+                               const struct sf_paths *paths) {
+    uint32_t n_paths = SF_FIRST_PATH + paths->steps.n_entries;
+    if ((json->text == NULL || max_bytes > json->max_bytes) &&
+        reserve_text(json, max_bytes) != SF_OK) {
+        return SF_E_NOMEM;
+    }
+    for (size_t i = 0; i < SF_JSON_GUESSES; i++) {
+        json->guesses[i].scope = SF_JSON_NO_SCOPE; /* it may have another path now */
+    }
+    return n_paths > json->n_paths ? reserve_paths(json, n_paths) : SF_OK;
+}
+
+void sf_json_deinit(struct sf_json *json) {
+    free(json->text);
+    free(json->decoded);
+    free(json->guesses);
+    free(json->found);
+    free(json->visited);
+    *json = (struct sf_json){0};
+}
+
+/* White space of JSON, or a NUL: programs in C send the end of their strings. */
+static bool is_padding(char c) {
+    return c == ' ' || c == '\n' || c == '\r' || c == '\t' || c == '\0';
+}
+
+void sf_json_load(struct sf_json *json, struct sf_text document) {
+    json->skipped = sf_text_starts_with(document, SF_JSON_MARK) ? sizeof SF_JSON_MARK - 1 : 0;
+    document.data += json->skipped;
+    document.bytes -= json->skipped;
+    while (document.bytes > 0 && is_padding(document.data[document.bytes - 1])) {
+        document.bytes--;
+    }
+    if (document.bytes > 0) {
+        memcpy(json->text, document.data, document.bytes);
+    }
+    memset(json->text + document.bytes, 0, SF_JSON_ROOM);
+    json->bytes = document.bytes;
+}
+
+/* ---- paths ------------------------------------------------------------------------------------------------------ */
+
+/* Keep where a value is, if a filter reads it or something in it. */
+static inline void keep_value(struct reader *r, uint32_t path, const char *start, const char *end) {
+    if (path >= SF_FIRST_PATH) {
+        struct sf_json *json = r->json;
+        struct sf_json_found *found = &json->found[path];
+        if (found->start == 0) {
+            json->visited[json->n_visited++] = path;
+        } else if (found->start != (uint32_t)(start - json->text)) {
+            found->is_repeated = true;
+        }
+        found->start = (uint32_t)(start - json->text);
+        found->end = (uint32_t)(end - json->text);
+    }
+}
+
+static uint32_t path_of_element(struct reader *r) {
+    char step[SF_INDEX_BYTES];
+    return r->in->path == SF_NO_PATH
+               ? SF_NO_PATH
+               : sf_paths_find(r->paths, r->in->path, sf_step_of_index(r->in->index++, step));
+}
+
+/* ---- texts ------------------------------------------------------------------------------------------------------ */
+
+/* The text of a value, without quotes and escapes if it is a string. */
+static inline struct sf_text text_of(struct sf_json *json, const char *start, size_t bytes) {
+    struct sf_text text = {start, bytes};
+    if (*start == '"') {
+        text = (struct sf_text){start + 1, bytes - 2};
+        if (memchr(text.data, '\\', text.bytes) != NULL) {
+            char *decoded = json->decoded + (text.data - json->text);
+            text = (struct sf_text){decoded, sf_json_decode(text, decoded)};
+        }
+    }
+    return text;
+}
+
+/* ---- names ------------------------------------------------------------------------------------------------------ */
+
+/* A text that is too long is not remembered. */
+static void remember(struct sf_json_guess *guess, struct sf_text text, uint32_t scope) {
+    guess->scope = SF_JSON_NO_SCOPE;
+    guess->bytes = (uint32_t)text.bytes;
+    if (text.bytes <= sizeof guess->text) {
+        guess->scope = scope;
+        memset(guess->text, 0xFF, sizeof guess->text);
+        memset(guess->ignored, 0xFF, sizeof guess->ignored);
+        memcpy(guess->text, text.data, text.bytes);
+        memset(guess->ignored, 0, text.bytes);
+    }
+}
+
+/* The guess for the next member. It depends on the lengths so far, so documents of other kinds mostly have other guesses. */
+static struct sf_json_guess *guess_after(const struct sf_json *json,
+                                         const struct sf_json_guess *guess) {
+    size_t index = (size_t)(guess - json->guesses);
+    return &json->guesses[(index + 1 + 16 * (size_t)guess->bytes) % SF_JSON_GUESSES];
+}
+
+/* Names need not be UTF-8, but must not look like the step of an element. */
+static uint32_t path_of_member(const struct reader *r, uint32_t scope, struct sf_text name) {
+    bool is_known = scope != SF_NO_PATH && (name.bytes == 0 || name.data[0] != SF_INDEX_MARK);
+    return is_known ? sf_paths_find(r->paths, scope, name) : SF_NO_PATH;
+}
+
+/* The guess is wrong: read the start of the member and remember it. False: it is not valid. */
+static bool read_start(struct reader *r, const char *start, struct sf_json_guess *guess) {
+    const char *quote = sf_json_skip_space(start);
+    const char *end = *quote == '"' ? sf_json_skip_string(quote + 1) : NULL;
+    const char *colon = end != NULL ? sf_json_skip_space(end) : "";
+    if (*colon != ':') {
+        return false;
+    }
+    const char *value = sf_json_skip_space(colon + 1);
+    uint32_t scope = r->in->path;
+    remember(guess, (struct sf_text){start, (size_t)(value - start)}, scope);
+    guess->next = guess_after(r->json, guess);
+    guess->path = path_of_member(r, scope, text_of(r->json, quote, (size_t)(end - quote)));
+    return true;
+}
+
+static inline uint64_t differ(const struct sf_json_guess *guess, const char *at, size_t i) {
+    uint64_t word;
+    memcpy(&word, at + i * sizeof word, sizeof word);
+    return (word | guess->ignored[i]) ^ guess->text[i];
+}
+
+/* Whether the text of `guess` is at `at`. */
+static inline bool is_there(const struct sf_json_guess *guess, const char *at) {
+    return (differ(guess, at, 0) | differ(guess, at, 1) | differ(guess, at, 2)) == 0;
+}
+
+/* Go from the start of a member to its value. Messages of one kind mostly have the same names in the same order, so
+ * it is usually enough to compare the text with that of the document before. */
+static inline const char *enter_member(struct reader *r, const char *at, uint32_t *path_out) {
+    struct sf_json_guess *guess = r->guess;
+    if ((guess->scope != r->in->path || !is_there(guess, at)) && !read_start(r, at, guess)) {
+        return NULL;
+    }
+    r->guess = guess->next;
+    *path_out = guess->path;
+    return sf_json_skip_space(at + guess->bytes);
+}
+
+/* ---- structure -------------------------------------------------------------------------------------------------- */
+
+/* Enter an array or object. Returns `at`, or if it is empty, where its closing bracket is. */
+static const char *open_container(struct reader *r, const char *at, uint32_t path) {
+    if (r->in == r->containers + SF_JSON_MAX_DEPTH) {
+        return NULL;
+    }
+    r->in++;
+    *r->in = (struct container){at, path, 0, *at == '{' ? '}' : ']'};
+    const char *first = sf_json_skip_space(at + 1);
+    return *first == r->in->end ? first : at;
+}
+
+/* Leave the containers that end at `at`. Returns where the comma is, or the 0 at the end of the document. */
+static const char *close_containers(struct reader *r, const char *at) {
+    while (*at == r->in->end) {
+        if (r->in == r->containers) {
+            return at;
+        }
+        at++;
+        keep_value(r, r->in->path, r->in->start, at);
+        r->in--;
+        at = sf_json_skip_space(at);
+    }
+    return *at == ',' && r->in != r->containers ? at : NULL;
+}
+
+/* Read a value that is not a string and does not begin with 1 to 9. */
+static const char *read_other(struct reader *r, const char *at, uint32_t path) {
+    return *at == '{' || *at == '[' ? open_container(r, at, path)
+           : *at <= '9'             ? sf_json_skip_number_slowly(at)
+                                    : sf_json_skip_literal(at);
+}
+
+/* Read a value. Returns where it ends. For an array or object that is not empty, this only enters it and returns
+ * `at`. */
+static inline const char *read_value(struct reader *r, const char *at, uint32_t path) {
+    return *at >= '1' && *at <= '9' ? sf_json_skip_number(at)
+           : *at == '"'             ? sf_json_skip_string(at + 1)
+                                    : read_other(r, at, path);
+}
+
+/* Go from the start of a member or element to its value. */
+static inline const char *enter(struct reader *r, const char *at, uint32_t *path_out) {
+    if (r->in->end == '}') {
+        return enter_member(r, at, path_out);
+    }
+    if (r->in == r->containers) {
+        return NULL; /* a second value after the document */
+    }
+    *path_out = path_of_element(r);
+    return sf_json_skip_space(at);
+}
+
+/* Read the value at `at` and everything after it. Returns where the document ends. NULL: it is not valid. */
+static const char *read_values(struct reader *r, const char *at) {
+    uint32_t path = SF_ROOT;
+    while (at != NULL) {
+        const char *start = at;
+        at = read_value(r, start, path);
+        if (at == NULL) {
+            break;
+        }
+        keep_value(r, path, start, at);
+        if (*at != ',' && at != r->in->start) {
+            at = close_containers(r, sf_json_skip_space(at));
+            if (at == NULL || *at != ',') {
+                break;
+            }
+        }
+        at = enter(r, at + 1, &path);
+    }
+    return at;
+}
+
+/* ---- the whole -------------------------------------------------------------------------------------------------- */
+
+static enum sf_json_type type_of(const char *value) {
+    char first = *value == '-' ? value[1] : *value; /* -Infinity is no number */
+    return first == '"'         ? SF_JSON_STRING
+           : sf_is_digit(first) ? SF_JSON_NUMBER
+           : first == 'n'       ? SF_JSON_NULL
+                                : SF_JSON_OTHER;
+}
+
+/* If an object has several members with the same name, only the last one counts, with everything in it. So a value
+ * that starts before its container was found in an earlier one. A path always comes after the path of its container,
+ * so one pass is enough. */
+static void pass_on(struct sf_json *json, const struct sf_paths *paths, sf_json_take_fn *take,
+                    void *user) {
+    for (uint32_t i = 0; i < json->n_visited; i++) {
+        uint32_t path = json->visited[i];
+        struct sf_json_found *found = &json->found[path];
+        const struct sf_interned *step = sf_paths_at(paths, path);
+        if (found->start < json->found[step->scope].start) {
+            found->start = UINT32_MAX; /* so nothing in it counts either */
+        } else if (step->number != 0) {
+            const char *start = json->text + found->start;
+            take(user, step->number, type_of(start),
+                 text_of(json, start, found->end - found->start));
+        }
+    }
+}
+
+static void forget_found(struct sf_json *json) {
+    for (uint32_t i = 0; i < json->n_visited; i++) {
+        json->found[json->visited[i]] = (struct sf_json_found){0};
+    }
+    json->n_visited = 0;
+}
+
+bool sf_json_read(struct sf_json *json, const struct sf_paths *paths, sf_json_take_fn *take,
+                  void *user) {
+    struct reader r;
+    r.json = json;
+    r.paths = paths;
+    r.in = r.containers;
+    r.in->start = NULL;
+    r.in->end = '\0';
+    r.guess = json->guesses;
+    forget_found(json);
+    if (read_values(&r, sf_json_skip_space(json->text)) != json->text + json->bytes) {
+        return false;
+    }
+    pass_on(json, paths, take, user);
+    return true;
+}
+
+struct sf_text sf_json_text_at(const struct sf_json *json, uint32_t path) {
+    const struct sf_json_found *found = &json->found[path];
+    bool is_there = found->start != 0 && found->start != UINT32_MAX;
+    return is_there ? (struct sf_text){json->text + found->start, found->end - found->start}
+                    : (struct sf_text){NULL, 0};
+}
+
+bool sf_json_is_repeated(const struct sf_json *json, const struct sf_paths *paths, uint32_t path) {
+    while (path >= SF_FIRST_PATH && !json->found[path].is_repeated) {
+        path = sf_paths_at(paths, path)->scope;
+    }
+    return path >= SF_FIRST_PATH;
+}
+
+void sf_write_json_string(struct sf_text text, sf_write_fn *write, void *user) {
+    static const char digits[] = "0123456789abcdef";
+    size_t start = 0;
+    write(user, "\"", 1);
+    for (size_t i = 0; i < text.bytes; i++) {
+        unsigned char c = (unsigned char)text.data[i];
+        if (c >= ' ' && c != '"' && c != '\\') {
+            continue;
+        }
+        write(user, text.data + start, i - start);
+        const char escape[] = {'\\', 'u', '0', '0', digits[c >> 4], digits[c & 15]};
+        write(user, escape, sizeof escape);
+        start = i + 1;
+    }
+    write(user, text.data + start, text.bytes - start);
+    write(user, "\"", 1);
+}

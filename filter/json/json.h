@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Reads a JSON document (RFC 8259) in one pass and finds the values at the paths that filters read. It builds no
+ * tree, is not recursive, and allocates no memory while it reads. The time is linear in the length of the document,
+ * however many paths there are.
+ *
+ * It also reads what many devices send and most programs take: a byte order mark at the start, NULs at the end, NaN,
+ * Infinity and -Infinity as values, and strings that are not UTF-8. */
+#ifndef SUBFILTER_JSON_H
+#define SUBFILTER_JSON_H
+
+#include "filter/json/path.h"
+
+#define SF_JSON_MAX_DEPTH 200            /* nested arrays and objects */
+#define SF_JSON_MARK      "\xEF\xBB\xBF" /* the byte order mark */
+
+/* NaN and Infinity are SF_JSON_OTHER, like true. */
+enum sf_json_type { SF_JSON_STRING, SF_JSON_NUMBER, SF_JSON_NULL, SF_JSON_OTHER };
+
+/* Where the value at a path is in the document. */
+struct sf_json_found {
+    uint32_t start; /* 0: nothing was found */
+    uint32_t end;
+    bool is_repeated; /* there was another value at this path before */
+};
+
+/* The text from the start of a member to its value: white space, the name and the colon. It is remembered with its
+ * path, because the next document mostly has the same text in the same place. */
+enum { SF_JSON_GUESS_WORDS = 3 };
+struct sf_json_guess {
+    uint64_t text[SF_JSON_GUESS_WORDS];
+    /* all bits are set after the end of the text, like in `text` */
+    uint64_t ignored[SF_JSON_GUESS_WORDS];
+    uint32_t scope; /* the path of the object; SF_JSON_NO_SCOPE: the text is not here */
+    uint32_t path;  /* of the value */
+    uint32_t bytes;
+    struct sf_json_guess *next; /* of the next member */
+};
+#define SF_JSON_NO_SCOPE UINT32_MAX
+
+enum { SF_JSON_GUESSES = 256 };
+
+struct sf_json {
+    char *text;     /* the document, and SF_JSON_ROOM zeros */
+    char *decoded;  /* strings without escapes, at the same offsets as in the document */
+    size_t bytes;   /* of the document */
+    size_t skipped; /* before it: a byte order mark */
+    size_t max_bytes;
+    struct sf_json_found *found; /* by path */
+    uint32_t *visited;           /* paths, in the order in which they were first found */
+    uint32_t n_visited;
+    uint32_t n_paths;              /* the size of `found` and `visited` */
+    struct sf_json_guess *guesses; /* SF_JSON_GUESSES, from earlier documents */
+};
+
+/* Receives the value of a slot. Strings have no quotes and escapes; all other values are as in the document. The
+ * text is valid until the next document is read. */
+typedef void sf_json_take_fn(void *user, uint32_t slot, enum sf_json_type type,
+                             struct sf_text text);
+
+/* Reserve memory for documents of `max_bytes` and for all steps that fit into `paths`. Before the first call, `json`
+ * must be zeroed. Call it again when paths were added or removed. SF_OK or SF_E_NOMEM: then nothing has changed. */
+SF_MUST_CHECK enum sf_status sf_json_reserve(struct sf_json *json, size_t max_bytes,
+                                             const struct sf_paths *paths);
+
+void sf_json_deinit(struct sf_json *json);
+
+/* Copy a document of at most max_bytes, without a byte order mark, and without white space and NULs at its end. */
+void sf_json_load(struct sf_json *json, struct sf_text document);
+
+/* The copy. */
+static inline struct sf_text sf_json_document(const struct sf_json *json) {
+    return (struct sf_text){json->text, json->bytes};
+}
+
+/* Read the document and call `take` for each path that has a slot and a value. False: the document is not valid
+ * JSON, or nested too deeply; then `take` is not called. */
+bool sf_json_read(struct sf_json *json, const struct sf_paths *paths, sf_json_take_fn *take,
+                  void *user);
+
+/* Where a document stops being JSON. */
+struct sf_json_fault {
+    const char *expected; /* there, for people: "a colon" */
+    size_t offset;        /* in the payload as it was sent */
+    bool is_at_end;
+};
+
+/* Why sf_json_read has not read the document that was loaded last. */
+struct sf_json_fault sf_json_find_fault(const struct sf_json *json);
+
+/* The value at `path` as it stands in the document that was read last, with quotes and escapes. Without data: there is
+ * none. */
+struct sf_text sf_json_text_at(const struct sf_json *json, uint32_t path);
+
+/* Whether the document that was read last has several members of one name where `path` has one. */
+bool sf_json_is_repeated(const struct sf_json *json, const struct sf_paths *paths, uint32_t path);
+
+/* Write a string of JSON, with its quotes. */
+void sf_write_json_string(struct sf_text text, sf_write_fn *write, void *user);
+
+#endif

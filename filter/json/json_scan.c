@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The rare cases in strings and numbers. */
+#include "filter/json/json_scan.h"
+
+const char *sf_json_skip_spaces(const char *at) {
+    while (*at == ' ' || *at == '\n' || *at == '\r' || *at == '\t') {
+        at++;
+    }
+    return at;
+}
+
+/* ---- escapes ---------------------------------------------------------------------------------------------------- */
+
+/* The value of the four digits of \uHHHH. Above 0xFFFF: they are not valid. */
+static uint32_t read_hex(const char *at) {
+    uint32_t code = 0;
+    for (size_t i = 0; i < 4; i++) {
+        int digit = sf_hex_value(at[i]);
+        if (digit < 0) {
+            return UINT32_MAX;
+        }
+        code = code << 4 | (unsigned)digit;
+    }
+    return code;
+}
+
+/* The character that a backslash and this character mean. 0: this is not an escape. */
+static char read_short_escape(char c) {
+    switch (c) {
+    case '"':
+    case '\\':
+    case '/':
+        return c;
+    case 'b':
+        return '\b';
+    case 'f':
+        return '\f';
+    case 'n':
+        return '\n';
+    case 'r':
+        return '\r';
+    case 't':
+        return '\t';
+    default:
+        return 0;
+    }
+}
+
+static const char *skip_escape(const char *at) {
+    if (at[1] == 'u') {
+        return read_hex(at + 2) <= 0xFFFF ? at + 6 : NULL;
+    }
+    return read_short_escape(at[1]) != 0 ? at + 2 : NULL;
+}
+
+const char *sf_json_skip_string_slowly(const char *at) {
+    while (at != NULL && *at != '"') {
+        if (*at == '\\') {
+            at = skip_escape(at);
+        } else if (!sf_is_ascii(*at)) {
+            at++;
+        } else if (*at >= ' ') {
+            at += sf_json_count_plain(at);
+        } else {
+            at = NULL; /* a control character */
+        }
+    }
+    return at == NULL ? NULL : at + 1;
+}
+
+/* Read the character of the \u at *at, or of both if they are a surrogate pair. *at moves after it. */
+static uint32_t take_code(const char **at, const char *end) {
+    const uint32_t replacement = 0xFFFD;
+    uint32_t code = read_hex(*at + 2);
+    *at += 6;
+    if (code < 0xD800 || code > 0xDFFF) {
+        return code;
+    }
+    if (code <= 0xDBFF && end - *at >= 6 && (*at)[0] == '\\' && (*at)[1] == 'u') {
+        uint32_t second = read_hex(*at + 2);
+        if (second >= 0xDC00 && second <= 0xDFFF) {
+            *at += 6;
+            return 0x10000 + ((code - 0xD800) << 10) + (second - 0xDC00);
+        }
+    }
+    return replacement;
+}
+
+size_t sf_json_decode(struct sf_text string, char *out) {
+    const char *at = string.data;
+    const char *end = at + string.bytes;
+    char *to = out;
+    while (at < end) {
+        const char *escape = memchr(at, '\\', (size_t)(end - at));
+        size_t n = (size_t)((escape == NULL ? end : escape) - at);
+        memcpy(to, at, n);
+        to += n;
+        at += n;
+        if (escape != NULL && at[1] == 'u') {
+            to += sf_utf8_write(take_code(&at, end), to);
+        } else if (escape != NULL) {
+            *to++ = read_short_escape(at[1]);
+            at += 2;
+        }
+    }
+    return (size_t)(to - out);
+}
+
+/* ---- numbers ---------------------------------------------------------------------------------------------------- */
+
+/* One or more digits. */
+static const char *skip_digits(const char *at) {
+    const char *start = at;
+    while (sf_is_digit(*at)) {
+        at++;
+    }
+    return at > start ? at : NULL;
+}
+
+const char *sf_json_skip_not_finite(const char *at) {
+    return memcmp(at, "NaN", 3) == 0 ? at + 3 : memcmp(at, "Infinity", 8) == 0 ? at + 8 : NULL;
+}
+
+const char *sf_json_skip_number_slowly(const char *at) {
+    if (*at == '-' && *++at == 'I') {
+        return sf_json_skip_not_finite(at);
+    }
+    at = *at == '0' ? at + 1 : skip_digits(at);
+    if (at != NULL && *at == '.') {
+        at = skip_digits(at + 1);
+    }
+    if (at != NULL && sf_to_lower(*at) == 'e') {
+        at++;
+        at = skip_digits(*at == '+' || *at == '-' ? at + 1 : at);
+    }
+    return at;
+}

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The tokens of JSON: strings, numbers, literals and white space. Each function gets the start of a token and
+ * returns its end. NULL: the token is not valid.
+ *
+ * The functions may read up to SF_JSON_ROOM bytes after the document. These must be 0. A token never contains a 0,
+ * so it ends there at the latest. */
+#ifndef SUBFILTER_JSON_SCAN_H
+#define SUBFILTER_JSON_SCAN_H
+
+#include "filter/base/text.h"
+#include "filter/base/utf8.h"
+
+#if defined(__SSE2__)
+#include <emmintrin.h>
+#endif
+
+#define SF_JSON_ROOM      32
+#define SF_JSON_ALL(byte) (UINT64_C(0x0101010101010101) * (byte))
+
+/* Eight bytes as an integer, the first one lowest. */
+static inline uint64_t sf_json_word(const char *at) {
+    uint64_t word;
+    memcpy(&word, at, sizeof word);
+#if defined(__BYTE_ORDER__) && __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__
+    word = __builtin_bswap64(word);
+#endif
+    return word;
+}
+
+/* The index of the first byte whose highest bit is set; 8: none. */
+static inline unsigned sf_json_first(uint64_t bits) {
+    return bits == 0 ? 8 : (unsigned)__builtin_ctzll(bits) / 8;
+}
+
+/* ---- white space ------------------------------------------------------------------------------------------------ */
+
+const char *sf_json_skip_spaces(const char *at);
+
+static inline const char *sf_json_skip_space(const char *at) {
+    return (unsigned char)*at > ' ' || *at == '\0' ? at : sf_json_skip_spaces(at);
+}
+
+/* ---- strings ---------------------------------------------------------------------------------------------------- */
+
+/* How many of the next 16 bytes need no attention in a string: those before the first quote, backslash, control
+ * character or byte that is not ASCII. Other bytes need not be UTF-8: they are texts like any others. */
+static inline unsigned sf_json_count_plain(const char *at) {
+#if defined(__SSE2__)
+    const __m128i bytes = _mm_loadu_si128((const void *)at);
+    __m128i ends = _mm_or_si128(_mm_cmpeq_epi8(bytes, _mm_set1_epi8('"')),
+                                _mm_cmpeq_epi8(bytes, _mm_set1_epi8('\\')));
+    __m128i visible = _mm_cmpgt_epi8(bytes, _mm_set1_epi8(' ' - 1)); /* and ASCII */
+    return (unsigned)__builtin_ctz(~(unsigned)_mm_movemask_epi8(_mm_andnot_si128(ends, visible)));
+#else
+    unsigned n = 0;
+    for (unsigned i = 0; i < 2 && n == 8 * i; i++) {
+        uint64_t word = sf_json_word(at + n);
+        /* A subtraction can only change the next byte if this byte already ends the count. */
+        uint64_t ends = word | (word - SF_JSON_ALL(' ')) |
+                        ((word ^ SF_JSON_ALL('"')) - SF_JSON_ALL(1)) |
+                        ((word ^ SF_JSON_ALL('\\')) - SF_JSON_ALL(1));
+        n += sf_json_first(ends & SF_JSON_ALL(0x80));
+    }
+    return n;
+#endif
+}
+
+/* The rest of a string, with any characters. */
+const char *sf_json_skip_string_slowly(const char *at);
+
+/* `at` is after the opening quote. Returns the place after the closing one. */
+static inline const char *sf_json_skip_string(const char *at) {
+    const char *end = at + sf_json_count_plain(at);
+    return *end == '"' ? end + 1 : sf_json_skip_string_slowly(end);
+}
+
+/* Write a valid string, given without its quotes, without escapes. The result is never longer. Returns its length. */
+size_t sf_json_decode(struct sf_text string, char *out);
+
+/* ---- numbers and literals --------------------------------------------------------------------------------------- */
+
+/* A number of any length and form. */
+const char *sf_json_skip_number_slowly(const char *at);
+
+/* A number that begins with 1 to 9. Fast if a comma or brace comes after it and it has no exponent and less than eight
+ * characters, like most numbers. */
+static inline const char *sf_json_skip_number(const char *at) {
+    uint64_t word = sf_json_word(at) ^ SF_JSON_ALL('0');
+    /* Set the highest bit of each byte that is not a digit. Only bytes after one that is not ASCII can be wrong. */
+    uint64_t others = (word | (word + SF_JSON_ALL(0x76))) & SF_JSON_ALL(0x80);
+    const char *end = at + sf_json_first(others);
+    if (*end == '.' && sf_is_digit(end[1])) {
+        end = at + sf_json_first(others & (others - 1));
+    }
+    return *end == ',' || *end == '}' ? end : sf_json_skip_number_slowly(at);
+}
+
+/* NaN or Infinity, which many programs write and read as numbers. NULL: neither. */
+const char *sf_json_skip_not_finite(const char *at);
+
+/* true, false, null, and NaN and Infinity, which are common although they are not JSON */
+static inline const char *sf_json_skip_literal(const char *at) {
+    if (memcmp(at, "true", 4) == 0 || memcmp(at, "null", 4) == 0) {
+        return at + 4;
+    }
+    return memcmp(at, "false", 5) == 0 ? at + 5 : sf_json_skip_not_finite(at);
+}
+
+#endif

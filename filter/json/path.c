@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "filter/json/path.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "filter/base/name.h"
+
+/* ---- text ------------------------------------------------------------------------------------------------------ */
+
+static bool needs_quotes(struct sf_text name) {
+    size_t symbol = 0;
+    return name.bytes == 0 || memchr(name.data, '.', name.bytes) != NULL ||
+           sf_name_end(name, 0, &symbol) < name.bytes || symbol < name.bytes;
+}
+
+void sf_path_add_name(struct sf_buffer *path, struct sf_text name) {
+    bool looks_like_number = path->bytes == 0 && sf_is_digit(name.data[0]); /* .5 */
+    sf_buffer_add_char(path, '.');
+    if (!needs_quotes(name) && !looks_like_number) {
+        sf_buffer_add(path, name.data, name.bytes);
+    } else {
+        sf_buffer_add_quoted(path, name, '"');
+    }
+}
+
+bool sf_path_add_index(struct sf_buffer *path, struct sf_text digits) {
+    size_t n = 0;
+    if (sf_text_equal(digits, (struct sf_text){"*", 1})) {
+        sf_buffer_add_string(path, "[*]");
+        return true;
+    }
+    while (n < digits.bytes && sf_is_digit(digits.data[n])) {
+        n++;
+    }
+    if (n == 0 || n < digits.bytes || n > 9) {
+        return false;
+    }
+    while (digits.bytes > 1 && digits.data[0] == '0') {
+        digits.data++;
+        digits.bytes--;
+    }
+    sf_buffer_add_char(path, '[');
+    sf_buffer_add(path, digits.data, digits.bytes);
+    sf_buffer_add_char(path, ']');
+    return true;
+}
+
+struct sf_text sf_step_of_index(uint32_t index, char out[SF_INDEX_BYTES]) {
+    size_t start = SF_INDEX_BYTES;
+    do {
+        out[--start] = (char)('0' + index % 10);
+        index /= 10;
+    } while (index > 0);
+    out[--start] = SF_INDEX_MARK;
+    return (struct sf_text){out + start, SF_INDEX_BYTES - start};
+}
+
+/* The end of a quoted name that starts at `at`. Quotes in it are doubled. */
+static size_t quoted_end(struct sf_text path, size_t at) {
+    while (path.data[at] != '"' || (at + 1 < path.bytes && path.data[at + 1] == '"')) {
+        at += path.data[at] == '"' ? 2 : 1;
+    }
+    return at;
+}
+
+struct sf_step sf_path_next(struct sf_text *path) {
+    struct sf_step step = {.type = path->data[0] == '.' ? SF_STEP_NAME : SF_STEP_INDEX};
+    size_t start = 1;
+    size_t end = 1;
+    if (step.type == SF_STEP_NAME && path->data[1] == '"') {
+        step.type = SF_STEP_QUOTED;
+        start = 2;
+        end = quoted_end(*path, start);
+    } else {
+        while (end < path->bytes && strchr(".[]", path->data[end]) == NULL) {
+            end++;
+        }
+    }
+    step.name = (struct sf_text){path->data + start, end - start};
+    if (step.type == SF_STEP_INDEX && step.name.data[0] == '*') {
+        step.type = SF_STEP_ANY;
+    }
+    for (size_t i = 0; step.type == SF_STEP_INDEX && i < step.name.bytes; i++) {
+        step.index = step.index * 10 + (uint32_t)(step.name.data[i] - '0');
+    }
+    end += step.type == SF_STEP_NAME ? 0 : 1; /* the quote or bracket */
+    path->data += end;
+    path->bytes -= end;
+    return step;
+}
+
+size_t sf_path_elements_start(struct sf_text path) {
+    struct sf_text rest = path;
+    while (rest.bytes > 0) {
+        size_t start = path.bytes - rest.bytes;
+        if (sf_path_next(&rest).type == SF_STEP_ANY) {
+            return start;
+        }
+    }
+    return path.bytes;
+}
+
+struct sf_text sf_path_take_step(struct sf_text *path, char *copy) {
+    const struct sf_step step = sf_path_next(path);
+    size_t n = 0;
+    if (step.type == SF_STEP_NAME) {
+        return step.name;
+    }
+    if (step.type != SF_STEP_QUOTED) {
+        copy[n++] = SF_INDEX_MARK;
+    }
+    for (size_t i = 0; i < step.name.bytes; i++) {
+        copy[n++] = step.name.data[i];
+        i += step.name.data[i] == '"' ? 1 : 0; /* it is doubled */
+    }
+    return (struct sf_text){copy, n};
+}
+
+/* ---- tree ------------------------------------------------------------------------------------------------------- */
+
+void sf_paths_init(struct sf_paths *paths, const uint64_t key[2]) {
+    *paths = (struct sf_paths){.n_steps = {0}};
+    sf_intern_init(&paths->steps, key);
+}
+
+void sf_paths_deinit(struct sf_paths *paths) {
+    sf_intern_deinit(&paths->steps);
+}
+
+/* Get a reference to a step, which may be new. */
+static enum sf_status add_step(struct sf_paths *paths, struct sf_text step, uint32_t *path) {
+    uint32_t id = 0;
+    if (sf_intern_acquire_in(&paths->steps, *path, step, &id) != SF_OK) {
+        return SF_E_NOMEM;
+    }
+    paths->n_steps[sf_step_shape(step)] += sf_intern_at(&paths->steps, id)->n_references == 1;
+    *path = id + SF_FIRST_PATH;
+    return SF_OK;
+}
+
+/* Give back a reference to each step of a path. */
+static void release_steps(struct sf_paths *paths, uint32_t path) {
+    while (path != SF_ROOT) {
+        const struct sf_interned *step = sf_paths_at(paths, path);
+        uint32_t before = step->scope;
+        size_t shape = sf_step_shape((struct sf_text){step->text, step->bytes});
+        paths->n_steps[shape] -= sf_intern_release(&paths->steps, path - SF_FIRST_PATH);
+        path = before;
+    }
+}
+
+enum sf_status sf_paths_add(struct sf_paths *paths, struct sf_text text, uint32_t slot,
+                            uint32_t *path_out) {
+    char *copy = malloc(text.bytes);
+    uint32_t path = SF_ROOT;
+    enum sf_status status = copy == NULL ? SF_E_NOMEM : SF_OK;
+    while (status == SF_OK && text.bytes > 0) {
+        status = add_step(paths, sf_path_take_step(&text, copy), &path);
+    }
+    free(copy);
+    if (status != SF_OK) {
+        release_steps(paths, path);
+        return status;
+    }
+    sf_paths_at(paths, path)->number = slot;
+    *path_out = path;
+    return SF_OK;
+}
+
+void sf_paths_remove(struct sf_paths *paths, uint32_t path) {
+    sf_paths_at(paths, path)->number = 0;
+    release_steps(paths, path);
+}
+
+uint32_t sf_paths_find(const struct sf_paths *paths, uint32_t path, struct sf_text step) {
+    if (paths->n_steps[sf_step_shape(step)] == 0) {
+        return SF_NO_PATH;
+    }
+    uint32_t id = sf_intern_find_in(&paths->steps, path, step);
+    return id == SF_NO_ID ? SF_NO_PATH : id + SF_FIRST_PATH;
+}

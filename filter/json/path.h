@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Paths into JSON documents, like `.AM2301.Temperature` and `[0]."device type"`. A path is stored as it is written
+ * in sql, with quotes only where they are needed. So each path has exactly one text.
+ *
+ * The JSON reader (json.h) needs the paths as a tree of steps. Paths with the same beginning share their first
+ * steps. */
+#ifndef SUBFILTER_PATH_H
+#define SUBFILTER_PATH_H
+
+#include "filter/base/buffer.h"
+#include "filter/base/intern.h"
+
+#define SF_PAYLOAD   "$payload"
+#define SF_MAX_STEPS 32 /* in a path */
+
+/* ---- text ------------------------------------------------------------------------------------------------------ */
+
+void sf_path_add_name(struct sf_buffer *path, struct sf_text name);
+
+/* Add an array index. False: `digits` are not one to nine digits, or a *. */
+bool sf_path_add_index(struct sf_buffer *path, struct sf_text digits);
+#define SF_PATH_INDEX_RULE                                                                         \
+    "an element is written [0]: one to nine digits, counted from 0; any element is [*]"
+
+/* The text of a step with an array index. It starts with a byte that is never in UTF-8, so it differs from all
+ * names. */
+enum { SF_INDEX_BYTES = 11 };
+#define SF_INDEX_MARK '\xFF'
+struct sf_text sf_step_of_index(uint32_t index, char out[SF_INDEX_BYTES]);
+
+/* A step as it is written: .name, ."na""me", [5] or [*]. `name` is what stands between dots, quotes or brackets. */
+struct sf_step {
+    struct sf_text name;
+    enum { SF_STEP_NAME, SF_STEP_QUOTED, SF_STEP_INDEX, SF_STEP_ANY } type;
+    uint32_t index; /* SF_STEP_INDEX */
+};
+
+/* Remove the first step of a path, which must not be empty. */
+struct sf_step sf_path_next(struct sf_text *path);
+
+/* The same, but return the step as the tree has it. If its name contains quotes, it is
+ * written to `copy`, which must have the size of the path. */
+struct sf_text sf_path_take_step(struct sf_text *path, char *copy);
+
+/* Where the first [*] of a path is; path.bytes: there is none. */
+size_t sf_path_elements_start(struct sf_text path);
+
+/* ---- tree ------------------------------------------------------------------------------------------------------- */
+
+/* Paths in the tree are numbered. */
+enum {
+    SF_NO_PATH = 0,
+    SF_ROOT,       /* the document itself */
+    SF_FIRST_PATH, /* the path that ends with the step with id 0 */
+};
+
+/* The number of steps for each combination of length and first byte. Most names in a document cannot be steps, and
+ * this shows it without a hash. */
+enum { SF_N_SHAPES = 1024 };
+
+struct sf_paths {
+    /* The scope of a step is the path before it. Its number is the slot of the value there. 0: only longer paths are
+     * read. */
+    struct sf_intern steps;
+    uint32_t n_steps[SF_N_SHAPES];
+};
+
+void sf_paths_init(struct sf_paths *paths, const uint64_t key[2]);
+void sf_paths_deinit(struct sf_paths *paths);
+
+/* Add a path that is not in the tree yet, with the slot of its value (not 0). SF_OK or SF_E_NOMEM. */
+SF_MUST_CHECK enum sf_status sf_paths_add(struct sf_paths *paths, struct sf_text text,
+                                          uint32_t slot, uint32_t *path_out);
+
+/* Remove a path, and the steps that no other path uses. */
+void sf_paths_remove(struct sf_paths *paths, uint32_t path);
+
+/* The last step of a path. Its scope is the path before it. */
+static inline struct sf_interned *sf_paths_at(const struct sf_paths *paths, uint32_t path) {
+    return sf_intern_at(&paths->steps, path - SF_FIRST_PATH);
+}
+
+static inline size_t sf_step_shape(struct sf_text step) {
+    return (step.bytes << 5 ^ (unsigned char)step.data[0]) % SF_N_SHAPES;
+}
+
+/* Find the path that consists of `path` and `step`, which must not be empty. SF_NO_PATH: it is not in the tree. */
+uint32_t sf_paths_find(const struct sf_paths *paths, uint32_t path, struct sf_text step);
+
+#endif

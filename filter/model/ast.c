@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "filter/model/ast.h"
+
+enum sf_kind sf_node_kind(const struct sf_node *node) {
+    switch (node->type) {
+    case SF_NODE_FIELD:
+        return sf_field_kind(&node->field);
+    case SF_NODE_STRING:
+        return SF_KIND_STRING;
+    case SF_NODE_NUMBER:
+    case SF_NODE_SIGN:
+    case SF_NODE_ARITHMETIC:
+        return SF_KIND_NUMBER;
+    case SF_NODE_NULL:
+        return SF_KIND_NULL;
+    case SF_NODE_TRUTH:
+    case SF_NODE_OR:
+    case SF_NODE_AND:
+    case SF_NODE_NOT:
+    case SF_NODE_COMPARE:
+    case SF_NODE_IS_NULL:
+    case SF_NODE_BETWEEN:
+    case SF_NODE_IN:
+    case SF_NODE_LIKE:
+    case SF_NODE_TEXT:
+        break;
+    }
+    return SF_KIND_CONDITION;
+}
+
+static enum sf_reading reading_of_comparison(const struct sf_node *node) {
+    enum sf_kind left = sf_node_kind(node->first);
+    enum sf_kind right = sf_node_kind(node->first->next);
+    if (!sf_relation_is_equality(node->relation) || left == SF_KIND_NUMBER ||
+        right == SF_KIND_NUMBER) {
+        return SF_READS_NUMBER;
+    }
+    return left == SF_KIND_CONDITION || right == SF_KIND_CONDITION ? SF_READS_TRUTH : SF_READS_TEXT;
+}
+
+enum sf_reading sf_node_reading(const struct sf_node *node) {
+    switch (node->type) {
+    case SF_NODE_OR:
+    case SF_NODE_AND:
+    case SF_NODE_NOT:
+        return SF_READS_TRUTH;
+    case SF_NODE_SIGN:
+    case SF_NODE_ARITHMETIC:
+    case SF_NODE_BETWEEN:
+        return SF_READS_NUMBER;
+    case SF_NODE_COMPARE:
+        return reading_of_comparison(node);
+    case SF_NODE_IN: /* numbers in the list are compared as numbers */
+    case SF_NODE_IS_NULL:
+    case SF_NODE_LIKE:
+    case SF_NODE_TEXT:
+    case SF_NODE_FIELD:
+    case SF_NODE_STRING:
+    case SF_NODE_NUMBER:
+    case SF_NODE_TRUTH:
+    case SF_NODE_NULL:
+        break;
+    }
+    return SF_READS_TEXT;
+}
+
+const struct sf_node *sf_node_elements(const struct sf_node *condition) {
+    bool is_made_of_conditions = condition->type == SF_NODE_OR || condition->type == SF_NODE_AND ||
+                                 condition->type == SF_NODE_NOT;
+    if (sf_node_has_elements(condition)) {
+        return condition;
+    }
+    const struct sf_node *child = is_made_of_conditions ? NULL : condition->first;
+    while (child != NULL && !sf_node_has_elements(child)) {
+        child = child->next;
+    }
+    return child;
+}
+
+bool sf_node_is_integer_literal(const struct sf_node *node) {
+    if (node->type == SF_NODE_SIGN) {
+        /* the text of the smallest integer already contains its sign */
+        node = node->first;
+        return node->type == SF_NODE_NUMBER && node->number.kind == SF_NUMBER_INTEGER &&
+               node->text.data[0] != '-';
+    }
+    return node->type == SF_NODE_NUMBER && node->number.kind == SF_NUMBER_INTEGER;
+}
+
+bool sf_node_is_strict(const struct sf_node *node, bool strict_integers) {
+    return strict_integers && sf_node_kind(node) == SF_KIND_NAME &&
+           !sf_field_is_pending(&node->field);
+}

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The syntax tree, the same for all dialects: a kv expression is an AND of comparisons, a tag expression is an IN.
+ * Trees live in an arena, and only while a filter is compiled or explained. Functions that walk a tree are
+ * recursive; SF_MAX_OPERATORS limits the depth. */
+#ifndef SUBFILTER_AST_H
+#define SUBFILTER_AST_H
+
+#include "filter/base/number.h"
+#include "filter/base/text.h"
+#include "filter/model/field.h"
+
+struct sf_operator;
+
+enum sf_node_type {
+    SF_NODE_FIELD,  /* field */
+    SF_NODE_STRING, /* text */
+    SF_NODE_NUMBER, /* number; text: as written. It has a sign only in IN lists and in the smallest integer */
+    SF_NODE_TRUTH, /* TRUE or FALSE: is_true; the tag *: any */
+    SF_NODE_NULL,
+    SF_NODE_OR,  /* two or more children, none of them an OR */
+    SF_NODE_AND, /* two or more children, none of them an AND; in kv one or more */
+    SF_NODE_NOT,
+    SF_NODE_COMPARE,    /* relation, two children */
+    SF_NODE_IS_NULL,    /* negated: IS NOT NULL */
+    SF_NODE_BETWEEN,    /* three children */
+    SF_NODE_IN,         /* the left side, then one or more literals */
+    SF_NODE_LIKE,       /* text: the pattern as written; escape; operand; one child */
+    SF_NODE_TEXT,       /* CONTAINS and similar: text; operand; one child */
+    SF_NODE_SIGN,       /* one child */
+    SF_NODE_ARITHMETIC, /* two children */
+};
+
+struct sf_node {
+    enum sf_node_type type;
+    enum sf_relation relation;    /* of COMPARE; <> is SF_LESS | SF_GREATER */
+    const struct sf_operator *op; /* of all types from OR on; NULL in kv and tag */
+    struct sf_field field;
+    bool negated; /* NOT IN, NOT LIKE, ..., IS NOT NULL, minus */
+    /* kv and tag: if a field has several values, any of them may hold, not only the last */
+    bool any;
+    bool is_true;
+    /* the value does not depend on the message: it is `number` (set by sf_check) */
+    bool is_constant;
+    /* this condition, or one below it, may look at many bytes (set by the compiler) */
+    bool is_costly;
+    uint32_t slot; /* of the field (set by the compiler) */
+    size_t start;  /* the position in the parsed text, with parentheses */
+    size_t bytes;
+    struct sf_node *first; /* the first child; each child points to the next */
+    struct sf_node *next;
+    struct sf_node *last; /* OR and AND: the last child */
+    struct sf_text text;
+    struct sf_text escape;  /* data is NULL if there is no ESCAPE */
+    struct sf_text operand; /* `text` in the form that op->test expects */
+    struct sf_number number;
+};
+
+enum sf_kind sf_node_kind(const struct sf_node *node);
+
+/* How a node reads the values of its operands. The compiler and explanations both go by this. */
+enum sf_reading { SF_READS_TEXT, SF_READS_NUMBER, SF_READS_TRUTH };
+enum sf_reading sf_node_reading(const struct sf_node *node);
+
+/* Whether the node is a field with [*]: it has a value for each element of a list. */
+static inline bool sf_node_has_elements(const struct sf_node *node) {
+    return node->type == SF_NODE_FIELD && node->field.source == SF_SOURCE_ELEMENTS;
+}
+
+/* The field with [*] that a condition compares: then it holds if it does for any element. NULL: there is none. */
+const struct sf_node *sf_node_elements(const struct sf_node *condition);
+
+/* Whether strict_integers applies to an operand. It does for names, but not for those in the payload, and not for
+ * functions. */
+bool sf_node_is_strict(const struct sf_node *node, bool strict_integers);
+
+/* Whether the node is an integer literal, with at most one sign. */
+bool sf_node_is_integer_literal(const struct sf_node *node);
+
+#endif

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "filter/model/field.h"
+
+#include "filter/model/function.h"
+
+static const struct {
+    const char *name;
+    enum sf_kind kind;
+} attributes[SF_N_ATTRIBUTES] = {
+    [SF_ATTRIBUTE_TOPIC] = {"$topic", SF_KIND_NAME},
+    [SF_ATTRIBUTE_CONTENT_TYPE] = {"$content_type", SF_KIND_NAME},
+    [SF_ATTRIBUTE_RESPONSE_TOPIC] = {"$response_topic", SF_KIND_NAME},
+    [SF_ATTRIBUTE_QOS] = {"$qos", SF_KIND_NUMBER},
+    [SF_ATTRIBUTE_PAYLOAD_BYTES] = {"$payload_bytes", SF_KIND_NUMBER},
+    [SF_ATTRIBUTE_RETAIN] = {"$retain", SF_KIND_CONDITION},
+    [SF_ATTRIBUTE_USERNAME] = {"$username", SF_KIND_NAME},
+    [SF_ATTRIBUTE_CLIENTID] = {"$clientid", SF_KIND_NAME},
+};
+
+static struct sf_field field_of_attribute(enum sf_attribute attribute) {
+    const char *name = attributes[attribute].name;
+    return (struct sf_field){
+        .source = SF_SOURCE_ATTRIBUTE, .name = {name, strlen(name)}, .attribute = attribute};
+}
+
+bool sf_field_find_attribute(struct sf_text name, bool has_client, struct sf_field *field_out) {
+    for (unsigned i = 0; i < SF_N_ATTRIBUTES; i++) {
+        *field_out = field_of_attribute((enum sf_attribute)i);
+        if (sf_text_equal(name, field_out->name)) {
+            return has_client || !sf_attribute_is_of_client(field_out->attribute);
+        }
+    }
+    return false;
+}
+
+enum sf_kind sf_field_kind(const struct sf_field *field) {
+    switch (field->source) {
+    case SF_SOURCE_ATTRIBUTE:
+        return attributes[field->attribute].kind;
+    case SF_SOURCE_FUNCTION:
+        return sf_function_find(field->name)->number_of != NULL ? SF_KIND_NUMBER : SF_KIND_NAME;
+    case SF_SOURCE_PROPERTY:
+    case SF_SOURCE_PAYLOAD:
+    case SF_SOURCE_ELEMENTS:
+        break;
+    }
+    return SF_KIND_NAME;
+}
+
+/* ---- slots ----------------------------------------------------------------------------------------------------- */
+
+void sf_fields_init(struct sf_fields *fields, const uint64_t key[2]) {
+    sf_intern_init(&fields->names, key);
+    sf_paths_init(&fields->paths, key);
+    fields->payload_slot = 0;
+    fields->n_functions = 0;
+    fields->n_lists = 0;
+}
+
+void sf_fields_deinit(struct sf_fields *fields) {
+    sf_intern_deinit(&fields->names);
+    sf_paths_deinit(&fields->paths);
+}
+
+uint32_t sf_fields_find(const struct sf_fields *fields, const struct sf_field *field) {
+    if (field->source == SF_SOURCE_ATTRIBUTE) {
+        return field->attribute;
+    }
+    uint32_t id = sf_intern_find_in(&fields->names, field->source, field->name);
+    return id == SF_NO_ID ? SF_NO_SLOT : id + SF_N_ATTRIBUTES;
+}
+
+/* Register a new field where its values come from, for example in the paths of the JSON reader. */
+static enum sf_status start_reading(struct sf_fields *fields, const struct sf_field *field,
+                                    uint32_t slot) {
+    struct sf_interned *name = sf_intern_at(&fields->names, slot - SF_N_ATTRIBUTES);
+    if (field->argument != NULL) {
+        name->number = sf_fields_find(fields, field->argument);
+        fields->n_functions += field->source == SF_SOURCE_FUNCTION ? 1 : 0;
+        fields->n_lists += field->source == SF_SOURCE_ELEMENTS ? 1 : 0;
+        return SF_OK;
+    }
+    if (sf_field_is_path(field)) {
+        return sf_paths_add(&fields->paths, field->name, slot, &name->number);
+    }
+    if (field->source == SF_SOURCE_PAYLOAD) {
+        fields->payload_slot = slot;
+    }
+    return SF_OK;
+}
+
+static void stop_reading(struct sf_fields *fields, const struct sf_interned *name) {
+    if (name->scope == SF_SOURCE_FUNCTION) {
+        fields->n_functions--;
+    } else if (name->scope == SF_SOURCE_ELEMENTS) {
+        fields->n_lists--;
+    } else if (name->scope == SF_SOURCE_PAYLOAD && name->number != 0) {
+        sf_paths_remove(&fields->paths, name->number);
+    } else if (name->scope == SF_SOURCE_PAYLOAD) {
+        fields->payload_slot = 0;
+    }
+}
+
+enum sf_status sf_fields_acquire(struct sf_fields *fields, const struct sf_field *field,
+                                 uint32_t *slot_out) {
+    uint32_t id = 0;
+    if (field->source == SF_SOURCE_ATTRIBUTE) {
+        *slot_out = field->attribute;
+        return SF_OK;
+    }
+    if (sf_intern_acquire_in(&fields->names, field->source, field->name, &id) != SF_OK) {
+        return SF_E_NOMEM;
+    }
+    *slot_out = id + SF_N_ATTRIBUTES;
+    bool is_new = sf_intern_at(&fields->names, id)->n_references == 1;
+    if (is_new && start_reading(fields, field, *slot_out) != SF_OK) {
+        (void)sf_intern_release(&fields->names, id);
+        return SF_E_NOMEM;
+    }
+    return SF_OK;
+}
+
+bool sf_fields_release(struct sf_fields *fields, uint32_t slot) {
+    if (slot < SF_N_ATTRIBUTES) {
+        return false;
+    }
+    const struct sf_interned *name = sf_intern_at(&fields->names, slot - SF_N_ATTRIBUTES);
+    if (name->n_references == 1) {
+        stop_reading(fields, name);
+    }
+    return sf_intern_release(&fields->names, slot - SF_N_ATTRIBUTES);
+}
+
+struct sf_field sf_fields_at(const struct sf_fields *fields, uint32_t slot) {
+    if (slot < SF_N_ATTRIBUTES) {
+        return field_of_attribute((enum sf_attribute)slot);
+    }
+    const struct sf_interned *name = sf_intern_at(&fields->names, slot - SF_N_ATTRIBUTES);
+    return (struct sf_field){.source = (enum sf_source)name->scope,
+                             .name = {name->text, name->bytes}};
+}

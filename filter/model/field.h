@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Fields: everything in a message that a condition can read. Each field that an existing filter reads has a slot, which
+ * is the index of its value in every message (message.h).
+ *
+ * To add a source of fields, add a member to enum sf_source and a case to each switch that the compiler complains
+ * about. Then put its values into the slots of messages. */
+#ifndef SUBFILTER_FIELD_H
+#define SUBFILTER_FIELD_H
+
+#include "filter/host.h"
+#include "filter/json/path.h"
+
+enum sf_source {
+    SF_SOURCE_ATTRIBUTE, /* $topic, $qos ...: sf_message_set_topic and so on */
+    SF_SOURCE_PROPERTY,  /* a User Property: sf_message_add */
+    SF_SOURCE_PAYLOAD,   /* $payload, or a path into it: sf_message_set_payload */
+    SF_SOURCE_FUNCTION,  /* LOWER(a): calculated from another field when a filter needs it */
+    SF_SOURCE_ELEMENTS, /* a path with [*]: a value for each element of another field (elements.h) */
+};
+
+enum sf_attribute {
+    SF_ATTRIBUTE_TOPIC,
+    SF_ATTRIBUTE_CONTENT_TYPE,
+    SF_ATTRIBUTE_RESPONSE_TOPIC,
+    SF_ATTRIBUTE_QOS,
+    SF_ATTRIBUTE_PAYLOAD_BYTES,
+    SF_ATTRIBUTE_RETAIN,
+    /* of the client that reads or writes the message: for rules only */
+    SF_ATTRIBUTE_USERNAME,
+    SF_ATTRIBUTE_CLIENTID,
+    SF_N_ATTRIBUTES,
+};
+
+static inline bool sf_attribute_is_of_client(enum sf_attribute attribute) {
+    return attribute >= SF_ATTRIBUTE_USERNAME;
+}
+
+struct sf_field {
+    enum sf_source source;
+    struct sf_text name;         /* as in SQL, but a User Property without quotes */
+    enum sf_attribute attribute; /* SF_SOURCE_ATTRIBUTE */
+    /* SF_SOURCE_FUNCTION, SF_SOURCE_ELEMENTS: the field that it depends on; NULL from sf_fields_at */
+    const struct sf_field *argument;
+};
+
+/* What an operand is (LANGUAGE, operands). */
+enum sf_kind {
+    SF_KIND_NAME,
+    SF_KIND_STRING,
+    SF_KIND_NUMBER,
+    SF_KIND_CONDITION,
+    SF_KIND_NULL,
+};
+
+enum sf_kind sf_field_kind(const struct sf_field *field);
+
+/* Find the system attribute with this name, which includes the $. $username and $clientid are only found if
+ * `has_client`. False: there is none. */
+bool sf_field_find_attribute(struct sf_text name, bool has_client, struct sf_field *field_out);
+
+static inline struct sf_field sf_field_of_property(struct sf_text name) {
+    return (struct sf_field){.source = SF_SOURCE_PROPERTY, .name = name};
+}
+
+/* `name`: "$payload" or the text of a path. */
+static inline struct sf_field sf_field_of_payload(struct sf_text name) {
+    return (struct sf_field){.source = SF_SOURCE_PAYLOAD, .name = name};
+}
+
+/* Whether the value is only fetched when a filter needs it. */
+static inline bool sf_field_is_pending(const struct sf_field *field) {
+    return field->source != SF_SOURCE_ATTRIBUTE && field->source != SF_SOURCE_PROPERTY;
+}
+
+/* Parts of the payload, as bits. If one cannot be read, it is unknown whether its fields are there: IS NULL is unknown
+ * too. */
+enum sf_part {
+    SF_PART_ALL = 1,      /* $payload */
+    SF_PART_MEMBERS = 2,  /* paths that begin with a name */
+    SF_PART_ELEMENTS = 4, /* paths that begin with an index */
+};
+
+/* The part that a field is in, perhaps through a function. 0: it is not in the payload. */
+static inline unsigned sf_field_part(const struct sf_field *field) {
+    const struct sf_field *read =
+        field->source == SF_SOURCE_FUNCTION && field->argument != NULL ? field->argument : field;
+    return read->source != SF_SOURCE_PAYLOAD && read->source != SF_SOURCE_ELEMENTS ? 0
+           : read->name.data[0] == '$'                                             ? SF_PART_ALL
+           : read->name.data[0] == '[' ? SF_PART_ELEMENTS
+                                       : SF_PART_MEMBERS;
+}
+
+/* Whether the value depends on the payload. */
+static inline bool sf_field_reads_payload(const struct sf_field *field) {
+    return sf_field_part(field) != 0;
+}
+
+/* Whether the field is inside the payload. Only there values can be numbers; all others are texts. */
+static inline bool sf_field_is_path(const struct sf_field *field) {
+    return field->source == SF_SOURCE_ELEMENTS ||
+           (field->source == SF_SOURCE_PAYLOAD && field->name.data[0] != '$');
+}
+
+/* ---- slots ----------------------------------------------------------------------------------------------------- */
+
+/* The fields that living filters read. Attributes always have the first slots. The slots of other fields are counted
+ * by reference and used again when no filter reads the field any more. */
+struct sf_fields {
+    /* The slot is SF_N_ATTRIBUTES + the id. Each name is in the scope of its source. The number of a path is its
+     * number in `paths`; that of a function or of elements is the slot of the argument. */
+    struct sf_intern names;
+    struct sf_paths paths;
+    uint32_t payload_slot; /* of $payload; 0: no filter reads it */
+    uint32_t n_functions;
+    uint32_t n_lists; /* fields with [*] */
+};
+
+void sf_fields_init(struct sf_fields *fields, const uint64_t key[2]);
+void sf_fields_deinit(struct sf_fields *fields);
+
+/* The slot of a field. SF_NO_SLOT: no filter reads it. */
+uint32_t sf_fields_find(const struct sf_fields *fields, const struct sf_field *field);
+
+/* The same for a User Property. */
+static inline uint32_t sf_fields_find_property(const struct sf_fields *fields,
+                                               struct sf_text name) {
+    uint32_t id = sf_intern_find_in(&fields->names, SF_SOURCE_PROPERTY, name);
+    return id == SF_NO_ID ? SF_NO_SLOT : id + SF_N_ATTRIBUTES;
+}
+
+/* Get a reference to the slot of a field. For a function, you first need a reference to its argument, and keep it as
+ * long. SF_OK or SF_E_NOMEM. */
+SF_MUST_CHECK enum sf_status sf_fields_acquire(struct sf_fields *fields,
+                                               const struct sf_field *field, uint32_t *slot_out);
+
+/* Give a reference back. Returns true if it was the last one: then the field has no slot any more. */
+bool sf_fields_release(struct sf_fields *fields, uint32_t slot);
+
+/* The field that has this slot. Its name lives as long as the slot has a reference. */
+struct sf_field sf_fields_at(const struct sf_fields *fields, uint32_t slot);
+
+/* All slots are below this number, also those of new fields until the table grows. */
+static inline uint32_t sf_fields_n_slots(const struct sf_fields *fields) {
+    return SF_N_ATTRIBUTES + fields->names.n_entries;
+}
+
+/* Whether any living filter reads the payload. */
+static inline bool sf_fields_have_payload(const struct sf_fields *fields) {
+    return fields->payload_slot != 0 || fields->paths.steps.n_living > 0;
+}
+
+static inline enum sf_source sf_fields_source(const struct sf_fields *fields, uint32_t slot) {
+    return slot < SF_N_ATTRIBUTES
+               ? SF_SOURCE_ATTRIBUTE
+               : (enum sf_source)sf_intern_at(&fields->names, slot - SF_N_ATTRIBUTES)->scope;
+}
+
+/* The number in `paths` of a path that has this slot. */
+static inline uint32_t sf_fields_path(const struct sf_fields *fields, uint32_t slot) {
+    return sf_intern_at(&fields->names, slot - SF_N_ATTRIBUTES)->number;
+}
+
+/* The slot of the field on which a function, or a path with [*], depends. */
+static inline uint32_t sf_fields_argument(const struct sf_fields *fields, uint32_t slot) {
+    return sf_intern_at(&fields->names, slot - SF_N_ATTRIBUTES)->number;
+}
+
+#endif

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The functions of SQL, in one table. A new one with a number as its value is a row and the function that it names. */
+#ifndef SUBFILTER_FUNCTION_H
+#define SUBFILTER_FUNCTION_H
+
+#include "filter/base/text.h"
+#include "filter/base/value.h"
+
+/* A function of the text of one field. */
+struct sf_function {
+    const char *word; /* in capitals */
+    /* Its value is this number; of the kind SF_NUMBER_NONE if there is no result. NULL: its value is the text itself in
+     * other letters. */
+    struct sf_number (*number_of)(struct sf_text text);
+    enum sf_value_state letters; /* SF_VALUE_LOWER or SF_VALUE_UPPER */
+};
+
+/* The function with which `name` begins, in any letter case. NULL: there is none. */
+const struct sf_function *sf_function_find(struct sf_text name);
+
+#endif

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "filter/model/operator.h"
+
+#include "filter/base/like.h"
+
+/* clang-format off */
+const struct sf_operator sf_operators[] = {
+    {"OR",         SF_LEVEL_OR,       SF_NODE_OR},
+    {"AND",        SF_LEVEL_AND,      SF_NODE_AND},
+    {"NOT",        SF_LEVEL_NOT,      SF_NODE_NOT},
+    {"IS",         SF_LEVEL_EQUALITY, SF_NODE_IS_NULL},
+    {"=",          SF_LEVEL_EQUALITY, SF_NODE_COMPARE, .relation = SF_EQUAL},
+    {"<>",         SF_LEVEL_EQUALITY, SF_NODE_COMPARE, .relation = SF_LESS | SF_GREATER},
+    {"!=",         SF_LEVEL_EQUALITY, SF_NODE_COMPARE, .relation = SF_LESS | SF_GREATER},
+    {"<",          SF_LEVEL_RELATION, SF_NODE_COMPARE, .relation = SF_LESS},
+    {"<=",         SF_LEVEL_RELATION, SF_NODE_COMPARE, .relation = SF_LESS | SF_EQUAL},
+    {">",          SF_LEVEL_RELATION, SF_NODE_COMPARE, .relation = SF_GREATER},
+    {">=",         SF_LEVEL_RELATION, SF_NODE_COMPARE, .relation = SF_GREATER | SF_EQUAL},
+    {"BETWEEN",    SF_LEVEL_RELATION, SF_NODE_BETWEEN},
+    {"IN",         SF_LEVEL_RELATION, SF_NODE_IN},
+    {"LIKE",       SF_LEVEL_RELATION, SF_NODE_LIKE, .test = sf_like, .is_search = true},
+    {"CONTAINS",   SF_LEVEL_RELATION, SF_NODE_TEXT, .test = sf_contains, .is_search = true},
+    {"STARTSWITH", SF_LEVEL_RELATION, SF_NODE_TEXT, .test = sf_starts_with},
+    {"ENDSWITH",   SF_LEVEL_RELATION, SF_NODE_TEXT, .test = sf_ends_with},
+    {"+",          SF_LEVEL_SUM,      SF_NODE_ARITHMETIC, .calculate = sf_number_add},
+    {"-",          SF_LEVEL_SUM,      SF_NODE_ARITHMETIC, .calculate = sf_number_subtract},
+    {"*",          SF_LEVEL_PRODUCT,  SF_NODE_ARITHMETIC, .calculate = sf_number_multiply},
+    {"/",          SF_LEVEL_PRODUCT,  SF_NODE_ARITHMETIC, .calculate = sf_number_divide},
+};
+/* clang-format on */
+
+const unsigned sf_n_operators = sizeof sf_operators / sizeof sf_operators[0];
+
+const struct sf_operator *sf_operator_find(struct sf_text word) {
+    for (size_t i = 0; i < sf_n_operators; i++) {
+        if (sf_text_is_word(word, sf_operators[i].word)) {
+            return &sf_operators[i];
+        }
+    }
+    return NULL;
+}
+
+const char *sf_relation_name(enum sf_relation relation) {
+    for (size_t i = 0; i < sf_n_operators; i++) {
+        if (sf_operators[i].type == SF_NODE_COMPARE && sf_operators[i].relation == relation) {
+            return sf_operators[i].word;
+        }
+    }
+    return "?";
+}
+
+enum sf_level sf_node_level(const struct sf_node *node) {
+    return node->op == NULL || node->type == SF_NODE_SIGN ? SF_LEVEL_OPERAND : node->op->level;
+}

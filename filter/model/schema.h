@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * A schema: the fields that living filters read, and the texts of the filters themselves. */
+#ifndef SUBFILTER_SCHEMA_H
+#define SUBFILTER_SCHEMA_H
+
+#include "filter/model/field.h"
+#include "filter/subfilter.h"
+
+struct sf_schema {
+    struct sf_fields fields;
+    size_t max_payload_bytes;
+    struct sf_intern filters; /* by key, see filter.c */
+    uint64_t generation;
+};
+
+/* The longest text that LOWER, UPPER and LENGTH can take: any property, and any payload that filters can read. */
+static inline size_t sf_max_folded_bytes(const struct sf_schema *schema) {
+    return schema->max_payload_bytes > UINT16_MAX ? schema->max_payload_bytes : UINT16_MAX;
+}
+
+#endif

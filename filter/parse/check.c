@@ -1,0 +1,300 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Checks which operands can be combined (LANGUAGE, operands), and calculates constant numbers. */
+#include "filter/base/error.h"
+#include "filter/model/operator.h"
+#include "filter/parse/parse.h"
+
+static const char *kind_name(enum sf_kind kind) {
+    static const char *const names[] = {
+        [SF_KIND_NAME] = "a name",     [SF_KIND_STRING] = "a string",
+        [SF_KIND_NUMBER] = "a number", [SF_KIND_CONDITION] = "a condition",
+        [SF_KIND_NULL] = "NULL",
+    };
+    return names[kind];
+}
+
+struct checker {
+    struct sf_parse *parse;
+    struct sf_text text; /* the text in which nodes have their positions */
+};
+
+/* The operand as it was written, for error texts. */
+static const char *quote(const struct checker *checker, const struct sf_node *node,
+                         struct sf_quoted *quoted) {
+    return sf_quote(quoted, (struct sf_text){checker->text.data + node->start, node->bytes});
+}
+
+static void refuse(struct checker *checker, const struct sf_node *operand, const char *word,
+                   const char *rule) {
+    struct sf_quoted quoted;
+    if (sf_node_kind(operand) == SF_KIND_NULL) {
+        sf_parse_refuse(
+            checker->parse, SF_E_KIND, operand->start, operand->bytes,
+            "%s does not take NULL; IS NULL and IS NOT NULL ask whether a value is missing", word);
+        return;
+    }
+    sf_parse_refuse(checker->parse, SF_E_KIND, operand->start, operand->bytes, "%s is %s; %s %s",
+                    quote(checker, operand, &quoted), kind_name(sf_node_kind(operand)), word, rule);
+}
+
+/* ---- elements of lists ----------------------------------------------------------------------------------------- */
+
+/* The first field with [*] that `node` reads. NULL: there is none. */
+static const struct sf_node *find_elements(const struct sf_node *node) {
+    const struct sf_node *found = sf_node_has_elements(node) ? node : NULL;
+    for (const struct sf_node *child = node->first; child != NULL && found == NULL;
+         child = child->next) {
+        found = find_elements(child);
+    }
+    return found;
+}
+
+/* With two lists in one comparison, nobody could say which elements belong together. */
+static void check_elements(struct checker *checker, const struct sf_node *node) {
+    const struct sf_node *elements = sf_node_elements(node);
+    for (const struct sf_node *child = node->first; elements != NULL && child != NULL;
+         child = child->next) {
+        const struct sf_node *other = child == elements ? NULL : find_elements(child);
+        if (other != NULL) {
+            sf_parse_refuse(checker->parse, SF_E_KIND, other->start, other->bytes,
+                            "a comparison can have one [*] only");
+            return;
+        }
+    }
+}
+
+/* ---- rules ----------------------------------------------------------------------------------------------------- */
+
+static bool is_numeric(const struct sf_node *node) {
+    enum sf_kind kind = sf_node_kind(node);
+    return kind == SF_KIND_NAME || kind == SF_KIND_NUMBER;
+}
+
+static void check_numeric(struct checker *checker, const struct sf_node *operand, const char *word,
+                          const char *rule) {
+    if (!is_numeric(operand)) {
+        refuse(checker, operand, word, rule);
+    }
+}
+
+static void check_condition(struct checker *checker, const struct sf_node *operand,
+                            const char *word, const char *rule) {
+    enum sf_kind kind = sf_node_kind(operand);
+    if (kind == SF_KIND_NUMBER || kind == SF_KIND_STRING) {
+        refuse(checker, operand, word, rule);
+    }
+}
+
+/* People write .unit = "C" or .unit = C when they mean .unit = 'C'. */
+static void check_not_meant_as_string(struct checker *checker, const struct sf_node *path,
+                                      const struct sf_node *property, const char *word) {
+    struct sf_quoted path_text;
+    struct sf_quoted property_text;
+    struct sf_quoted name;
+    if (path->type == SF_NODE_FIELD && sf_node_kind(path) == SF_KIND_NAME &&
+        sf_field_reads_payload(&path->field) && property->type == SF_NODE_FIELD &&
+        property->field.source == SF_SOURCE_PROPERTY) {
+        sf_parse_refuse(checker->parse, SF_E_KIND, property->start, property->bytes,
+                        "%s is the name of a User Property; a text is written %s %s '%s'",
+                        quote(checker, property, &property_text), quote(checker, path, &path_text),
+                        word, sf_quote(&name, property->field.name));
+    }
+}
+
+static void check_equality(struct checker *checker, const struct sf_node *node) {
+    const struct sf_node *left = node->first;
+    const struct sf_node *right = left->next;
+    enum sf_kind left_kind = sf_node_kind(left);
+    enum sf_kind right_kind = sf_node_kind(right);
+    const char *word = sf_relation_name(node->relation);
+    if (left_kind == SF_KIND_NULL && right_kind == SF_KIND_NULL) {
+        refuse(checker, left, word, "");
+    } else if (left_kind == SF_KIND_NULL || right_kind == SF_KIND_NULL) {
+        const struct sf_node *null = left_kind == SF_KIND_NULL ? left : right;
+        struct sf_quoted other;
+        sf_parse_refuse(checker->parse, SF_E_KIND, null->start, null->bytes,
+                        "%s does not take NULL; write %s %s", word,
+                        quote(checker, null == left ? right : left, &other),
+                        node->relation == SF_EQUAL ? "IS NULL" : "IS NOT NULL");
+    } else if (left_kind != right_kind && left_kind != SF_KIND_NAME && right_kind != SF_KIND_NAME) {
+        struct sf_quoted left_text;
+        struct sf_quoted right_text;
+        sf_parse_refuse(checker->parse, SF_E_KIND, right->start, right->bytes,
+                        "%s is %s and %s is %s; %s cannot compare them",
+                        quote(checker, left, &left_text), kind_name(left_kind),
+                        quote(checker, right, &right_text), kind_name(right_kind), word);
+    }
+    check_not_meant_as_string(checker, left, right, word);
+    check_not_meant_as_string(checker, right, left, word);
+}
+
+static void check_comparison(struct checker *checker, const struct sf_node *node) {
+    if (sf_relation_is_equality(node->relation)) {
+        check_equality(checker, node);
+        return;
+    }
+    for (const struct sf_node *operand = node->first; operand != NULL; operand = operand->next) {
+        check_numeric(checker, operand, sf_relation_name(node->relation), "compares numbers only");
+    }
+}
+
+static void check_between(struct checker *checker, const struct sf_node *node) {
+    for (const struct sf_node *operand = node->first; operand != NULL; operand = operand->next) {
+        check_numeric(checker, operand, "BETWEEN", "compares numbers only");
+    }
+    const struct sf_node *low = node->first->next;
+    const struct sf_node *high = low->next;
+    if (low->is_constant && high->is_constant && low->number.kind != SF_NUMBER_NONE &&
+        high->number.kind != SF_NUMBER_NONE &&
+        sf_number_compare(low->number, high->number) == SF_GREATER) {
+        struct sf_quoted low_text;
+        struct sf_quoted high_text;
+        sf_parse_refuse(checker->parse, SF_E_BOUNDS, low->start,
+                        high->start + high->bytes - low->start,
+                        "no number is between %s and %s; the lower bound comes first",
+                        quote(checker, low, &low_text), quote(checker, high, &high_text));
+    }
+}
+
+static void check_in(struct checker *checker, const struct sf_node *node) {
+    const struct sf_node *left = node->first;
+    bool is_number_attribute = left->type == SF_NODE_FIELD && sf_node_kind(left) == SF_KIND_NUMBER;
+    if (sf_node_kind(left) != SF_KIND_NAME && !is_number_attribute) {
+        refuse(checker, left, "IN", "takes a name, $qos or $payload_bytes on its left side");
+        return;
+    }
+    for (const struct sf_node *literal = left->next; literal != NULL; literal = literal->next) {
+        if (is_number_attribute && literal->type == SF_NODE_STRING) {
+            struct sf_quoted quoted;
+            sf_parse_refuse(checker->parse, SF_E_KIND, literal->start, literal->bytes,
+                            "%s is a string; %s is a number, which IN compares with numbers only",
+                            quote(checker, literal, &quoted), left->field.name.data);
+            return;
+        }
+    }
+}
+
+static void check_text_operator(struct checker *checker, const struct sf_node *node) {
+    enum sf_kind kind = sf_node_kind(node->first);
+    if (kind != SF_KIND_NAME && kind != SF_KIND_STRING) {
+        refuse(checker, node->first, node->op->word, "takes a name or a string");
+    }
+}
+
+/* ---- searches -------------------------------------------------------------------------------------------------- */
+
+/* Whether a node may have to search a long text, even if the filter is decided early. */
+static bool is_search(const struct sf_node *node) {
+    switch (node->type) {
+    case SF_NODE_FIELD:
+        return node->field.source == SF_SOURCE_FUNCTION;
+    case SF_NODE_LIKE:
+    case SF_NODE_TEXT:
+        return node->op->is_search;
+    case SF_NODE_COMPARE:
+        return sf_relation_is_equality(node->relation) &&
+               sf_node_kind(node->first) == SF_KIND_NAME &&
+               sf_node_kind(node->first->next) == SF_KIND_NAME;
+    case SF_NODE_STRING:
+    case SF_NODE_NUMBER:
+    case SF_NODE_TRUTH:
+    case SF_NODE_NULL:
+    case SF_NODE_OR:
+    case SF_NODE_AND:
+    case SF_NODE_NOT:
+    case SF_NODE_IS_NULL:
+    case SF_NODE_BETWEEN:
+    case SF_NODE_IN:
+    case SF_NODE_SIGN:
+    case SF_NODE_ARITHMETIC:
+        break;
+    }
+    return false;
+}
+
+/* ---- constants ------------------------------------------------------------------------------------------------- */
+
+static void check_arithmetic(struct checker *checker, struct sf_node *node) {
+    const struct sf_node *left = node->first;
+    for (const struct sf_node *operand = left; operand != NULL; operand = operand->next) {
+        check_numeric(checker, operand, node->op->word, "computes with numbers only");
+        if (sf_node_has_elements(operand)) {
+            sf_parse_refuse(checker->parse, SF_E_KIND, operand->start, operand->bytes,
+                            "%s computes with one number, and [*] stands for several",
+                            node->op->word);
+        }
+    }
+    if (node->type == SF_NODE_SIGN) {
+        node->is_constant = left->is_constant;
+        node->number = node->negated ? sf_number_negate(left->number) : left->number;
+    } else {
+        node->is_constant = left->is_constant && left->next->is_constant;
+        if (node->is_constant) {
+            node->number = node->op->calculate(left->number, left->next->number);
+        }
+    }
+}
+
+/* ---- the walk -------------------------------------------------------------------------------------------------- */
+
+static void check_node(struct checker *checker, struct sf_node *node) {
+    switch (node->type) {
+    case SF_NODE_NUMBER:
+        node->is_constant = true;
+        break;
+    case SF_NODE_COMPARE:
+        check_comparison(checker, node);
+        break;
+    case SF_NODE_BETWEEN:
+        check_between(checker, node);
+        break;
+    case SF_NODE_IN:
+        check_in(checker, node);
+        break;
+    case SF_NODE_LIKE:
+    case SF_NODE_TEXT:
+        check_text_operator(checker, node);
+        break;
+    case SF_NODE_SIGN:
+    case SF_NODE_ARITHMETIC:
+        check_arithmetic(checker, node);
+        break;
+    case SF_NODE_FIELD:
+    case SF_NODE_STRING:
+    case SF_NODE_TRUTH:
+    case SF_NODE_NULL:
+    case SF_NODE_OR:
+    case SF_NODE_AND:
+    case SF_NODE_NOT:
+    case SF_NODE_IS_NULL:
+        break;
+    }
+}
+
+/* In the order of the text, so that the first mistake is reported. */
+static void walk(struct checker *checker, struct sf_node *node) {
+    bool joins = node->type == SF_NODE_OR || node->type == SF_NODE_AND || node->type == SF_NODE_NOT;
+    for (struct sf_node *child = node->first; child != NULL; child = child->next) {
+        walk(checker, child);
+        if (joins) {
+            check_condition(checker, child, node->op->word, "takes conditions only");
+        }
+    }
+    if (checker->parse->status == SF_OK) {
+        check_node(checker, node);
+        check_elements(checker, node);
+        if (is_search(node)) {
+            (void)sf_parse_count_search(checker->parse, node->start, node->bytes);
+        }
+    }
+}
+
+enum sf_status sf_check(struct sf_parse *parse, struct sf_node *root) {
+    struct checker checker = {.parse = parse, .text = parse->decoded};
+    walk(&checker, root);
+    if (parse->status == SF_OK) {
+        check_condition(&checker, root, "the expression", "must be a condition");
+    }
+    return parse->status;
+}

@@ -1,0 +1,547 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The lexer of SQL (LANGUAGE, text). */
+#include "filter/parse/lexer.h"
+
+#include "filter/base/error.h"
+#include "filter/base/escape.h"
+#include "filter/base/name.h"
+#include "filter/base/utf8.h"
+#include "filter/base/visible.h"
+#include "filter/model/operator.h"
+
+static char char_at(const struct sf_lexer *lexer, size_t at) {
+    return at < lexer->text.bytes ? lexer->text.data[at] : '\0';
+}
+
+static struct sf_text slice(const struct sf_lexer *lexer, size_t start, size_t end) {
+    return (struct sf_text){lexer->text.data + start, end - start};
+}
+
+/* ---- keywords -------------------------------------------------------------------------------------------------- */
+
+/* Names like these need quotes. The list never grows: a new operator word is still a name where an operand is expected,
+ * so existing filters that read a property of that name stay valid, and keep their canonical text. */
+static const struct {
+    const char *word;
+    enum sf_token_type type;
+} keywords[] = {
+    {"TRUE", SF_TOKEN_TRUE},           {"FALSE", SF_TOKEN_FALSE},
+    {"NULL", SF_TOKEN_NULL},           {"ESCAPE", SF_TOKEN_ESCAPE},
+    {"AND", SF_TOKEN_OPERATOR},        {"OR", SF_TOKEN_OPERATOR},
+    {"NOT", SF_TOKEN_OPERATOR},        {"IS", SF_TOKEN_OPERATOR},
+    {"IN", SF_TOKEN_OPERATOR},         {"BETWEEN", SF_TOKEN_OPERATOR},
+    {"LIKE", SF_TOKEN_OPERATOR},       {"CONTAINS", SF_TOKEN_OPERATOR},
+    {"STARTSWITH", SF_TOKEN_OPERATOR}, {"ENDSWITH", SF_TOKEN_OPERATOR},
+};
+
+/* SF_TOKEN_FIELD: `word` is not a keyword. */
+static enum sf_token_type keyword(struct sf_text word) {
+    for (size_t i = 0; i < sizeof keywords / sizeof keywords[0]; i++) {
+        if (sf_text_is_word(word, keywords[i].word)) {
+            return keywords[i].type;
+        }
+    }
+    return SF_TOKEN_FIELD;
+}
+
+static bool is_keyword(struct sf_text word) {
+    return keyword(word) != SF_TOKEN_FIELD;
+}
+
+void sf_token_expect_operand(struct sf_token *token) {
+    if (token->is_name) {
+        token->type = SF_TOKEN_FIELD;
+    }
+}
+
+/* People write NOT.on when they mean NOT .on. Returns the length of the keyword; 0: the name does not begin with
+ * one. */
+static size_t joined_keyword(struct sf_text name) {
+    static const char *const words[] = {"NOT", "AND", "OR", "BETWEEN"};
+    const char *dot = name.bytes == 0 ? NULL : memchr(name.data, '.', name.bytes);
+    struct sf_text word = {name.data, dot == NULL ? 0 : (size_t)(dot - name.data)};
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (sf_text_is_word(word, words[i])) {
+            return word.bytes;
+        }
+    }
+    return 0;
+}
+
+bool sf_lexer_is_plain_name(struct sf_text name) {
+    size_t symbol = 0;
+    return name.bytes > 0 && sf_is_name_start(name.data[0]) &&
+           sf_name_end(name, 0, &symbol) == name.bytes && symbol == name.bytes &&
+           !is_keyword(name) && joined_keyword(name) == 0;
+}
+
+bool sf_lexer_has_keyword(struct sf_text text) {
+    for (size_t start = 0, at = 0; at <= text.bytes; at++) {
+        if (at == text.bytes || sf_is_space(text.data[at])) {
+            if (is_keyword((struct sf_text){text.data + start, at - start})) {
+                return true;
+            }
+            start = at + 1;
+        }
+    }
+    return false;
+}
+
+/* ---- white space ----------------------------------------------------------------------------------------------- */
+
+/* Skip a comment. */
+static bool skip_comment(struct sf_lexer *lexer) {
+    size_t start = lexer->position;
+    bool is_block = char_at(lexer, start) == '/';
+    for (size_t at = start + 2; at < lexer->text.bytes; at++) {
+        char c = lexer->text.data[at];
+        if (is_block ? c == '*' && char_at(lexer, at + 1) == '/' : c == '\n' || c == '\r') {
+            lexer->position = at + (is_block ? 2 : 1);
+            return true;
+        }
+    }
+    sf_parse_refuse(lexer->parse, SF_E_UNCLOSED, start, 2,
+                    is_block ? "this comment has no */"
+                             : "this comment has no end of line; for a double minus write - -");
+    return false;
+}
+
+static bool skip_space(struct sf_lexer *lexer) {
+    for (;;) {
+        char c = char_at(lexer, lexer->position);
+        char next = char_at(lexer, lexer->position + 1);
+        if (sf_is_space(c)) {
+            lexer->position++;
+        } else if ((c == '/' && next == '*') || (c == '-' && next == '-')) {
+            if (!skip_comment(lexer)) {
+                return false;
+            }
+        } else {
+            return true;
+        }
+    }
+}
+
+/* ---- tokens ---------------------------------------------------------------------------------------------------- */
+
+static bool finish(struct sf_lexer *lexer, struct sf_token *token, enum sf_token_type type,
+                   size_t bytes) {
+    token->type = type;
+    token->bytes = bytes;
+    lexer->position = token->start + bytes;
+    return true;
+}
+
+/* Remember an unquoted name, because a - directly after it is ambiguous. */
+static void note_name(struct sf_lexer *lexer, size_t start, size_t end, size_t path_start) {
+    lexer->name_start = start;
+    lexer->name_end = end;
+    lexer->path_start = path_start;
+}
+
+/* Refuse a character that needs quotes. */
+static bool refuse_symbol(struct sf_lexer *lexer, size_t symbol) {
+    uint32_t code = 0;
+    size_t bytes = sf_utf8_next(lexer->text.data + symbol, lexer->text.bytes - symbol, &code);
+    bool is_quote = code >= 0x2018 && code <= 0x201F;
+    struct sf_quoted quoted;
+    sf_parse_refuse(lexer->parse, SF_E_NAME, symbol, bytes,
+                    is_quote ? "%s is not a quote in SQL; a string is written 'x'"
+                    : sf_is_visible(code)
+                        ? "\"%s\" is not an operator; a name that contains it needs double quotes"
+                        : "%s cannot be seen; write a blank, or put the name in double quotes",
+                    sf_quote(&quoted, slice(lexer, symbol, symbol + bytes)));
+    return false;
+}
+
+static bool read_name(struct sf_lexer *lexer, struct sf_token *token) {
+    size_t symbol = 0;
+    size_t end = sf_name_end(lexer->text, token->start, &symbol);
+    token->text = slice(lexer, token->start, end);
+    if (symbol < end) {
+        return refuse_symbol(lexer, symbol);
+    }
+    size_t keyword_bytes = joined_keyword(token->text);
+    if (keyword_bytes > 0) {
+        struct sf_quoted word;
+        struct sf_quoted path;
+        sf_parse_refuse(lexer->parse, SF_E_NAME, token->start, end - token->start,
+                        "a blank is missing: %s %s",
+                        sf_quote(&word, slice(lexer, token->start, token->start + keyword_bytes)),
+                        sf_quote(&path, slice(lexer, token->start + keyword_bytes, end)));
+        return false;
+    }
+    enum sf_token_type type = keyword(token->text);
+    token->op = sf_operator_find(token->text);
+    if (type == SF_TOKEN_FIELD) {
+        token->is_name = true;
+        token->field = sf_field_of_property(token->text);
+        note_name(lexer, token->start, end, token->start);
+    }
+    return finish(lexer, token, token->op != NULL ? SF_TOKEN_OPERATOR : type, end - token->start);
+}
+
+/* Copy a text without its doubled quotes. */
+static bool copy_undoubled(struct sf_lexer *lexer, struct sf_token *token, char quote) {
+    char *copy = sf_parse_alloc(lexer->parse, token->text.bytes);
+    if (copy == NULL) {
+        return false;
+    }
+    size_t n = 0;
+    for (size_t i = 0; i < token->text.bytes; i++) {
+        copy[n++] = token->text.data[i];
+        i += token->text.data[i] == quote ? 1 : 0;
+    }
+    token->text = (struct sf_text){copy, n};
+    return true;
+}
+
+/* Read a string or a quoted name. */
+static bool read_quoted(struct sf_lexer *lexer, struct sf_token *token) {
+    char quote = lexer->text.data[token->start];
+    bool is_string = quote == '\'';
+    bool has_doubled = false;
+    size_t at = token->start + 1;
+    for (; char_at(lexer, at) != quote || char_at(lexer, at + 1) == quote; at++) {
+        if (at >= lexer->text.bytes) {
+            sf_parse_refuse(lexer->parse, SF_E_UNCLOSED, token->start, 1,
+                            is_string ? "this string has no closing '"
+                                      : "this name has no closing \"");
+            return false;
+        }
+        if (lexer->text.data[at] == quote) {
+            has_doubled = true;
+            at++;
+        }
+    }
+    token->text = slice(lexer, token->start + 1, at);
+    if (token->text.bytes == 0 && !is_string) {
+        sf_parse_refuse(lexer->parse, SF_E_NAME, token->start, 2,
+                        "a name cannot be empty; the empty string is ''");
+        return false;
+    }
+    if (has_doubled && !copy_undoubled(lexer, token, quote)) {
+        return false;
+    }
+    token->field = sf_field_of_property(token->text);
+    return finish(lexer, token, is_string ? SF_TOKEN_STRING : SF_TOKEN_FIELD,
+                  at + 1 - token->start);
+}
+
+/* ---- the payload ----------------------------------------------------------------------------------------------- */
+
+static size_t refuse_step(struct sf_lexer *lexer, size_t start, size_t end, const char *what) {
+    sf_parse_refuse(lexer->parse, SF_E_NAME, start, end - start, "%s", what);
+    return 0;
+}
+
+/* Read the name after a dot. Returns its end; 0: refused. */
+static size_t read_member(struct sf_lexer *lexer, size_t path_start, size_t at,
+                          struct sf_buffer *path) {
+    if (char_at(lexer, at) == '"') {
+        struct sf_token name = {.start = at};
+        if (!read_quoted(lexer, &name)) {
+            return 0;
+        }
+        sf_path_add_name(path, name.text);
+        return at + name.bytes;
+    }
+    size_t end = at;
+    while (end < lexer->text.bytes && sf_is_name_part(lexer->text.data[end]) &&
+           lexer->text.data[end] != '.') {
+        end++;
+    }
+    size_t symbol = 0;
+    struct sf_text name = slice(lexer, at, end);
+    if (sf_name_end(name, 0, &symbol) != symbol) {
+        refuse_symbol(lexer, at + symbol);
+        return 0;
+    }
+    if (name.bytes == 0) {
+        return refuse_step(lexer, path_start, at,
+                           "a name is missing after the dot; one with other characters than "
+                           "letters, digits, _ and $ needs double quotes");
+    }
+    note_name(lexer, at, end, path_start);
+    sf_path_add_name(path, name);
+    return end;
+}
+
+/* Read the index after a [. Returns the end of the ]; 0: refused. */
+static size_t read_index(struct sf_lexer *lexer, size_t at, struct sf_buffer *path) {
+    size_t end = at;
+    while (sf_is_digit(char_at(lexer, end)) || (end == at && char_at(lexer, end) == '*')) {
+        end++;
+    }
+    if (char_at(lexer, end) != ']' || !sf_path_add_index(path, slice(lexer, at, end))) {
+        return refuse_step(lexer, at - 1, end, SF_PATH_INDEX_RULE);
+    }
+    return end + 1;
+}
+
+/* Read the steps of a path from `at` on. Without steps it is the whole payload. */
+static bool read_path(struct sf_lexer *lexer, struct sf_token *token, size_t at) {
+    struct sf_buffer path = {.arena = lexer->parse->arena};
+    size_t n_steps = 0;
+    for (char c = char_at(lexer, at); c == '.' || c == '['; c = char_at(lexer, at)) {
+        at = c == '.' ? read_member(lexer, token->start, at + 1, &path)
+                      : read_index(lexer, at + 1, &path);
+        if (at == 0) {
+            return false;
+        }
+        n_steps++;
+    }
+    if (!sf_parse_path(lexer->parse, token->start, at - token->start, &path, n_steps,
+                       &token->field)) {
+        return false;
+    }
+    token->text = slice(lexer, token->start, at);
+    return finish(lexer, token, SF_TOKEN_FIELD, at - token->start);
+}
+
+/* Read what begins with a $. */
+static bool read_attribute(struct sf_lexer *lexer, struct sf_token *token) {
+    size_t symbol = 0;
+    size_t end = sf_name_end(lexer->text, token->start, &symbol);
+    token->text = slice(lexer, token->start, end);
+    size_t payload_end = token->start + sizeof SF_PAYLOAD - 1;
+    if (sf_text_starts_with(token->text, SF_PAYLOAD) &&
+        (end == payload_end || lexer->text.data[payload_end] == '.')) {
+        note_name(lexer, token->start, payload_end, token->start);
+        return read_path(lexer, token, payload_end);
+    }
+    if (!sf_field_find_attribute(token->text, lexer->parse->has_client, &token->field)) {
+        sf_parse_refuse_attribute(lexer->parse, token->start, token->text,
+                                  "a property of that name needs double quotes");
+        return false;
+    }
+    return finish(lexer, token, SF_TOKEN_FIELD, end - token->start);
+}
+
+/* ---- numbers and operators ------------------------------------------------------------------------------------- */
+
+/* Refuse a number that is followed by something without a blank. The whole word is shown. */
+static bool refuse_run_on(struct sf_lexer *lexer, const struct sf_token *token, size_t at) {
+    while (at < lexer->text.bytes && sf_is_name_part(lexer->text.data[at])) {
+        at++;
+    }
+    struct sf_quoted quoted;
+    sf_parse_refuse(lexer->parse, SF_E_NUMBER, token->start, at - token->start,
+                    "%s is not a number; if a number ends before it, put a blank there",
+                    sf_quote(&quoted, slice(lexer, token->start, at)));
+    return false;
+}
+
+static bool read_number(struct sf_lexer *lexer, struct sf_token *token) {
+    bool is_integer = false;
+    size_t start = token->start;
+    size_t end = start + sf_number_scan(slice(lexer, start, lexer->text.bytes), &is_integer);
+    token->number = sf_number_parse(slice(lexer, start, end));
+    if (is_integer && sf_to_lower(char_at(lexer, end)) == 'l') {
+        end++;
+    }
+    if (end < lexer->text.bytes && sf_is_name_part(lexer->text.data[end])) {
+        return refuse_run_on(lexer, token, end);
+    }
+    token->text = slice(lexer, start, end);
+    bool is_too_large = is_integer && token->number.kind != SF_NUMBER_INTEGER;
+    token->is_smallest = is_too_large && token->number.kind == SF_NUMBER_DIGITS;
+    if (token->is_smallest) {
+        size_t digits = 0;
+        while (lexer->text.data[start + digits] == '0') {
+            digits++;
+        }
+        token->is_smallest =
+            strncmp(lexer->text.data + start + digits, "9223372036854775808", 19) == 0 &&
+            !sf_is_digit(char_at(lexer, start + digits + 19));
+    }
+    if (token->number.kind == SF_NUMBER_NONE || (is_too_large && !token->is_smallest)) {
+        struct sf_quoted quoted;
+        sf_parse_refuse(lexer->parse, SF_E_NUMBER, start, end - start,
+                        is_too_large ? "%s is out of range; as a text, write it in single quotes"
+                                     : "%s is out of range",
+                        sf_quote(&quoted, token->text));
+        return false;
+    }
+    return finish(lexer, token, SF_TOKEN_NUMBER, end - start);
+}
+
+/* The end of the name that was probably meant, with every - and : in it. In a path it ends at a dot. */
+static size_t meant_end(const struct sf_lexer *lexer) {
+    bool is_path = lexer->path_start < lexer->name_start;
+    size_t at = lexer->name_end;
+    for (char c = char_at(lexer, at); sf_is_name_part(c) || c == '-' || c == ':';
+         c = char_at(lexer, at)) {
+        if ((is_path && c == '.') || at == lexer->text.bytes) {
+            break;
+        }
+        at++;
+    }
+    return at;
+}
+
+/* Is a-b the name "a-b" or a difference? Refuse it and show both, the difference if it is valid. */
+static bool refuse_ambiguous_minus(struct sf_lexer *lexer, const struct sf_token *token) {
+    size_t symbol = 0;
+    size_t end = meant_end(lexer);
+    struct sf_text right = slice(lexer, token->start + 1, end);
+    bool is_integer = false;
+    bool is_difference =
+        sf_name_end(lexer->text, token->start + 1, &symbol) == end &&
+        (sf_is_name_start(right.data[0]) || sf_number_scan(right, &is_integer) == right.bytes);
+    struct sf_quoted path;
+    struct sf_quoted name;
+    struct sf_quoted left;
+    struct sf_quoted word;
+    sf_quote(&path, slice(lexer, lexer->path_start, lexer->name_start));
+    sf_quote(&name, slice(lexer, lexer->name_start, end));
+    sf_quote(&left, slice(lexer, lexer->name_start, lexer->name_end));
+    sf_parse_refuse(lexer->parse, SF_E_NAME, lexer->path_start, end - lexer->path_start,
+                    is_difference ? "write %s\"%s\" for the name, %s%s - %s for the difference"
+                                  : "write %s\"%s\" for the name",
+                    path.text, name.text, path.text, left.text, sf_quote(&word, right));
+    return false;
+}
+
+/* People write switch:0 for the name "switch:0", and sql: before a rule. */
+static bool refuse_colon(struct sf_lexer *lexer, const struct sf_token *token) {
+    bool is_prefix = sf_text_is_word(slice(lexer, 0, token->start), "sql");
+    struct sf_quoted path;
+    struct sf_quoted name;
+    sf_parse_refuse(lexer->parse, SF_E_SYNTAX, token->start, 1,
+                    !is_prefix                 ? "write %s\"%s\" for the name"
+                    : lexer->parse->has_client ? "a rule is always SQL; write it without sql:"
+                                               : "sql: is only written once",
+                    sf_quote(&path, slice(lexer, lexer->path_start, lexer->name_start)),
+                    sf_quote(&name, slice(lexer, lexer->name_start, meant_end(lexer))));
+    return false;
+}
+
+static bool read_operator(struct sf_lexer *lexer, struct sf_token *token, size_t bytes) {
+    token->op = sf_operator_find(slice(lexer, token->start, token->start + bytes));
+    return finish(lexer, token, SF_TOKEN_OPERATOR, bytes);
+}
+
+static bool read_minus(struct sf_lexer *lexer, struct sf_token *token) {
+    char next = char_at(lexer, token->start + 1);
+    bool is_word = sf_is_name_start(next) || sf_is_digit(next);
+    if (is_word && lexer->name_end > 0 && lexer->name_end == token->start) {
+        return refuse_ambiguous_minus(lexer, token);
+    }
+    return read_operator(lexer, token, 1);
+}
+
+static bool refuse_character(struct sf_lexer *lexer, const struct sf_token *token) {
+    static const struct {
+        char c;
+        const char *text;
+    } hints[] = {
+        {'&', "; write AND"},
+        {'|', "; write OR"},
+        {'!', "; write NOT or <>"},
+        {'`', "; names are quoted with \""},
+        {';', "; an expression has no end mark"},
+        {'%', "; there is no operator for the remainder"},
+    };
+    char c = lexer->text.data[token->start];
+    if (c == ':' && lexer->name_end > 0 && lexer->name_end == token->start) {
+        return refuse_colon(lexer, token);
+    }
+    const char *hint = "";
+    for (size_t i = 0; i < sizeof hints / sizeof hints[0]; i++) {
+        hint = hints[i].c == c ? hints[i].text : hint;
+    }
+    struct sf_quoted quoted;
+    sf_parse_refuse(lexer->parse, SF_E_SYNTAX, token->start, 1, "unexpected character %s%s",
+                    sf_quote(&quoted, slice(lexer, token->start, token->start + 1)), hint);
+    return false;
+}
+
+/* Refuse ==, =< and =>. */
+static bool refuse_operator(struct sf_lexer *lexer, const struct sf_token *token, char second) {
+    sf_parse_refuse(lexer->parse, SF_E_SYNTAX, token->start, 2, "unexpected =%c; write %s", second,
+                    second == '='   ? "="
+                    : second == '<' ? "<="
+                                    : ">=");
+    return false;
+}
+
+static bool read_symbol(struct sf_lexer *lexer, struct sf_token *token) {
+    char next = char_at(lexer, token->start + 1);
+    switch (lexer->text.data[token->start]) {
+    case '(':
+        return finish(lexer, token, SF_TOKEN_OPEN, 1);
+    case ')':
+        return finish(lexer, token, SF_TOKEN_CLOSE, 1);
+    case ',':
+        return finish(lexer, token, SF_TOKEN_COMMA, 1);
+    case '+':
+    case '*':
+    case '/':
+        return read_operator(lexer, token, 1);
+    case '=':
+        return next == '=' || next == '<' || next == '>' ? refuse_operator(lexer, token, next)
+                                                         : read_operator(lexer, token, 1);
+    case '<':
+        return read_operator(lexer, token, next == '=' || next == '>' ? 2 : 1);
+    case '>':
+        return read_operator(lexer, token, next == '=' ? 2 : 1);
+    case '!':
+        return next == '=' ? read_operator(lexer, token, 2) : refuse_character(lexer, token);
+    default:
+        return refuse_character(lexer, token);
+    }
+}
+
+bool sf_lexer_next(struct sf_lexer *lexer, struct sf_token *token) {
+    if (!skip_space(lexer)) {
+        return false;
+    }
+    *token = (struct sf_token){.type = SF_TOKEN_END, .start = lexer->position};
+    if (lexer->position == lexer->text.bytes) {
+        return true;
+    }
+    char c = lexer->text.data[lexer->position];
+    if (sf_is_name_start(c)) {
+        return read_name(lexer, token);
+    }
+    if (sf_is_digit(c) || (c == '.' && sf_is_digit(char_at(lexer, lexer->position + 1)))) {
+        return read_number(lexer, token);
+    }
+    switch (c) {
+    case '\'':
+    case '"':
+        return read_quoted(lexer, token);
+    case '$':
+        return read_attribute(lexer, token);
+    case '.':
+    case '[':
+        return read_path(lexer, token, token->start);
+    case '-':
+        return read_minus(lexer, token);
+    default:
+        return read_symbol(lexer, token);
+    }
+}
+
+bool sf_lexer_init(struct sf_lexer *lexer, struct sf_parse *parse) {
+    struct sf_text body = sf_parse_body(parse);
+    *lexer = (struct sf_lexer){.parse = parse, .text = body};
+    /* Escapes only stand for ASCII characters, so it is enough to check the text before they are decoded. */
+    size_t valid = sf_utf8_valid_bytes(body.data, body.bytes);
+    if (valid < body.bytes) {
+        size_t fault = sf_utf8_fault_bytes(body.data + valid, body.bytes - valid);
+        sf_parse_refuse_bytes(parse, valid, fault, body.data[valid] == '\0');
+        return false;
+    }
+    if (!parse->is_plain && body.bytes > 0 && memchr(body.data, '%', body.bytes) != NULL) {
+        char *text = sf_parse_alloc(parse, body.bytes);
+        if (text == NULL) {
+            return false;
+        }
+        lexer->text = (struct sf_text){text, sf_escape_decode_wildcards(body, text)};
+    }
+    parse->decoded = lexer->text;
+    return true;
+}

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The options that can stand before an expression (docs/options.md): every:1m&changed:.t&.t>20. They say which of the
+ * messages that satisfy the expression are delivered, when, and with which payload. The engine only reads them;
+ * throttle/ carries them out. */
+#ifndef SUBFILTER_OPTIONS_H
+#define SUBFILTER_OPTIONS_H
+
+#include "filter/host.h"
+#include "filter/parse/canonical.h"
+#include "filter/parse/parse.h"
+
+/* ---- clauses --------------------------------------------------------------------------------------------------- */
+
+/* The clause that begins at `at`, without blanks around it. *end_out is its &, or the end of the text. */
+struct sf_text sf_option_clause(struct sf_text text, size_t at, size_t *end_out);
+
+/* The part of a clause before its first colon. */
+struct sf_text sf_option_name(struct sf_text clause);
+
+/* Where the first operator is. The length of the clause: it has none. */
+size_t sf_option_operator(struct sf_text clause);
+
+/* The seconds of a unit of time: d, h, m or s. 0: it is something else. */
+uint32_t sf_option_unit(char letter);
+
+/* The option of this name, in any letter case. NULL: there is none. */
+const char *sf_option_find(struct sf_text name);
+
+/* Advice for a word that is not an option, such as throttle. NULL: there is none. */
+const char *sf_option_other_word(struct sf_text name);
+
+/* Write what to do about a condition such as becomes:.battery<20, which reads a User Property of that name. False: the
+ * clause does not look like an option. */
+enum { SF_OPTION_HINT_BYTES = 256 };
+bool sf_option_hint(struct sf_text clause, char hint_out[SF_OPTION_HINT_BYTES]);
+
+/* ---- for filter.c ----------------------------------------------------------------------------------------------- */
+
+struct sf_option_field {
+    struct sf_field field;
+    struct sf_text text; /* canonical */
+};
+
+/* Options that were read. They live in the arena. */
+struct sf_options_read {
+    struct sf_delivery delivery; /* without slots and names */
+    /* Sorted by their texts, but for those of get. */
+    struct sf_option_fields {
+        struct sf_option_field at[SF_MAX_OPTION_FIELDS];
+        size_t n;
+    } lists[SF_N_LISTS];
+    struct sf_text names; /* sf_delivery.names */
+    struct sf_text by;    /* canonical */
+    size_t bytes;         /* of the options in the text, with the & after them */
+    bool has_expression;  /* there is something after them */
+};
+
+/* Read the options that parse->sent begins with. *read_out is NULL if there are none. Returns parse->status. */
+SF_MUST_CHECK enum sf_status sf_options_read(struct sf_parse *parse,
+                                             struct sf_options_read **read_out);
+
+/* An expression was refused. If an option in it is the reason, say so instead. */
+void sf_options_explain_error(struct sf_text sent, size_t start, struct sf_error *error);
+
+/* Write the options in canonical form, and the canonical `expression` after them, which is empty if there is none. */
+void sf_options_write(struct sf_buffer *buffer, const struct sf_options_read *read,
+                      struct sf_text expression);
+
+/* The length of the options that a canonical text begins with, with the & after them. */
+size_t sf_options_bytes(struct sf_text canonical);
+
+#endif

@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The text of options: how they are found in an expression, how they are written in canonical form, and what people
+ * write instead. */
+#include <stdio.h>
+
+#include "filter/base/error.h"
+#include "filter/base/subscription.h"
+#include "filter/parse/options.h"
+
+/* What people write first, and what they mean. */
+static const struct {
+    const char *word;
+    const char *hint;
+} other_words[] = {
+    {"once", "once, when a condition becomes true, is becomes&.battery<20"},
+    {"for", "a condition that has been true for ten minutes is becomes:10m&.contact=false"},
+    {"throttle", "at most one message a minute is every:1m"},
+    {"debounce", "the newest message of each minute is every:1m; "
+                 "a condition that stays true for a minute is becomes:1m&.state=ON"},
+    {"delta", "a change by at least so much is changed:.temperature&by:0.5"},
+    {"deadband", "a change by at least so much is changed:.temperature&by:0.5"},
+    {"heartbeat", "a sign of life beside changes is changed&refresh:10m; "
+                  "a word when a device is silent is silent:15m"},
+    {"watchdog", "a word when a device is silent is silent:15m"},
+};
+
+/* ---- clauses --------------------------------------------------------------------------------------------------- */
+
+struct sf_text sf_option_clause(struct sf_text text, size_t at, size_t *end_out) {
+    const char *start = text.data + at;
+    const char *end = at == text.bytes ? NULL : memchr(start, '&', text.bytes - at);
+    *end_out = end == NULL ? text.bytes : (size_t)(end - text.data);
+    return sf_text_trim((struct sf_text){start, *end_out - at});
+}
+
+size_t sf_option_operator(struct sf_text clause) {
+    size_t at = 0;
+    while (at < clause.bytes && memchr("=<>", clause.data[at], 3) == NULL) {
+        at++;
+    }
+    return at;
+}
+
+struct sf_text sf_option_name(struct sf_text clause) {
+    const char *colon = clause.bytes == 0 ? NULL : memchr(clause.data, ':', clause.bytes);
+    return (struct sf_text){clause.data,
+                            colon == NULL ? clause.bytes : (size_t)(colon - clause.data)};
+}
+
+uint32_t sf_option_unit(char letter) {
+    return letter == 'd'   ? 86400
+           : letter == 'h' ? 3600
+           : letter == 'm' ? 60
+           : letter == 's' ? 1
+                           : 0;
+}
+
+size_t sf_options_bytes(struct sf_text canonical) {
+    size_t at = 0;
+    size_t end = 0;
+    while (at < canonical.bytes) {
+        struct sf_text rest = {canonical.data + at, canonical.bytes - at};
+        struct sf_text clause = sf_option_clause(canonical, at, &end);
+        size_t prefix = 0;
+        (void)sf_dialect_of(rest, &prefix);
+        if (prefix > 0 || sf_option_operator(clause) < clause.bytes) {
+            break;
+        }
+        at = end + (end < canonical.bytes ? 1 : 0);
+    }
+    return at;
+}
+
+/* ---- advice ---------------------------------------------------------------------------------------------------- */
+
+const char *sf_option_other_word(struct sf_text name) {
+    for (size_t i = 0; i < sizeof other_words / sizeof other_words[0]; i++) {
+        if (sf_text_is_word(name, other_words[i].word)) {
+            return other_words[i].hint;
+        }
+    }
+    return NULL;
+}
+
+/* The value that a clause compares with, in quotes that do not matter here. */
+static struct sf_text value_of(struct sf_text clause, size_t operator_at) {
+    size_t at = operator_at + 1;
+    at += at < clause.bytes && clause.data[at] == '=' ? 1 : 0;
+    return (struct sf_text){clause.data + at, clause.bytes - at};
+}
+
+bool sf_option_hint(struct sf_text clause, char hint_out[SF_OPTION_HINT_BYTES]) {
+    static const char start[] = "an option has no operator; write";
+    struct sf_text name = sf_option_name(clause);
+    size_t operator_at = sf_option_operator(clause);
+    const char *option = sf_option_find(name);
+    if (option == NULL || operator_at == clause.bytes || name.bytes >= operator_at) {
+        return false;
+    }
+    if (sf_is_digit(clause.data[name.bytes + 1])) { /* a time: every:1m.t>5 */
+        snprintf(hint_out, SF_OPTION_HINT_BYTES,
+                 "a & stands between options and the expression, as in every:1m&.temperature>25");
+        return true;
+    }
+    struct sf_quoted field;
+    struct sf_quoted rest;
+    struct sf_quoted value;
+    size_t behind = name.bytes + 1;
+    sf_quote(&field, (struct sf_text){clause.data + behind, operator_at - behind});
+    sf_quote(&rest, (struct sf_text){clause.data + behind, clause.bytes - behind});
+    sf_quote(&value, value_of(clause, operator_at));
+    if (strcmp(option, "changed") == 0 && clause.data[operator_at] != '=') {
+        snprintf(hint_out, SF_OPTION_HINT_BYTES, "%s changed:%s&by:%s", start, field.text,
+                 value.text);
+    } else if (strcmp(option, "becomes") == 0) {
+        snprintf(hint_out, SF_OPTION_HINT_BYTES, "%s becomes&%s", start, rest.text);
+    } else {
+        snprintf(hint_out, SF_OPTION_HINT_BYTES, "%s %s:%s&%s", start, option, field.text,
+                 rest.text);
+    }
+    return true;
+}
+
+void sf_options_explain_error(struct sf_text sent, size_t start, struct sf_error *error) {
+    size_t at = error == NULL ? sent.bytes : error->offset;
+    if (at >= sent.bytes || at < start) {
+        return;
+    }
+    at += sent.data[at] == '&' ? 1 : 0;
+    size_t end = 0;
+    struct sf_text clause = sf_option_clause(sent, at, &end);
+    struct sf_text name = sf_option_name(clause);
+    const char *hint = sf_option_other_word(name);
+    if (sf_option_operator(clause) == clause.bytes && (hint != NULL || sf_option_find(name))) {
+        struct sf_quoted quoted;
+        sf_error_set(error, error->code, (size_t)(clause.data - sent.data), clause.bytes,
+                     hint != NULL ? "%s%s" : "options stand before the expression: write %s&%s",
+                     hint != NULL ? hint : sf_quote(&quoted, clause), hint != NULL ? "" : "...");
+    }
+}
+
+/* ---- canonical text -------------------------------------------------------------------------------------------- */
+
+static void write_time(struct sf_buffer *buffer, const char *name, uint32_t seconds) {
+    const char *unit = "dhms";
+    while (seconds % sf_option_unit(*unit) != 0) {
+        unit++;
+    }
+    if (seconds > 0) {
+        sf_buffer_print(buffer, "%s:%u%c&", name, seconds / sf_option_unit(*unit), *unit);
+    }
+}
+
+static void write_fields(struct sf_buffer *buffer, const char *name,
+                         const struct sf_option_fields *fields) {
+    for (size_t i = 0; i < fields->n; i++) {
+        sf_buffer_add_string(buffer, i == 0 ? name : ",");
+        sf_buffer_add(buffer, fields->at[i].text.data, fields->at[i].text.bytes);
+    }
+    sf_buffer_add(buffer, "&", fields->n > 0 ? 1 : 0);
+}
+
+/* Write a kv expression so that no clause in it looks like an option with an operator. */
+static void write_clauses(struct sf_buffer *buffer, struct sf_text expression, size_t prefix) {
+    sf_buffer_add(buffer, expression.data, prefix);
+    for (size_t at = prefix, end = 0; at < expression.bytes; at = end + 1) {
+        struct sf_text clause = sf_option_clause(expression, at, &end);
+        char ignored[SF_OPTION_HINT_BYTES];
+        size_t bytes = sf_option_hint(clause, ignored) ? sf_option_name(clause).bytes : 0;
+        sf_buffer_add(buffer, clause.data, bytes);
+        sf_buffer_add(buffer, "%3A", bytes > 0 ? 3 : 0);
+        bytes += bytes > 0 ? 1 : 0;
+        sf_buffer_add(buffer, clause.data + bytes, clause.bytes - bytes);
+        sf_buffer_add(buffer, "&", end < expression.bytes ? 1 : 0);
+    }
+}
+
+void sf_options_write(struct sf_buffer *buffer, const struct sf_options_read *read,
+                      struct sf_text expression) {
+    const struct sf_delivery *delivery = &read->delivery;
+    const struct sf_option_fields *lists = read->lists;
+    size_t prefix = 0;
+    write_time(buffer, "every", delivery->every_s);
+    sf_buffer_add_string(buffer,
+                         delivery->has_changed && lists[SF_LIST_CHANGED].n == 0 ? "changed&" : "");
+    write_fields(buffer, "changed:", &lists[SF_LIST_CHANGED]);
+    sf_buffer_add_string(buffer,
+                         delivery->has_becomes && delivery->becomes_s == 0 ? "becomes&" : "");
+    write_time(buffer, "becomes", delivery->becomes_s);
+    write_time(buffer, "silent", delivery->silent_s);
+    if (read->by.bytes > 0) {
+        sf_buffer_add_string(buffer, "by:");
+        sf_buffer_add(buffer, read->by.data, read->by.bytes);
+        sf_buffer_add_char(buffer, '&');
+    }
+    write_time(buffer, "refresh", delivery->refresh_s);
+    write_fields(buffer, "unless:", &lists[SF_LIST_UNLESS]);
+    write_fields(buffer, "unless:changed:", &lists[SF_LIST_UNLESS_CHANGED]);
+    write_fields(buffer, "per:", &lists[SF_LIST_PER]);
+    write_fields(buffer, "get:", &lists[SF_LIST_GET]);
+    buffer->bytes -= !buffer->failed && expression.bytes == 0 ? 1 : 0; /* the last & */
+    if (sf_dialect_of(expression, &prefix) == SF_DIALECT_KV) {
+        write_clauses(buffer, expression, prefix);
+    } else {
+        sf_buffer_add(buffer, expression.data, expression.bytes);
+    }
+}

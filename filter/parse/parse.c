@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * What the parsers of the three dialects share. */
+#include "filter/parse/parse.h"
+
+#include <stdarg.h>
+
+#include "filter/base/error.h"
+#include "filter/base/escape.h"
+#include "filter/base/utf8.h"
+
+/* Convert a position of a node to one in the expression as sent. */
+static size_t sent_position(const struct sf_parse *parse, size_t position) {
+    if (parse->decoded.data != NULL && !parse->is_plain) {
+        position = sf_escape_source_offset_of_wildcards(sf_parse_body(parse), position);
+    }
+    return parse->body + position;
+}
+
+struct sf_node *sf_parse_refuse(struct sf_parse *parse, enum sf_status code, size_t start,
+                                size_t bytes, const char *format, ...) {
+    if (parse->status != SF_OK) {
+        return NULL;
+    }
+    parse->status = code;
+    if (parse->error != NULL) {
+        size_t offset = sent_position(parse, start);
+        size_t end = sent_position(parse, start + bytes);
+        va_list arguments;
+        va_start(arguments, format);
+        sf_error_vset(parse->error, code, offset, end - offset, format, arguments);
+        va_end(arguments);
+    }
+    return NULL;
+}
+
+void sf_parse_refuse_attribute(struct sf_parse *parse, size_t start, struct sf_text name,
+                               const char *otherwise) {
+    struct sf_field field;
+    struct sf_quoted quoted;
+    struct sf_text path = {name.data + 1, name.bytes - 1};
+    if (path.bytes > 0 && (path.data[0] == '.' || path.data[0] == '[')) { /* as in JSONPath */
+        sf_parse_refuse(parse, SF_E_NAME, start, name.bytes, "a field of the payload is written %s",
+                        sf_quote(&quoted, path));
+        return;
+    }
+    sf_quote(&quoted, name);
+    if (sf_field_find_attribute(name, true, &field)) {
+        sf_parse_refuse(parse, SF_E_NAME, start, name.bytes, "only rules know %s", quoted.text);
+        return;
+    }
+    sf_parse_refuse(parse, SF_E_NAME, start, name.bytes, "%s is not a system attribute; %s",
+                    quoted.text, otherwise);
+}
+
+struct sf_node *sf_parse_no_memory(struct sf_parse *parse) {
+    if (parse->status == SF_OK) {
+        parse->status = sf_error_no_memory(parse->error);
+    }
+    return NULL;
+}
+
+void *sf_parse_alloc(struct sf_parse *parse, size_t bytes) {
+    void *memory = sf_arena_alloc(parse->arena, bytes);
+    if (memory == NULL && parse->status == SF_OK) {
+        parse->status = sf_error_no_memory(parse->error);
+    }
+    return memory;
+}
+
+struct sf_node *sf_parse_node(struct sf_parse *parse, enum sf_node_type type, size_t start,
+                              size_t bytes) {
+    struct sf_node *node = sf_parse_alloc(parse, sizeof *node);
+    if (node != NULL) {
+        node->type = type;
+        node->start = start;
+        node->bytes = bytes;
+    }
+    return node;
+}
+
+bool sf_parse_count(struct sf_parse *parse, size_t start, size_t bytes, const char *what) {
+    if (++parse->n_operators > SF_MAX_OPERATORS) {
+        sf_parse_refuse(parse, SF_E_LIMIT, start, bytes, "an expression has at most %d %s",
+                        SF_MAX_OPERATORS, what);
+        return false;
+    }
+    return true;
+}
+
+void sf_parse_refuse_bytes(struct sf_parse *parse, size_t start, size_t bytes, bool is_nul) {
+    struct sf_quoted quoted;
+    struct sf_text part = {sf_parse_body(parse).data + start, bytes};
+    sf_parse_refuse(parse, SF_E_ESCAPE, start, bytes,
+                    is_nul ? "%s is a NUL, which an expression cannot contain" : "%s is not UTF-8",
+                    sf_quote(&quoted, part));
+}
+
+bool sf_parse_decode(struct sf_parse *parse, struct sf_text sent, size_t start,
+                     struct sf_text *decoded_out) {
+    char *text = sf_parse_alloc(parse, sent.bytes + 1);
+    if (text == NULL) {
+        return false;
+    }
+    struct sf_text decoded = {text, sf_escape_decode(sent, text)};
+    size_t valid = sf_utf8_valid_bytes(decoded.data, decoded.bytes);
+    if (valid < decoded.bytes) {
+        size_t fault = sf_utf8_fault_bytes(decoded.data + valid, decoded.bytes - valid);
+        size_t from = sf_escape_source_offset(sent, valid);
+        size_t to = sf_escape_source_offset(sent, valid + fault);
+        sf_parse_refuse_bytes(parse, start + from, to - from, decoded.data[valid] == '\0');
+        return false;
+    }
+    *decoded_out = decoded;
+    return true;
+}
+
+bool sf_parse_count_search(struct sf_parse *parse, size_t start, size_t bytes) {
+    if (++parse->n_searches > SF_MAX_SEARCHES) {
+        sf_parse_refuse(parse, SF_E_LIMIT, start, bytes,
+                        "an expression has at most %d searches: LIKE, CONTAINS, functions, [*], = "
+                        "between names",
+                        SF_MAX_SEARCHES);
+        return false;
+    }
+    return true;
+}
+
+/* Make the field of a path whose first [*] is at `list`. It depends on another field, the list: .a for .a[*].b. If
+ * the payload itself is the list, [0] stands for it, so that the payload is read. */
+static void make_elements(struct sf_parse *parse, size_t list, struct sf_field *field) {
+    static const struct sf_text first = {"[0]", 3};
+    struct sf_field *argument = sf_parse_alloc(parse, sizeof *argument);
+    if (argument != NULL) {
+        *argument =
+            sf_field_of_payload(list == 0 ? first : (struct sf_text){field->name.data, list});
+        field->source = SF_SOURCE_ELEMENTS;
+        field->argument = argument;
+    }
+}
+
+bool sf_parse_path(struct sf_parse *parse, size_t start, size_t bytes, const struct sf_buffer *path,
+                   size_t n_steps, struct sf_field *field_out) {
+    static const struct sf_text whole = {SF_PAYLOAD, sizeof SF_PAYLOAD - 1};
+    *field_out = sf_field_of_payload(n_steps == 0 ? whole : sf_buffer_text(path));
+    if (path->failed) {
+        (void)sf_parse_no_memory(parse);
+    } else if (n_steps > SF_MAX_STEPS) {
+        sf_parse_refuse(parse, SF_E_NAME, start, bytes, "a path has at most %d steps",
+                        SF_MAX_STEPS);
+    } else if (parse->max_payload_bytes == 0) {
+        sf_parse_refuse(parse, SF_E_LIMIT, start, bytes,
+                        "filters cannot read the payload here: max_payload_bytes is 0");
+    } else if (n_steps > 0) {
+        size_t list = sf_path_elements_start(field_out->name);
+        if (list < field_out->name.bytes && sf_parse_count_search(parse, start, bytes)) {
+            make_elements(parse, list, field_out);
+        }
+    }
+    return parse->status == SF_OK;
+}
+
+size_t sf_parse_empty_bytes(const struct sf_parse *parse, size_t start, size_t bytes) {
+    bool at_end = start >= parse->sent.bytes - parse->body;
+    return bytes > 0 ? bytes : at_end ? 0 : 1;
+}

@@ -1,0 +1,636 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The SQL dialect (LANGUAGE, sql), parsed by precedence climbing. Each open parenthesis, NOT or sign needs two stack
+ * frames; SF_MAX_NESTING limits them. */
+#include "filter/base/error.h"
+#include "filter/base/like.h"
+#include "filter/model/function.h"
+#include "filter/model/operator.h"
+#include "filter/parse/canonical.h"
+#include "filter/parse/lexer.h"
+#include "filter/parse/parse.h"
+
+struct parser {
+    struct sf_parse *parse;
+    struct sf_lexer lexer;
+    struct sf_token token; /* the next token */
+    size_t end;            /* of the token before it */
+    size_t nesting;
+};
+
+static struct sf_node *parse_level(struct parser *parser, enum sf_level least);
+
+/* ---- tokens ---------------------------------------------------------------------------------------------------- */
+
+static bool advance(struct parser *parser) {
+    parser->end = parser->token.start + parser->token.bytes;
+    return sf_lexer_next(&parser->lexer, &parser->token);
+}
+
+static bool is_next(const struct parser *parser, enum sf_token_type type) {
+    return parser->token.type == type;
+}
+
+/* The node type of the next token if it is an operator, else SF_NODE_NULL. */
+static enum sf_node_type next_operator(const struct parser *parser) {
+    return is_next(parser, SF_TOKEN_OPERATOR) ? parser->token.op->type : SF_NODE_NULL;
+}
+
+static struct sf_text token_text(const struct parser *parser) {
+    return (struct sf_text){parser->lexer.text.data + parser->token.start, parser->token.bytes};
+}
+
+static struct sf_node *refuse_token(struct parser *parser, enum sf_status code, const char *what) {
+    return sf_parse_refuse(parser->parse, code, parser->token.start, parser->token.bytes, "%s",
+                           what);
+}
+
+/* Whether somebody wrote SELECT ... FROM ... WHERE. */
+static bool is_query(struct sf_text expression) {
+    struct sf_text first = sf_text_trim(expression);
+    first.bytes = first.bytes > strlen("SELECT") ? strlen("SELECT") : 0;
+    return sf_text_is_word(first, "SELECT");
+}
+
+/* A hint for an unexpected token. */
+static const char *hint(const struct parser *parser) {
+    if (is_query(parser->lexer.text)) {
+        return "; write only the condition, without SELECT ... WHERE";
+    }
+    if (is_next(parser, SF_TOKEN_NULL)) {
+        return "; IS NULL and IS NOT NULL ask whether a value is missing";
+    }
+    bool is_after_string = parser->end > 0 && parser->end == parser->token.start &&
+                           parser->lexer.text.data[parser->end - 1] == '\'';
+    char first = parser->lexer.text.data[parser->token.start];
+    bool is_word = sf_is_letter(first) || sf_is_digit(first) || !sf_is_ascii(first);
+    return is_after_string && is_word ? "; a ' in a string is written ''" : "";
+}
+
+/* Refuse the next token; `expected` says what should be there. */
+static struct sf_node *refuse_unexpected(struct parser *parser, const char *expected) {
+    struct sf_quoted quoted;
+    if (is_next(parser, SF_TOKEN_END)) {
+        return sf_parse_refuse(parser->parse, SF_E_SYNTAX, parser->token.start, 0,
+                               "the expression ends, but %s is expected", expected);
+    }
+    return sf_parse_refuse(parser->parse, SF_E_SYNTAX, parser->token.start, parser->token.bytes,
+                           "unexpected %s; expected %s%s", sf_quote(&quoted, token_text(parser)),
+                           expected, hint(parser));
+}
+
+/* Report a missing operand. */
+static struct sf_node *refuse_no_operand(struct parser *parser, const char *operand) {
+    if (is_next(parser, SF_TOKEN_END) && parser->end == 0) {
+        return refuse_token(parser, SF_E_EMPTY, "the expression is empty");
+    }
+    if (is_next(parser, SF_TOKEN_END) || is_next(parser, SF_TOKEN_CLOSE) ||
+        is_next(parser, SF_TOKEN_COMMA)) {
+        return sf_parse_refuse(parser->parse, SF_E_EMPTY, parser->token.start, parser->token.bytes,
+                               "%s is missing here", operand);
+    }
+    return refuse_unexpected(parser, operand);
+}
+
+/* Take an operator, and count it. False: refused. */
+static bool take_operator(struct parser *parser) {
+    return sf_parse_count(parser->parse, parser->token.start, parser->token.bytes, "operators") &&
+           advance(parser);
+}
+
+/* Take the next token and nest one level deeper, until leave(). False: refused. */
+static bool enter(struct parser *parser) {
+    if (++parser->nesting > SF_MAX_NESTING) {
+        sf_parse_refuse(parser->parse, SF_E_LIMIT, parser->token.start, parser->token.bytes,
+                        "parentheses, NOTs and signs can be nested at most %d deep",
+                        SF_MAX_NESTING);
+        return false;
+    }
+    return advance(parser);
+}
+
+static void leave(struct parser *parser) {
+    parser->nesting--;
+}
+
+static struct sf_node *node_of_token(struct parser *parser, enum sf_node_type type) {
+    return sf_parse_node(parser->parse, type, parser->token.start, parser->token.bytes);
+}
+
+/* Make the node of an operator. It reaches from `start` to the end of the latest token. */
+static struct sf_node *node_of_operator(struct parser *parser, enum sf_node_type type,
+                                        const struct sf_operator *op, size_t start,
+                                        struct sf_node *first) {
+    struct sf_node *node = sf_parse_node(parser->parse, type, start, parser->end - start);
+    if (node != NULL) {
+        node->op = op;
+        node->first = first;
+    }
+    return node;
+}
+
+/* ---- operands -------------------------------------------------------------------------------------------------- */
+
+/* Parse a number. If a sign belongs to the literal, it was already taken; otherwise `sign` is '\0'. */
+static struct sf_node *parse_number(struct parser *parser, char sign, size_t sign_start) {
+    const struct sf_token token = parser->token;
+    size_t start = sign == '\0' ? token.start : sign_start;
+    if (token.is_smallest && !(sign == '-' && sign_start + 1 == token.start)) {
+        return refuse_token(parser, SF_E_NUMBER,
+                            "9223372036854775808 is out of range without a - directly before it");
+    }
+    struct sf_node *node =
+        sf_parse_node(parser->parse, SF_NODE_NUMBER, start, token.start + token.bytes - start);
+    if (node == NULL || !advance(parser)) {
+        return NULL;
+    }
+    node->text = token.text;
+    node->number = token.is_smallest ? sf_number_integer(INT64_MIN)
+                   : sign == '-'     ? sf_number_negate(token.number)
+                                     : token.number;
+    if (sign != '\0') {
+        char *text = sf_parse_alloc(parser->parse, token.text.bytes + 1);
+        if (text == NULL) {
+            return NULL;
+        }
+        text[0] = sign;
+        memcpy(text + 1, token.text.data, token.text.bytes);
+        node->text = (struct sf_text){text, token.text.bytes + 1};
+    }
+    return node;
+}
+
+static struct sf_node *parse_parenthesis(struct parser *parser) {
+    size_t start = parser->token.start;
+    if (!enter(parser)) {
+        return NULL;
+    }
+    struct sf_node *node = parse_level(parser, SF_LEVEL_OR);
+    if (node == NULL) {
+        return NULL;
+    }
+    if (is_next(parser, SF_TOKEN_END)) {
+        return sf_parse_refuse(parser->parse, SF_E_UNCLOSED, start, 1,
+                               "this parenthesis is not closed");
+    }
+    if (!is_next(parser, SF_TOKEN_CLOSE)) {
+        return refuse_unexpected(parser, "an operator or )");
+    }
+    if (!advance(parser)) {
+        return NULL;
+    }
+    leave(parser);
+    node->start = start;
+    node->bytes = parser->end - start;
+    return node;
+}
+
+/* Parse what is in the parentheses of a function. */
+static bool parse_argument(struct parser *parser, const struct sf_function *function,
+                           struct sf_field *argument_out) {
+    sf_token_expect_operand(&parser->token);
+    *argument_out = parser->token.field;
+    if (is_next(parser, SF_TOKEN_CLOSE) || is_next(parser, SF_TOKEN_END)) {
+        refuse_no_operand(parser, "a name");
+        return false;
+    }
+    if (!is_next(parser, SF_TOKEN_FIELD) || sf_field_kind(argument_out) != SF_KIND_NAME) {
+        sf_parse_refuse(parser->parse, SF_E_KIND, parser->token.start, parser->token.bytes,
+                        "%s takes one name, not an expression", function->word);
+        return false;
+    }
+    if (argument_out->source == SF_SOURCE_ELEMENTS) {
+        sf_parse_refuse(parser->parse, SF_E_KIND, parser->token.start, parser->token.bytes,
+                        "%s takes one text, and [*] stands for several", function->word);
+        return false;
+    }
+    return advance(parser);
+}
+
+/* Parse LOWER(name) and similar functions, from the parenthesis on. The function replaces the field of `node`. */
+static struct sf_node *parse_function(struct parser *parser, struct sf_node *node,
+                                      const struct sf_function *function) {
+    struct sf_field *argument = sf_parse_alloc(parser->parse, sizeof *argument);
+    size_t open = parser->token.start;
+    if (argument == NULL || !advance(parser) || !parse_argument(parser, function, argument)) {
+        return NULL;
+    }
+    if (is_next(parser, SF_TOKEN_END)) {
+        return sf_parse_refuse(parser->parse, SF_E_UNCLOSED, open, 1,
+                               "this parenthesis is not closed");
+    }
+    if (!is_next(parser, SF_TOKEN_CLOSE)) {
+        return sf_parse_refuse(parser->parse, SF_E_KIND, parser->token.start, parser->token.bytes,
+                               "%s takes one name, not an expression", function->word);
+    }
+    struct sf_buffer name = {.arena = parser->parse->arena};
+    sf_buffer_add_string(&name, function->word);
+    sf_buffer_add_char(&name, '(');
+    sf_canonical_write_field(&name, argument);
+    sf_buffer_add_char(&name, ')');
+    node->field = (struct sf_field){
+        .source = SF_SOURCE_FUNCTION, .name = sf_buffer_text(&name), .argument = argument};
+    if (name.failed) {
+        return sf_parse_no_memory(parser->parse);
+    }
+    bool is_read = advance(parser);
+    node->bytes = parser->end - node->start;
+    return is_read ? node : NULL;
+}
+
+static struct sf_node *parse_field(struct parser *parser) {
+    struct sf_node *node = node_of_token(parser, SF_NODE_FIELD);
+    struct sf_text word = token_text(parser); /* with quotes if it has some */
+    if (node == NULL) {
+        return NULL;
+    }
+    node->field = parser->token.field;
+    if (!advance(parser)) {
+        return NULL;
+    }
+    const struct sf_function *function = sf_function_find(word);
+    return is_next(parser, SF_TOKEN_OPEN) && function != NULL
+               ? parse_function(parser, node, function)
+               : node;
+}
+
+static struct sf_node *parse_primary(struct parser *parser) {
+    struct sf_node *node = NULL;
+    switch (parser->token.type) {
+    case SF_TOKEN_OPEN:
+        return parse_parenthesis(parser);
+    case SF_TOKEN_NUMBER:
+        return parse_number(parser, '\0', 0);
+    case SF_TOKEN_FIELD:
+        return parse_field(parser);
+    case SF_TOKEN_STRING:
+        node = node_of_token(parser, SF_NODE_STRING);
+        break;
+    case SF_TOKEN_TRUE:
+    case SF_TOKEN_FALSE:
+        node = node_of_token(parser, SF_NODE_TRUTH);
+        break;
+    case SF_TOKEN_NULL:
+        node = node_of_token(parser, SF_NODE_NULL);
+        break;
+    case SF_TOKEN_END:
+    case SF_TOKEN_CLOSE:
+    case SF_TOKEN_COMMA:
+    case SF_TOKEN_ESCAPE:
+    case SF_TOKEN_OPERATOR:
+        return refuse_no_operand(parser, "an operand");
+    }
+    if (node != NULL) {
+        node->text = parser->token.text;
+        node->is_true = is_next(parser, SF_TOKEN_TRUE);
+    }
+    return node == NULL || !advance(parser) ? NULL : node;
+}
+
+static struct sf_node *parse_not(struct parser *parser, enum sf_level least) {
+    const struct sf_token token = parser->token;
+    if (least > SF_LEVEL_NOT) {
+        return refuse_unexpected(parser, "an operand; put NOT ... in parentheses");
+    }
+    if (!sf_parse_count(parser->parse, token.start, token.bytes, "operators") || !enter(parser)) {
+        return NULL;
+    }
+    struct sf_node *operand = parse_level(parser, SF_LEVEL_NOT);
+    leave(parser);
+    return operand == NULL ? NULL
+                           : node_of_operator(parser, SF_NODE_NOT, token.op, token.start, operand);
+}
+
+static struct sf_node *parse_prefix(struct parser *parser, enum sf_level least);
+
+static struct sf_node *parse_sign(struct parser *parser) {
+    const struct sf_token token = parser->token;
+    if (!sf_parse_count(parser->parse, token.start, 1, "operators") || !enter(parser)) {
+        return NULL;
+    }
+    bool is_literal = is_next(parser, SF_TOKEN_NUMBER) && parser->token.is_smallest;
+    struct sf_node *operand = is_literal ? parse_number(parser, token.op->word[0], token.start)
+                                         : parse_prefix(parser, SF_LEVEL_OPERAND);
+    leave(parser);
+    if (operand == NULL || is_literal) {
+        return operand;
+    }
+    struct sf_node *node = node_of_operator(parser, SF_NODE_SIGN, token.op, token.start, operand);
+    if (node != NULL) {
+        node->negated = token.op->word[0] == '-';
+    }
+    return node;
+}
+
+static bool is_sign(const struct parser *parser) {
+    return next_operator(parser) == SF_NODE_ARITHMETIC && parser->token.op->level == SF_LEVEL_SUM;
+}
+
+/* Parse an operand with the operators before it. */
+static struct sf_node *parse_prefix(struct parser *parser, enum sf_level least) {
+    sf_token_expect_operand(&parser->token);
+    return next_operator(parser) == SF_NODE_NOT ? parse_not(parser, least)
+           : is_sign(parser)                    ? parse_sign(parser)
+                                                : parse_primary(parser);
+}
+
+/* ---- operators ------------------------------------------------------------------------------------------------- */
+
+/* Parse an operator and its right operand, which comes after `left` in the tree. */
+static struct sf_node *parse_binary(struct parser *parser, struct sf_node *left) {
+    const struct sf_operator *op = parser->token.op;
+    struct sf_node *right = take_operator(parser) ? parse_level(parser, op->level + 1) : NULL;
+    struct sf_node *node =
+        right == NULL ? NULL : node_of_operator(parser, op->type, op, left->start, left);
+    if (node != NULL) {
+        node->relation = op->relation;
+        left->next = right;
+    }
+    return node;
+}
+
+/* However AND and OR are grouped, a whole chain becomes one node: a AND (b AND c) is a AND b AND c. */
+static struct sf_node *parse_junction(struct parser *parser, struct sf_node *left) {
+    struct sf_node *node = parse_binary(parser, left);
+    if (node == NULL) {
+        return NULL;
+    }
+    struct sf_node *right = left->next;
+    struct sf_node *last = left;
+    if (left->type == node->type) { /* continue its list of children */
+        node->first = left->first;
+        last = left->last;
+    }
+    last->next = right->type == node->type ? right->first : right;
+    node->last = right->type == node->type ? right->last : right;
+    return node;
+}
+
+static struct sf_node *parse_is(struct parser *parser, struct sf_node *left) {
+    const struct sf_operator *op = parser->token.op;
+    if (!take_operator(parser)) {
+        return NULL;
+    }
+    bool negated = next_operator(parser) == SF_NODE_NOT;
+    if (negated && !advance(parser)) {
+        return NULL;
+    }
+    if (!is_next(parser, SF_TOKEN_NULL)) {
+        return refuse_unexpected(parser, negated ? "NULL" : "NULL or NOT NULL");
+    }
+    struct sf_node *node =
+        advance(parser) ? node_of_operator(parser, SF_NODE_IS_NULL, op, left->start, left) : NULL;
+    if (node != NULL) {
+        node->negated = negated;
+    }
+    return node;
+}
+
+/* `chained`: `left` is an equality without parentheses. */
+static struct sf_node *parse_comparison(struct parser *parser, struct sf_node *left, bool chained) {
+    struct sf_node *node = parse_binary(parser, left);
+    const struct sf_node *right = node == NULL ? NULL : left->next;
+    if (right != NULL && chained && sf_node_kind(right) == SF_KIND_NAME) {
+        struct sf_quoted name;
+        return sf_parse_refuse(
+            parser->parse, SF_E_KIND, right->start, right->bytes,
+            "%s is a name; to compare it with the result of a comparison, put the "
+            "comparison in parentheses",
+            sf_quote(&name,
+                     (struct sf_text){parser->lexer.text.data + right->start, right->bytes}));
+    }
+    return node;
+}
+
+static struct sf_node *parse_between(struct parser *parser, struct sf_node *left) {
+    const struct sf_operator *op = parser->token.op;
+    struct sf_node *low = take_operator(parser) ? parse_level(parser, SF_LEVEL_SUM) : NULL;
+    if (low == NULL) {
+        return NULL;
+    }
+    if (next_operator(parser) != SF_NODE_AND) {
+        return refuse_unexpected(parser, "AND and the upper bound of BETWEEN");
+    }
+    struct sf_node *high = advance(parser) ? parse_level(parser, SF_LEVEL_SUM) : NULL;
+    if (high == NULL) {
+        return NULL;
+    }
+    left->next = low;
+    low->next = high;
+    return node_of_operator(parser, SF_NODE_BETWEEN, op, left->start, left);
+}
+
+/* literal = string | [ "+" | "-" ] number */
+static struct sf_node *parse_literal(struct parser *parser) {
+    size_t start = parser->token.start;
+    char sign = is_sign(parser) ? parser->token.op->word[0] : '\0';
+    if (sign != '\0' && !advance(parser)) {
+        return NULL;
+    }
+    if (is_next(parser, SF_TOKEN_NUMBER)) {
+        return parse_number(parser, sign, start);
+    }
+    if (sign != '\0' || !is_next(parser, SF_TOKEN_STRING)) {
+        return refuse_no_operand(parser, sign != '\0' ? "a number"
+                                                      : "a string in single quotes or a number");
+    }
+    return parse_primary(parser);
+}
+
+static struct sf_node *parse_in(struct parser *parser, struct sf_node *left) {
+    const struct sf_operator *op = parser->token.op;
+    if (!take_operator(parser)) {
+        return NULL;
+    }
+    if (!is_next(parser, SF_TOKEN_OPEN)) {
+        return refuse_unexpected(parser, "( and a list");
+    }
+    size_t open = parser->token.start;
+    struct sf_node **link = &left->next;
+    size_t n = 0;
+    do {
+        if (!advance(parser)) {
+            return NULL;
+        }
+        if (++n > SF_MAX_LIST) {
+            return sf_parse_refuse(parser->parse, SF_E_LIMIT, parser->token.start,
+                                   parser->token.bytes, "a list has at most %d literals",
+                                   SF_MAX_LIST);
+        }
+        *link = parse_literal(parser);
+        if (*link == NULL) {
+            return NULL;
+        }
+        link = &(*link)->next;
+    } while (is_next(parser, SF_TOKEN_COMMA));
+    if (is_next(parser, SF_TOKEN_END)) {
+        return sf_parse_refuse(parser->parse, SF_E_UNCLOSED, open, 1, "this list is not closed");
+    }
+    if (!is_next(parser, SF_TOKEN_CLOSE)) {
+        return refuse_unexpected(parser, ", or )");
+    }
+    return advance(parser) ? node_of_operator(parser, SF_NODE_IN, op, left->start, left) : NULL;
+}
+
+static bool parse_string(struct parser *parser, struct sf_text *text_out) {
+    if (!is_next(parser, SF_TOKEN_STRING)) {
+        refuse_no_operand(parser, "a string in single quotes");
+        return false;
+    }
+    *text_out = parser->token.text;
+    return advance(parser);
+}
+
+/* Encode the pattern of a LIKE. The tokens show where the pattern and the ESCAPE character are. */
+static bool encode_pattern(struct parser *parser, struct sf_node *node,
+                           const struct sf_token *pattern, const struct sf_token *escape) {
+    char *out = sf_parse_alloc(parser->parse, node->text.bytes);
+    if (out == NULL) {
+        return false;
+    }
+    node->operand.data = out;
+    switch (sf_like_encode(node->text, node->escape, out, &node->operand.bytes)) {
+    case SF_LIKE_OK:
+        return true;
+    case SF_LIKE_ESCAPE_NOT_ONE:
+        sf_parse_refuse(parser->parse, SF_E_PATTERN, escape->start, escape->bytes,
+                        "ESCAPE takes exactly one character");
+        return false;
+    case SF_LIKE_ESCAPE_AT_END:
+        sf_parse_refuse(parser->parse, SF_E_PATTERN, pattern->start, pattern->bytes,
+                        "the pattern ends in its escape character, which has nothing to escape");
+        return false;
+    case SF_LIKE_TOO_LONG:
+        sf_parse_refuse(parser->parse, SF_E_LIMIT, pattern->start, pattern->bytes,
+                        "at most %d characters can be between two %% when _ is among them",
+                        SF_MAX_PATTERN);
+        return false;
+    }
+    return false;
+}
+
+/* Parse [ ESCAPE string ] after a pattern. */
+static struct sf_node *parse_escape(struct parser *parser, struct sf_node *node,
+                                    const struct sf_token *pattern) {
+    struct sf_token escape = parser->token;
+    if (is_next(parser, SF_TOKEN_ESCAPE)) {
+        if (!advance(parser)) {
+            return NULL;
+        }
+        escape = parser->token;
+        if (!parse_string(parser, &node->escape)) {
+            return NULL;
+        }
+        node->bytes = parser->end - node->start;
+    }
+    return encode_pattern(parser, node, pattern, &escape) ? node : NULL;
+}
+
+/* Parse an operator with a string on its right side. */
+static struct sf_node *parse_text_operator(struct parser *parser, struct sf_node *left) {
+    const struct sf_operator *op = parser->token.op;
+    if (!take_operator(parser)) {
+        return NULL;
+    }
+    const struct sf_token string = parser->token;
+    struct sf_text text = {NULL, 0};
+    struct sf_node *node = parse_string(parser, &text)
+                               ? node_of_operator(parser, op->type, op, left->start, left)
+                               : NULL;
+    if (node == NULL) {
+        return NULL;
+    }
+    node->text = text;
+    node->operand = text;
+    return op->type == SF_NODE_LIKE ? parse_escape(parser, node, &string) : node;
+}
+
+/* Whether the next token is an operator that can have a NOT before it, as in NOT IN. */
+static bool is_word_relation(const struct parser *parser) {
+    return is_next(parser, SF_TOKEN_OPERATOR) && parser->token.op->level == SF_LEVEL_RELATION &&
+           parser->token.op->type != SF_NODE_COMPARE;
+}
+
+/* Parse an operator that follows `left`. `chained`: `left` is an equality without parentheses. */
+static struct sf_node *parse_infix(struct parser *parser, struct sf_node *left, bool chained) {
+    struct sf_node *node = NULL;
+    bool negated = next_operator(parser) == SF_NODE_NOT;
+    if (negated && !advance(parser)) {
+        return NULL;
+    }
+    if (negated && !is_word_relation(parser)) {
+        return refuse_unexpected(parser, "IN, LIKE, BETWEEN or another such word after NOT");
+    }
+    switch (parser->token.op->type) {
+    case SF_NODE_OR:
+    case SF_NODE_AND:
+        return parse_junction(parser, left);
+    case SF_NODE_IS_NULL:
+        return parse_is(parser, left);
+    case SF_NODE_COMPARE:
+        return parse_comparison(parser, left, chained);
+    case SF_NODE_ARITHMETIC:
+        return parse_binary(parser, left);
+    case SF_NODE_BETWEEN:
+        node = parse_between(parser, left);
+        break;
+    case SF_NODE_IN:
+        node = parse_in(parser, left);
+        break;
+    case SF_NODE_LIKE:
+    case SF_NODE_TEXT:
+        node = parse_text_operator(parser, left);
+        break;
+    case SF_NODE_FIELD:
+    case SF_NODE_STRING:
+    case SF_NODE_NUMBER:
+    case SF_NODE_TRUTH:
+    case SF_NODE_NULL:
+    case SF_NODE_NOT:
+    case SF_NODE_SIGN:
+        break; /* these do not follow an operand */
+    }
+    if (node != NULL) {
+        node->negated = negated;
+    }
+    return node;
+}
+
+/* How tightly the next token binds as an operator. False: it is not an operator. */
+static bool infix_level(const struct parser *parser, enum sf_level *level_out) {
+    if (!is_next(parser, SF_TOKEN_OPERATOR)) {
+        return false;
+    }
+    bool is_not = parser->token.op->type == SF_NODE_NOT; /* as in NOT IN */
+    *level_out = is_not ? SF_LEVEL_RELATION : parser->token.op->level;
+    return true;
+}
+
+/* Parse everything that binds at least as tightly as `least`. */
+static struct sf_node *parse_level(struct parser *parser, enum sf_level least) {
+    bool is_not = next_operator(parser) == SF_NODE_NOT;
+    struct sf_node *node = parse_prefix(parser, least);
+    enum sf_level reached = is_not ? SF_LEVEL_NOT : SF_LEVEL_OPERAND; /* of `node` itself */
+    enum sf_level level = SF_LEVEL_OR;
+    while (node != NULL && infix_level(parser, &level)) {
+        if (level < least || level > reached ||
+            (level == SF_LEVEL_RELATION && reached == SF_LEVEL_RELATION)) {
+            break;
+        }
+        node = parse_infix(parser, node, reached == SF_LEVEL_EQUALITY);
+        reached = level;
+    }
+    return node;
+}
+
+struct sf_node *sf_parse_sql(struct sf_parse *parse) {
+    struct parser parser = {.parse = parse};
+    if (!sf_lexer_init(&parser.lexer, parse) || !sf_lexer_next(&parser.lexer, &parser.token)) {
+        return NULL;
+    }
+    struct sf_node *root = parse_level(&parser, SF_LEVEL_OR);
+    if (root != NULL && !is_next(&parser, SF_TOKEN_END)) {
+        return refuse_unexpected(&parser, "an operator, AND, OR or the end");
+    }
+    return root;
+}

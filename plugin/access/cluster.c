@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/access/cluster.h"
+
+#include "plugin/broker/broker.h"
+#include "plugin/broker/log.h"
+#include "plugin/broker/user_property.h"
+#include "util/text_hash.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define MARK          "cluster"
+#define BRIDGE_PREFIX "cluster."
+#define NODE_PREFIX   "node."
+
+enum { MAX_LOST = 32 };
+
+/* The last nodes that have lost their data, by the hash of their names. */
+static uint32_t lost[MAX_LOST];
+static unsigned n_lost;
+
+static bool begins_with(const struct mosquitto *client, const char *prefix) {
+    const char *id = client == NULL ? NULL : mosquitto_client_id(client);
+    return id != NULL && strncmp(id, prefix, strlen(prefix)) == 0;
+}
+
+bool cluster_is_node(const struct mosquitto *client) {
+    return begins_with(client, NODE_PREFIX);
+}
+
+bool cluster_is_bridge(const struct mosquitto *client) {
+    return begins_with(client, BRIDGE_PREFIX);
+}
+
+bool cluster_may_read_all(const struct mosquitto *client) {
+    const char *user = mosquitto_client_username(client);
+    return cluster_is_node(client) && user != NULL && strcmp(user, mosquitto_client_id(client)) == 0;
+}
+
+bool cluster_may_connect(const struct mosquitto *client) {
+    bool is_bridge = cluster_is_bridge(client);
+    if ((!is_bridge && !cluster_is_node(client)) || cluster_may_read_all(client)) {
+        return true;
+    }
+    const char *id = mosquitto_client_id(client);
+    char shown[LOG_TEXT_BYTES];
+    log_warning("client %s refused: %s.", log_text(shown, id),
+                is_bridge ? "identifiers that begin with " BRIDGE_PREFIX " are for the bridges of this broker"
+                          : "identifiers that begin with " NODE_PREFIX
+                            " are for other nodes: set remote_username of the bridge to the same name");
+    return false;
+}
+
+/* The User Property `cluster`; NULL: the message has none. */
+static const mosquitto_property *find_mark(const mosquitto_property *properties) {
+    return user_property_find(properties, (const char *const[]){MARK}, 1);
+}
+
+/* Whether we have a bridge to a node. persist-sqlite also brings back the session of a bridge that was removed, but without a
+ * protocol version (docs/broker.md, F30). */
+static bool is_known(const char *node) {
+    char bridge[256];
+    int bytes = snprintf(bridge, sizeof bridge, BRIDGE_PREFIX "%s", node);
+    const struct mosquitto *client = mosquitto_client(bridge);
+    return bytes >= (int)sizeof bridge || (client != NULL && mosquitto_client_protocol_version(client) != 0);
+}
+
+/* The node where a message with a mark was published. Free it with mosquitto_free. NULL: no mark, or out of memory. */
+static char *read_mark(const mosquitto_property *properties) {
+    const mosquitto_property *mark = find_mark(properties);
+    char *name = NULL, *node = NULL;
+    if (mark != NULL) {
+        (void)mosquitto_property_read_string_pair(mark, MQTT_PROP_USER_PROPERTY, &name, &node, false);
+    }
+    mosquitto_free(name);
+    return node;
+}
+
+void cluster_connected(const struct mosquitto *client) {
+    if (cluster_is_node(client) && mosquitto_client_clean_session(client)) {
+        lost[n_lost++ % MAX_LOST] = text_hash(TEXT_HASH_START, mosquitto_client_id(client) + strlen(NODE_PREFIX));
+    }
+}
+
+static bool has_lost_data(const char *node) {
+    for (unsigned i = 0; i < n_lost && i < MAX_LOST; i++) {
+        if (lost[i] == text_hash(TEXT_HASH_START, node)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* We have no bridge to ourselves either: what was published here has a mark if we had lost it and got it back. */
+bool cluster_must_replay(const struct mosquitto_evt_acl_check *check) {
+    char *node = cluster_is_node(check->client) ? read_mark(check->properties) : NULL;
+    bool is_own = node != NULL && strcmp(node, mosquitto_client_id(check->client) + strlen(NODE_PREFIX)) == 0;
+    bool must_replay = node != NULL && (is_own ? has_lost_data(node) : !is_known(node));
+    mosquitto_free(node);
+    return must_replay;
+}
+
+bool cluster_may_write(const struct mosquitto_evt_acl_check *check) {
+    return find_mark(check->properties) == NULL;
+}
+
+/* Each refused message with QoS 2 takes a place of the sender's window until the next connection, and 20 stop the line. So
+ * retained ones, which come in numbers, are delivered, but not kept. */
+static int refuse(struct mosquitto_evt_message *message) {
+    if (message->qos < 2 || !message->retain) {
+        return MOSQ_ERR_ACL_DENIED;
+    }
+    message->retain = false;
+    return MOSQ_ERR_SUCCESS;
+}
+
+int cluster_mark(struct mosquitto_evt_message *message, const char *here) {
+    const char *sender = mosquitto_client_id(message->client) + strlen(BRIDGE_PREFIX);
+    if (find_mark(message->properties) == NULL) {
+        return user_property_add(message, &(struct user_property){MARK, sender}, 1);
+    }
+    char *node = read_mark(message->properties);
+    /* A sender that has lost its data got this from us, or from a node like us. What we have may be newer by now. */
+    bool is_needed = message->retain && node != NULL && !has_lost_data(sender) &&
+                     (strcmp(node, here) == 0 || strcmp(node, sender) == 0 || !is_known(node));
+    mosquitto_free(node);
+    return is_needed ? MOSQ_ERR_SUCCESS : refuse(message);
+}

@@ -1,0 +1,277 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/access/permissions.h"
+
+#include "plugin/access/cluster.h"
+#include "plugin/broker/broker.h"
+#include "plugin/store/markers.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <utlist.h>
+
+enum { LOG_INTERVAL_S = 10 };
+
+struct kicked_client {
+    struct kicked_client *next;
+    char id[];
+};
+
+/* ---- the rules ---- */
+
+static const struct rule_denials *find_denials(const struct permissions *permissions, const char *name) {
+    for (size_t i = 0; permissions->rules != NULL && i < permissions->rules->n; i++) {
+        if (strcmp(permissions->rules->list[i].name, name) == 0) {
+            return &permissions->denials[i];
+        }
+    }
+    return NULL;
+}
+
+static void free_rules(struct permissions *permissions) {
+    message_deinit(&permissions->message);
+    free(permissions->denials);
+    free(permissions->read.list); /* that for writing is in the same block */
+    rules_free(permissions->rules);
+}
+
+bool permissions_set(struct permissions *permissions, struct rules *rules) {
+    struct message message = {0};
+    struct rule_denials *denials = calloc(rules->n + 1, sizeof *denials);
+    struct condition *conditions = calloc(2 * rules->n + 1, sizeof *conditions);
+    if (denials == NULL || conditions == NULL || !message_init(&message, rules->schema)) {
+        free(denials);
+        free(conditions);
+        return false;
+    }
+    for (size_t i = 0; i < rules->n; i++) {
+        const struct rule_denials *before = find_denials(permissions, rules->list[i].name);
+        denials[i] = before == NULL ? (struct rule_denials){0} : *before;
+    }
+    free_rules(permissions);
+    permissions->rules = rules;
+    permissions->has_read = rules->has_read;
+    permissions->has_write = rules->has_write;
+    permissions->denials = denials;
+    permissions->message = message;
+    permissions->read = (struct conditions){.list = conditions};
+    permissions->write = (struct conditions){.list = conditions + rules->n};
+    permissions->topic[0] = '\0'; /* no message has it */
+    permissions->is_bound = false;
+    return true;
+}
+
+void permissions_deinit(struct permissions *permissions) {
+    free_rules(permissions);
+    content_deinit(&permissions->content);
+    struct kicked_client *client, *next;
+    LL_FOREACH_SAFE(permissions->to_kick, client, next) {
+        free(client);
+    }
+    permissions->to_kick = NULL;
+}
+
+/* ---- the message ---- */
+
+static void add_condition(struct conditions *conditions, const struct sf_filter *filter, struct denials *denials) {
+    if (filter != NULL) {
+        conditions->list[conditions->n++] = (struct condition){filter, denials};
+    }
+}
+
+/* Find the conditions for a new topic. false: the topic is too long. */
+static bool find_conditions(struct permissions *permissions, const char *topic) {
+    size_t bytes = strlen(topic) + 1;
+    if (bytes > PERMISSIONS_TOPIC_BYTES) {
+        return false;
+    }
+    memcpy(permissions->topic, topic, bytes);
+    permissions->is_bound = false;
+    permissions->read.n = 0;
+    permissions->write.n = 0;
+    for (size_t i = 0; i < permissions->rules->n; i++) {
+        const struct rule *rule = &permissions->rules->list[i];
+        if (rule_is_for(rule, topic)) {
+            add_condition(&permissions->read, rule->read, &permissions->denials[i].read);
+            add_condition(&permissions->write, rule->write, &permissions->denials[i].write);
+        }
+    }
+    return true;
+}
+
+static bool bind(struct permissions *permissions, const struct mosquitto_evt_acl_check *check) {
+    permissions->is_bound = false;
+    if (!message_bind(&permissions->message, check)) {
+        return false;
+    }
+    content_keep(&permissions->content, check, permissions->rules->schema, permissions->rules->max_payload_bytes);
+    permissions->is_bound = true;
+    return true;
+}
+
+/* Bind the message, unless it has the same content as the last one. false: out of memory. */
+static bool prepare(struct permissions *permissions, const struct mosquitto_evt_acl_check *check) {
+    if (!(permissions->is_bound && content_is_same(&permissions->content, check)) && !bind(permissions, check)) {
+        return false;
+    }
+    const char *username = mosquitto_client_username(check->client);
+    sf_message_set_username(permissions->message.bound, username, username == NULL ? 0 : strlen(username));
+    if (permissions->rules->has_clientid) {
+        const char *id = mosquitto_client_id(check->client);
+        sf_message_set_clientid(permissions->message.bound, id, id == NULL ? 0 : strlen(id));
+    }
+    if (permissions->rules->max_payload_bytes > 0) {
+        message_set_payload(&permissions->message, check);
+    }
+    return true;
+}
+
+/* ---- the answer ---- */
+
+/* For the log. */
+static void note_first(struct denials *denials, const struct mosquitto_evt_acl_check *check) {
+    const char *id = mosquitto_client_id(check->client);
+    log_text(denials->client, id);
+    log_text(denials->topic, check->topic);
+}
+
+static inline void count_denied(struct denials *denials, const struct mosquitto_evt_acl_check *check) {
+    if (marker_is_id(mosquitto_client_id(check->client))) {
+        return; /* a hidden session, which gets nothing anyway */
+    }
+    if (denials->count++ == denials->logged) {
+        note_first(denials, check);
+    }
+}
+
+static bool is_allowed(struct permissions *permissions, const struct mosquitto_evt_acl_check *check,
+                       const struct conditions *conditions) {
+    if (strcmp(permissions->topic, check->topic) != 0 && !find_conditions(permissions, check->topic)) {
+        return false;
+    }
+    if (conditions->n == 0) {
+        return true;
+    }
+    bool is_decided = prepare(permissions, check);
+    bool is_write = conditions == &permissions->write;
+    for (uint32_t i = 0; i < conditions->n; i++) {
+        const struct condition *condition = &conditions->list[i];
+        if (!is_decided || !rule_part_allows(condition->filter, permissions->message.bound, is_write)) {
+            count_denied(condition->denials, check);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* For a client that is connecting, the broker checks the queue of its session. What it logs meanwhile is not from the queue: with
+ * log_dest topic each line is a message that is delivered at once. */
+static void note_resumed(struct permissions *permissions, const struct mosquitto_evt_acl_check *check) {
+    static const char log_topics[] = "$SYS/broker/log/";
+    if (check->qos > 0 && strncmp(check->topic, log_topics, sizeof log_topics - 1) != 0) {
+        permissions->resumed = check->client;
+    }
+}
+
+bool rules_may_read(struct permissions *permissions, const struct mosquitto_evt_acl_check *check) {
+    if (permissions->is_in_cluster && cluster_may_read_all(check->client)) {
+        return true;
+    }
+    bool may = is_allowed(permissions, check, &permissions->read);
+    if (!may && mosquitto_client_id_hashv(check->client) == 0) {
+        note_resumed(permissions, check);
+    }
+    return may;
+}
+
+bool rules_may_write(struct permissions *permissions, const struct mosquitto_evt_acl_check *check) {
+    bool may = is_allowed(permissions, check, &permissions->write);
+    if (may) {
+        permissions->written.client = check->client;
+        permissions->written.topic = check->topic;
+        permissions->written.payload = check->payload;
+    } else if (mosquitto_client_id_hashv(check->client) == 0) {
+        note_resumed(permissions, check);
+    }
+    return may;
+}
+
+bool rules_may_come_in(struct permissions *permissions, const struct mosquitto_evt_message *event) {
+    bool was_asked = permissions->written.client == event->client && permissions->written.topic == event->topic &&
+                     permissions->written.payload == event->payload;
+    permissions->written.client = NULL;
+    const struct mosquitto_evt_acl_check check = {
+        .client = event->client,
+        .access = MOSQ_ACL_WRITE,
+        .topic = event->topic,
+        .payload = event->payload,
+        .payloadlen = event->payloadlen,
+        .qos = event->qos,
+        .retain = event->retain,
+        .properties = event->properties,
+    };
+    return was_asked || (permissions->is_in_cluster && cluster_is_bridge(event->client)) ||
+           is_allowed(permissions, &check, &permissions->write);
+}
+
+/* ---- events ---- */
+
+void permissions_event(struct permissions *permissions) {
+    permissions->written.client = NULL;
+    permissions->resumed = NULL;
+}
+
+void permissions_connected(struct permissions *permissions, const struct mosquitto *client) {
+    const char *id = mosquitto_client_id(client);
+    if (permissions->resumed == client && id != NULL) {
+        struct kicked_client *kicked = malloc(sizeof *kicked + strlen(id) + 1);
+        if (kicked != NULL) { /* out of memory: the client can receive fewer messages at a time */
+            memcpy(kicked->id, id, strlen(id) + 1);
+            LL_PREPEND(permissions->to_kick, kicked);
+        }
+    }
+    permissions->resumed = NULL;
+}
+
+static void kick(struct permissions *permissions) {
+    while (permissions->to_kick != NULL) {
+        struct kicked_client *client = permissions->to_kick;
+        LL_DELETE(permissions->to_kick, client);
+        char shown[LOG_TEXT_BYTES];
+        log_notice(
+            "client %s: disconnected, because rules have denied a part of its queue; it gets the rest when it connects "
+            "again.",
+            log_text(shown, client->id));
+        (void)mosquitto_kick_client_by_clientid(client->id, false);
+        free(client);
+    }
+}
+
+static void log_denials(const char *name, const char *what, struct denials *denials, time_t now_s) {
+    uint64_t n = denials->count - denials->logged;
+    bool is_early = now_s - denials->logged_at_s < LOG_INTERVAL_S && now_s >= denials->logged_at_s;
+    if (n == 0 || is_early) {
+        return;
+    }
+    log_notice("rule \"%s\" denied %" PRIu64 " %s, the first %s client %s on '%s'.", name, n,
+               n == 1 ? "message" : "messages", what, denials->client, denials->topic);
+    denials->logged = denials->count;
+    denials->logged_at_s = now_s;
+}
+
+void permissions_reset_counters(struct permissions *permissions) {
+    for (size_t i = 0; permissions->rules != NULL && i < permissions->rules->n; i++) {
+        permissions->denials[i] = (struct rule_denials){0};
+    }
+}
+
+void permissions_tick(struct permissions *permissions, time_t now_s) {
+    kick(permissions);
+    for (size_t i = 0; permissions->rules != NULL && i < permissions->rules->n; i++) {
+        struct rule_denials *denials = &permissions->denials[i];
+        log_denials(permissions->rules->list[i].name, "to", &denials->read, now_s);
+        log_denials(permissions->rules->list[i].name, "from", &denials->write, now_s);
+    }
+}

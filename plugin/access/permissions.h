@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * permissions: applies the operator's rules to what clients read and write. This is a security boundary. If memory runs
+ * out, the message is denied. What is remembered about a message is used again only for the same content (content.h).
+ */
+#ifndef PLUGIN_PERMISSIONS_H
+#define PLUGIN_PERMISSIONS_H
+
+#include "config/rules.h"
+#include "plugin/broker/content.h"
+#include "plugin/broker/log.h"
+#include "plugin/broker/message.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <time.h>
+
+struct mosquitto;
+struct mosquitto_evt_acl_check;
+struct mosquitto_evt_message;
+
+enum { PERMISSIONS_TOPIC_BYTES = 65536 };
+
+/* How often a rule has denied access, and the first denial that is not in the log yet. */
+struct denials {
+    uint64_t count;
+    uint64_t logged; /* how many of `count` the log has */
+    time_t logged_at_s;
+    char client[LOG_TEXT_BYTES];
+    char topic[LOG_TEXT_BYTES];
+};
+
+struct rule_denials {
+    struct denials read;
+    struct denials write;
+    uint64_t published; /* the sum that $SYS has */
+    bool is_published;
+};
+
+/* The `read` or `write` expression of one rule. */
+struct condition {
+    const struct sf_filter *filter;
+    struct denials *denials;
+};
+
+/* What a message on the last topic must satisfy. */
+struct conditions {
+    struct condition *list; /* has room for all rules */
+    uint32_t n;
+};
+
+struct permissions {
+    struct rules *rules;          /* NULL: there is no config_file */
+    bool is_in_cluster;           /* this broker is a node (cluster.h) */
+    struct rule_denials *denials; /* by index of the rule */
+    bool has_read;                /* as in `rules` */
+    bool has_write;
+
+    /* the last message */
+    struct message message;
+    struct content content;
+    bool is_bound; /* `message` is bound to this content */
+    struct conditions read;
+    struct conditions write;
+    char topic[PERMISSIONS_TOPIC_BYTES];
+
+    /* the message that ACL_CHECK(WRITE) has just allowed; the addresses are only compared */
+    struct {
+        const struct mosquitto *client; /* NULL: none */
+        const char *topic;
+        const void *payload;
+    } written;
+
+    const struct mosquitto *resumed; /* a client that is connecting, and rules have denied a part of its queue */
+    struct kicked_client *to_kick;   /* by next */
+};
+
+/* Replace the rules. `permissions` is zeroed before the first call, and owns `rules` afterwards. Rules with the same
+ * name keep their counters. false: out of memory; nothing has changed, and the caller still owns `rules`. */
+bool permissions_set(struct permissions *permissions, struct rules *rules) __attribute__((warn_unused_result));
+
+/* Free everything, the rules too. A zeroed struct is allowed. */
+void permissions_deinit(struct permissions *permissions);
+
+/* The slow parts of the functions below. */
+bool rules_may_read(struct permissions *permissions, const struct mosquitto_evt_acl_check *check);
+bool rules_may_write(struct permissions *permissions, const struct mosquitto_evt_acl_check *check);
+bool rules_may_come_in(struct permissions *permissions, const struct mosquitto_evt_message *event);
+
+/* For ACL_CHECK(READ): whether the rules allow that the client gets this copy. */
+static inline bool permissions_may_read(struct permissions *permissions, const struct mosquitto_evt_acl_check *check) {
+    return !permissions->has_read || rules_may_read(permissions, check);
+}
+
+/* For ACL_CHECK(WRITE): whether the rules allow that the client publishes this message. */
+static inline bool permissions_may_write(struct permissions *permissions, const struct mosquitto_evt_acl_check *check) {
+    return !permissions->has_write || rules_may_write(permissions, check);
+}
+
+/* The same for MOSQ_EVT_MESSAGE_IN. Messages from the broker's own bridges have no ACL_CHECK(WRITE), so they are
+ * checked here. */
+static inline bool permissions_may_come_in(struct permissions *permissions, const struct mosquitto_evt_message *event) {
+    return !permissions->has_write || rules_may_come_in(permissions, event);
+}
+
+/* Call this at all other events. */
+void permissions_event(struct permissions *permissions);
+
+/* A client has connected. If rules have denied a part of its queue, the next permissions_tick disconnects it. Otherwise
+ * it could receive fewer messages at a time until it connects again (docs/broker.md, F13). */
+void permissions_connected(struct permissions *permissions, const struct mosquitto *client);
+
+/* Set the counters of all rules to 0. */
+void permissions_reset_counters(struct permissions *permissions);
+
+/* Disconnect these clients, and log denials: the first one of each rule at once, further ones every ten seconds. Call
+ * this at each TICK. */
+void permissions_tick(struct permissions *permissions, time_t now_s);
+
+#endif

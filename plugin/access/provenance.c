@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/access/provenance.h"
+
+#include "plugin/broker/log.h"
+#include "plugin/broker/user_property.h"
+#include "util/clock.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define PUBLISHER "publisher"
+#define USER      "publisher_user"
+#define RECEIVED  "received"
+
+static const char *const names[] = {PUBLISHER, USER, RECEIVED};
+enum { N_NAMES = sizeof names / sizeof names[0] };
+
+static void log_first(const struct mosquitto *client, const char *topic) {
+    static bool is_logged;
+    char shown_id[LOG_TEXT_BYTES], shown_topic[LOG_TEXT_BYTES];
+    if (!is_logged) {
+        is_logged = true;
+        log_warning("client %s: a message on '%s' was refused, because it has the User Property " PUBLISHER ", " USER
+                    " or " RECEIVED ". Only this broker sets them (plugin_opt_publisher). If the client is a bridge to "
+                    "another broker with this option, make both nodes of a cluster. This is logged once.",
+                    log_text(shown_id, mosquitto_client_id(client)), log_text(shown_topic, topic));
+    }
+}
+
+bool provenance_may_write(const struct mosquitto_evt_acl_check *check) {
+    if (user_property_find(check->properties, names, N_NAMES) == NULL) {
+        return true;
+    }
+    log_first(check->client, check->topic);
+    return false;
+}
+
+int provenance_mark(struct mosquitto_evt_message *message) {
+    if (user_property_find(message->properties, names, N_NAMES) != NULL) {
+        log_first(message->client, message->topic);
+        return MOSQ_ERR_ACL_DENIED;
+    }
+    char received[24];
+    snprintf(received, sizeof received, "%" PRId64, clock_wall_ms());
+    const struct user_property added[] = {
+        {PUBLISHER, mosquitto_client_id(message->client)},
+        {USER, mosquitto_client_username(message->client)},
+        {RECEIVED, received},
+    };
+    return user_property_add(message, added, sizeof added / sizeof added[0]);
+}
+
+/* The first of the properties that a filter reads; NULL: none. */
+static const char *find_read(const struct sf_filter *filter) {
+    const char *read;
+    for (size_t i = 0; (read = sf_filter_property(filter, i, NULL)) != NULL; i++) {
+        if (user_property_is_one_of(read, names, N_NAMES)) {
+            return read;
+        }
+    }
+    return NULL;
+}
+
+bool provenance_accepts_rules(const struct rules *rules, char error[RULES_ERROR_BYTES]) {
+    for (size_t i = 0; i < rules->n; i++) {
+        const struct rule *rule = &rules->list[i];
+        const char *read = rule->write == NULL ? NULL : find_read(rule->write);
+        if (read != NULL) {
+            snprintf(
+                error, RULES_ERROR_BYTES,
+                "rule \"%s\": \"write\" reads %s, which a message gets only afterwards (plugin_opt_publisher); use "
+                "$clientid and $username",
+                rule->name, read);
+            return false;
+        }
+    }
+    return true;
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * provenance: with plugin_opt_publisher, User Properties tell who has published a message, and when. No client can forge them.
+ *
+ *     publisher        the client identifier
+ *     publisher_user   the user name, if the client has one
+ *     received         milliseconds since 1970
+ *
+ * Wills and messages of plugins do not have them: the broker shows those to no plugin before it delivers them.
+ */
+#ifndef PLUGIN_PROVENANCE_H
+#define PLUGIN_PROVENANCE_H
+
+#include "config/rules.h"
+
+#include <stdbool.h>
+
+struct mosquitto_evt_acl_check;
+struct mosquitto_evt_message;
+
+/* For ACL_CHECK(WRITE): whether a client may publish a message. Clients must not set these properties. The log names the first
+ * that does. */
+bool provenance_may_write(const struct mosquitto_evt_acl_check *check);
+
+/* For MESSAGE_IN: add the properties. MOSQ_ERR_SUCCESS; MOSQ_ERR_ACL_DENIED: a bridge of this broker brings them;
+ * MOSQ_ERR_NOMEM. Not for messages from another node of a cluster, where they were published. */
+int provenance_mark(struct mosquitto_evt_message *message);
+
+/* Whether no `write` rule reads the properties: rules decide before the broker adds them. false: `error` names the rule, and says
+ * what to read instead. */
+bool provenance_accepts_rules(const struct rules *rules, char error[RULES_ERROR_BYTES]);
+
+#endif

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * reload: puts in force what plugin_opt_config_file says, when the plugin is loaded and on SIGHUP. Its settings override
+ * those of mosquitto.conf, and its rules and default filters replace those before. If something in it is wrong, nothing changes.
+ */
+#ifndef PLUGIN_RELOAD_H
+#define PLUGIN_RELOAD_H
+
+#include "config/settings.h"
+#include "plugin/access/permissions.h"
+#include "plugin/subscribe/defaults.h"
+
+#include <stdbool.h>
+
+struct reload {
+    struct settings *settings;       /* `live` is what is in force */
+    struct live_settings configured; /* from mosquitto.conf */
+    struct permissions *permissions;
+    struct defaults *defaults;
+    bool is_for_some; /* the plugin is loaded for some listeners, not for all clients */
+};
+
+/* The plugin is loaded: read the file, if there is one. false: `error` says why. */
+bool reload_first(struct reload *file, char error[SETTINGS_ERROR_BYTES]) __attribute__((warn_unused_result));
+
+/* SIGHUP: read it again. Logs what has changed, or why nothing has. true: now compare all subscriptions with it. */
+bool reload_again(struct reload *file) __attribute__((warn_unused_result));
+
+/* Whether the settings can apply to all clients, with these rules (NULL: none). false: `error` says why not. */
+bool reload_can_apply(const struct reload *file, const struct rules *rules, char error[SETTINGS_ERROR_BYTES])
+    __attribute__((warn_unused_result));
+
+/* Switch filters on or off, also in the file: the next SIGHUP would undo it otherwise. false: nothing has changed, and `error` says
+ * why. */
+bool reload_set_enabled(struct reload *file, enum filtering enabled, char error[SETTINGS_ERROR_BYTES])
+    __attribute__((warn_unused_result));
+
+#endif

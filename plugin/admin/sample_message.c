@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/admin/sample_message.h"
+
+#include "dryrun/attributes.h"
+#include "plugin/broker/log.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { MAX_NOTES = 10 }; /* in one answer */
+
+static bool add_property(struct sf_message *message, const char *name, size_t name_bytes, const json_t *value) {
+    if (!json_is_string(value)) {
+        return false;
+    }
+    (void)sf_message_add(message, name, name_bytes, json_string_value(value), json_string_length(value));
+    return true;
+}
+
+static bool add_properties(struct sf_message *message, json_t *properties) {
+    size_t index;
+    const char *name;
+    json_t *item;
+    bool good = properties == NULL || json_is_object(properties) || json_is_array(properties);
+    json_object_foreach(properties, name, item) {
+        good = good && add_property(message, name, strlen(name), item);
+    }
+    json_array_foreach(properties, index, item) {
+        const json_t *key = json_array_get(item, 0);
+        good = good && json_array_size(item) == 2 && json_is_string(key) &&
+               add_property(message, json_string_value(key), json_string_length(key), json_array_get(item, 1));
+    }
+    return good;
+}
+
+static bool set_attributes(struct sf_message *message, json_t *values) {
+    const char *name;
+    json_t *value;
+    bool good = values == NULL || json_is_object(values);
+    json_object_foreach(values, name, value) {
+        const struct attribute *attribute = attribute_find(name);
+        good = good && attribute != NULL && attribute_set_json(message, attribute, value);
+    }
+    return good;
+}
+
+/* Text that comes in pieces. */
+struct collected {
+    char *text;
+    size_t bytes;
+    bool failed;
+};
+
+static void collect(void *user, const char *text, size_t bytes) {
+    struct collected *collected = user;
+    char *grown = collected->failed ? NULL : realloc(collected->text, collected->bytes + bytes + 1);
+    if (grown == NULL) {
+        collected->failed = true;
+        return;
+    }
+    memcpy(grown + collected->bytes, text, bytes);
+    collected->text = grown;
+    collected->bytes += bytes;
+    collected->text[collected->bytes] = '\0';
+}
+
+json_t *sample_message_judge(const struct sf_filter *filter, struct sf_message *message) {
+    struct collected why = {0};
+    enum sf_truth truth = SF_UNKNOWN;
+    json_t *data = NULL;
+    if (sf_explain(filter, message, collect, &why, &truth) == SF_OK && !why.failed) {
+        while (why.bytes > 0 && why.text[why.bytes - 1] == '\n') {
+            why.bytes--;
+        }
+        data = json_pack("{sb, ss, ss%}", "match", truth == SF_TRUE, "result",
+                         truth == SF_TRUE    ? "true"
+                         : truth == SF_FALSE ? "false"
+                                             : "unknown",
+                         "reason", why.text == NULL ? "" : why.text, why.bytes);
+    }
+    free(why.text);
+    return data;
+}
+
+bool sample_message_add_payload(const struct sf_filter *filter, struct sf_message *message, json_t *answer) {
+    struct collected payload = {0};
+    enum sf_content content = sf_write_payload(filter, message, collect, &payload);
+    bool done = !payload.failed &&
+                (content != SF_CONTENT_TEXT ||
+                 json_object_set_new(answer, "payload",
+                                     json_stringn(payload.text == NULL ? "" : payload.text, payload.bytes)) == 0);
+    free(payload.text);
+    return done;
+}
+
+const json_t *sample_message_text(json_t *described, const char *name) {
+    char attribute[16];
+    snprintf(attribute, sizeof attribute, "$%s", name);
+    const json_t *text = json_object_get(json_object_get(described, "attributes"), attribute);
+    return text != NULL ? text : json_object_get(described, name);
+}
+
+/* The texts that stand beside properties and attributes. */
+static bool set_texts(struct sf_message *message, json_t *described) {
+    const json_t *topic = json_object_get(described, "topic"), *payload = json_object_get(described, "payload");
+    if ((topic != NULL && !json_is_string(topic)) || (payload != NULL && !json_is_string(payload))) {
+        return false;
+    }
+    if (topic != NULL) {
+        sf_message_set_topic(message, json_string_value(topic), json_string_length(topic));
+    }
+    if (payload != NULL) {
+        sf_message_set_payload_bytes(message, json_string_length(payload));
+        (void)sf_message_set_payload(message, json_string_value(payload), json_string_length(payload));
+    }
+    return true;
+}
+
+bool sample_message_bind(struct sf_message *message, json_t *described, bool is_whole, const char **error) {
+    if (message == NULL || sf_message_reset(message) != SF_OK) {
+        return false;
+    }
+    if (is_whole) {
+        sf_message_set_payload_bytes(message, 0);
+        (void)sf_message_set_payload(message, "", 0);
+    }
+    if (!set_texts(message, described)) {
+        *error = "topic and payload are strings";
+        return false;
+    }
+    if (!add_properties(message, json_object_get(described, "properties"))) {
+        *error = "properties is an object of strings or a list of [name, value] pairs";
+        return false;
+    }
+    if (!set_attributes(message, json_object_get(described, "attributes"))) {
+        *error = "attributes is an object of $topic, $content_type, $response_topic, $payload (strings), $qos, "
+                 "$payload_bytes (numbers) and $retain (true or false)";
+        return false;
+    }
+    return true;
+}
+
+/* ---- notes ---- */
+
+/* Whether `text` is one of the words in `words`, which have blanks between them. */
+static bool is_word(const char *text, const char *words) {
+    size_t bytes = strlen(text);
+    for (const char *word = words; *word != '\0'; word += strspn(word, " ")) {
+        size_t word_bytes = strcspn(word, " ");
+        if (word_bytes == bytes && memcmp(word, text, bytes) == 0) {
+            return true;
+        }
+        word += word_bytes;
+    }
+    return false;
+}
+
+static bool has_note(const json_t *notes, const json_t *note) {
+    size_t index;
+    json_t *other;
+    json_array_foreach(notes, index, other) {
+        if (json_equal(other, note)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void control_note(json_t *data, const char *text, size_t bytes) {
+    json_t *notes = json_object_get(data, "notes");
+    json_t *note = json_stringn(text, bytes);
+    if (notes == NULL && json_object_set_new(data, "notes", json_array()) == 0) {
+        notes = json_object_get(data, "notes");
+    }
+    if (json_array_size(notes) < MAX_NOTES && !has_note(notes, note)) {
+        (void)json_array_append(notes, note);
+    }
+    json_decref(note);
+}
+
+void control_note_ignored(json_t *data, json_t *object, const char *known) {
+    const char *key;
+    json_t *value;
+    json_object_foreach(object, key, value) {
+        if (!is_word(key, known)) {
+            char shown[LOG_TEXT_BYTES], text[LOG_TEXT_BYTES + 300];
+            int bytes = snprintf(text, sizeof text, "\"%s\" is ignored; the keys are %s", log_text(shown, key), known);
+            control_note(data, text, bytes < (int)sizeof text ? (size_t)bytes : sizeof text - 1);
+        }
+    }
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * sample_message: a message as commands describe it, and the notes in their answers.
+ *
+ *     {"topic": "a/b", "payload": "…", "properties": {"name": "value"}, "attributes": {"$qos": 1}}
+ *
+ * Each part can be missing. "properties" is a list of [name, value] pairs if a name occurs more than once.
+ */
+#ifndef PLUGIN_SAMPLE_MESSAGE_H
+#define PLUGIN_SAMPLE_MESSAGE_H
+
+#include "filter/subfilter.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include <jansson.h>
+
+#define SAMPLE_MESSAGE_KEYS "topic payload properties attributes"
+
+/* Bind the message that `described` (borrowed) describes. `is_whole`: without a payload it has an empty one, as every real
+ * message; otherwise the payload is missing. false: *error (a static text) says what is wrong, or stays NULL if
+ * memory ran out. `message` NULL: as if memory had run out. */
+bool sample_message_bind(struct sf_message *message, json_t *described, bool is_whole, const char **error)
+    __attribute__((warn_unused_result));
+
+/* {"match", "result", "reason"}: the result of `filter` for `message`, and why. New; NULL: out of memory. */
+json_t *sample_message_judge(const struct sf_filter *filter, struct sf_message *message);
+
+/* Add the "payload" that the option get: delivers of the message to `answer`, if the filter has one. false: out of memory. */
+bool sample_message_add_payload(const struct sf_filter *filter, struct sf_message *message, json_t *answer)
+    __attribute__((warn_unused_result));
+
+/* The "topic" or "payload" of a described message, which can also be an attribute. Borrowed. NULL: it is missing. */
+const json_t *sample_message_text(json_t *described, const char *name);
+
+/* Add a sentence to data["notes"], at most ten, each once. If memory runs out, it is missing. */
+void control_note(json_t *data, const char *text, size_t bytes);
+
+/* The same for each key of `object` that is not one of the words in `known`. */
+void control_note_ignored(json_t *data, json_t *object, const char *known);
+
+#endif

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/broker/content.h"
+
+#include <stdlib.h>
+
+/* The value to compare; NULL: no rule reads it. */
+static const char *value_to_keep(const mosquitto_property *property, const char *name, const struct sf_schema *schema) {
+    if (name != NULL && !sf_schema_reads_property(schema, name, strlen(name))) {
+        return NULL;
+    }
+    const char *value = mosquitto_property_string_value(property);
+    return value == NULL ? "" : value;
+}
+
+/* Note where the texts are. false: there are too many properties. */
+static bool list_properties(struct content *content, const mosquitto_property *first, const struct sf_schema *schema) {
+    content->n_properties = 0;
+    for (const mosquitto_property *p = first; p != NULL; p = mosquitto_property_next(p)) {
+        if (content->n_properties == CONTENT_PROPERTIES) {
+            return false;
+        }
+        const char *name = mosquitto_property_string_name(p);
+        content->properties[content->n_properties++] = (struct kept_property){
+            .identifier = mosquitto_property_identifier(p),
+            .name = name,
+            .value = value_to_keep(p, name, schema),
+        };
+    }
+    return true;
+}
+
+static size_t text_bytes(const char *text) {
+    return text == NULL ? 0 : strlen(text) + 1;
+}
+
+static size_t count_bytes(const struct content *content) {
+    size_t bytes = content->payload == NULL ? 0 : content->payload_bytes;
+    for (uint32_t i = 0; i < content->n_properties; i++) {
+        bytes += text_bytes(content->properties[i].name) + text_bytes(content->properties[i].value);
+    }
+    return bytes;
+}
+
+static bool reserve(struct content *content, size_t bytes) {
+    if (bytes <= content->capacity) {
+        return true;
+    }
+    free(content->copies);
+    content->copies = malloc(2 * bytes);
+    content->capacity = content->copies == NULL ? 0 : 2 * bytes;
+    return content->copies != NULL;
+}
+
+/* Copy `bytes` to *end, and move *end after them. Returns the copy; NULL if `data` is NULL. */
+static const char *copy(char **end, const char *data, size_t bytes) {
+    if (data == NULL) {
+        return NULL;
+    }
+    char *start = memcpy(*end, data, bytes);
+    *end += bytes;
+    return start;
+}
+
+void content_keep(struct content *content, const struct mosquitto_evt_acl_check *check, const struct sf_schema *schema,
+                  size_t max_payload_bytes) {
+    bool can_read = mosquitto_property_string_name != NULL && mosquitto_property_string_value != NULL;
+    content->is_kept = false;
+    content->qos = check->qos;
+    content->retain = check->retain;
+    content->payload_bytes = check->payloadlen;
+    content->payload = check->payloadlen > 0 && check->payloadlen <= max_payload_bytes ? check->payload : NULL;
+    if ((check->properties != NULL && !can_read) || !list_properties(content, check->properties, schema) ||
+        !reserve(content, count_bytes(content))) {
+        return;
+    }
+    char *end = content->copies;
+    for (uint32_t i = 0; i < content->n_properties; i++) {
+        struct kept_property *kept = &content->properties[i];
+        kept->name = copy(&end, kept->name, text_bytes(kept->name));
+        kept->value = copy(&end, kept->value, text_bytes(kept->value));
+    }
+    content->payload = copy(&end, content->payload, content->payload_bytes);
+    content->is_kept = true;
+}
+
+void content_deinit(struct content *content) {
+    free(content->copies);
+    content->copies = NULL;
+    content->capacity = 0;
+    content->is_kept = false;
+}

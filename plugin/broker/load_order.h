@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * load_order: whether the plugin can be loaded into this broker now. It must be the first one, because a plugin before it
+ * would authorize subscriptions together with their expressions (docs/architecture.md).
+ */
+#ifndef PLUGIN_LOAD_ORDER_H
+#define PLUGIN_LOAD_ORDER_H
+
+#include "config/settings.h"
+#include "plugin/broker/log.h"
+
+#include <stdbool.h>
+
+/* `is_loaded`: it already is. MOSQ_ERR_SUCCESS; otherwise `error` says why not, and what to do. */
+int load_order_check(bool is_loaded, char error[SETTINGS_ERROR_BYTES]) __attribute__((warn_unused_result));
+
+/* Whether another plugin is loaded. If so, writes its file to `path`, ready for the log. */
+bool load_order_other_plugin(char path[LOG_TEXT_BYTES]);
+
+#endif

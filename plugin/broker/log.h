@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * log: writes to the broker's log. Text from clients goes through log_text first.
+ */
+#ifndef PLUGIN_LOG_H
+#define PLUGIN_LOG_H
+
+#include "plugin/broker/broker.h"
+#include "util/log_text.h"
+
+#define PLUGIN_NAME "subscription-filter"
+
+/* A line in the broker's log. Errors and warnings say so, as the broker's own do: the log does not show the level. */
+#define log_error(...)   mosquitto_log_printf(MOSQ_LOG_ERR, "Error: " PLUGIN_NAME ": " __VA_ARGS__)
+#define log_warning(...) mosquitto_log_printf(MOSQ_LOG_WARNING, "Warning: " PLUGIN_NAME ": " __VA_ARGS__)
+#define log_notice(...)  mosquitto_log_printf(MOSQ_LOG_NOTICE, PLUGIN_NAME ": " __VA_ARGS__)
+
+#endif

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * message: binds a message of the broker for the engine. It copies the texts, because the broker may free its own while
+ * we still use the bound message (docs/broker.md, F12).
+ */
+#ifndef PLUGIN_MESSAGE_H
+#define PLUGIN_MESSAGE_H
+
+#include "filter/subfilter.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct mosquitto_evt_acl_check;
+
+struct message {
+    struct sf_message *bound;
+    char *text; /* the copied values */
+    size_t text_capacity;
+};
+
+/* Make an empty message for `schema`, which must outlive it. false: out of memory. */
+bool message_init(struct message *message, struct sf_schema *schema) __attribute__((warn_unused_result));
+
+/* Free everything. A zeroed message is allowed. */
+void message_deinit(struct message *message);
+
+/* Bind the properties and attributes of the message that `check` is about. Allocates memory only if the message has
+ * more text, or the schema more names, than any before. false: out of memory, so no filter can decide about the
+ * message. */
+bool message_bind(struct message *message, const struct mosquitto_evt_acl_check *check)
+    __attribute__((warn_unused_result));
+
+/* Set the payload. Call this before each sf_eval, because the payload may have moved. The engine copies it only when a
+ * filter reads it. */
+void message_set_payload(struct message *message, const struct mosquitto_evt_acl_check *check);
+
+#endif

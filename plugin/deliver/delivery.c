@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/deliver/delivery.h"
+
+#include "filter/host.h"
+#include "plugin/access/cluster.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { MIN_ANSWERS = 16 };
+
+bool delivery_init(struct delivery *delivery, struct store *store, struct sf_schema *schema) {
+    delivery->clients = store->subscriptions.clients;
+    delivery->schema = schema;
+    scheduler_init(&delivery->scheduler, deferred_message_copy, deferred_message_free);
+    store->subscriptions.end_schedule = schedule_end;
+    return tracker_init(&delivery->tracker, &store->subscriptions, &store->sections, schema);
+}
+
+void delivery_deinit(struct delivery *delivery) {
+    tracker_deinit(&delivery->tracker);
+    free(delivery->answers);
+    delivery->answers = NULL;
+    delivery->n_answers = 0;
+}
+
+bool delivery_reserve(struct delivery *delivery, const struct sf_filter *filter) {
+    size_t id = sf_filter_id(filter);
+    if (id < delivery->n_answers) {
+        return true;
+    }
+    size_t n = delivery->n_answers == 0 ? MIN_ANSWERS : delivery->n_answers;
+    while (n <= id) {
+        n *= 2;
+    }
+    uint64_t *answers = realloc(delivery->answers, n * sizeof *answers);
+    if (answers == NULL) {
+        return false;
+    }
+    memset(answers + delivery->n_answers, 0, (n - delivery->n_answers) * sizeof *answers);
+    delivery->answers = answers;
+    delivery->n_answers = n;
+    return true;
+}
+
+void delivery_expect_retained(struct delivery *delivery, const struct mosquitto *client,
+                              struct subscription *subscription, enum replay replay) {
+    delivery->tracker.replay_client = client;
+    delivery->tracker.replay = subscription;
+    delivery->replay = replay;
+}
+
+/* ---- filters ---- */
+
+/* An enum sf_truth, or UNDECIDED: memory has run out. If the filter remembers (scheduler.h), REMEMBERS is added. */
+enum { UNDECIDED = SF_UNKNOWN + 1, REMEMBERS = 4, ANSWER_BITS = 3 };
+
+/* The answer of a filter with options. */
+__attribute__((noinline)) static unsigned add_options(const struct delivery *delivery,
+                                                      const struct mosquitto_evt_acl_check *check,
+                                                      const struct subscription *subscription, unsigned truth) {
+    if (subscription->has_value && truth == SF_TRUE &&
+        !projection_has_value(delivery->projection, subscription->terms.filter, check)) {
+        truth = SF_UNKNOWN;
+    }
+    return truth | (subscription->remembers ? REMEMBERS : 0);
+}
+
+/* What the filter of a subscription says about a message. */
+static inline unsigned evaluate(struct delivery *delivery, struct fan_out *fan_out,
+                                const struct mosquitto_evt_acl_check *check, const struct subscription *subscription) {
+    if (!fan_out->bound) {
+        if (!message_bind(&fan_out->message, check)) {
+            return UNDECIDED;
+        }
+        fan_out->bound = true;
+        fan_out->values = sf_message_values(fan_out->message.bound);
+        fan_out->reads_payload = sf_schema_reads_payload(delivery->schema);
+        delivery->counts.too_long += fan_out->reads_payload && check->payloadlen > delivery->max_payload_bytes;
+    }
+    if (fan_out->reads_payload) {
+        message_set_payload(&fan_out->message, check);
+    }
+    unsigned truth = (unsigned)sf_eval(subscription->terms.filter, fan_out->message.bound);
+    if (subscription->has_value || subscription->remembers) {
+        truth = add_options(delivery, check, subscription, truth);
+    }
+    delivery->answers[subscription->filter_id] = fan_out->number << ANSWER_BITS | truth;
+    return truth;
+}
+
+/* Options may hold back a message that satisfies the expression, or let it wait. */
+__attribute__((noinline)) static bool remember(struct delivery *delivery, struct fan_out *fan_out,
+                                               const struct mosquitto_evt_acl_check *check,
+                                               struct subscription *subscription, enum sf_truth truth) {
+    if (fan_out->reads_payload) {
+        message_set_payload(&fan_out->message, check);
+    }
+    return scheduler_take(&delivery->scheduler, subscription, truth, fan_out->message.bound, check, fan_out->number);
+}
+
+static inline bool count(struct delivery *delivery, struct subscription *subscription, bool is_delivered) {
+    if (is_delivered) {
+        delivery->allowed_by = subscription;
+        subscription->passed++;
+        delivery->counts.passed++;
+    } else {
+        subscription->dropped++;
+        delivery->counts.dropped++;
+    }
+    return is_delivered;
+}
+
+/* changed: ignores messages without its fields. Of the others the first one is delivered at once. */
+static bool lacks_changed(const struct subscription *subscription, unsigned decided) {
+    return decided == SF_TRUE && subscription->passed == 0 &&
+           sf_filter_delivery(subscription->terms.filter)->has_changed;
+}
+
+/* The filter remembers, or could not decide. */
+__attribute__((noinline)) static bool conclude_rest(struct delivery *delivery, struct fan_out *message,
+                                                    const struct mosquitto_evt_acl_check *check,
+                                                    struct subscription *subscription, unsigned truth) {
+    unsigned decided = truth % REMEMBERS;
+    if (truth >= REMEMBERS && remember(delivery, message, check, subscription, decided)) {
+        return count(delivery, subscription, true);
+    }
+    delivery->counts.undecided += decided == UNDECIDED;
+    delivery->counts.unknown += decided == SF_UNKNOWN;
+    if (subscription->watched != 0 && (decided == SF_UNKNOWN || lacks_changed(subscription, decided))) {
+        slips_watch(delivery->slips, subscription, message->message.bound, check);
+    }
+    return count(delivery, subscription, false);
+}
+
+/* The last word about a copy. All filters end here, also those in doubt, except when their guard excludes the message
+ * (delivery_read). */
+static inline bool conclude(struct delivery *delivery, struct fan_out *message,
+                            const struct mosquitto_evt_acl_check *check, struct subscription *subscription,
+                            unsigned truth) {
+    return truth == SF_TRUE || truth == SF_FALSE ? count(delivery, subscription, truth == SF_TRUE)
+                                                 : conclude_rest(delivery, message, check, subscription, truth);
+}
+
+/* ---- copies ---- */
+
+__attribute__((noinline)) static bool decide_anew(struct delivery *delivery, struct fan_out *message,
+                                                  const struct mosquitto_evt_acl_check *check,
+                                                  struct subscription *subscription) {
+    return conclude(delivery, message, check, subscription, evaluate(delivery, message, check, subscription));
+}
+
+/* Clients with equal filters share one object, which is evaluated once for each message. */
+bool delivery_decide(struct delivery *delivery, struct fan_out *message, const struct mosquitto_evt_acl_check *check,
+                     struct subscription *subscription) {
+    uint64_t answer = delivery->answers[subscription->filter_id];
+    return answer >> ANSWER_BITS == message->number
+               ? conclude(delivery, message, check, subscription, (unsigned)answer % (1 << ANSWER_BITS))
+               : decide_anew(delivery, message, check, subscription);
+}
+
+static bool decide_retained(struct delivery *delivery, const struct copy *copy,
+                            const struct mosquitto_evt_acl_check *check) {
+    const struct sf_filter *filter = copy->subscription == NULL ? NULL : copy->subscription->terms.filter;
+    if (filter == NULL || delivery->replay == REPLAY_ALL ||
+        !retained_budget_allows(&delivery->retained_budget, filter, check)) {
+        delivery->allowed_by = copy->subscription;
+        return copy->subscription != NULL;
+    }
+    return delivery_decide(delivery, copy->message, check, copy->subscription) ||
+           (delivery->replay == REPLAY_TO_NODE && cluster_must_replay(check));
+}
+
+/* Any filter that the client has for the topic may let the copy through. One whose message has to wait does not speak for the
+ * others. */
+static bool decide_in_doubt(struct delivery *delivery, const struct copy *copy,
+                            const struct mosquitto_evt_acl_check *check) {
+    unsigned truth = SF_FALSE;
+    struct subscription *subscription = copy->subscription;
+    for (; subscription != NULL; subscription = subscription_for(subscription->next_of_session, check->topic)) {
+        truth = subscription->takes_all ? SF_TRUE : evaluate(delivery, copy->message, check, subscription);
+        if (truth >= REMEMBERS) {
+            truth %= REMEMBERS;
+            bool is_delivered = remember(delivery, copy->message, check, subscription, truth);
+            truth = truth == SF_TRUE && !is_delivered ? SF_FALSE : truth;
+        }
+        if (truth == SF_TRUE) {
+            return count(delivery, subscription, true);
+        }
+    }
+    return copy->may_be_plain || conclude(delivery, copy->message, check, copy->subscription, truth);
+}
+
+bool delivery_find(struct delivery *delivery, const struct mosquitto_evt_acl_check *check, bool is_allowed) {
+    const struct copy copy = tracker_find(&delivery->tracker, check);
+    if (!is_allowed) {
+        return false;
+    }
+    switch (copy.kind) {
+    case COPY_PLAIN:
+        return true;
+    case COPY_FILTERED:
+        return copy.subscription->takes_all /* also messages that are beyond the limits of filters */
+                   ? conclude(delivery, copy.message, check, copy.subscription, SF_TRUE)
+                   : delivery_decide(delivery, copy.message, check, copy.subscription);
+    case COPY_RETAINED:
+        return decide_retained(delivery, &copy, check);
+    case COPY_LATE:
+        return conclude(delivery, NULL, check, copy.subscription, SF_TRUE);
+    case COPY_IN_DOUBT:
+        return decide_in_doubt(delivery, &copy, check);
+    case COPY_FOR_NOBODY:
+        break;
+    }
+    return false;
+}

@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * delivery: decides whether a client gets a copy of a message. The tracker finds out which subscription the copy is for,
+ * and the filter of that subscription decides.
+ *
+ * If that is in doubt, all filters that the client has for the topic are asked, and one that is satisfied is enough. If
+ * none is, but the client also has subscriptions without a filter, the copy may be for one of them and is delivered too.
+ * So a doubt loses no message.
+ */
+#ifndef PLUGIN_DELIVERY_H
+#define PLUGIN_DELIVERY_H
+
+#include "plugin/deliver/projection.h"
+#include "plugin/deliver/retained_budget.h"
+#include "plugin/deliver/scheduler.h"
+#include "plugin/deliver/tracker.h"
+#include "plugin/report/slips.h"
+#include "plugin/store/store.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* The answers to READ for subscriptions with filters. */
+struct delivery_counts {
+    uint64_t passed;
+    uint64_t dropped;
+    uint64_t unknown;   /* held back because a value was missing or could not be converted */
+    uint64_t undecided; /* held back because memory ran out */
+    uint64_t too_long;  /* messages with a payload of more than max_payload_bytes, which filters did not read */
+};
+
+/* Which retained messages a new subscription gets. */
+enum replay {
+    REPLAY_ALL,
+    REPLAY_FILTERED, /* those that match */
+    REPLAY_TO_NODE,  /* those, and what another node of the cluster cannot get elsewhere */
+};
+
+struct delivery {
+    struct tracker tracker;
+    const struct client_set *clients;
+    const struct sf_schema *schema;
+    size_t max_payload_bytes; /* of the schema */
+    struct delivery_counts counts;
+    struct scheduler scheduler;
+    const struct subscription *allowed_by; /* whose filter let the last copy through; READ sets it to NULL before */
+    uint64_t *answers; /* by filter id: number of the message << ANSWER_BITS | what evaluate returned */
+    size_t n_answers;
+    enum replay replay;
+    struct retained_budget retained_budget;
+    struct slips *slips;           /* not used before a subscription is `watched` */
+    struct projection *projection; /* not used before a subscription has get: */
+};
+
+/* `delivery` must be zeroed; the other arguments must outlive it. false: out of memory; call delivery_deinit. */
+bool delivery_init(struct delivery *delivery, struct store *store, struct sf_schema *schema)
+    __attribute__((warn_unused_result));
+
+/* Free everything. A zeroed struct is allowed. */
+void delivery_deinit(struct delivery *delivery);
+
+/* Make room for the answers of `filter`. Call this before a subscription uses it. false: out of memory, nothing has
+ * changed. */
+bool delivery_reserve(struct delivery *delivery, const struct sf_filter *filter) __attribute__((warn_unused_result));
+
+/* Until the next event, the broker may send retained messages to `client` for its new `subscription`. `subscription` NULL:
+ * none are delivered. */
+void delivery_expect_retained(struct delivery *delivery, const struct mosquitto *client,
+                              struct subscription *subscription, enum replay replay);
+
+/* The slow parts of delivery_read: whether the filter of a subscription lets a message through; and to find the
+ * subscription first. */
+bool delivery_decide(struct delivery *delivery, struct fan_out *message, const struct mosquitto_evt_acl_check *check,
+                     struct subscription *subscription);
+bool delivery_find(struct delivery *delivery, const struct mosquitto_evt_acl_check *check, bool is_allowed);
+
+/* The answer to ACL_CHECK(READ). `is_allowed`: whether rules allow that the client gets this copy. If not, the filter is
+ * not asked, and nothing is counted: otherwise the counters would tell a client what is in messages that it may not read.
+ * MOSQ_ERR_PLUGIN_IGNORE: deliver the copy if other plugins allow it; MOSQ_ERR_ACL_DENIED: do not deliver it. Never logs.
+ * Allocates memory only for a message with more text than any before, for the members of a section that has changed, to
+ * place a missing end marker, and for a note to the client (slips.h).
+ *
+ * This is the fast path for nearly all clients: those that are expected next and whose guard excludes the message, and
+ * those without filters. */
+static inline int delivery_read(struct delivery *delivery, const struct mosquitto_evt_acl_check *check,
+                                bool is_allowed) {
+    struct tracker *tracker = &delivery->tracker;
+    uint32_t hash = mosquitto_client_id_hashv(check->client);
+    struct fan_out *now = tracker->now;
+    bool is_delivered;
+    if (tracker_is_expected(tracker, check, hash)) {
+        struct recipient *recipient = now->next;
+        if (now->values != NULL && sf_guard_excludes(&recipient->guard, now->values)) {
+            now->next++;
+            recipient->dropped += is_allowed;
+            delivery->counts.dropped += is_allowed;
+            return MOSQ_ERR_ACL_DENIED;
+        }
+        struct subscription *member = now->section->listed[now->next++ - now->section->recipients];
+        is_delivered = is_allowed && delivery_decide(delivery, now, check, member);
+    } else if (hash != 0 && (now == NULL || !now->is_group) && !client_set_may_have(delivery->clients, hash)) {
+        is_delivered = is_allowed;
+    } else {
+        is_delivered = delivery_find(delivery, check, is_allowed);
+    }
+    return is_delivered ? MOSQ_ERR_PLUGIN_IGNORE : MOSQ_ERR_ACL_DENIED;
+}
+
+#endif

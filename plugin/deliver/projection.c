@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/deliver/projection.h"
+
+#include "plugin/deliver/tracker.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { MIN_CAPACITY = 1024, MAX_PAYLOAD = 268435455 /* of an MQTT packet */ };
+
+bool projection_init(struct projection *projection, const struct subscriptions *subscriptions, struct slips *slips,
+                     struct sf_schema *schema, size_t max_payload_bytes) {
+    projection->subscriptions = subscriptions;
+    projection->slips = slips;
+    projection->schema = schema;
+    projection->max_payload_bytes = max_payload_bytes;
+    return message_init(&projection->message, schema);
+}
+
+void projection_deinit(struct projection *projection) {
+    message_deinit(&projection->message);
+    content_deinit(&projection->content);
+    free(projection->text.bytes);
+    *projection = (struct projection){0};
+}
+
+/* ---- which get: holds ---- */
+
+/* The order of characters in which two topic filters for the same topic differ: the more specific one comes first. */
+static int rank(char c) {
+    return c == '#' ? 3 : c == '+' ? 2 : c == '\0' ? 0 : 1;
+}
+
+static bool is_more_specific(const struct subscription *one, const struct subscription *other) {
+    const char *a = section_topic(one->section);
+    const char *b = section_topic(other->section);
+    while (*a == *b && *a != '\0') {
+        a++;
+        b++;
+    }
+    return rank(*a) < rank(*b);
+}
+
+/* The subscription whose get: holds on this topic. NULL: there is none. */
+static struct subscription *find(const struct session *session, const char *topic) {
+    struct subscription *best = NULL;
+    if (session == NULL || session->n_values == 0) {
+        return NULL;
+    }
+    for (struct subscription *s = subscription_for(session->subscriptions, topic); s != NULL;
+         s = subscription_for(s->next_of_session, topic)) {
+        if (s->has_value && (best == NULL || is_more_specific(s, best))) {
+            best = s;
+        }
+    }
+    return best;
+}
+
+static const struct session *session_of(const struct projection *projection, const struct mosquitto *client) {
+    uint32_t hash = mosquitto_client_id_hashv(client);
+    return client_set_may_have(projection->subscriptions->clients, hash)
+               ? session_find(projection->subscriptions, mosquitto_client_id(client), hash)
+               : NULL;
+}
+
+/* ---- the value ---- */
+
+static void add_text(void *user, const char *text, size_t bytes) {
+    struct value_text *made = user;
+    size_t needed = made->used + bytes;
+    if (needed > made->capacity && !made->has_failed) {
+        size_t capacity = needed < MIN_CAPACITY ? MIN_CAPACITY : 2 * needed;
+        char *grown = needed > MAX_PAYLOAD ? NULL : realloc(made->bytes, capacity);
+        made->has_failed = grown == NULL;
+        made->bytes = grown == NULL ? made->bytes : grown;
+        made->capacity = grown == NULL ? made->capacity : capacity;
+    }
+    if (bytes > 0 && !made->has_failed) {
+        memcpy(made->bytes + made->used, text, bytes);
+        made->used = needed;
+    }
+}
+
+/* Bind a message that is not the one that was read last. false: out of memory. */
+static bool bind_new(struct projection *projection, const struct mosquitto_evt_acl_check *check) {
+    projection->filter = NULL;
+    projection->content.is_kept = false;
+    if (!message_bind(&projection->message, check)) {
+        return false;
+    }
+    projection->generation = sf_schema_generation(projection->schema);
+    if (check->payloadlen <=
+        projection->max_payload_bytes) { /* of a longer one, content would only compare the length */
+        content_keep(&projection->content, check, projection->schema, projection->max_payload_bytes);
+    }
+    return true;
+}
+
+/* false: out of memory. */
+static bool bind(struct projection *projection, const struct mosquitto_evt_acl_check *check) {
+    bool is_same = projection->generation == sf_schema_generation(projection->schema) &&
+                   content_is_same(&projection->content, check);
+    if (!is_same && !bind_new(projection, check)) {
+        return false;
+    }
+    message_set_payload(&projection->message, check); /* if it was not read yet: that of an equal message may be gone */
+    return true;
+}
+
+/* Make the payload that `filter` delivers, in values->text. */
+static enum sf_content make(struct projection *projection, const struct sf_filter *filter,
+                            const struct mosquitto_evt_acl_check *message) {
+    struct mosquitto_evt_acl_check check = *message;
+    check.qos = 0; /* these differ between the copies, and get: does not read them */
+    check.retain = false;
+    if (!bind(projection, &check)) {
+        return SF_CONTENT_UNREADABLE;
+    }
+    if (projection->filter != filter || projection->changes != projection->subscriptions->changes) {
+        projection->text.used = 0;
+        projection->text.has_failed = false;
+        projection->found = sf_write_payload(filter, projection->message.bound, add_text, &projection->text);
+        projection->found = projection->text.has_failed ? SF_CONTENT_UNREADABLE : projection->found;
+        projection->filter = filter;
+        projection->changes = projection->subscriptions->changes;
+    }
+    return projection->found;
+}
+
+/* ---- READ ---- */
+
+bool projection_has_value(struct projection *projection, const struct sf_filter *filter,
+                          const struct mosquitto_evt_acl_check *check) {
+    return make(projection, filter, check) != SF_CONTENT_MISSING;
+}
+
+bool projection_may_read(struct projection *projection, const struct mosquitto_evt_acl_check *check,
+                         const struct subscription *subscription) {
+    const struct session *session =
+        subscription == NULL ? session_of(projection, check->client) : subscription->session;
+    bool is_only_one = subscription != NULL && subscription->has_value && session->n_values == 1;
+    struct subscription *holds = is_only_one ? NULL : find(session, check->topic);
+    if (holds == NULL || holds == subscription) {
+        return true; /* its filter has looked for the value */
+    }
+    bool has_value = projection_has_value(projection, holds->terms.filter, check);
+    if (!holds->has_value_note) {
+        holds->has_value_note = true;
+        slips_note_value(projection->slips, holds, has_value);
+    }
+    return has_value;
+}
+
+/* ---- MESSAGE_OUT ---- */
+
+/* Whether it is one of the broker's own bridges, which can inherit the session of a client. Only they are connected and have no
+ * address. */
+static bool is_bridge(const struct mosquitto *client) {
+    return mosquitto_client_address(client) == NULL;
+}
+
+void projection_replace(struct projection *projection, struct mosquitto_evt_message *event) {
+    const struct subscription *holds = find(session_of(projection, event->client), event->topic);
+    const struct mosquitto_evt_acl_check check = {
+        .client = event->client,
+        .topic = event->topic,
+        .payload = event->payload,
+        .payloadlen = event->payloadlen,
+        .properties = event->properties,
+    };
+    /* Without a value, the copy was queued before the client asked for it. It cannot be dropped here (F10). */
+    if (holds == NULL || is_bridge(event->client) || make(projection, holds->terms.filter, &check) != SF_CONTENT_TEXT) {
+        return;
+    }
+    char *payload = mosquitto_malloc(projection->text.used + 1);
+    if (payload != NULL) {
+        if (projection->text.used > 0) {
+            memcpy(payload, projection->text.bytes, projection->text.used);
+        }
+        payload[projection->text.used] = '\0';
+        event->payload = payload; /* the broker frees it */
+        event->payloadlen = (uint32_t)projection->text.used;
+    }
+}

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * projection: the option get: delivers values instead of the payload (docs/options.md).
+ *
+ * The broker lets a plugin replace the payload of a copy when it is sent (MESSAGE_OUT), but does not say which
+ * subscription the copy is for. So get: applies to a client and a topic. If one of the client's topic filters with get:
+ * matches, all its copies of the message carry the value, and messages without the value do not arrive. If several
+ * match, the most specific one holds.
+ */
+#ifndef PLUGIN_PROJECTION_H
+#define PLUGIN_PROJECTION_H
+
+#include "plugin/broker/broker.h"
+#include "plugin/broker/content.h"
+#include "plugin/broker/message.h"
+#include "plugin/report/slips.h"
+#include "plugin/store/subscriptions.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* A payload that get: has made. */
+struct value_text {
+    char *bytes;
+    size_t used;
+    size_t capacity;
+    bool has_failed; /* out of memory */
+};
+
+struct projection {
+    const struct subscriptions *subscriptions;
+    const struct sf_schema *schema;
+    size_t max_payload_bytes;       /* of the schema */
+    struct message message;         /* the one that was read last: it is read once for all its readers … */
+    struct content content;         /* … and recognized by this */
+    uint64_t generation;            /* of the schema when it was read */
+    uint64_t changes;               /* subscriptions->changes when `text` was made */
+    const struct sf_filter *filter; /* `text` is what it delivers; NULL: there is none */
+    enum sf_content found;          /* as sf_write_payload says */
+    struct value_text text;
+    struct slips *slips;
+};
+
+/* `projection` must be zeroed; the other arguments must outlive it. false: out of memory; call projection_deinit. */
+bool projection_init(struct projection *projection, const struct subscriptions *subscriptions, struct slips *slips,
+                     struct sf_schema *schema, size_t max_payload_bytes) __attribute__((warn_unused_result));
+
+/* Free everything. A zeroed struct is allowed. */
+void projection_deinit(struct projection *projection);
+
+/* Whether the message has something that the option get: of `filter` delivers, or cannot be read: then it is delivered as it
+ * is. */
+bool projection_has_value(struct projection *projection, const struct sf_filter *filter,
+                          const struct mosquitto_evt_acl_check *check);
+
+/* READ, after the filter of `subscription` has let the copy through (NULL: it has none). Whether the message has the value that
+ * this client gets on this topic. */
+bool projection_may_read(struct projection *projection, const struct mosquitto_evt_acl_check *check,
+                         const struct subscription *subscription);
+
+/* MESSAGE_OUT: replace the payload, if the client has a subscription with get: for this topic. */
+void projection_replace(struct projection *projection, struct mosquitto_evt_message *event);
+
+#endif

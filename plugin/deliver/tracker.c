@@ -1,0 +1,413 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/deliver/tracker.h"
+
+#include "config/rules.h"
+#include "plugin/store/broker_tree.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+bool tracker_init(struct tracker *tracker, struct subscriptions *subscriptions, struct sections *sections,
+                  struct sf_schema *schema) {
+    tracker->subscriptions = subscriptions;
+    tracker->sections = sections;
+    for (size_t i = 0; i < MAX_NESTED; i++) {
+        if (!message_init(&tracker->nested[i].message, schema)) {
+            return false;
+        }
+    }
+    return message_init(&tracker->alone.message, schema);
+}
+
+void tracker_deinit(struct tracker *tracker) {
+    for (size_t i = 0; i < MAX_NESTED; i++) {
+        message_deinit(&tracker->nested[i].message);
+    }
+    message_deinit(&tracker->alone.message);
+    tracker->now = NULL;
+}
+
+void tracker_event(struct tracker *tracker) {
+    tracker->subscriptions->changes++;
+    tracker->now = NULL;
+    tracker->replay_client = NULL;
+}
+
+/* ---- messages ---- */
+
+/* The broker's order of two matching topic filters depends on the first character that differs. */
+static int rank(char c) {
+    return c == '#' ? 3 : c == '+' ? 2 : c == '\0' ? 1 : 0;
+}
+
+/* Whether the broker comes to `section` after `last` while it delivers one message: the order is fixed (docs/broker.md,
+ * F11). */
+static bool comes_after(const struct section *section, const struct section *last) {
+    if ((section->shared == NULL) != (last->shared == NULL)) {
+        return section->shared != NULL;
+    }
+    if (section->shared != NULL && section->shared == last->shared) {
+        return section != section->shared->groups; /* groups of one topic filter */
+    }
+    const char *a = section_topic(last);
+    const char *b = section_topic(section);
+    for (; *a == *b && *a != '\0'; a++) {
+        b++;
+    }
+    return rank(*a) < rank(*b);
+}
+
+/* Whether `check` is about the message in `fan_out`, now that the broker comes to `section`. The broker reuses
+ * addresses, so the text of the topic must be the same too. If two messages have the same topic, the broker begins with
+ * the first section again for the second. */
+static bool is_same_message(const struct tracker *tracker, const struct fan_out *fan_out,
+                            const struct mosquitto_evt_acl_check *check, const struct section *section) {
+    return fan_out->changes == tracker->subscriptions->changes && fan_out->topic == check->topic &&
+           fan_out->payload == check->payload && fan_out->properties == check->properties &&
+           fan_out->payload_bytes == check->payloadlen && strcmp(fan_out->topic_text, check->topic) == 0 &&
+           fan_out->last != NULL && comes_after(section, fan_out->last);
+}
+
+static struct fan_out *start_message(struct tracker *tracker, struct fan_out *fan_out,
+                                     const struct mosquitto_evt_acl_check *check) {
+    fan_out->changes = tracker->subscriptions->changes;
+    fan_out->topic = check->topic;
+    fan_out->payload = check->payload;
+    fan_out->properties = check->properties;
+    fan_out->payload_bytes = check->payloadlen;
+    fan_out->number = ++tracker->messages;
+    fan_out->last = NULL;
+    fan_out->next_group = NULL;
+    fan_out->bound = false;
+    fan_out->values = NULL;
+    memcpy(fan_out->topic_text, check->topic, strlen(check->topic) + 1);
+    return fan_out;
+}
+
+/* ---- members ---- */
+
+/* READ was about this member. */
+static void note_asked(struct fan_out *now, struct subscription *member) {
+    now->n_asked++;
+    member->asked = (uint32_t)now->number;
+}
+
+/* The same for all from `first` to `next`. */
+static void note_run(struct fan_out *now) {
+    for (; now->first != now->next; now->first++) {
+        note_asked(now, now->section->listed[now->first - now->section->recipients]);
+    }
+}
+
+/* Whether READ was about this member for the message, or for one that has interrupted it. */
+static bool was_asked(const struct tracker *tracker, const struct fan_out *fan_out, const struct subscription *member) {
+    return member->asked - (uint32_t)fan_out->number <= (uint32_t)(tracker->messages - fan_out->number);
+}
+
+static void expect_nobody(struct fan_out *now) {
+    now->first = NULL;
+    now->next = NULL;
+    now->end = NULL;
+}
+
+/* READ is probably for the member with this recipient next. */
+static void expect(struct fan_out *now, struct recipient *recipient) {
+    now->first = recipient;
+    now->next = recipient;
+    now->end = now->section->recipients + now->section->n_members;
+}
+
+/* Whether the broker no longer has a held subscription, because the session has expired or another plugin has removed
+ * it. Neither has an event, so we mark the session here. */
+static bool is_gone(struct tracker *tracker, const struct subscription *subscription) {
+    struct session *session = subscription->session;
+    if (session->unsure) {
+        return true;
+    }
+    if (mosquitto_client(session->id) != NULL && broker_tree_has(subscription)) {
+        return false;
+    }
+    session_set_unsure(tracker->subscriptions, session);
+    return true;
+}
+
+/* READ was not called for all members of the section. Each missing one must be gone, or be the publisher with no-local.
+ * Otherwise another plugin has moved it out of the markers. */
+__attribute__((noinline)) static void check_missing(struct tracker *tracker, const struct fan_out *fan_out) {
+    const struct subscription *publisher = NULL;
+    for (const struct subscription *member = fan_out->section->members; member != NULL; member = member->next) {
+        if (was_asked(tracker, fan_out, member) || member->session->unsure) {
+            continue;
+        }
+        bool may_publish = MQTT_SUB_OPT_GET_NO_LOCAL(member->terms.options);
+        if (may_publish && publisher == NULL) {
+            publisher = member;
+        } else if (!is_gone(tracker, member)) {
+            if (!may_publish || !is_gone(tracker, publisher)) {
+                section_doubt(tracker->sections, fan_out->section);
+                return;
+            }
+            publisher = member;
+        }
+    }
+}
+
+/* ---- markers ---- */
+
+/* The broker is done with the section. */
+static void leave(struct tracker *tracker) {
+    struct fan_out *now = tracker->now;
+    now->section = NULL;
+    now->is_group = false;
+    expect_nobody(now);
+    if (now->next_group == NULL) {
+        tracker->now = now == tracker->nested ? NULL : now - 1;
+    }
+}
+
+static void leave_checked(struct tracker *tracker) {
+    struct fan_out *now = tracker->now;
+    size_t n_run = now->next == now->first ? 0 : (size_t)(now->next - now->first);
+    if (now->n_asked + n_run != now->section->n_members) {
+        note_run(now);
+        check_missing(tracker, now);
+    }
+    leave(tracker);
+}
+
+/* Whether the broker is still in the same section, for the same message. */
+static bool is_inside(const struct tracker *tracker, const struct mosquitto_evt_acl_check *check) {
+    return tracker->now != NULL && tracker->now->topic == check->topic && tracker->now->section != NULL;
+}
+
+/* The broker comes to a section. NULL: too many deliveries have interrupted each other. */
+static struct fan_out *enter(struct tracker *tracker, const struct mosquitto_evt_acl_check *check,
+                             struct section *section) {
+    struct fan_out *now = tracker->now;
+    if (now == NULL) {
+        now = tracker->nested;
+    } else if (now->topic != check->topic) {
+        now++;
+    }
+    if (now == tracker->nested + MAX_NESTED) {
+        section_doubt(tracker->sections, section);
+        return NULL;
+    }
+    if (!is_same_message(tracker, now, check, section)) {
+        start_message(tracker, now, check);
+    }
+    now->section = section;
+    now->last = section;
+    now->is_group = section->shared != NULL;
+    now->n_asked = 0;
+    if (now->is_group || !section_list_recipients(section)) { /* share groups have one READ only */
+        expect_nobody(now);
+    } else {
+        expect(now, section->recipients);
+    }
+    tracker->now = now;
+    return now;
+}
+
+static void at_begin(struct tracker *tracker, const struct mosquitto_evt_acl_check *check, const char *topic_filter) {
+    struct section *section = section_find(tracker->sections, topic_filter);
+    if (section != NULL && section->end == NULL) { /* out of memory */
+        section_doubt(tracker->sections, section);
+    } else if (section != NULL && !section->is_in_doubt) {
+        (void)enter(tracker, check, section);
+    }
+}
+
+/* The share group after this marker. NULL: there is none, or it is in doubt. */
+static struct section *find_group(const struct tracker *tracker, struct section *expected, const char *topic_filter) {
+    struct section *group = expected;
+    if (group == NULL || strcmp(group->shared->text, topic_filter) != 0) {
+        const struct shared_topic *shared = shared_topic_find(tracker->sections, topic_filter);
+        group = shared == NULL ? NULL : shared->groups;
+    }
+    return group == NULL || group->is_in_doubt ? NULL : group;
+}
+
+static void at_group(struct tracker *tracker, const struct mosquitto_evt_acl_check *check, const char *topic_filter) {
+    struct fan_out *now = tracker->now;
+    bool is_same = now != NULL && now->topic == check->topic;
+    struct section *group = find_group(tracker, is_same ? now->next_group : NULL, topic_filter);
+    if (is_same) {
+        now->next_group = NULL;
+        leave(tracker);
+    }
+    struct fan_out *entered = group == NULL ? NULL : enter(tracker, check, group);
+    if (entered != NULL) {
+        entered->next_group = group->next;
+        if (group->n_members == 0) { /* the broker has no such group any more */
+            leave(tracker);
+        }
+    }
+}
+
+static void read_marker(struct tracker *tracker, const struct mosquitto_evt_acl_check *check, const char *id) {
+    struct sections *sections = tracker->sections;
+    struct marker_id marker;
+    if (!marker_read_id(id, &marker)) {
+        return;
+    }
+    sections_close(sections);
+    if (is_inside(tracker, check)) { /* its end, or it has none */
+        leave_checked(tracker);
+    }
+    if (marker.kind == MARKER_END) {
+        return;
+    }
+    char *topic_filter = sections->markers.text;
+    marker_topic_filter(marker.pattern, check->topic, topic_filter);
+    if (marker.kind == MARKER_BEGIN) {
+        at_begin(tracker, check, topic_filter);
+    } else {
+        at_group(tracker, check, topic_filter);
+    }
+}
+
+/* ---- subscribers ---- */
+
+static const struct copy for_nobody = {.kind = COPY_FOR_NOBODY};
+static const struct copy plain = {.kind = COPY_PLAIN};
+
+static struct copy for_member(struct tracker *tracker, const struct mosquitto_evt_acl_check *check,
+                              struct subscription *member) {
+    struct fan_out *now = tracker->now;
+    note_run(now);
+    note_asked(now, member);
+    if (now->end != NULL) {
+        struct recipient *recipient = now->section->recipients + member->place;
+        recipient->client = check->client; /* it may have a new connection */
+        expect(now, recipient + 1);
+    }
+    return (struct copy){
+        .kind = member->denied ? COPY_FOR_NOBODY : COPY_FILTERED,
+        .subscription = member,
+        .message = now,
+    };
+}
+
+struct subscription *subscription_for(struct subscription *from, const char *topic) {
+    struct subscription *s = from;
+    while (s != NULL &&
+           (s->state != SUBSCRIPTION_HELD || s->denied || !topic_filters_overlap(section_topic(s->section), topic))) {
+        s = s->next_of_session;
+    }
+    return s;
+}
+
+static bool is_any_in_doubt(struct subscription *first, const char *topic) {
+    struct subscription *s = first;
+    while (s != NULL && !s->section->is_in_doubt) {
+        s = subscription_for(s->next_of_session, topic);
+    }
+    return s != NULL;
+}
+
+/* Whether the broker still has all subscriptions with filters of a session. */
+static bool has_all(struct tracker *tracker, const struct session *session) {
+    const struct subscription *s = session->subscriptions;
+    while (s != NULL && (s->state != SUBSCRIPTION_HELD || !is_gone(tracker, s))) {
+        s = s->next_of_session;
+    }
+    return s == NULL;
+}
+
+/* READ for a client with filters, outside the markers. If all its subscriptions have filters, one of them was moved. */
+static struct copy for_outsider(struct tracker *tracker, const struct mosquitto_evt_acl_check *check,
+                                const struct session *session) {
+    if (check->retain && tracker->replay_client == check->client && tracker->now == NULL) {
+        return (struct copy){
+            .kind = COPY_RETAINED,
+            .subscription = tracker->replay,
+            .message = start_message(tracker, &tracker->alone, check),
+        };
+    }
+    uint32_t n_late = tracker->late_client == check->client ? 1 : 0;
+    if (n_late == 1 && tracker->late_topic == check->topic) {
+        tracker->late_topic = NULL;
+        return (struct copy){.kind = COPY_LATE, .subscription = tracker->late};
+    }
+    bool may_be_plain =
+        session->unsure || session->n_held + n_late < (uint32_t)mosquitto_client_sub_count(check->client);
+    if (may_be_plain && tracker->sections->n_in_doubt == 0) {
+        return plain;
+    }
+    struct subscription *const first = subscription_for(session->subscriptions, check->topic);
+    if (!is_any_in_doubt(first, check->topic)) {
+        if (first == NULL || may_be_plain || !has_all(tracker, session)) {
+            return plain;
+        }
+        for (struct subscription *s = first; s != NULL; s = subscription_for(s->next_of_session, check->topic)) {
+            section_doubt(tracker->sections, s->section);
+        }
+    }
+    return (struct copy){
+        .kind = COPY_IN_DOUBT,
+        .may_be_plain = may_be_plain,
+        .subscription = first,
+        .message = start_message(tracker, &tracker->alone, check),
+    };
+}
+
+static struct copy for_client(struct tracker *tracker, const struct mosquitto_evt_acl_check *check, const char *id) {
+    struct session *session = session_find(tracker->subscriptions, id, mosquitto_client_id_hashv(check->client));
+    if (is_inside(tracker, check)) {
+        struct section *section = tracker->now->section;
+        struct subscription *member =
+            session == NULL ? NULL : subscription_find(tracker->subscriptions, session, section);
+        if (member != NULL && member->state == SUBSCRIPTION_HELD) {
+            session->client = check->client;
+            struct copy copy = for_member(tracker, check, member);
+            if (tracker->now->is_group) { /* there is only one READ for each group */
+                leave(tracker);
+            }
+            return copy;
+        }
+        if (section->shared == NULL) {
+            return plain; /* to the same topic filter */
+        }
+        leave_checked(tracker); /* the client is in another group: this group is gone, or was moved */
+    }
+    return session == NULL || session->n_held == 0 ? plain : for_outsider(tracker, check, session);
+}
+
+/* The broker does not know the client by its identifier. There are these cases:
+ *
+ * - The client is connecting, and the broker checks the queue of its session, which was filtered when it was filled.
+ * - A message is delivered while the client connects, or after it has gone but before the broker has removed its
+ *   subscriptions. */
+static struct copy for_unregistered(struct tracker *tracker, const struct mosquitto_evt_acl_check *check,
+                                    const char *id) {
+    if (marker_is_id(id) || !is_inside(tracker, check)) {
+        return plain;
+    }
+    bool has_successor =
+        mosquitto_client_sub_count(mosquitto_client(id)) > 0; /* then our subscriptions belong to the successor */
+    struct subscription *member = has_successor ? NULL : tracker->now->section->members;
+    while (member != NULL && strcmp(member->session->id, id) != 0) {
+        member = member->next;
+    }
+    struct copy copy = member == NULL ? plain : for_member(tracker, check, member);
+    if (tracker->now->is_group) {
+        leave(tracker);
+    }
+    return copy;
+}
+
+struct copy tracker_find(struct tracker *tracker, const struct mosquitto_evt_acl_check *check) {
+    if (tracker->now != NULL && tracker->now->changes != tracker->subscriptions->changes) {
+        tracker->now = NULL; /* a delivery broke off, and members have come or gone since */
+    }
+    const char *id = mosquitto_client_id(check->client);
+    if (mosquitto_client_id_hashv(check->client) == 0 && mosquitto_client(id) != check->client) {
+        return for_unregistered(tracker, check, id);
+    }
+    if (marker_is_id(id)) {
+        read_marker(tracker, check, id);
+        return for_nobody;
+    }
+    return for_client(tracker, check, id);
+}

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * tracker: follows the broker while it delivers a message, and finds out which subscription a READ is about. The broker
+ * calls ACL_CHECK(READ) for one subscriber after another, but does not say for which subscription. Markers show that
+ * (markers.h): between the begin and the end marker of a topic filter, or after the marker of a share group, READ is
+ * about the client's subscription there. Everywhere else it is about a subscription without a filter.
+ *
+ * The tracker notices when the markers of a topic filter are wrong, and they are repaired at the next event
+ * (section_doubt). Until then a READ for a client that has filters there can be about any of its subscriptions for the
+ * topic: COPY_IN_DOUBT.
+ */
+#ifndef PLUGIN_TRACKER_H
+#define PLUGIN_TRACKER_H
+
+#include "plugin/broker/broker.h"
+#include "plugin/broker/message.h"
+#include "plugin/store/sections.h"
+#include "plugin/store/subscriptions.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum { MAX_NESTED = 4, TOPIC_BYTES = 65536 };
+
+/* A message on its way to its subscribers. Its addresses are the broker's: they are compared, never read. */
+struct fan_out {
+    const char *topic;
+    const void *payload;
+    const void *properties;
+    uint32_t payload_bytes;
+    uint32_t n_asked;        /* members of this section that READ was about, without those from `first` to `next` */
+    uint64_t changes;        /* subscriptions.changes when it began: after further ones nothing here is valid */
+    uint64_t number;         /* from tracker.messages: unique */
+    struct section *section; /* where the broker is now; NULL: between two share groups */
+    struct section *last;    /* the section that it entered last for this message; NULL: none yet */
+    struct recipient *first; /* READ was about the members from here on, in their order … */
+    struct recipient *next;  /* … and is probably for this one next. `end`: nobody is expected */
+    struct recipient *end;
+    struct section *next_group; /* the share group after this one; NULL: none */
+    bool is_group;              /* `section` is a share group: the next READ is for one of its members */
+
+    /* for delivery.c */
+    bool bound;                    /* `message` has the values of this message */
+    bool reads_payload;            /* some filter reads the payload */
+    const struct sf_value *values; /* for guards (host.h); NULL: they cannot be used */
+    struct message message;
+
+    char topic_text[TOPIC_BYTES];
+};
+
+struct tracker {
+    struct subscriptions *subscriptions;
+    struct sections *sections;
+    struct fan_out *now; /* the message that is being delivered, in `nested`; NULL: the broker is outside all markers */
+    struct fan_out nested[MAX_NESTED]; /* a delivery can interrupt another one: log lines may be messages */
+    struct fan_out alone;              /* one copy outside all markers */
+    uint64_t messages;                 /* number of messages so far */
+
+    /* the client that gets the retained messages for its new subscription */
+    const struct mosquitto *replay_client; /* NULL: none */
+    struct subscription *replay;
+
+    /* The subscription that gets a late copy (deferred_send.h). NULL: none. The broker has one more subscription of its client. */
+    struct subscription *late;
+    const struct mosquitto *late_client;
+    const char *late_topic; /* the broker's text, only compared; NULL: READ has come */
+};
+
+/* What a READ is about. */
+struct copy {
+    enum {
+        COPY_FOR_NOBODY, /* for a hidden session, for example: it is not delivered */
+        COPY_PLAIN,      /* for a subscription without a filter */
+        COPY_FILTERED,   /* for `subscription` */
+        COPY_RETAINED,   /* sent because of the SUBSCRIBE for `subscription` */
+        COPY_LATE,       /* for `subscription`: it has waited, and is due now */
+        COPY_IN_DOUBT,   /* `subscription` is the client's first one for this topic; subscription_for has the others */
+    } kind;
+    bool may_be_plain; /* in doubt: the client also has subscriptions without a filter */
+    struct subscription *subscription;
+    struct fan_out *message;
+};
+
+/* `tracker` must be zeroed; the other arguments must outlive it. false: out of memory; call tracker_deinit. */
+bool tracker_init(struct tracker *tracker, struct subscriptions *subscriptions, struct sections *sections,
+                  struct sf_schema *schema) __attribute__((warn_unused_result));
+
+/* Free everything. A zeroed struct is allowed. */
+void tracker_deinit(struct tracker *tracker);
+
+/* Forget the last message. Call this at each event that cannot come in the middle of a delivery. */
+void tracker_event(struct tracker *tracker);
+
+/* Whether READ is for the member that is expected next. Nearly always it is. Then increase now->next. */
+static inline bool tracker_is_expected(const struct tracker *tracker, const struct mosquitto_evt_acl_check *check,
+                                       uint32_t hash) {
+    const struct fan_out *now = tracker->now;
+    return now != NULL && now->changes == tracker->subscriptions->changes && now->next != now->end &&
+           now->next->client == check->client && now->next->hash == hash && now->topic == check->topic;
+}
+
+/* What any other READ is about. */
+struct copy tracker_find(struct tracker *tracker, const struct mosquitto_evt_acl_check *check);
+
+/* The first subscription with a filter, from `from` on in the list of its session, that matches a topic. NULL: none. */
+struct subscription *subscription_for(struct subscription *from, const char *topic);
+
+#endif

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/report/client_topics.h"
+
+#include "plugin/broker/broker.h"
+#include "util/json_text.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PREFIX "$SYS/broker/subscription-filter/"
+
+enum { ID_BYTES = 768 /* of a client identifier in a topic */ };
+
+static const char *const kinds[] = {"refused", "notes"};
+
+/* Write a client identifier as one level of a topic. Every byte except letters, digits, '-', '.', '_' and '~' is
+ * written as %HH. So is the first byte of the identifier "count", because that topic has a counter. false: it does not
+ * fit. */
+static bool escape_id(const char *id, char out[ID_BYTES]) {
+    static const char plain[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~";
+    static const char digits[] = "0123456789ABCDEF";
+    bool is_counter = strcmp(id, "count") == 0;
+    size_t used = 0;
+    for (; *id != '\0'; id++) {
+        if (used + 4 > ID_BYTES) {
+            return false;
+        }
+        if (strchr(plain, *id) != NULL && !(is_counter && used == 0)) {
+            out[used++] = *id;
+        } else {
+            out[used++] = '%';
+            out[used++] = digits[(unsigned char)*id >> 4];
+            out[used++] = digits[(unsigned char)*id & 0x0F];
+        }
+    }
+    out[used] = '\0';
+    return true;
+}
+
+/* The part after <kind>/. NULL: `topic` is another one. */
+static const char *find_id(const char *topic) {
+    size_t head = sizeof PREFIX - 1;
+    for (size_t i = 0; strncmp(topic, PREFIX, head) == 0 && i < sizeof kinds / sizeof kinds[0]; i++) {
+        size_t bytes = strlen(kinds[i]);
+        if (strncmp(topic + head, kinds[i], bytes) == 0 && topic[head + bytes] == '/') {
+            return topic + head + bytes + 1;
+        }
+    }
+    return NULL;
+}
+
+bool client_topics_may_read(const char *topic, const char *client_id) {
+    char escaped[ID_BYTES];
+    const char *id = find_id(topic);
+    return id == NULL || strcmp(id, "count") == 0 ||
+           (client_id != NULL && escape_id(client_id, escaped) && strcmp(id, escaped) == 0);
+}
+
+void client_topics_publish(const char *kind, const char *client_id, const json_t *value) {
+    char escaped[ID_BYTES];
+    char topic[sizeof PREFIX + 16 + ID_BYTES];
+    struct json_text text = {0};
+    if (escape_id(client_id, escaped) && json_text_add(&text, value, JSON_COMPACT)) {
+        snprintf(topic, sizeof topic, PREFIX "%s/%s", kind, escaped);
+        (void)mosquitto_broker_publish_copy(NULL, topic, (int)text.used, text.bytes, 0, false, NULL);
+    }
+    free(text.bytes);
+}

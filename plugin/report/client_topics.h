@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * client_topics: topics below $SYS/broker/subscription-filter/ that tell a client about its own subscriptions:
+ * refused/<client identifier> and notes/<client identifier>. Nobody else may read them.
+ */
+#ifndef PLUGIN_CLIENT_TOPICS_H
+#define PLUGIN_CLIENT_TOPICS_H
+
+#include <stdbool.h>
+
+#include <jansson.h>
+
+/* Publish a JSON value (borrowed) to <kind>/<client identifier>. Nothing is published if the identifier is too long or
+ * memory runs out. */
+void client_topics_publish(const char *kind, const char *client_id, const json_t *value);
+
+/* Whether a client may read `topic`. Topics of others are denied; all that is not about one client is allowed at once. */
+bool client_topics_may_read(const char *topic, const char *client_id);
+
+#endif

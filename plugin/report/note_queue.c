@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/report/note_queue.h"
+
+#include "filter/base/visible.h"
+#include "plugin/broker/log.h"
+#include "plugin/report/client_topics.h"
+#include "util/clock.h"
+#include "util/text_hash.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    KEPT_OF_CLIENT = 20,
+    LINES = 100, /* of all clients within … */
+    LINES_OF_CLIENT = 10,
+    WINDOW_S = 10, /* … this time */
+    SUBSCRIPTION_BYTES = 1024,
+    TEXT_BYTES = 768,
+};
+
+static uint32_t hash_id(const struct note *note) {
+    return text_hash(TEXT_HASH_START, note->client);
+}
+
+/* ---- the list ---- */
+
+/* Copy `text` to *end, at most `most` bytes, with invisible characters written by name, and move *end behind it. Returns the
+ * copy. */
+static char *copy(char **end, const char *text, size_t most) {
+    char *start = *end;
+    size_t bytes = strlen(text);
+    for (size_t at = 0; at < bytes;) {
+        struct sf_glyph glyph = sf_glyph_at(text + at, bytes - at);
+        size_t n = strlen(glyph.shown);
+        if ((size_t)(*end - start) + n > most) {
+            break;
+        }
+        memcpy(*end, glyph.shown, n);
+        *end += n;
+        at += glyph.bytes;
+    }
+    *(*end)++ = '\0';
+    return start;
+}
+
+/* NULL: out of memory. */
+static struct note *new_note(const char *client_id, const char *subscription, const char *text, bool is_for_client) {
+    size_t id_bytes = strlen(client_id) + 1;
+    struct note *note = calloc(1, sizeof *note + id_bytes + SUBSCRIPTION_BYTES + TEXT_BYTES + 2);
+    if (note == NULL) {
+        return NULL;
+    }
+    char *end = note->texts + id_bytes;
+    note->at_s = clock_wall_s();
+    note->is_for_client = is_for_client;
+    note->client = memcpy(note->texts, client_id, id_bytes);
+    note->subscription = copy(&end, subscription, SUBSCRIPTION_BYTES);
+    note->text = copy(&end, text, TEXT_BYTES);
+    return note;
+}
+
+static bool is_same(const struct note *a, const struct note *b) {
+    return strcmp(a->client, b->client) == 0 && strcmp(a->subscription, b->subscription) == 0 &&
+           strcmp(a->text, b->text) == 0;
+}
+
+/* Free a note of the list. */
+static void drop(struct note_queue *notes, uint32_t i) {
+    free(notes->kept[i]);
+    memmove(&notes->kept[i], &notes->kept[i + 1], (--notes->n_kept - i) * sizeof notes->kept[0]);
+}
+
+/* Make room for `note`. A client that has its share replaces its own notes. false: `note` is not needed, or all of them are still to
+ * be sent. */
+static bool make_room(struct note_queue *notes, const struct note *note) {
+    uint32_t n_own = 0;
+    uint32_t oldest = NOTES_KEPT; /* of the client, among those that have been sent */
+    for (uint32_t i = 0; i < notes->n_kept; i++) {
+        if (is_same(notes->kept[i], note)) {
+            if (!note->is_for_client) {
+                drop(notes, i);
+            }
+            return !note->is_for_client; /* the client has been told */
+        }
+        if (strcmp(notes->kept[i]->client, note->client) == 0) {
+            n_own++;
+            oldest = oldest == NOTES_KEPT && notes->kept[i]->is_sent ? i : oldest;
+        }
+    }
+    if (n_own >= KEPT_OF_CLIENT) {
+        if (oldest < NOTES_KEPT) {
+            drop(notes, oldest);
+        }
+        return oldest < NOTES_KEPT;
+    }
+    if (notes->n_kept == NOTES_KEPT) {
+        drop(notes, 0);
+    }
+    return true;
+}
+
+void note_queue_add(struct note_queue *notes, const char *client_id, const char *subscription, const char *text,
+                    bool is_for_client) {
+    notes->count += is_for_client ? 0 : 1;
+    struct note *note = notes->is_sending ? NULL : new_note(client_id, subscription, text, is_for_client);
+    if (note != NULL && make_room(notes, note)) {
+        notes->kept[notes->n_kept++] = note;
+    } else {
+        free(note);
+    }
+}
+
+void note_queue_deinit(struct note_queue *notes) {
+    while (notes->n_kept > 0) {
+        free(notes->kept[--notes->n_kept]);
+    }
+}
+
+json_t *note_json(const struct note *note) {
+    return json_pack("{ss, ss, ss}", "client", note->client, "subscription", note->subscription, "text", note->text);
+}
+
+/* ---- sending ---- */
+
+/* Whether the log does not have this note yet. Remembers it. */
+static bool is_new(struct note_queue *notes, const struct note *note) {
+    uint32_t hash = text_hash(text_hash(hash_id(note), note->subscription), note->text);
+    uint32_t *logged = &notes->logged[hash % NOTES_LOGGED];
+    bool is_new = *logged != hash;
+    *logged = hash;
+    return is_new;
+}
+
+static void write_log(struct note_queue *notes, const struct note *note) {
+    uint8_t *lines = &notes->lines_of[hash_id(note) % NOTES_CLIENTS];
+    if (notes->lines < LINES && *lines < LINES_OF_CLIENT && is_new(notes, note)) {
+        char id[LOG_TEXT_BYTES], subscription[LOG_TEXT_BYTES];
+        notes->lines++;
+        ++*lines;
+        log_notice("client %s: note on subscription '%s': %s.", log_text(id, note->client),
+                   log_text(subscription, note->subscription), note->text);
+    }
+}
+
+static void send(struct note_queue *notes, struct note *note) {
+    if (!note->is_for_client) {
+        write_log(notes, note);
+    }
+    json_t *report = notes->publish ? note_json(note) : NULL;
+    if (report != NULL) {
+        client_topics_publish("notes", note->client, report);
+    }
+    json_decref(report);
+    note->is_sent = true;
+}
+
+void note_queue_tick(struct note_queue *notes, time_t now_s) {
+    if (now_s - notes->since_s >= WINDOW_S || now_s < notes->since_s) {
+        notes->since_s = now_s;
+        notes->lines = 0;
+        memset(notes->lines_of, 0, sizeof notes->lines_of);
+    }
+    notes->is_sending = true;
+    for (uint32_t i = 0; i < notes->n_kept;) {
+        if (!notes->kept[i]->is_sent) {
+            send(notes, notes->kept[i]);
+        }
+        if (notes->kept[i]->is_for_client) {
+            drop(notes, i);
+        } else {
+            i++;
+        }
+    }
+    notes->is_sending = false;
+}

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/report/refusals.h"
+
+#include "filter/base/utf8.h"
+#include "plugin/report/client_topics.h"
+#include "util/clock.h"
+#include "util/text_hash.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <jansson.h>
+
+enum {
+    LOGGED = 5,                /* refusals of one client within … */
+    WINDOW_S = 10,             /* … this time */
+    SUBSCRIPTION_BYTES = 4096, /* kept of a subscription: longer ones are cut */
+};
+
+/* ---- the list ---- */
+
+/* NULL: out of memory. */
+static struct refusal *new_refusal(const char *client_id, const char *subscription, const struct sf_error *error) {
+    size_t id_bytes = strlen(client_id);
+    /* never cut in the middle of a character */
+    size_t subscription_bytes = sf_utf8_valid_bytes(subscription, strnlen(subscription, SUBSCRIPTION_BYTES));
+    struct refusal *refusal = calloc(1, sizeof *refusal + id_bytes + subscription_bytes + 2);
+    if (refusal == NULL) {
+        return NULL;
+    }
+    refusal->at_s = clock_wall_s();
+    refusal->error = *error;
+    refusal->client = refusal->text;
+    refusal->subscription = refusal->text + id_bytes + 1;
+    memcpy(refusal->client, client_id, id_bytes);
+    memcpy(refusal->subscription, subscription, subscription_bytes);
+    return refusal;
+}
+
+static void keep(struct refusals *refusals, struct refusal *refusal) {
+    free(refusals->kept[refusals->next]);
+    refusals->kept[refusals->next] = refusal;
+    refusals->next = (refusals->next + 1) % REFUSALS_KEPT;
+}
+
+void refusals_deinit(struct refusals *refusals) {
+    for (size_t i = 0; i < REFUSALS_KEPT; i++) {
+        free(refusals->kept[i]);
+        refusals->kept[i] = NULL;
+    }
+}
+
+/* ---- the log ---- */
+
+/* The ten seconds of a client are over: log how many refusals were not logged. */
+static void end_window(struct refusals_client *client) {
+    if (client->count > LOGGED) {
+        log_notice("client %s: more subscriptions refused: %" PRIu64 ".", client->shown, client->count - LOGGED);
+    }
+    client->count = 0;
+}
+
+static bool is_over(const struct refusals_client *client, time_t now_s) {
+    return now_s - client->since_s >= WINDOW_S || now_s < client->since_s;
+}
+
+void refusals_tick(struct refusals *refusals, time_t now_s) {
+    for (size_t i = 0; i < REFUSALS_CLIENTS; i++) {
+        struct refusals_client *client = &refusals->clients[i];
+        if (client->count > 0 && is_over(client, now_s)) {
+            end_window(client);
+        }
+    }
+}
+
+/* Whether one more refusal of this client goes to the log. */
+static bool may_log(struct refusals *refusals, const char *id) {
+    uint32_t hash = text_hash(TEXT_HASH_START, id);
+    struct refusals_client *client = &refusals->clients[hash % REFUSALS_CLIENTS];
+    time_t now_s = clock_wall_s();
+    if (client->count > 0 && (client->hash != hash || is_over(client, now_s))) {
+        end_window(client);
+    }
+    if (client->count == 0) {
+        client->hash = hash;
+        client->since_s = now_s;
+        log_text(client->shown, id);
+    }
+    return ++client->count <= LOGGED;
+}
+
+static void write_log(const char *client_id, const char *subscription, const struct sf_error *error) {
+    char shown_id[LOG_TEXT_BYTES];
+    char shown[LOG_TEXT_BYTES];
+    char where[64] = "";
+    if (error->code != SF_OK) {
+        snprintf(where, sizeof where, " (%s, offset %zu)", sf_status_name(error->code), error->offset);
+    }
+    log_notice("client %s: subscription '%s' refused%s: %s%s", log_text(shown_id, client_id),
+               log_text(shown, subscription), where, error->text,
+               error->code == SF_E_DIALECT ? " (option dialects)" : "");
+}
+
+json_t *refusal_json(const struct refusal *refusal) {
+    const struct sf_error *error = &refusal->error;
+    return error->code == SF_OK
+               ? json_pack("{ss, ss, ss}", "client", refusal->client, "subscription", refusal->subscription, "text",
+                           error->text)
+               : json_pack("{ss, ss, ss, sI, sI, ss}", "client", refusal->client, "subscription", refusal->subscription,
+                           "code", sf_status_name(error->code), "offset", (json_int_t)error->offset, "length",
+                           (json_int_t)error->length, "text", error->text);
+}
+
+void refusals_add(struct refusals *refusals, const char *client_id, const char *subscription,
+                  const struct sf_error *error) {
+    refusals->count++;
+    bool is_logged = may_log(refusals, client_id);
+    if (is_logged) {
+        write_log(client_id, subscription, error);
+    }
+    struct refusal *refusal = new_refusal(client_id, subscription, error);
+    if (refusal != NULL) {
+        if (is_logged && refusals->publish) {
+            json_t *report = refusal_json(refusal);
+            client_topics_publish("refused", client_id, report);
+            json_decref(report);
+        }
+        keep(refusals, refusal);
+    }
+}

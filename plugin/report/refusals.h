@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * refusals: why subscriptions were refused. MQTT has no room for the reason in a SUBACK, so it goes to the log, to
+ * $SYS/broker/subscription-filter/refused/<client identifier> (client_topics.h), and into a list for
+ * operators (listRefused in the control API).
+ */
+#ifndef PLUGIN_REFUSALS_H
+#define PLUGIN_REFUSALS_H
+
+#include "filter/subfilter.h"
+#include "plugin/broker/log.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <time.h>
+
+#include <jansson.h>
+
+enum {
+    REFUSALS_KEPT = 100,    /* for listRefused */
+    REFUSALS_CLIENTS = 256, /* whose log lines are counted */
+};
+
+struct refusal {
+    time_t at_s;
+    struct sf_error error; /* code SF_OK: the expression is valid, and only `error.text` is set */
+    char *client;          /* in `text`, NUL-terminated */
+    char *subscription;    /* in `text`, NUL-terminated; a long one is cut */
+    char text[];
+};
+
+/* The refusals of one client in the last ten seconds, to limit its lines in the log. */
+struct refusals_client {
+    uint32_t hash;
+    time_t since_s;
+    uint64_t count;
+    char shown[LOG_TEXT_BYTES];
+};
+
+struct refusals {
+    bool publish;                        /* to $SYS */
+    uint64_t count;                      /* since the start, or the last resetStats */
+    struct refusal *kept[REFUSALS_KEPT]; /* a ring; NULL: not used yet */
+    uint32_t next;                       /* in the ring: the oldest one */
+    struct refusals_client clients[REFUSALS_CLIENTS];
+};
+
+/* Free everything. */
+void refusals_deinit(struct refusals *refusals);
+
+/* Record that the subscription of a client was refused. All arguments are borrowed; `subscription` is NUL-terminated,
+ * as the client sent it. At most five refusals of a client in ten seconds go to the log and to $SYS. */
+void refusals_add(struct refusals *refusals, const char *client_id, const char *subscription,
+                  const struct sf_error *error);
+
+/* A refusal as JSON: client, subscription, text and, for errors in the expression, code, offset and length. New; NULL:
+ * out of memory. */
+json_t *refusal_json(const struct refusal *refusal);
+
+/* Log how many refusals were not logged. Call this at each TICK. */
+void refusals_tick(struct refusals *refusals, time_t now_s);
+
+#endif

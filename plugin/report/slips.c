@@ -1,0 +1,338 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/report/slips.h"
+
+#include "dryrun/topic_lint.h"
+#include "filter/host.h"
+#include "plugin/broker/broker.h"
+#include "plugin/broker/log.h"
+#include "plugin/broker/user_property.h"
+#include "plugin/store/subscription_text.h"
+#include "plugin/store/subscriptions.h"
+#include "util/clock.h"
+#include "util/text_hash.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    NOTE_BYTES = 768,
+    MOST_WORK = 60000, /* between two TICKs: a few ms, as a payload is read several times */
+    LEAST_WORK = 1000, /* for a short payload */
+    FIRST_MS =
+        3000, /* messages that come so early may be retained ones, and another may follow that satisfies the filter */
+    MOST_REPLACED = 20, /* filters of one client between two TICKs that it is told about */
+    SILENCE_MS = 10000, /* without a message on the topic */
+};
+
+/* The subscription that notes are about, and who gets them. */
+struct slip {
+    struct slips *slips;
+    const char *client_id;
+    const char *entry;  /* NULL: out of memory; there are no notes */
+    bool is_for_client; /* only, because the filter may well be right */
+    unsigned n;         /* notes so far */
+};
+
+static void add_note(void *user, const char *text, size_t bytes) {
+    struct slip *slip = user;
+    char note[NOTE_BYTES];
+    snprintf(note, sizeof note, "%.*s", (int)bytes, text);
+    if (slip->entry != NULL) {
+        note_queue_add(&slip->slips->notes, slip->client_id, slip->entry, note, slip->is_for_client);
+    }
+    slip->n++;
+}
+
+__attribute__((format(printf, 2, 3))) static void write_note(struct slip *slip, const char *format, ...) {
+    char text[NOTE_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    add_note(slip, text, strlen(text));
+}
+
+/* What the client could have sent for a subscription. New; NULL: out of memory. */
+static char *entry_of(const struct subscription *subscription) {
+    char *plain = strdup(subscription->section->text);
+    char *entry = NULL;
+    if (plain != NULL) {
+        subscription_write_plain(plain, plain);
+        entry = subscription_entry(NULL, plain, sf_filter_text(subscription->terms.filter, NULL));
+    }
+    free(plain);
+    return entry;
+}
+
+/* ---- SUBSCRIBE ---- */
+
+void slips_note_filter(struct slips *slips, const char *client_id, const char *entry, const struct sf_filter *filter,
+                       const char *expression, size_t expression_bytes) {
+    struct slip slip = {.slips = slips, .client_id = client_id, .entry = entry};
+    topic_lint(entry, false, add_note, &slip);
+    uint32_t hash = TEXT_HASH_START;
+    for (size_t i = 0; i < expression_bytes; i++) {
+        hash = text_hash_add(hash, (uint8_t)expression[i]);
+    }
+    uint32_t *flawless = &slips->flawless[hash % SLIPS_FLAWLESS];
+    if (*flawless != hash) {
+        sf_filter_write_notes(filter, expression, expression_bytes, false, add_note, &slip);
+        *flawless = slip.n == 0 ? hash : *flawless;
+    }
+}
+
+void slips_note_plain(struct slips *slips, const char *client_id, const char *entry, const char *why) {
+    struct slip slip = {.slips = slips, .client_id = client_id, .entry = entry};
+    const char *mark = strchr(entry, '?');
+    bool looks_like_filter = mark != NULL && strpbrk(mark, "=<>:") != NULL;
+    if (mark == NULL) {
+        topic_lint(entry, false, add_note, &slip);
+    } else if (looks_like_filter && why != NULL) {
+        write_note(&slip, "%s", why);
+    }
+}
+
+/* A client can replace thousands of filters at once, and writing a note takes longer than all the rest. It is told about the
+ * first ones. */
+static bool has_replaced_many(struct slips *slips, const struct session *session) {
+    slips->n_replaced = slips->replacing == session ? slips->n_replaced + 1 : 1;
+    slips->replacing = session;
+    return slips->n_replaced > MOST_REPLACED;
+}
+
+static void note_replaced(struct slips *slips, const struct subscription *subscription, const struct sf_filter *old) {
+    static const char replaced[] = "it has replaced the client's other filter for this topic filter. To have both,";
+    const char *plain = subscription->section->text;
+    bool is_shared = subscription->section->shared != NULL;
+    char *entry = entry_of(subscription);
+    char *a = is_shared ? NULL : subscription_entry("a", plain, sf_filter_text(old, NULL));
+    char *b = is_shared ? NULL : subscription_entry("b", plain, sf_filter_text(subscription->terms.filter, NULL));
+    struct slip slip = {.slips = slips, .client_id = subscription->session->id, .entry = entry};
+    if (a != NULL && b != NULL && strlen(a) + strlen(b) < NOTE_BYTES - 200) {
+        write_note(&slip, "%s subscribe to %s and %s, with names instead of a and b that no other client uses",
+                   replaced, a, b);
+    } else {
+        write_note(&slip, "%s join them with OR", replaced);
+    }
+    free(entry);
+    free(a);
+    free(b);
+}
+
+/* ---- newcomers: subscriptions that have got nothing yet ---- */
+
+static void forget(struct newcomer *newcomer) {
+    free(newcomer->client);
+    free(newcomer->text);
+    *newcomer = (struct newcomer){0};
+}
+
+static void add_newcomer(struct slips *slips, const struct subscription *subscription) {
+    struct newcomer *newcomer = &slips->newcomers[slips->next_newcomer++ % SLIPS_NEWCOMERS];
+    forget(newcomer);
+    newcomer->client = strdup(subscription->session->id);
+    newcomer->text = strdup(subscription->section->text);
+    newcomer->hash = subscription->session->hash;
+    newcomer->since_ms = clock_ms();
+    if (newcomer->client == NULL || newcomer->text == NULL) {
+        forget(newcomer);
+    }
+}
+
+/* NULL: it is gone. */
+static const struct subscription *find(const struct slips *slips, const struct newcomer *newcomer) {
+    const struct session *session = session_find(slips->subscriptions, newcomer->client, newcomer->hash);
+    const struct subscription *s = session == NULL ? NULL : session->subscriptions;
+    while (s != NULL && (s->state != SUBSCRIPTION_HELD || strcmp(s->section->text, newcomer->text) != 0)) {
+        s = s->next_of_session;
+    }
+    return s;
+}
+
+/* Whether a filter can rightly deliver nothing for a long time, whatever the messages are. */
+static bool is_patient(const struct sf_filter *filter) {
+    const struct sf_delivery *delivery = sf_filter_delivery(filter);
+    return delivery != NULL && (delivery->silent_s > 0 || delivery->becomes_s > 0);
+}
+
+/* The messages are gone, so nobody knows what their values were. */
+static void tell_other_values(struct slip *slip, const struct sf_filter *filter) {
+    bool reads_payload = sf_filter_path(filter, 0, NULL) != NULL;
+    write_note(slip,
+               "all messages were held back so far: they have other values. Letter case matters%s. "
+               "mosquitto_filter match says more",
+               reads_payload ? "; if a field is a list, [*] after it stands for any element" : "");
+}
+
+static void tell_silence(struct slip *slip, const struct section *section) {
+    char topic[LOG_TEXT_BYTES];
+    write_note(slip,
+               "nothing has come on %s so far that this client may read. Letter case, slashes and blanks of a topic "
+               "matter; mosquitto_sub -v -t '#' shows the topics in use",
+               log_text(topic, section->text + section->topic_offset));
+    topic_lint(slip->entry, true, add_note, slip);
+}
+
+/* Tell the client why it has got nothing yet. If a value was missing, slips_watch has said it. */
+static void look_at(struct slips *slips, struct newcomer *newcomer) {
+    const struct subscription *subscription = newcomer->client == NULL ? NULL : find(slips, newcomer);
+    if (subscription == NULL || subscription->passed > 0 || subscription->watched == 0) {
+        forget(newcomer);
+        return;
+    }
+    int64_t age_ms = clock_ms() - newcomer->since_ms;
+    uint64_t n_held_back = subscription_dropped(subscription);
+    bool is_false = n_held_back + subscription->watched > SLIPS_WATCHED && age_ms >= FIRST_MS &&
+                    !is_patient(subscription->terms.filter);
+    bool is_silent = n_held_back == 0 && age_ms >= SILENCE_MS && !newcomer->is_told;
+    char *entry = is_false || is_silent ? entry_of(subscription) : NULL;
+    struct slip slip = {.slips = slips, .client_id = newcomer->client, .entry = entry, .is_for_client = true};
+    if (entry != NULL && is_false) {
+        tell_other_values(&slip, subscription->terms.filter);
+        forget(newcomer);
+    } else if (entry != NULL) {
+        tell_silence(&slip, subscription->section);
+        newcomer->is_told = true;
+    }
+    free(entry);
+}
+
+void slips_begin(struct slips *slips, struct subscription *subscription, const struct sf_filter *replaced) {
+    bool is_own = subscription->terms.default_number == 0; /* the client has written the filter */
+    subscription->watched = is_own ? SLIPS_WATCHED : 0;
+    if (is_own && replaced != NULL && !has_replaced_many(slips, subscription->session)) {
+        note_replaced(slips, subscription, replaced);
+    }
+    if (is_own && !subscription->takes_all) {
+        add_newcomer(slips, subscription);
+    }
+}
+
+/* ---- get: ---- */
+
+void slips_note_value(struct slips *slips, const struct subscription *subscription, bool has_value) {
+    char *entry = entry_of(subscription);
+    struct slip slip = {.slips = slips, .client_id = subscription->session->id, .entry = entry};
+    write_note(
+        &slip,
+        "get: holds for all messages that this client gets on these topics. One for another of its subscriptions %s. "
+        "To get whole messages too, use a second connection",
+        has_value ? "had only the value" : "was held back, because the value is missing");
+    free(entry);
+}
+
+/* ---- messages that are held back ---- */
+
+/* Add a note if the payload has the field that was probably meant. `all`: see sf_filter_write_missing. */
+static void note_missing(struct slip *slip, const struct subscription *subscription, struct sf_message *message,
+                         const struct mosquitto_evt_acl_check *check, bool all) {
+    slip->slips->work += check->payloadlen + LEAST_WORK;
+    if (check->payloadlen > 0) {
+        sf_filter_write_missing(subscription->terms.filter, message, check->payload, check->payloadlen, all, add_note,
+                                slip);
+    }
+}
+
+/* Write why a filter is unknown for a message. No values: another plugin may hide the message from the client. */
+static void write_reason(const struct sf_filter *filter, struct sf_message *message, char reason[NOTE_BYTES]) {
+    bool is_true = sf_eval(filter, message) == SF_TRUE;
+    uint32_t field;
+    snprintf(reason, NOTE_BYTES, "%s",
+             is_true ? "a value that get: or changed: names is missing"
+                     : "a value is not a number, or is missing in a list");
+    for (size_t i = 0; !is_true && (field = sf_filter_field(filter, i)) != SF_NO_FIELD; i++) {
+        const char *text;
+        size_t bytes;
+        enum sf_content content = sf_read_text(message, field, &text, &bytes);
+        if (content == SF_CONTENT_UNREADABLE) {
+            snprintf(reason, NOTE_BYTES, "the payload cannot be read as JSON");
+            return;
+        }
+        if (content == SF_CONTENT_MISSING) {
+            bool is_property;
+            const struct sf_text name = sf_filter_field_name(filter, field, &is_property);
+            snprintf(reason, NOTE_BYTES, "%s%.*s is missing", is_property ? "the User Property " : "", (int)name.bytes,
+                     name.data);
+        }
+    }
+}
+
+/* Somebody has written .location for the User Property location. */
+static void note_properties(struct slip *slip, const struct sf_filter *filter, const mosquitto_property *properties) {
+    const char *path;
+    for (size_t i = 0; (path = sf_filter_path(filter, i, NULL)) != NULL; i++) {
+        const char *name = path + 1;
+        if (path[0] == '.' && user_property_find(properties, &name, 1) != NULL) {
+            write_note(slip, "the message has the User Property %s, which is written without the dot", name);
+        }
+    }
+}
+
+/* Tell the client why its messages are held back, and what its filter could mean instead. It may wait for messages that
+ * are rare. */
+static void tell_reason(struct slip *slip, const struct subscription *subscription, struct sf_message *message) {
+    const struct sf_filter *filter = subscription->terms.filter;
+    const char *expression = strchr(slip->entry, '?') + 1;
+    char reason[NOTE_BYTES];
+    write_reason(filter, message, reason);
+    write_note(slip, "all messages were held back so far: %s. mosquitto_filter match says more", reason);
+    sf_filter_write_notes(filter, expression, strlen(expression), true, add_note, slip);
+}
+
+/* One message may rightly lack a field. So after the first one only the client is told, except for a forgotten dot. */
+static void explain(struct slips *slips, struct subscription *subscription, struct sf_message *message,
+                    const struct mosquitto_evt_acl_check *check, bool is_first) {
+    char *entry = entry_of(subscription);
+    struct slip slip = {.slips = slips, .client_id = subscription->session->id, .entry = entry};
+    if (entry == NULL) {
+        return;
+    }
+    note_missing(&slip, subscription, message, check, !is_first);
+    if (slip.n > 0) {
+        subscription->watched = 0;
+        free(entry);
+        return;
+    }
+    slip.is_for_client = is_first;
+    if (is_first) {
+        note_missing(&slip, subscription, message, check, true);
+    }
+    note_properties(&slip, subscription->terms.filter, check->properties);
+    if (slip.n == 0) {
+        tell_reason(&slip, subscription, message);
+    }
+    free(entry);
+}
+
+void slips_watch(struct slips *slips, struct subscription *subscription, struct sf_message *message,
+                 const struct mosquitto_evt_acl_check *check) {
+    bool is_first = subscription->watched == SLIPS_WATCHED;
+    bool is_last = subscription->watched == 1;
+    if (subscription->passed > 0) {
+        subscription->watched = 0;
+        return;
+    }
+    if ((is_first || is_last) && slips->work > MOST_WORK) {
+        return; /* the next message will do */
+    }
+    subscription->watched--;
+    if (is_first || is_last) {
+        explain(slips, subscription, message, check, is_first);
+    }
+}
+
+void slips_tick(struct slips *slips, time_t now_s) {
+    slips->replacing = NULL;
+    slips->work = 0;
+    look_at(slips, &slips->newcomers[slips->looked_at++ % SLIPS_NEWCOMERS]);
+    note_queue_tick(&slips->notes, now_s);
+}
+
+void slips_deinit(struct slips *slips) {
+    for (size_t i = 0; i < SLIPS_NEWCOMERS; i++) {
+        forget(&slips->newcomers[i]);
+    }
+    note_queue_deinit(&slips->notes);
+}

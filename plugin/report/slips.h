@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * slips: finds valid subscriptions that are probably mistakes, and adds a note for each (note_queue.h): once for each
+ * SUBSCRIBE, so that a client which subscribes to its notes and then again to its topic gets them. */
+#ifndef PLUGIN_SLIPS_H
+#define PLUGIN_SLIPS_H
+
+#include "filter/subfilter.h"
+#include "plugin/report/note_queue.h"
+
+#include <stddef.h>
+
+struct mosquitto_evt_acl_check;
+struct subscription;
+struct subscriptions;
+
+/* How many copies that a new filter holds back because of a missing value are counted. */
+enum { SLIPS_WATCHED = 20, SLIPS_NEWCOMERS = 32, SLIPS_FLAWLESS = 1024 };
+
+/* A new subscription that has got nothing yet. If no message comes, or its guard (host.h) excludes all of them, only the
+ * counters show it. */
+struct newcomer {
+    char *client;     /* owned, like `text`; NULL: no newcomer */
+    char *text;       /* in the broker's tree */
+    uint32_t hash;    /* of the session */
+    int64_t since_ms; /* clock_ms */
+    bool is_told;     /* that no message has come */
+};
+
+struct slips {
+    struct note_queue notes;
+    const struct subscriptions *subscriptions;
+    const struct session *replacing; /* the client that replaced a filter last, since the last TICK; only compared */
+    unsigned n_replaced;             /* by it */
+    struct newcomer newcomers[SLIPS_NEWCOMERS]; /* a ring; each TICK looks at one */
+    unsigned next_newcomer;
+    unsigned looked_at;
+    uint32_t flawless[SLIPS_FLAWLESS]; /* hashes of expressions that got no note: many clients send the same */
+    size_t work;                       /* bytes of payloads since the last TICK, about */
+};
+
+/* A client subscribes with `filter`. Both texts are borrowed: `entry` is NUL-terminated, as the client sent it, and
+ * `expression` is the part after the '?'. */
+void slips_note_filter(struct slips *slips, const char *client_id, const char *entry, const struct sf_filter *filter,
+                       const char *expression, size_t expression_bytes);
+
+/* A client subscribes without a filter. `why` a '?' in `entry` does not begin one. */
+void slips_note_plain(struct slips *slips, const char *client_id, const char *entry, const char *why);
+
+/* The client has this subscription from now on. It has `replaced` another filter of the client, which may still be
+ * wanted (NULL: it has not). */
+void slips_begin(struct slips *slips, struct subscription *subscription, const struct sf_filter *replaced);
+
+/* A copy for another subscription of the client has the value that get: of this one delivers, or does not arrive
+ * because the message lacks it. It can be called in the middle of a delivery. */
+void slips_note_value(struct slips *slips, const struct subscription *subscription, bool has_value);
+
+/* The filter of a subscription, whose `watched` is not 0, has held back a message because a value is missing. After the first
+ * such message the client learns why. If the payload has the field that was probably meant, everybody does: at once for a
+ * User Property, and after the last message that is watched for any field. It can be called in the middle of a delivery. */
+void slips_watch(struct slips *slips, struct subscription *subscription, struct sf_message *message,
+                 const struct mosquitto_evt_acl_check *check);
+
+/* Send the notes. Call this at each TICK. */
+void slips_tick(struct slips *slips, time_t now_s);
+
+/* Free everything. */
+void slips_deinit(struct slips *slips);
+
+#endif

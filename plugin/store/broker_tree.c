@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/store/broker_tree.h"
+
+#include "plugin/broker/broker.h"
+
+enum { KEPT_BYTES = 72 << 10 }; /* the broker copies the text, and makes a list of its levels */
+
+static void *kept; /* NULL: there was no memory */
+
+void broker_tree_init(void) {
+    if (kept == NULL) {
+        kept = mosquitto_malloc(KEPT_BYTES); /* so that the broker's memory_limit counts it */
+    }
+}
+
+void broker_tree_deinit(void) {
+    mosquitto_free(kept);
+    kept = NULL;
+}
+
+static int count(const char *client_id) {
+    const struct mosquitto *client = mosquitto_client(client_id);
+    return client == NULL ? 0 : mosquitto_client_sub_count(client);
+}
+
+bool broker_tree_add(const struct subscription *subscription) {
+    const struct mosquitto_subscription add = {
+        .clientid = subscription->session->id,
+        .topic_filter = subscription->section->text,
+        .identifier = subscription->terms.identifier,
+        .options = subscription->terms.options,
+    };
+    return mosquitto_subscription_add(&add) <= 0; /* negative: the broker had it already */
+}
+
+bool broker_tree_remove(const char *client_id, const char *text) {
+    int before = count(client_id);
+    if (before > 0 && mosquitto_subscription_delete(client_id, text) == MOSQ_ERR_NOMEM) {
+        broker_tree_deinit();
+        (void)mosquitto_subscription_delete(client_id, text);
+        broker_tree_init();
+    }
+    return count(client_id) < before;
+}
+
+bool broker_tree_has(const struct subscription *subscription) {
+    const char *client_id = subscription->session->id;
+    int before = count(client_id);
+    if (before == 0 || !broker_tree_add(subscription)) {
+        return before != 0; /* out of memory: assume that the broker has it */
+    }
+    if (count(client_id) == before) {
+        return true;
+    }
+    (void)broker_tree_remove(client_id, subscription->section->text);
+    return false;
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * broker_tree: the broker's tree of subscriptions, as this plugin changes it.
+ *
+ * A subscription that cannot be removed would go on bringing its client messages that are not for it. But the broker needs
+ * memory to remove one (docs/broker.md, F40). So this module keeps some for the time when there is none left, and removing
+ * does not fail.
+ */
+#ifndef PLUGIN_BROKER_TREE_H
+#define PLUGIN_BROKER_TREE_H
+
+#include "plugin/store/subscriptions.h"
+
+#include <stdbool.h>
+
+/* Keep memory from now on, if there is any; and give it back. */
+void broker_tree_init(void);
+void broker_tree_deinit(void);
+
+/* Add a subscription to the broker's tree, or change its options there. false: out of memory. */
+bool broker_tree_add(const struct subscription *subscription) __attribute__((warn_unused_result));
+
+/* Remove the subscription of a client to `text`, in the broker's form. Returns whether the broker had it. */
+bool broker_tree_remove(const char *client_id, const char *text);
+
+/* Whether the broker has a subscription. Does not change its place. Can be called while the broker delivers a
+ * message. */
+bool broker_tree_has(const struct subscription *subscription);
+
+#endif

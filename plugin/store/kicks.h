@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * kicks: what happens when another plugin disconnects a client, as dynamic security does when its roles change. For
+ * each subscription of the client, the broker then calls ACL_CHECK(SUBSCRIBE) with the text in its own tree, and
+ * removes the subscription without an event if a plugin denies it.
+ *
+ * Other plugins must see the name of a share group as the client wrote it, not the name that it has in the broker
+ * because of its filter (sections.h). So until the check is over, the tree has the client's text, and the client is
+ * also a member of the group with that name. If a plugin denies it, the broker removes that membership, and we see that
+ * it is gone.
+ */
+#ifndef PLUGIN_KICKS_H
+#define PLUGIN_KICKS_H
+
+#include "plugin/store/store.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct mosquitto;
+
+struct kicked_group;
+
+struct kicks {
+    struct kicked_group *groups; /* by next */
+};
+
+/* Whether the text of an ACL_CHECK(SUBSCRIBE) is in the broker's tree, and not in a request (docs/broker.md, F7). A request's
+ * text has memory of its own, which malloc aligns. In the tree the text is inside a record, after a single byte. */
+static inline bool kicks_is_tree_text(const char *text) {
+    return (uintptr_t)text % _Alignof(max_align_t) != 0;
+}
+
+/* The broker asks whether a kicked client may keep the subscription `text`, which is in its tree. */
+void kicks_check(struct kicks *kicks, struct store *store, const struct mosquitto *client, const char *text);
+
+/* The client has been disconnected: restore the tree, and mark the subscriptions that were denied. */
+void kicks_end(struct kicks *kicks, const struct mosquitto *client);
+
+/* Another event came before kicks_end: mark what was denied, but do not write into the tree, which may have changed. */
+void kicks_forget(struct kicks *kicks);
+
+#endif

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * persist_hooks: what persistence plugins, such as persist-sqlite, save about share groups.
+ *
+ * The name of a share group in the broker has the filters of its members in it (sections.h). If that were saved, a
+ * restart could bring back groups that nobody knows any more: without the state file, or after its last line was lost.
+ * So each persistence plugin is told the name that the client uses:
+ *
+ *     in the broker   $share/workers<0x02>kv:amount>5/orders
+ *     saved           $share/workers/orders
+ */
+#ifndef PLUGIN_PERSIST_HOOKS_H
+#define PLUGIN_PERSIST_HOOKS_H
+
+#include "plugin/broker/broker.h"
+
+#include <stdbool.h>
+
+/* Whether the broker leaves it to persistence plugins to save its sessions: `persistence` is off. Then this changes what
+ * they are told. Call it before they are loaded. */
+bool persist_hooks_begin(mosquitto_plugin_id_t *id);
+
+#endif

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/subscribe/defaults.h"
+
+#include "plugin/access/cluster.h"
+#include "plugin/broker/broker.h"
+#include "plugin/broker/log.h"
+#include "plugin/store/subscription_text.h"
+
+#include <string.h>
+
+void defaults_set(struct defaults *defaults, struct default_filters *default_filters) {
+    default_filters_free(defaults->default_filters);
+    defaults->default_filters = default_filters;
+    defaults->is_told = false;
+}
+
+void defaults_deinit(struct defaults *defaults) {
+    default_filters_free(defaults->default_filters);
+    defaults->default_filters = NULL;
+}
+
+const char *defaults_name(const struct defaults *defaults, uint16_t default_number) {
+    const struct default_filters *default_filters = defaults == NULL ? NULL : defaults->default_filters;
+    return default_filters == NULL || default_number == 0 || default_number > default_filters->n
+               ? NULL
+               : default_filters->list[default_number - 1].name;
+}
+
+void defaults_missing(struct defaults *defaults, const struct mosquitto *client, const char *topic,
+                      uint16_t default_number, const char *why) {
+    char shown_id[LOG_TEXT_BYTES], shown[LOG_TEXT_BYTES];
+    defaults->missing++;
+    if (!defaults->is_told) {
+        defaults->is_told = true;
+        log_warning(
+            "client %s gets every message of its subscription '%s', without the filter of \"%s\": %s. Further cases "
+            "are only counted.",
+            log_text(shown_id, mosquitto_client_id(client)), log_text(shown, topic),
+            defaults_name(defaults, default_number), why);
+    }
+}
+
+/* Find the filter without regard to `enabled`. */
+static bool find(struct defaults *defaults, const struct mosquitto *client, const char *topic, struct terms *terms) {
+    const struct default_filters *default_filters = defaults->default_filters;
+    const struct default_filter *entry =
+        default_filters == NULL ? NULL
+                                : default_filters_find(default_filters, topic, mosquitto_client_username(client),
+                                                       mosquitto_client_id(client));
+    if (entry == NULL || entry->filter == NULL) {
+        return false;
+    }
+    const struct sf_options options = settings_operator_options(defaults->settings);
+    size_t bytes = 0;
+    const char *text = sf_filter_text(entry->filter, &bytes);
+    struct sf_filter *filter = NULL;
+    terms->default_number = (uint16_t)(entry - default_filters->list + 1);
+    if (sf_compile_delivery(defaults->schema, &options, text, bytes, &filter, NULL) != SF_OK ||
+        !delivery_reserve(defaults->delivery, filter)) {
+        sf_filter_unref(filter);
+        defaults_missing(defaults, client, topic, terms->default_number,
+                         "out of memory"); /* it was compiled when it was read */
+        return false;
+    }
+    terms->filter = filter;
+    return true;
+}
+
+bool defaults_find(struct defaults *defaults, const struct mosquitto *client, const char *topic, struct terms *terms) {
+    bool is_possible = defaults->default_filters != NULL && defaults->default_filters->n > 0 &&
+                       defaults->settings->live.enabled == FILTERING_ON && share_topic_offset(topic) == 0 &&
+                       !(defaults->settings->cluster != NULL && cluster_is_node(client));
+    return is_possible && find(defaults, client, topic, terms);
+}
+
+struct changes {
+    size_t changed;
+    size_t taken;
+    bool is_unfinished;
+};
+
+/* Compare one subscription with the list, and free it if its filter is taken away. One that is gone may come back, so
+ * it keeps its filter unless the list is empty. */
+static void compare(struct defaults *defaults, struct subscription *subscription, struct changes *changes) {
+    const struct mosquitto *client = mosquitto_client(subscription->session->id);
+    struct terms terms = subscription->terms;
+    bool is_held = subscription->state == SUBSCRIPTION_HELD;
+    bool has_list = defaults->default_filters != NULL && defaults->default_filters->n > 0;
+    if (has_list && (client == NULL || !is_held)) {
+        return;
+    }
+    bool is_default = has_list && find(defaults, client, subscription->section->text, &terms);
+    if (is_held && scheduler_end_every(subscription, !is_default || terms.filter != subscription->terms.filter)) {
+        changes->is_unfinished = true;
+        sf_filter_unref(is_default ? terms.filter : NULL);
+        return;
+    }
+    if (!is_default) {
+        changes->taken += is_held;
+        store_take_away(defaults->store, subscription);
+        return;
+    }
+    changes->changed += terms.filter != subscription->terms.filter;
+    store_change(defaults->store, subscription, terms);
+}
+
+/* Whether a filter that ends has delivered what was waiting, or is to be compared for another reason. */
+static bool is_ready(struct subscription *subscription, bool only_ending, struct changes *changes) {
+    bool is_ending = subscription->schedule != NULL && subscription->schedule->is_ending;
+    bool is_due = only_ending && is_ending && scheduler_end_every(subscription, true);
+    changes->is_unfinished |= is_due;
+    return !only_ending || (is_ending && !is_due);
+}
+
+/* `only_ending`: those that have ended meanwhile. To find the filters of all takes long. */
+static void compare_all(struct defaults *defaults, bool only_ending) {
+    struct changes changes = {0};
+    struct subscription *subscription = subscriptions_first(defaults->store->subscriptions.sessions);
+    while (subscription != NULL) {
+        struct subscription *next = subscription_after(subscription);
+        if (subscription->terms.default_number != 0 && is_ready(subscription, only_ending, &changes)) {
+            compare(defaults, subscription, &changes);
+        }
+        subscription = next;
+    }
+    defaults->is_unfinished = changes.is_unfinished;
+    if (changes.changed + changes.taken > 0) {
+        log_notice("of the filters that \"subscriptions\" has given to clients, %zu were changed and %zu taken away.",
+                   changes.changed, changes.taken);
+    }
+}
+
+void defaults_compare(struct defaults *defaults) {
+    compare_all(defaults, false);
+}
+
+void defaults_tick(struct defaults *defaults) {
+    if (defaults->is_unfinished) {
+        compare_all(defaults, true);
+    }
+}

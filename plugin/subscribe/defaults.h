@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * defaults: gives clients the filters that the operator has written for them (default_filters.h). Such a filter must never do harm: it does
+ * not count for the client's limits, and where it cannot be set, the client gets every message, as if there were none.
+ *
+ *     SUBSCRIBE          requests_commit asks defaults_find
+ *     SIGHUP, a restart  defaults_compare changes or takes away what the list gives no longer. It gives nothing new: clients
+ *                        expect that a subscription stays as it was made
+ *     TICK               defaults_tick does the same for filters that had to deliver first what was waiting for every:<time>
+ */
+#ifndef PLUGIN_DEFAULTS_H
+#define PLUGIN_DEFAULTS_H
+
+#include "config/settings.h"
+#include "plugin/deliver/delivery.h"
+#include "plugin/store/store.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct defaults {
+    struct default_filters *default_filters; /* owned; NULL: there is no config_file */
+    const struct settings *settings;
+    struct store *store;
+    struct delivery *delivery;
+    struct sf_schema *schema;
+    uint64_t missing;   /* subscriptions that were made without their filter */
+    bool is_unfinished; /* defaults_compare must come again */
+    bool is_told;       /* the log has the first of these since the last SIGHUP */
+};
+
+/* Replace the list, which `defaults` owns from now on. Then call defaults_compare. */
+void defaults_set(struct defaults *defaults, struct default_filters *default_filters);
+
+/* Free the list. */
+void defaults_deinit(struct defaults *defaults);
+
+/* The filter for a subscription that has none. *terms gets a new reference to it, and the number of its entry. false: the
+ * client gets none. */
+bool defaults_find(struct defaults *defaults, const struct mosquitto *client, const char *topic, struct terms *terms)
+    __attribute__((warn_unused_result));
+
+/* A subscription was made without the filter of this entry. */
+void defaults_missing(struct defaults *defaults, const struct mosquitto *client, const char *topic,
+                      uint16_t default_number, const char *why);
+
+/* Compare all filters that were given with the list. The log says how many were changed or taken away. */
+void defaults_compare(struct defaults *defaults);
+
+void defaults_tick(struct defaults *defaults);
+
+/* The name of an entry. NULL: the client wrote the filter. */
+const char *defaults_name(const struct defaults *defaults, uint16_t default_number);
+
+#endif

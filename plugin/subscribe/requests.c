@@ -1,0 +1,495 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The broker's text is only changed when nothing can refuse the entry any more.
+ */
+#include "plugin/subscribe/requests.h"
+
+#include "filter/host.h"
+#include "plugin/access/cluster.h"
+#include "plugin/broker/broker.h"
+#include "plugin/broker/log.h"
+#include "plugin/store/broker_tree.h"
+#include "plugin/store/subscription_text.h"
+#include "plugin/subscribe/share_groups.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    MAX_NEW_PATTERNS = 16, /* of one client: each needs hidden sessions (markers.h) */
+};
+
+/* Whether a '?' can begin a filter for this client. */
+static bool can_filter(const struct requests *requests, const struct mosquitto *client) {
+    return mosquitto_client_protocol_version(client) >= MQTT_PROTOCOL_V5 || requests->settings->live.mqtt3_filter;
+}
+
+static bool may_filter(const struct requests *requests, const struct mosquitto *client) {
+    return requests->settings->live.enabled != FILTERING_OFF && can_filter(requests, client);
+}
+
+/* In ACL_CHECK the topic of a request is const, but it is the buffer that the broker uses afterwards (docs/broker.md,
+ * F3). */
+static char *broker_buffer(const struct mosquitto_evt_acl_check *check) {
+    return (char *)(uintptr_t)check->topic;
+}
+
+static void forget_pending(struct requests *requests) {
+    sf_filter_unref(requests->pending.filter);
+    memset(&requests->pending, 0, sizeof requests->pending);
+}
+
+void requests_deinit(struct requests *requests) {
+    forget_pending(requests);
+}
+
+/* ---- reading an entry ---- */
+
+/* Refuse a valid expression for another reason. */
+__attribute__((format(printf, 2, 3))) static bool refuse(struct sf_error *error, const char *format, ...) {
+    *error = (struct sf_error){.code = SF_OK};
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(error->text, sizeof error->text, format, arguments);
+    va_end(arguments);
+    return false;
+}
+
+/* Whether filters can be accepted at all. */
+static bool is_ready(const struct requests *requests, struct sf_error *error) {
+    if (requests->refuse_all != NULL) {
+        return refuse(error, "%s", requests->refuse_all);
+    }
+    int failure = state_file_error(requests->store->file);
+    return failure == 0 || refuse(error, "the state file cannot be written (%s); the plugin tries again every second",
+                                  strerror(failure));
+}
+
+/* Whether the markers for one more topic filter can be placed. */
+static bool has_room_for_markers(const struct requests *requests, const void *maker, const char *topic,
+                                 struct sf_error *error) {
+    switch (markers_room_for(&requests->store->sections.markers, topic + share_topic_offset(topic), maker,
+                             MAX_NEW_PATTERNS)) {
+    case MARKERS_FULL:
+        return refuse(error, "the topic filters of all clients have wildcards in too many different places");
+    case MARKERS_TOO_MANY:
+        return refuse(error, "the client's topic filters have wildcards in too many different places");
+    case MARKERS_ROOM:
+        break;
+    }
+    return true;
+}
+
+/* Whether the filters of the client stay within the limits for searches and operators if it gets `filter` on
+ * `topic`. */
+static bool is_affordable(struct requests *requests, const struct session *session, const struct sf_filter *filter,
+                          const struct subscription *replaced, struct sf_error *error) {
+    const struct live_settings *live = &requests->settings->live;
+    struct filter_cost cost;
+    if (!subscriptions_add_up_costs(&requests->store->subscriptions, session, filter, replaced, &cost)) {
+        return refuse(error, "out of memory");
+    }
+    if (live->max_searches_per_client != 0 && cost.searches > live->max_searches_per_client) {
+        return refuse(
+            error,
+            "the client's filters have %zu searches (LIKE, CONTAINS, functions, [*], comparisons of two names); "
+            "plugin_opt_max_searches_per_client allows %zu",
+            cost.searches, live->max_searches_per_client);
+    }
+    if (live->max_operators_per_client != 0 && cost.operators > live->max_operators_per_client) {
+        return refuse(error, "the client's filters have %zu operators; plugin_opt_max_operators_per_client allows %zu",
+                      cost.operators, live->max_operators_per_client);
+    }
+    return true;
+}
+
+/* Whether the client may have this filter on `topic`. */
+static bool is_within_limits(struct requests *requests, const struct mosquitto *client, const char *topic,
+                             const struct sf_filter *filter, struct sf_error *error) {
+    const struct session *session = store_session(requests->store, client);
+    const struct subscription *replaced = store_find(requests->store, client, topic);
+    size_t most = requests->settings->live.max_filters_per_client;
+    replaced = replaced == NULL || replaced->terms.default_number != 0 ? NULL : replaced;
+    if (most != 0 && session != NULL && session->n_own >= most && replaced == NULL) {
+        return refuse(error, "the client has %zu filters, as many as plugin_opt_max_filters_per_client allows", most);
+    }
+    return has_room_for_markers(requests, session, topic, error) &&
+           is_affordable(requests, session, filter, replaced, error);
+}
+
+/* The topic filter of a subscription string, in place. */
+static bool read_topic(char *text, struct sf_error *error) {
+    struct sf_subscription split;
+    sf_subscription_split(text, strlen(text), &split);
+    size_t bytes = 0;
+    if (sf_topic_decode(text, split.topic_bytes, &bytes, error) != SF_OK) {
+        return false;
+    }
+    text[bytes] = '\0';
+    return true;
+}
+
+static struct sf_filter *compile(const struct requests *requests, const char *text, struct sf_error *error) {
+    struct sf_subscription split;
+    sf_subscription_split(text, strlen(text), &split);
+    const struct sf_options options = settings_compile_options(requests->settings);
+    struct sf_filter *filter = NULL;
+    if (sf_compile_delivery(requests->schema, &options, text + split.expression_offset, split.expression_bytes, &filter,
+                            error) != SF_OK) {
+        error->offset += split.expression_offset;
+        return NULL;
+    }
+    if (!delivery_reserve(requests->delivery, filter)) {
+        sf_filter_unref(filter);
+        refuse(error, "out of memory");
+        return NULL;
+    }
+    return filter;
+}
+
+/* Put the topic filter first, if the expression stands in the name of a share group. */
+static bool reorder(char *text, struct sf_error *error) {
+    size_t bytes = 0;
+    if (sf_subscription_reorder(text, strlen(text), &bytes, error) != SF_OK) {
+        return false;
+    }
+    text[bytes] = '\0';
+    return true;
+}
+
+/* The topic filter of an entry with a filter, new from mosquitto_malloc. NULL: the entry is not valid, or out of
+ * memory. */
+static char *topic_of(const char *entry) {
+    char *text = mosquitto_strdup(entry);
+    if (text != NULL && !(reorder(text, NULL) && read_topic(text, NULL))) {
+        mosquitto_free(text);
+        text = NULL;
+    }
+    return text;
+}
+
+/* Whether the rules let a client take turns with others on `text`, if that is a shared subscription. */
+static bool may_share(const struct requests *requests, const struct mosquitto *client, const char *text,
+                      struct sf_error *error) {
+    const struct rule *rule = NULL;
+    if (requests->permissions->rules == NULL || share_topic_offset(text) == 0) {
+        return true;
+    }
+    free(share_groups_describe_member(requests->permissions, client, text, "", &rule));
+    return rule == NULL || refuse(error,
+                                  "rule \"%s\" decides by $clientid here, so the members of a share group would miss "
+                                  "messages",
+                                  rule->name);
+}
+
+/* Compile the filter in `text`, and shorten `text` to the topic filter. NULL: `error` says why. */
+static struct sf_filter *read_entry(struct requests *requests, const struct mosquitto *client, char *text,
+                                    struct sf_error *error) {
+    if (!is_ready(requests, error) || !reorder(text, error)) {
+        return NULL;
+    }
+    struct sf_filter *filter = compile(requests, text, error);
+    if (filter != NULL && !(read_topic(text, error) && is_within_limits(requests, client, text, filter, error) &&
+                            may_share(requests, client, text, error))) {
+        sf_filter_unref(filter);
+        return NULL;
+    }
+    return filter;
+}
+
+/* Tell the client about a filter that is probably a mistake; `text` is as sent. */
+static void note_slips(struct requests *requests, const struct mosquitto *client, const char *text,
+                       const struct sf_filter *filter) {
+    struct sf_subscription split;
+    sf_subscription_split(text, strlen(text), &split);
+    slips_note_filter(requests->slips, mosquitto_client_id(client), text, filter, text + split.expression_offset,
+                      split.expression_bytes);
+}
+
+/* Tell the client why a subscription without a filter is probably a mistake. */
+static void note_plain(struct requests *requests, const struct mosquitto *client, const char *text) {
+    const char *why = may_filter(requests, client) ? NULL
+                      : can_filter(requests, client)
+                          ? "filters are switched off, and a ? is an ordinary character (option enabled)"
+                          : "for MQTT 3 clients a ? is an ordinary character (option mqtt3). Connect with MQTT 5, as "
+                            "mosquitto_sub does with -V 5";
+    slips_note_plain(requests->slips, mosquitto_client_id(client), text, why);
+}
+
+/* With `enabled deliver`: shorten the text to the topic filter. false: it has no filter, or is not valid, or the client is another
+ * node of the cluster, whose filter is not a user's. */
+static bool take_off_filter(const struct requests *requests, const struct mosquitto *client, char *buffer) {
+    bool is_wanted = requests->settings->live.enabled == FILTERING_DELIVER && can_filter(requests, client) &&
+                     !(requests->settings->cluster != NULL && cluster_is_node(client));
+    char *topic = is_wanted && strchr(buffer, '?') != NULL ? topic_of(buffer) : NULL;
+    if (topic != NULL) {
+        memcpy(buffer, topic, strlen(topic) + 1);
+    }
+    mosquitto_free(topic);
+    return topic != NULL;
+}
+
+/* Tell the client and the operator why an entry is refused. */
+static int refuse_entry(const struct requests *requests, const struct mosquitto *client, const char *entry,
+                        struct sf_error *error) {
+    if (error->code != SF_OK) {
+        sf_subscription_restore_spot(entry, strlen(entry), error);
+    }
+    refusals_add(requests->refusals, mosquitto_client_id(client), entry, error);
+    return MOSQ_ERR_ACL_DENIED;
+}
+
+static int check_plain(struct requests *requests, const struct mosquitto *client, const char *buffer,
+                       bool is_taken_off) {
+    struct sf_error error;
+    if (!may_share(requests, client, buffer, &error)) {
+        return refuse_entry(requests, client, buffer, &error);
+    }
+    note_plain(requests, client, buffer);
+    requests->pending.client = client;
+    requests->pending.buffer = is_taken_off ? buffer : NULL; /* what is left may contain a '?' */
+    return MOSQ_ERR_PLUGIN_IGNORE;
+}
+
+static int check_filter(struct requests *requests, const struct mosquitto *client, char *buffer) {
+    struct sf_error error;
+    char *text = strdup(buffer);
+    bool has_text = text != NULL || refuse(&error, "out of memory");
+    struct sf_filter *filter = has_text ? read_entry(requests, client, text, &error) : NULL;
+    if (filter == NULL) {
+        free(text);
+        return refuse_entry(requests, client, buffer, &error);
+    }
+    note_slips(requests, client, buffer, filter);
+    memcpy(buffer, text, strlen(text) + 1);
+    free(text);
+    requests->pending.client = client;
+    requests->pending.buffer = buffer;
+    requests->pending.filter = filter;
+    return MOSQ_ERR_PLUGIN_IGNORE;
+}
+
+int requests_check(struct requests *requests, struct mosquitto_evt_acl_check *check) {
+    forget_pending(requests); /* if there still is one, another plugin has denied it */
+    char *buffer = broker_buffer(check);
+    bool is_taken_off = take_off_filter(requests, check->client, buffer);
+    bool has_filter = !is_taken_off && strchr(buffer, '?') != NULL && may_filter(requests, check->client);
+    return has_filter ? check_filter(requests, check->client, buffer)
+                      : check_plain(requests, check->client, buffer, is_taken_off);
+}
+
+/* ---- MOSQ_EVT_SUBSCRIBE ---- */
+
+int requests_confirm(struct requests *requests, const struct mosquitto_evt_subscribe *event) {
+    const char *text = event->data.topic_filter;
+    if (requests->pending.client == event->client && requests->pending.buffer == text) {
+        requests->pending.confirmed = true;
+        return MOSQ_ERR_SUCCESS;
+    }
+    forget_pending(requests);
+    if (strchr(text, '?') == NULL || !may_filter(requests, event->client)) {
+        return MOSQ_ERR_SUCCESS;
+    }
+    /* Other plugins have authorized the text with the expression. It is too late to refuse only this entry. */
+    char shown_id[LOG_TEXT_BYTES];
+    char shown[LOG_TEXT_BYTES];
+    const char *id = mosquitto_client_id(event->client);
+    log_error("client %s: connection closed at subscription '%s': another plugin allowed it before this one could read "
+              "its filter. Make this plugin the first global_plugin of the configuration file.",
+              log_text(shown_id, id), log_text(shown, text));
+    return MOSQ_ERR_ACL_DENIED;
+}
+
+/* The filter that a SUBSCRIBE with `filter` replaces, although its client has written it in this connection and not given it
+ * up. A new reference. NULL: there is none. */
+static struct sf_filter *find_replaced(const struct requests *requests, const struct mosquitto_evt_subscribe *event,
+                                       const struct sf_filter *filter) {
+    const struct subscription *held = store_find(requests->store, event->client, event->data.topic_filter);
+    bool is_replaced = held != NULL && held->terms.filter != filter && !held->takes_all &&
+                       held->terms.default_number == 0 && held->connection == held->session->connection;
+    return is_replaced ? sf_filter_ref(held->terms.filter) : NULL;
+}
+
+/* Whether a node of the cluster or a bridge has returned to a session in which it had this subscription. Its queue has all
+ * changes since then. The broker would also send it all retained messages, which may be older than those that it has. */
+static bool is_back(const struct requests *requests, const struct mosquitto_evt_subscribe *event,
+                    const struct sf_filter *filter, bool is_node) {
+    enum { AS_BRIDGE = MQTT_SUB_OPT_NO_LOCAL | MQTT_SUB_OPT_RETAIN_AS_PUBLISHED };
+    bool is_bridge = requests->settings->live.bridge_retained_once && (event->data.options & AS_BRIDGE) == AS_BRIDGE;
+    const struct subscription *held =
+        is_node || is_bridge ? store_find(requests->store, event->client, event->data.topic_filter) : NULL;
+    return held != NULL && held->terms.filter == filter && MQTT_SUB_OPT_GET_QOS(held->terms.options) > 0 &&
+           held->connection != held->session->connection;
+}
+
+/* Store a subscription with a filter. NULL: out of memory, or the state file cannot be written. */
+static struct subscription *add(struct requests *requests, const struct mosquitto_evt_subscribe *event,
+                                struct sf_filter *filter, uint16_t default_number) {
+    const char *plain = event->data.topic_filter;
+    char *group_filter =
+        share_groups_describe_member(requests->permissions, event->client, plain, sf_filter_text(filter, NULL), NULL);
+    if (group_filter == NULL) {
+        return NULL;
+    }
+    const struct wanted wanted = {
+        .client = event->client,
+        .plain = plain,
+        .group_filter = group_filter,
+        .terms = {sf_filter_ref(filter), event->data.identifier, event->data.options, default_number},
+    };
+    struct sf_filter *replaced = default_number != 0 ? NULL : find_replaced(requests, event, filter);
+    struct subscription *subscription = store_subscribe(requests->store, &wanted);
+    if (subscription != NULL) {
+        subscription->connection = subscription->session->connection;
+        slips_begin(requests->slips, subscription, replaced);
+    }
+    sf_filter_unref(replaced);
+    free(group_filter);
+    return subscription;
+}
+
+static enum replay replay_for(const struct requests *requests, const struct sf_filter *filter, bool is_node) {
+    bool is_filtered = requests->settings->live.filter_retained || sf_filter_delivery(filter) != NULL;
+    return is_node ? REPLAY_TO_NODE : is_filtered ? REPLAY_FILTERED : REPLAY_ALL;
+}
+
+static int commit_filter(struct requests *requests, struct mosquitto_evt_subscribe *event, struct sf_filter *filter,
+                         uint16_t default_number) {
+    store_limit_gone(requests->store);
+    bool is_node = requests->settings->cluster != NULL && cluster_is_node(event->client);
+    bool needs_retained = !is_back(requests, event, filter, is_node);
+    struct subscription *subscription = add(requests, event, filter, default_number);
+    if (subscription == NULL) {
+        return MOSQ_ERR_UNKNOWN;
+    }
+    scheduler_subscribed(subscription);
+    if (subscription->section->shared != NULL) {
+        char *text = mosquitto_strdup(subscription->section->text);
+        if (text == NULL) {
+            return MOSQ_ERR_NOMEM;
+        }
+        event->data.topic_filter = text; /* the broker frees what was there */
+    } else if (MQTT_SUB_OPT_GET_RETAIN_HANDLING(event->data.options) != MQTT_SUB_OPT_SEND_RETAIN_NEVER) {
+        delivery_expect_retained(requests->delivery, event->client, needs_retained ? subscription : NULL,
+                                 replay_for(requests, filter, is_node));
+    }
+    return MOSQ_ERR_SUCCESS;
+}
+
+/* Store a subscription without a filter. In a share group it gets one that is always true: if there are rules, we must
+ * choose its group. If that fails, it stays an ordinary one, and its group can lose messages that not all may read. */
+static void commit_plain(struct requests *requests, struct mosquitto_evt_subscribe *event) {
+    const char *text = event->data.topic_filter;
+    struct sf_filter *filter = NULL;
+    struct sf_error ignored;
+    bool is_always = share_topic_offset(text) != 0 &&
+                     sf_compile(requests->schema, NULL, ALWAYS_TRUE, strlen(ALWAYS_TRUE), &filter, NULL) == SF_OK;
+    bool has_group = is_always && requests->permissions->rules != NULL &&
+                     has_room_for_markers(requests, store_session(requests->store, event->client), text, &ignored) &&
+                     delivery_reserve(requests->delivery, filter) &&
+                     commit_filter(requests, event, filter, 0) == MOSQ_ERR_SUCCESS;
+    if (!has_group) {
+        const struct wanted wanted = {
+            .client = event->client,
+            .plain = text,
+            .terms = {filter, event->data.identifier, event->data.options, 0},
+        };
+        store_subscribe_plain(requests->store, &wanted);
+    }
+    sf_filter_unref(filter);
+}
+
+/* Store a subscription without a filter with the one that the operator gives the client. false: it gets none, or it could not be
+ * stored. */
+static bool commit_default(struct requests *requests, struct mosquitto_evt_subscribe *event) {
+    const char *topic = event->data.topic_filter;
+    const struct session *session = store_session(requests->store, event->client);
+    struct terms terms = {0};
+    struct sf_error error;
+    if (!defaults_find(requests->defaults, event->client, topic, &terms)) {
+        return false;
+    }
+    bool is_done = is_ready(requests, &error) &&
+                   has_room_for_markers(requests, marker_maker(session, true), topic, &error) &&
+                   (commit_filter(requests, event, terms.filter, terms.default_number) == MOSQ_ERR_SUCCESS ||
+                    refuse(&error, "it could not be stored"));
+    sf_filter_unref(terms.filter);
+    if (!is_done) {
+        defaults_missing(requests->defaults, event->client, topic, terms.default_number, error.text);
+    }
+    return is_done;
+}
+
+static int commit(struct requests *requests, struct mosquitto_evt_subscribe *event, struct sf_filter *filter) {
+    const char *text = event->data.topic_filter;
+    bool is_plain_share = share_topic_offset(text) != 0 && requests->permissions->rules == NULL;
+    if (!subscription_text_is_possible(text)) {
+        return MOSQ_ERR_SUCCESS; /* the broker closes the connection */
+    }
+    if (filter != NULL && !(is_plain_share && filter_is_always_true(filter))) {
+        return commit_filter(requests, event, filter, 0);
+    }
+    if (filter != NULL || !commit_default(requests, event)) {
+        commit_plain(requests, event);
+    }
+    return MOSQ_ERR_SUCCESS;
+}
+
+int requests_commit(struct requests *requests, struct mosquitto_evt_subscribe *event) {
+    int rc = commit(requests, event, requests->pending.confirmed ? requests->pending.filter : NULL);
+    forget_pending(requests);
+    return rc;
+}
+
+/* ---- UNSUBSCRIBE ---- */
+
+void requests_check_unsubscribe(struct requests *requests, struct mosquitto_evt_acl_check *check) {
+    char *buffer = broker_buffer(check);
+    bool has_filter = strchr(buffer, '?') != NULL && can_filter(requests, check->client);
+    char *topic = has_filter ? topic_of(buffer) : NULL;
+    if (topic != NULL && store_find(requests->store, check->client, topic) != NULL) {
+        memcpy(buffer, topic, strlen(topic) + 1);
+    }
+    mosquitto_free(topic);
+}
+
+/* Whether the client has subscribed to exactly `text`, where a '?' does not begin a filter. An MQTT 3 client can do
+ * that. The broker still has the subscription afterwards. */
+static bool is_held_literally(const struct mosquitto *client, char *text) {
+    char *id = (char *)(uintptr_t)mosquitto_client_id(client);
+    const struct mosquitto_subscription subscription = {.clientid = id, .topic_filter = text};
+    return broker_tree_remove(id, text) && mosquitto_subscription_add(&subscription) <= 0;
+}
+
+/* Replace the text of the event, which the broker frees. false: out of memory. */
+static bool set_text(struct mosquitto_evt_unsubscribe *event, char *text) {
+    if (text != NULL) {
+        event->data.topic_filter = text;
+    }
+    return text != NULL;
+}
+
+int requests_unsubscribe(struct requests *requests, struct mosquitto_evt_unsubscribe *event) {
+    char *entry = event->data.topic_filter;
+    char *topic = strchr(entry, '?') == NULL ? NULL : topic_of(entry);
+    bool is_meant = topic != NULL &&
+                    (may_filter(requests, event->client) || store_find(requests->store, event->client, topic) != NULL);
+    if (is_meant && !is_held_literally(event->client, entry)) {
+        event->data.topic_filter = topic; /* the broker frees what was there */
+    } else {
+        mosquitto_free(topic);
+    }
+    char *text = event->data.topic_filter;
+    struct subscription *held = store_find(requests->store, event->client, text);
+    if (held != NULL && held->section->shared != NULL && !set_text(event, mosquitto_strdup(held->section->text))) {
+        return MOSQ_ERR_NOMEM;
+    }
+    if (held != NULL) {
+        store_unsubscribe(requests->store, held);
+    } else {
+        store_unsubscribe_plain(requests->store, event->client, text);
+    }
+    return MOSQ_ERR_SUCCESS;
+}

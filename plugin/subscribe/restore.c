@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/subscribe/restore.h"
+
+#include "plugin/broker/log.h"
+#include "plugin/deliver/deferred_state.h"
+#include "plugin/store/persist_hooks.h"
+#include "plugin/subscribe/share_groups.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The path of the state file, new. NULL: with errno 0 there is no state file, otherwise memory ran out. */
+static char *find_state_file(const char *option) {
+    static const char name[] = "subscription-filter.jsonl";
+    const char *folder = mosquitto_persistence_location();
+    errno = 0;
+    if (option != NULL) {
+        return strcmp(option, "none") == 0 ? NULL : strdup(option);
+    }
+    if (folder == NULL || folder[0] == '\0') {
+        log_warning(
+            "filters will not survive a restart of the broker, because persistence_location is not set. Set it, or "
+            "plugin_opt_state_file to a path, or to none if filters need not survive.");
+        return NULL;
+    }
+    size_t bytes = strlen(folder) + 1 + sizeof name;
+    char *path = malloc(bytes);
+    if (path != NULL) {
+        snprintf(path, bytes, "%s%s%s", folder, folder[strlen(folder) - 1] == '/' ? "" : "/", name);
+    }
+    return path;
+}
+
+bool restore_read(struct store *store, const char *option, char error[SETTINGS_ERROR_BYTES]) {
+    char *path = find_state_file(option);
+    if (path == NULL && errno != 0) {
+        snprintf(error, SETTINGS_ERROR_BYTES, "out of memory");
+        return false;
+    }
+    if (!store_init(store, path, mosquitto_persistence_location(), error)) {
+        return false;
+    }
+    if (store->torn) {
+        log_warning(
+            "the last line of the state file '%s' was incomplete, as after a crash, and was ignored. The client had "
+            "not received an acknowledgement for it.",
+            path);
+    }
+    return true;
+}
+
+/* Compile a filter from the state file. A newer version of the plugin may refuse it. Then the client gets nothing from
+ * this subscription, because it did not ask for unfiltered messages. One that the operator gave is replaced by defaults_compare. */
+static struct sf_filter *compile(void *user, const struct state_record *record) {
+    const struct requests *requests = user;
+    struct sf_options options = settings_compile_options(requests->settings);
+    options.dialects = SF_DIALECT_ALL; /* existing filters stay in force */
+    options.max_expression_bytes = SIZE_MAX;
+    struct sf_error error;
+    struct sf_filter *filter = NULL;
+    enum sf_status status =
+        sf_compile_delivery(requests->schema, &options, record->filter, strlen(record->filter), &filter, &error);
+    if (status != SF_OK && status != SF_E_NOMEM && record->terms.default_number == 0) {
+        char shown_id[LOG_TEXT_BYTES];
+        char shown[LOG_TEXT_BYTES];
+        log_warning(
+            "client %s gets nothing from its subscription '%s' until it subscribes again: its filter is not valid "
+            "in this version: %s",
+            log_text(shown_id, record->client), log_text(shown, record->topic), error.text);
+    }
+    if (status != SF_OK && status != SF_E_NOMEM) {
+        status = sf_compile(requests->schema, &options, "sql:FALSE", strlen("sql:FALSE"), &filter, NULL);
+    }
+    if (status == SF_OK && !delivery_reserve(requests->delivery, filter)) {
+        sf_filter_unref(filter);
+        filter = NULL;
+    }
+    return filter;
+}
+
+static void restore_now(struct restore *restore) {
+    static char error[STATE_FILE_ERROR_BYTES];
+    struct requests *requests = restore->requests;
+    restore->done = true;
+    if (!store_restore(requests->store, compile, requests, error)) {
+        log_error("%s.", error);
+        requests->refuse_all = error;
+        return;
+    }
+    share_groups_regroup_all(requests->store, requests->permissions);
+    deferred_state_restore(requests->store, requests->delivery);
+    defaults_compare(requests->defaults);
+    size_t n = requests->store->subscriptions.n_held;
+    if (n > 0) {
+        log_notice("restored %zu filter%s.", n, n == 1 ? "" : "s");
+    }
+}
+
+static int on_restored(int event, void *event_data, void *user) {
+    (void)event, (void)event_data;
+    restore_now(user);
+    return MOSQ_ERR_SUCCESS;
+}
+
+/* A callback that we register now runs after those of the persistence plugins. If that fails, the first TICK restores
+ * the filters. */
+static int on_restore(int event, void *event_data, void *user) {
+    (void)event_data;
+    const struct restore *restore = user;
+    (void)mosquitto_callback_register(restore->id, event, on_restored, NULL, user);
+    return MOSQ_ERR_SUCCESS;
+}
+
+static int note_session(const struct mosquitto *client, void *user) {
+    (void)client;
+    *(bool *)user = true;
+    return MOSQ_ERR_SUCCESS;
+}
+
+void restore_begin(struct restore *restore, mosquitto_plugin_id_t *id, struct requests *requests) {
+    restore->id = id;
+    restore->requests = requests;
+    bool has_sessions = false;
+    mosquitto_apply_on_all_clients(note_session, &has_sessions);
+    if (has_sessions) {
+        restore_now(restore);
+    } else if (persist_hooks_begin(id)) {
+        (void)mosquitto_callback_register(id, MOSQ_EVT_PERSIST_RESTORE, on_restore, NULL, restore);
+    }
+}
+
+void restore_end(struct restore *restore) {
+    if (!restore->done) {
+        restore_now(restore);
+    }
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * restore: gives the subscriptions of an earlier run their filters back. That must be after the broker has restored its
+ * sessions, and before it delivers a message to them:
+ *
+ *     sessions come from      filters come back           because
+ *     mosquitto.db            when the plugin is loaded   the broker reads the file before, and with `log_dest topic`
+ *                                                         delivers messages from then on
+ *     a persistence plugin,   after that plugin has       it delivers wills right after this event, before the first
+ *     such as persist-sqlite  answered PERSIST_RESTORE    TICK
+ *     nowhere                 at the first TICK           there are none, but the state file must be opened
+ */
+#ifndef PLUGIN_RESTORE_H
+#define PLUGIN_RESTORE_H
+
+#include "plugin/broker/broker.h"
+#include "plugin/subscribe/requests.h"
+
+#include <stdbool.h>
+
+struct restore {
+    mosquitto_plugin_id_t *id; /* of this plugin */
+    struct requests *requests;
+    bool done;
+};
+
+/* Find the state file and read it. `option` is plugin_opt_state_file; NULL: not set. false: `error` says what is wrong and what to
+ * do. */
+bool restore_read(struct store *store, const char *option, char error[SETTINGS_ERROR_BYTES])
+    __attribute__((warn_unused_result));
+
+/* Restore the filters now, or arrange that it happens later. Call this when the plugin is loaded, after its events are
+ * registered. `restore` must be zeroed, and outlive the plugin's events. */
+void restore_begin(struct restore *restore, mosquitto_plugin_id_t *id, struct requests *requests);
+
+/* Call this at the first TICK: it restores the filters if nothing else has. */
+void restore_end(struct restore *restore);
+
+#endif

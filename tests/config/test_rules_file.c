@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * How rules are read: what is refused, what is read as it was meant, and the notes for their author. Advice is taken out of the
+ * notes and tried. */
+#include "config/rules.h"
+#include "tests/support/runner.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Read rules that are written with ' for ". NULL: `error` says why. */
+static struct rules *read_text(const char *text, char error[RULES_ERROR_BYTES]) {
+    char json[512];
+    snprintf(json, sizeof json, "%s", text);
+    for (char *quote = json; (quote = strchr(quote, '\'')) != NULL;) {
+        *quote = '"';
+    }
+    json_t *list = json_loads(json, 0, NULL);
+    REQUIRE(list != NULL, "%s", json);
+    struct rules *rules = rules_read(list, 65536, error);
+    json_decref(list);
+    return rules;
+}
+
+static void test_bad_rules(void) {
+    static const struct {
+        const char *rules, *error;
+    } rows[] = {
+        {"{}", "\"rules\" takes a list of at most 1000 rules"},
+        {"[1]", "rule 1: it is not an object"},
+        {"[{'topic': 't', 'read': 'TRUE'}]", "rule 1: it needs a \"name\""},
+        {"[{'name': 'a/b', 'topic': 't', 'read': 'TRUE'}]", "rule 1: it needs a \"name\""},
+        {"[{'name': '+', 'topic': 't', 'read': 'TRUE'}]", "rule 1: it needs a \"name\""},
+        {"[{'name': 'a', 'read': 'TRUE'}]", "rule \"a\": it needs a \"topic\""},
+        {"[{'name': 'a', 'topic': 5, 'read': 'TRUE'}]", "rule \"a\": it needs a \"topic\""},
+        {"[{'name': 'a', 'topic': '', 'read': 'TRUE'}]", "rule \"a\": it needs a \"topic\""},
+        {"[{'name': 'a', 'topic': 't/#/u', 'read': 'TRUE'}]", "rule \"a\": it needs a \"topic\""},
+        {"[{'name': 'a', 'topic': 't+', 'read': 'TRUE'}]", "rule \"a\": it needs a \"topic\""},
+        {"[{'name': 'a', 'topic': '$share/g/t', 'read': 'TRUE'}]",
+         "rule \"a\": it needs a \"topic\""},
+        {"[{'name': 'a', 'topic': 't'}]", "rule \"a\": it needs a \"read\" or a \"write\""},
+        {"[{'name': 'a', 'topic': 't', 'reed': 'TRUE'}]",
+         "rule \"a\": \"reed\" is not name, topic, read, write or comment"},
+        {"[{'name': 'a', 'topic': 't', 'read': 5}]", "rule \"a\": \"read\" is not a string"},
+        {"[{'name': 'a', 'topic': 't', 'read': 'x = $user'}]", "rule \"a\": \"read\", offset 4: "},
+        {"[{'name': 'a', 'topic': 't', 'read': 'x'}, {'name': 'b', 'topic': 't', 'write': ' '}]",
+         "rule \"b\": \"write\", offset "},
+        {"[{'name': 'a', 'topic': 't', 'read': 'x'}, {'name': 'a', 'topic': 'u', 'read': 'x'}]",
+         "rule \"a\": there are two rules of this name"},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        char error[RULES_ERROR_BYTES] = "";
+        struct rules *rules = read_text(rows[i].rules, error);
+        CHECK(rules == NULL && strncmp(error, rows[i].error, strlen(rows[i].error)) == 0, "%s: %s",
+              rows[i].rules, error);
+        rules_free(rules);
+    }
+}
+
+/* ---- topics as they were meant ---- */
+
+/* A rule without a comment; `topic` is written as JSON has it. */
+static struct rules *rule_for(const char *topic) {
+    char text[400], error[RULES_ERROR_BYTES] = "";
+    snprintf(text, sizeof text, "[{'name': 'a', 'comment': ['why'], 'topic': %s, 'read': 'x = 1'}]",
+             topic);
+    struct rules *rules = read_text(text, error);
+    REQUIRE(rules != NULL, "%s: %s", topic, error);
+    return rules;
+}
+
+static void test_topics_are_read_as_they_look(void) {
+    static const struct {
+        const char *topic, *meant;
+    } rows[] = {
+        {"' sensors/#'", "sensors/#"},
+        {"'t '", "t"},
+        {"'\\tt/+\\r\\n'", "t/+"},
+        {"'\\u00a0t\\u3000'", "t"},
+        {"'\\u200esensors/\\u200b#'", "sensors/#"},
+        {"'\\ufeffsen\\u00adsors/\\u2060+/\\u202at'", "sensors/+/t"},
+        {"' $SYS/#'", "$SYS/#"},
+        /* what people see stays, and so does what could be a topic */
+        {"'living room/+'", "living room/+"},
+        {"' '", " "},
+        {"' $share/g/t'", " $share/g/t"},
+        {"'\xe2\x9d\xa4\xef\xb8\x8f/#'", "\xe2\x9d\xa4\xef\xb8\x8f/#"},
+        {"'\xd9\x85\xdb\x8c\xe2\x80\x8c\xd8\xae'", "\xd9\x85\xdb\x8c\xe2\x80\x8c\xd8\xae"},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct rules *rules = rule_for(rows[i].topic);
+        CHECK(strcmp(rules->list[0].topic, rows[i].meant) == 0, "%s: \"%s\"", rows[i].topic,
+              rules->list[0].topic);
+        rules_free(rules);
+    }
+}
+
+/* ---- notes ---- */
+
+/* The notes about the only rule, one on each line. */
+static const char *notes_of(const struct rules *rules) {
+    static char notes[2048];
+    size_t used = 0;
+    notes[0] = '\0';
+    for (size_t i = 0; i < json_array_size(rules->list[0].notes); i++) {
+        used += (size_t)snprintf(notes + used, sizeof notes - used, "%s\n",
+                                 json_string_value(json_array_get(rules->list[0].notes, i)));
+    }
+    return notes;
+}
+
+/* Each note about a topic says what to write. With that, the rule is for the topic that was meant, and the note is gone. */
+static void test_advice_for_topics(void) {
+    static const struct {
+        const char *topic, *message;
+    } rows[] = {
+        {"' sensors/#'", "sensors/1"},
+        {"'sen\\u200bsors/#'", "sensors/1"},
+        {"' a\\\\b/#'", "a\\b/1"},
+        {"'s/%u/#'", "s/acme/1"},
+        {"'%c/up/dev-%u'", "c1/up/dev-acme"},
+        {"'t?x=1'", "t"},
+        {"'my home/%2B/up?.temp>20'", "my home/1/up"},
+        {"'t/%23'", "t/1/2"},
+    };
+    static const char write[] = "; write \"topic\": ";
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        char advice[200] = "";
+        struct rules *rules = rule_for(rows[i].topic);
+        const char *found = strstr(notes_of(rules), write);
+        rules_free(rules);
+        REQUIRE(found != NULL, "%s has no note", rows[i].topic);
+        snprintf(advice, sizeof advice, "%.*s", (int)strcspn(found + strlen(write), "\n"),
+                 found + strlen(write));
+        rules = rule_for(advice);
+        CHECK(rule_is_for(&rules->list[0], rows[i].message), "%s: %s is not for %s", rows[i].topic,
+              advice, rows[i].message);
+        CHECK(notes_of(rules)[0] == '\0', "%s: %s", advice, notes_of(rules));
+        rules_free(rules);
+    }
+}
+
+static void test_notes(void) {
+    static const struct {
+        const char *rule, *note; /* "": there is none */
+    } rows[] = {
+        {"'topic': 't', 'read': 'x = 1'", ""},
+        {"'topic': '+/100%/u', 'read': 'tenant = $username OR $username IS NULL'", ""},
+        {"'topic': 't', 'read': 'tenant = $username'",
+         "clients without a user name can read nothing there"},
+        {"'topic': 't', 'write': 'tenant = $username'",
+         "clients without a user name can publish nothing there"},
+        {"'topic': 't', 'write': 'tenant = 1'", "MQTT 3 clients can publish nothing there"},
+        {"'topic': 't', 'read': '$username = \\\"staff\\\"'", "a text is written 'staff'"},
+        {"'topic': 't', 'read': 'username = staff'",
+         "staff is the property of that name; a text is written 'staff'"},
+        {"'topic': 't', 'read': '$username = owner OR $username IS NULL'", ""},
+        {"'topic': 't', 'read': 'username = staff'",
+         "username is a User Property of the message; that of the client is $username"},
+        {"'topic': 't', 'read': 'clientid = staff'", "that of the client is $clientid"},
+        {"'topic': 'cafe\\u0301', 'read': 'x = 1'", "<U+0301>"},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        char text[400], error[RULES_ERROR_BYTES] = "";
+        snprintf(text, sizeof text, "[{'name': 'a', %s}]", rows[i].rule);
+        struct rules *rules = read_text(text, error);
+        REQUIRE(rules != NULL, "%s: %s", rows[i].rule, error);
+        const char *notes = notes_of(rules);
+        CHECK(rows[i].note[0] == '\0' ? notes[0] == '\0' : strstr(notes, rows[i].note) != NULL,
+              "%s: %s", rows[i].rule, notes);
+        rules_free(rules);
+    }
+}
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_bad_rules),
+        TEST(test_topics_are_read_as_they_look),
+        TEST(test_advice_for_topics),
+        TEST(test_notes),
+    };
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}

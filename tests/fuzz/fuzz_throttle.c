@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Fuzz target: a filter with options, and what happens to its subscription. Parts are separated by NUL:
+ *
+ *     every:10s&changed:.t NUL 0a{"t":1} NUL 5a{"t":2} NUL !
+ *
+ * A digit is a message after so many seconds; the next byte is its topic, and the rest its payload. "!" is a new
+ * SUBSCRIBE; "<" and ">" take the client offline and back. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "filter/parse/options.h"
+#include "tests/fuzz/fuzz.h"
+#include "tests/support/engine.h"
+#include "throttle/throttle.h"
+
+enum { MAX_TOPICS = 3, MAX_WAITING_BYTES = 40, MS_PER_S = 1000 };
+
+static struct {
+    const uint8_t *data;
+    size_t size;
+    struct sf_schema *schema;
+    struct sf_filter *filter;
+    struct sf_message *message;
+    struct throttle_host host;
+    struct throttle_budget budget;
+    struct throttle *throttle;
+    uint64_t now_ms;
+    size_t n_copies; /* that wait */
+} run;
+
+static void must(bool holds, const char *what) {
+    if (!holds) {
+        fuzz_fault(what, run.data, run.size);
+    }
+}
+
+static void *copy_message(const void *own) {
+    (void)own;
+    run.n_copies++;
+    return malloc(1); /* a sanitizer notices if it is freed twice, or never */
+}
+
+static void free_copy(void *copy) {
+    run.n_copies--;
+    free(copy);
+}
+
+/* An sf_write_fn that only reads the text. */
+static void read_text(void *user, const char *text, size_t bytes) {
+    for (size_t i = 0; i < bytes; i++) {
+        *(unsigned char *)user ^= (unsigned char)text[i];
+    }
+}
+
+/* ---- the filter ------------------------------------------------------------------------------------------------ */
+
+/* Its canonical text must be the same filter. */
+static void check_text(void) {
+    size_t bytes = 0;
+    const char *text = sf_filter_text(run.filter, &bytes);
+    struct sf_options unlimited = SF_OPTIONS_INIT;
+    unlimited.max_expression_bytes = 1 << 20;
+    struct sf_filter *again = NULL;
+    must(sf_compile_delivery(run.schema, &unlimited, text, bytes, &again, NULL) == SF_OK,
+         "the canonical text is refused");
+    must(again == run.filter, "the canonical text is another filter");
+    sf_filter_unref(again);
+}
+
+static bool open_filter(const char *text, size_t bytes) {
+    struct sf_error error;
+    run.schema = sf_schema_new();
+    enum sf_status status = sf_compile_delivery(run.schema, NULL, text, bytes, &run.filter, &error);
+    if (status != SF_OK) {
+        const char *wrong = engine_check_error(status, &error, bytes);
+        must(wrong == NULL, wrong);
+        sf_schema_free(run.schema);
+        return false;
+    }
+    check_text();
+    if (sf_filter_delivery(run.filter) == NULL) { /* without options there is nothing to remember */
+        sf_filter_unref(run.filter);
+        sf_schema_free(run.schema);
+        return false;
+    }
+    run.message = sf_message_new(run.schema);
+    run.budget =
+        (struct throttle_budget){.max_topics = MAX_TOPICS, .max_waiting_bytes = MAX_WAITING_BYTES};
+    run.host = (struct throttle_host){.copy = copy_message, .free = free_copy, .all = run.budget};
+    run.throttle = throttle_new(run.filter, &run.host, &run.budget);
+    run.now_ms = MS_PER_S;
+    must(run.message != NULL && run.throttle != NULL, "out of memory");
+    return true;
+}
+
+static void close_filter(void) {
+    throttle_free(run.throttle);
+    must(run.n_copies == 0, "a message was not freed");
+    must(run.budget.n_topics == 0 && run.budget.waiting_bytes == 0 && run.host.all.n_topics == 0,
+         "the budget is not given back");
+    sf_message_free(run.message);
+    sf_filter_unref(run.filter);
+    sf_schema_free(run.schema);
+}
+
+/* ---- what happens ---------------------------------------------------------------------------------------------- */
+
+static void wait_until(uint64_t now_ms) {
+    run.now_ms = now_ms;
+    for (void *copy; (copy = throttle_due(run.throttle, now_ms)) != NULL;) {
+        free_copy(copy);
+    }
+    must(throttle_next_ms(run.throttle) > now_ms, "something is due, but does not come");
+}
+
+static void take_message(const char *text, size_t bytes) {
+    size_t topic_bytes = bytes > 0 ? 1 : 0;
+    struct throttle_message message = {
+        .topic = text,
+        .topic_bytes = topic_bytes,
+        .payload = text + topic_bytes,
+        .payload_bytes = bytes - topic_bytes,
+        .content = run.message,
+        .copy_bytes = bytes,
+        .needs_client = bytes % 2 == 1,
+    };
+    must(sf_message_reset(run.message) == SF_OK, "out of memory");
+    (void)sf_message_set_payload(run.message, message.payload, message.payload_bytes);
+    enum sf_truth truth = sf_eval(run.filter, run.message);
+    size_t n_before = run.n_copies;
+    enum throttle_answer answer = throttle_take(run.throttle, &message, truth, run.now_ms);
+    must(answer != THROTTLE_DELIVER || truth == SF_TRUE,
+         "delivered although the filter does not hold");
+    must(answer != THROTTLE_WAIT || run.n_copies > 0, "it waits, but there is no copy");
+    must(run.n_copies <= n_before + 1, "two copies of one message");
+    must(run.budget.n_topics <= MAX_TOPICS && run.budget.waiting_bytes <= MAX_WAITING_BYTES,
+         "beyond the limit");
+    unsigned char sum = 0;
+    (void)sf_write_payload(run.filter, run.message, read_text, &sum);
+}
+
+static void take_part(const char *text, size_t bytes) {
+    char what = bytes > 0 ? text[0] : '!';
+    if (what >= '0' && what <= '9') {
+        wait_until(run.now_ms + (uint64_t)(what - '0') * MS_PER_S);
+        take_message(text + 1, bytes - 1);
+    } else if (what == '<' || what == '>') {
+        throttle_set_online(run.throttle, what == '>', run.now_ms);
+    } else {
+        throttle_forget(run.throttle);
+    }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+    const char *at = (const char *)data;
+    const char *end = at + size;
+    run.data = data;
+    run.size = size;
+    for (bool is_open = false; at <= end && size > 0;) {
+        const char *next = at < end ? memchr(at, '\0', (size_t)(end - at)) : NULL;
+        next = next == NULL ? end : next;
+        if (is_open) {
+            take_part(at, (size_t)(next - at));
+        } else if (!open_filter(at, (size_t)(next - at))) {
+            return 0;
+        }
+        is_open = true;
+        at = next + 1;
+    }
+    if (size > 0) {
+        close_filter();
+    }
+    return 0;
+}

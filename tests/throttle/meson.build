@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: BSD-3-Clause
+#
+# Options before an expression, and what a subscription remembers for them: <name> stands for test_<name>.c. memory runs
+# out of it on purpose.
+
+foreach name, dependency : {
+    'get': [],
+    'limits': [],
+    'memory': failing_memory_dep,
+    'options': [],
+    'paced': [],
+    'random': [],
+    'restart': [],
+}
+    test('throttle-' + name,
+        executable('test_throttle_' + name, 'test_' + name + '.c', 'world.c',
+            dependencies: [test_support_dep, throttle_dep, dependency],
+        ),
+        suite: 'unit',
+        protocol: 'tap',
+        timeout: 120,
+    )
+endforeach
+
+if get_option('cli')
+    test('throttle-replay',
+        executable('test_throttle_replay', 'test_replay.c',
+            link_with: cli_test_lib,
+            dependencies: test_support_dep,
+        ),
+        suite: 'unit',
+        protocol: 'tap',
+        depends: cli_exe,
+    )
+endif
+
+# grep beside programs in Python that were written from the description alone.
+if get_option('cli')
+    foreach name : ['model', 'values']
+        test('throttle-' + name,
+            import('python').find_installation('python3'),
+            args: [files(name == 'model' ? 'compare.py' : 'values.py'), cli_exe],
+            env: {'PYTHONDONTWRITEBYTECODE': '1'},
+            suite: 'unit',
+            protocol: 'tap',
+            timeout: 300,
+        )
+    endforeach
+endif

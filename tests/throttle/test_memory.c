@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Out of memory: each allocation fails once. A filter is then refused as a whole, and a message arrives rather than being
+ * lost. */
+#include "tests/support/failing_memory.h"
+#include "tests/support/runner.h"
+#include "tests/throttle/world.h"
+
+#include <string.h>
+
+static void test_compiling(void) {
+    static const char text[] = "every:1m&changed:.a,b&by:0.5&unless:.c&unless:changed:.d&per:.e&"
+                               "get:.f,.%22g&sql:.a > 1";
+    struct sf_schema *schema = sf_schema_new();
+    enum sf_status status = SF_E_NOMEM;
+    for (size_t n = 0; status == SF_E_NOMEM && n < 10000; n++) {
+        long n_living = memory.n_living;
+        struct sf_filter *filter = NULL;
+        memory_arm(n);
+        status = sf_compile_delivery(schema, NULL, text, sizeof text - 1, &filter, NULL);
+        memory_disarm();
+        sf_filter_unref(filter);
+        CHECK(filter != NULL || memory.n_living == n_living || status == SF_E_NOMEM, "%zu", n);
+        CHECK(sf_schema_names(schema) == 0 && sf_schema_filters(schema) == 0,
+              "%zu: a field is left", n);
+    }
+    CHECK(status == SF_OK, "%s", sf_status_name(status));
+    sf_schema_free(schema);
+}
+
+/* The newest value always arrives, however many older ones do. */
+static void test_messages(void) {
+    bool has_failed = true;
+    for (size_t n = 0; has_failed && n < 1000; n++) {
+        struct world *world = world_open("every:1m&changed:.t");
+        memory_arm_one(n);
+        const char *got = world_run(world, "0 a 1; 0 b 1; 1 a 2; 1 b 2; 2 a 3; 99; 100 a 4; 200");
+        has_failed = memory_disarm();
+        CHECK(strstr(got, " a 3") != NULL && strstr(got, " b 2") != NULL &&
+                  strstr(got, " a 4") != NULL,
+              "%zu: %s", n, got);
+    }
+    CHECK(!has_failed, "it never succeeds");
+}
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_compiling),
+        TEST(test_messages),
+    };
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}

@@ -1,0 +1,320 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * How options are written: their canonical text, and what is said about each wrong use. */
+#include "filter/subfilter.h"
+#include "tests/support/runner.h"
+
+#include <string.h>
+
+/* clang-format off */
+
+static const struct {
+    const char *text;
+    const char *canonical;
+} valid[] = {
+    {"every:1m", "every:1m"},
+    {"every:60s", "every:1m"},
+    {"every:90s", "every:90s"},
+    {"every:24h", "every:1d"},
+    {"every:0010s", "every:10s"},
+    {"every:2592000s", "every:30d"},
+    {"changed", "changed"},
+    {"changed:.b,.a,.b", "changed:.a,.b"},
+    {"changed:name,.a.b[0]", "changed:.a.b[0],name"},
+    {"changed:a%2Cb,%3Ac", "changed:%3Ac,a%2Cb"},
+    {"changed&refresh:600s", "changed&refresh:10m"},
+    {"by:00.50&changed:.t", "changed:.t&by:0.5"},
+    {"changed:.t&by:10.0", "changed:.t&by:10"},
+    {"changed:.t&by:10000000000000000000", "changed:.t&by:10000000000000000000"},
+    {"becomes&.battery<20", "becomes&kv:.battery<20"},
+    {"becomes:10m&sql:.contact = FALSE", "becomes:10m&sql:.contact = FALSE"},
+    {"becomes&per:.after.id", "becomes&per:.after.id"},
+    {"silent:15m&.a=1", "silent:15m&kv:.a=1"},
+    {"unless:.b&unless:changed:.d,.c&unless:.a&every:1m", "every:1m&unless:.a,.b&unless:changed:.c,.d"},
+    {"every:1m&unless:%63hanged", "every:1m&unless:%63hanged"},
+    {"get:.b,.a&every:1m", "every:1m&get:.b,.a"},
+    {"get:.t", "get:.t"},
+    {"get:$payload&$payload=ON", "get:$payload&kv:$payload=ON"},
+    {"every:10s&sql:.a > 1 OR .b = 2", "every:10s&sql:.a > 1 OR .b = 2"},
+    {"every:10s&tag:PAID||SHIPPED", "every:10s&tag:PAID||SHIPPED"},
+    {"every:10s&kv:.a=1", "every:10s&kv:.a=1"},
+    {" every:10s & changed & .a = 1", "every:10s&changed&kv:.a=1"},
+    /* User Properties of such names are still within reach */
+    {"every:10s&becomes%3A.battery<20", "every:10s&kv:becomes%3A.battery<20"},
+    {"becomes:.battery<20", "kv:becomes:.battery<20"},
+    {"every=10s", "kv:every=10s"},
+};
+
+/* `place` is marked by [ and ] in `text`. */
+static const struct {
+    const char *text;
+    const char *name;
+    const char *hint; /* a part of the text */
+} wrong[] = {
+    {"every:[10]", "number", "one unit, as in 90s"},
+    {"every:[0s]", "number", "between 1s and 30d"},
+    {"every:[31d]", "number", "between 1s and 30d"},
+    {"every:[99999999999999999999s]", "number", "between 1s and 30d"},
+    {"every:[1h30m]", "number", "one unit"},
+    {"every:[1.5m]", "number", "one whole number"},
+    {"every:[10sec]", "number", "one unit"},
+    {"[every]", "empty", "a time is missing"},
+    {"[every:]&.a=1", "empty", "a time is missing"},
+    {"[Every]:10s", "name", "lower case"},
+    {"every:1m&[every:2m]", "syntax", "twice"},
+    {"changed:.a,[]", "empty", "a field is missing"},
+    {"changed:.a,[ .b]", "name", "commas only"},
+    {"changed:[$topic]", "name", "User Properties only"},
+    {"every:1m&per:[.a[*].b]", "kind", "one value"},
+    {"changed:.a.[]", "name", "after the dot"},
+    {"[changed:]", "empty", "fields are missing"},
+    {"changed:.t&by:[0]", "number", "above 0"},
+    {"changed:.t&by:[-1]", "number", "above 0"},
+    {"changed:.t&by:[1,5]", "number", "like 0.5"},
+    {"changed&[by:0.5]", "kind", "changed:.temperature&by:0.5"},
+    {"[by:0.5]", "kind", "changed:.temperature&by:0.5"},
+    {"[refresh:1m]&every:1m", "kind", "changed&refresh:10m"},
+    {"[unless:.a]&becomes&.b=1", "kind", "every:1m&unless:.action"},
+    {"every:1m&unless:[changed]", "empty", "unless:changed:.state"},
+    {"every:1m&unless:[changed:]", "empty", "unless:changed:.state"},
+    {"[per:.id]", "kind", "every:1m&per:.id"},
+    {"[becomes]", "kind", "becomes&.battery<20"},
+    {"every:1m&[becomes]&.a=1", "kind", "combined with every:"},
+    {"changed&[silent:1m]", "kind", "combined with every:"},
+    {"[get:]", "empty", "fields are missing"},
+    {"[get:.a.t,.b.t]", "name", "two are the same"},
+    {"[get:.a,$payload]", "name", "alone"},
+    /* behind the expression */
+    {".a=1&[every:10s]", "operator", "before the expression"},
+    {"sql:.a > 1&[every:10s]", "syntax", "before the expression"},
+    {"every:1m&.a=1&[changed]", "operator", "before the expression"},
+    /* what people write first */
+    {"every:1m&[becomes:.battery<20]", "operator", "write becomes&.battery<20"},
+    {"every:1m&[changed:.t>0.5]", "operator", "write changed:.t&by:0.5"},
+    {"every:1m&.a=1&[get:.t>=5]", "operator", "write get:.t&.t>=5"},
+    {"[once]", "operator", "becomes"},
+    {"[for:10m]&.a=1", "operator", "becomes:10m"},
+    {"[throttle:10s]", "operator", "every:1m"},
+    {"[debounce:10s]", "operator", "every:1m"},
+    {"[delta:0.5]", "operator", "by:0.5"},
+    {"[heartbeat:10m]", "operator", "refresh:10m"},
+    {"every:1m&[watchdog]", "operator", "silent:15m"},
+    {".a=1&[once]", "operator", "becomes"},
+    /* not options */
+    {"every:1m&[foo]", "operator", "has no operator"},
+    {"every:1m&[&].a=1", "empty", "clause"},
+    {"every:1m&[]", "empty", "empty"},
+};
+
+/* clang-format on */
+
+static struct sf_filter *compile(struct sf_schema *schema, const char *text,
+                                 struct sf_error *error) {
+    struct sf_filter *filter = NULL;
+    error->code = SF_OK;
+    enum sf_status status = sf_compile_delivery(schema, NULL, text, strlen(text), &filter, error);
+    CHECK((status == SF_OK) == (filter != NULL), "%s: %s", text, sf_status_name(status));
+    return filter;
+}
+
+static void test_canonical_text(void) {
+    struct sf_schema *schema = sf_schema_new();
+    for (size_t i = 0; i < N_ROWS(valid); i++) {
+        struct sf_error error;
+        struct sf_filter *filter = compile(schema, valid[i].text, &error);
+        const char *canonical = filter == NULL ? error.text : sf_filter_text(filter, NULL);
+        CHECK(strcmp(canonical, valid[i].canonical) == 0, "%s is %s", valid[i].text, canonical);
+        struct sf_filter *again = compile(schema, valid[i].canonical, &error);
+        CHECK(again == filter, "%s is another filter: %s", valid[i].canonical, error.text);
+        sf_filter_unref(again);
+        sf_filter_unref(filter);
+    }
+    CHECK(sf_schema_names(schema) == 0, "%zu fields are left", sf_schema_names(schema));
+    sf_schema_free(schema);
+}
+
+/* Remove [ and ] from a text. Returns what was between them. */
+static size_t take_place(const char *marked, char *text, size_t *length_out) {
+    size_t start = strcspn(marked, "[");
+    size_t end = strlen(marked) - 1;
+    while (end > start && marked[end] != ']') {
+        end--;
+    }
+    *length_out = end - start - 1;
+    strcpy(text, marked);
+    memmove(text + end, text + end + 1, strlen(marked) - end);
+    memmove(text + start, text + start + 1, strlen(marked) - start - 1);
+    return start;
+}
+
+static void test_wrong_use(void) {
+    struct sf_schema *schema = sf_schema_new();
+    for (size_t i = 0; i < N_ROWS(wrong); i++) {
+        char text[128];
+        size_t length = 0;
+        size_t start = take_place(wrong[i].text, text, &length);
+        struct sf_error error;
+        struct sf_filter *filter = compile(schema, text, &error);
+        CHECK(filter == NULL, "%s is accepted", text);
+        CHECK(strcmp(sf_status_name(error.code), wrong[i].name) == 0 && error.offset == start &&
+                  error.length == length && strstr(error.text, wrong[i].hint) != NULL,
+              "%s: %s at %zu+%zu: %s", wrong[i].text, sf_status_name(error.code), error.offset,
+              error.length, error.text);
+        sf_filter_unref(filter);
+    }
+    sf_schema_free(schema);
+}
+
+/* Programs that were built without options cannot carry them out. */
+static void test_sf_compile_refuses_options(void) {
+    struct sf_schema *schema = sf_schema_new();
+    for (size_t i = 0; i < N_ROWS(valid); i++) {
+        struct sf_filter *filter;
+        const char *text = valid[i].canonical;
+        bool has_options = strncmp(text, "kv:", 3) != 0;
+        enum sf_status status = sf_compile(schema, NULL, text, strlen(text), &filter, NULL);
+        CHECK(has_options == (status == SF_E_OPERATOR), "%s: %s", text, sf_status_name(status));
+        sf_filter_unref(filter);
+    }
+    sf_schema_free(schema);
+}
+
+/* Options are limited like conditions: a client cannot make them cost more. */
+static void test_fields_count(void) {
+    struct sf_schema *schema = sf_schema_new();
+    struct sf_error error;
+    struct sf_filter *filter = compile(schema, "changed&unless:.a,.b&per:.c&get:.d&.e=1", &error);
+    REQUIRE(filter != NULL, "%s", error.text);
+    CHECK(sf_filter_operators(filter) == 5, "%zu", sf_filter_operators(filter));
+    CHECK(sf_filter_searches(filter) == 1, "%zu", sf_filter_searches(filter));
+    CHECK(sf_schema_names(schema) == 5, "%zu", sf_schema_names(schema));
+    sf_filter_unref(filter);
+    filter = compile(schema, "changed:a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q", &error);
+    CHECK(filter == NULL && error.code == SF_E_LIMIT && error.offset == 40, "at %zu: %s",
+          error.offset, error.text);
+    sf_schema_free(schema);
+}
+
+static void add_note(void *user, const char *text, size_t bytes) {
+    strncat(user, text, bytes);
+}
+
+/* These were valid before there were options, and stay so. Few people mean them. */
+static void test_notes(void) {
+    static const char *const texts[][2] = {
+        {"becomes:.battery<20", "write becomes&.battery<20"},
+        {"changed:.t>0.5", "write changed:.t&by:0.5"},
+        {".a=1&get:.t=5", "write get:.t&.t=5"},
+        {"tag:A||B&every:10s", "before the expression"},
+    };
+    struct sf_schema *schema = sf_schema_new();
+    for (size_t i = 0; i < N_ROWS(texts); i++) {
+        char notes[4096] = "";
+        struct sf_error error;
+        struct sf_filter *filter = compile(schema, texts[i][0], &error);
+        REQUIRE(filter != NULL, "%s: %s", texts[i][0], error.text);
+        sf_filter_write_notes(filter, texts[i][0], strlen(texts[i][0]), false, add_note, notes);
+        CHECK(strstr(notes, texts[i][1]) != NULL, "%s: %s", texts[i][0], notes);
+        sf_filter_unref(filter);
+    }
+    sf_schema_free(schema);
+}
+
+static void test_dialects_that_are_off(void) {
+    struct sf_schema *schema = sf_schema_new();
+    const struct sf_options options = {.dialects = SF_DIALECT_KV};
+    struct sf_filter *filter;
+    struct sf_error error;
+    enum sf_status status = sf_compile_delivery(schema, &options, "every:1m", 8, &filter, &error);
+    CHECK(status == SF_OK, "%s", error.text);
+    sf_filter_unref(filter);
+    status = sf_compile_delivery(schema, &options, "every:1m&sql:TRUE", 17, &filter, &error);
+    CHECK(status == SF_E_DIALECT && error.offset == 9 && error.length == 4, "%s at %zu+%zu",
+          sf_status_name(status), error.offset, error.length);
+    sf_schema_free(schema);
+}
+
+/* Random options and what looks like them: each text is refused at a place within it, or has a canonical text that is the
+ * same filter. */
+static void test_random_options(void) {
+    static const char *const parts[] = {
+        "every",
+        "changed",
+        "becomes",
+        "silent",
+        "by",
+        "refresh",
+        "unless",
+        "per",
+        "get",
+        ":",
+        ":",
+        ":",
+        "&",
+        "&",
+        "&",
+        ",",
+        ".a",
+        ".b.c",
+        "name",
+        "10s",
+        "1m",
+        "0.5",
+        "=",
+        ">",
+        "1",
+        "%2C",
+        "%26",
+        "sql:",
+        "tag:",
+        "kv:",
+        "TRUE",
+        " ",
+        "[0]",
+        "[*]",
+        "$payload",
+        "%",
+        "unless:changed:.a",
+        "changed:.a&",
+        "every:1m&",
+        "becomes&",
+        "get:.a&",
+        ".a=1",
+        "%00",
+        "\xC3",
+    };
+    uint64_t random = test_seed();
+    struct sf_schema *schema = sf_schema_new();
+    size_t n_valid = 0;
+    for (int i = 0; i < (test_long() ? 3000000 : 60000) && !test_has_failed(); i++) {
+        char text[512] = "";
+        for (uint64_t n = 1 + test_random(&random) % 12; n > 0; n--) {
+            strcat(text, parts[test_random(&random) % N_ROWS(parts)]);
+        }
+        struct sf_error error;
+        struct sf_filter *filter = compile(schema, text, &error);
+        if (filter == NULL) {
+            CHECK(error.offset + error.length <= strlen(text), "%s: %zu+%zu", text, error.offset,
+                  error.length);
+            continue;
+        }
+        const char *canonical = sf_filter_text(filter, NULL);
+        struct sf_filter *again = compile(schema, canonical, &error);
+        CHECK(again == filter, "%s is %s: %s", text, canonical, again == NULL ? error.text : "");
+        sf_filter_unref(again);
+        sf_filter_unref(filter);
+        n_valid++;
+    }
+    CHECK(n_valid > 500, "only %zu are valid", n_valid);
+    CHECK(sf_schema_names(schema) == 0, "%zu fields are left", sf_schema_names(schema));
+    sf_schema_free(schema);
+}
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_canonical_text), TEST(test_wrong_use), TEST(test_sf_compile_refuses_options),
+        TEST(test_fields_count),   TEST(test_notes),     TEST(test_dialects_that_are_off),
+        TEST(test_random_options),
+    };
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}

@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * What a subscriber gets with each option. The scripts are explained in world.h. */
+#include "tests/support/runner.h"
+#include "tests/throttle/world.h"
+
+#include <string.h>
+
+/* clang-format off */
+
+static const struct row {
+    const char *filter;
+    const char *sent;
+    const char *got;
+} rows[] = {
+    /* every: the first at once, then the newest at the end of each interval */
+    {"every:1m", "0 a 1; 10 a 2; 20 a 3; 59 a 4; 300", "0 a 1; 60 a 4"},
+    {"every:1m", "0 a 1; 10 a 2; 60 a 3; 61 a 4; 300", "0 a 1; 60 a 2; 120 a 4"},
+    {"every:1m", "0 a 1; 60 a 2; 120 a 3", "0 a 1; 60 a 2; 120 a 3"},
+    {"every:1m", "0 a 1; 10 b 2; 20 a 3; 30 b 4; 300", "0 a 1; 10 b 2; 60 a 3; 70 b 4"},
+    {"every:10s&.t>5", "0 a 6; 1 a 7; 2 a 1; 60", "0 a 6; 10 a 7"},
+    /* after a long pause, the next arrives at once */
+    {"every:1m", "0 a 1; 1 a 2; 2591999 a 3", "0 a 1; 60 a 2; 2591999 a 3"},
+
+    /* changed: the payload, or fields of it */
+    {"changed", "0 a ON; 1 a ON; 2 a OFF; 3 a ON; 4 b ON", "0 a ON; 2 a OFF; 3 a ON; 4 b ON"},
+    {"changed", "0 a -; 1 a -; 2 a ON", "0 a -; 2 a ON"},
+    {"changed:.t", "0 a {\"t\":1,\"lq\":1}; 1 a {\"t\":1,\"lq\":2}; 2 a {\"t\":2}", "0 a {\"t\":1,\"lq\":1}; 2 a {\"t\":2}"},
+    /* a field that is missing is unchanged; without any of them a message is ignored */
+    {"changed:.t,.u", "0 a {\"t\":1,\"u\":1}; 1 a {\"t\":1}; 2 a {\"u\":1}; 3 a {\"u\":2}; 4 a {\"x\":1}; 5 a {\"t\":1}",
+     "0 a {\"t\":1,\"u\":1}; 3 a {\"u\":2}"},
+    {"changed:.t,.u", "0 a {\"t\":1}; 1 a {\"u\":1}; 2 a {\"t\":1,\"u\":1}", "0 a {\"t\":1}; 1 a {\"u\":1}"},
+    {"changed:.t", "0 a {\"x\":1}; 1 a ON; 2 a 1", "2 a 1"},
+    /* null is a value like any other */
+    {"changed:.t", "0 a 1; 1 a {\"t\":null}; 2 a {\"t\":null}; 3 a {\"t\":\"null\"}; 4 a 1",
+     "0 a 1; 1 a {\"t\":null}; 3 a {\"t\":\"null\"}; 4 a 1"},
+    /* what cannot be read arrives, and replaces nothing */
+    {"changed:.t", "0 a 1; 1 a {\"t\":1; 2 a {\"t\":1; 3 a 1", "0 a 1; 1 a {\"t\":1; 2 a {\"t\":1"},
+    {"changed:.t&.t>5", "0 a 6; 1 a 1; 2 a 6; 3 a 7", "0 a 6; 3 a 7"},
+
+    /* by: */
+    {"changed:.t&by:0.5", "0 a 20; 1 a 20.4; 2 a 20.5; 3 a 20.1; 4 a 20", "0 a 20; 2 a 20.5; 4 a 20"},
+    {"changed:.t&by:0.1", "0 a 12345678.1; 1 a 12345678.2; 2 a 12345678.25", "0 a 12345678.1; 1 a 12345678.2"},
+    {"changed:.t&by:1", "0 a {\"t\":\"20\"}; 1 a 20.5; 2 a {\"t\":\"off\"}; 3 a {\"t\":\"off\"}; 4 a 20",
+     "0 a {\"t\":\"20\"}; 2 a {\"t\":\"off\"}; 4 a 20"},
+    {"changed:.t,.u&by:1", "0 a {\"t\":1,\"u\":5}; 1 a {\"u\":6}; 2 a {\"t\":1.5}; 3 a {\"t\":2}",
+     "0 a {\"t\":1,\"u\":5}; 1 a {\"u\":6}; 3 a {\"t\":2}"},
+    {"changed:.t&by:0.0001", "0 a {\"t\":1e300}; 1 a {\"t\":1e300}", "0 a {\"t\":1e300}"},
+    /* counters beyond 64 bits are numbers too */
+    {"changed:.t&by:1", "0 a 0; 1 a 99999999999999999999; 2 a 99999999999999999999; 3 a 0", "0 a 0; 1 a 99999999999999999999; 3 a 0"},
+
+    /* refresh: */
+    {"changed&refresh:1m", "0 a ON; 30 a ON; 59 a ON; 60 a ON; 119 a ON; 120 a ON", "0 a ON; 60 a ON; 120 a ON"},
+    {"changed&refresh:1m", "0 a ON; 30 a OFF; 60 a OFF; 90 a OFF", "0 a ON; 30 a OFF; 90 a OFF"},
+
+    /* every and changed: at the end of the interval, with what was delivered last */
+    {"every:1m&changed:.t", "0 a 1; 10 a 2; 20 a 1; 60; 70 a 1; 80 a 2", "0 a 1; 80 a 2"},
+    {"every:1m&changed:.t", "0 a 1; 10 a 2; 60; 70 a 2; 90 a 3; 200", "0 a 1; 60 a 2; 120 a 3"},
+    {"every:1m&changed:.t", "0 a 1; 10 a 2; 20 a {\"x\":1}; 60", "0 a 1; 60 a 2"},
+    {"every:1m&changed:.t&refresh:1m", "0 a 1; 10 a 1; 60", "0 a 1; 60 a 1"},
+
+    /* unless: at once, and what waits is older */
+    {"every:1m&unless:.b", "0 a 1; 10 a 2; 20 a {\"b\":\"on\"}; 30 a 3; 300", "0 a 1; 20 a {\"b\":\"on\"}; 60 a 3"},
+    {"every:1m&unless:.b", "0 a 1; 20 a {\"b\":\"on\"}; 300", "0 a 1; 20 a {\"b\":\"on\"}"},
+    {"every:1m&unless:.b", "0 a {\"b\":1}; 10 a 2; 300", "0 a {\"b\":1}; 60 a 2"},
+    {"every:1m&unless:.b", "0 a 1; 1 a {\"b\":\"\"}; 2 a {\"b\":false}; 3 a {\"b\":0}; 4 a {\"b\":null}; 5 a {\"b\":[]}; 6 a {\"b\":0.0}",
+     "0 a 1"},
+    {"every:1m&unless:.b", "0 a 1; 1 a {\"b\":true}; 2 a {\"b\":[0]}; 3 a {\"b\":-1}; 4 a {\"b\":\"[x\"}",
+     "0 a 1; 1 a {\"b\":true}; 2 a {\"b\":[0]}; 3 a {\"b\":-1}; 4 a {\"b\":\"[x\"}"},
+    {"changed:.t&unless:.b", "0 a 1; 1 a {\"t\":1,\"b\":1}; 2 a {\"b\":1}; 3 a 1", "0 a 1; 1 a {\"t\":1,\"b\":1}; 2 a {\"b\":1}"},
+    {"every:1m&unless:changed:.s", "0 a {\"s\":0,\"t\":1}; 5 a {\"s\":0,\"t\":2}; 10 a {\"s\":1,\"t\":3}; 20 a {\"s\":1,\"t\":4}; 60",
+     "0 a {\"s\":0,\"t\":1}; 10 a {\"s\":1,\"t\":3}; 60 a {\"s\":1,\"t\":4}"},
+    {"every:1m&unless:.b&unless:changed:.s", "0 a 1; 1 a {\"s\":1}; 2 a {\"s\":1}; 3 a {\"b\":1}; 60",
+     "0 a 1; 1 a {\"s\":1}; 3 a {\"b\":1}"},
+
+    /* becomes: once, until it was false. Unknown changes nothing. */
+    {"becomes&.t<20", "0 a 30; 1 a 19; 2 a 18; 3 a {\"x\":1}; 4 a 17; 5 a 21; 6 a 16", "1 a 19; 6 a 16"},
+    {"becomes&.t<20", "0 a 19; 1 b 19; 2 a 19", "0 a 19; 1 b 19"},
+    {"becomes:10m&.open=1", "0 a {\"open\":1}; 300 a {\"open\":1,\"n\":2}; 599; 600; 700 a {\"open\":1}; 9999", "600 a {\"open\":1,\"n\":2}"},
+    {"becomes:10m&.open=1", "0 a {\"open\":1}; 300 a {\"open\":0}; 400 a {\"open\":1}; 600; 1000", "1000 a {\"open\":1}"},
+    {"becomes:10m&.open=1", "0 a {\"open\":1}; 300 a {\"x\":0}; 600", "600 a {\"open\":1}"},
+
+    /* silent: the last again, once */
+    {"silent:15m", "0 a 1; 600 a 2; 1499; 1500; 9999; 10000 a 3; 20000", "1500 a 2; 10900 a 3"},
+    {"silent:15m&.t>5", "0 a 6; 600 a 1; 900; 9999", "900 a 6"},
+    {"silent:15m", "0 a 1; 10 b 2; 9999", "900 a 1; 910 b 2"},
+
+    /* per: */
+    {"every:1m&per:.id", "0 a {\"id\":1,\"n\":1}; 1 b {\"id\":1,\"n\":2}; 2 a {\"id\":2}; 3 a {\"id\":\"2\"}; 90",
+     "0 a {\"id\":1,\"n\":1}; 2 a {\"id\":2}; 60 b {\"id\":1,\"n\":2}; 62 a {\"id\":\"2\"}"},
+    {"becomes&per:.e,.c", "0 a {\"e\":1,\"c\":1}; 1 b {\"c\":1,\"e\":1}; 2 a {\"e\":1,\"c\":2}; 3 a {\"e\":2,\"c\":1}; 4 a {\"e\":1}; 5 a {\"c\":1}",
+     "0 a {\"e\":1,\"c\":1}; 2 a {\"e\":1,\"c\":2}; 3 a {\"e\":2,\"c\":1}; 4 a {\"e\":1}; 5 a {\"c\":1}"},
+    {"becomes&per:.e,.c", "0 a {\"e\":1}; 1 b {\"e\":1}; 2 a {\"e\":1}; 3 a {\"e\":2}", "0 a {\"e\":1}; 1 b {\"e\":1}; 3 a {\"e\":2}"},
+    {"becomes&per:.id", "0 a 1; 1 a 2; 2 b 3; 3 a {\"id\":null}; 4 b {\"id\":null}", "0 a 1; 2 b 3; 3 a {\"id\":null}"},
+    {"becomes&per:.id", "0 a {\"id; 1 a {\"id", "0 a {\"id; 1 a {\"id"},
+
+    /* get: */
+    {"get:.t", "0 a 1; 1 a {\"x\":1}; 2 a {\"t\":null}; 3 a ON; 4 a {\"t", "0 a 1; 4 a {\"t"},
+    {"changed&get:.t", "0 a {\"t\":1,\"x\":1}; 1 a {\"t\":1,\"x\":2}; 2 a {\"t\":\"1\"}; 3 a 2", "0 a {\"t\":1,\"x\":1}; 3 a 2"},
+    {"changed&get:.t,.u", "0 a 1; 1 a {\"t\":1,\"u\":1}; 2 a 1; 3 a {\"t\":1,\"v\":1}", "0 a 1; 1 a {\"t\":1,\"u\":1}; 2 a 1"},
+
+    /* when the state ends */
+    {"every:1m", "0 a 1; 10 !forget; 11 a 2; 20 a 3; 99", "0 a 1; 11 a 2; 71 a 3"},
+    {"every:1m", "0 a 1; 10 a 2; 20 !forget; 99", "0 a 1; 60 a 2"},
+    {"every:1m", "0 a 1; 10 a 2; 20 !forget; 30 a 3; 99", "0 a 1; 30 a 3"},
+    {"every:1m", "0 a 1; 10 a 2; 20 !end; 21; 22 a 3; 23 a 4", "0 a 1; 20 a 2; 22 a 3; 23 a 4"},
+    {"every:1m", "0 a 1; 10 a 2; 20 !end; 21; 22 !stay; 23 a 3; 99", "0 a 1; 20 a 2; 60 a 3"},
+    {"every:1m&changed", "0 a 1; 10 a 2; 11 a 1; 20 !end; 99", "0 a 1"},
+    {"becomes:1m&.t<20", "0 a 1; 10 !end; 99", "60 a 1"},
+    {"silent:1m", "0 a 1; 10 !end; 99", "60 a 1"},
+    {"changed", "0 a ON; 1 !forget; 2 a ON; 3 a ON", "0 a ON; 2 a ON"},
+    {"changed:.t,.u", "0 a {\"t\":1,\"u\":1}; 1 !forget; 2 a {\"t\":1}; 3 a {\"u\":1}", "0 a {\"t\":1,\"u\":1}; 2 a {\"t\":1}; 3 a {\"u\":1}"},
+    {"becomes&.t<20", "0 a 1; 1 !forget; 2 a 1", "0 a 1"},
+    {"changed", "0 a ON; 1 !offline; 2 a ON; 3 a OFF; 4 a OFF; 5 !online; 6 a OFF; 7 a OFF", "0 a ON; 3 a OFF; 6 a OFF"},
+    {"changed", "0 a ON; 1 !offline; 2 !online; 3 a ON", "0 a ON"},
+    {"changed", "0 !offline; 1 a ON; 2 a ON; 3 !forget; 4 a ON", "1 a ON; 4 a ON"},
+    {"becomes&.t<20", "0 a 1; 1 !offline; 2 b 1; 3 !online; 4 a 1; 5 b 1; 6 b 1", "0 a 1; 2 b 1; 5 b 1"},
+};
+
+/* clang-format on */
+
+static void test_what_a_subscriber_gets(void) {
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        const char *got = world_run(world_open(rows[i].filter), rows[i].sent);
+        CHECK(strcmp(got, rows[i].got) == 0, "%s\n  sent     %s\n  got      %s\n  expected %s",
+              rows[i].filter, rows[i].sent, got, rows[i].got);
+    }
+}
+
+static void test_qos_0_waits_for_the_client(void) {
+    struct world *world = world_open("every:1m");
+    world->needs_client = true;
+    const char *got =
+        world_run(world, "0 a 1; 0 b 1; 10 a 2; 10 b 2; 20 !offline; 99; 200 !online; 201");
+    CHECK(strcmp(got, "0 a 1; 0 b 1; 200 a 2; 200 b 2") == 0, "%s", got);
+    got = world_run(world, "1000 a 3; 1001 a 4; 1002 !offline; 1070 a 5; 1200");
+    CHECK(strcmp(got, "1000 a 3") == 0, "%s", got);
+}
+
+/* After a reload nothing is known of what was delivered. Still, a message that the broker drops takes none with it. */
+static void test_what_waits_is_not_lost_with_others(void) {
+    struct world *world = world_open("every:1m&unless:.b");
+    world->needs_client = true;
+    const char *got =
+        world_run(world, "0 a 1; 10 a 2; 20 !offline; 30 !forget; 40 a {\"b\":1}; 99 !online; 99");
+    CHECK(strcmp(got, "0 a 1; 99 a 2") == 0, "%s", got);
+    got =
+        world_run(world, "200 a 3; 210 a 4; 220 !offline; 230 !forget; 240 a 5; 999 !online; 999");
+    CHECK(strcmp(got, "200 a 3; 999 a 5") == 0, "%s", got);
+}
+
+/* The host needs until now to send "a 2". Meanwhile the client has gone, and the next message waits until it is back. */
+static void test_what_waits_for_the_client_goes_on_waiting(void) {
+    struct world *world = world_open("every:1s");
+    world->needs_client = true;
+    (void)world_run(world, "0 a 1; 0 a 2; 1 a 3; 1 !offline; 2");
+    uint64_t key = throttle_last_key(world->throttle);
+    world->needs_client = false;
+    (void)world_run(world, "2 b 1; 2 c 1; 2 d 1; 2 e 1; 2 f 1; 2 g 1; 2 h 1; 2 i 1");
+    (void)world_run(world, "2 b 2; 2 c 2; 2 d 2; 2 e 2; 2 f 2; 2 g 2; 2 h 2; 2 i 2");
+    throttle_sent(world->throttle, key, world->now_ms);
+    const char *got = world_run(world, "60; 60 !online; 60");
+    CHECK(strcmp(got, "3 b 2; 3 c 2; 3 d 2; 3 e 2; 3 f 2; 3 g 2; 3 h 2; 3 i 2; 60 a 3") == 0, "%s",
+          got);
+}
+
+static void test_messages_due_together_come_in_order(void) {
+    struct world *world = world_open("every:10s");
+    const char *got = world_run(world, "0 a 1; 0 b 1; 0 c 1; 1 c 2; 2 a 2; 3 b 2; 4 c 3; 10");
+    CHECK(strcmp(got, "0 a 1; 0 b 1; 0 c 1; 10 a 2; 10 b 2; 10 c 3") == 0, "%s", got);
+}
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_what_a_subscriber_gets),
+        TEST(test_qos_0_waits_for_the_client),
+        TEST(test_what_waits_is_not_lost_with_others),
+        TEST(test_what_waits_for_the_client_goes_on_waiting),
+        TEST(test_messages_due_together_come_in_order),
+    };
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}

@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "tests/throttle/world.h"
+
+#include "filter/base/hash.h"
+#include "tests/support/runner.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static struct world world;
+
+static void close_world(void *user) {
+    (void)user;
+    throttle_free(world.throttle);
+    CHECK(world.n_copies == 0, "%zu messages were not freed", world.n_copies);
+    CHECK(world.budget.n_topics == 0 && world.budget.waiting_bytes == 0 &&
+              world.budget.counts.waiting == 0,
+          "the budget still has %zu topics and %zu bytes", world.budget.n_topics,
+          world.budget.waiting_bytes);
+    sf_message_free(world.message);
+    sf_filter_unref(world.filter);
+    sf_schema_free(world.schema);
+    world = (struct world){0};
+}
+
+static void *copy_message(const void *own) {
+    char *copy = strdup(own);
+    world.n_copies += copy == NULL ? 0 : 1;
+    return copy;
+}
+
+static void free_message(void *copy) {
+    world.n_copies--;
+    free(copy);
+}
+
+struct world *world_open(const char *filter) {
+    struct sf_error error;
+    if (world.schema != NULL) {
+        close_world(NULL);
+    } else {
+        test_defer(close_world, NULL);
+    }
+    world.schema = sf_schema_new();
+    REQUIRE(sf_compile_delivery(world.schema, NULL, filter, strlen(filter), &world.filter,
+                                &error) == SF_OK,
+            "%s: %s", filter, error.text);
+    world.message = sf_message_new(world.schema);
+    world.budget = (struct throttle_budget){.max_topics = 1000000, .max_waiting_bytes = 1 << 30};
+    world.host =
+        (struct throttle_host){.copy = copy_message, .free = free_message, .all = world.budget};
+    sf_hash_make_key(world.host.key);
+    world.throttle = throttle_new(world.filter, &world.host, &world.budget);
+    REQUIRE(world.message != NULL && world.throttle != NULL, "out of memory");
+    return &world;
+}
+
+/* Write down a message, which is "topic payload". */
+static void write_down(const char *text) {
+    size_t n = strlen(world.got);
+    snprintf(world.got + n, sizeof world.got - n, "%s%llu %s", n == 0 ? "" : "; ",
+             (unsigned long long)(world.now_ms / 1000), text);
+}
+
+void world_wait(struct world *w, uint64_t now_ms) {
+    for (uint64_t next;
+         (next = throttle_next_ms(w->throttle)) <= now_ms && next != THROTTLE_NEVER;) {
+        w->now_ms = next > w->now_ms ? next : w->now_ms;
+        char *copy = throttle_due(w->throttle, w->now_ms);
+        if (copy != NULL) {
+            write_down(copy);
+            free_message(copy);
+        }
+    }
+    w->now_ms = now_ms;
+}
+
+/* A message with its texts, which live until the next one. */
+static struct throttle_message *make_message(const char *topic, const char *payload) {
+    static char json[1024];
+    static char own[1200];
+    static struct throttle_message message;
+    bool is_empty = strcmp(payload, "-") == 0;
+    bool is_number = !is_empty && strspn(payload, "-.0123456789") == strlen(payload);
+    snprintf(json, sizeof json, is_number ? "{\"t\":%s}" : "%s", is_empty ? "" : payload);
+    snprintf(own, sizeof own, "%s %s", topic, payload);
+    REQUIRE(sf_message_reset(world.message) == SF_OK, "out of memory");
+    (void)sf_message_set_payload(world.message, json, strlen(json));
+    message = (struct throttle_message){
+        .topic = topic,
+        .topic_bytes = strlen(topic),
+        .payload = json,
+        .payload_bytes = strlen(json),
+        .content = world.message,
+        .own = own,
+        .copy_bytes = strlen(own) + 1,
+        .needs_client = world.needs_client,
+    };
+    return &message;
+}
+
+enum throttle_answer world_send(struct world *w, const char *topic, const char *payload) {
+    struct throttle_message *message = make_message(topic, payload);
+    enum throttle_answer answer =
+        throttle_take(w->throttle, message, sf_eval(w->filter, w->message), w->now_ms);
+    if (answer == THROTTLE_DELIVER && !(w->is_offline && w->needs_client)) {
+        write_down(message->own);
+    }
+    return answer;
+}
+
+bool world_restore(struct world *w, const char *topic, const char *payload, uint64_t left_ms) {
+    return throttle_restore(w->throttle, make_message(topic, payload), w->now_ms, left_ms);
+}
+
+void world_set_online(struct world *w, bool is_online) {
+    w->is_offline = !is_online;
+    throttle_set_online(w->throttle, is_online, w->now_ms);
+}
+
+static void take_step(char *step) {
+    char *topic = strchr(step, ' ');
+    char *payload = topic == NULL ? NULL : strchr(topic + 1, ' ');
+    world_wait(&world, strtoull(step, NULL, 10) * 1000);
+    if (payload != NULL) {
+        *payload = '\0';
+        (void)world_send(&world, topic + 1, payload + 1);
+    } else if (topic != NULL && strcmp(topic + 1, "!forget") == 0) {
+        throttle_forget(world.throttle);
+    } else if (topic != NULL &&
+               (strcmp(topic + 1, "!end") == 0 || strcmp(topic + 1, "!stay") == 0)) {
+        (void)!throttle_end_every(world.throttle, topic[2] == 'e');
+    } else if (topic != NULL) {
+        world_set_online(&world, strcmp(topic + 1, "!online") == 0);
+    }
+}
+
+const char *world_run(struct world *w, const char *script) {
+    char steps[4096];
+    w->got[0] = '\0';
+    snprintf(steps, sizeof steps, "%s", script);
+    for (char *step = steps, *next; step != NULL; step = next) {
+        next = strstr(step, "; ");
+        if (next != NULL) {
+            *next = '\0';
+            next += 2;
+        }
+        take_step(step);
+    }
+    return w->got;
+}

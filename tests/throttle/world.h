@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * A subscription with options, and a clock that the test moves. Scripts are steps separated by "; ":
+ *
+ *     0 a 21       after 0 seconds the topic a gets {"t":21}
+ *     10 a ON      anything that is not a number is the payload itself; "-" is an empty one
+ *     60           the time passes, and nothing else happens
+ *     60 !forget   the client subscribes again; also !offline and !online
+ *     60 !end      the operator is about to take the filter away; !stay: not after all
+ *
+ * What the subscriber gets is written in the same way. */
+#ifndef TEST_WORLD_H
+#define TEST_WORLD_H
+
+#include "filter/parse/options.h"
+#include "throttle/throttle.h"
+
+struct world {
+    struct sf_schema *schema;
+    struct sf_filter *filter;
+    struct sf_message *message;
+    struct throttle_host host;
+    struct throttle_budget budget;
+    struct throttle *throttle;
+    uint64_t now_ms;
+    bool needs_client; /* messages have QoS 0: the broker drops them while the client is offline */
+    bool is_offline;
+    char got[4096];
+    size_t n_copies; /* that live now */
+};
+
+/* Open a subscription to `filter`, which is valid. It is closed after the case. There is one at a time. */
+struct world *world_open(const char *filter);
+
+/* Let the time pass, and write down what was delivered late. */
+void world_wait(struct world *world, uint64_t now_ms);
+
+/* A message comes now. It is written down if it is delivered at once. */
+enum throttle_answer world_send(struct world *world, const char *topic, const char *payload);
+
+/* The client comes or goes. */
+void world_set_online(struct world *world, bool is_online);
+
+/* Let a message wait again. */
+bool world_restore(struct world *world, const char *topic, const char *payload, uint64_t left_ms);
+
+/* Run a script. Returns what the subscriber got; it is valid until the next call. */
+const char *world_run(struct world *world, const char *script);
+
+#endif

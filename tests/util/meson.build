@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: BSD-3-Clause
+#
+# Tests of util/: <name> stands for test_<name>.c.
+
+foreach name : [
+    'log',
+    'map',
+    'topics',
+]
+    test('util-' + name,
+        executable('test_' + name, 'test_' + name + '.c', dependencies: [test_support_dep, util_dep, libmosquitto_dep]),
+        suite: 'unit',
+        protocol: 'tap',
+        timeout: 120,
+    )
+endforeach

@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: BSD-3-Clause
+#
+#   throttle_dep   delivery options, for the plugin and the command line
+
+throttle_sources = files(
+    'records.c',
+    'sample.c',
+    'throttle.c',
+)
+throttle_dep = declare_dependency(
+    link_with: static_library('throttle', throttle_sources,
+        dependencies: [subfilter_dep],
+        gnu_symbol_visibility: 'hidden',
+        pic: true,
+    ),
+    dependencies: [subfilter_dep],
+)

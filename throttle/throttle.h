@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * What a subscription remembers, to carry out the options that can stand before an expression (docs/options.md), such
+ * as every:1m and changed:.temperature. This module has no clock and knows no broker. The host says what time it is,
+ * in milliseconds of any clock that never goes back, and hands over each message with the verdict of the filter.
+ *
+ *     throttle_take      a message has come: deliver it now, drop it, or it waits
+ *     throttle_next_ms   when the host should call throttle_due
+ *     throttle_due       a message that has waited and is to be delivered now
+ *
+ * What is remembered belongs to a *key*: the topic of the message, or with per: the values of these fields. Each key
+ * has one record, with at most one message that waits.
+ *
+ * Beyond a limit a message is delivered rather than lost. Running out of memory is such a limit. */
+#ifndef THROTTLE_THROTTLE_H
+#define THROTTLE_THROTTLE_H
+
+#include "filter/subfilter.h"
+
+/* ---- what the throttles of a host share -------------------------------------------------------------------------- */
+
+/* Numbers for operators. */
+struct throttle_counts {
+    uint64_t waiting;      /* messages that wait now */
+    uint64_t unchanged;    /* messages that `changed` has held back */
+    uint64_t late;         /* messages that were delivered after they had waited */
+    uint64_t beyond_limit; /* messages that a limit has kept from being remembered */
+};
+
+/* What the subscriptions of one client may remember, or those of all clients together. Set the limits; the rest begins
+ * with zeros. It must live longer than its throttles. */
+struct throttle_budget {
+    size_t max_topics; /* topics, or values of per: */
+    size_t max_waiting_bytes;
+    size_t n_topics;
+    size_t waiting_bytes;
+    struct throttle_counts counts;
+};
+
+/* How the host keeps messages that wait. */
+struct throttle_host {
+    /* Copy the message throttle_message.own. NULL: there is no memory. */
+    void *(*copy)(const void *own);
+    void (*free)(void *copy);
+    struct throttle_budget all; /* of all clients */
+    uint64_t key[2];            /* random, for hashes: sf_hash_make_key */
+};
+
+/* ---- messages -------------------------------------------------------------------------------------------------- */
+
+/* A message, for all subscriptions that it is offered to. */
+struct throttle_message {
+    const char *topic;
+    size_t topic_bytes;
+    const void *payload;
+    size_t payload_bytes;
+    struct sf_message *content; /* with everything that filters can read */
+    const void *own;            /* for throttle_host.copy */
+    size_t copy_bytes;          /* the memory that a copy takes */
+    bool needs_client;          /* an offline client would never get it: QoS 0 */
+    /* Calculated for the first subscription that needs them. The host sets them to 0. */
+    uint64_t topic_hash;
+    uint64_t payload_hash;
+};
+
+enum throttle_answer {
+    THROTTLE_DROP,    /* do not deliver it */
+    THROTTLE_DELIVER, /* deliver it now */
+    THROTTLE_WAIT,    /* do not deliver it now: a copy waits */
+};
+
+/* ---- one subscription, or one share group ---------------------------------------------------------------------- */
+
+struct throttle;
+
+/* `filter`, `host` and `budget` are kept. NULL: out of memory. */
+SF_MUST_CHECK struct throttle *throttle_new(struct sf_filter *filter, struct throttle_host *host,
+                                            struct throttle_budget *budget);
+
+/* Forget everything, and free what waits. NULL is allowed. */
+void throttle_free(struct throttle *throttle);
+
+/* A message has come, and `truth` is what the filter says. Call it for each message that the filter has judged, also if
+ * it is not true: becomes needs to know. */
+SF_MUST_CHECK enum throttle_answer throttle_take(struct throttle *throttle,
+                                                 struct throttle_message *message,
+                                                 enum sf_truth truth, uint64_t now_ms);
+
+/* When the next message is due. THROTTLE_NEVER: none waits for a time. */
+#define THROTTLE_NEVER UINT64_MAX
+uint64_t throttle_next_ms(const struct throttle *throttle);
+
+/* Take out a message that is due and to be delivered now. It counts as delivered, and the caller frees it. Call this
+ * until it returns NULL: nothing more is due. */
+SF_MUST_CHECK void *throttle_due(struct throttle *throttle, uint64_t now_ms);
+
+/* The key of the message that the last call of throttle_take or throttle_due was about. 0: it has none. A message that is
+ * delivered now makes an older one with the same key pointless, if the host has not sent that yet. */
+uint64_t throttle_last_key(const struct throttle *throttle);
+
+/* The host needed until now to send a message from throttle_due, with this key. So its interval begins now. */
+void throttle_sent(struct throttle *throttle, uint64_t key, uint64_t now_ms);
+
+/* ---- when the state ends ------------------------------------------------------------------------------------------ */
+
+/* The client subscribes again, or the configuration was read again: forget what `every` and `changed` have delivered.
+ * What waits stays, and so does what `becomes` knows. This takes no longer with many topics. */
+void throttle_forget(struct throttle *throttle);
+
+/* The filter will end soon, but its client does not know and must not miss anything. So what waits for `every` is due now,
+ * and nothing begins to wait for it. Returns whether anything is due. `is_ending` false: the filter stays after all. */
+bool throttle_end_every(struct throttle *throttle, bool is_ending);
+
+/* The client is offline, or is back. What was delivered to an offline client may be lost, so it is forgotten when the
+ * client is back. Messages that need the client wait until then. A new throttle is online. */
+void throttle_set_online(struct throttle *throttle, bool is_online, uint64_t now_ms);
+
+/* ---- restarts -------------------------------------------------------------------------------------------------- */
+
+/* Receives a message that waits, and the time that is left until it is due. */
+typedef void throttle_save_fn(void *user, const void *copy, uint64_t left_ms);
+
+/* Call `save` for all messages that wait, in no order. */
+void throttle_save(const struct throttle *throttle, uint64_t now_ms, throttle_save_fn *save,
+                   void *user);
+
+/* Let a message wait again. silent: and becomes:<time> begin their time anew. False: it cannot wait, because of a
+ * limit or because the options have changed. */
+SF_MUST_CHECK bool throttle_restore(struct throttle *throttle, struct throttle_message *message,
+                                    uint64_t now_ms, uint64_t left_ms);
+
+/* ---- for operators --------------------------------------------------------------------------------------------- */
+
+const struct throttle_counts *throttle_counts(const struct throttle *throttle);
+
+/* Begin to count anew. Messages that wait go on to count. */
+void throttle_reset_counts(struct throttle *throttle);
+
+#endif

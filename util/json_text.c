@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "util/json_text.h"
+
+#include "filter/base/utf8.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static int append(const char *data, size_t bytes, void *user) {
+    struct json_text *text = user;
+    if (text->failed) {
+        return -1;
+    }
+    if (bytes > text->capacity - text->used) {
+        size_t capacity = (text->used + bytes) * 2;
+        char *grown = realloc(text->bytes, capacity);
+        if (grown == NULL) {
+            text->failed = true;
+            return -1;
+        }
+        text->bytes = grown;
+        text->capacity = capacity;
+    }
+    memcpy(text->bytes + text->used, data, bytes);
+    text->used += bytes;
+    return 0;
+}
+
+bool json_text_add(struct json_text *text, const json_t *value, size_t flags) {
+    if (value == NULL || json_dump_callback(value, append, text, flags) != 0) {
+        text->failed = true;
+    }
+    return !text->failed;
+}
+
+bool json_text_add_line(struct json_text *text, const json_t *value, size_t flags) {
+    return json_text_add(text, value, flags) && append("\n", 1, text) == 0;
+}
+
+bool json_text_add_characters(struct json_text *text, const char *characters) {
+    return append(characters, strlen(characters), text) == 0;
+}
+
+/* How many characters need no escape. */
+static size_t count_plain(const char *string) {
+    size_t n = 0;
+    while ((unsigned char)string[n] >= 0x20 && string[n] != '"' && string[n] != '\\') {
+        n++;
+    }
+    return n;
+}
+
+static void add_escaped(struct json_text *text, char character) {
+    char escaped[8] = {'\\', character};
+    if ((unsigned char)character < 0x20) {
+        snprintf(escaped, sizeof escaped, "\\u%04x", character);
+    }
+    (void)append(escaped, strlen(escaped), text);
+}
+
+bool json_text_add_string(struct json_text *text, const char *string) {
+    text->failed |= !sf_utf8_is_valid((struct sf_text){string, strlen(string)});
+    (void)append("\"", 1, text);
+    for (;;) {
+        size_t plain = count_plain(string);
+        (void)append(string, plain, text);
+        string += plain;
+        if (*string == '\0') {
+            return append("\"", 1, text) == 0;
+        }
+        add_escaped(text, *string++);
+    }
+}
+
+bool json_text_add_number(struct json_text *text, uint32_t number) {
+    char digits[10];
+    size_t first = sizeof digits;
+    do {
+        digits[--first] = (char)('0' + number % 10);
+        number /= 10;
+    } while (number > 0);
+    return append(digits + first, sizeof digits - first, text) == 0;
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * log_text: makes text from clients and files safe for the log: short, and without control characters.
+ */
+#ifndef UTIL_LOG_TEXT_H
+#define UTIL_LOG_TEXT_H
+
+#include <stddef.h>
+
+#define LOG_TEXT_BYTES 160 /* room for any quoted text, NUL included */
+
+/* Write `text` (NULL: an empty text) to `out`, NUL-terminated. Invisible characters are written by name, and bytes that
+ * are not UTF-8 as \xHH (visible.h). A long text is cut and ends in "...". Returns `out`. */
+const char *log_text(char out[LOG_TEXT_BYTES], const char *text);
+
+/* The same for a text that does not end in NUL, or contains one. */
+const char *log_bytes(char out[LOG_TEXT_BYTES], const char *text, size_t bytes);
+
+#endif

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * read_file: a small text file that people have written, as UTF-8 without a byte order mark.
+ */
+#ifndef UTIL_READ_FILE_H
+#define UTIL_READ_FILE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* Read a file of at most 1 MB. `may_wait`: it can also be a pipe whose writer is slow. New, for free(). NULL: *why_out
+ * says why, valid until errno changes. */
+char *read_file(const char *path, bool may_wait, size_t *bytes_out, const char **why_out)
+    __attribute__((warn_unused_result));
+
+#endif

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * text_hash: FNV-1a, where a collision does no harm. */
+#ifndef UTIL_TEXT_HASH_H
+#define UTIL_TEXT_HASH_H
+
+#include <stdint.h>
+
+#define TEXT_HASH_START 2166136261U
+
+static inline uint32_t text_hash_add(uint32_t hash, uint8_t byte) {
+    return (hash ^ byte) * 16777619U;
+}
+
+/* Add a text and its end, so that "a", "bc" differs from "ab", "c". */
+static inline uint32_t text_hash(uint32_t hash, const char *text) {
+    for (; *text != '\0'; text++) {
+        hash = text_hash_add(hash, (uint8_t)*text);
+    }
+    return text_hash_add(hash, 0xFF);
+}
+
+#endif

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * topics: topic filters of rules. */
+#ifndef UTIL_TOPICS_H
+#define UTIL_TOPICS_H
+
+#include <stdbool.h>
+
+/* Whether there is a topic that matches both topic filters. One of them can also be a topic. Only topic filters that
+ * begin with '$' match topics that begin with '$'. */
+bool topic_filters_overlap(const char *a, const char *b);
+
+/* Whether every topic that matches `inner` also matches `outer`. Both are topic filters. */
+bool topic_filter_is_within(const char *inner, const char *outer);
+
+/* Whether wildcards stand alone in their levels, and # in the last one. Share groups are not for rules. */
+bool topic_is_filter(const char *text);
+
+/* Copy a topic filter as it was meant: without blanks at its ends, and without characters that nobody can see. People copy them
+ * from web pages, and no message has such a topic. New, for free(); NULL: out of memory. */
+char *topic_clean(const char *text) __attribute__((warn_unused_result));
+
+#endif

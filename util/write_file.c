@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#ifndef _XOPEN_SOURCE
+#define _XOPEN_SOURCE 700 /* realpath */
+#endif
+#include "util/write_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static bool write_all(int fd, const char *text, size_t bytes) {
+    while (bytes > 0) {
+        ssize_t n = write(fd, text, bytes);
+        if (n < 0 && errno == EINTR) {
+            continue;
+        }
+        if (n <= 0) {
+            errno = n < 0 ? errno : ENOSPC;
+            return false;
+        }
+        text += n;
+        bytes -= (size_t)n;
+    }
+    return true;
+}
+
+/* Make a rename durable. Some file systems cannot do this, but then the text is still on disk. */
+static void sync_folder(char *path) {
+    char *slash = strrchr(path, '/');
+    const char *folder = slash == NULL ? "." : slash == path ? "/" : path;
+    if (slash != NULL && slash != path) {
+        *slash = '\0';
+    }
+    int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd >= 0) {
+        (void)fsync(fd);
+        close(fd);
+    }
+}
+
+/* Fill <path>.new and rename it. The text must be on disk before the file is renamed. */
+static bool fill_and_rename(int fd, const char *new_path, const char *path, const char *text, size_t bytes,
+                            mode_t mode) {
+    if (write_all(fd, text, bytes) && fchmod(fd, mode) == 0 && fsync(fd) == 0 && rename(new_path, path) == 0) {
+        return true;
+    }
+    int error = errno;
+    (void)unlink(new_path);
+    errno = error;
+    return false;
+}
+
+char *file_real_path(const char *path) {
+    char *real = realpath(path, NULL);
+    return real == NULL && errno != ENOMEM ? strdup(path) : real; /* a new file has no real path yet */
+}
+
+char *file_new_path(const char *path) {
+    size_t bytes = strlen(path) + sizeof ".new";
+    char *new_path = malloc(bytes);
+    if (new_path != NULL) {
+        snprintf(new_path, bytes, "%s.new", path);
+    }
+    return new_path;
+}
+
+/* `real_path` is changed. */
+static bool replace(char *real_path, const char *new_path, const char *text, size_t bytes) {
+    struct stat old;
+    mode_t mode = stat(real_path, &old) == 0 ? old.st_mode & 07777 : 0600;
+    (void)unlink(new_path); /* left by a crash; if this fails, open fails too */
+    int fd = open(new_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        return false;
+    }
+    bool done = fill_and_rename(fd, new_path, real_path, text, bytes, mode);
+    int error = errno;
+    close(fd);
+    if (done) {
+        sync_folder(real_path);
+    }
+    errno = error;
+    return done;
+}
+
+bool write_file(const char *path, const char *text, size_t bytes) {
+    char *real_path = file_real_path(path);
+    char *new_path = real_path == NULL ? NULL : file_new_path(real_path);
+    errno = ENOMEM;
+    bool done = new_path != NULL && replace(real_path, new_path, text, bytes);
+    int error = errno;
+    free(new_path);
+    free(real_path);
+    errno = error;
+    return done;
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * write_file: replaces a file in one step. After a crash it has either the old text or the new one, never a part.
+ */
+#ifndef UTIL_WRITE_FILE_H
+#define UTIL_WRITE_FILE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* Write `text` to the file at `path`: first to <path>.new, which then replaces the file. Keeps the mode of the file
+ * (0600 for a new one). When this returns true, the text is on disk. false: the old file is unchanged, and errno says
+ * why. */
+bool write_file(const char *path, const char *text, size_t bytes) __attribute__((warn_unused_result));
+
+/* The path of a file without symbolic links, because a rename would replace the link. New, for free(); NULL: out of
+ * memory. */
+char *file_real_path(const char *path) __attribute__((warn_unused_result));
+
+/* <path>.new. New, for free(); NULL: out of memory. */
+char *file_new_path(const char *path) __attribute__((warn_unused_result));
+
+#endif
