@@ -59,6 +59,10 @@ add_project_arguments(cc.get_supported_arguments(
 # C11 hides POSIX; 2008 is what Debian, glibc and musl all have.
 add_project_arguments('-D_POSIX_C_SOURCE=200809L', language: 'c')
 
+if get_option('assertions')
+    add_project_arguments('-DWITH_ASSERTIONS', language: 'c')
+endif
+
 threads_dep = dependency('threads')
 jansson_dep = dependency('jansson', version: '>= 2.12',
     required: get_option('plugin') or get_option('cli') or get_option('tests'))

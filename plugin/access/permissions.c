@@ -3,6 +3,7 @@
 
 #include "plugin/access/cluster.h"
 #include "plugin/broker/broker.h"
+#include "plugin/broker/quirks.h"
 #include "plugin/store/markers.h"
 
 #include <inttypes.h>
@@ -180,7 +181,7 @@ bool rules_may_read(struct permissions *permissions, const struct mosquitto_evt_
         return true;
     }
     bool may = is_allowed(permissions, check, &permissions->read);
-    if (!may && mosquitto_client_id_hashv(check->client) == 0) {
+    if (!may && !quirk_is_registered(check->client)) {
         note_resumed(permissions, check);
     }
     return may;
@@ -192,7 +193,7 @@ bool rules_may_write(struct permissions *permissions, const struct mosquitto_evt
         permissions->written.client = check->client;
         permissions->written.topic = check->topic;
         permissions->written.payload = check->payload;
-    } else if (mosquitto_client_id_hashv(check->client) == 0) {
+    } else if (!quirk_is_registered(check->client)) {
         note_resumed(permissions, check);
     }
     return may;

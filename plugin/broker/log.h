@@ -6,13 +6,16 @@
 #define PLUGIN_LOG_H
 
 #include "plugin/broker/broker.h"
+#include "plugin/broker/invariant.h"
 #include "util/log_text.h"
 
 #define PLUGIN_NAME "subscription-filter"
 
+#define log_at(...) (NOT_DURING_DELIVERY(), mosquitto_log_printf(__VA_ARGS__))
+
 /* A line in the broker's log. Errors and warnings say so, as the broker's own do: the log does not show the level. */
-#define log_error(...)   mosquitto_log_printf(MOSQ_LOG_ERR, "Error: " PLUGIN_NAME ": " __VA_ARGS__)
-#define log_warning(...) mosquitto_log_printf(MOSQ_LOG_WARNING, "Warning: " PLUGIN_NAME ": " __VA_ARGS__)
-#define log_notice(...)  mosquitto_log_printf(MOSQ_LOG_NOTICE, PLUGIN_NAME ": " __VA_ARGS__)
+#define log_error(...)   log_at(MOSQ_LOG_ERR, "Error: " PLUGIN_NAME ": " __VA_ARGS__)
+#define log_warning(...) log_at(MOSQ_LOG_WARNING, "Warning: " PLUGIN_NAME ": " __VA_ARGS__)
+#define log_notice(...)  log_at(MOSQ_LOG_NOTICE, PLUGIN_NAME ": " __VA_ARGS__)
 
 #endif

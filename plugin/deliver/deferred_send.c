@@ -3,6 +3,7 @@
 
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
+#include "plugin/broker/quirks.h"
 #include "plugin/store/broker_tree.h"
 #include "util/clock.h"
 
@@ -64,7 +65,7 @@ static void remove_other_route(struct deferred_sender *sender, const struct subs
 }
 
 void deferred_send_dispatch(struct deferred_sender *sender, const struct mosquitto_evt_acl_check *check) {
-    char *topic = (char *)(uintptr_t)check->topic; /* the broker's own buffer (docs/broker.md, F27) */
+    char *topic = quirk_writable_topic(check->topic);
     char *real_topic = NULL;
     tracker_event(sender->tracker); /* the broker publishes this between two events */
     struct deferred_message *deferred =
@@ -138,17 +139,6 @@ static size_t send_again(struct deferred_sender *sender) {
     return n;
 }
 
-/* Have the broker call TICK again in `ms`, or earlier. It adds the time to `now` of the event and calls nobody before that, but
- * it also forgets to wake up if a packet comes first. So `now` is long ago here (docs/broker.md, F32). */
-static void wake_up(struct mosquitto_evt_tick *tick, int ms) {
-    if (ms > 0) {
-        tick->now_s = 0;
-        tick->now_ns = 0;
-        tick->next_s = 0;
-        tick->next_ms = ms;
-    }
-}
-
 /* Log the first client beyond a limit. READ must not (docs/broker.md, F15). */
 static void log_beyond(struct scheduler *scheduler) {
     if (scheduler->beyond_limit != NULL && !scheduler->is_beyond_logged) {
@@ -173,5 +163,5 @@ void deferred_send_tick(struct deferred_sender *sender, struct mosquitto_evt_tic
         publish(sender, deferred);
         n++;
     }
-    wake_up(tick, scheduler_next_ms(sender->scheduler));
+    quirk_request_tick(tick, scheduler_next_ms(sender->scheduler));
 }

@@ -10,6 +10,7 @@
 #ifndef PLUGIN_DELIVERY_H
 #define PLUGIN_DELIVERY_H
 
+#include "plugin/broker/quirks.h"
 #include "plugin/deliver/projection.h"
 #include "plugin/deliver/retained_budget.h"
 #include "plugin/deliver/scheduler.h"
@@ -98,7 +99,8 @@ static inline int delivery_read(struct delivery *delivery, const struct mosquitt
         }
         struct subscription *member = now->section->listed[now->next++ - now->section->recipients];
         is_delivered = is_allowed && delivery_decide(delivery, now, check, member);
-    } else if (hash != 0 && (now == NULL || !now->is_group) && !client_set_may_have(delivery->clients, hash)) {
+    } else if (quirk_hash_is_registered(hash) && (now == NULL || !now->is_group) &&
+               !client_set_may_have(delivery->clients, hash)) {
         is_delivered = is_allowed;
     } else {
         is_delivered = delivery_find(delivery, check, is_allowed);

@@ -2,6 +2,7 @@
 #include "plugin/deliver/tracker.h"
 
 #include "config/rules.h"
+#include "plugin/broker/quirks.h"
 #include "plugin/store/broker_tree.h"
 
 #include <stdlib.h>
@@ -402,7 +403,7 @@ struct copy tracker_find(struct tracker *tracker, const struct mosquitto_evt_acl
         tracker->now = NULL; /* a delivery broke off, and members have come or gone since */
     }
     const char *id = mosquitto_client_id(check->client);
-    if (mosquitto_client_id_hashv(check->client) == 0 && mosquitto_client(id) != check->client) {
+    if (!quirk_is_registered(check->client)) {
         return for_unregistered(tracker, check, id);
     }
     if (marker_is_id(id)) {

@@ -2,6 +2,7 @@
 #include "plugin/store/kicks.h"
 
 #include "plugin/broker/broker.h"
+#include "plugin/broker/quirks.h"
 #include "plugin/store/broker_tree.h"
 #include "plugin/store/subscription_text.h"
 
@@ -73,7 +74,7 @@ void kicks_check(struct kicks *kicks, struct store *store, const struct mosquitt
     session_set_unsure(&store->subscriptions, session);
     struct subscription *subscription = share_topic_offset(text) == 0 ? NULL : find_group(store, session, client, text);
     if (subscription != NULL && !is_shown(kicks, subscription)) {
-        show_plain(kicks, subscription, client, share_has_filter(text) ? (char *)(uintptr_t)text : NULL);
+        show_plain(kicks, subscription, client, share_has_filter(text) ? quirk_writable_topic(text) : NULL);
     }
 }
 

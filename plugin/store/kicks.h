@@ -26,12 +26,6 @@ struct kicks {
     struct kicked_group *groups; /* by next */
 };
 
-/* Whether the text of an ACL_CHECK(SUBSCRIBE) is in the broker's tree, and not in a request (docs/broker.md, F7). A request's
- * text has memory of its own, which malloc aligns. In the tree the text is inside a record, after a single byte. */
-static inline bool kicks_is_tree_text(const char *text) {
-    return (uintptr_t)text % _Alignof(max_align_t) != 0;
-}
-
 /* The broker asks whether a kicked client may keep the subscription `text`, which is in its tree. */
 void kicks_check(struct kicks *kicks, struct store *store, const struct mosquitto *client, const char *text);
 

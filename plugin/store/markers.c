@@ -6,6 +6,7 @@
 #include "plugin/store/markers.h"
 
 #include "plugin/broker/broker.h"
+#include "plugin/broker/invariant.h"
 #include "plugin/store/broker_tree.h"
 
 #include <inttypes.h>
@@ -192,6 +193,7 @@ static void free_session(struct markers *markers, struct hidden_session *session
 }
 
 static void end_session(struct markers *markers, struct hidden_session *session) {
+    NOT_DURING_DELIVERY();
     markers->removing = true;
     (void)mosquitto_persist_client_delete(session->id);
     markers->removing = false;
@@ -280,8 +282,10 @@ struct hidden_session *marker_add(struct markers *markers, enum marker_kind kind
 }
 
 void marker_remove(struct markers *markers, struct hidden_session *session, const char *topic_filter, uint32_t group) {
+    NOT_DURING_DELIVERY();
     struct pattern *pattern = session->pattern;
     (void)broker_tree_remove(session->id, subscribed_text(markers, session->kind, topic_filter, group));
+    INVARIANT(session->n_markers > 0);
     session->n_markers--;
     if (!session->is_ended) {
         DL_DELETE(pattern->sessions[session->kind], session);

@@ -3,6 +3,7 @@
 
 #include "filter/base/hash.h"
 #include "plugin/broker/broker.h"
+#include "plugin/broker/invariant.h"
 #include "plugin/store/broker_tree.h"
 #include "plugin/store/subscription_text.h"
 
@@ -257,6 +258,7 @@ struct section *section_for_group(struct sections *sections, const char *text, c
 }
 
 enum section_join section_join(struct sections *sections, struct subscription *subscription) {
+    NOT_DURING_DELIVERY();
     struct section *section = subscription->section;
     if (section->begin == NULL &&
         !place_begin(sections, section, marker_maker(subscription->session, subscription->terms.default_number != 0))) {
@@ -338,6 +340,7 @@ static bool fill(struct sections *sections, struct section *section, void (*lost
 
 void sections_repair(struct sections *sections, bool with_groups, void (*lost)(void *, struct subscription *),
                      void *user) {
+    NOT_DURING_DELIVERY();
     struct section *section;
     DL_FOREACH2(sections->all, section, next_of_all) {
         if (section->is_in_doubt && (with_groups || section->shared == NULL)) {
@@ -390,6 +393,7 @@ static void remove_unused(struct sections *sections, struct section *section) {
 }
 
 void sections_remove_unused(struct sections *sections) {
+    NOT_DURING_DELIVERY();
     struct section *section;
     size_t n = REMOVED_AT_LEAST + sections->n_unused / REMOVED_PARTS;
     for (; n > 0 && (section = sections->unused) != NULL; n--) {

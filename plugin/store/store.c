@@ -6,6 +6,7 @@
 #include "plugin/store/store.h"
 
 #include "plugin/broker/broker.h"
+#include "plugin/broker/invariant.h"
 #include "plugin/broker/log.h"
 #include "plugin/store/broker_tree.h"
 #include "plugin/store/subscription_text.h"
@@ -79,6 +80,7 @@ static void free_session_if_empty(struct store *store, struct session *session) 
 
 /* Free a subscription, and its session if this was the last one. */
 static void forget(struct store *store, struct subscription *subscription) {
+    NOT_DURING_DELIVERY();
     struct session *session = subscription->session;
     struct section *section = subscription->section;
     state_file_forget(store->file, subscription);
@@ -229,6 +231,7 @@ static void leave_others(struct store *store, struct subscription *member, struc
 }
 
 struct subscription *store_subscribe(struct store *store, const struct wanted *wanted) {
+    NOT_DURING_DELIVERY();
     struct session *session = session_get(&store->subscriptions, mosquitto_client_id(wanted->client),
                                           mosquitto_client_id_hashv(wanted->client));
     if (session == NULL) {
@@ -394,6 +397,7 @@ void store_start_clean(struct store *store, const struct mosquitto *client) {
 }
 
 void store_check_sessions(struct store *store) {
+    NOT_DURING_DELIVERY();
     tombstones_begin_event(&store->tombstones);
     while (store->subscriptions.unsure != NULL) {
         struct session *session = store->subscriptions.unsure;

@@ -8,6 +8,7 @@
 #include "plugin/access/cluster.h"
 #include "plugin/broker/broker.h"
 #include "plugin/broker/log.h"
+#include "plugin/broker/quirks.h"
 #include "plugin/store/broker_tree.h"
 #include "plugin/store/subscription_text.h"
 #include "plugin/subscribe/share_groups.h"
@@ -28,12 +29,6 @@ static bool can_filter(const struct requests *requests, const struct mosquitto *
 
 static bool may_filter(const struct requests *requests, const struct mosquitto *client) {
     return requests->settings->live.enabled != FILTERING_OFF && can_filter(requests, client);
-}
-
-/* In ACL_CHECK the topic of a request is const, but it is the buffer that the broker uses afterwards (docs/broker.md,
- * F3). */
-static char *broker_buffer(const struct mosquitto_evt_acl_check *check) {
-    return (char *)(uintptr_t)check->topic;
 }
 
 static void forget_pending(struct requests *requests) {
@@ -273,7 +268,7 @@ static int check_filter(struct requests *requests, const struct mosquitto *clien
 
 int requests_check(struct requests *requests, struct mosquitto_evt_acl_check *check) {
     forget_pending(requests); /* if there still is one, another plugin has denied it */
-    char *buffer = broker_buffer(check);
+    char *buffer = quirk_writable_topic(check->topic);
     bool is_taken_off = take_off_filter(requests, check->client, buffer);
     bool has_filter = !is_taken_off && strchr(buffer, '?') != NULL && may_filter(requests, check->client);
     return has_filter ? check_filter(requests, check->client, buffer)
@@ -446,7 +441,7 @@ int requests_commit(struct requests *requests, struct mosquitto_evt_subscribe *e
 /* ---- UNSUBSCRIBE ---- */
 
 void requests_check_unsubscribe(struct requests *requests, struct mosquitto_evt_acl_check *check) {
-    char *buffer = broker_buffer(check);
+    char *buffer = quirk_writable_topic(check->topic);
     bool has_filter = strchr(buffer, '?') != NULL && can_filter(requests, check->client);
     char *topic = has_filter ? topic_of(buffer) : NULL;
     if (topic != NULL && store_find(requests->store, check->client, topic) != NULL) {

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * quirks: where the plugin relies on behaviour that Mosquitto does not document. Review this file first for a new
+ * version of the broker. Each function names its fact in docs/broker.md.
+ */
+#ifndef PLUGIN_QUIRKS_H
+#define PLUGIN_QUIRKS_H
+
+#include "plugin/broker/broker.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* F3, F7, F27: the topic of an ACL_CHECK is const, but it is the buffer that the broker goes on to use. */
+static inline char *quirk_writable_topic(const char *topic) {
+    return (char *)(uintptr_t)topic;
+}
+
+/* F7: whether ACL_CHECK(SUBSCRIBE) is about a subscription of a kicked client, not about a request. The topic of a request
+ * begins a block of memory, so its address is even. In the broker's tree it follows a single byte. */
+static inline bool quirk_is_kick_check(const struct mosquitto_evt_acl_check *check) {
+    return (uintptr_t)check->topic % 2 != 0;
+}
+
+/* F41: whether the hash of a client proves that the broker has registered it under its identifier. */
+static inline bool quirk_hash_is_registered(uint32_t hash) {
+    return hash != 0;
+}
+
+/* F41: whether the broker has registered a client. It has not while the client connects, or after it has gone. */
+static inline bool quirk_is_registered(const struct mosquitto *client) {
+    return quirk_hash_is_registered(mosquitto_client_id_hashv(client)) ||
+           (mosquitto_client_id(client) != NULL && mosquitto_client(mosquitto_client_id(client)) == client);
+}
+
+/* F14: whether a client stands for a request to the HTTP listener. Safe in that listener's thread. */
+bool quirk_is_http_client(const struct mosquitto *client);
+
+/* F32: ask for the next TICK within `ms` (negative: at any time), whatever the wall clock does. This erases the time of the
+ * event, so call it last. */
+void quirk_request_tick(struct mosquitto_evt_tick *tick, int ms);
+
+/* F18: whether `persistence` is on. Call this only while the plugin is being loaded. */
+bool quirk_has_builtin_persistence(mosquitto_plugin_id_t *id);
+
+#endif
