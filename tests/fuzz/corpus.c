@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Runs a fuzz target over the files of a folder, whole and cut at each byte: the corpus as an ordinary test.
+ * Runs a fuzz target over its seeds (seeds.py), whole and cut at each byte: the corpus as an ordinary test.
  *
- *     corpus_subscription tests/fuzz/corpus/subscription
+ *     corpus_subscription tests/fuzz/seeds/subscription.txt
  */
-#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,56 +11,59 @@
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/runner.h"
 
-static const char *folder;
+static const char *path;
 
-/* Longer files are not cut at every byte. */
+/* Longer seeds are not cut at every byte. */
 #define MAX_CUTS 400
 
-static void run_file(const char *path) {
-    FILE *file = fopen(path, "rb");
-    if (!CHECK(file != NULL, "%s", path)) {
-        return;
+/* Replace each %HH of a line by its byte. Returns the new length. */
+static size_t decode(char *line) {
+    size_t size = 0;
+    for (const char *c = line; *c != '\n' && *c != '\0'; c++) {
+        unsigned char byte = (unsigned char)*c;
+        if (byte == '%') {
+            REQUIRE(strspn(c + 1, "0123456789ABCDEF") >= 2, "write %%25 for the %% in %s", c);
+            byte = (unsigned char)strtoul((const char[]){c[1], c[2], '\0'}, NULL, 16);
+            c += 2;
+        }
+        line[size++] = (char)byte;
     }
-    static uint8_t data[1 << 20];
-    size_t size = fread(data, 1, sizeof data, file);
-    CHECK(feof(file) && !ferror(file), "%s", path);
-    fclose(file);
+    return size;
+}
+
+static void run_seed(const uint8_t *data, size_t size, size_t line) {
     size_t step = size / MAX_CUTS + 1;
     for (size_t cut = 0; cut <= size; cut += step) {
         /* copied, so that a sanitizer sees reads beyond the end */
         uint8_t *copy = malloc(cut > 0 ? cut : 1);
-        REQUIRE(copy != NULL, "%s", path);
+        REQUIRE(copy != NULL, "line %zu", line);
         memcpy(copy, data, cut);
-        CHECK(LLVMFuzzerTestOneInput(copy, cut) == 0, "%s", path);
+        CHECK(LLVMFuzzerTestOneInput(copy, cut) == 0, "line %zu", line);
         free(copy);
     }
-    CHECK(LLVMFuzzerTestOneInput(data, size) == 0, "%s", path);
+    CHECK(LLVMFuzzerTestOneInput(data, size) == 0, "line %zu", line);
 }
 
 static void test_corpus(void) {
-    DIR *directory = opendir(folder);
-    REQUIRE(directory != NULL, "%s", folder);
-    size_t n = 0;
-    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;) {
-        char path[4096];
-        int bytes = snprintf(path, sizeof path, "%s/%s", folder, entry->d_name);
-        if (entry->d_name[0] != '.' &&
-            CHECK(bytes > 0 && (size_t)bytes < sizeof path, "%s", entry->d_name)) {
-            run_file(path);
-            n++;
-        }
+    FILE *file = fopen(path, "r");
+    REQUIRE(file != NULL, "%s", path);
+    char *line = NULL;
+    size_t capacity = 0, n = 0;
+    while (getline(&line, &capacity, file) > 0) {
+        run_seed((const uint8_t *)line, decode(line), ++n);
     }
-    closedir(directory);
-    CHECK(n > 0, "%s is empty", folder);
-    test_note("%zu files", n);
+    free(line);
+    fclose(file);
+    CHECK(n > 0, "%s is empty", path);
+    test_note("%zu seeds", n);
 }
 
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {TEST(test_corpus)};
     if (argc != 2) {
-        fprintf(stderr, "usage: %s FOLDER\n", argv[0]);
+        fprintf(stderr, "usage: %s FILE\n", argv[0]);
         return 2;
     }
-    folder = argv[1];
+    path = argv[1];
     return run_tests(1, argv, cases, N_ROWS(cases));
 }

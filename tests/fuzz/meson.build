@@ -4,7 +4,8 @@
 # sanitizers included:
 #
 #   CC=clang meson setup build-fuzz -Dfuzz=true -Dplugin=false -Dexamples=false && ninja -C build-fuzz
-#   build-fuzz/tests/fuzz/fuzz_subscription -max_total_time=300 -dict=tests/fuzz/filter.dict NEW tests/fuzz/corpus/subscription
+#   tests/fuzz/seeds.py unpack tests/fuzz/seeds/subscription.txt build-fuzz/corpus
+#   build-fuzz/tests/fuzz/fuzz_subscription -max_total_time=300 -dict=tests/fuzz/filter.dict build-fuzz/corpus
 #
 # filter.dict is for subscriptions, options, rules and messages, json.dict for JSON. What a fuzzer finds goes into the corpus once it is mended.
 
@@ -28,7 +29,7 @@ foreach name, parts : fuzz_targets
             link_args: parts[1],
             dependencies: [test_support_dep, reference_dep, dryrun_dep],
         ),
-        args: meson.current_source_dir() / 'corpus' / name,
+        args: meson.current_source_dir() / 'seeds' / name + '.txt',
         suite: 'fuzz',
         protocol: 'tap',
         timeout: 120,
