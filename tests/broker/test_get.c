@@ -155,7 +155,7 @@ static void test_random_messages(void) {
     struct client *const readers[2] = {client_open(broker, "one"), client_open(broker, "two")};
     subscribe(readers[0], "t?get:.a", 1);
     subscribe(readers[1], "t?get:.a,.b[0],.c", 1);
-    char python[] = "python3", script[] = TEST_SOURCE_DIR "/tests/recall/values.py",
+    char python[] = "python3", script[] = TEST_SOURCE_DIR "/tests/throttle/values.py",
          list[] = "--list";
     struct program *judge =
         program_start((char *[]){python, script, list, is_long ? long_n : n, NULL});
