@@ -154,11 +154,18 @@ const struct option settings_options[] = {
      AT(max_waiting_bytes_per_client), 0, SIZE_MAX},
     {"max_waiting_bytes", "a number of bytes, or 0 (no limit)", OPTION_FIXED, read_number, AT(max_waiting_bytes), 0,
      SIZE_MAX},
+    {"max_retained_bytes", "a number of bytes, or 0 (no limit)", OPTION_FIXED, read_number, AT(max_retained_bytes), 0,
+     SIZE_MAX},
+    {"max_birth_bytes", "a number of bytes, or 0 (no limit)", OPTION_FIXED, read_number, AT(max_birth_bytes), 0,
+     SIZE_MAX},
+    {"per_topic", "true or false", OPTION_FIXED, read_bool, AT(per_topic), 0, 0},
+    {"notes", "filters or messages", OPTION_FIXED, read_word, AT(notes_from_messages), 0, 0},
     {"state_file", "the path of a file, or none", OPTION_FIXED, read_state_file, AT(state_file), 0, 0},
     {"config_file", "the path of a file", OPTION_FIXED, read_text, AT(config_file), 0, 0},
     {"cluster", "the name of this node, without / + and #", OPTION_FIXED, read_cluster, AT(cluster), 0, 0},
     {"publisher", "true or false", OPTION_FIXED, read_bool, AT(publisher), 0, 0},
     {"control", "true or false", OPTION_FIXED, read_bool, AT(control), 0, 0},
+    {"control_users", "user names, separated by commas", OPTION_FIXED, read_text, AT(control_users), 0, 0},
     {"sys_interval", "a number of seconds from 0 (none) to 86400", OPTION_FIXED, read_number, AT(sys_interval_s), 0,
      86400},
 };
@@ -241,6 +248,8 @@ bool settings_read(struct settings *settings_out, const struct mosquitto_opt *op
         .max_topics = 1000000,
         .max_waiting_bytes_per_client = 16 << 20,
         .max_waiting_bytes = 256 << 20,
+        .max_retained_bytes = 256 << 20,
+        .max_birth_bytes = 64 << 20,
         .tag_key = strdup(defaults.tag_key),
         .sys_interval_s = 10,
     };
@@ -275,6 +284,7 @@ struct sf_options settings_operator_options(const struct settings *settings) {
 
 void settings_deinit(struct settings *settings) {
     free(settings->cluster);
+    free(settings->control_users);
     free(settings->tag_key);
     free(settings->state_file);
     free(settings->config_file);

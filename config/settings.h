@@ -50,7 +50,13 @@ struct settings {
     size_t max_waiting_bytes_per_client;
     size_t max_waiting_bytes;
 
+    size_t max_retained_bytes; /* that the filters of one client read in one turn of the broker's loop; 0: no limit */
+    size_t max_birth_bytes;    /* of all Sparkplug alias tables; 0: no limit */
+    bool per_topic;            /* per: never joins topics */
+    bool notes_from_messages;  /* clients also get notes that are drawn from messages */
+
     bool control;
+    char *control_users;   /* who may use the control API, separated by commas; NULL: everybody */
     size_t sys_interval_s; /* 0: no $SYS messages */
     char *cluster;         /* name of this node; NULL: not in a cluster */
     bool publisher;        /* messages say who has published them */

@@ -77,6 +77,21 @@ The defaults hold for options that are not given. The configuration of a new ins
 *plugin_opt_max_waiting_bytes* _number_
 	The same for all clients together. Default: 268435456.
 
+*plugin_opt_max_retained_bytes* _number_
+	How many bytes of retained messages the filters of one client may read at a time; each search reads them again. Further retained messages
+	are held back, counted and logged. Default: 268435456.
+
+*plugin_opt_max_birth_bytes* _number_
+	The memory for the metric names of Sparkplug devices. Beyond it, the device unused for longest is forgotten. Default: 67108864.
+
+*plugin_opt_per_topic* true | false
+	With *true*, *per:.id* keeps topics apart, like *per:$topic,.id*. Set this if an ACL hides topics from subscribers: otherwise a hidden
+	message can hold back a visible one. Default: false.
+
+*plugin_opt_notes* filters | messages
+	With *filters*, notes for a client depend only on what it has sent. With *messages*, it also gets notes that are drawn from messages,
+	which can reveal what an ACL hides. The log and the control API get both kinds. Default: filters.
+
 *plugin_opt_state_file* _path_ | none
 	The file that keeps filters over a restart of the broker. Default: _subscription-filter.jsonl_ in the broker's *persistence_location*. If
 	that is not set, filters do not survive, and a warning says so. With *none* there is no warning.
@@ -98,6 +113,9 @@ The defaults hold for options that are not given. The configuration of a new ins
 
 *plugin_opt_control* true | false
 	Whether the plugin answers on _$CONTROL/subscription-filter/v1_. Restrict that topic to administrators. Default: false.
+
+*plugin_opt_control_users* _list_
+	The users who may send commands and read the answers, separated by commas. Default: everybody whom access control allows.
 
 *plugin_opt_sys_interval* _seconds_
 	How often the counters in _$SYS/broker/subscription-filter/_ are updated. With 0 nothing is published there, not even refusals and notes for clients.
