@@ -17,12 +17,34 @@ static uint64_t hash(const struct throttle_host *host, uint64_t kind, const void
     return sf_hash(key, (struct sf_text){text, bytes});
 }
 
+/* The same for a value of the message. A long one is hashed once for all subscriptions. */
+static uint64_t hash_value(const struct throttle_host *host, struct throttle_message *message,
+                           uint64_t kind, struct sf_text text) {
+    enum { LONG_BYTES = 64 };
+    if (text.bytes < LONG_BYTES) {
+        return hash(host, kind, text.data, text.bytes);
+    }
+    for (size_t i = 0; i < message->n_hashes; i++) {
+        const struct throttle_hash *known = &message->hashes[i];
+        if (known->text == text.data && known->bytes == text.bytes && known->kind == kind) {
+            return known->hash;
+        }
+    }
+    uint64_t result = hash(host, kind, text.data, text.bytes);
+    if (message->n_hashes < THROTTLE_N_HASHES) {
+        message->hashes[message->n_hashes++] =
+            (struct throttle_hash){text.data, text.bytes, kind, result};
+    }
+    return result;
+}
+
 /* A value as a word. Most are short, and need no hash: the last byte says how long they are. */
-static uint64_t word_of(const struct throttle_host *host, bool is_null, struct sf_text text) {
+static uint64_t word_of(const struct throttle_host *host, struct throttle_message *message,
+                        bool is_null, struct sf_text text) {
     char bytes[sizeof(uint64_t)] = {0};
     uint64_t word;
     if (text.bytes >= sizeof bytes) {
-        return hash(host, 0, text.data, text.bytes);
+        return hash_value(host, message, 0, text);
     }
     memcpy(bytes, text.data, text.bytes);
     bytes[sizeof bytes - 1] = (char)(is_null ? sizeof bytes : text.bytes);
@@ -62,7 +84,7 @@ bool sample_key(const struct sf_delivery *delivery, const struct throttle_host *
         } else {
             /* null differs from the text "null", and the first field from the second */
             uint64_t kind = key + 2 * i + (content == SF_CONTENT_NULL ? 1 : 0);
-            key = hash(host, ~kind, text.data, text.bytes);
+            key = hash_value(host, message, ~kind, text);
         }
     }
     /* without one of the fields, other topics may mean something else */
@@ -103,7 +125,7 @@ static bool read_word(const struct throttle_host *host, struct throttle_message 
         sample->marks.numbers |= 1u << i;
         memcpy(&sample->words[i], &number, sizeof number);
     } else {
-        sample->words[i] = word_of(host, content == SF_CONTENT_NULL, text);
+        sample->words[i] = word_of(host, message, content == SF_CONTENT_NULL, text);
     }
     return true;
 }
@@ -142,18 +164,20 @@ static bool read_events(const struct sf_delivery *delivery, struct sf_message *m
 
 struct hasher {
     const struct throttle_host *host;
+    struct throttle_message *message;
     uint64_t hash;
 };
 
 static void add_to_hash(void *user, const char *text, size_t bytes) {
     struct hasher *hasher = user;
-    hasher->hash = hash(hasher->host, hasher->hash, text, bytes);
+    hasher->hash =
+        hash_value(hasher->host, hasher->message, hasher->hash, (struct sf_text){text, bytes});
 }
 
 /* `changed` without fields compares what is delivered: with get: that is not the whole payload. */
 static void read_payload(const struct sf_filter *filter, const struct throttle_host *host,
                          struct throttle_message *message, struct sample *sample) {
-    struct hasher hasher = {.host = host};
+    struct hasher hasher = {.host = host, .message = message};
     enum sf_content content =
         sf_delivery_n(sf_filter_delivery(filter), SF_LIST_GET) == 0
             ? SF_CONTENT_UNREADABLE

@@ -48,6 +48,16 @@ struct throttle_host {
 
 /* ---- messages -------------------------------------------------------------------------------------------------- */
 
+enum { THROTTLE_N_HASHES = 16 };
+
+/* The hash of a long value, which is known by its place in the message. */
+struct throttle_hash {
+    const char *text;
+    size_t bytes;
+    uint64_t kind;
+    uint64_t hash;
+};
+
 /* A message, for all subscriptions that it is offered to. */
 struct throttle_message {
     const char *topic;
@@ -61,6 +71,8 @@ struct throttle_message {
     /* Calculated for the first subscription that needs them. The host sets them to 0. */
     uint64_t topic_hash;
     uint64_t payload_hash;
+    size_t n_hashes;
+    struct throttle_hash hashes[THROTTLE_N_HASHES];
 };
 
 enum throttle_answer {

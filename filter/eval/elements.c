@@ -7,8 +7,18 @@
 
 #include "filter/json/json_scan.h"
 
-/* How many fields are remembered. */
-enum { N_PLACES = 8 };
+/* More values than the objects in a payload of 64 KiB can have. Only the part in use takes up memory. */
+enum { N_CACHED_VALUES = 64 * SF_MAX_ELEMENTS };
+
+/* The elements that were found in the present payload, one field after the other. A full cache starts again. */
+struct sf_element_cache {
+    uint64_t epoch; /* counts how often it was emptied; fields of another epoch are out of date */
+    uint32_t n_values;
+    uint32_t n_slots;
+    struct sf_value values[N_CACHED_VALUES];
+    const char *texts[N_CACHED_VALUES];
+    struct sf_elements fields[]; /* by slot */
+};
 
 /* ---- paths ------------------------------------------------------------------------------------------------------ */
 
@@ -179,6 +189,20 @@ static const char *find_list(struct sf_message *message, const struct sf_interne
                : message->json.text + message->json.found[field_at(message, list)->number].start;
 }
 
+/* Begin the values of a field, with room for SF_MAX_ELEMENTS. */
+static struct sf_elements *begin_field(struct sf_message *message, uint32_t slot) {
+    struct sf_element_cache *cache = message->elements;
+    if (cache->n_values + SF_MAX_ELEMENTS > N_CACHED_VALUES) {
+        sf_elements_forget(message);
+    }
+    cache->fields[slot] = (struct sf_elements){
+        .epoch = cache->epoch,
+        .values = cache->values + cache->n_values,
+        .texts = cache->texts + cache->n_values,
+    };
+    return &cache->fields[slot];
+}
+
 static void collect_field(struct sf_message *message, uint32_t slot, struct walk *walk) {
     const struct sf_interned *field = field_at(message, slot);
     const char *list = find_list(message, field);
@@ -187,34 +211,30 @@ static void collect_field(struct sf_message *message, uint32_t slot, struct walk
     path.data += start;
     path.bytes -= start;
     walk->json = &message->json;
-    walk->out->n = 0;
-    walk->out->is_cut = false;
-    walk->out->is_repeated = false;
+    walk->out = begin_field(message, slot);
     walk->out->is_list = list != NULL && *list == '[';
     walk->out->has_absent = !walk->out->is_list;
     if (walk->out->is_list) {
         (void)collect(walk, list, path);
     }
+    message->elements->n_values += walk->out->n;
 }
 
 struct sf_elements *sf_elements_read(struct sf_message *message, uint32_t slot) {
-    struct sf_elements *place = &message->elements[slot % N_PLACES];
+    struct sf_elements *elements = &message->elements->fields[slot];
     /* This reads the payload, if it was not read yet: then all elements are forgotten. */
     (void)sf_message_value(message, field_at(message, slot)->number, 0);
-    if (place->slot != slot || !message->has_read_payload) {
-        struct walk walk = {.out = place};
-        collect_field(message, slot, &walk);
-        place->slot = slot;
+    if (elements->epoch != message->elements->epoch || !message->has_read_payload) {
+        collect_field(message, slot, &(struct walk){0});
     }
-    return place;
+    return elements;
 }
 
 void sf_elements_write_path(struct sf_message *message, uint32_t slot, uint32_t i,
                             struct sf_buffer *out) {
     uint32_t indexes[SF_MAX_STEPS] = {0};
     const struct sf_interned *field = field_at(message, slot);
-    struct walk walk = {
-        .out = sf_elements_read(message, slot), .wanted_indexes = indexes, .wanted = i};
+    struct walk walk = {.wanted_indexes = indexes, .wanted = i};
     collect_field(message, slot, &walk);
     struct sf_text rest = {field->text, field->bytes};
     for (size_t n = 0; rest.bytes > 0;) {
@@ -230,18 +250,28 @@ void sf_elements_write_path(struct sf_message *message, uint32_t slot, uint32_t 
 /* ---- memory ----------------------------------------------------------------------------------------------------- */
 
 enum sf_status sf_elements_reserve(struct sf_message *message) {
-    if (message->schema->fields.n_lists > 0 && message->elements == NULL) {
-        message->elements = malloc(N_PLACES * sizeof *message->elements);
-        if (message->elements == NULL) {
-            return SF_E_NOMEM;
-        }
-        sf_elements_forget(message);
+    struct sf_element_cache *cache = message->elements;
+    if (message->schema->fields.n_lists == 0 ||
+        (cache != NULL && cache->n_slots == message->n_slots)) {
+        return SF_OK;
     }
+    size_t fields_bytes = message->n_slots * sizeof cache->fields[0];
+    cache = malloc(sizeof *cache + fields_bytes);
+    if (cache == NULL) {
+        return SF_E_NOMEM;
+    }
+    cache->epoch = 1;
+    cache->n_values = 0;
+    cache->n_slots = message->n_slots;
+    memset(cache->fields, 0, fields_bytes);
+    free(message->elements);
+    message->elements = cache;
     return SF_OK;
 }
 
 void sf_elements_forget(struct sf_message *message) {
-    for (size_t i = 0; message->elements != NULL && i < N_PLACES; i++) {
-        message->elements[i].slot = SF_NO_SLOT;
+    if (message->elements != NULL) {
+        message->elements->epoch++;
+        message->elements->n_values = 0;
     }
 }

@@ -14,14 +14,14 @@
 enum { SF_MAX_ELEMENTS = 256 };
 
 struct sf_elements {
-    uint32_t slot;    /* SF_NO_SLOT: this place is free */
+    uint64_t epoch;   /* of the cache when they were found */
     uint32_t n;       /* how many values there are */
     bool is_list;     /* false: there is something else, or nothing */
     bool has_absent;  /* somewhere there is no value, or no list */
     bool is_cut;      /* there are more values */
     bool is_repeated; /* a member on the way has the same name as another one */
-    struct sf_value values[SF_MAX_ELEMENTS];
-    const char *texts[SF_MAX_ELEMENTS];
+    struct sf_value *values;
+    const char **texts;
 };
 
 /* Make room, if any filter needs it. SF_OK or SF_E_NOMEM. */

@@ -20,8 +20,7 @@ void sf_message_free(struct sf_message *message) {
         free(message->values);
         free(message->texts);
         free(message->touched);
-        free(message->folded[0]);
-        free(message->folded[1]);
+        free(message->folded);
         free(message->elements);
         sf_json_deinit(&message->json);
         free(message);
@@ -66,15 +65,11 @@ static enum sf_status reserve_payload(struct sf_message *message) {
 }
 
 static enum sf_status reserve_folded(struct sf_message *message) {
-    for (size_t i = 0; message->schema->fields.n_functions > 0 && i < 2; i++) {
-        if (message->folded[i] == NULL) {
-            message->folded[i] = malloc(sf_max_folded_bytes(message->schema));
-        }
-        if (message->folded[i] == NULL) {
-            return SF_E_NOMEM;
-        }
+    if (message->schema->fields.n_functions == 0 || message->folded != NULL) {
+        return SF_OK;
     }
-    return SF_OK;
+    message->folded = calloc(4, sf_max_folded_bytes(message->schema));
+    return message->folded == NULL ? SF_E_NOMEM : SF_OK;
 }
 
 /* Make room for all that the filters of the schema read now. */
@@ -115,6 +110,7 @@ enum sf_status sf_message_reset(struct sf_message *message) {
     memcpy(message->values, absent_attributes, sizeof absent_attributes);
     message->n_touched = 0;
     message->n_earlier = 0;
+    message->kept_folded_bytes = 0;
     message->n_properties = 0;
     clear_payload(message);
     return sf_message_is_bound(message) ? SF_OK : reserve(message);
@@ -193,6 +189,7 @@ static void forget_payload(struct sf_message *message) {
         }
     }
     message->n_touched = n_kept;
+    message->kept_folded_bytes = 0;
     clear_payload(message);
 }
 

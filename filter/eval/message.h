@@ -8,7 +8,7 @@
 #include "filter/json/json.h"
 #include "filter/model/schema.h"
 
-struct sf_elements;
+struct sf_element_cache;
 
 struct sf_message {
     /* of the schema when the message was bound; 0: filters must not look at it */
@@ -28,10 +28,12 @@ struct sf_message {
     const char *payload_fault; /* why paths have no values, for people; NULL: they may have */
     uint8_t too_long_parts;    /* fields that a payload above the limit may have: enum sf_part */
     struct sf_json json;
-    /* texts in another case, for the two sides of a comparison; sf_max_folded_bytes(schema) each */
-    char *folded[2];
+    /* Strings in another case, in four parts of sf_max_folded_bytes(schema). The first two keep strings for all
+     * filters. If they are full, the other two take turns, for the two sides of a comparison. */
+    char *folded;
+    size_t kept_folded_bytes;
     unsigned n_folded;
-    struct sf_elements *elements; /* of lists that filters have read; NULL: none does */
+    struct sf_element_cache *elements; /* of lists that filters have read; NULL: none does */
 };
 
 /* Whether filters can look at the message. */
@@ -71,7 +73,7 @@ static inline const struct sf_value *sf_message_value(struct sf_message *message
                : value;
 }
 
-/* A text in lower or upper case. It lives until two more are asked for. */
+/* A text in lower or upper case. It lives at least until two more are asked for. */
 struct sf_text sf_message_fold(struct sf_message *message, uint32_t at);
 
 /* The text of a value that is not missing. */

@@ -103,10 +103,19 @@ static char fold(char c, unsigned state) {
 }
 
 struct sf_text sf_message_fold(struct sf_message *message, uint32_t at) {
-    const struct sf_value *value = &message->values[at];
-    char *out = message->folded[message->n_folded++ % 2];
+    struct sf_value *value = &message->values[at];
+    const size_t part_bytes = sf_max_folded_bytes(message->schema);
+    bool is_kept = value->bytes <= 2 * part_bytes - message->kept_folded_bytes;
+    size_t start =
+        is_kept ? message->kept_folded_bytes : (2 + message->n_folded++ % 2) * part_bytes;
+    char *out = message->folded + start;
     for (uint32_t i = 0; i < value->bytes; i++) {
         out[i] = fold(message->texts[at][i], value->state);
+    }
+    if (is_kept) { /* from now on it is an ordinary string */
+        message->kept_folded_bytes += value->bytes;
+        message->texts[at] = out;
+        value->state &= (uint8_t) ~(SF_VALUE_LOWER | SF_VALUE_UPPER);
     }
     return (struct sf_text){out, value->bytes};
 }

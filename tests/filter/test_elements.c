@@ -214,9 +214,9 @@ static void test_a_list_that_is_there_is_not_noted_as_missing(void) {
     sf_schema_free(schema);
 }
 
-/* Filters of one schema share the elements that were found. */
+/* Filters of one schema share the elements that were found. Here there are more than a message keeps at once. */
 static void test_many_lists_in_one_message(void) {
-    enum { N_LISTS = 40 };
+    enum { N_LISTS = 100, N_SEVENS = 250 };
     struct sf_schema *schema = sf_schema_new();
     REQUIRE(schema != NULL, "%s", "memory");
     struct sf_filter *filters[N_LISTS] = {NULL};
@@ -229,16 +229,19 @@ static void test_many_lists_in_one_message(void) {
     struct sf_message *message = sf_message_new(schema);
     REQUIRE(message != NULL, "%s", "memory");
     for (int round = 0; round < 3; round++) {
-        char payload[N_LISTS * 16] = "{";
+        char payload[N_LISTS * (16 + 2 * N_SEVENS)] = "{";
         size_t bytes = 1;
         for (int i = 0; i < N_LISTS; i++) {
-            bytes += (size_t)snprintf(payload + bytes, sizeof payload - bytes, "\"l%d\":[7,%d],", i,
-                                      i + round);
+            bytes += (size_t)sprintf(payload + bytes, "\"l%d\":[", i);
+            for (int k = 0; k < N_SEVENS; k++) {
+                bytes += (size_t)sprintf(payload + bytes, "7,");
+            }
+            bytes += (size_t)sprintf(payload + bytes, "%d],", i + round);
         }
         payload[bytes - 1] = '}';
         sf_message_set_payload(message, payload, bytes);
-        for (int i = 0; i < 2 * N_LISTS; i++) {
-            int list = i % N_LISTS;
+        for (int i = 0; i < 4 * N_LISTS; i++) {
+            int list = i % 2 == 0 ? i / 2 % N_LISTS : i % 10;
             CHECK((sf_eval(filters[list], message) == SF_TRUE) == (round == 0 || list == 7),
                   "list %d, round %d", list, round);
         }

@@ -668,6 +668,19 @@ static void test_limit_of_properties(void) {
     }
 }
 
+/* A message has no room to keep all of these strings. */
+static void test_many_long_strings_in_another_case(void) {
+    static const char expression[] =
+        "sql:LOWER($payload) LIKE '%xx%' AND UPPER($payload) LIKE '%XX%' AND "
+        "LOWER(.a) = LOWER(.b) AND UPPER(.a) <> LOWER(.b) AND LOWER($payload) LIKE '%xx%'";
+    static char payload[SF_MAX_PAYLOAD_BYTES];
+    int bytes = sprintf(payload, "{\"a\":\"%30000s\",\"b\":\"%30000s\"}", "xX", "Xx");
+    struct ref_message message = {.payload = {payload, (size_t)bytes}};
+    struct engine_result result = {.truth = SF_UNKNOWN};
+    const char *wrong = engine_run(NULL, expression, strlen(expression), &message, &result);
+    CHECK(wrong == NULL && result.truth == SF_TRUE, "it is %s", engine_truth_name(result.truth));
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_limit_of_bytes),
@@ -680,6 +693,7 @@ int main(int argc, char **argv) {
         TEST(test_nesting_side_by_side_is_not_limited),
         TEST(test_endless_nesting_is_refused),
         TEST(test_endless_chains_are_refused),
+        TEST(test_many_long_strings_in_another_case),
         TEST(test_limit_of_in_lists),
         TEST(test_long_in_lists_find_each_literal),
         TEST(test_limit_of_like_patterns),

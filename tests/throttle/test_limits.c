@@ -112,8 +112,27 @@ static void test_memory_of_a_topic(void) {
     CHECK(bytes <= 160, "%zu bytes", bytes);
 }
 
+static void test_each_long_value_is_compared_by_itself(void) {
+    static const struct {
+        int a;
+        int b;
+        enum throttle_answer answer;
+    } steps[] = {{1, 1, THROTTLE_DELIVER},
+                 {1, 1, THROTTLE_DROP},
+                 {1, 2, THROTTLE_DELIVER},
+                 {2, 2, THROTTLE_DELIVER},
+                 {1, 2, THROTTLE_DROP}};
+    struct world *world = world_open("changed:.a,.b&per:.a");
+    for (size_t i = 0; i < N_ROWS(steps); i++) {
+        char payload[256];
+        sprintf(payload, "{\"a\":\"%100d\",\"b\":\"%100d\"}", steps[i].a, steps[i].b);
+        CHECK(world_send(world, "t", payload) == steps[i].answer, "step %zu", i);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
+        TEST(test_each_long_value_is_compared_by_itself),
         TEST(test_limits_of_a_client),
         TEST(test_limits_of_all_clients),
         TEST(test_counts),
