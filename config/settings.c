@@ -248,7 +248,7 @@ bool settings_read(struct settings *settings_out, const struct mosquitto_opt *op
         .max_topics = 1000000,
         .max_waiting_bytes_per_client = 16 << 20,
         .max_waiting_bytes = 256 << 20,
-        .max_retained_bytes = 256 << 20,
+        .max_retained_bytes = 128 << 20,
         .max_birth_bytes = 64 << 20,
         .tag_key = strdup(defaults.tag_key),
         .sys_interval_s = 10,

@@ -78,8 +78,8 @@ The defaults hold for options that are not given. The configuration of a new ins
 	The same for all clients together. Default: 268435456.
 
 *plugin_opt_max_retained_bytes* _number_
-	How many bytes of retained messages the filters of one client may read at a time; each search reads them again. Further retained messages
-	are held back, counted and logged. Default: 268435456.
+	How many bytes of retained messages the filters of one client may read at a time. Each search reads them again, and 8000 for each
+	message are free. Further retained messages are held back, counted and logged. Default: 134217728.
 
 *plugin_opt_max_birth_bytes* _number_
 	The memory for the metric names of Sparkplug devices. Beyond it, the device unused for longest is forgotten. Default: 67108864.

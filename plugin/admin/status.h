@@ -23,6 +23,7 @@ struct status {
     const struct permissions *permissions;
     const struct defaults *defaults;
     const struct sf_schema *schema;
+    const char *self_check_failure; /* NULL: none */
 };
 
 #endif

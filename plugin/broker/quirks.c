@@ -12,6 +12,16 @@ bool quirk_is_http_client(const struct mosquitto *client) {
     return !quirk_hash_is_registered(mosquitto_client_id_hashv(client)) && id != NULL && strcmp(id, "http-api") == 0;
 }
 
+bool quirk_add_hidden_session(const char *id, const char *username) {
+    struct mosquitto_client client = {
+        .clientid = mosquitto_strdup(id), /* the broker refuses NULL */
+        .username = mosquitto_strdup(username),
+        .session_expiry_interval = 0, /* the broker does not save it … */
+        .session_expiry_time = sizeof(time_t) > 4 ? (time_t)((uint64_t)1 << 40) : INT32_MAX, /* … and keeps it */
+    };
+    return mosquitto_persist_client_add(&client) == MOSQ_ERR_SUCCESS;
+}
+
 /* The broker adds `next` to `now` and sends no TICK before the wall clock has reached the sum. So `now` is long ago. */
 void quirk_request_tick(struct mosquitto_evt_tick *tick, int ms) {
     tick->now_s = 0;

@@ -36,6 +36,9 @@ static inline bool quirk_is_registered(const struct mosquitto *client) {
 /* F14: whether a client stands for a request to the HTTP listener. Safe in that listener's thread. */
 bool quirk_is_http_client(const struct mosquitto *client);
 
+/* F26: create a session that never connects, never expires and is not saved. false: out of memory. */
+bool quirk_add_hidden_session(const char *id, const char *username) __attribute__((warn_unused_result));
+
 /* F32: ask for the next TICK within `ms` (negative: at any time), whatever the wall clock does. This erases the time of the
  * event, so call it last. */
 void quirk_request_tick(struct mosquitto_evt_tick *tick, int ms);

@@ -162,10 +162,13 @@ bool delivery_decide(struct delivery *delivery, struct fan_out *message, const s
 static bool decide_retained(struct delivery *delivery, const struct copy *copy,
                             const struct mosquitto_evt_acl_check *check) {
     const struct sf_filter *filter = copy->subscription == NULL ? NULL : copy->subscription->terms.filter;
-    if (filter == NULL || delivery->replay == REPLAY_ALL ||
-        !retained_budget_allows(&delivery->retained_budget, filter, check)) {
+    if (filter == NULL || delivery->replay == REPLAY_ALL) {
         delivery->allowed_by = copy->subscription;
         return copy->subscription != NULL;
+    }
+    if (!retained_budget_allows(&delivery->retained_budget, filter, check)) {
+        delivery->counts.retained_held_back++;
+        return count(delivery, copy->subscription, false);
     }
     return delivery_decide(delivery, copy->message, check, copy->subscription) ||
            (delivery->replay == REPLAY_TO_NODE && cluster_must_replay(check));

@@ -28,6 +28,7 @@ struct delivery_counts {
     uint64_t unknown;   /* held back because a value was missing or could not be converted */
     uint64_t undecided; /* held back because memory ran out */
     uint64_t too_long;  /* messages with a payload of more than max_payload_bytes, which filters did not read */
+    uint64_t retained_held_back; /* unread, beyond max_retained_bytes */
 };
 
 /* Which retained messages a new subscription gets. */

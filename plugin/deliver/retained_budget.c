@@ -4,12 +4,12 @@
  */
 #include "plugin/deliver/retained_budget.h"
 
+#include "filter/host.h"
 #include "plugin/broker/broker.h"
 
 enum {
-    MOST = 5000000, /* between two TICKs */
-    FREE = 8000,    /* for each message: the broker needs this time to send one */
-    OPERATOR = 16,  /* work for an operator */
+    FREE_BYTES = 8000,   /* of each message: to send it without a filter takes as long */
+    OPERATOR_BYTES = 16, /* an operator takes as long as reading these */
 };
 
 static uint64_t property_bytes(const mosquitto_property *p) {
@@ -22,34 +22,42 @@ static uint64_t property_bytes(const mosquitto_property *p) {
 }
 
 /* A payload is read once, and each search goes through a text that can be all of it. */
-static uint64_t work_of(const struct sf_filter *filter, const struct mosquitto_evt_acl_check *check) {
+static uint64_t bytes_to_read(const struct retained_budget *budget, const struct sf_filter *filter,
+                              const struct mosquitto_evt_acl_check *check) {
+    bool reads_payload = check->payloadlen <= budget->max_payload_bytes &&
+                         (sf_filter_path(filter, 0, NULL) != NULL || sf_filter_delivery(filter) != NULL);
     uint64_t searches = sf_filter_searches(filter);
-    uint64_t payload = sf_filter_path(filter, 0, NULL) == NULL ? 0 : check->payloadlen;
+    uint64_t payload = reads_payload ? check->payloadlen : 0;
     uint64_t text = searches == 0 ? 0 : payload + property_bytes(check->properties);
-    return payload + searches * text + OPERATOR * sf_filter_operators(filter);
+    return payload + searches * text + OPERATOR_BYTES * sf_filter_operators(filter);
 }
 
-bool retained_budget_allows(struct retained_budget *work, const struct sf_filter *filter,
+bool retained_budget_allows(struct retained_budget *budget, const struct sf_filter *filter,
                             const struct mosquitto_evt_acl_check *check) {
-    uint64_t more = work_of(filter, check);
-    more = more <= FREE ? 0 : more - FREE;
-    if (more == 0 || work->done + more <= MOST) {
-        work->done += more;
+    if (budget->client != check->client) {
+        budget->client = check->client;
+        budget->bytes = 0;
+    }
+    uint64_t bytes = bytes_to_read(budget, filter, check);
+    uint64_t charge = bytes <= FREE_BYTES ? 0 : bytes - FREE_BYTES;
+    if (budget->max_bytes == 0 || budget->bytes + charge <= budget->max_bytes) {
+        budget->bytes += charge;
         return true;
     }
-    if (work->unfiltered++ == 0) {
-        log_text(work->client, mosquitto_client_id(check->client));
+    if (budget->n_held_back++ == 0) {
+        log_text(budget->first_client, mosquitto_client_id(check->client));
     }
     return false;
 }
 
-void retained_budget_tick(struct retained_budget *work) {
-    if (work->unfiltered > 0) {
-        log_notice(
-            "client %s: %llu retained messages were delivered without the filter, which would have kept the broker "
-            "busy for too long. They are large, or the filter has many searches.",
-            work->client, (unsigned long long)work->unfiltered);
+void retained_budget_tick(struct retained_budget *budget) {
+    if (budget->n_held_back > 0) {
+        log_warning("%llu retained messages were held back unread, the first for client %s: its filters have read the "
+                    "%zu bytes "
+                    "that plugin_opt_max_retained_bytes allows. Raise it, or subscribe to fewer topics, or with fewer "
+                    "searches.",
+                    (unsigned long long)budget->n_held_back, budget->first_client, budget->max_bytes);
     }
-    work->done = 0;
-    work->unfiltered = 0;
+    budget->client = NULL;
+    budget->n_held_back = 0;
 }

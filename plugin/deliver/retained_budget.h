@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * retained_budget: how much work filters may do for the retained messages of new subscriptions (option `retained`). The broker
- * sends all of them at once, and serves nobody else meanwhile. So between two TICKs, filters can use about 10 ms more than
- * the broker needs anyway to send such messages. After that, long messages are delivered unfiltered.
+ * retained_budget: limits the work of filters on the retained messages of new subscriptions. The broker sends all of them
+ * at once, and serves nobody else meanwhile. Each client has plugin_opt_max_retained_bytes for each turn of the broker's
+ * loop. Further messages are held back: without its filter, a message could be a false alarm.
  */
 #ifndef PLUGIN_RETAINED_BUDGET_H
 #define PLUGIN_RETAINED_BUDGET_H
@@ -13,19 +13,20 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct mosquitto_evt_acl_check;
-
 struct retained_budget {
-    uint64_t done;               /* since the last TICK; a unit takes about a nanosecond */
-    uint64_t unfiltered;         /* messages since then */
-    char client[LOG_TEXT_BYTES]; /* that got the first of them */
+    size_t max_bytes;                  /* 0: no limit */
+    size_t max_payload_bytes;          /* filters do not read longer payloads */
+    const struct mosquitto *client;    /* only compared. In one turn, the broker serves one client after another */
+    uint64_t bytes;                    /* that its filters have read */
+    uint64_t n_held_back;              /* since the last TICK */
+    char first_client[LOG_TEXT_BYTES]; /* that missed one of them */
 };
 
-/* Whether `filter` may decide about one more retained message. The work is counted. */
-bool retained_budget_allows(struct retained_budget *work, const struct sf_filter *filter,
+/* Whether `filter` may decide about one more retained message. If so, the client is charged for it. */
+bool retained_budget_allows(struct retained_budget *budget, const struct sf_filter *filter,
                             const struct mosquitto_evt_acl_check *check);
 
-/* Tell the log about unfiltered messages, and start counting again. Call this at each TICK. */
-void retained_budget_tick(struct retained_budget *work);
+/* Log the messages that were held back, and renew the budget. Call this at each TICK. */
+void retained_budget_tick(struct retained_budget *budget);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "plugin/broker/broker.h"
 #include "plugin/broker/invariant.h"
+#include "plugin/broker/quirks.h"
 #include "plugin/store/broker_tree.h"
 
 #include <inttypes.h>
@@ -153,13 +154,7 @@ bool marker_read_id(const char *id, struct marker_id *out) {
 
 /* Create a session in the broker that never connects. false: out of memory. */
 static bool add_to_broker(struct hidden_session *session) {
-    struct mosquitto_client client = {
-        .clientid = mosquitto_strdup(session->id), /* the broker refuses NULL */
-        .username = mosquitto_strdup(MARKERS_USERNAME),
-        .session_expiry_interval = 0, /* the broker does not save it … */
-        .session_expiry_time = sizeof(time_t) > 4 ? (time_t)((uint64_t)1 << 40) : INT32_MAX, /* … and keeps it */
-    };
-    if (mosquitto_persist_client_add(&client) != MOSQ_ERR_SUCCESS) {
+    if (!quirk_add_hidden_session(session->id, MARKERS_USERNAME)) {
         return false;
     }
     session->hash = mosquitto_client_id_hashv(mosquitto_client(session->id));
@@ -237,6 +232,16 @@ struct hidden_session *markers_session_ended(const struct markers *markers, cons
         session->is_ended = true;
     }
     return session;
+}
+
+bool markers_have_expired(const struct markers *markers) {
+    for (size_t kind = 0; markers->patterns != NULL && kind < MARKER_KINDS; kind++) {
+        const struct hidden_session *session = markers->patterns->sessions[kind];
+        if (session != NULL && !session->is_ended && mosquitto_client(session->id) == NULL) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* ---- markers ---- */

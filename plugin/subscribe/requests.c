@@ -57,6 +57,9 @@ static bool is_ready(const struct requests *requests, struct sf_error *error) {
     if (requests->refuse_all != NULL) {
         return refuse(error, "%s", requests->refuse_all);
     }
+    if (requests->self_check->failure != NULL) {
+        return refuse(error, "the plugin's self-check has failed: see the broker's log");
+    }
     int failure = state_file_error(requests->store->file);
     return failure == 0 || refuse(error, "the state file cannot be written (%s); the plugin tries again every second",
                                   strerror(failure));
@@ -283,11 +286,16 @@ int requests_confirm(struct requests *requests, const struct mosquitto_evt_subsc
         requests->pending.confirmed = true;
         return MOSQ_ERR_SUCCESS;
     }
+    bool was_shortened = requests->pending.client == event->client && requests->pending.buffer != NULL;
     forget_pending(requests);
     if (strchr(text, '?') == NULL || !may_filter(requests, event->client)) {
         return MOSQ_ERR_SUCCESS;
     }
     /* Other plugins have authorized the text with the expression. It is too late to refuse only this entry. */
+    if (was_shortened) {
+        self_check_fail(requests->self_check, "the broker ignores changes to the topic filter of a SUBSCRIBE (F3)");
+        return MOSQ_ERR_ACL_DENIED;
+    }
     char shown_id[LOG_TEXT_BYTES];
     char shown[LOG_TEXT_BYTES];
     const char *id = mosquitto_client_id(event->client);

@@ -12,6 +12,7 @@
 
 #include "config/settings.h"
 #include "plugin/access/permissions.h"
+#include "plugin/broker/self_check.h"
 #include "plugin/deliver/delivery.h"
 #include "plugin/report/refusals.h"
 #include "plugin/report/slips.h"
@@ -31,6 +32,7 @@ struct requests {
     struct slips *slips;
     const struct settings *settings;
     const struct permissions *permissions;
+    struct self_check *self_check;
     struct defaults *defaults;
     struct sf_schema *schema;
     const char *refuse_all; /* why no filter can be accepted, and what to do; NULL: filters can be accepted */

@@ -88,6 +88,21 @@ foreach name : broker_tests
     )
 endforeach
 
+changed_broker = shared_module('changed_broker', 'changed_broker.c',
+    objects: plugin_module.extract_all_objects(recursive: false),
+    dependencies: plugin_parts_dep,
+    gnu_symbol_visibility: 'hidden',
+    link_args: '-Wl,--wrap=mosquitto_callback_register,--wrap=mosquitto_persist_client_add,--wrap=mosquitto_subscription_add',
+)
+test('broker-self_check',
+    executable('test_broker_self_check', 'test_self_check.c', dependencies: broker_test_dep,
+        c_args: '-DCHANGED_BROKER="@0@"'.format(changed_broker.full_path())),
+    suite: 'broker',
+    protocol: 'tap',
+    depends: changed_broker,
+    timeout: 180,
+)
+
 # The module as a file. The program stands for Mosquitto 2.0 and exports what that exports, so it is not linked with
 # libmosquitto.
 test('broker-module',

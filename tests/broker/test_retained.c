@@ -114,15 +114,15 @@ static void test_clearing_is_filtered_too(void) {
     CHECK_ARRIVED(late, writer, "");
 }
 
-/* Filters of one SUBSCRIBE may not hold up the broker: beyond about 10 ms long messages arrive as if the option were
- * "deliver", and the log says so. Ordinary messages are always filtered. */
+/* Beyond the budget, long messages are held back, and the log says so. Ordinary messages are always filtered. */
 static void test_filtering_takes_no_longer_than_others_can_wait(void) {
     enum { LONG = 60, SHORT = 300, TEXT_BYTES = 60000 };
     static const char *const fields[] = {"$payload", "x"}; /* x: a User Property */
     static char long_text[TEXT_BYTES + 1];
     memset(long_text, '-', TEXT_BYTES);
     for (size_t i = 0; i < N_ROWS(fields); i++) {
-        struct broker *broker = broker_start(PLUGIN NO_STATE FILTERED);
+        struct broker *broker =
+            broker_start(PLUGIN NO_STATE FILTERED "plugin_opt_max_retained_bytes 5000000\n");
         struct client *writer = client_open(broker, "writer");
         struct client *reader = client_open(broker, "reader");
         char topic[32], text[400] = "";
@@ -138,14 +138,14 @@ static void test_filtering_takes_no_longer_than_others_can_wait(void) {
         }
         subscribe(reader, text, 0);
         CHECK(count_arrived(reader, writer) == 0, "%s: ordinary messages", fields[i]);
-        CHECK(broker_log_count(broker, "without the filter") == 0, "%s: nothing to say", fields[i]);
+        CHECK(broker_log_count(broker, "held back unread") == 0, "%s: nothing to say", fields[i]);
         memmove(text + 4, text + 5, strlen(text + 4)); /* "long" is a letter shorter */
         memcpy(text, "long", 4);
         subscribe(reader, text, 0);
         size_t arrived = count_arrived(reader, writer);
-        CHECK(arrived > LONG / 4 && arrived < LONG, "%s: %zu of %d", fields[i], arrived, LONG);
-        CHECK(broker_await_log(broker, "retained messages were delivered without the filter"),
-              "%s: logged", fields[i]);
+        CHECK(arrived == 0, "%s: %zu of %d", fields[i], arrived, LONG);
+        CHECK(broker_await_log(broker, "retained messages were held back unread"), "%s: logged",
+              fields[i]);
     }
 }
 
@@ -318,6 +318,67 @@ static void test_a_bridge_that_returns(void) {
     }
 }
 
+/* Retain `n` messages of about `bytes` each. Every tenth has a low battery. */
+static void retain_batteries(struct client *writer, size_t n, int bytes) {
+    static char payload[600000];
+    for (size_t i = 0; i < n; i++) {
+        char topic[32];
+        snprintf(topic, sizeof topic, "r/%zu", i);
+        snprintf(payload, sizeof payload, "{\"text\":\"%*s\",\"z\":[%d],\"battery\":%d}", bytes,
+                 i % 10 == 9 ? "low" : "", i % 10 == 9, i % 10 == 9 ? 5 : 90);
+        retain(writer, topic, payload, NULL);
+    }
+}
+
+static void test_large_stores_are_filtered_exactly(void) {
+    static const struct {
+        size_t n;
+        int bytes;
+        const char *subscription;
+        size_t expected;
+    } rows[] = {
+        {40, 200000, "r/%23?becomes&.battery<20", 0}, /* too long to read */
+        {300, 40000, "r/%23?becomes&.battery<20", 30},
+        {500, 20000, "r/%23?silent:1h&.battery>0", 0},
+        {1750, 60000, "r/%23?.battery<20", 175}, /* 100 MiB */
+        {3000, 10000, "r/%23?.battery<20", 300},
+        {3000, 5000, "r/%23?.z[*]=1", 300},
+        {1000, 4000, "r/%23?sql:.text LIKE '%x%' OR .text LIKE '%y%' OR .text LIKE '%low%'", 100},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct broker *broker = start_plugin(FILTERED);
+        struct client *client = client_open(broker, "client");
+        retain_batteries(client, rows[i].n, rows[i].bytes);
+        subscribe(client, rows[i].subscription, 0);
+        size_t n = count_arrived(client, client);
+        CHECK(n == rows[i].expected, "row %zu: %zu arrived", i, n);
+        CHECK(broker_log_count(broker, "held back unread") == 0, "row %zu: within the budget", i);
+        client_disconnect(client);
+        broker_stop(broker);
+    }
+}
+
+static void test_each_client_has_its_own_budget(void) {
+    struct broker *broker = start_plugin("plugin_opt_max_retained_bytes 50000\n");
+    struct client *writer = client_open(broker, "writer");
+    retain_batteries(writer, 10, 12000);
+    retain_batteries(writer, 1, 500000); /* it is not read, and costs nothing */
+    struct raw *readers[30];
+    for (size_t i = 0; i < N_ROWS(readers); i++) {
+        readers[i] = raw_connect(broker, &(struct raw_options){.id = (char[]){(char)('A' + i), 0}});
+    }
+    freeze(broker);
+    for (size_t i = 0; i < N_ROWS(readers); i++) {
+        static const char text[] = "r/%23?becomes&.battery<20";
+        raw_subscribe(readers[i], 1, text, sizeof text - 1, 0);
+    }
+    unfreeze(broker);
+    for (size_t i = 0; i < N_ROWS(readers); i++) {
+        size_t n = raw_ping(readers[i], NULL, 0);
+        CHECK(n == 1, "client %zu: %zu arrived", i, n);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_retain_handling),
@@ -331,6 +392,8 @@ int main(int argc, char **argv) {
         TEST(test_the_retain_attribute),
         TEST(test_a_pubrel_right_after_subscribe),
         TEST(test_a_bridge_that_returns),
+        TEST(test_large_stores_are_filtered_exactly),
+        TEST(test_each_client_has_its_own_budget),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

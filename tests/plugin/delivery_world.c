@@ -101,6 +101,8 @@ static void load(void) {
         broker_call(MOSQ_EVT_PERSIST_RESTORE, NULL);
     }
     world_tick();
+    broker_tick(world.now_s); /* the self-check ends */
+    broker_tick(world.now_s); /* its sessions are freed */
 }
 
 void world_load(const char *name, const char *value) {

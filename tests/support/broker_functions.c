@@ -74,7 +74,9 @@ int mosquitto_plugin_set_info(mosquitto_plugin_id_t *id, const char *name, const
 int mosquitto_broker_publish_copy(const char *id, const char *topic, int bytes, const void *payload,
                                   int qos, bool retain, mosquitto_property *properties) {
     (void)id, (void)qos, (void)retain, (void)properties;
-    if (broker.on_publish != NULL) {
+    if (strncmp(topic, "$chk\x01/", 6) == 0) {
+        snprintf(broker.self_check, sizeof broker.self_check, "%s", topic);
+    } else if (broker.on_publish != NULL) {
         broker.on_publish(topic, payload, (size_t)bytes);
     }
     return MOSQ_ERR_SUCCESS;

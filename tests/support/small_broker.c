@@ -72,7 +72,7 @@ static bool is_allowed(struct mosquitto *client, int access,
 static void send_copy(struct mosquitto *client, const struct leaf *leaf,
                       const struct mosquitto_evt_acl_check *message) {
     bool delivered = is_allowed(client, MOSQ_ACL_READ, message);
-    if (broker.after_read != NULL) {
+    if (broker.after_read != NULL && message->topic != broker.self_check) {
         broker.after_read(leaf, message, delivered);
     }
 }
@@ -347,6 +347,10 @@ static void free_gone(void) {
 }
 
 void broker_tick(time_t now_s) {
+    if (broker.self_check[0] != '\0') {
+        deliver("", &(struct mosquitto_evt_acl_check){.topic = broker.self_check});
+        broker.self_check[0] = '\0';
+    }
     free_gone();
     struct mosquitto_evt_tick event = {.now_s = now_s};
     (void)broker_call(MOSQ_EVT_TICK, &event);

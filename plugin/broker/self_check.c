@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/broker/self_check.h"
+
+#include "plugin/broker/log.h"
+#include "plugin/broker/quirks.h"
+#include "util/clock.h"
+
+#define TOPIC SELF_CHECK_TOPICS "a"
+
+enum { N_SESSIONS = 2, MAX_TRIES = 3, LAST_BYTE = sizeof TOPIC - 2 };
+
+/* No client can connect with a control character in its identifier. */
+static char ids[N_SESSIONS][16] = {"\x01self-check-1", "\x01self-check-2"};
+
+static bool add_session(struct self_check *self_check) {
+    const struct mosquitto_subscription subscription = {
+        .clientid = ids[self_check->n_sessions++],
+        .topic_filter = (char[]){TOPIC},
+    };
+    return quirk_add_hidden_session(subscription.clientid, PLUGIN_NAME) &&
+           mosquitto_subscription_add(&subscription) <= 0;
+}
+
+/* Returns whether all of them still had their subscription. */
+static bool end_sessions(struct self_check *self_check) {
+    bool were_there = true;
+    while (self_check->n_sessions > 0) {
+        const char *id = ids[--self_check->n_sessions];
+        were_there &= mosquitto_client_sub_count(mosquitto_client(id)) == 1;
+        (void)mosquitto_persist_client_delete(id);
+    }
+    return were_there;
+}
+
+static void begin_try(struct self_check *self_check) {
+    *self_check = (struct self_check){.n_tries = self_check->n_tries + 1};
+    if (!add_session(self_check) ||
+        mosquitto_broker_publish_copy(NULL, TOPIC, 0, NULL, 0, false, NULL) != MOSQ_ERR_SUCCESS) {
+        (void)end_sessions(self_check);
+    }
+}
+
+void self_check_read(struct self_check *self_check, const struct mosquitto_evt_acl_check *check) {
+    self_check->n_reads++;
+    if (self_check->n_sessions == 1) {
+        quirk_writable_topic(check->topic)[LAST_BYTE] = 'b';
+        (void)add_session(self_check); /* end_sessions notices a failure */
+    } else {
+        self_check->is_topic_changed = check->topic[LAST_BYTE] == 'b';
+    }
+}
+
+void self_check_fail(struct self_check *self_check, const char *failure) {
+    if (self_check->failure != NULL) {
+        return;
+    }
+    self_check->failure = failure;
+    self_check->has_passed = false;
+    log_error(
+        "the self-check failed: %s. New filters are refused, existing ones may let too much through, and deferred "
+        "messages are not sent. Rules stay in force. Use a plugin that was built for this broker and system, or "
+        "Mosquitto 2.1.2; docs/broker.md explains the check.",
+        failure);
+}
+
+static void judge(struct self_check *self_check) {
+    if (self_check->n_reads == 0) {
+        self_check_fail(self_check, "the broker does not check access for offline sessions (F9)");
+    } else if (self_check->n_reads != N_SESSIONS) {
+        self_check_fail(self_check, "the broker does not deliver in the order of subscribing (F25)");
+    } else if (!self_check->is_topic_changed) {
+        self_check_fail(self_check, "the broker ignores changes to the topic of a message (F27)");
+    } else {
+        self_check->has_passed = true;
+    }
+}
+
+void self_check_tick(struct self_check *self_check, const struct mosquitto_evt_tick *tick) {
+    bool has_result = self_check->n_sessions > 0 && end_sessions(self_check);
+    if (self_check->has_passed || self_check->failure != NULL) {
+        return;
+    }
+    if (has_result) {
+        judge(self_check);
+    } else if (tick->now_s == 0 && clock_wall_s() > 1) { /* we have read padding, or the next member */
+        self_check_fail(self_check, "the broker and the plugin differ in the size of time_t (F50)");
+    } else if (self_check->n_tries == MAX_TRIES) {
+        self_check_fail(self_check, "the broker does not keep hidden sessions, or has no memory for them (F26)");
+    } else {
+        begin_try(self_check);
+    }
+}

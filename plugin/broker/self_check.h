@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * self_check: notices a broker that does not behave as docs/broker.md says. Filters are refused then; rules need none
+ * of this behaviour.
+ *
+ *     first TICK            a hidden session subscribes to a private topic, and a message is published there
+ *     READ for it           change the topic, and let a second session subscribe
+ *     READ for the second   is the topic still changed?
+ *     second TICK           the verdict. The broker has accepted connections, but not read their packets yet
+ */
+#ifndef PLUGIN_SELF_CHECK_H
+#define PLUGIN_SELF_CHECK_H
+
+#include "plugin/broker/broker.h"
+
+#include <stdbool.h>
+#include <string.h>
+
+#define SELF_CHECK_TOPICS "$chk\x01/"
+
+struct self_check {
+    const char *failure; /* the check that failed, a static string; NULL: none has */
+    bool has_passed;     /* and nothing has failed since */
+    unsigned n_tries;    /* another plugin can spoil one by disconnecting all clients */
+    unsigned n_sessions; /* that have subscribed in this try */
+    unsigned n_reads;
+    bool is_topic_changed;
+};
+
+static inline bool self_check_is_topic(const char *topic) {
+    return strncmp(topic, SELF_CHECK_TOPICS, sizeof SELF_CHECK_TOPICS - 1) == 0;
+}
+
+/* READ on such a topic. The answer is no. */
+void self_check_read(struct self_check *self_check, const struct mosquitto_evt_acl_check *check);
+
+/* Call this at each TICK. `self_check` begins zeroed. */
+void self_check_tick(struct self_check *self_check, const struct mosquitto_evt_tick *tick);
+
+/* Another module has seen the broker behave differently. The first `failure` (static) is logged. */
+void self_check_fail(struct self_check *self_check, const char *failure);
+
+#endif

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * A broker that behaves differently is noticed (changed_broker.c). */
+#include "tests/broker/scenario.h"
+
+#include <stdlib.h>
+
+/* Start a healthy broker in which a watchdog is armed, and restart it as one for which `fact` is false. */
+static struct broker *start_changed(const char *fact) {
+    struct broker *broker = broker_new("global_plugin " CHANGED_BROKER
+                                       "\nplugin_opt_config_file @DIR@/rules.json\n" PERSISTENT);
+    broker_write_file(broker, "rules.json",
+                      "{\"rules\": [{\"name\": \"r\", \"topic\": \"a\", \"read\": \"x = 1\"}]}");
+    unsetenv("FALSE_FACT");
+    broker_run(broker);
+    struct client *watcher = keep(broker, "watcher");
+    subscribe(watcher, "w?silent:1s", 1);
+    publish(watcher, "w", "alive", 1, NULL);
+    client_disconnect(watcher);
+    CHECK(broker_log_count(broker, "self-check failed") == 0, "a healthy broker");
+    setenv("FALSE_FACT", fact, 1);
+    restart(broker);
+    return broker;
+}
+
+static void check_noticed(struct broker *broker, const char *fact) {
+    CHECK(broker_await_line(broker, "the self-check failed", fact), "%s: the log names it", fact);
+    struct client *reader = client_open(broker, "reader");
+    struct client *writer = client_open(broker, "writer");
+    subscribe_refused(broker, reader, "b?x=1", "self-check");
+    subscribe(reader, "a", 1);
+    subscribe(reader, "b", 1);
+    publish_pairs(writer, "a b");
+    CHECK_ARRIVED(reader, writer, "a1 b1 b2");
+}
+
+static void test_even_the_first_filter_is_refused(void) {
+    static const char *const facts[] = {"F9", "F25", "F27", "F50"};
+    for (size_t i = 0; i < N_ROWS(facts); i++) {
+        struct broker *broker = start_changed(facts[i]);
+        CHECK(client_subscribe(client_open(broker, "first"), "t?x=1", 1) == REFUSED, "%s",
+              facts[i]);
+        check_noticed(broker, facts[i]);
+    }
+}
+
+static void test_hidden_sessions_that_expire(void) {
+    check_noticed(start_changed("F26"), "F26");
+}
+
+/* Only a real SUBSCRIBE shows this, when it is too late to refuse it. */
+static void test_a_subscription_that_cannot_be_shortened(void) {
+    struct broker *broker = start_changed("F3");
+    CHECK(client_subscribe(client_open(broker, "first"), "t?x=1", 1) == CLIENT_CLOSED, "the first");
+    check_noticed(broker, "F3");
+    CHECK(broker_log_count(broker, "another plugin") == 0, "no other plugin is blamed");
+}
+
+static void test_the_check_takes_no_client_its_place(void) {
+    struct broker *broker = start_plugin("global_max_clients 1\n");
+    struct client *only = client_open(broker, "only");
+    subscribe(only, "#", 1);
+    CHECK_ARRIVED(only, only, "");
+}
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_even_the_first_filter_is_refused),
+        TEST(test_hidden_sessions_that_expire),
+        TEST(test_a_subscription_that_cannot_be_shortened),
+        TEST(test_the_check_takes_no_client_its_place),
+    };
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}
