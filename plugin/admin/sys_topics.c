@@ -106,7 +106,8 @@ static void publish_rules(struct permissions *permissions) {
 void sys_topics_tick(struct sys_topics *sys, const struct status *status, struct permissions *permissions,
                      time_t now_s) {
     time_t interval_s = (time_t)status->settings->sys_interval_s;
-    if (interval_s == 0 || (sys->published && now_s - sys->published_at_s < interval_s)) {
+    bool is_early = now_s - sys->published_at_s < interval_s && now_s >= sys->published_at_s;
+    if (interval_s == 0 || (sys->published && is_early)) {
         return;
     }
     for (size_t i = 0; i < SYS_TOPICS; i++) {
