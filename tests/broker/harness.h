@@ -20,6 +20,8 @@
  *
  * Environment: TEST_BROKER_WRAPPER, words before the broker's path (valgrind -q --error-exitcode=99); TEST_KEEP, keep
  * the folders. In a sanitizer build the runtime is preloaded into the broker by itself (TEST_BROKER_PRELOAD).
+ * TEST_BROKER_PREFIX, another build of the broker (sbin/mosquitto, its plugins in lib/); TEST_BROKER_ALLOCATOR, a library
+ * to preload into it.
  */
 #ifndef TEST_HARNESS_H
 #define TEST_HARNESS_H
@@ -89,6 +91,17 @@ void broker_expect_failure(struct broker *broker);
 long broker_pid(const struct broker *broker);
 int broker_port(const struct broker *broker, unsigned number); /* number from 1 */
 const char *broker_dir(const struct broker *broker);
+
+/* ---- the clocks ---------------------------------------------------------------------------------------------- */
+
+/* From its next start on, time passes in this broker only by the two functions below. The broker notices at its next turn:
+ * wait for a message, or use client_ping. */
+void broker_stop_clocks(struct broker *broker);
+
+void broker_pass_time(struct broker *broker, int64_t ms);
+
+/* Set the wall clock forward or back, as an operator or NTP does. */
+void broker_step_wall_clock(struct broker *broker, int64_t ms);
 
 /* ---- the log ------------------------------------------------------------------------------------------------- */
 

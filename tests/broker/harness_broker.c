@@ -9,6 +9,7 @@
 #include "tests/broker/harness.h"
 #include "tests/broker/harness_internal.h"
 #include "tests/support/ports.h"
+#include "tests/support/stopped_clocks.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -22,10 +23,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #define MAX_WRAPPER 16 /* words of TEST_BROKER_WRAPPER */
@@ -34,7 +37,8 @@ struct broker {
     char dir[64];
     int ports[BROKER_PORTS];
     int port_locks[BROKER_PORTS];
-    char *config; /* as given, without the lines in front */
+    char *config;                  /* as given, without the lines in front */
+    struct stopped_clocks *clocks; /* NULL: the real ones */
 
     pid_t pid; /* 0: not running */
     int life;  /* readable when the broker has ended */
@@ -85,6 +89,39 @@ void broker_write_file(struct broker *broker, const char *name, const char *text
     REQUIRE(fclose(file) == 0 && written, "%s: %s", path, strerror(errno));
 }
 
+/* The path of a part of the broker: `part` in TEST_BROKER_PREFIX, or else `usual`. */
+static void find_part(const char *part, const char *usual, char *path, size_t path_bytes) {
+    const char *prefix = getenv("TEST_BROKER_PREFIX");
+    if (prefix == NULL) {
+        snprintf(path, path_bytes, "%s", usual);
+    } else {
+        snprintf(path, path_bytes, "%s/%s", prefix, part);
+    }
+}
+
+/* ---- the clocks ---------------------------------------------------------------------------------------------- */
+
+void broker_stop_clocks(struct broker *broker) {
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/" STOPPED_CLOCKS_FILE, broker->dir);
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    REQUIRE(fd >= 0 && ftruncate(fd, sizeof *broker->clocks) == 0, "%s: %s", path, strerror(errno));
+    void *clocks = mmap(NULL, sizeof *broker->clocks, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    close(fd);
+    REQUIRE(clocks != MAP_FAILED, "%s: %s", path, strerror(errno));
+    broker->clocks = clocks;
+    broker->clocks->monotonic_ms = harness_now_ms();
+    broker->clocks->wall_ahead_ms = (int64_t)time(NULL) * 1000 - broker->clocks->monotonic_ms;
+}
+
+void broker_pass_time(struct broker *broker, int64_t ms) {
+    broker->clocks->monotonic_ms += ms;
+}
+
+void broker_step_wall_clock(struct broker *broker, int64_t ms) {
+    broker->clocks->wall_ahead_ms += ms;
+}
+
 /* ---- configuration ------------------------------------------------------------------------------------------- */
 
 /* What the token at `text` stands for, in `value`; its length, or 0 if there is none. */
@@ -97,7 +134,7 @@ static size_t expand(const struct broker *broker, const char *text, char *value,
         return 5;
     }
     if (strncmp(text, "@PLUGINS@", 9) == 0) {
-        snprintf(value, value_bytes, "%s", TEST_BROKER_PLUGIN_DIR);
+        find_part("lib", TEST_BROKER_PLUGIN_DIR, value, value_bytes);
         return 9;
     }
     if (strncmp(text, "@PORT@", 6) == 0) {
@@ -294,6 +331,14 @@ bool broker_await_line(struct broker *broker, const char *mark, const char *text
 
 /* ---- start and end ------------------------------------------------------------------------------------------- */
 
+static void set_preload(const struct broker *broker) {
+    const char *allocator = getenv("TEST_BROKER_ALLOCATOR");
+    char libraries[4 * PATH_MAX];
+    snprintf(libraries, sizeof libraries, "%s %s %s", TEST_BROKER_PRELOAD,
+             allocator == NULL ? "" : allocator, broker->clocks == NULL ? "" : TEST_STOPPED_CLOCKS);
+    setenv("LD_PRELOAD", libraries, 1);
+}
+
 /* In the child: become the broker. */
 static void exec_broker(const struct broker *broker, int log) {
     const char *arguments[MAX_WRAPPER + 4];
@@ -304,7 +349,9 @@ static void exec_broker(const struct broker *broker, int log) {
          word = strtok(NULL, " ")) {
         arguments[n++] = word;
     }
-    arguments[n++] = TEST_BROKER;
+    char program[PATH_MAX];
+    find_part("sbin/mosquitto", TEST_BROKER, program, sizeof program);
+    arguments[n++] = program;
     arguments[n++] = "-c";
     arguments[n++] = "mosquitto.conf";
     arguments[n] = NULL;
@@ -313,8 +360,8 @@ static void exec_broker(const struct broker *broker, int log) {
     if (chdir(broker->dir) != 0 || dup2(log, STDOUT_FILENO) < 0 || dup2(log, STDERR_FILENO) < 0) {
         _exit(127);
     }
+    set_preload(broker);
     if (TEST_BROKER_PRELOAD[0] != '\0') {
-        setenv("LD_PRELOAD", TEST_BROKER_PRELOAD, 1);
         setenv("LSAN_OPTIONS",
                "print_suppressions=0:suppressions=" TEST_SOURCE_DIR
                "/tests/support/broker-leaks.supp",
@@ -476,6 +523,9 @@ static void broker_free(void *user) {
     }
     for (size_t i = 0; i < BROKER_PORTS; i++) {
         close(broker->port_locks[i]);
+    }
+    if (broker->clocks != NULL) {
+        munmap(broker->clocks, sizeof *broker->clocks);
     }
     free(broker->config);
     free(broker->log);

@@ -8,8 +8,10 @@ broker_tests = [
     'beside',
     'bridge',
     'bridge_losses',
+    'builds',
     'chain',
     'clients',
+    'clock',
     'cluster',
     'control',
     'control_input',
@@ -75,17 +77,25 @@ if is_variable('cli_exe')
     broker_test_depends += cli_exe
 endif
 subdir('plugins')
-broker_test_depends += test_plugins
+broker_test_depends += [test_plugins, stopped_clocks]
+
+# Some tests run again with other builds of the broker, as broker-<name>-make and broker-<name>-jemalloc.
+other_builds = {
+    'make': ['builds', 'expressions', 'get', 'publisher', 'rules'],
+    'jemalloc': ['builds', 'kicks', 'spelling'],
+}
+other_build = find_program('other_build.sh')
 
 foreach name : broker_tests
-    test('broker-' + name,
-        executable('test_broker_' + name, 'test_' + name + '.c', dependencies: broker_test_dep,
-            c_args: '-DTEST_PLUGINS_DIR="@0@"'.format(meson.current_build_dir() / 'plugins')),
-        suite: 'broker',
-        protocol: 'tap',
-        depends: broker_test_depends,
-        timeout: 180,
-    )
+    program = executable('test_broker_' + name, 'test_' + name + '.c', dependencies: broker_test_dep,
+        c_args: '-DTEST_PLUGINS_DIR="@0@"'.format(meson.current_build_dir() / 'plugins'))
+    common = {'suite': 'broker', 'protocol': 'tap', 'depends': broker_test_depends, 'timeout': 180}
+    test('broker-' + name, program, kwargs: common)
+    foreach build, names : other_builds
+        if name in names and get_option('b_sanitize') == 'none'
+            test('broker-' + name + '-' + build, other_build, args: [build, program], kwargs: common)
+        endif
+    endforeach
 endforeach
 
 changed_broker = shared_module('changed_broker', 'changed_broker.c',

@@ -33,12 +33,18 @@ if get_option('b_sanitize').contains('address')
     broker_preload = runtime_path + ':' + sanitizer_first.full_path()
 endif
 
+stopped_clocks = shared_library('stopped_clocks', 'stopped_clocks.c',
+    include_directories: root_inc,
+    override_options: 'b_sanitize=none',
+)
+
 test_paths = configuration_data()
 test_paths.set_quoted('TEST_BROKER', broker_path, description: 'the broker')
 test_paths.set_quoted('TEST_BROKER_PLUGIN_DIR', broker_plugin_dir,
     description: 'folder of mosquitto_dynamic_security.so, mosquitto_persist_sqlite.so, mosquitto_acl_file.so …')
 test_paths.set_quoted('TEST_BROKER_BIN', broker_bin, description: 'folder of mosquitto_pub, mosquitto_sub, mosquitto_passwd …')
 test_paths.set_quoted('TEST_BROKER_PRELOAD', broker_preload, description: 'LD_PRELOAD of the broker, "" for none')
+test_paths.set_quoted('TEST_STOPPED_CLOCKS', stopped_clocks.full_path(), description: 'see stopped_clocks.h')
 test_paths.set_quoted('TEST_PLUGIN', meson.project_build_root() / 'plugin' / 'mosquitto_subscription_filter.so',
     description: 'our plugin')
 test_paths.set_quoted('TEST_CLI', meson.project_build_root() / 'cli' / 'mosquitto_filter', description: 'our command line')
