@@ -38,7 +38,8 @@ struct batch {
     struct filter_list *list; /* the unfinished answer to that command; NULL: none */
     int64_t until_ms;         /* when to stop for now (clock_ms) */
     json_t *responses;
-    size_t room; /* bytes of filters that may still be listed */
+    mosquitto_property *address; /* of a private answer; NULL: it is for all subscribers */
+    size_t room;                 /* bytes of filters that may still be listed */
     char client[LOG_TEXT_BYTES];
 };
 
@@ -308,12 +309,13 @@ static enum progress handle_command(struct batch *batch, json_t *command) {
 
 /* ---- messages ---- */
 
-static void publish(const json_t *responses) {
-    json_t *message = json_pack("{sO}", "responses", responses);
+static void publish(struct batch *batch) {
+    json_t *message = json_pack("{sO}", "responses", batch->responses);
     struct json_text text = {0};
-    if (json_text_add(&text, message, JSON_COMPACT | JSON_REAL_PRECISION(15)) && text.used <= MQTT_MAX_PAYLOAD) {
-        (void)mosquitto_broker_publish_copy(NULL, CONTROL_TOPIC "/response", (int)text.used, text.bytes, 0, false,
-                                            NULL);
+    if (json_text_add(&text, message, JSON_COMPACT | JSON_REAL_PRECISION(15)) && text.used <= MQTT_MAX_PAYLOAD &&
+        mosquitto_broker_publish_copy(NULL, CONTROL_RESPONSE_TOPIC, (int)text.used, text.bytes, 0, false,
+                                      batch->address) == MOSQ_ERR_SUCCESS) {
+        batch->address = NULL; /* the broker has taken it */
     }
     free(text.bytes);
     json_decref(message);
@@ -321,6 +323,7 @@ static void publish(const json_t *responses) {
 
 static void free_batch(struct batch *batch) {
     forget_list(batch);
+    mosquitto_property_free_all(&batch->address);
     json_decref(batch->responses);
     json_decref(batch->message);
     free(batch);
@@ -343,17 +346,23 @@ static struct batch *new_batch(const struct mosquitto_evt_control *event, bool i
     log_text(batch->client, id);
     batch->room = MAX_LISTED_BYTES;
     batch->responses = json_array();
-    if (is_refused) {
-        refuse(batch, "Too many messages are waiting for their answers");
-        return batch;
-    }
     if (event->payloadlen > MAX_PAYLOAD_BYTES) {
         refuse(batch, "Payload too large");
         return batch;
     }
     batch->message = parse(event->payload == NULL ? "" : event->payload, event->payloadlen);
     const json_t *list = json_object_get(batch->message, "commands");
-    if (batch->message == NULL) {
+    const json_t *is_private = json_object_get(batch->message, "private");
+    if (is_private != NULL && !json_is_false(is_private)) {
+        batch->address = control_access_address(event->client);
+        if (batch->address == NULL) {
+            free_batch(batch);
+            return NULL;
+        }
+    }
+    if (is_refused) {
+        refuse(batch, "Too many messages are waiting for their answers");
+    } else if (batch->message == NULL) {
         refuse(batch, "Payload not valid JSON");
     } else if (!json_is_array(list)) {
         refuse(batch, "Invalid/missing commands");
@@ -378,7 +387,7 @@ static bool go_on(struct batch *batch) {
         }
         batch->at++;
     }
-    publish(batch->responses);
+    publish(batch);
     return true;
 }
 
@@ -402,13 +411,16 @@ void control_go_on(struct control_queue *queue, const struct control *control) {
 
 void control_handle(struct control_queue *queue, const struct control *control,
                     const struct mosquitto_evt_control *event) {
+    if (!control_access_admits(control->status.settings, event->client)) {
+        return; /* a bridge of this broker, for which there is no WRITE (docs/broker.md, F28) */
+    }
     bool is_idle = queue->first == NULL;
     struct batch *batch = new_batch(event, queue->n >= MAX_WAITING);
     if (batch == NULL) {
         return;
     }
     if (queue->n >= MAX_WAITING) {
-        publish(batch->responses);
+        publish(batch);
         free_batch(batch);
         return;
     }

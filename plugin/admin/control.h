@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * control: the commands on $CONTROL/subscription-filter/v1, in the form of the broker's own control API
- * (docs/control.md). The broker's access control on that topic decides who may use them.
+ * (docs/control.md). control_access.h decides who may use them.
  */
 #ifndef PLUGIN_CONTROL_H
 #define PLUGIN_CONTROL_H
 
+#include "plugin/admin/control_access.h"
 #include "plugin/admin/reload.h"
 #include "plugin/admin/status.h"
-
-#define CONTROL_TOPIC "$CONTROL/subscription-filter/v1"
-
-struct mosquitto_evt_control;
 
 /* What the commands read and change. */
 struct control {
