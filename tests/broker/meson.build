@@ -14,6 +14,7 @@ broker_tests = [
     'clock',
     'cluster',
     'control',
+    'control_access',
     'control_input',
     'control_try',
     'default_filters',
