@@ -195,21 +195,36 @@ static void test_1_0_0_with_persist_sqlite_without_its_rules(void) {
     check_members(broker, members, 0, 0);
 }
 
-/* Format 2 of the state file has what 1.0.0 does not know. */
+static void test_1_1_0_with_both_stores(void) {
+    run("1.1.0", "database", PERSISTENT);
+    run("1.1.0", "sqlite", SQLITE);
+}
+
+/* The client gets `n` messages. The last one was deferred, and has kept its properties. */
+static void check_deferred(struct broker *broker, const char *id, size_t n, const char *payloads) {
+    struct client *client = keep(broker, id);
+    REQUIRE(client_await(client, n), "%s: the deferred message", id);
+    CHECK(message_user(client_message(client, n - 1), "x") != NULL, "%s: its User Property", id);
+    CHECK_ARRIVED(client, client, payloads);
+}
+
+/* Format 2 of the state file has what 1.0.0 does not know. It is still there when this version has written it. */
 static void test_1_1_0_with_format_2(void) {
-    struct broker *broker =
-        broker_new(PLUGIN "plugin_opt_config_file @DIR@/given.json\n" PERSISTENT);
-    copy_file(broker, "given.json");
-    copy_file(broker, "1.1.0/format-2/" STATE_FILE);
-    copy_file(broker, "1.1.0/format-2/mosquitto.db");
-    CHECK(count_lines(broker, STATE_FILE, "{\"subscription-filter\":2}") == 1, "the format");
-    broker_run(broker);
-    struct client *writer = client_open(broker, "writer");
-    publish_pairs(writer, "given");
-    CHECK_ARRIVED(keep(broker, "given"), writer, "given1");
-    struct client *late = keep(broker, "late");
-    CHECK(client_await(late, 2), "the message that waited");
-    CHECK_ARRIVED(late, writer, "first second");
+    for (size_t i = 0; i < N_ROWS(stores); i++) {
+        struct broker *broker =
+            broker_new(PLUGIN "plugin_opt_config_file @DIR@/given.json\n%s", stores[i]);
+        copy_file(broker, "given.json");
+        copy_store(broker, "1.1.0/deferred", i == 0 ? "database" : "sqlite");
+        CHECK(count_lines(broker, STATE_FILE, "{\"subscription-filter\":2}") == 1, "the format");
+        broker_run(broker);
+        restart(broker);
+        struct client *writer = client_open(broker, "writer");
+        publish_pairs(writer, "given");
+        CHECK_ARRIVED(keep(broker, "given"), writer, "given1");
+        check_deferred(broker, "late", 2, "first second");
+        check_deferred(broker, "silent", 1, "second");
+        check_deferred(broker, "becomes", 1, "second");
+    }
 }
 
 int main(int argc, char **argv) {
@@ -217,6 +232,7 @@ int main(int argc, char **argv) {
         TEST(test_1_0_0_with_mosquitto_db),
         TEST(test_1_0_0_with_persist_sqlite),
         TEST(test_1_0_0_with_persist_sqlite_without_its_rules),
+        TEST(test_1_1_0_with_both_stores),
         TEST(test_1_1_0_with_format_2),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));

@@ -3,11 +3,12 @@
 # subfilter.h as it was released. Programs that were built with it run with each later library of the same major version.
 
 if get_option('b_sanitize') == 'none'
-    test('released-header',
-        executable('released_program', 'program.c',
+    test('released-1.0.0',
+        executable('released_program', '1.0.0/program.c',
+            include_directories: '1.0.0',
             link_with: [
                 subfilter_shared,
-                static_library('constants_then', 'constants.c', c_args: '-DCONSTANTS=constants_then'),
+                static_library('constants_then', 'constants.c', c_args: '-DCONSTANTS=constants_then', include_directories: '1.0.0'),
                 static_library('constants_now', 'constants.c',
                     c_args: '-DCONSTANTS=constants_now',
                     include_directories: subfilter_inc,
@@ -15,6 +16,10 @@ if get_option('b_sanitize') == 'none'
                 ),
             ],
         ),
+        suite: 'unit',
+    )
+    test('released-1.1.0',
+        executable('released_program_1_1', '1.1.0/program.c', include_directories: '1.1.0', link_with: subfilter_shared),
         suite: 'unit',
     )
 endif
