@@ -15,8 +15,15 @@
 
 enum { MAX_LOST = 32 };
 
-/* The last nodes that have lost their data, by the hash of their names. */
-static uint32_t lost[MAX_LOST];
+/* The last nodes that have lost their data. */
+static struct lost_node {
+    uint32_t hash; /* of its name */
+    enum {
+        LOST_EMPTY,
+        LOST_SUBSCRIBED, /* in this connection it gets its own retained messages back */
+        LOST_RECOVERED,
+    } state;
+} lost[MAX_LOST];
 static unsigned n_lost;
 
 static bool begins_with(const struct mosquitto *client, const char *prefix) {
@@ -76,26 +83,50 @@ static char *read_mark(const mosquitto_property *properties) {
     return node;
 }
 
+/* NULL: the node has not lost its data since this broker started. */
+static struct lost_node *find_lost(const char *node) {
+    for (unsigned i = 0; i < n_lost && i < MAX_LOST; i++) {
+        if (lost[i].hash == text_hash(TEXT_HASH_START, node)) {
+            return &lost[i];
+        }
+    }
+    return NULL;
+}
+
+static const char *name_of(const struct mosquitto *node) {
+    return mosquitto_client_id(node) + strlen(NODE_PREFIX);
+}
+
 void cluster_connected(const struct mosquitto *client) {
-    if (cluster_is_node(client) && mosquitto_client_clean_session(client)) {
-        lost[n_lost++ % MAX_LOST] = text_hash(TEXT_HASH_START, mosquitto_client_id(client) + strlen(NODE_PREFIX));
+    if (!cluster_is_node(client)) {
+        return;
+    }
+    struct lost_node *node = find_lost(name_of(client));
+    if (mosquitto_client_clean_session(client)) {
+        node = node == NULL ? &lost[n_lost++ % MAX_LOST] : node;
+        *node = (struct lost_node){text_hash(TEXT_HASH_START, name_of(client)), LOST_EMPTY};
+    } else if (node != NULL && node->state == LOST_SUBSCRIBED) {
+        node->state = LOST_RECOVERED;
     }
 }
 
-static bool has_lost_data(const char *node) {
-    for (unsigned i = 0; i < n_lost && i < MAX_LOST; i++) {
-        if (lost[i] == text_hash(TEXT_HASH_START, node)) {
-            return true;
-        }
+void cluster_subscribed(const struct mosquitto *client) {
+    struct lost_node *node = find_lost(name_of(client));
+    if (node != NULL && node->state == LOST_EMPTY) {
+        node->state = LOST_SUBSCRIBED;
     }
-    return false;
+}
+
+static bool needs_own_messages(const char *name) {
+    const struct lost_node *node = find_lost(name);
+    return node != NULL && node->state != LOST_RECOVERED;
 }
 
 /* We have no bridge to ourselves either: what was published here has a mark if we had lost it and got it back. */
 bool cluster_must_replay(const struct mosquitto_evt_acl_check *check) {
     char *node = cluster_is_node(check->client) ? read_mark(check->properties) : NULL;
-    bool is_own = node != NULL && strcmp(node, mosquitto_client_id(check->client) + strlen(NODE_PREFIX)) == 0;
-    bool must_replay = node != NULL && (is_own ? has_lost_data(node) : !is_known(node));
+    bool is_own = node != NULL && strcmp(node, name_of(check->client)) == 0;
+    bool must_replay = node != NULL && (is_own ? needs_own_messages(node) : !is_known(node));
     mosquitto_free(node);
     return must_replay;
 }
@@ -121,7 +152,7 @@ int cluster_mark(struct mosquitto_evt_message *message, const char *here) {
     }
     char *node = read_mark(message->properties);
     /* A sender that has lost its data got this from us, or from a node like us. What we have may be newer by now. */
-    bool is_needed = message->retain && node != NULL && !has_lost_data(sender) &&
+    bool is_needed = message->retain && node != NULL && find_lost(sender) == NULL &&
                      (strcmp(node, here) == 0 || strcmp(node, sender) == 0 || !is_known(node));
     mosquitto_free(node);
     return is_needed ? MOSQ_ERR_SUCCESS : refuse(message);

@@ -32,6 +32,9 @@ int cluster_mark(struct mosquitto_evt_message *message, const char *here);
 /* For CONNECT: a node that ends its session has lost its data. */
 void cluster_connected(const struct mosquitto *client);
 
+/* A node has subscribed. If it had lost its data, it has recovered by its next connection. */
+void cluster_subscribed(const struct mosquitto *client);
+
 /* For READ of a retained message, which a new subscription gets: whether this client is a node that cannot get it from where it
  * was published: that node is gone, or it is the client itself, which has lost its data. A node that still has them must not get
  * its own messages back: they would replace newer ones. */

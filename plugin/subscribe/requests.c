@@ -367,6 +367,9 @@ static int commit_filter(struct requests *requests, struct mosquitto_evt_subscri
     if (subscription == NULL) {
         return MOSQ_ERR_UNKNOWN;
     }
+    if (is_node) {
+        cluster_subscribed(event->client);
+    }
     scheduler_subscribed(subscription);
     if (subscription->section->shared != NULL) {
         char *text = mosquitto_strdup(subscription->section->text);

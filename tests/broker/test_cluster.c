@@ -661,6 +661,24 @@ static void test_rules(void) {
     CHECK(client_count(eve) == cluster.n_ends, "eve: %zu", client_count(eve));
 }
 
+/* A replaced node gets its own retained messages back once. Later it may have newer ones. */
+static void test_a_node_recovers_only_once(void) {
+    struct cluster cluster = {0};
+    start_cluster(&cluster, 2);
+    retain(cluster.writers[1], "kept", "from b");
+    await_all(&cluster);
+    broker_kill(cluster.nodes[1]);
+    struct client_options options = {.id = "node.b", .username = "node.b"};
+    client_disconnect(client_connect(cluster.nodes[0], &options));
+    options.keep = true; /* but its session expires at once */
+    for (int connection = 0; connection < 2; connection++) {
+        struct client *b = client_connect(cluster.nodes[0], &options);
+        subscribe(b, "%23?sql:cluster IS NULL", 1);
+        CHECK_ARRIVED(b, b, connection == 0 ? "from b" : "");
+        client_disconnect(b);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_messages),
@@ -677,6 +695,7 @@ int main(int argc, char **argv) {
         TEST(test_the_queue_of_a_node_was_full),
         TEST(test_a_replaced_node_brings_nothing_old),
         TEST(test_retained_messages_outlive_their_node),
+        TEST(test_a_node_recovers_only_once),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
