@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include <uthash.h>
+
 #define ON         "plugin_opt_publisher true\n"
 #define RULES_LINE "plugin_opt_config_file @DIR@/rules.json\n"
 
@@ -274,6 +276,16 @@ static void test_it_is_for_all_listeners(void) {
           "logged");
 }
 
+/* The broker also gives the hash 0 to clients that it has not registered (F41). */
+static void test_an_identifier_with_the_hash_0_forges_nothing(void) {
+    static const char id[] = "ekanioeea";
+    unsigned hash;
+    HASH_VALUE(id, strlen(id), hash);
+    REQUIRE(hash == 0, "%u", hash);
+    const struct publish forged = {.topic = "t", .qos = 1, .user = USER("publisher_user", "admin")};
+    CHECK(client_publish(client_open(start_plugin(ON), id), &forged) == REFUSED, "denied");
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_live_and_retained_messages),
@@ -286,6 +298,7 @@ int main(int argc, char **argv) {
         TEST(test_bridges_cannot_bring_it),
         TEST(test_write_rules_cannot_read_it),
         TEST(test_it_is_for_all_listeners),
+        TEST(test_an_identifier_with_the_hash_0_forges_nothing),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
