@@ -8,6 +8,8 @@
 
 #include <string.h>
 
+#include <utlist.h>
+
 void defaults_set(struct defaults *defaults, struct default_filters *default_filters) {
     default_filters_free(defaults->default_filters);
     defaults->default_filters = default_filters;
@@ -40,13 +42,23 @@ void defaults_missing(struct defaults *defaults, const struct mosquitto *client,
     }
 }
 
+static const struct default_filter *find_entry(const struct defaults *defaults, const struct mosquitto *client,
+                                               const char *topic) {
+    if (defaults->default_filters == NULL) {
+        return NULL;
+    }
+    return default_filters_find(defaults->default_filters, topic, mosquitto_client_username(client),
+                                mosquitto_client_id(client));
+}
+
+/* As in terms.default_number. */
+static uint16_t number_of(const struct defaults *defaults, const struct default_filter *entry) {
+    return entry == NULL ? 0 : (uint16_t)(entry - defaults->default_filters->list + 1);
+}
+
 /* Find the filter without regard to `enabled`. */
 static bool find(struct defaults *defaults, const struct mosquitto *client, const char *topic, struct terms *terms) {
-    const struct default_filters *default_filters = defaults->default_filters;
-    const struct default_filter *entry =
-        default_filters == NULL ? NULL
-                                : default_filters_find(default_filters, topic, mosquitto_client_username(client),
-                                                       mosquitto_client_id(client));
+    const struct default_filter *entry = find_entry(defaults, client, topic);
     if (entry == NULL || entry->filter == NULL) {
         return false;
     }
@@ -54,7 +66,7 @@ static bool find(struct defaults *defaults, const struct mosquitto *client, cons
     size_t bytes = 0;
     const char *text = sf_filter_text(entry->filter, &bytes);
     struct sf_filter *filter = NULL;
-    terms->default_number = (uint16_t)(entry - default_filters->list + 1);
+    terms->default_number = number_of(defaults, entry);
     if (sf_compile_delivery(defaults->schema, &options, text, bytes, &filter, NULL) != SF_OK ||
         !delivery_reserve(defaults->delivery, filter)) {
         sf_filter_unref(filter);
@@ -132,6 +144,22 @@ static void compare_all(struct defaults *defaults, bool only_ending) {
 
 void defaults_compare(struct defaults *defaults) {
     compare_all(defaults, false);
+}
+
+void defaults_connected(struct defaults *defaults, const struct mosquitto *client) {
+    struct changes changes = {0};
+    const struct session *session = store_session(defaults->store, client);
+    if (session == NULL || session->n_own == session->n_held) {
+        return;
+    }
+    struct subscription *subscription, *next;
+    LL_FOREACH_SAFE2(session->subscriptions, subscription, next, next_of_session) {
+        uint16_t number = subscription->terms.default_number;
+        if (number != 0 && number != number_of(defaults, find_entry(defaults, client, subscription->section->text))) {
+            compare(defaults, subscription, &changes);
+        }
+    }
+    defaults->is_unfinished |= changes.is_unfinished;
 }
 
 void defaults_tick(struct defaults *defaults) {

@@ -47,6 +47,9 @@ void defaults_missing(struct defaults *defaults, const struct mosquitto *client,
 /* Compare all filters that were given with the list. The log says how many were changed or taken away. */
 void defaults_compare(struct defaults *defaults);
 
+/* The same for a session that `client` resumes, perhaps as another user. This may free the session. */
+void defaults_connected(struct defaults *defaults, const struct mosquitto *client);
+
 void defaults_tick(struct defaults *defaults);
 
 /* The name of an entry. NULL: the client wrote the filter. */

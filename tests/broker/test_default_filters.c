@@ -362,6 +362,27 @@ static void test_the_control_api_names_the_entry(void) {
           "search");
 }
 
+static void test_another_user_resumes_the_session(void) {
+    static const char *const users[] = {"ann", "bob", "eve"};
+    static const char *const expected[] = {"a1", "a2", "a1 a2"};
+    struct broker *broker = run_with(
+        NO_STATE,
+        "{\"name\": \"a\", \"for\": \"$username = 'ann'\", \"topic\": \"#\", \"filter\": \"x=1\"},"
+        "{\"name\": \"b\", \"for\": \"$username = 'bob'\", \"topic\": \"#\", \"filter\": \"x=2\"}");
+    struct client *writer = client_open(broker, "writer");
+    for (size_t i = 0; i < N_ROWS(users); i++) {
+        struct client *reader = client_connect(
+            broker, &(struct client_options){
+                        .id = "reader", .username = users[i], .keep = true, .expiry_s = 3600});
+        if (i == 0) {
+            subscribe(reader, "a", 1);
+        }
+        publish_pairs(writer, "a");
+        CHECK_ARRIVED(reader, writer, expected[i]);
+        client_disconnect(reader);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_who_gets_which_filter),
@@ -376,6 +397,7 @@ int main(int argc, char **argv) {
         TEST(test_restarts),
         TEST(test_what_waits_arrives_after_a_restart_without_the_filter),
         TEST(test_the_control_api_names_the_entry),
+        TEST(test_another_user_resumes_the_session),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
