@@ -3,6 +3,7 @@
  * The commands check, explain, match and split. Answers go to standard output, errors to standard error. */
 #include "cli/cli.h"
 #include "cli/replay.h"
+#include "dryrun/property_lint.h"
 #include "dryrun/topic_lint.h"
 
 #include <stdlib.h>
@@ -47,20 +48,15 @@ void print_missing(const struct sf_filter *filter, struct sf_message *message,
     }
 }
 
-/* Somebody has written .location for the User Property location. */
-static void note_properties(const struct sf_filter *filter, const struct cli *cli) {
-    const char *path;
-    for (size_t i = 0; (path = sf_filter_path(filter, i, NULL)) != NULL; i++) {
-        size_t bytes = strlen(path + 1);
-        for (size_t k = 1; k < cli->n_arguments; k++) {
-            if (path[0] == '.' && strncmp(cli->arguments[k], path + 1, bytes) == 0 &&
-                cli->arguments[k][bytes] == '=') {
-                complain(
-                    "note: the message has the User Property %s, which is written without the dot",
-                    path + 1);
-            }
+static bool has_property(const void *user, const char *name) {
+    const struct cli *cli = user;
+    size_t bytes = strlen(name);
+    for (size_t i = 1; i < cli->n_arguments; i++) {
+        if (strncmp(cli->arguments[i], name, bytes) == 0 && cli->arguments[i][bytes] == '=') {
+            return true;
         }
     }
+    return false;
 }
 
 enum cli_exit command_check(const struct cli *cli) {
@@ -192,7 +188,7 @@ enum cli_exit command_match(const struct cli *cli) {
         print_notes(&subject, cli, false); /* a filter can match more than was meant */
         print_missing(subject.filter, message, cli);
         if (result == CLI_NO) {
-            note_properties(subject.filter, cli);
+            property_lint(subject.filter, message, has_property, cli, print_note, NULL);
         }
     } else if (result == CLI_OK) {
         puts("match\nno filter: every message on the topic is delivered");

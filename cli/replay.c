@@ -2,7 +2,6 @@
 #include "cli/replay.h"
 
 #include "filter/base/buffer.h"
-#include "filter/base/hash.h"
 #include "filter/host.h"
 
 #include <stddef.h>
@@ -211,28 +210,11 @@ static void *copy_waiting(const void *user) {
     return copy_line(own, sf_filter_delivery(own->replay->filter)->silent_s);
 }
 
-/* Print and free a line. NULL: out of memory. */
-static enum cli_exit print_copy(struct replay *replay, char *text) {
-    if (!text) {
-        return out_of_memory();
-    }
+static void print_copy(void *user, void *text, uint64_t at_ms) {
+    struct replay *replay = user;
+    (void)at_ms;
     replay->has_printed = true;
     puts(text);
-    free(text);
-    return CLI_OK;
-}
-
-/* ---- the log --------------------------------------------------------------------------------------------------- */
-
-/* Print what is due until `now_ms`, each message at its time. */
-static enum cli_exit print_due(struct replay *replay, uint64_t now_ms) {
-    enum cli_exit result = CLI_OK;
-    for (uint64_t next; result == CLI_OK && (next = throttle_next_ms(replay->throttle)) <= now_ms &&
-                        next != THROTTLE_NEVER;) {
-        char *text = throttle_due(replay->throttle, next);
-        result = text ? print_copy(replay, text) : CLI_OK;
-    }
-    return result;
 }
 
 enum cli_exit replay_line(struct replay *replay, const struct line *line,
@@ -241,46 +223,42 @@ enum cli_exit replay_line(struct replay *replay, const struct line *line,
     if (!read_time(&record->values[LOG_TIME], &now_ms)) {
         return CLI_DATA;
     }
-    replay->now_ms = now_ms > replay->now_ms ? now_ms : replay->now_ms;
-    enum cli_exit result = print_due(replay, replay->now_ms);
-    const struct sf_text topic = record->values[LOG_TOPIC].text;
-    const struct sf_text payload = log_record_payload(record);
+    simulator_advance(&replay->simulator, now_ms);
+    const struct sf_text retain = record->values[LOG_RETAIN].text;
     const struct own own = {replay, line, record, message};
-    struct throttle_message offered = {
-        .topic = topic.data,
-        .topic_bytes = topic.bytes,
-        .payload = payload.data,
-        .payload_bytes = payload.bytes,
+    const struct simulator_message published = {
+        .topic = record->values[LOG_TOPIC].text,
+        .payload = log_record_payload(record),
+        .is_retained = sf_text_is_word(retain, "true") || sf_text_is_word(retain, "1"),
         .content = message,
         .own = &own,
     };
-    enum sf_truth truth = sf_eval(replay->filter, message);
-    if (result == CLI_OK &&
-        throttle_take(replay->throttle, &offered, truth, replay->now_ms) == THROTTLE_DELIVER) {
-        result = print_copy(replay, copy_line(&own, 0));
+    if (simulator_publish(&replay->simulator, &published) != THROTTLE_DELIVER) {
+        return CLI_OK;
     }
-    return result;
+    char *text = copy_line(&own, 0);
+    if (!text) {
+        return out_of_memory();
+    }
+    print_copy(replay, text, now_ms);
+    free(text);
+    return CLI_OK;
 }
 
 enum cli_exit replay_finish(struct replay *replay) {
-    return sf_filter_delivery(replay->filter)->every_s > 0 ? print_due(replay, THROTTLE_NEVER)
-                                                           : CLI_OK;
+    bool is_paced = sf_filter_delivery(replay->filter)->every_s > 0;
+    simulator_advance(&replay->simulator, is_paced ? THROTTLE_NEVER : replay->simulator.now_ms + 1);
+    return CLI_OK;
 }
 
 bool replay_begin(struct replay *replay, struct sf_filter *filter) {
-    *replay = (struct replay){
-        .filter = filter,
-        .host = {.copy = copy_waiting, .free = free},
-        .budget = {.max_topics = SIZE_MAX, .max_waiting_bytes = SIZE_MAX},
-    };
-    replay->host.all = replay->budget;
-    sf_hash_make_key(replay->host.key);
-    replay->throttle = throttle_new(filter, &replay->host, &replay->budget);
-    return replay->throttle != NULL;
+    *replay = (struct replay){.filter = filter};
+    return simulator_init(&replay->simulator, filter, (struct simulator_settings){0},
+                          (struct simulator_receiver){copy_waiting, free, print_copy, replay});
 }
 
 void replay_end(struct replay *replay) {
-    throttle_free(replay->throttle);
+    simulator_deinit(&replay->simulator);
 }
 
 /* ---- match ----------------------------------------------------------------------------------------------------- */
@@ -292,14 +270,15 @@ static void *copy_nothing(const void *own) {
 
 /* What happens to the first message of a topic. */
 static enum throttle_answer offer(struct sf_filter *filter, struct sf_message *message) {
-    struct replay replay;
-    struct throttle_message offered = {.topic = "", .payload = "", .content = message};
+    const struct simulator_receiver receiver = {.copy = copy_nothing, .free = free};
+    const struct simulator_message published = {
+        .topic.data = "", .payload.data = "", .content = message};
+    struct simulator simulator;
     enum throttle_answer answer = THROTTLE_DELIVER;
-    if (sf_filter_delivery(filter) && replay_begin(&replay, filter)) {
-        replay.host.copy = copy_nothing;
-        answer = throttle_take(replay.throttle, &offered, SF_TRUE, 0);
-        replay_end(&replay);
+    if (simulator_init(&simulator, filter, (struct simulator_settings){0}, receiver)) {
+        answer = simulator_publish(&simulator, &published);
     }
+    simulator_deinit(&simulator);
     return answer;
 }
 

@@ -6,14 +6,11 @@
 
 #include "cli/cli.h"
 #include "cli/log_record.h"
-#include "throttle/throttle.h"
+#include "dryrun/simulator.h"
 
 struct replay {
     const struct sf_filter *filter; /* has options */
-    struct throttle *throttle;
-    struct throttle_host host;
-    struct throttle_budget budget;
-    uint64_t now_ms;
+    struct simulator simulator;
     bool has_printed;
 };
 

@@ -4,6 +4,8 @@
 
 dryrun_sources = files(
     'attributes.c',
+    'property_lint.c',
+    'simulator.c',
     'topic_lint.c',
 )
 dryrun_dep = declare_dependency(

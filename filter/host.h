@@ -52,6 +52,13 @@ static inline size_t sf_delivery_n(const struct sf_delivery *delivery, enum sf_o
     return (size_t)(delivery->starts[list + 1] - delivery->starts[list]);
 }
 
+/* Whether the delivery of a message depends on other messages. NULL is allowed. */
+static inline bool sf_filter_remembers(const struct sf_filter *filter) {
+    const struct sf_delivery *options = filter == NULL ? NULL : sf_filter_delivery(filter);
+    return options != NULL && (options->every_s > 0 || options->has_changed ||
+                               options->has_becomes || options->silent_s > 0);
+}
+
 /* ---- guards ---------------------------------------------------------------------------------------------------- */
 
 /* A guard shows that a filter is false without running it. It is a text that one value of the message must be equal to.

@@ -42,6 +42,12 @@ bool json_text_add_characters(struct json_text *text, const char *characters) {
     return append(characters, strlen(characters), text) == 0;
 }
 
+void json_text_write(void *text, const char *data, size_t bytes) {
+    if (bytes > 0) {
+        (void)append(data, bytes, text);
+    }
+}
+
 /* How many characters need no escape. */
 static size_t count_plain(const char *string) {
     size_t n = 0;

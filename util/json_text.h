@@ -29,6 +29,9 @@ bool json_text_add_line(struct json_text *text, const json_t *value, size_t flag
 /* Append characters as they are. */
 bool json_text_add_characters(struct json_text *text, const char *characters) __attribute__((warn_unused_result));
 
+/* Append bytes to the json_text `text`. This is an sf_write_fn: look at `failed` afterwards. */
+void json_text_write(void *text, const char *data, size_t bytes);
+
 /* Append a JSON string, many times faster than with a json_t. false: out of memory, or `string` is not UTF-8. */
 bool json_text_add_string(struct json_text *text, const char *string) __attribute__((warn_unused_result));
 

@@ -206,8 +206,7 @@ static json_t *set_enabled(struct batch *batch, json_t *command, const char **er
 }
 
 static json_t *test_filter(struct batch *batch, json_t *command, const char **error) {
-    const struct sf_options options = settings_compile_options(batch->control->status.settings);
-    return control_try_filter(&options, command, error);
+    return control_try_filter(&batch->control->status, command, error);
 }
 
 static json_t *test_delivery(struct batch *batch, json_t *command, const char **error) {

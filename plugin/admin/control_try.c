@@ -2,6 +2,7 @@
 #include "plugin/admin/control_try.h"
 
 #include "dryrun/topic_lint.h"
+#include "filter/host.h"
 #include "plugin/access/provenance.h"
 #include "plugin/admin/sample_message.h"
 #include "plugin/admin/timeline.h"
@@ -13,32 +14,35 @@
 
 enum { MAX_MESSAGES = 1000 /* in one testFilter */, MAX_TRIED = 100 /* subscriptions in one testDelivery */ };
 
-static json_t *describe_error(const struct sf_error *error, size_t start) {
-    return json_pack("{sb, ss, sI, sI, ss}", "valid", 0, "code", sf_status_name(error->code), "offset",
-                     (json_int_t)(error->offset + start), "length", (json_int_t)error->length, "text", error->text);
-}
+/* ---- filters ---- */
 
-/* Whether the first `bytes` of `text` are a topic filter. *data_out: otherwise what is wrong with it, or NULL. */
-static bool check_topic(const char *text, size_t bytes, json_t **data_out) {
-    char *topic = strndup(text, bytes);
-    size_t decoded_bytes = 0;
-    struct sf_error why;
-    bool good = topic != NULL && sf_topic_decode(topic, bytes, &decoded_bytes, &why) == SF_OK;
-    *data_out = good || topic == NULL ? NULL : describe_error(&why, 0);
-    free(topic);
-    return good;
-}
+/* A filter in a schema of its own, so that those of clients stay as they are. Begin with only `settings`. */
+struct trial {
+    const struct settings *settings;
+    struct sf_schema *schema;
+    struct sf_filter *filter;
+    struct sf_message *message;
+};
 
-/* The result for the next message, and when it would arrive. */
-static json_t *test_message(struct timeline *timeline, struct sf_message *message, json_t *described,
-                            const char **error) {
-    json_t *answer =
-        sample_message_bind(message, described, false, error) ? sample_message_judge(timeline->filter, message) : NULL;
-    if (answer == NULL || timeline_take(timeline, described, message, answer, error)) {
-        return answer;
+static enum sf_status trial_compile(struct trial *trial, const struct sf_options *options, const char *text,
+                                    size_t bytes, struct sf_error *why) {
+    trial->schema = sf_schema_new();
+    if (trial->schema == NULL) {
+        return SF_E_NOMEM;
     }
-    json_decref(answer);
-    return NULL;
+    sf_schema_set_max_payload_bytes(trial->schema, trial->settings->max_payload_bytes);
+    enum sf_status status = sf_compile_delivery(trial->schema, options, text, bytes, &trial->filter, why);
+    if (status != SF_OK) {
+        return status;
+    }
+    trial->message = sf_message_new(trial->schema);
+    return trial->message == NULL ? SF_E_NOMEM : SF_OK;
+}
+
+static void trial_deinit(struct trial *trial) {
+    sf_message_free(trial->message);
+    sf_filter_unref(trial->filter);
+    sf_schema_free(trial->schema);
 }
 
 static json_t *test_messages(struct timeline *timeline, struct sf_message *message, json_t *messages,
@@ -51,7 +55,7 @@ static json_t *test_messages(struct timeline *timeline, struct sf_message *messa
     size_t index;
     json_t *described;
     json_array_foreach(messages, index, described) {
-        if (json_array_append_new(results, test_message(timeline, message, described, error)) != 0) {
+        if (json_array_append_new(results, timeline_take(timeline, described, message, error)) != 0) {
             json_decref(results);
             return NULL;
         }
@@ -59,11 +63,11 @@ static json_t *test_messages(struct timeline *timeline, struct sf_message *messa
     return results;
 }
 
-/* The answer for one message, or for a list. */
+/* The answer for one message, or for the list of testFilter. */
 static json_t *test_with(struct timeline *timeline, struct sf_message *message, json_t *command, const char **error) {
     json_t *messages = json_object_get(command, "messages");
-    if (messages == NULL) {
-        return test_message(timeline, message, command, error);
+    if (messages == NULL || timeline->is_whole) {
+        return timeline_take(timeline, command, message, error);
     }
     json_t *data = json_pack("{so}", "results", test_messages(timeline, message, messages, error));
     size_t index;
@@ -74,12 +78,15 @@ static json_t *test_with(struct timeline *timeline, struct sf_message *message, 
     return data;
 }
 
-/* The answer for a valid filter. */
-static json_t *test_valid(struct sf_filter *filter, struct sf_message *message, json_t *command, const char **error) {
+/* What a filter does with the messages of `command`. `is_whole`: see sample_message_bind. */
+static json_t *trial_run(struct trial *trial, json_t *command, bool is_whole, const char **error) {
     struct timeline timeline;
-    json_t *data = timeline_begin(&timeline, filter) ? test_with(&timeline, message, command, error) : NULL;
-    bool done = timeline_finish(&timeline) && json_object_set_new(data, "valid", json_true()) == 0 &&
-                (!timeline_remember(filter) || json_object_set_new(data, "remembers", json_true()) == 0);
+    json_t *data = NULL;
+    if (timeline_begin(&timeline, trial->filter, trial->settings, is_whole)) {
+        data = test_with(&timeline, trial->message, command, error);
+    }
+    bool done = data != NULL && timeline_finish(&timeline) &&
+                (!sf_filter_remembers(trial->filter) || json_object_set_new(data, "remembers", json_true()) == 0);
     timeline_end(&timeline);
     if (!done) {
         json_decref(data);
@@ -100,57 +107,78 @@ static void note_missing(const struct sf_filter *filter, struct sf_message *mess
     }
 }
 
-/* `split` has the parts of `text`; it is zeroed if `text` is only an expression. */
-static json_t *test_in(struct sf_schema *schema, const struct sf_options *options, const char *text, size_t bytes,
-                       const struct sf_subscription *split, json_t *command, const char **error) {
-    struct sf_filter *filter = NULL;
-    struct sf_error why;
-    size_t start = split->expression_offset;
-    enum sf_status status = sf_compile_delivery(schema, options, text + start, bytes - start, &filter, &why);
+/* Compile a subscription as the broker does. `text` is rewritten, and *split has its parts. */
+static enum sf_status compile_subscription(struct trial *trial, const struct sf_options *options, char *text,
+                                           const json_t *sent, struct sf_subscription *split, struct sf_error *why) {
+    size_t bytes = json_string_length(sent);
+    enum sf_status status = sf_subscription_reorder(text, bytes, &bytes, why);
     if (status != SF_OK) {
-        return status == SF_E_NOMEM ? NULL : describe_error(&why, start);
+        return status;
     }
-    json_t *data = NULL;
-    if (split->has_expression && !check_topic(text, split->topic_bytes, &data)) {
-        sf_filter_unref(filter);
-        return data;
+    sf_subscription_split(text, bytes, split);
+    status = trial_compile(trial, options, text + split->expression_offset, split->expression_bytes, why);
+    if (status == SF_OK) {
+        status = sf_topic_decode(text, split->topic_bytes, &bytes, why);
+    } else {
+        why->offset += split->expression_offset;
     }
-    struct sf_message *message = sf_message_new(schema);
-    data = test_valid(filter, message, command, error);
-    if (data != NULL) {
-        if (split->has_expression) {
-            topic_lint(text, true, add_note, data);
-        }
-        sf_filter_write_notes(filter, text + start, bytes - start, false, add_note, data);
-        note_missing(filter, message, command, data);
+    if (status != SF_OK) {
+        sf_subscription_restore_spot(json_string_value(sent), json_string_length(sent), why);
     }
-    sf_message_free(message);
-    sf_filter_unref(filter);
+    return status;
+}
+
+static json_t *describe_error(const struct sf_error *error) {
+    return json_pack("{sb, ss, sI, sI, ss}", "valid", 0, "code", sf_status_name(error->code), "offset",
+                     (json_int_t)error->offset, "length", (json_int_t)error->length, "text", error->text);
+}
+
+/* `text` is a copy of `sent`, which is the expression or the subscription of `command`. */
+static json_t *test_filter(struct trial *trial, char *text, const json_t *sent, json_t *command, const char **error) {
+    const struct sf_options options = settings_compile_options(trial->settings);
+    bool is_subscription = json_object_get(command, "subscription") != NULL;
+    struct sf_subscription split = {.expression_bytes = json_string_length(sent)};
+    struct sf_error why = {0};
+    enum sf_status status = is_subscription ? compile_subscription(trial, &options, text, sent, &split, &why)
+                                            : trial_compile(trial, &options, text, split.expression_bytes, &why);
+    if (status != SF_OK) {
+        return status == SF_E_NOMEM ? NULL : describe_error(&why);
+    }
+    json_t *data = trial_run(trial, command, false, error);
+    if (json_object_set_new(data, "valid", json_true()) != 0) {
+        json_decref(data);
+        return NULL;
+    }
+    if (is_subscription) {
+        topic_lint(json_string_value(sent), true, add_note, data);
+    }
+    sf_filter_write_notes(trial->filter, text + split.expression_offset, split.expression_bytes, false, add_note, data);
+    note_missing(trial->filter, trial->message, command, data);
     return data;
 }
 
-json_t *control_try_filter(const struct sf_options *options, json_t *command, const char **error) {
+json_t *control_try_filter(const struct status *status, json_t *command, const char **error) {
     const json_t *expression = json_object_get(command, "expression");
     const json_t *subscription = json_object_get(command, "subscription");
-    const json_t *text = subscription == NULL ? expression : subscription;
-    struct sf_subscription split = {0};
-    if (!json_is_string(text) || (expression != NULL && subscription != NULL)) {
+    const json_t *sent = subscription == NULL ? expression : subscription;
+    size_t bytes = json_string_length(sent);
+    if (!json_is_string(sent) || (expression != NULL && subscription != NULL)) {
         *error = "either expression or subscription is needed, as a string";
         return NULL;
     }
-    if (subscription != NULL) {
-        sf_subscription_split(json_string_value(text), json_string_length(text), &split);
-        if (!split.has_expression) {
-            *error = "the subscription has no filter: there is no '?' in it";
-            return NULL;
-        }
+    if (subscription != NULL && memchr(json_string_value(sent), '?', bytes) == NULL) {
+        *error = "the subscription has no filter: there is no '?' in it";
+        return NULL;
     }
-    struct sf_schema *schema = sf_schema_new();
-    json_t *data = NULL;
-    if (schema != NULL) {
-        data = test_in(schema, options, json_string_value(text), json_string_length(text), &split, command, error);
+    char *text = malloc(bytes + 1);
+    if (text == NULL) {
+        return NULL;
     }
-    sf_schema_free(schema);
+    memcpy(text, json_string_value(sent), bytes + 1);
+    struct trial trial = {.settings = status->settings};
+    json_t *data = test_filter(&trial, text, sent, command, error);
+    trial_deinit(&trial);
+    free(text);
     return data;
 }
 
@@ -252,8 +280,7 @@ bool control_try_hides(const struct rule *rule, const char *username, const char
 
 /* ---- delivery ---- */
 
-/* Whether the filter of one subscription lets the message of `command` through, and why. It is compiled again, so that the
- * client's own filter stays as it is. */
+/* Whether the filter of one subscription lets the message of `command` through, and why. */
 static json_t *try_subscription(const struct settings *settings, const struct subscription *subscription,
                                 json_t *command, const char **error) {
     struct sf_options options = settings_compile_options(settings);
@@ -261,22 +288,13 @@ static json_t *try_subscription(const struct settings *settings, const struct su
     options.max_expression_bytes = SIZE_MAX;
     size_t bytes = 0;
     const char *expression = sf_filter_text(subscription->terms.filter, &bytes);
-    struct sf_schema *schema = sf_schema_new();
-    struct sf_filter *filter = NULL;
+    struct trial trial = {.settings = settings};
     json_t *data = NULL;
-    if (schema != NULL && sf_compile_delivery(schema, &options, expression, bytes, &filter, NULL) == SF_OK) {
-        struct sf_message *message = sf_message_new(schema);
-        data = sample_message_bind(message, command, true, error) ? sample_message_judge(filter, message) : NULL;
-        if (data != NULL && (!sample_message_add_payload(filter, message, data) ||
-                             (timeline_remember(filter) && json_object_set_new(data, "remembers", json_true()) != 0))) {
-            json_decref(data);
-            data = NULL;
-        }
-        note_missing(filter, message, command, data);
-        sf_message_free(message);
+    if (trial_compile(&trial, &options, expression, bytes, NULL) == SF_OK) {
+        data = trial_run(&trial, command, true, error);
+        note_missing(trial.filter, trial.message, command, data);
     }
-    sf_filter_unref(filter);
-    sf_schema_free(schema);
+    trial_deinit(&trial);
     char *topic = strdup(subscription->section->text);
     if (topic != NULL) {
         subscription_write_plain(topic, topic);
@@ -301,7 +319,7 @@ static json_t *try_subscriptions(const struct settings *settings, const struct s
             continue;
         }
         json_t *item = try_subscription(settings, s, command, error);
-        *is_passed_out |= json_is_true(json_object_get(item, "match"));
+        *is_passed_out |= json_object_get(item, "arrives") != NULL;
         if (json_array_append_new(list, item) != 0) {
             json_decref(list);
             return NULL;

@@ -20,9 +20,8 @@
 /* Whether a rule can hide messages from a client. `username` NULL: it has none. */
 bool control_try_hides(const struct rule *rule, const char *username, const char *clientid);
 
-/* Which messages a filter would deliver, and when. The filter is compiled with `options`. If it is invalid, the data has "valid": false
- * and the error. */
-json_t *control_try_filter(const struct sf_options *options, json_t *command, const char **error);
+/* Which messages a filter would deliver, and when. If it is invalid, the data has "valid": false and the error. */
+json_t *control_try_filter(const struct status *status, json_t *command, const char **error);
 
 /* Whether the rules in force, or those of the command, allow the access that it describes, and if not, which rule denies it. */
 json_t *control_try_rules(const struct status *status, json_t *command, const char **error);

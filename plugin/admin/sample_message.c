@@ -3,6 +3,7 @@
 
 #include "dryrun/attributes.h"
 #include "plugin/broker/log.h"
+#include "util/json_text.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -45,53 +46,33 @@ static bool set_attributes(struct sf_message *message, json_t *values) {
     return good;
 }
 
-/* Text that comes in pieces. */
-struct collected {
-    char *text;
-    size_t bytes;
-    bool failed;
-};
-
-static void collect(void *user, const char *text, size_t bytes) {
-    struct collected *collected = user;
-    char *grown = collected->failed ? NULL : realloc(collected->text, collected->bytes + bytes + 1);
-    if (grown == NULL) {
-        collected->failed = true;
-        return;
-    }
-    memcpy(grown + collected->bytes, text, bytes);
-    collected->text = grown;
-    collected->bytes += bytes;
-    collected->text[collected->bytes] = '\0';
+/* Free `text`, and return it as a JSON string. NULL: out of memory. */
+static json_t *take_string(struct json_text *text) {
+    json_t *string = text->failed ? NULL : json_stringn(text->used == 0 ? "" : text->bytes, text->used);
+    free(text->bytes);
+    return string;
 }
 
 json_t *sample_message_judge(const struct sf_filter *filter, struct sf_message *message) {
-    struct collected why = {0};
+    static const char *const results[] = {[SF_FALSE] = "false", [SF_TRUE] = "true", [SF_UNKNOWN] = "unknown"};
+    struct json_text why = {0};
     enum sf_truth truth = SF_UNKNOWN;
-    json_t *data = NULL;
-    if (sf_explain(filter, message, collect, &why, &truth) == SF_OK && !why.failed) {
-        while (why.bytes > 0 && why.text[why.bytes - 1] == '\n') {
-            why.bytes--;
-        }
-        data = json_pack("{sb, ss, ss%}", "match", truth == SF_TRUE, "result",
-                         truth == SF_TRUE    ? "true"
-                         : truth == SF_FALSE ? "false"
-                                             : "unknown",
-                         "reason", why.text == NULL ? "" : why.text, why.bytes);
+    if (sf_explain(filter, message, json_text_write, &why, &truth) != SF_OK) {
+        why.failed = true;
     }
-    free(why.text);
-    return data;
+    while (why.used > 0 && why.bytes[why.used - 1] == '\n') {
+        why.used--;
+    }
+    return json_pack("{sb, ss, so}", "match", truth == SF_TRUE, "result", results[truth], "reason", take_string(&why));
 }
 
 bool sample_message_add_payload(const struct sf_filter *filter, struct sf_message *message, json_t *answer) {
-    struct collected payload = {0};
-    enum sf_content content = sf_write_payload(filter, message, collect, &payload);
-    bool done = !payload.failed &&
-                (content != SF_CONTENT_TEXT ||
-                 json_object_set_new(answer, "payload",
-                                     json_stringn(payload.text == NULL ? "" : payload.text, payload.bytes)) == 0);
-    free(payload.text);
-    return done;
+    struct json_text payload = {0};
+    if (sf_write_payload(filter, message, json_text_write, &payload) != SF_CONTENT_TEXT) {
+        free(payload.bytes);
+        return true;
+    }
+    return json_object_set_new(answer, "payload", take_string(&payload)) == 0;
 }
 
 const json_t *sample_message_text(json_t *described, const char *name) {

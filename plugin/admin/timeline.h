@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * timeline: when a subscriber would get each of some messages. The options of a filter can hold a message back or delay it, because
- * of those before it. They are carried out by the same code as for real subscriptions (throttle/), in the time of the messages.
+ * timeline: runs the messages of a command through the simulator, and writes into their answers when they arrive.
  */
 #ifndef PLUGIN_TIMELINE_H
 #define PLUGIN_TIMELINE_H
 
-#include "throttle/throttle.h"
+#include "config/settings.h"
+#include "dryrun/simulator.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -14,24 +14,19 @@
 #include <jansson.h>
 
 struct timeline {
-    const struct sf_filter *filter;
-    struct throttle *throttle; /* NULL: the filter has no options */
-    struct throttle_host host;
-    struct throttle_budget budget;
-    uint64_t now_ms; /* the time of the last message; 0: there was none */
+    struct simulator simulator;
+    bool is_whole; /* see sample_message_bind */
+    bool failed;   /* out of memory */
 };
 
-/* Whether what arrives of a message depends on other messages. */
-bool timeline_remember(const struct sf_filter *filter);
-
 /* `filter` is kept. false: out of memory. End it in both cases. */
-bool timeline_begin(struct timeline *timeline, struct sf_filter *filter) __attribute__((warn_unused_result));
+bool timeline_begin(struct timeline *timeline, struct sf_filter *filter, const struct settings *settings, bool is_whole)
+    __attribute__((warn_unused_result));
 
-/* Take the next message, as a command describes it and bound to `message`. Its `answer` (kept) gets "arrives" when it is known that
- * the message arrives, and with get: the "payload" that does. false: *error (a static text) says what is wrong, or stays NULL if
- * memory ran out. */
-bool timeline_take(struct timeline *timeline, json_t *described, struct sf_message *message, json_t *answer,
-                   const char **error) __attribute__((warn_unused_result));
+/* Bind `message` to the next one that a command describes, and return its answer (sample_message_judge), with get: also
+ * its "payload". The answer gets "arrives" when that is known, so keep it until timeline_finish. NULL: *error (a static
+ * text) says what is wrong, or stays NULL if memory ran out; only timeline_end may follow. */
+json_t *timeline_take(struct timeline *timeline, json_t *described, struct sf_message *message, const char **error);
 
 /* No further message comes: what waits arrives. false: out of memory. */
 bool timeline_finish(struct timeline *timeline) __attribute__((warn_unused_result));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/report/slips.h"
 
+#include "dryrun/property_lint.h"
 #include "dryrun/topic_lint.h"
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
@@ -259,15 +260,8 @@ static void write_reason(const struct sf_filter *filter, struct sf_message *mess
     }
 }
 
-/* Somebody has written .location for the User Property location. */
-static void note_properties(struct slip *slip, const struct sf_filter *filter, const mosquitto_property *properties) {
-    const char *path;
-    for (size_t i = 0; (path = sf_filter_path(filter, i, NULL)) != NULL; i++) {
-        const char *name = path + 1;
-        if (path[0] == '.' && user_property_find(properties, &name, 1) != NULL) {
-            write_note(slip, "the message has the User Property %s, which is written without the dot", name);
-        }
-    }
+static bool has_property(const void *properties, const char *name) {
+    return user_property_find(properties, &name, 1) != NULL;
 }
 
 /* Tell the client why its messages are held back, and what its filter could mean instead. It may wait for messages that
@@ -299,7 +293,7 @@ static void explain(struct slips *slips, struct subscription *subscription, stru
     if (is_first) {
         note_missing(&slip, subscription, message, check, true);
     }
-    note_properties(&slip, subscription->terms.filter, check->properties);
+    property_lint(subscription->terms.filter, message, has_property, check->properties, add_note, &slip);
     if (slip.n == 0) {
         tell_reason(&slip, subscription, message);
     }

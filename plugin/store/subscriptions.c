@@ -323,12 +323,6 @@ bool filter_is_always_true(const struct sf_filter *filter) {
     return strcmp(sf_filter_text(filter, NULL), ALWAYS_TRUE) == 0;
 }
 
-static bool remembers(const struct sf_filter *filter) {
-    const struct sf_delivery *options = filter == NULL ? NULL : sf_filter_delivery(filter);
-    return options != NULL &&
-           (options->every_s > 0 || options->has_changed || options->has_becomes || options->silent_s > 0);
-}
-
 /* What READ can ask first. becomes must know of each message for which the filter is false. */
 static struct sf_guard guard_of(const struct sf_filter *filter) {
     const struct sf_delivery *delivery = filter == NULL ? NULL : sf_filter_delivery(filter);
@@ -368,7 +362,7 @@ void subscription_set_terms(struct subscriptions *subscriptions, struct subscrip
     }
     sf_filter_unref(old);
     subscription->filter_id = filter == NULL ? 0 : sf_filter_id(filter);
-    subscription->remembers = remembers(filter);
+    subscription->remembers = sf_filter_remembers(filter);
     subscription->recipient.guard = guard_of(filter);
     struct recipient *recipient = find_recipient(subscription);
     if (recipient != NULL) {

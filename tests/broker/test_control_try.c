@@ -53,6 +53,7 @@ static void test_test_filter_answers(void) {
         {"'expression':'v>5','properties':{}", "unknown", "v"},
         {"'expression':'v>5'", "unknown", "v"},
         {"'subscription':'a/+?v>5','properties':{'v':'6'}", "true", "v"},
+        {"'subscription':'$share/g?v>5/t','properties':{'v':'6'}", "true", "v"},
         {"'subscription':'a%23b?v>5','properties':{'v':'6'}", NULL, ""},
         {"'subscription':'$share/g/a%2B?v>5'", NULL, ""},
         {"'expression':'sql:a = 1 AND b = 2','properties':{'a':'1'}", "unknown", "b"},
@@ -121,6 +122,7 @@ static void test_test_filter_says_what_the_log_says(void) {
         "t?sql:a BETWEEN 5 AND 1",
         "%2B%2B?sql:TRUE",
         "t?x=1&y",
+        "$share/g?v=>5/t",
     };
     struct broker *broker = start("plugin_opt_sys_interval 1\n");
     struct client *admin = admin_open(broker, "admin");
@@ -202,6 +204,7 @@ static void test_test_filter_says_what_arrives_and_when(void) {
         {"changed", "1122x", "0 - 20 - 40 ", ""},
         {"becomes&.t>3", "25614", "- 10 - - 40 ", ""},
         {"becomes:15s&.t>3", "2561", "- - 25 - ", ""},
+        {"silent:10s", "123", "- - 30 ", ""},
         {"silent:1m", "123", "- - 80 ", ""},
         {"changed&get:.t", "112x", "0 - 20 - ", "1 1 2 - "},
         {"get:.t&.t>1", "12", "- 10 ", "- 2 "},
@@ -238,7 +241,8 @@ static void test_test_filter_says_what_arrives_and_when(void) {
         CHECK(rows[i].payloads[0] == '\0' || strcmp(payloads, rows[i].payloads) == 0, "%s: %s",
               rows[i].filter, payloads);
     }
-    json_t *answer = admin_ask(admin, "{'command':'testFilter','expression':'x=1','time':'now'}");
+    json_t *answer = admin_ask(admin, "{'command':'testFilter','expression':'silent:1m',"
+                                      "'messages':[{},{'time':'now'}]}");
     CHECK(strstr(text_in(answer, "error"), "time is a number") != NULL, "%s",
           text_in(answer, "error"));
 }
@@ -332,6 +336,47 @@ static void test_delivery_is_what_the_client_gets(void) {
     CHECK(strstr(text_in(answer, "error"), "no client") != NULL, "%s", text_in(answer, "error"));
 }
 
+static json_t *ask(struct client *admin, json_t *command) {
+    json_t *batch = json_pack("{s[o]}", "commands", command);
+    char *text = json_dumps(batch, 0);
+    json_t *answer =
+        admin_send(admin, &(struct publish){.topic = CONTROL_TOPIC, .payload = text, .qos = 1});
+    free(text);
+    json_decref(batch);
+    return json_object_get(json_array_get(json_object_get(answer, "responses"), 0), "data");
+}
+
+static void test_both_commands_agree_with_the_broker(void) {
+    static const struct {
+        const char *settings, *subscription;
+        int padding;
+        bool arrives;
+    } rows[] = {
+        {"plugin_opt_max_payload_bytes 200000\n", "t?.a=1", 100000, true},
+        {"plugin_opt_max_payload_bytes 100\n", "t?.a=1", 200, false},
+        {"", "$share/g?.a=1/t", 0, true},
+        {"", "t?get:.b", 0, false},
+        {"", "t?changed:.b", 0, false},
+    };
+    static char payload[100100];
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct broker *broker = start(rows[i].settings);
+        struct client *admin = admin_open(broker, "admin"), *reader = client_open(broker, "reader");
+        snprintf(payload, sizeof payload, "{\"a\":1%*s}", rows[i].padding, "");
+        client_subscribe(reader, rows[i].subscription, 1);
+        json_t *data = ask(admin, json_pack("{ss, ss, ss}", "command", "testFilter", "subscription",
+                                            rows[i].subscription, "payload", payload));
+        CHECK((json_object_get(data, "arrives") != NULL) == rows[i].arrives, "row %zu: testFilter",
+              i);
+        data = ask(admin, json_pack("{ss, ss, ss, ss}", "command", "testDelivery", "clientid",
+                                    "reader", "topic", "t", "payload", payload));
+        CHECK(strcmp(text_in(data, "result"), rows[i].arrives ? "delivered" : "held back") == 0,
+              "row %zu: testDelivery", i);
+        client_publish(admin, &(struct publish){.topic = "t", .payload = payload, .qos = 1});
+        CHECK(admin_stat(admin, "passed") == rows[i].arrives, "row %zu: the broker", i);
+    }
+}
+
 /* Rules are tried before they are in force. */
 static void test_other_rules(void) {
     struct broker *broker = start("");
@@ -391,6 +436,7 @@ int main(int argc, char **argv) {
         TEST(test_test_filter_says_what_arrives_and_when),
         TEST(test_payload_stands_beside_the_properties),
         TEST(test_delivery_is_what_the_client_gets),
+        TEST(test_both_commands_agree_with_the_broker),
         TEST(test_other_rules),
         TEST(test_rules_say_from_whom_they_hide),
     };

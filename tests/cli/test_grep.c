@@ -140,6 +140,13 @@ static const struct row damaged[] = {
      "mosquitto_filter: line 1 is left out: \"tst\" is not a time as mosquitto_sub prints it\n"},
     {"every:1h", "{\"tst\":1797494400,\"topic\":\"t\",\"payload\":1}\n" FIRST "\n", 65, FIRST "\n", "...\"tst\" is not a time"},
 };
+
+/* As in the broker, and in the answers of testFilter. */
+static const struct row ties[] = {
+    {"every:20s", AT("00", "1") "\n" AT("10", "2") "\n" AT("20", "3") "\n" AT("30", "4") "\n", 0,
+     AT("00", "1") "\n" AT("20", "3") "\n" AT("30", "4") "\n"},
+    {"silent:10s", AT("00", "1") "\n" AT("10", "2") "\n" AT("20", "3") "\n", 1, ""},
+};
 /* clang-format on */
 
 static void check(const struct row *row, const struct cli_call *call) {
@@ -170,6 +177,10 @@ static void test_a_payload_of_json_is_read_as_it_was_sent(void) {
 
 static void test_a_damaged_line_is_named_and_left_out(void) {
     check_rows(damaged, N_ROWS(damaged));
+}
+
+static void test_a_message_at_the_end_of_a_timer_is_in_time(void) {
+    check_rows(ties, N_ROWS(ties));
 }
 
 /* ---- size ---- */
@@ -284,6 +295,7 @@ int main(int argc, char **argv) {
         TEST(test_matching_lines_are_printed),
         TEST(test_a_payload_of_json_is_read_as_it_was_sent),
         TEST(test_a_damaged_line_is_named_and_left_out),
+        TEST(test_a_message_at_the_end_of_a_timer_is_in_time),
         TEST(test_another_format_is_refused_at_once),
         TEST(test_many_damaged_lines_are_counted),
         TEST(test_a_long_log_needs_no_more_memory_than_a_short_one),

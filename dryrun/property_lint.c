@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dryrun/property_lint.h"
+
+#include "filter/host.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { NAME_BYTES = 200 };
+
+void property_lint(const struct sf_filter *filter, struct sf_message *message, has_property_fn *has,
+                   const void *properties, sf_write_fn *write, void *user) {
+    uint32_t field;
+    for (size_t i = 0; (field = sf_filter_field(filter, i)) != SF_NO_FIELD; i++) {
+        bool is_property;
+        struct sf_text value, path = sf_filter_field_name(filter, field, &is_property);
+        if (is_property || path.data[0] != '.' || path.bytes > NAME_BYTES ||
+            sf_read_text(message, field, &value.data, &value.bytes) == SF_CONTENT_TEXT) {
+            continue;
+        }
+        char name[NAME_BYTES], note[NAME_BYTES + 100];
+        snprintf(name, sizeof name, "%.*s", (int)path.bytes - 1, path.data + 1);
+        if (has(properties, name)) {
+            snprintf(note, sizeof note, "the message has the User Property %s, which is written without the dot", name);
+            write(user, note, strlen(note));
+        }
+    }
+}

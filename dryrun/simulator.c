@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dryrun/simulator.h"
+
+#include "filter/base/hash.h"
+#include "filter/host.h"
+
+bool simulator_init(struct simulator *simulator, struct sf_filter *filter, struct simulator_settings settings,
+                    struct simulator_receiver receiver) {
+    const struct throttle_budget budget = {
+        .max_topics = settings.max_topics == 0 ? SIZE_MAX : settings.max_topics,
+        .max_waiting_bytes = SIZE_MAX,
+    };
+    *simulator = (struct simulator){
+        .filter = filter,
+        .receiver = receiver,
+        .host = {.copy = receiver.copy, .free = receiver.free, .all = budget},
+        .budget = budget,
+    };
+    if (filter == NULL || sf_filter_delivery(filter) == NULL) {
+        return true;
+    }
+    sf_hash_make_key(simulator->host.key);
+    simulator->throttle = throttle_new(filter, &simulator->host, &simulator->budget);
+    return simulator->throttle != NULL;
+}
+
+void simulator_deinit(struct simulator *simulator) {
+    throttle_free(simulator->throttle);
+}
+
+uint64_t simulator_next_ms(const struct simulator *simulator) {
+    return simulator->throttle == NULL ? THROTTLE_NEVER : throttle_next_ms(simulator->throttle);
+}
+
+void simulator_advance(struct simulator *simulator, uint64_t now_ms) {
+    const struct simulator_receiver *receiver = &simulator->receiver;
+    if (now_ms > simulator->now_ms) {
+        simulator->now_ms = now_ms;
+    }
+    for (uint64_t due_ms; (due_ms = simulator_next_ms(simulator)) < simulator->now_ms;) {
+        void *copy = throttle_due(simulator->throttle, due_ms);
+        if (copy != NULL) {
+            receiver->receive(receiver->user, copy, due_ms);
+            receiver->free(copy);
+        }
+    }
+}
+
+enum throttle_answer simulator_publish(struct simulator *simulator, const struct simulator_message *message) {
+    enum sf_truth truth = simulator->filter == NULL ? SF_TRUE : sf_eval(simulator->filter, message->content);
+    if (simulator->throttle == NULL) {
+        return truth == SF_TRUE ? THROTTLE_DELIVER : THROTTLE_DROP;
+    }
+    struct throttle_message offered = {
+        .topic = message->topic.data,
+        .topic_bytes = message->topic.bytes,
+        .payload = message->payload.data,
+        .payload_bytes = message->payload.bytes,
+        .content = message->content,
+        .own = message->own,
+        .payload_hash = message->is_incomplete ? ++simulator->n_incomplete : 0,
+    };
+    return throttle_take(simulator->throttle, &offered, truth, simulator->now_ms);
+}

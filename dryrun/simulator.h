@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * simulator: which messages a subscriber would get, and when. It is always connected and may read everything. Delivery
+ * options run in the same code as in the broker (throttle/), but the caller says what time it is.
+ */
+#ifndef DRYRUN_SIMULATOR_H
+#define DRYRUN_SIMULATOR_H
+
+#include "filter/base/text.h"
+#include "throttle/throttle.h"
+
+/* The settings of the broker that delivery options depend on. */
+struct simulator_settings {
+    bool per_topic;
+    size_t max_topics; /* 0: no limit */
+};
+
+/* How the caller keeps and receives deferred messages. */
+struct simulator_receiver {
+    void *(*copy)(const void *own); /* of simulator_message.own; NULL: out of memory */
+    void (*free)(void *copy);
+    void (*receive)(void *user, void *copy, uint64_t at_ms); /* `copy` is borrowed */
+    void *user;
+};
+
+struct simulator_message {
+    struct sf_text topic;
+    struct sf_text payload;
+    bool is_incomplete; /* the payload is not fully known, so it differs from every other one */
+    bool is_retained;
+    struct sf_message *content; /* everything that filters can read */
+    const void *own;
+};
+
+struct simulator {
+    const struct sf_filter *filter;
+    struct simulator_receiver receiver;
+    struct throttle *throttle; /* NULL: there are no delivery options */
+    struct throttle_host host;
+    struct throttle_budget budget;
+    uint64_t now_ms;
+    uint64_t n_incomplete;
+};
+
+/* `filter` is kept; NULL delivers everything. false: out of memory. Call simulator_deinit in both cases. */
+SF_MUST_CHECK bool simulator_init(struct simulator *simulator, struct sf_filter *filter,
+                                  struct simulator_settings settings, struct simulator_receiver receiver);
+void simulator_deinit(struct simulator *simulator);
+
+/* Let time pass; it never goes back. The receiver gets what is due before `now_ms`, or with THROTTLE_NEVER all that
+ * waits. As in the broker, a message that is published just when a timer ends is still in time. */
+void simulator_advance(struct simulator *simulator, uint64_t now_ms);
+
+/* When the next deferred message is due. THROTTLE_NEVER: there is none. */
+uint64_t simulator_next_ms(const struct simulator *simulator);
+
+/* A message is published now. The receiver gets only those that were deferred. */
+SF_MUST_CHECK enum throttle_answer simulator_publish(struct simulator *simulator,
+                                                     const struct simulator_message *message);
+
+#endif
