@@ -8,6 +8,7 @@ util_sources = files(
     'map.c',
     'parse_number.c',
     'read_file.c',
+    'topic_tree.c',
     'topics.c',
     'write_file.c',
 )

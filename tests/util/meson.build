@@ -2,13 +2,14 @@
 #
 # Tests of util/: <name> stands for test_<name>.c.
 
-foreach name : [
-    'log',
-    'map',
-    'topics',
-]
+foreach name, more : {
+    'log': [],
+    'map': [],
+    'topic_tree': failing_memory_dep,
+    'topics': [],
+}
     test('util-' + name,
-        executable('test_' + name, 'test_' + name + '.c', dependencies: [test_support_dep, util_dep, libmosquitto_dep]),
+        executable('test_' + name, 'test_' + name + '.c', dependencies: [test_support_dep, util_dep, libmosquitto_dep, more]),
         suite: 'unit',
         protocol: 'tap',
         timeout: 120,
