@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/deliver/projection.h"
 
-#include "plugin/deliver/tracker.h"
+#include "util/topics.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { MIN_CAPACITY = 1024, MAX_PAYLOAD = 268435455 /* of an MQTT packet */ };
+enum { MAX_PAYLOAD = 268435455 /* of an MQTT packet */ };
 
 bool projection_init(struct projection *projection, const struct subscriptions *subscriptions, struct slips *slips,
                      struct sf_schema *schema, size_t max_payload_bytes) {
@@ -41,22 +41,39 @@ static bool is_more_specific(const struct subscription *one, const struct subscr
     return rank(*a) < rank(*b);
 }
 
+struct choice {
+    const char *topic;
+    bool has_own_filter;             /* the client has written one for this topic */
+    struct subscription *own;        /* the most specific of these with get: */
+    struct subscription *by_default; /* the same among default filters */
+};
+
+static void consider(void *user, void *value) {
+    struct choice *choice = user;
+    struct subscription *s = value;
+    if (s->state != SUBSCRIPTION_HELD || s->denied || s->takes_all ||
+        !topic_filters_overlap(section_topic(s->section), choice->topic)) {
+        return;
+    }
+    bool is_own = s->terms.default_number == 0;
+    struct subscription **best = is_own ? &choice->own : &choice->by_default;
+    choice->has_own_filter |= is_own;
+    if (s->has_value && (*best == NULL || !is_more_specific(*best, s))) {
+        *best = s;
+    }
+}
+
 /* The subscription whose get: holds on this topic. NULL: there is none. */
-static struct subscription *find(const struct session *session, const char *topic) {
-    struct subscription *best = NULL;
+static struct subscription *find(struct session *session, const char *topic) {
     if (session == NULL || session->n_values == 0) {
         return NULL;
     }
-    for (struct subscription *s = subscription_for(session->subscriptions, topic); s != NULL;
-         s = subscription_for(s->next_of_session, topic)) {
-        if (s->has_value && (best == NULL || is_more_specific(s, best))) {
-            best = s;
-        }
-    }
-    return best;
+    struct choice choice = {.topic = topic};
+    session_visit(session, topic, consider, &choice);
+    return choice.has_own_filter ? choice.own : choice.by_default;
 }
 
-static const struct session *session_of(const struct projection *projection, const struct mosquitto *client) {
+static struct session *session_of(const struct projection *projection, const struct mosquitto *client) {
     uint32_t hash = mosquitto_client_id_hashv(client);
     return client_set_may_have(projection->subscriptions->clients, hash)
                ? session_find(projection->subscriptions, mosquitto_client_id(client), hash)
@@ -64,22 +81,6 @@ static const struct session *session_of(const struct projection *projection, con
 }
 
 /* ---- the value ---- */
-
-static void add_text(void *user, const char *text, size_t bytes) {
-    struct value_text *made = user;
-    size_t needed = made->used + bytes;
-    if (needed > made->capacity && !made->has_failed) {
-        size_t capacity = needed < MIN_CAPACITY ? MIN_CAPACITY : 2 * needed;
-        char *grown = needed > MAX_PAYLOAD ? NULL : realloc(made->bytes, capacity);
-        made->has_failed = grown == NULL;
-        made->bytes = grown == NULL ? made->bytes : grown;
-        made->capacity = grown == NULL ? made->capacity : capacity;
-    }
-    if (bytes > 0 && !made->has_failed) {
-        memcpy(made->bytes + made->used, text, bytes);
-        made->used = needed;
-    }
-}
 
 /* Bind a message that is not the one that was read last. false: out of memory. */
 static bool bind_new(struct projection *projection, const struct mosquitto_evt_acl_check *check) {
@@ -89,8 +90,8 @@ static bool bind_new(struct projection *projection, const struct mosquitto_evt_a
         return false;
     }
     projection->generation = sf_schema_generation(projection->schema);
-    if (check->payloadlen <=
-        projection->max_payload_bytes) { /* of a longer one, content would only compare the length */
+    /* of a longer payload, content would only compare the length */
+    if (check->payloadlen <= projection->max_payload_bytes) {
         content_keep(&projection->content, check, projection->schema, projection->max_payload_bytes);
     }
     return true;
@@ -107,7 +108,7 @@ static bool bind(struct projection *projection, const struct mosquitto_evt_acl_c
     return true;
 }
 
-/* Make the payload that `filter` delivers, in values->text. */
+/* Make the payload that `filter` delivers, in projection->text. */
 static enum sf_content make(struct projection *projection, const struct sf_filter *filter,
                             const struct mosquitto_evt_acl_check *message) {
     struct mosquitto_evt_acl_check check = *message;
@@ -118,9 +119,11 @@ static enum sf_content make(struct projection *projection, const struct sf_filte
     }
     if (projection->filter != filter || projection->changes != projection->subscriptions->changes) {
         projection->text.used = 0;
-        projection->text.has_failed = false;
-        projection->found = sf_write_payload(filter, projection->message.bound, add_text, &projection->text);
-        projection->found = projection->text.has_failed ? SF_CONTENT_UNREADABLE : projection->found;
+        projection->text.failed = false;
+        projection->found = sf_write_payload(filter, projection->message.bound, json_text_write, &projection->text);
+        if (projection->text.failed || projection->text.used > MAX_PAYLOAD) {
+            projection->found = SF_CONTENT_UNREADABLE;
+        }
         projection->filter = filter;
         projection->changes = projection->subscriptions->changes;
     }
@@ -136,8 +139,7 @@ bool projection_has_value(struct projection *projection, const struct sf_filter 
 
 bool projection_may_read(struct projection *projection, const struct mosquitto_evt_acl_check *check,
                          const struct subscription *subscription) {
-    const struct session *session =
-        subscription == NULL ? session_of(projection, check->client) : subscription->session;
+    struct session *session = subscription == NULL ? session_of(projection, check->client) : subscription->session;
     bool is_only_one = subscription != NULL && subscription->has_value && session->n_values == 1;
     struct subscription *holds = is_only_one ? NULL : find(session, check->topic);
     if (holds == NULL || holds == subscription) {

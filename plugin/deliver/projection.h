@@ -5,7 +5,7 @@
  * The broker lets a plugin replace the payload of a copy when it is sent (MESSAGE_OUT), but does not say which
  * subscription the copy is for. So get: applies to a client and a topic. If one of the client's topic filters with get:
  * matches, all its copies of the message carry the value, and messages without the value do not arrive. If several
- * match, the most specific one holds.
+ * match, the most specific one holds. The get: of a default filter does not hold where the client has a filter of its own.
  */
 #ifndef PLUGIN_PROJECTION_H
 #define PLUGIN_PROJECTION_H
@@ -15,17 +15,10 @@
 #include "plugin/broker/message.h"
 #include "plugin/report/slips.h"
 #include "plugin/store/subscriptions.h"
+#include "util/json_text.h"
 
 #include <stdbool.h>
 #include <stdint.h>
-
-/* A payload that get: has made. */
-struct value_text {
-    char *bytes;
-    size_t used;
-    size_t capacity;
-    bool has_failed; /* out of memory */
-};
 
 struct projection {
     const struct subscriptions *subscriptions;
@@ -37,7 +30,7 @@ struct projection {
     uint64_t changes;               /* subscriptions->changes when `text` was made */
     const struct sf_filter *filter; /* `text` is what it delivers; NULL: there is none */
     enum sf_content found;          /* as sf_write_payload says */
-    struct value_text text;
+    struct json_text text;
     struct slips *slips;
 };
 

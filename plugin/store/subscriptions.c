@@ -70,8 +70,55 @@ void session_free(struct subscriptions *subscriptions, struct session *session) 
     client_set_remove(subscriptions->clients, session->hash);
     filter_costs_forget(&subscriptions->costs, session);
     HASH_DEL(subscriptions->sessions, session);
+    topic_tree_free(session->by_topic);
     free(session->budget);
     free(session);
+}
+
+/* ---- the subscriptions of a session, by topic ---- */
+
+/* false: out of memory, and the session has no tree any more. */
+static bool add_to_tree(struct subscription *subscription) {
+    struct session *session = subscription->session;
+    if (!topic_tree_add(&session->by_topic, section_topic(subscription->section), subscription)) {
+        topic_tree_free(session->by_topic);
+        session->by_topic = NULL;
+    }
+    return session->by_topic != NULL;
+}
+
+/* The subscription that was made after `s`, or the oldest if `s` is NULL. NULL: there is none. */
+static struct subscription *next_newer(const struct session *session, const struct subscription *s) {
+    if (s == session->subscriptions) {
+        return NULL;
+    }
+    return (s == NULL ? session->subscriptions : s)->prev_of_session;
+}
+
+/* Whether a tree is faster than the list. */
+static bool has_many(const struct session *session) {
+    enum { FEW = 8 };
+    const struct subscription *s = session->subscriptions;
+    for (int i = 0; i < FEW && s != NULL; i++) {
+        s = s->next_of_session;
+    }
+    return s != NULL;
+}
+
+void session_visit(struct session *session, const char *topic, topic_visit_fn *visit, void *user) {
+    if (session->by_topic == NULL && has_many(session)) {
+        struct subscription *s = next_newer(session, NULL);
+        while (s != NULL && add_to_tree(s)) {
+            s = next_newer(session, s);
+        }
+    }
+    if (session->by_topic != NULL) {
+        topic_tree_visit_covering(session->by_topic, topic, visit, user);
+        return;
+    }
+    for (struct subscription *s = next_newer(session, NULL); s != NULL; s = next_newer(session, s)) {
+        visit(user, s);
+    }
 }
 
 /* ---- subscriptions ---- */
@@ -316,6 +363,9 @@ struct subscription *subscription_new(struct subscriptions *subscriptions, struc
     DL_PREPEND2(session->subscriptions, subscription, prev_of_session, next_of_session);
     enlist(subscriptions, subscription);
     section->n_users++;
+    if (session->by_topic != NULL) {
+        (void)add_to_tree(subscription); /* session_visit works without it too */
+    }
     return subscription;
 }
 
@@ -391,6 +441,9 @@ void subscription_free(struct subscriptions *subscriptions, struct subscription 
     leave_group(subscriptions, subscription);
     DL_DELETE2(subscription->session->subscriptions, subscription, prev_of_session, next_of_session);
     map_remove(&subscriptions->by_section, subscription->session, subscription->section);
+    if (subscription->session->by_topic != NULL) {
+        topic_tree_remove(subscription->session->by_topic, section_topic(subscription->section), subscription);
+    }
     subscription->section->n_users--;
     sf_filter_unref(subscription->terms.filter);
     free(subscription);

@@ -16,6 +16,7 @@
 #include "plugin/store/filter_costs.h"
 #include "util/map.h"
 #include "util/table.h"
+#include "util/topic_tree.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -146,6 +147,7 @@ struct session {
     bool unsure;         /* some of its subscriptions may be gone; it is in subscriptions.unsure */
     bool in_table;
     struct subscription *subscriptions; /* by next_of_session, in any state */
+    struct topic_tree *by_topic;        /* the same; NULL: session_visit has not needed it */
     struct session *next_unsure;
     struct throttle_budget *budget; /* of all its schedules (scheduler.h); NULL: it never had one */
     bool is_offline;
@@ -194,6 +196,10 @@ void session_set_unsure(struct subscriptions *subscriptions, struct session *ses
 
 /* Free a session that has no subscriptions and is not unsure. */
 void session_free(struct subscriptions *subscriptions, struct session *session);
+
+/* Visit the subscriptions of a session that may match `topic`, in any state. Of those with equal topic filters the oldest
+ * comes first. The caller must check each one (topic_tree.h). */
+void session_visit(struct session *session, const char *topic, topic_visit_fn *visit, void *user);
 
 /* The subscription of a session in a section, in any state, or NULL. */
 static inline struct subscription *subscription_find(const struct subscriptions *subscriptions,

@@ -118,6 +118,24 @@ static void test_retained_messages(void) {
     CHECK_ARRIVED(reader, reader, "1");
 }
 
+static void test_a_default_get_leaves_own_filters_alone(void) {
+    struct broker *broker =
+        run_with(NO_STATE, "{\"name\": \"a\", \"topic\": \"g/+\", \"filter\": \"get:.v\"}");
+    struct client *writer = client_open(broker, "writer");
+    struct client *reader = client_open(broker, "reader");
+    subscribe(reader, "g/+", 1);
+    subscribe(reader, "g/door?sql:TRUE", 1);
+    subscribe(reader, "%2B/lamp?get:.on", 1);
+    publish(writer, "g/door", "{\"open\":1}", 1, NULL);
+    publish(writer, "g/lamp", "{\"on\":2}", 1, NULL);
+    publish(writer, "g/room", "{\"v\":3}", 1, NULL);
+    publish(writer, "g/door", "{\"v\":4}", 1, NULL);
+    CHECK_ARRIVED(reader, writer, "{\"open\":1} 2 3 {\"v\":4} {\"v\":4}");
+    CHECK(client_unsubscribe(reader, "g/door") == 0, "unsubscribed");
+    publish(writer, "g/door", "{\"v\":5}", 1, NULL);
+    CHECK_ARRIVED(reader, writer, "5");
+}
+
 /* What arrives at a client that has written its filter, and at one of MQTT 3 that was given the same, whatever happens. */
 static void test_like_a_filter_of_its_own(void) {
     static const char *const filters[] = {".v>4",         "x=1",         "changed:.v&by:3",
@@ -389,6 +407,7 @@ int main(int argc, char **argv) {
         TEST(test_switched_off),
         TEST(test_nodes_get_none),
         TEST(test_retained_messages),
+        TEST(test_a_default_get_leaves_own_filters_alone),
         TEST(test_like_a_filter_of_its_own),
         TEST(test_limits_are_for_own_filters),
         TEST(test_a_filter_that_cannot_be_set),

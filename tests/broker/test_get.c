@@ -45,6 +45,27 @@ static void test_values_arrive_with_each_qos(void) {
     }
 }
 
+static void test_many_subscriptions_that_come_and_go(void) {
+    struct broker *broker = start_plugin("");
+    struct client *writer = client_open(broker, "writer");
+    struct client *reader = client_open(broker, "reader");
+    subscribe(reader, "$share/g/d/%23?get:.n", 1);
+    for (int i = 0; i < 30; i++) {
+        char topic[20], text[40];
+        snprintf(topic, sizeof topic, "d/%d", i);
+        snprintf(text, sizeof text, "%s?get:.t", topic);
+        subscribe(reader, text, 1);
+        put(writer, topic, WHOLE("7"), 1);
+        put(writer, "d/0", WHOLE("8"), 1);
+        CHECK_ARRIVED(reader, writer, "7 7 8 8");
+        if (i % 2 == 1) {
+            CHECK(client_unsubscribe(reader, topic) == 0, "unsubscribed");
+            put(writer, topic, WHOLE("7"), 1);
+            CHECK_ARRIVED(reader, writer, "1");
+        }
+    }
+}
+
 /* The second message has the same content as the first, which is gone. */
 static void test_a_new_reader_of_an_equal_message(void) {
     struct broker *broker = start_plugin("");
@@ -608,6 +629,7 @@ int main(int argc, char **argv) {
         TEST(test_queued_copies_follow_the_subscription),
         TEST(test_offline_queues_and_restarts),
         TEST(test_share_groups),
+        TEST(test_many_subscriptions_that_come_and_go),
         TEST(test_overlaps),
         TEST(test_the_most_specific_topic_filter_holds),
         TEST(test_overlaps_are_noted),
