@@ -5,12 +5,9 @@
 #include "config/rule_lint.h"
 #include "util/topics.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-enum { NOTE_BYTES = 512 };
 
 /* ---- reading ---- */
 
@@ -68,22 +65,51 @@ static bool read_default_filter(struct entry_reader *reader, struct default_filt
     entry->topic = entry_read_topic(reader);
     return entry->topic != NULL &&
            read_client(reader, default_filters->schema, json_object_get(object, "for"), &entry->for_client) &&
-           read_filter(reader, default_filters->schema, options, json_object_get(object, "filter"), &entry->filter);
+           read_filter(reader, default_filters->schema, options, json_object_get(object, "filter"), &entry->filter) &&
+           (topic_tree_add(&default_filters->by_topic, entry->topic, entry) || entry_refuse(reader, "out of memory"));
+}
+
+/* ---- finding ---- */
+
+void default_filters_set_client(const struct default_filters *default_filters, const char *username,
+                                const char *clientid) {
+    sf_message_set_username(default_filters->client, username, username == NULL ? 0 : strlen(username));
+    sf_message_set_clientid(default_filters->client, clientid, strlen(clientid));
+}
+
+bool default_filter_is_for_client(const struct default_filters *default_filters, const struct default_filter *entry) {
+    return entry->for_client == NULL || sf_eval(entry->for_client, default_filters->client) == SF_TRUE;
+}
+
+/* A search for the first entry that fits. */
+struct search {
+    const char *topic;
+    const struct default_filters *with_client; /* NULL: ignore "for" */
+    const struct default_filter *first;
+};
+
+static void consider(void *user, void *value) {
+    struct search *search = user;
+    const struct default_filter *entry = value;
+    if ((search->first == NULL || entry < search->first) &&
+        (search->with_client == NULL || default_filter_is_for_client(search->with_client, entry)) &&
+        topic_filter_is_within(search->topic, entry->topic)) {
+        search->first = entry;
+    }
+}
+
+const struct default_filter *default_filters_find(const struct default_filters *default_filters, const char *topic,
+                                                  const char *username, const char *clientid) {
+    struct search search = {.topic = topic, .with_client = default_filters};
+    default_filters_set_client(default_filters, username, clientid);
+    topic_tree_visit_covering(default_filters->by_topic, topic, consider, &search);
+    return search.first;
 }
 
 /* ---- notes ---- */
 
-__attribute__((format(printf, 2, 3))) static void note(const struct default_filter *entry, const char *format, ...) {
-    char text[NOTE_BYTES];
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(text, sizeof text, format, arguments);
-    va_end(arguments);
-    (void)json_array_append_new(entry->notes, json_string(text)); /* NULL if it was cut in the middle of a character */
-}
-
 static void note_filter(void *user, const char *text, size_t bytes) {
-    note(user, "\"filter\": %.*s", (int)bytes, text);
+    entry_note(user, "\"filter\": %.*s", (int)bytes, text);
 }
 
 /* $username <> 'x' is unknown for clients without a user name. */
@@ -93,20 +119,44 @@ static void note_anonymous(const struct default_filters *default_filters, const 
     bool is_for_anonymous = default_filter_is_for_client(default_filters, entry);
     default_filters_set_client(default_filters, username, clientid);
     if (!is_for_anonymous && default_filter_is_for_client(default_filters, entry)) {
-        note(entry, "clients without a user name are left out; add OR $username IS NULL if it is for them too");
+        entry_note(entry->notes,
+                   "clients without a user name are left out; add OR $username IS NULL if it is for them too");
     }
 }
 
-/* Whether an earlier entry fits whenever this one does. */
-static void note_hidden(const struct default_filters *default_filters, const struct default_filter *entry) {
-    for (const struct default_filter *earlier = default_filters->list; earlier < entry; earlier++) {
-        bool is_for_all = earlier->for_client == NULL || entry_has_same_filter(earlier->for_client, entry->for_client);
-        if (is_for_all && topic_filter_is_within(entry->topic, earlier->topic)) {
-            note(entry, "it is never used, because \"%s\" stands before it and fits first; change their order",
-                 earlier->name);
-            return;
+/* A small number that entries with the same "for" have in common. 0: the entry is for all clients. */
+static size_t audience(const struct default_filter *entry) {
+    return entry->for_client == NULL ? 0 : 1 + sf_filter_id(entry->for_client);
+}
+
+/* Note each entry for which an earlier one always fits first. false: out of memory. */
+static bool note_hidden(struct default_filters *default_filters) {
+    size_t n_trees = 1;
+    for (size_t i = 0; i < default_filters->n; i++) {
+        size_t needed = audience(&default_filters->list[i]) + 1;
+        n_trees = needed > n_trees ? needed : n_trees;
+    }
+    struct topic_tree **trees = calloc(n_trees, sizeof(struct topic_tree *)); /* earlier entries, by audience */
+    bool done = trees != NULL;
+    for (size_t i = 0; i < default_filters->n && done; i++) {
+        struct default_filter *entry = &default_filters->list[i];
+        size_t own = audience(entry);
+        struct search search = {.topic = entry->topic};
+        topic_tree_visit_covering(trees[0], entry->topic, consider, &search);
+        topic_tree_visit_covering(trees[own], entry->topic, consider, &search);
+        if (search.first == NULL) {
+            done = topic_tree_add(&trees[own], entry->topic, entry);
+        } else {
+            entry_note(entry->notes,
+                       "it is never used, because \"%s\" stands before it and fits first; change their order",
+                       search.first->name);
         }
     }
+    for (size_t i = 0; i < n_trees && trees != NULL; i++) {
+        topic_tree_free(trees[i]);
+    }
+    free(trees);
+    return done;
 }
 
 static void write_notes(const struct default_filters *default_filters, struct default_filter *entry) {
@@ -116,10 +166,9 @@ static void write_notes(const struct default_filters *default_filters, struct de
                     "\"filter\"");
     if (entry->filter != NULL) {
         sf_filter_write_notes(entry->filter, json_string_value(filter), json_string_length(filter), false, note_filter,
-                              entry);
+                              entry->notes);
     }
     note_anonymous(default_filters, entry);
-    note_hidden(default_filters, entry);
 }
 
 /* ---- the list ---- */
@@ -128,9 +177,10 @@ static struct default_filters *new_default_filters(size_t n, size_t max_payload_
     struct default_filters *default_filters = calloc(1, sizeof *default_filters + n * sizeof default_filters->list[0]);
     if (default_filters != NULL) {
         default_filters->n = n;
+        default_filters->names = json_object();
         default_filters->schema = sf_schema_new();
     }
-    if (default_filters == NULL || default_filters->schema == NULL) {
+    if (default_filters == NULL || default_filters->schema == NULL || default_filters->names == NULL) {
         default_filters_free(default_filters);
         return NULL;
     }
@@ -141,7 +191,8 @@ static struct default_filters *new_default_filters(size_t n, size_t max_payload_
 static bool read_all(struct default_filters *default_filters, const json_t *value, const struct sf_options *options,
                      char *error) {
     static const char *const members[] = {"name", "for", "topic", "filter", "comment"};
-    struct entry_reader reader = {.kind = "subscription", .list = value, .members = members, .error = error};
+    struct entry_reader reader = {
+        .kind = "subscription", .list = value, .members = members, .names = default_filters->names, .error = error};
     for (; reader.index < default_filters->n; reader.index++) {
         if (!read_default_filter(&reader, default_filters, options)) {
             return false;
@@ -151,7 +202,11 @@ static bool read_all(struct default_filters *default_filters, const json_t *valu
     for (size_t i = 0; i < default_filters->n && default_filters->client != NULL; i++) {
         write_notes(default_filters, &default_filters->list[i]);
     }
-    return default_filters->client != NULL || snprintf(error, RULES_ERROR_BYTES, "out of memory") < 0;
+    if (default_filters->client == NULL || !note_hidden(default_filters)) {
+        snprintf(error, RULES_ERROR_BYTES, "out of memory");
+        return false;
+    }
+    return true;
 }
 
 struct default_filters *default_filters_read(const json_t *value, const struct sf_options *options,
@@ -184,49 +239,18 @@ void default_filters_free(struct default_filters *default_filters) {
         json_decref(entry->notes);
         free(entry->topic);
     }
+    json_decref(default_filters->names);
+    topic_tree_free(default_filters->by_topic);
     sf_schema_free(default_filters->schema);
     free(default_filters);
-}
-
-/* ---- finding ---- */
-
-void default_filters_set_client(const struct default_filters *default_filters, const char *username,
-                                const char *clientid) {
-    sf_message_set_username(default_filters->client, username, username == NULL ? 0 : strlen(username));
-    sf_message_set_clientid(default_filters->client, clientid, strlen(clientid));
-}
-
-bool default_filter_is_for_client(const struct default_filters *default_filters, const struct default_filter *entry) {
-    return entry->for_client == NULL || sf_eval(entry->for_client, default_filters->client) == SF_TRUE;
-}
-
-const struct default_filter *default_filters_find(const struct default_filters *default_filters, const char *topic,
-                                                  const char *username, const char *clientid) {
-    default_filters_set_client(default_filters, username, clientid);
-    for (size_t i = 0; i < default_filters->n; i++) {
-        const struct default_filter *entry = &default_filters->list[i];
-        if (topic_filter_is_within(topic, entry->topic) && default_filter_is_for_client(default_filters, entry)) {
-            return entry;
-        }
-    }
-    return NULL;
 }
 
 /* ---- for the log ---- */
 
 static const struct default_filter *find_name(const struct default_filters *default_filters, const char *name) {
-    for (size_t i = 0; default_filters != NULL && i < default_filters->n; i++) {
-        if (strcmp(default_filters->list[i].name, name) == 0) {
-            return &default_filters->list[i];
-        }
-    }
-    return NULL;
-}
-
-static void add_change(char text[RULES_ERROR_BYTES], const char *what, const struct default_filter *entry) {
-    size_t used = strlen(text);
-    snprintf(text + used, RULES_ERROR_BYTES - used, "%ssubscription \"%s\" %s", used == 0 ? "" : ", ", entry->name,
-             what);
+    size_t index;
+    return default_filters != NULL && entry_find(default_filters->names, name, &index) ? &default_filters->list[index]
+                                                                                       : NULL;
 }
 
 void default_filters_describe_change(const struct default_filters *old, const struct default_filters *new,
@@ -237,18 +261,18 @@ void default_filters_describe_change(const struct default_filters *old, const st
         const struct default_filter *entry = &new->list[i];
         const struct default_filter *before = find_name(old, entry->name);
         if (before == NULL) {
-            add_change(text, "added", entry);
+            entry_add_change(text, "subscription", entry->name, "added");
         } else if (strcmp(before->topic, entry->topic) != 0 || !entry_has_same_filter(before->filter, entry->filter) ||
                    !entry_has_same_filter(before->for_client, entry->for_client)) {
-            add_change(text, "changed", entry);
+            entry_add_change(text, "subscription", entry->name, "changed");
         } else if (last != NULL && before < last) {
-            add_change(text, "moved", entry);
+            entry_add_change(text, "subscription", entry->name, "moved");
         }
         last = before == NULL ? last : before;
     }
     for (size_t i = 0; old != NULL && i < old->n; i++) {
         if (find_name(new, old->list[i].name) == NULL) {
-            add_change(text, "removed", &old->list[i]);
+            entry_add_change(text, "subscription", old->list[i].name, "removed");
         }
     }
 }

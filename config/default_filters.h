@@ -17,7 +17,7 @@
 
 #include <jansson.h>
 
-enum { DEFAULT_FILTERS_MAX = 1000 };
+enum { DEFAULT_FILTERS_MAX = 10000 };
 
 struct default_filter {
     json_t *source; /* as the operator wrote it */
@@ -32,6 +32,8 @@ struct default_filter {
 struct default_filters {
     struct sf_schema *schema;  /* only for these entries */
     struct sf_message *client; /* for `for_client` */
+    json_t *names;             /* for entry_find */
+    struct topic_tree *by_topic;
     size_t n;
     struct default_filter list[]; /* in the order of the file */
 };
@@ -45,7 +47,7 @@ struct default_filters *default_filters_read(const json_t *value, const struct s
 /* NULL is allowed. */
 void default_filters_free(struct default_filters *default_filters);
 
-/* Name the client that default_filter_is_for asks about. Both texts are borrowed until the next call; `username` can be NULL. */
+/* Name the client that default_filter_is_for_client asks about. Both texts are borrowed until the next call; `username` can be NULL. */
 void default_filters_set_client(const struct default_filters *default_filters, const char *username,
                                 const char *clientid);
 

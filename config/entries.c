@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "config/entries.h"
 
+#include "filter/base/utf8.h"
 #include "util/topics.h"
 
 #include <stdarg.h>
@@ -8,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { MAX_NAME_CHARACTERS = 64 };
+enum { MAX_NAME_CHARACTERS = 64, NOTE_BYTES = 512 };
 
 bool entry_refuse(const struct entry_reader *reader, const char *format, ...) {
     int used = reader->name == NULL
@@ -21,6 +22,27 @@ bool entry_refuse(const struct entry_reader *reader, const char *format, ...) {
         va_end(arguments);
     }
     return false;
+}
+
+void entry_note(json_t *notes, const char *format, ...) {
+    char text[NOTE_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    size_t bytes = sf_utf8_valid_bytes(text, strlen(text)); /* it may have been cut inside a character */
+    (void)json_array_append_new(notes, json_stringn(text, bytes));
+}
+
+void entry_add_change(char text[RULES_ERROR_BYTES], const char *kind, const char *name, const char *what) {
+    size_t used = strlen(text);
+    snprintf(text + used, RULES_ERROR_BYTES - used, "%s%s \"%s\" %s", used == 0 ? "" : ", ", kind, name, what);
+}
+
+bool entry_find(const json_t *names, const char *name, size_t *index_out) {
+    const json_t *index = json_object_get(names, name);
+    *index_out = (size_t)json_integer_value(index);
+    return index != NULL;
 }
 
 bool entry_has_same_filter(const struct sf_filter *a, const struct sf_filter *b) {
@@ -41,22 +63,17 @@ static bool is_name(const char *text) {
     return characters > 0 && characters <= MAX_NAME_CHARACTERS;
 }
 
-static const char *name_at(const struct entry_reader *reader, size_t index) {
-    return json_string_value(json_object_get(json_array_get(reader->list, index), "name"));
-}
-
 static bool read_name(struct entry_reader *reader) {
-    const char *name = name_at(reader, reader->index);
+    const char *name = json_string_value(json_object_get(json_array_get(reader->list, reader->index), "name"));
     if (name == NULL || !is_name(name)) {
         return entry_refuse(reader, "it needs a \"name\" of 1 to 64 characters, without / + # and control characters");
     }
     reader->name = name;
-    for (size_t i = 0; i < reader->index; i++) {
-        if (strcmp(name_at(reader, i), name) == 0) {
-            return entry_refuse(reader, "there are two %ss of this name", reader->kind);
-        }
+    if (json_object_get(reader->names, name) != NULL) {
+        return entry_refuse(reader, "there are two %ss of this name", reader->kind);
     }
-    return true;
+    return json_object_set_new(reader->names, name, json_integer((json_int_t)reader->index)) == 0 ||
+           entry_refuse(reader, "out of memory");
 }
 
 static bool is_member(const struct entry_reader *reader, const char *key) {

@@ -16,6 +16,7 @@ struct entry_reader {
     const char *kind;           /* what errors call an entry: "rule" */
     const json_t *list;         /* an array */
     const char *const *members; /* that an entry can have; the last one is "comment" */
+    json_t *names;              /* an object that gets the index of each entry, by its name */
     size_t index;               /* of the present entry */
     const char *name;           /* of this entry; NULL: it has no valid one */
     char *error;                /* RULES_ERROR_BYTES */
@@ -29,6 +30,15 @@ char *entry_read_topic(const struct entry_reader *reader) __attribute__((warn_un
 
 /* Whether two filters (NULL: none) mean the same. */
 bool entry_has_same_filter(const struct sf_filter *a, const struct sf_filter *b);
+
+/* The index of the entry with this name, from entry_reader.names. false: there is none. */
+bool entry_find(const json_t *names, const char *name, size_t *index_out);
+
+/* Add to a list of changes for the log: rule "a" added. */
+void entry_add_change(char text[RULES_ERROR_BYTES], const char *kind, const char *name, const char *what);
+
+/* Add a sentence to the notes of an entry. It is left out if memory runs out. */
+__attribute__((format(printf, 2, 3))) void entry_note(json_t *notes, const char *format, ...);
 
 /* Say what is wrong with the present entry. Returns false. */
 __attribute__((format(printf, 2, 3))) bool entry_refuse(const struct entry_reader *reader, const char *format, ...);

@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "config/rule_lint.h"
 
+#include "config/entries.h"
 #include "filter/base/utf8.h"
 #include "util/topics.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-enum { NOTE_BYTES = 512 };
 
 struct notes {
     json_t *list;
@@ -18,20 +16,10 @@ struct notes {
     const char *topic;
     const char *place; /* where conditions belong: "read" or "write" */
     /* about a rule */
-    const struct rules *rules;
+    struct sf_message *empty;
     const struct rule *rule;
     const char *part; /* "read" or "write" */
 };
-
-__attribute__((format(printf, 2, 3))) static void note(const struct notes *notes, const char *format, ...) {
-    char text[NOTE_BYTES];
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(text, sizeof text, format, arguments);
-    va_end(arguments);
-    /* perhaps it was cut */
-    (void)json_array_append_new(notes->list, json_stringn(text, sf_utf8_valid_bytes(text, strlen(text))));
-}
 
 /* ---- topics ---- */
 
@@ -40,7 +28,7 @@ static void note_topic(const struct notes *notes, const char *why, const char *b
     json_t *string = json_string(better);
     char *text = json_dumps(string, JSON_ENCODE_ANY); /* with quotes, and escapes if it needs them */
     if (text != NULL) {
-        note(notes, "%s; write \"topic\": %s", why, text);
+        entry_note(notes->list, "%s; write \"topic\": %s", why, text);
     }
     free(text);
     json_decref(string);
@@ -63,8 +51,8 @@ static void note_accents(const struct notes *notes) {
         uint32_t code = 0;
         length = sf_utf8_next(topic + i, bytes - i, &code);
         if (code >= 0x0300 && code <= 0x036F) {
-            note(
-                notes,
+            entry_note(
+                notes->list,
                 "an accent in its topic is a character of its own, <U+%04lX>, so it is not for topics where letter and "
                 "accent are one; type the letter again",
                 (unsigned long)code);
@@ -153,21 +141,15 @@ static bool needs_username(const struct sf_filter *filter) {
 }
 
 /* Whether `filter` needs User Properties: it is not true for a message without them. */
-static bool needs_properties(const struct rules *rules, const struct sf_filter *filter) {
-    struct sf_message *message = sf_message_new(rules->schema);
-    bool needs = false;
-    if (message != NULL && sf_filter_property(filter, 0, NULL) != NULL) {
-        sf_message_set_username(message, "user", strlen("user"));
-        sf_message_set_clientid(message, "client", strlen("client"));
-        needs = sf_eval(filter, message) != SF_TRUE;
-    }
-    sf_message_free(message);
-    return needs;
+static bool needs_properties(struct sf_message *empty, const struct sf_filter *filter) {
+    sf_message_set_username(empty, "user", strlen("user"));
+    sf_message_set_clientid(empty, "client", strlen("client"));
+    return sf_filter_property(filter, 0, NULL) != NULL && sf_eval(filter, empty) != SF_TRUE;
 }
 
 static void pass_on(void *user, const char *text, size_t bytes) {
     const struct notes *notes = user;
-    note(notes, "\"%s\": %.*s", notes->part, (int)bytes, text);
+    entry_note(notes->list, "\"%s\": %.*s", notes->part, (int)bytes, text);
 }
 
 /* username = 'staff' compares a User Property, which few publishers set. */
@@ -175,8 +157,8 @@ static void note_client(const struct notes *notes, const struct sf_filter *filte
     const char *name;
     for (size_t i = 0; (name = sf_filter_property(filter, i, NULL)) != NULL; i++) {
         if (strcmp(name, "username") == 0 || strcmp(name, "clientid") == 0) {
-            note(notes, "\"%s\": %s is a User Property of the message; that of the client is $%s", notes->part, name,
-                 name);
+            entry_note(notes->list, "\"%s\": %s is a User Property of the message; that of the client is $%s",
+                       notes->part, name, name);
         }
     }
 }
@@ -191,15 +173,16 @@ static void note_part(struct notes *notes, const char *part, const struct sf_fil
     sf_filter_write_notes(filter, json_string_value(source), json_string_length(source), false, pass_on, notes);
     note_client(notes, filter);
     if (needs_username(filter)) {
-        note(notes, "clients without a user name can %s nothing there; add OR $username IS NULL if they should",
-             is_write ? "publish" : "read");
-    } else if (is_write && needs_properties(notes->rules, filter)) {
-        note(notes, "MQTT 3 clients can publish nothing there: their messages have no User Properties");
+        entry_note(notes->list,
+                   "clients without a user name can %s nothing there; add OR $username IS NULL if they should",
+                   is_write ? "publish" : "read");
+    } else if (is_write && needs_properties(notes->empty, filter)) {
+        entry_note(notes->list, "MQTT 3 clients can publish nothing there: their messages have no User Properties");
     }
 }
 
-json_t *rule_lint(const struct rules *rules, const struct rule *rule) {
-    struct notes notes = {.rules = rules, .rule = rule, .list = json_array()};
+json_t *rule_lint(const struct rule *rule, struct sf_message *empty) {
+    struct notes notes = {.empty = empty, .rule = rule, .list = json_array()};
     const char *sent = json_string_value(json_object_get(rule->source, "topic"));
     rule_lint_topic(notes.list, sent, rule->topic, "\"read\" or \"write\"");
     note_part(&notes, "read", rule->read);

@@ -7,8 +7,8 @@
 #include "config/rules.h"
 
 /* The notes about one rule: sentences without their ends, which say what to write. New; an empty list if there are none. NULL:
- * out of memory. */
-json_t *rule_lint(const struct rules *rules, const struct rule *rule) __attribute__((warn_unused_result));
+ * out of memory. `empty` is a message of the rule's schema, without content. */
+json_t *rule_lint(const struct rule *rule, struct sf_message *empty) __attribute__((warn_unused_result));
 
 /* Add notes about the topic filter of a rule or another entry (entries.h). `sent`: as its author wrote it. `place`: where
  * conditions belong. */

@@ -33,6 +33,10 @@ static bool read_expression(const struct entry_reader *reader, struct rules *rul
     return entry_refuse(reader, "\"%s\", offset %zu: %s", key, why.offset, why.text);
 }
 
+static bool needs_payload(const struct sf_filter *part) {
+    return part != NULL && sf_filter_path(part, 0, NULL) != NULL;
+}
+
 static bool read_rule(struct entry_reader *reader, struct rules *rules) {
     struct rule *rule = &rules->list[reader->index];
     json_t *object = entry_begin(reader);
@@ -46,9 +50,23 @@ static bool read_rule(struct entry_reader *reader, struct rules *rules) {
         !read_expression(reader, rules, "write", json_object_get(object, "write"), &rule->write)) {
         return false;
     }
+    if (!topic_tree_add(&rules->by_topic, rule->topic, rule)) {
+        return entry_refuse(reader, "out of memory");
+    }
+    rule->read_needs_payload = needs_payload(rule->read);
+    rule->write_needs_payload = needs_payload(rule->write);
     rules->has_read |= rule->read != NULL;
     rules->has_write |= rule->write != NULL;
     return rule->read != NULL || rule->write != NULL || entry_refuse(reader, "it needs a \"read\" or a \"write\"");
+}
+
+/* There are none if memory runs out. */
+static void write_notes(struct rules *rules) {
+    struct sf_message *empty = sf_message_new(rules->schema);
+    for (size_t i = 0; i < rules->n && empty != NULL; i++) {
+        rules->list[i].notes = rule_lint(&rules->list[i], empty);
+    }
+    sf_message_free(empty);
 }
 
 struct rules *rules_read(const json_t *value, size_t max_payload_bytes, char error[RULES_ERROR_BYTES]) {
@@ -60,34 +78,32 @@ struct rules *rules_read(const json_t *value, size_t max_payload_bytes, char err
     struct rules *rules = calloc(1, sizeof *rules + n * sizeof rules->list[0]);
     if (rules != NULL) {
         rules->schema = sf_schema_new();
+        rules->names = json_object();
+        rules->found = calloc(n + 1, sizeof(struct rule *));
         rules->n = n;
     }
-    if (rules == NULL || rules->schema == NULL) {
+    if (rules == NULL || rules->schema == NULL || rules->names == NULL || rules->found == NULL) {
         snprintf(error, RULES_ERROR_BYTES, "out of memory");
         rules_free(rules);
         return NULL;
     }
     sf_schema_set_max_payload_bytes(rules->schema, max_payload_bytes);
     static const char *const members[] = {"name", "topic", "read", "write", "comment"};
-    struct entry_reader reader = {.kind = "rule", .list = value, .members = members, .error = error};
+    struct entry_reader reader = {
+        .kind = "rule", .list = value, .members = members, .names = rules->names, .error = error};
     for (; reader.index < n; reader.index++) {
         if (!read_rule(&reader, rules)) {
             rules_free(rules);
             return NULL;
         }
     }
-    for (size_t i = 0; i < n; i++) {
-        rules->list[i].notes = rule_lint(rules, &rules->list[i]);
-    }
-    rules->max_payload_bytes = sf_schema_reads_payload(rules->schema) ? max_payload_bytes : 0;
+    write_notes(rules);
+    rules->max_payload_bytes = max_payload_bytes;
     return rules;
 }
 
 static void forget_client(struct rules *rules) {
-    for (size_t i = 0; i < rules->n; i++) {
-        free(rules->list[i].text);
-        rules->list[i].text = NULL;
-    }
+    rules->client_number++;
     free(rules->clientid);
     free(rules->username);
     rules->clientid = NULL;
@@ -103,21 +119,60 @@ void rules_free(struct rules *rules) {
         json_decref(rules->list[i].source);
         json_decref(rules->list[i].notes);
         free(rules->list[i].topic);
+        free(rules->list[i].text);
         sf_filter_unref(rules->list[i].read);
         sf_filter_unref(rules->list[i].write);
     }
+    json_decref(rules->names);
+    topic_tree_free(rules->by_topic);
+    free(rules->found);
     sf_schema_free(rules->schema);
     free(rules);
 }
 
-/* ---- one message ---- */
+/* ---- finding ---- */
+
+struct search {
+    const char *topic;
+    struct rule **found;
+    size_t n;
+    bool needs_sorting;
+};
+
+static void consider(void *user, void *value) {
+    struct search *search = user;
+    struct rule *rule = value;
+    if (rule_is_for(rule, search->topic)) {
+        search->needs_sorting |= search->n > 0 && rule < search->found[search->n - 1];
+        search->found[search->n++] = rule;
+    }
+}
+
+static int compare_places(const void *a, const void *b) {
+    return (int)(*(struct rule *const *)a - *(struct rule *const *)b);
+}
+
+size_t rules_find(const struct rules *rules, const char *topic) {
+    struct search search = {.topic = topic, .found = rules->found};
+    topic_tree_visit_overlapping(rules->by_topic, topic, consider, &search);
+    if (search.needs_sorting) {
+        qsort(search.found, search.n, sizeof(struct rule *), compare_places);
+    }
+    return search.n;
+}
+
+const struct rule *rules_find_name(const struct rules *rules, const char *name) {
+    size_t index;
+    return rules != NULL && entry_find(rules->names, name, &index) ? &rules->list[index] : NULL;
+}
 
 const struct rule *rules_find_denial(const struct rules *rules, struct sf_message *message, const char *topic,
                                      bool is_write) {
-    for (size_t i = 0; i < rules->n; i++) {
-        const struct rule *rule = &rules->list[i];
+    size_t n = rules_find(rules, topic);
+    for (size_t i = 0; i < n; i++) {
+        const struct rule *rule = rules->found[i];
         const struct sf_filter *filter = is_write ? rule->write : rule->read;
-        if (filter != NULL && rule_is_for(rule, topic) && !rule_part_allows(filter, message, is_write)) {
+        if (filter != NULL && !rule_part_allows(filter, message, is_write)) {
             return rule;
         }
     }
@@ -166,6 +221,11 @@ static void keep_text(void *user, const char *text, size_t bytes) {
 
 /* Write rule->text for the client of set_client. false: out of memory. */
 static bool write_text(const struct rules *rules, struct rule *rule) {
+    if (rule->client_number != rules->client_number) {
+        rule->client_number = rules->client_number;
+        free(rule->text);
+        rule->text = NULL;
+    }
     return rule->text != NULL || (sf_rule_write_for(rule->read, rules->username, rules->clientid, keep_text, rule,
                                                     &rule->has_clientid) == SF_OK &&
                                   rule->text != NULL);
@@ -181,9 +241,10 @@ char *rules_describe_member(struct rules *rules, const char *topic_filter, const
         return NULL;
     }
     bool done = fputs(filter, out) >= 0 && set_client(rules, username, clientid);
-    for (size_t i = 0; i < rules->n && done; i++) {
-        struct rule *rule = &rules->list[i];
-        if (rule->read == NULL || !topic_filters_overlap(rule->topic, topic_filter)) {
+    size_t n = rules_find(rules, topic_filter);
+    for (size_t i = 0; i < n && done; i++) {
+        struct rule *rule = rules->found[i];
+        if (rule->read == NULL) {
             continue;
         }
         done = write_text(rules, rule);
@@ -202,35 +263,21 @@ char *rules_describe_member(struct rules *rules, const char *topic_filter, const
 
 /* ---- for the log ---- */
 
-static const struct rule *find_rule(const struct rules *rules, const char *name) {
-    for (size_t i = 0; rules != NULL && i < rules->n; i++) {
-        if (strcmp(rules->list[i].name, name) == 0) {
-            return &rules->list[i];
-        }
-    }
-    return NULL;
-}
-
-static void add_name(char text[RULES_ERROR_BYTES], const char *what, const struct rule *rule) {
-    size_t used = strlen(text);
-    snprintf(text + used, RULES_ERROR_BYTES - used, "%srule \"%s\" %s", used == 0 ? "" : ", ", rule->name, what);
-}
-
 void rules_describe_change(const struct rules *old, const struct rules *new, char text[RULES_ERROR_BYTES]) {
     text[0] = '\0';
     for (size_t i = 0; i < new->n; i++) {
         const struct rule *rule = &new->list[i];
-        const struct rule *before = find_rule(old, rule->name);
+        const struct rule *before = rules_find_name(old, rule->name);
         if (before == NULL) {
-            add_name(text, "added", rule);
+            entry_add_change(text, "rule", rule->name, "added");
         } else if (strcmp(before->topic, rule->topic) != 0 || !entry_has_same_filter(before->read, rule->read) ||
                    !entry_has_same_filter(before->write, rule->write)) {
-            add_name(text, "changed", rule);
+            entry_add_change(text, "rule", rule->name, "changed");
         }
     }
     for (size_t i = 0; old != NULL && i < old->n; i++) {
-        if (find_rule(new, old->list[i].name) == NULL) {
-            add_name(text, "removed", &old->list[i]);
+        if (rules_find_name(new, old->list[i].name) == NULL) {
+            entry_add_change(text, "rule", old->list[i].name, "removed");
         }
     }
 }

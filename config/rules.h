@@ -12,14 +12,16 @@
 #define CONFIG_RULES_H
 
 #include "filter/subfilter.h"
+#include "util/topic_tree.h"
 #include "util/topics.h"
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include <jansson.h>
 
-enum { RULES_ERROR_BYTES = 400, RULES_MAX = 1000, RULE_NAME_BYTES = 256 /* 64 characters */ };
+enum { RULES_ERROR_BYTES = 400, RULES_MAX = 10000, RULE_NAME_BYTES = 256 /* 64 characters */ };
 
 struct rule {
     json_t *source;          /* as the operator wrote it */
@@ -27,9 +29,12 @@ struct rule {
     char *topic;             /* a topic filter, without what its author cannot see (topic_clean) */
     struct sf_filter *read;  /* NULL: this rule lets everybody read … */
     struct sf_filter *write; /* … or write */
-    json_t *notes;           /* for its author: a list of sentences (notes.h) */
-    char *text;              /* `read` for the client rules->clientid (sf_rule_write_for); NULL: not written yet */
-    bool has_clientid;       /* `text` contains the client identifier */
+    bool read_needs_payload;
+    bool write_needs_payload;
+    json_t *notes;          /* for its author: a list of sentences (notes.h) */
+    char *text;             /* `read` for one client (sf_rule_write_for); NULL: not written yet */
+    uint64_t client_number; /* rules->client_number when `text` was written */
+    bool has_clientid;      /* `text` contains the client identifier */
 };
 
 /* The rules of one file. They never change; if the file changes, it is read into a new struct. */
@@ -38,9 +43,13 @@ struct rules {
     bool has_read;            /* some rule has a `read` */
     bool has_write;
     bool has_clientid;        /* some rule may read $clientid */
-    size_t max_payload_bytes; /* the fields of longer ones are unknown; 0: no rule reads the payload */
+    size_t max_payload_bytes; /* the fields of longer ones are unknown */
     char *clientid;           /* the client of the last rules_describe_member; NULL: none */
     char *username;           /* its user name; NULL: it has none */
+    uint64_t client_number;   /* counts these clients */
+    json_t *names;            /* for entry_find */
+    struct topic_tree *by_topic;
+    struct rule **found; /* the result of rules_find; has room for all */
     size_t n;
     struct rule list[]; /* in the order of the file */
 };
@@ -57,6 +66,13 @@ void rules_free(struct rules *rules);
 static inline bool rule_is_for(const struct rule *rule, const char *topic) {
     return topic_filters_overlap(rule->topic, topic);
 }
+
+/* Find the rules for a topic, or for any topic of a topic filter. Returns their number. They are in rules->found, in
+ * the order of the file, until the next search. */
+size_t rules_find(const struct rules *rules, const char *topic);
+
+/* The rule with this name, or NULL. `rules` can be NULL. */
+const struct rule *rules_find_name(const struct rules *rules, const char *name);
 
 /* Whether a part of a rule, `read` or `write`, allows a message. A writer could give a User Property or a field of
  * the payload two values: one for the rule, and one for readers who do not take the last. So then the message is denied. */

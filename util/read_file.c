@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { MAX_BYTES = 1 << 20 };
+enum { MAX_BYTES = 10 << 20 };
 
 /* Read all of `fd` into `text`, which has room for one byte more than a file can have. -1: errno says why. */
 static ssize_t read_all(int fd, char *text) {
@@ -47,7 +47,7 @@ char *read_file(const char *path, bool may_wait, size_t *bytes_out, const char *
     int fd = open(path, O_RDONLY | O_CLOEXEC | (may_wait ? 0 : O_NONBLOCK));
     char *text = fd < 0 ? NULL : malloc(MAX_BYTES + 1);
     ssize_t bytes = text == NULL ? -1 : read_all(fd, text);
-    *why_out = bytes >= 0 ? NULL : errno == EFBIG ? "it is larger than 1 MB" : strerror(errno);
+    *why_out = bytes >= 0 ? NULL : errno == EFBIG ? "it is larger than 10 MB" : strerror(errno);
     if (fd >= 0) {
         close(fd);
     }

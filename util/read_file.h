@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Read a file of at most 1 MB. `may_wait`: it can also be a pipe whose writer is slow. New, for free(). NULL: *why_out
+/* Read a file of at most 10 MB. `may_wait`: it can also be a pipe whose writer is slow. New, for free(). NULL: *why_out
  * says why, valid until errno changes. */
 char *read_file(const char *path, bool may_wait, size_t *bytes_out, const char **why_out)
     __attribute__((warn_unused_result));

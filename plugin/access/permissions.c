@@ -22,15 +22,6 @@ struct kicked_client {
 
 /* ---- the rules ---- */
 
-static const struct rule_denials *find_denials(const struct permissions *permissions, const char *name) {
-    for (size_t i = 0; permissions->rules != NULL && i < permissions->rules->n; i++) {
-        if (strcmp(permissions->rules->list[i].name, name) == 0) {
-            return &permissions->denials[i];
-        }
-    }
-    return NULL;
-}
-
 static void free_rules(struct permissions *permissions) {
     message_deinit(&permissions->message);
     free(permissions->denials);
@@ -48,14 +39,18 @@ bool permissions_set(struct permissions *permissions, struct rules *rules) {
         return false;
     }
     for (size_t i = 0; i < rules->n; i++) {
-        const struct rule_denials *before = find_denials(permissions, rules->list[i].name);
-        denials[i] = before == NULL ? (struct rule_denials){0} : *before;
+        const struct rule *before = rules_find_name(permissions->rules, rules->list[i].name);
+        if (before != NULL) {
+            denials[i] = permissions->denials[before - permissions->rules->list];
+            denials[i].is_fresh = false;
+        }
     }
     free_rules(permissions);
     permissions->rules = rules;
     permissions->has_read = rules->has_read;
     permissions->has_write = rules->has_write;
     permissions->denials = denials;
+    permissions->fresh = NULL;
     permissions->message = message;
     permissions->read = (struct conditions){.list = conditions};
     permissions->write = (struct conditions){.list = conditions + rules->n};
@@ -76,9 +71,11 @@ void permissions_deinit(struct permissions *permissions) {
 
 /* ---- the message ---- */
 
-static void add_condition(struct conditions *conditions, const struct sf_filter *filter, struct denials *denials) {
+static void add_condition(struct conditions *conditions, const struct sf_filter *filter, bool needs_payload,
+                          struct rule_denials *denials) {
     if (filter != NULL) {
         conditions->list[conditions->n++] = (struct condition){filter, denials};
+        conditions->need_payload |= needs_payload;
     }
 }
 
@@ -90,31 +87,35 @@ static bool find_conditions(struct permissions *permissions, const char *topic) 
     }
     memcpy(permissions->topic, topic, bytes);
     permissions->is_bound = false;
-    permissions->read.n = 0;
-    permissions->write.n = 0;
-    for (size_t i = 0; i < permissions->rules->n; i++) {
-        const struct rule *rule = &permissions->rules->list[i];
-        if (rule_is_for(rule, topic)) {
-            add_condition(&permissions->read, rule->read, &permissions->denials[i].read);
-            add_condition(&permissions->write, rule->write, &permissions->denials[i].write);
-        }
+    permissions->read = (struct conditions){.list = permissions->read.list};
+    permissions->write = (struct conditions){.list = permissions->write.list};
+    size_t n = rules_find(permissions->rules, topic);
+    for (size_t i = 0; i < n; i++) {
+        const struct rule *rule = permissions->rules->found[i];
+        struct rule_denials *denials = &permissions->denials[rule - permissions->rules->list];
+        add_condition(&permissions->read, rule->read, rule->read_needs_payload, denials);
+        add_condition(&permissions->write, rule->write, rule->write_needs_payload, denials);
     }
     return true;
 }
 
-static bool bind(struct permissions *permissions, const struct mosquitto_evt_acl_check *check) {
+static bool bind(struct permissions *permissions, const struct mosquitto_evt_acl_check *check, bool with_payload) {
     permissions->is_bound = false;
     if (!message_bind(&permissions->message, check)) {
         return false;
     }
-    content_keep(&permissions->content, check, permissions->rules->schema, permissions->rules->max_payload_bytes);
+    content_keep(&permissions->content, check, permissions->rules->schema,
+                 with_payload ? permissions->rules->max_payload_bytes : 0);
+    permissions->has_payload = with_payload;
     permissions->is_bound = true;
     return true;
 }
 
 /* Bind the message, unless it has the same content as the last one. false: out of memory. */
-static bool prepare(struct permissions *permissions, const struct mosquitto_evt_acl_check *check) {
-    if (!(permissions->is_bound && content_is_same(&permissions->content, check)) && !bind(permissions, check)) {
+static bool prepare(struct permissions *permissions, const struct mosquitto_evt_acl_check *check, bool with_payload) {
+    bool is_same = permissions->is_bound && permissions->has_payload == with_payload &&
+                   content_is_same(&permissions->content, check);
+    if (!is_same && !bind(permissions, check, with_payload)) {
         return false;
     }
     const char *username = mosquitto_client_username(check->client);
@@ -123,7 +124,7 @@ static bool prepare(struct permissions *permissions, const struct mosquitto_evt_
         const char *id = mosquitto_client_id(check->client);
         sf_message_set_clientid(permissions->message.bound, id, id == NULL ? 0 : strlen(id));
     }
-    if (permissions->rules->max_payload_bytes > 0) {
+    if (with_payload) {
         message_set_payload(&permissions->message, check);
     }
     return true;
@@ -138,12 +139,18 @@ static void note_first(struct denials *denials, const struct mosquitto_evt_acl_c
     log_text(denials->topic, check->topic);
 }
 
-static inline void count_denied(struct denials *denials, const struct mosquitto_evt_acl_check *check) {
+static inline void count_denied(struct permissions *permissions, struct rule_denials *rule, bool is_write,
+                                const struct mosquitto_evt_acl_check *check) {
+    struct denials *denials = is_write ? &rule->write : &rule->read;
     if (marker_is_id(mosquitto_client_id(check->client))) {
         return; /* a hidden session, which gets nothing anyway */
     }
     if (denials->count++ == denials->logged) {
         note_first(denials, check);
+        if (!rule->is_fresh) {
+            rule->is_fresh = true;
+            LL_PREPEND(permissions->fresh, rule);
+        }
     }
 }
 
@@ -155,12 +162,12 @@ static bool is_allowed(struct permissions *permissions, const struct mosquitto_e
     if (conditions->n == 0) {
         return true;
     }
-    bool is_decided = prepare(permissions, check);
+    bool is_decided = prepare(permissions, check, conditions->need_payload);
     bool is_write = conditions == &permissions->write;
     for (uint32_t i = 0; i < conditions->n; i++) {
         const struct condition *condition = &conditions->list[i];
         if (!is_decided || !rule_part_allows(condition->filter, permissions->message.bound, is_write)) {
-            count_denied(condition->denials, check);
+            count_denied(permissions, condition->denials, is_write, check);
             return false;
         }
     }
@@ -262,17 +269,32 @@ static void log_denials(const char *name, const char *what, struct denials *deni
     denials->logged_at_s = now_s;
 }
 
+static void log_rule(const struct permissions *permissions, struct rule_denials *denials, time_t now_s) {
+    const char *name = permissions->rules->list[denials - permissions->denials].name;
+    log_denials(name, "to", &denials->read, now_s);
+    log_denials(name, "from", &denials->write, now_s);
+}
+
 void permissions_reset_counters(struct permissions *permissions) {
+    permissions->fresh = NULL;
     for (size_t i = 0; permissions->rules != NULL && i < permissions->rules->n; i++) {
         permissions->denials[i] = (struct rule_denials){0};
     }
 }
 
+/* A tick can come for each message, so all rules are looked at only once a second. */
 void permissions_tick(struct permissions *permissions, time_t now_s) {
     kick(permissions);
-    for (size_t i = 0; permissions->rules != NULL && i < permissions->rules->n; i++) {
-        struct rule_denials *denials = &permissions->denials[i];
-        log_denials(permissions->rules->list[i].name, "to", &denials->read, now_s);
-        log_denials(permissions->rules->list[i].name, "from", &denials->write, now_s);
+    while (permissions->fresh != NULL) {
+        struct rule_denials *denials = permissions->fresh;
+        permissions->fresh = denials->next;
+        denials->is_fresh = false;
+        log_rule(permissions, denials, now_s);
+    }
+    if (permissions->rules != NULL && permissions->swept_at_s != now_s) {
+        permissions->swept_at_s = now_s;
+        for (size_t i = 0; i < permissions->rules->n; i++) {
+            log_rule(permissions, &permissions->denials[i], now_s);
+        }
     }
 }

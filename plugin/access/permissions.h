@@ -35,18 +35,21 @@ struct rule_denials {
     struct denials write;
     uint64_t published; /* the sum that $SYS has */
     bool is_published;
+    bool is_fresh; /* it is in permissions.fresh */
+    struct rule_denials *next;
 };
 
 /* The `read` or `write` expression of one rule. */
 struct condition {
     const struct sf_filter *filter;
-    struct denials *denials;
+    struct rule_denials *denials;
 };
 
 /* What a message on the last topic must satisfy. */
 struct conditions {
     struct condition *list; /* has room for all rules */
     uint32_t n;
+    bool need_payload;
 };
 
 struct permissions {
@@ -55,11 +58,14 @@ struct permissions {
     struct rule_denials *denials; /* by index of the rule */
     bool has_read;                /* as in `rules` */
     bool has_write;
+    struct rule_denials *fresh; /* by next: rules with a first denial since the last tick */
+    time_t swept_at_s;          /* when all rules were last checked for denials to log */
 
     /* the last message */
     struct message message;
     struct content content;
-    bool is_bound; /* `message` is bound to this content */
+    bool is_bound;    /* `message` is bound to this content */
+    bool has_payload; /* both include the payload */
     struct conditions read;
     struct conditions write;
     char topic[PERMISSIONS_TOPIC_BYTES];

@@ -815,7 +815,7 @@ static void test_bad_rules(void) {
     static const struct {
         const char *rules, *logged;
     } rows[] = {
-        {"{}", ": \"rules\" takes a list of at most 1000 rules"},
+        {"{}", ": \"rules\" takes a list of at most 10000 rules"},
         {"[{'name': 'a', 'topic': 't', 'read': 'x'}, {'name': 'b', 'topic': 't', 'write': ' '}]",
          ": rule \"b\": \"write\", offset "},
     };

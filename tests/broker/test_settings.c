@@ -333,7 +333,7 @@ static void test_a_bad_file_changes_nothing_on_sighup(void) {
 
 /* Files that are not text. */
 static void test_files_that_cannot_be_read(void) {
-    enum { HUGE_BYTES = 2 << 20 };
+    enum { HUGE_BYTES = 11 << 20 };
     struct broker *broker = run_with_file("", "{\"max_expression_bytes\": 5}");
     struct client *client = client_open(broker, "c");
     char path[256], line[1024];
@@ -362,7 +362,7 @@ static void test_files_that_cannot_be_read(void) {
     memset(huge, ' ', HUGE_BYTES);
     memcpy(huge, "{}", 2);
     write_bytes(broker, huge, HUGE_BYTES);
-    expected_line(line, broker, "the settings are unchanged", ": it is larger than 1 MB.\n");
+    expected_line(line, broker, "the settings are unchanged", ": it is larger than 10 MB.\n");
     broker_reload(broker);
     CHECK(answered(broker, line), "huge");
 

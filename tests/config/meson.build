@@ -5,6 +5,7 @@
 foreach name : [
     'default_filters',
     'fingerprint',
+    'lookup',
     'rules_file',
     'settings',
     'settings_file',

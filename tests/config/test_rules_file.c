@@ -27,7 +27,7 @@ static void test_bad_rules(void) {
     static const struct {
         const char *rules, *error;
     } rows[] = {
-        {"{}", "\"rules\" takes a list of at most 1000 rules"},
+        {"{}", "\"rules\" takes a list of at most 10000 rules"},
         {"[1]", "rule 1: it is not an object"},
         {"[{'topic': 't', 'read': 'TRUE'}]", "rule 1: it needs a \"name\""},
         {"[{'name': 'a/b', 'topic': 't', 'read': 'TRUE'}]", "rule 1: it needs a \"name\""},
