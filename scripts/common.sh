@@ -20,6 +20,24 @@ debian_mirror() {
         sed -n 's/^Debian|Debian|main|//p' | head -n 1
 }
 
+# End the calling script, through its function die, unless this machine uses Debian's own archive.
+require_debian_archive() {
+    local origins
+    command -v apt-get > /dev/null || die "this needs Debian, and there is no apt here. Run 'docker compose up' instead," \
+        'or see "Other systems" in docs/install.md.'
+    [ -z "$(debian_mirror)" ] || return 0
+    origins=$(apt-get indextargets --format '$(ORIGIN)' 'Created-By: Packages' | sort -u | paste -s -d ,)
+    [ -n "$origins" ] || die "apt has no lists of packages. Run 'sudo apt-get update' and try again."
+    die "this needs Debian's own archive, but the packages of this system come from $origins.
+Run 'docker compose up' instead, or install the broker and the plugin from source:
+
+    scripts/setup --demo
+    sudo meson install -C build
+    [ ! -d .deps/mosquitto ] || sudo cp -r .deps/mosquitto /opt/
+
+\"Ubuntu and Raspberry Pi OS\" in docs/install.md says how to start them."
+}
+
 # Print the code name of this machine's release.
 debian_release() { (. /etc/os-release && printf '%s\n' "${VERSION_CODENAME:-stable}"); }
 
