@@ -63,9 +63,23 @@ if get_option('assertions')
     add_project_arguments('-DWITH_ASSERTIONS', language: 'c')
 endif
 
+# Another project gets only the library. subfilter_dep is for wrap files that name the variable.
+if meson.is_subproject()
+    subdir('filter')
+    subfilter_dep = declare_dependency(
+        dependencies: subfilter_dep.partial_dependency(links: true, link_args: true),
+        include_directories: subfilter_inc,
+    )
+    meson.override_dependency('subfilter', subfilter_dep)
+    subdir_done()
+endif
+
 threads_dep = dependency('threads')
 jansson_dep = dependency('jansson', version: '>= 2.12',
     required: get_option('plugin') or get_option('cli') or get_option('tests'))
+if (get_option('plugin') or get_option('cli')) and not cc.has_header('uthash.h')
+    error('uthash.h is missing. Install uthash-dev or uthash-devel.')
+endif
 cunit_dep = dependency('cunit', required: get_option('tests'))
 
 # ---- the broker -----------------------------------------------------------------------------------------------
@@ -105,6 +119,9 @@ if get_option('plugin') or get_option('examples')
         #endif
         '''
     header_args = broker_prefix == '' ? [] : ['-isystem', broker_prefix / 'include']
+    if not cc.has_header('cjson/cJSON.h', args: header_args)
+        error('cjson/cJSON.h is missing, and the headers of Mosquitto include it. Install libcjson-dev or cjson-devel.')
+    endif
     if not cc.compiles(version_code, name: 'Mosquitto >= 2.1 plugin headers', args: header_args)
         error('The plugin headers of Mosquitto 2.1 or later were not found. Run scripts/setup, or set ' +
               '-Dmosquitto_prefix to where the broker is installed, or build without it: ' +
