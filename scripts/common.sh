@@ -9,6 +9,8 @@ quietly() {
     output=$("$@" 2>&1) || { printf '%s\n' "$output" >&2; return 1; }
 }
 
+project_version() { sed -n "s/^    version: '\([0-9].*\)',$/\1/p" "$(dirname "${BASH_SOURCE[0]}")/../meson.build"; }
+
 # ---- Debian's archive --------------------------------------------------------------------------------------------
 #
 # Everything comes through apt, which verifies it, from the mirror that this machine uses. Nothing of the system changes,
@@ -44,7 +46,7 @@ debian_release() { (. /etc/os-release && printf '%s\n' "${VERSION_CODENAME:-stab
 # Succeeds when version $2 is $1 or later.
 at_least() { [ "$(printf '%s\n' "$1" "$2" | sort -V | head -n 1)" = "$1" ]; }
 
-# Run an apt tool that sees one suite's source packages, with its lists and caches in folder $1. The fetching processes
+# Run an apt tool that sees one suite's packages, with its lists and caches in folder $1. The fetching processes
 # keep the caller's user, because _apt may not be able to enter that folder.
 source_apt() {
     local apt=$1 tool=$2
@@ -55,15 +57,18 @@ source_apt() {
         -o "APT::Sandbox::User=$(id -un)" -o APT::Get::List-Cleanup=false "$@"
 }
 
+# Let the apt of folder $1 see the packages of type $3 in suite $2. Further arguments are for apt-get.
 use_suite() {
-    local apt=$1 suite=$2 keyring=/usr/share/keyrings/debian-archive-keyring.gpg
+    local apt=$1 suite=$2 type=$3 keyring=/usr/share/keyrings/debian-archive-keyring.gpg
+    shift 3
+    mkdir -p "$apt/parts" "$apt/lists/partial" "$apt/cache/archives/partial"
     {
-        printf 'Types: deb-src\nURIs: %s\nSuites: %s\nComponents: main\n' "$(debian_mirror)" "$suite"
+        printf 'Types: %s\nURIs: %s\nSuites: %s\nComponents: main\n' "$type" "$(debian_mirror)" "$suite"
         if [ -e "$keyring" ]; then
             printf 'Signed-By: %s\n' "$keyring"
         fi
     } > "$apt/parts/source.sources"
-    source_apt "$apt" apt-get update
+    source_apt "$apt" apt-get "$@" update
 }
 
 # Unpack source package $1 into folder $3 as $3/$1-<version>/. It comes from the first suite, from this machine's own to
@@ -71,9 +76,8 @@ use_suite() {
 debian_source() {
     local package=$1 minimum=$2 folder=$3 apt suite version problem="the Debian mirror of this machine cannot be reached"
     apt=$folder/apt
-    mkdir -p "$apt/parts" "$apt/lists/partial" "$apt/cache/archives/partial"
     for suite in "$(debian_release)" stable testing unstable; do
-        use_suite "$apt" "$suite" >&2 || continue
+        use_suite "$apt" "$suite" deb-src >&2 || continue
         problem="no suite on the Debian mirror of this machine has $package $minimum or later"
         version=$(source_apt "$apt" apt-cache showsrc --only-source "$package" |
             sed -n 's/^Version: //p' | sort -V | tail -n 1)
@@ -85,4 +89,12 @@ debian_source() {
     done
     printf '%s\n' "$problem" >&2
     return 1
+}
+
+# Download the packages $3… of this machine's release for architecture $1 into folder $2.
+debian_binaries() {
+    local folder=$2 options=(-o "APT::Architecture=$1" -o "APT::Architectures=$1" -o Dir::State::status=/dev/null)
+    shift 2
+    use_suite "$folder/apt" "$(debian_release)" deb "${options[@]}" &&
+        (cd "$folder" && source_apt "$folder/apt" apt-get "${options[@]}" download "$@")
 }

@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: BSD-3-Clause
+#
+# The official image of Mosquitto with the plugin, mosquitto_filter and the web console (docs/install.md, "Docker").
+
+ARG BUILDER=docker.io/library/debian:13-slim
+ARG BROKER=docker.io/library/eclipse-mosquitto:2.1-alpine
+
+FROM $BUILDER AS build
+RUN apt-get update && apt-get install -y --no-install-recommends \
+    ca-certificates cmake curl dpkg-dev gcc libc6-dev libcjson-dev meson musl-tools pkgconf uthash-dev
+WORKDIR /src
+COPY . .
+# The broker's headers come from its pinned release, unless this names a folder in the build context with its source.
+ARG MOSQUITTO_SOURCE
+ARG MOSQUITTO_URL
+RUN [ -n "$MOSQUITTO_SOURCE" ] || scripts/mosquitto-source /mosquitto
+RUN MOSQUITTO_SOURCE="${MOSQUITTO_SOURCE:-/mosquitto}" scripts/portable --install /out musl && \
+    install -D -t /out/usr/sbin docker/mosquitto && \
+    install -D -m 644 -t /out/usr/lib/subscription-filter docker/*.conf
+
+# The wrapper takes the broker's place. Entry point, command, user and volumes are inherited.
+FROM $BROKER
+RUN mkdir /usr/lib/subscription-filter && mv /usr/sbin/mosquitto /usr/lib/subscription-filter/
+COPY --from=build /out /

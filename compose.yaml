@@ -1,0 +1,16 @@
+# A broker with filters on localhost:1883, and the web console on http://localhost:8080/.
+services:
+  mosquitto:
+    build: .
+    restart: unless-stopped
+    # For this machine only, because docker/config/mosquitto.conf asks for no password.
+    ports:
+      - "127.0.0.1:1883:1883"
+      - "127.0.0.1:8080:8080"
+      - "127.0.0.1:9001:9001"
+    volumes:
+      - ./docker/config:/mosquitto/config:ro,z
+      - data:/mosquitto/data
+
+volumes:
+  data:
