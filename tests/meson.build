@@ -42,6 +42,7 @@ if get_option('plugin')
     subdir('broker')
     subdir('twin')
     subdir('web')
+    subdir('install')
 endif
 
 # Only in long runs; rabbitmq only where RabbitMQ 4 is installed.

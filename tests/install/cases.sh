@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# shellcheck shell=bash
+#
+# For the tests of this folder. Each function test_… is a case, and fails at its first command that fails.
+set -eu
+
+root=$(cd "$(dirname "$0")/../.." && pwd)
+. "$root/scripts/common.sh"
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+trap 'exit 1' INT TERM HUP
+deadline_s=120 # only a failure waits for it
+broker_pid=
+connect=(--unix socket) # arguments of the clients
+
+die() { printf '%s\n' "$*" >&2; exit 1; }
+skip_all() { echo "1..0 # SKIP $*"; exit 0; }
+expect() { [ "$1" = "$2" ] || die "got '$1' instead of '$2'"; }
+
+# Command $2… must fail, and say $1.
+refused() {
+    local said
+    if said=$("${@:2}" 2>&1); then
+        die "not refused: ${*:2}"
+    fi
+    [[ $said = *"$1"* ]] || die "'$1' is not in: $said"
+}
+
+# Run the cases whose names contain $1, each in an empty folder, and print TAP.
+run_cases() {
+    local name number=0
+    for name in $(compgen -A function test_ | grep -F -e "${1:-}"); do
+        mkdir "$work/$name"
+        (
+            trap '[ -z "$broker_pid" ] || stop' EXIT
+            cd "$work/$name"
+            set -x
+            "$name"
+        ) > "$work/output" 2>&1 & # as a condition it would ignore set -e
+        if wait $!; then
+            echo "ok $((++number)) - $name"
+        else
+            tail -n 40 "$work/output" | sed 's/^/# /'
+            echo "not ok $((++number)) - $name"
+        fi
+    done
+    echo "1..$number"
+}
+
+# ---- a broker and its clients ------------------------------------------------------------------------------------
+
+# Wait for a line that ends with $1.
+await_log() {
+    local line
+    while read -r -t "$deadline_s" line <&"$broker_log"; do
+        [[ $line != *"$1" ]] || return 0
+    done
+    die "the broker did not log '$1'"
+}
+
+start() {
+    exec {broker_log}< <(exec "$@" 2>&1)
+    broker_pid=$!
+    await_log ' running'
+}
+
+stop() {
+    local pid=$broker_pid
+    broker_pid=
+    publish -t loop -n || true # The broker ignores signals until its loop runs.
+    kill "$pid"
+    wait "$pid"
+}
+
+publish() { "$MOSQUITTO_BIN/mosquitto_pub" "${connect[@]}" -q 1 "$@"; }
+subscribe() { "$MOSQUITTO_BIN/mosquitto_sub" "${connect[@]}" -q 1 -W "$deadline_s" "$@"; }
+
+# Leave a persistent session of MQTT 3 with a filter.
+add_filter() { subscribe -V 311 -c -i a/reader -t 'room?.t>25' -E; }
+
+# That session gets only the matching message, without sending its filter again.
+check_filter() {
+    publish -t room -m '{"t":19}'
+    publish -t room -m '{"t":26}'
+    expect "$(subscribe -V 311 -c -i a/reader -t other -C 1)" '{"t":26}'
+}
+
+filters() { add_filter; check_filter; }

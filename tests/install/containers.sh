@@ -1,0 +1,141 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: BSD-3-Clause
+#
+# The second half of images.sh: runs its images "image" and "addon". The network is empty, so the real ports are free.
+# shellcheck source=tests/install/cases.sh
+. "$(dirname "$0")/cases.sh"
+
+[ -z "$(ip link show up)" ] || die 'images.sh runs this in a network of its own'
+ingress=172.30.32.2
+ip link set lo up
+ip address add "$ingress" dev lo
+connect=(-h 127.0.0.1)
+control='$CONTROL/subscription-filter/v1'
+
+# Make a container of image $1; its files are in $files. chroot runs its programs, so that signals reach them.
+create() {
+    files=$(buildah mount "$(buildah from --pull=never "$1")")
+    mkdir -p "$files/dev"
+    cp -a /dev/{null,urandom} "$files/dev"
+}
+
+http() { curl --noproxy '*' --fail --silent --show-error --max-time "$deadline_s" "$@"; }
+
+# Print the status with which host:port $1 answers a WebSocket request from origin $2.
+handshake() {
+    local socket status
+    exec {socket}<> "/dev/tcp/${1/://}"
+    printf '%s\r\n' 'GET /mqtt HTTP/1.1' "Host: $1" "Origin: $2" 'Connection: Upgrade' 'Upgrade: websocket' \
+        'Sec-WebSocket-Version: 13' 'Sec-WebSocket-Protocol: mqtt' 'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==' '' |
+        dd bs=4096 iflag=fullblock status=none >&"$socket" # in one piece
+    read -r -t "$deadline_s" _ status _ <&"$socket" || status=closed
+    echo "$status"
+}
+
+ask() { "$MOSQUITTO_BIN/mosquitto_rr" "${connect[@]}" -W "$deadline_s" -t "$control" -e "$control/response" -m "$1"; }
+
+# ---- the Docker image --------------------------------------------------------------------------------------------
+
+start_image() { start chroot "$files" /docker-entrypoint.sh /usr/sbin/mosquitto -c /mosquitto/config/mosquitto.conf; }
+
+test_image_keeps_a_filter_with_an_existing_configuration() {
+    create image
+    printf '%s\r\n' 'per_listener_settings true' 'persistence true' 'persistence_location /mosquitto/data/' 'listener 1883' \
+        'allow_anonymous true' > "$files/mosquitto/config/mosquitto.conf"
+    start_image
+    add_filter
+    stop
+    expect "$(stat -c %u "$files/mosquitto/data/subscription-filter.jsonl")" 1883
+    start_image
+    check_filter
+}
+
+test_image_works_for_any_user_without_a_configuration() {
+    create image
+    start chroot --userspec 1000:1000 "$files" /docker-entrypoint.sh mosquitto
+    filters
+    chroot --userspec 1000:1000 "$files" mosquitto_filter match 'value>25' value=26
+}
+
+# The stand-in's broker has no HTTP and WebSockets. This machine's broker serves the image's files instead.
+test_image_has_the_console_that_compose_serves() {
+    create image
+    sed "s|/usr/lib/.*so|$TEST_PLUGIN|; s| /usr/share| $files/usr/share|; s|/mosquitto/data|$PWD|; \$a user root" \
+        "$root/docker/config/mosquitto.conf" > mosquitto.conf
+    start "$("$root/scripts/broker" --make)" -c mosquitto.conf
+    filters
+    ask '{"commands":[{"command":"listFilters"}]}' | grep a/reader
+    http 127.0.0.1:8080/ | cmp - "$root/web/index.html"
+    expect "$(handshake 127.0.0.1:9001 http://localhost:8080)" 101
+    expect "$(handshake 127.0.0.1:9001 http://other.invalid)" closed
+}
+
+# ---- the add-on --------------------------------------------------------------------------------------------------
+
+set_options() {
+    echo "$1" > "$files/data/options.json"
+    chroot "$files" /etc/cont-init.d/subscription-filter
+}
+
+# With options $1. As in the base image, a plugin checks the logins, and allows each of them everything.
+start_addon() {
+    set_options "$1"
+    printf '%s:secret\n' anna bob device > "$files/logins"
+    "$MOSQUITTO_BIN/mosquitto_passwd" -U "$files/logins"
+    printf '%s\n' 'user root' 'auth_plugin /usr/local/lib/mosquitto_password_file.so' 'auth_opt_password_file /logins' \
+        'listener 1883' 'listener 1884' 'protocol websockets' > "$files/mosquitto.conf"
+    log_in device
+    start chroot "$files" mosquitto -c /mosquitto.conf
+}
+
+log_in() { connect=(-h 127.0.0.1 -u "$1" -P secret); }
+
+switch_off() { publish -t "$control" -m '{"commands":[{"command":"setEnabled","enabled":false}]}'; }
+
+test_addon_obeys_only_administrators() {
+    local options
+    create addon
+    for options in '{"admins":["anna"]}' '{"admins":[]}'; do
+        start_addon "$options"
+        refused 'not authorised' publish -P wrong -t room -n
+        switch_off
+        filters
+        stop
+    done
+    start_addon '{"admins":["anna","bob"]}'
+    log_in bob
+    switch_off
+    grep '"enabled": *false' "$files/config/subscription-filter.json"
+}
+
+test_addon_enforces_an_acl_file() {
+    create addon
+    printf 'user device\ntopic room\n' > "$files/config/acl"
+    start_addon '{"admins":[],"acl_file":"/config/acl"}'
+    filters
+    publish -V 5 -t secret -n 2>&1 | grep 'Not authorized'
+}
+
+test_addon_names_wrong_options() {
+    create addon
+    refused 'admins has "anna,bob"' set_options '{"admins":["anna,bob"]}'
+    refused 'admins has ""' set_options '{"admins":[""]}'
+    refused 'there is no file acl' set_options '{"acl_file":"acl"}'
+}
+
+test_addon_serves_the_console_only_to_the_ingress() {
+    local path
+    create addon
+    start_addon '{"admins":["anna"]}'
+    sed -i 's/^daemon off;//' "$files/etc/nginx/console.conf" # it returns when it listens
+    chroot "$files" /etc/services.d/console/run
+    trap 'kill "$(cat "$files/run/console.pid")"; stop' EXIT
+    http "$ingress:8099/" | cmp - "$root/web/index.html"
+    http "$ingress:8099/api/v1/listeners" | grep '"url":"mqtt"'
+    expect "$(handshake "$ingress:8099" http://homeassistant.invalid)" 101
+    for path in '' api/v1/listeners mqtt; do
+        refused 403 http "127.0.0.1:8099/$path"
+    done
+}
+
+run_cases "$@"

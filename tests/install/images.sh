@@ -1,0 +1,80 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: BSD-3-Clause
+#
+# Builds the real Dockerfile and the real add-on with buildah. Nothing is pulled: the base images are stand-ins with the
+# same names and paths. containers.sh then runs the results, in a network of their own.
+# shellcheck source=tests/install/cases.sh
+. "$(dirname "$0")/cases.sh"
+. "$root/scripts/systems.sh"
+. "$root/tests/install/small_broker.sh"
+
+[ -n "${TEST_LONG:-}" ] || skip_all 'only in long runs'
+unshare --net --mount true 2> /dev/null || skip_all 'it needs root, and namespaces'
+
+export BUILDAH_ISOLATION=chroot CONTAINERS_STORAGE_CONF=$work/storage.conf
+printf '[storage]\ndriver = "vfs"\ngraphroot = "%s/images"\nrunroot = "%s/run"\n' "$work" "$work" > "$CONTAINERS_STORAGE_CONF"
+source=$("$root/scripts/broker" --source)
+
+# Make image $1 of folder $2.
+import_image() {
+    local container
+    container=$(buildah from scratch)
+    buildah add -q "$container" "$2" /
+    buildah config --env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$container"
+    buildah commit -q --rm "$container" "docker.io/$1"
+}
+
+make_debian() {
+    unshare --mount mmdebstrap --variant=minbase --dpkgopt=force-unsafe-io trixie "$work/debian" "$(debian_mirror)"
+    import_image library/debian:13-slim "$work/debian"
+}
+
+# busybox and musl, with the official entry point.
+make_official_image() {
+    local image=$work/alpine applet
+    build_small_broker musl "$image/usr/sbin/mosquitto"
+    install -D -t "$image/bin" "$(command -v busybox)"
+    for applet in $(busybox --list | grep -vx busybox); do
+        ln -s busybox "$image/bin/$applet"
+    done
+    install -D -t "$image/lib" /lib/ld-musl-*.so.1
+    install "$source/docker/2.1-alpine/docker-entrypoint.sh" "$image"
+    mkdir -p "$image"/{etc,usr/lib,mosquitto/{config,data}}
+    printf '%s\n' root:x:0:0::/: mosquitto:x:1883:1883::/: > "$image/etc/passwd"
+    printf '%s\n' root:x:0: mosquitto:x:1883: > "$image/etc/group"
+    import_image library/eclipse-mosquitto:2.1-alpine "$image"
+}
+
+# Debian with nginx and a broker, but without go-auth and the start scripts.
+make_official_addon() {
+    local container broker
+    broker=$("$root/scripts/broker" --make)
+    container=$(buildah from --pull=never debian:13-slim)
+    buildah run "$container" sh -c 'apt-get update && mkdir /data /config &&
+        apt-get install -y --no-install-recommends jq nginx libargon2-1 libcjson1 libmicrohttpd12 && rm -r /etc/nginx/*'
+    buildah add -q "$container" "${broker%/*/*}" /usr/local
+    buildah commit -q --rm "$container" "$(sed -n "s/^FROM //; T; s/\${BUILD_ARCH}/$1/p" "$root/addon/Dockerfile")"
+}
+
+build_image() {
+    make_official_image
+    copy_tree "$work/clone"
+    cp -r "$source" "$work/clone/local-source"
+    time buildah build --pull=never --build-arg MOSQUITTO_SOURCE=local-source -t image "$work/clone"
+}
+
+build_addon() {
+    local arch folder
+    arch=$(uname -m | sed s/x86_64/amd64/)
+    make_official_addon "$arch"
+    folder=$("$root/scripts/addon")
+    cp -r --no-preserve=mode "$root/$folder" "$work/addon"
+    buildah build --pull=never --build-arg "BUILD_ARCH=$arch" -t addon "$work/addon"
+}
+
+{
+    make_debian
+    build_image
+    build_addon
+} >&2
+unshare --net --mount "$root/tests/install/containers.sh" "$@"

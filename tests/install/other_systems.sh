@@ -1,0 +1,40 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: BSD-3-Clause
+#
+# On systems without Debian's archive, the scripts name the cause and a way out. apt is a stand-in here.
+# shellcheck source=tests/install/cases.sh
+. "$(dirname "$0")/cases.sh"
+
+cp -r "$root/scripts" "$work"
+mkdir "$work/bin"
+PATH=$work/bin:$PATH
+cat > "$work/bin/apt-get" << 'SH'
+#!/bin/sh
+[ "$1" = indextargets ] && [ -n "$ORIGIN" ] && echo "$3" | sed "s/.(ORIGIN)/$ORIGIN/; s/.(LABEL)/$ORIGIN/; s/.(COMPONENT)/main/"
+SH
+printf '#!/bin/sh\necho 0.61.2\n' > "$work/bin/meson"
+chmod +x "$work"/bin/*
+
+test_scripts_that_need_debian_stop_at_once() {
+    local script origin
+    for script in package portable; do
+        for origin in Ubuntu Raspbian; do
+            ORIGIN=$origin refused "come from $origin" "$work/scripts/$script"
+        done
+        ORIGIN='' refused 'apt-get update' "$work/scripts/$script"
+    done
+}
+
+test_an_old_meson_is_named() {
+    refused 'meson 0.61.2, but 1.0' "$work/scripts/setup" --demo
+}
+
+test_a_download_that_is_not_the_pinned_release_is_refused() {
+    export ORIGIN=Ubuntu MOSQUITTO_URL=file://$PWD/other.tar.gz
+    refused 'the download failed' "$work/scripts/broker" --source
+    tar -C "$work" -czf other.tar.gz scripts
+    refused 'this is not Mosquitto' "$work/scripts/broker" --source
+    [ ! -e "$work/.deps/mosquitto-source" ]
+}
+
+run_cases "$@"

@@ -1,0 +1,37 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: BSD-3-Clause
+#
+# The release's modules for the other processor filter in a broker under qemu.
+# shellcheck source=tests/install/cases.sh
+. "$(dirname "$0")/cases.sh"
+. "$root/tests/install/small_broker.sh"
+
+[ -n "${TEST_LONG:-}" ] || skip_all 'only in long runs'
+other=arm64
+[ "$(uname -m)" != aarch64 ] || other=amd64
+
+# Try the module for libc $1.
+try_module() {
+    local module command
+    module=$root/$("$root/scripts/portable" "$1-$other")
+    build_small_broker "$1-$other" mosquitto
+    command=("qemu-$cpu" -L "$sysroot")
+    [ "$1" != musl ] || command+=("$sysroot/usr/lib/$cpu-linux-musl/libc.so")
+    printf '%s\n' "global_plugin $module" 'plugin_opt_mqtt3 filter' 'persistence true' "persistence_location $PWD" \
+        "user $(id -un)" 'listener 0 socket' 'allow_anonymous true' > mosquitto.conf
+
+    start "${command[@]}" ./mosquitto -c mosquitto.conf
+    add_filter
+    stop
+    start "${command[@]}" ./mosquitto -c mosquitto.conf
+    check_filter
+
+    subscribe -c -i watch -t 'door?silent:1s&get:.state' -E
+    publish -t door -m '{"state":"open"}'
+    expect "$(subscribe -c -i watch -t other -C 1)" open
+}
+
+test_glibc() { try_module glibc; }
+test_musl() { try_module musl; }
+
+run_cases "$@"

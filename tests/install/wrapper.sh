@@ -1,0 +1,89 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: BSD-3-Clause
+#
+# docker/mosquitto loads the plugin first, whatever the user's configuration is (docs/broker.md, F46).
+# shellcheck source=tests/install/cases.sh
+. "$(dirname "$0")/cases.sh"
+
+broker=$("$root/scripts/broker" --make)
+wrapper=$work/sbin/mosquitto
+own=$work/lib/subscription-filter
+install -D "$root/docker/mosquitto" "$wrapper"
+install -D -m 644 -t "$own" "$root"/docker/*.conf
+sed -i "s|/usr/lib/mosquitto_subscription_filter.so|$TEST_PLUGIN|" "$own/first.conf"
+ln -s "$broker" "$own/mosquitto"
+
+# Write a configuration that begins with the lines $@.
+configure() { printf '%s\n' "$@" "user $(id -un)" 'listener 0 socket' 'allow_anonymous true' > 'my broker.conf'; }
+
+run() { start "$wrapper" -c 'my broker.conf'; }
+
+test_a_comment_does_not_load_the_plugin() {
+    configure "#global_plugin $TEST_PLUGIN"
+    run
+    filters
+}
+
+test_per_listener_settings() {
+    local line
+    for line in 'per_listener_settings '{true,1,false,$'true\r'} '  per_listener_settings  true '; do
+        configure "$line"
+        PATH=$work/sbin:$PATH start mosquitto -v --config-file 'my broker.conf'
+        filters
+        stop
+    done
+}
+
+test_included_files() {
+    mkdir 'more files'
+    printf '# no line end' > 'more files/a.conf'
+    printf 'per_listener_settings true' > 'more files/b.conf'
+    echo "global_plugin $TEST_PLUGIN" > 'more files/c.conf.off'
+    configure $'include_dir more files\r'
+    run
+    filters
+}
+
+test_another_plugin_on_the_first_line_still_works() {
+    printf 'topic room\ntopic loop\n' > acl
+    configure "plugin ${broker%/*/*}/lib/mosquitto_acl_file.so" 'plugin_opt_acl_file acl'
+    run
+    filters
+    publish -V 5 -t secret -n 2>&1 | grep 'Not authorized'
+}
+
+test_the_user_loads_the_plugin_with_other_settings() {
+    configure 'per_listener_settings true' "global_plugin $TEST_PLUGIN" 'plugin_opt_mqtt3 literal'
+    run
+    publish -r -t 'who?' -m me
+    expect "$(subscribe -V 311 -t 'who?' -C 1)" me
+}
+
+test_anonymous_clients_are_refused_until_a_reload_admits_them() {
+    configure
+    sed -i /allow_anonymous/d 'my broker.conf'
+    run
+    refused 'not authorised' publish -t room -n
+    configure
+    kill -HUP "$broker_pid"
+    await_log 'Reloading config.'
+    filters
+}
+
+test_a_filter_survives_a_restart() {
+    configure 'persistence true' "persistence_location $PWD"
+    run
+    add_filter
+    stop
+    run
+    check_filter
+}
+
+test_the_broker_reports_mistakes() {
+    configure '' 'nonsense 1'
+    refused 'my broker.conf:2' "$wrapper" -c 'my broker.conf'
+    refused 'missing.conf' "$wrapper" -c missing.conf
+    refused 'no config file' "$wrapper" -c
+}
+
+run_cases "$@"
