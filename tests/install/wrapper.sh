@@ -26,7 +26,7 @@ test_a_comment_does_not_load_the_plugin() {
 
 test_per_listener_settings() {
     local line
-    for line in 'per_listener_settings '{true,1,false,$'true\r'} '  per_listener_settings  true '; do
+    for line in 'per_listener_settings '{true,1,false} $'per_listener_settings true\r' '  per_listener_settings  true '; do
         configure "$line"
         PATH=$work/sbin:$PATH start mosquitto -v --config-file 'my broker.conf'
         filters
