@@ -36,4 +36,8 @@ module.exports = [{
         globals: Object.fromEntries(globals.map((name) => [name, 'writable'])),
     },
     rules: Object.fromEntries(mistakes.map((rule) => [rule, 'error'])),
+}, {
+    // These scripts use each other's names, which tsc checks.
+    files: ['web/js/*'],
+    rules: {'no-undef': 'off', 'no-unused-vars': 'off', 'no-unmodified-loop-condition': 'off'},
 }];
