@@ -1,0 +1,150 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""An MQTT 5 connection that reads and acknowledges only when it is told to, which client libraries do not allow."""
+import socket
+import struct
+from typing import NamedTuple
+
+CONNECT, CONNACK, PUBLISH, PUBACK, PUBREC, PUBREL, PUBCOMP, SUBSCRIBE, SUBACK = range(0x10, 0xA0, 0x10)
+PINGREQ, PINGRESP, DISCONNECT = 0xC0, 0xD0, 0xE0
+SUBSCRIPTION_ID, SESSION_EXPIRY, RECEIVE_MAXIMUM, USER_PROPERTY = 0x0B, 0x11, 0x21, 0x26
+PROPERTY_BYTES = {0x01: 1, 0x02: 4}  # Payload Format Indicator, Message Expiry Interval
+NO_LOCAL, RETAIN_AS_PUBLISHED = 4, 8
+YEAR_S = 365 * 86400
+PATIENCE_S = 120  # only a failure waits this long
+
+
+class Received(NamedTuple):
+    topic: str
+    payload: bytes
+    qos: int
+    retain: bool
+    packet_id: bytes
+    subscription_id: int
+    properties: dict[bytes, bytes]
+
+
+def varint(number: int) -> bytes:
+    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
+
+
+def sized(data: bytes) -> bytes:
+    return varint(len(data)) + data
+
+
+def string(text: str) -> bytes:
+    return struct.pack('!H', len(text)) + text.encode('ascii')
+
+
+def packet(first_byte: int, body: bytes = b'') -> bytes:
+    return bytes([first_byte]) + sized(body)
+
+
+def publish_packets(topic: str, payload: bytes, qos: int, retain: bool, number: int) -> bytes:
+    """The number travels as the User Property n, so that payloads can be equal."""
+    packet_id = struct.pack('!H', number % 65535 + 1) if qos else b''
+    properties = sized(bytes([USER_PROPERTY]) + string('n') + string(str(number)))
+    release = packet(PUBREL | 2, packet_id) if qos == 2 else b''
+    return packet(PUBLISH | qos << 1 | retain, string(topic) + packet_id + properties + payload) + release
+
+
+def read_varint(data: bytes, at: int) -> tuple[int, int]:
+    if data[at] < 128:
+        return data[at], at + 1
+    rest, end = read_varint(data, at + 1)
+    return rest << 7 | data[at] & 127, end
+
+
+def read_string(data: bytes, at: int) -> tuple[bytes, int]:
+    end = at + 2 + (data[at] << 8 | data[at + 1])
+    return data[at + 2:end], end
+
+
+def read_publish(flags: int, body: bytes) -> Received:
+    qos = flags >> 1 & 3
+    topic, at = read_string(body, 0)
+    packet_id = body[at:at + 2] if qos else b''
+    length, at = read_varint(body, at + len(packet_id))
+    end = at + length
+    subscription_id = 0
+    properties = {}
+    while at < end:
+        if body[at] == SUBSCRIPTION_ID:
+            subscription_id, at = read_varint(body, at + 1)
+        elif body[at] == USER_PROPERTY:
+            name, at = read_string(body, at + 1)
+            properties[name], at = read_string(body, at)
+        else:
+            at += 1 + PROPERTY_BYTES[body[at]]
+    return Received(topic.decode(), body[end:], qos, bool(flags & 1), packet_id, subscription_id, properties)
+
+
+class Connection:
+    def __init__(self, path: str, name: str, user: str, window: int = 20, expiry_s: int = YEAR_S):
+        self.socket = socket.socket(socket.AF_UNIX)
+        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, struct.pack('ll', PATIENCE_S, 0))
+        self.socket.connect(path)
+        self.unread = b''
+        self.answers: dict[int, bytes] = {}  # the last of each type
+        self.inbox: list[Received] = []
+        self.completions = b''
+        properties = struct.pack('!BIBH', SESSION_EXPIRY, expiry_s, RECEIVE_MAXIMUM, window)
+        header = string('MQTT') + b'\5\x80\0\0'  # with a user name, without Clean Start and Keep Alive
+        answer = self.ask(packet(CONNECT, header + sized(properties) + string(name) + string(user)), CONNACK)
+        if answer[1] != 0:
+            raise ConnectionError(f'{name} is refused with {answer[1]:#x}')
+
+    def fileno(self) -> int:
+        return self.socket.fileno()
+
+    def read(self) -> None:
+        more = self.socket.recv(1 << 16)
+        if not more:
+            raise ConnectionError('the broker has closed a connection')
+        data = self.unread + more
+        at = 0
+        while at < len(data):
+            try:
+                length, start = read_varint(data, at + 1)
+            except IndexError:
+                break
+            if start + length > len(data):
+                break
+            self.handle(data[at], data[start:start + length])
+            at = start + length
+        self.unread = data[at:]
+
+    def handle(self, first_byte: int, body: bytes) -> None:
+        if first_byte & 0xF0 == PUBLISH:
+            self.inbox.append(read_publish(first_byte, body))
+        elif first_byte & 0xF0 == PUBREL:
+            self.completions += packet(PUBCOMP, body[:2])
+        else:
+            self.answers[first_byte] = body
+
+    def ask(self, request: bytes, answer_type: int) -> bytes:
+        self.socket.sendall(request)
+        while answer_type not in self.answers:
+            self.read()
+        return self.answers.pop(answer_type)
+
+    def ping(self, packets_before: bytes = b'') -> None:
+        self.ask(packets_before + bytes([PINGREQ, 0]), PINGRESP)
+
+    def subscribe(self, text: str, options: int, identifier: int) -> None:
+        properties = sized(bytes([SUBSCRIPTION_ID]) + varint(identifier))
+        if self.ask(packet(SUBSCRIBE | 2, b'\0\1' + properties + string(text) + bytes([options])), SUBACK)[-1] > 2:
+            raise ConnectionError(f'{text} is refused')
+
+    def take(self) -> list[Received]:
+        """Acknowledge and return the messages that have been read."""
+        taken, self.inbox = self.inbox, []
+        answers = self.completions + b''.join(packet(PUBACK if m.qos == 1 else PUBREC, m.packet_id) for m in taken if m.qos)
+        self.completions = b''
+        if answers:
+            self.socket.sendall(answers)
+        return taken
+
+    def disconnect(self, expiry_s: int = YEAR_S) -> None:
+        self.socket.sendall(packet(DISCONNECT, b'\0' + sized(struct.pack('!BI', SESSION_EXPIRY, expiry_s))))
+        while self.socket.recv(1 << 16):
+            pass

@@ -1,0 +1,168 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Histories: who subscribes to what, and what happens then. A history with any of its steps left out is valid too."""
+from dataclasses import dataclass, replace
+from random import Random
+from typing import Any, Iterator
+
+import jobs
+from jobs import Job, Message
+
+SECRET = 'd/secret'  # no subscriber may ever read it
+REVOCABLE = 'd/0'
+SMALL_QUEUE = 16
+
+Step = tuple[Any, ...]  # a method of World, and its arguments
+
+
+@dataclass(frozen=True)
+class Subscriber:
+    name: str
+    jobs: tuple[Job, ...]
+    qos: int = 1
+    window: int = 20
+    role: str = 'client'  # or bridge, or group: two clients with a shared subscription
+
+    def clients(self) -> list[str]:
+        return [self.name + 'a', self.name + 'b'] if self.role == 'group' else [self.name]
+
+
+@dataclass(frozen=True)
+class History:
+    store: str
+    subscribers: list[Subscriber]
+    steps: list[Step]
+    queue: int = 1000
+    per_topic: bool = False
+
+    def only(self, name: str) -> 'History':
+        """Without the other subscribers, but at the same times."""
+        others = [client for s in self.subscribers if s.name != name for client in s.clients()]
+        return replace(self, subscribers=[s for s in self.subscribers if s.name == name],
+                       steps=[('wait', 0) if step[-1] in others else step for step in self.steps])
+
+    def without_bursts(self) -> 'History':
+        steps = []
+        for step in self.steps:
+            steps += [('publish', m) for m in step[1:]] if step[0] == 'publish' else [step]
+        return replace(self, steps=steps)
+
+
+# How often each step is taken.
+CALM = {'publish': 40, 'wait': 25, 'step_clock': 2, 'new_session': 2}
+CLIENTS = {'leave': 5, 'stall': 5, 'cut': 3, 'take_over': 2, 'come_back': 12, 'subscribe': 5, 'recover': 1}
+QUEUES = {'noise': 5}
+ACCESS = {'secret': 15, 'deny': 1, 'allow': 2, 'reload': 1}
+RESTARTS = {'reload': 1, 'restart': 1, 'failed_start': 1, 'kill': 1, 'subscribe': 5, 'recover': 1}
+MIXES = {
+    'calm': CALM,
+    'clients': CALM | CLIENTS,
+    'queues': CALM | CLIENTS | QUEUES,
+    'access': CALM | ACCESS,
+    'restarts': CALM | RESTARTS,
+    'everything': CALM | CLIENTS | QUEUES | ACCESS | RESTARTS,
+}
+
+
+class Devices:
+    """Four have topics of their own, and two are heard by two gateways. Each keeps its QoS: MQTT orders nothing else."""
+    SOMETIMES_RETAINED = 'd/3'
+
+    def __init__(self, random: Random):
+        self.random = random
+        self.states = [Message(f'd/{i}', i, random.choice([0, 1, 1, 2]), random.random() < 0.6) for i in range(4)]
+        self.states += [Message(topic, i) for topic in ('d/4', 'd/5') for i in (7, 8)]
+        self.active = [0]
+
+    def chance(self, percent: float) -> bool:
+        return self.random.random() * 100 < percent
+
+    def report(self, i: int) -> Message:
+        m = self.states[i]
+        if self.chance(35):
+            m = replace(m, v=self.random.choice([20, 21, 22, 27, 28, 30, 31, 32, 34, 40]))
+        if self.chance(20):
+            m = replace(m, rssi=1 - m.rssi, state=m.state ^ self.chance(30))
+        if m.topic == self.SOMETIMES_RETAINED:
+            m = replace(m, retain=self.chance(30))
+        self.states[i] = m
+        return self.unusual(m) if self.chance(15) else m
+
+    def unusual(self, m: Message) -> Message:
+        if self.chance(1):
+            return replace(m, padding=jobs.MAX_PAYLOAD_BYTES)
+        changes: list[dict[str, Any]] = [{'action': True}, {'v': None}, {'v': None, 'action': True}, {'is_cut': True}, {'is_empty': m.retain}]
+        return replace(m, **self.random.choice(changes))
+
+    def burst(self) -> list[Message]:
+        if self.chance(15):
+            self.active = self.random.sample(range(len(self.states)), self.random.randint(1, len(self.states)))
+        return [self.report(self.random.choice(self.active)) for _ in range(self.random.choice([1, 1, 2, 3, 5, 8, 8, 60]))]
+
+
+def random_subscribers(random: Random, values: list[Job], alarms: list[Job]) -> Iterator[Subscriber]:
+    def subscriber(name: str, *its_jobs: Job, role: str = 'client') -> Subscriber:
+        return Subscriber(name, its_jobs, random.choice([0, 1, 1, 2]), random.choice([1, 3, 20]), role)
+
+    for i, job in enumerate(random.sample(values, 3) + random.sample(alarms, 3)):
+        yield subscriber(f'client{i}', job)
+    first, second = random.sample([job for job in values + alarms if 'get:' not in job.filter], 2)
+    yield subscriber('overlap', first, replace(second, topics='d/#'))
+    yield subscriber('group', random.choice(random.choice([values, alarms])), role='group')
+    yield subscriber('bridge', random.choice(jobs.FOR_BRIDGES), role='bridge')
+    yield subscriber('plain', jobs.PLAIN)
+
+
+def random_steps(random: Random, weights: dict[str, int], clients: list[str]) -> Iterator[Step]:
+    devices = Devices(random)
+    for name in random.choices(list(weights), list(weights.values()), k=250):
+        if name == 'publish':
+            yield name, *devices.burst()
+        elif name == 'secret':
+            yield 'publish', replace(random.choice(devices.states), topic=SECRET, v=random.choice([20, 40]))
+        elif name == 'noise':
+            yield 'publish', *[Message('noise')] * 60
+        elif name == 'wait':
+            yield name, random.choice([100, 500, 1000, 3000, 3000, 7000, 14_000])
+        elif name == 'step_clock':
+            yield name, random.choice([-3_600_000, -8000, 8000, 3_600_000])
+        elif name in ('leave', 'stall', 'cut', 'take_over', 'come_back', 'subscribe', 'new_session'):
+            yield name, random.choice(clients)
+        else:
+            yield name,
+
+
+def random_history(mix: str, seed: int, store: str, left_out: list[str]) -> History:
+    random = Random(f'{mix} {seed}')
+    weights = MIXES[mix]
+    has_secrets = 'secret' in weights
+
+    def usable(candidates: list[Job]) -> list[Job]:
+        return [replace(job, key=jobs.topic_and_device) if has_secrets and job.key is jobs.device else job
+                for job in candidates if not any(text in job.filter for text in left_out)]
+
+    subscribers = list(random_subscribers(random, usable(jobs.VALUES), usable(jobs.ALARMS)))
+    if has_secrets:
+        subscribers.append(Subscriber('curious', (Job('.vv>30', truth=lambda m: None, topics=SECRET),)))
+    steps = list(random_steps(random, weights, [name for s in subscribers for name in s.clients()]))
+    per_topic = has_secrets and any('per:.id' in job.filter for s in subscribers for job in s.jobs)
+    return History(store, subscribers, steps, SMALL_QUEUE if 'noise' in weights else 1000, per_topic)
+
+
+def fixed_histories(store: str) -> dict[str, History]:
+    """Sizes and durations that the random ones do not reach."""
+    def history(its_jobs: list[Job], *steps: Step) -> History:
+        return History(store, [Subscriber(f'client{i}', (job,)) for i, job in enumerate(its_jobs)], list(steps))
+
+    def fleet(size: int, **fields: Any) -> list[Step]:
+        return [('publish', *[Message(f'd/{i}', **fields) for i in range(first, first + 100)]) for first in range(0, size, 100)]
+
+    new_sessions = [('new_session', 'client0'), ('new_session', 'client1')]
+    stalls = [('stall', f'client{i}') for i in range(3)]
+    chatter = [('publish', *[Message('d/1', v=40)] * 5), ('wait', 1000)] * 200
+    return {
+        'many-alarms': history([jobs.SILENT, jobs.STAYS], *fleet(1500, v=40), ('restart',)),
+        'many-retained': history([jobs.CHANGED, jobs.BECOMES], *fleet(1500, v=40, retain=True), *new_sessions),
+        'large-retained': history([jobs.HOT, jobs.BECOMES], *fleet(300, retain=True, padding=40_000), *new_sessions),
+        'long-stall': history([jobs.CHANGED, jobs.BECOMES, jobs.STAYS], *stalls, ('publish', *[Message('noise')] * 30), *chatter),
+        'healthy': history([jobs.SILENT, jobs.STAYS, jobs.EVERY, jobs.CHANGED], ('stay_healthy',), ('kill',)),
+    }

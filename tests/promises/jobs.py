@@ -1,0 +1,156 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The messages of the devices, and filters with their meaning according to docs/options.md. Times are in milliseconds."""
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Callable, Hashable
+
+TIME = 10_000  # of all delivery options below
+MAX_PAYLOAD_BYTES = 50_000
+
+
+@dataclass(frozen=True)
+class Message:
+    topic: str
+    id: int = 0
+    qos: int = 1
+    retain: bool = False
+    v: int | None = 20  # the measurement; None: missing
+    state: int = 0
+    action: bool = False
+    rssi: int = 0
+    padding: int = 0
+    is_cut: bool = False
+    is_empty: bool = False
+
+    @cached_property
+    def payload(self) -> bytes:
+        if self.is_empty:
+            return b''
+        text = f'{{"id":{self.id},"state":{self.state},"rssi":{self.rssi}'
+        if self.v is not None:
+            elements = [f'{{"n":"t","v":{self.v}}}', f'{{"n":"h","v":{60 - self.v}}}']
+            text += f',"v":{self.v},"e":[{elements[self.rssi]},{elements[1 - self.rssi]}]'
+        if self.action:
+            text += ',"action":"single"'
+        if self.padding:
+            text += f',"padding":"{"x" * self.padding}"'
+        return (text if self.is_cut else text + '}').encode()
+
+    @cached_property
+    def is_readable(self) -> bool:
+        return not self.is_cut and 0 < len(self.payload) <= MAX_PAYLOAD_BYTES
+
+    @cached_property
+    def value(self) -> int | None:
+        return self.v if self.is_readable else None
+
+    def __str__(self) -> str:
+        fields = f'id={self.id} v={self.v} state={self.state} rssi={self.rssi}' + ' action' * self.action + ' unreadable' * (not self.is_readable)
+        return f'{self.topic} QoS {self.qos}{" retained" * self.retain}: {"empty" if self.is_empty else fields}'
+
+
+Relation = Callable[[Message, Message], bool]  # of the message that the client has, and a new one
+
+
+@dataclass(frozen=True)
+class Job:
+    filter: str
+    kind: str = 'values'  # or becomes, or silent
+    time: int = 0
+    truth: Callable[[Message], bool | None] = lambda m: True  # of the expression; None: unknown
+    key: Callable[[Message], Hashable] = lambda m: m.topic
+    shape: Callable[[Message], Hashable] = lambda m: None  # a message replaces only those of its shape
+    counts: Callable[[Message], bool] = lambda m: True  # false: it says nothing about the value
+    same: Relation = lambda old, new: False
+    urgent: Relation = lambda old, new: False
+    payload: Callable[[Message], bytes] = lambda m: m.payload
+    topics: str = 'd/+'
+
+    def covers(self, topic: str) -> bool:
+        return topic.startswith(self.topics.rstrip('+#'))
+
+    def text(self) -> str:
+        if not self.filter:
+            return self.topics
+        return self.topics.replace('+', '%2B').replace('#', '%23') + '?' + self.filter
+
+
+def is_hot(m: Message) -> bool | None:
+    return None if m.value is None else m.value > 30
+
+
+def is_hot_with_hysteresis(m: Message) -> bool | None:
+    return None if m.value is None or 27 < m.value <= 30 else m.value > 30
+
+
+def may_have_value(m: Message) -> bool:
+    return m.v is not None or not m.is_readable
+
+
+def device(m: Message) -> Hashable:
+    return m.id if m.is_readable else m.topic
+
+
+def topic_and_device(m: Message) -> Hashable:
+    return m.topic, device(m)
+
+
+def same_payload(old: Message, new: Message) -> bool:
+    return old.payload == new.payload
+
+
+def same_fields(*names: str) -> Relation:
+    return lambda old, new: old.is_readable and new.is_readable and all(getattr(old, name) == getattr(new, name) for name in names)
+
+
+def within(band: Callable[[int], float]) -> Relation:
+    return lambda old, new: old.value is not None and new.value is not None and abs(new.value - old.value) < band(old.value)
+
+
+def differ_in(*names: str) -> Relation:
+    same = same_fields(*names)
+    return lambda old, new: old.is_readable and not same(old, new)
+
+
+def only_value(m: Message) -> bytes:
+    return str(m.v).encode() if m.is_readable else m.payload
+
+
+PLAIN = Job('')
+HOT = Job('.v>30', truth=is_hot)
+EVERY = Job('every:10s', time=TIME)
+CHANGED = Job('changed', same=same_payload)
+CHANGED_VALUE = Job('changed:.v', counts=may_have_value, same=same_fields('v'))
+BECOMES = Job('becomes&.v>30', 'becomes', truth=is_hot)
+STAYS = Job('becomes:10s&.v>30', 'becomes', TIME, is_hot)
+SILENT = Job('silent:10s', 'silent', TIME)
+
+FOR_BRIDGES = [EVERY, CHANGED, replace(CHANGED, filter='every:10s&changed', time=TIME)]
+VALUES = FOR_BRIDGES + [
+    HOT,
+    CHANGED_VALUE,
+    replace(EVERY, filter='every:10s&.v>30', truth=is_hot),
+    replace(EVERY, filter='every:10s&unless:.action', urgent=lambda old, new: new.action),
+    replace(EVERY, filter='every:10s&unless:changed:.state', urgent=differ_in('state')),
+    replace(EVERY, filter='every:10s&only:.v,.e,.rssi', urgent=lambda old, new: new.action or differ_in('id', 'state', 'action')(old, new)),
+    replace(EVERY, filter='every:10s&partial', shape=lambda m: m.is_readable and (m.v is None, m.action)),
+    replace(EVERY, filter='every:10s&per:.id', key=device),
+    replace(CHANGED, filter='changed&except:.rssi,.e', same=same_fields('id', 'v', 'state', 'action')),
+    replace(CHANGED_VALUE, filter='changed:.e[n:t].v'),
+    replace(CHANGED_VALUE, filter='changed:.v&get:.v', payload=only_value),
+    replace(CHANGED_VALUE, filter='changed:.v&by:3', same=within(lambda old: 3)),
+    replace(CHANGED_VALUE, filter='changed:.v&by:10%', same=within(lambda old: old / 10)),
+    replace(CHANGED_VALUE, filter='changed:.v&per:$topic,.id', key=topic_and_device),
+    replace(CHANGED_VALUE, filter='every:10s&changed:.v&unless:.action', time=TIME, urgent=lambda old, new: new.action),
+]
+ALARMS = [
+    BECOMES,
+    STAYS,
+    SILENT,
+    replace(BECOMES, filter='becomes&.e[n:t].v>30'),
+    replace(BECOMES, filter='becomes&by:3&.v>30', truth=is_hot_with_hysteresis),
+    replace(BECOMES, filter='becomes&per:.id&.v>30', key=device),
+    replace(STAYS, filter='becomes:10s&get:.v&.v>30', payload=only_value),
+    replace(SILENT, filter='silent:10s&.v>30', truth=is_hot),
+    replace(SILENT, filter='silent:10s&per:$topic,.id&.v>0', key=topic_and_device, truth=lambda m: m.value is not None),
+]

@@ -1,0 +1,125 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Plays histories with faults against a real broker, and checks the five promises of docs/options.md. Prints TAP.
+
+    scripts/test promises
+    scripts/test promises 'queues --seed 7 --rounds 1 --shrink'
+    scripts/test promises '--messages 1000000'
+"""
+import argparse
+import os
+import random
+import sys
+from dataclasses import replace
+from itertools import count
+from typing import Iterator
+
+from history import MIXES, SECRET, History, fixed_histories, random_history
+from process import STORES
+from promises import Breach, check, compare
+from record import NEVER, Record
+from world import World
+
+TWIN_RULE = 0
+
+
+def judge(history: History, plugin: str) -> tuple[Record, list[Breach]]:
+    record = World(history, plugin).play()
+    breaches = list(check(record))
+    if any(offer.message.topic == SECRET for s in record.subscriptions for offer in s.offers):
+        breaches += compare(record, World(history, plugin, with_secrets=False).play(), 5, 'hidden messages change')
+    plain = history.only('plain')
+    if plain.subscribers:
+        breaches += compare(record, World(plain, None).play(), TWIN_RULE, 'the plugin changes')
+    return record, breaches
+
+
+def shrink(history: History, plugin: str, breach: Breach) -> History:
+    """Leave out subscribers, steps and messages as long as the same kind of breach remains."""
+    def fails(candidate: History) -> bool:
+        return any(b[:2] == breach[:2] for b in judge(candidate, plugin)[1])
+
+    def with_fewer_steps(best: History) -> History:
+        for power in reversed(range(len(best.steps).bit_length())):
+            for at in reversed(range(0, len(best.steps), 1 << power)):
+                candidate = replace(best, steps=best.steps[:at] + best.steps[at + (1 << power):])
+                if fails(candidate):
+                    best = candidate
+        return best
+
+    if breach.stream and fails(alone := history.only(breach.stream.subscription.name)):
+        history = alone
+    history = with_fewer_steps(history)
+    return with_fewer_steps(history.without_bursts()) if fails(history.without_bursts()) else history
+
+
+def describe(record: Record, breach: Breach) -> Iterator[str]:
+    """What happened to the topic around the breach."""
+    yield f'{"twin rule" if breach.promise == TWIN_RULE else f"promise {breach.promise}"}: {breach.what}'
+    stream, offer = breach.stream, breach.offer
+    if not stream or not offer:
+        return
+    yield f'  message {offer.number} for {stream.subscription.name}, {stream.job.text()} with QoS {stream.subscription.qos}'
+    lines = [(time, 0, text) for time, text in record.events]
+    for t in stream.troubles:
+        lines.append((t.start, 0, t.fault.value + (f', until {t.end / 1000:.3f}' if t.start < t.end < NEVER else '')))
+    lines += [(o.time, o.number, f'{"replay" if o.is_replay else "publish"} {o.number}, {o.message}') for o in stream.offers]
+    lines += [(c.time, c.offer.number if c.time == c.offer.time else 0, f'    {c.client} gets {c.offer.number}' + ' retained' * c.retain) for c in stream.copies]
+    lines.sort(key=lambda line: line[:2])
+    middle = sum(line[:2] < offer[:2] for line in lines)
+    for i, (time, _, text) in enumerate(lines):
+        is_about_it = f'gets {offer.number} ' in text + ' '
+        if abs(i - middle) <= 12 or is_about_it:
+            yield f'  {">" if i == middle or is_about_it else " "}{time / 1000:9.3f} s  {text}'
+
+
+def histories(arguments: argparse.Namespace) -> Iterator[tuple[str, History]]:
+    for turn in count() if arguments.messages else range(arguments.rounds):
+        seed = arguments.seed + turn
+        store = list(STORES)[seed % len(STORES)]
+        fixed = fixed_histories(store) if turn < len(STORES) else {}
+        for name in [*fixed, *MIXES]:
+            if name in arguments.names or not arguments.names:
+                yield f'{name} --seed {seed} ({store})', fixed.get(name) or random_history(name, seed, store, arguments.without)
+
+
+def parse_arguments() -> argparse.Namespace:
+    is_long = 'TEST_LONG' in os.environ
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument('names', nargs='*', help='only these kinds of history')
+    parser.add_argument('--seed', type=int, default=os.environ.get('TEST_SEED', random.randrange(10**9) if is_long else 1))
+    parser.add_argument('--rounds', type=int, default=50 if is_long else 2, help='how many seeds')
+    parser.add_argument('--messages', type=int, help='go on until so many have been published')
+    parser.add_argument('--shrink', action='store_true', help='reduce a failing history to the steps that matter')
+    parser.add_argument('--plugin', default=os.environ['TEST_PLUGIN'], help='another module')
+    parser.add_argument('--without', nargs='+', default=[], metavar='TEXT', help='no filters that contain this, for older modules')
+    arguments = parser.parse_args()
+    known = [*fixed_histories(''), *MIXES]
+    if not set(arguments.names) <= set(known):
+        parser.error('the kinds of history are ' + ', '.join(known))
+    return arguments
+
+
+def main() -> int:
+    arguments = parse_arguments()
+    played = failed = published = delivered = 0
+    for played, (name, history) in enumerate(histories(arguments), 1):
+        print('# playing', name, flush=True)
+        record, breaches = judge(history, arguments.plugin)
+        published += record.published
+        delivered += sum(len(s.copies) for s in record.subscriptions)
+        failed += bool(breaches)
+        print(f'{"not ok" if breaches else "ok"} {played} - {name}')
+        if breaches and arguments.shrink:
+            history = shrink(history, arguments.plugin, breaches[0])
+            print('# steps:', '; '.join(' '.join(map(str, step)) for step in history.steps))
+            record, breaches = judge(history, arguments.plugin)
+        for breach in {b[:2]: b for b in breaches}.values():
+            print('\n'.join('# ' + line for line in describe(record, breach)))
+        if arguments.messages and published >= arguments.messages:
+            break
+    print(f'# {published} messages published, {delivered} copies delivered, {failed} of {played} histories failed\n1..{played}')
+    return int(failed > 0)
+
+
+if __name__ == '__main__':
+    sys.exit(main())

@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""A broker's process, files and clocks (tests/support/stopped_clocks.h)."""
+import mmap
+import os
+import pwd
+import subprocess
+import tempfile
+from pathlib import Path
+
+from connection import PATIENCE_S
+
+STORES = {
+    'mosquitto.db': 'persistence true\nautosave_interval 0\n',
+    'sqlite': 'plugin {plugins}/mosquitto_persist_sqlite.so\nplugin_opt_flush_period 0\n',
+}
+CONFIGURATION = '''
+user {user}
+log_dest stdout
+log_dest file {folder}/log
+log_timestamp false
+connection_messages false
+allow_anonymous true
+acl_file {folder}/acl
+persistence_location {folder}/
+listener 0 {folder}/socket
+'''
+UPTIME_MS = 30_000
+MONOTONIC, WALL_AHEAD = range(2)
+
+
+class Broker:
+    def __init__(self, lines: str):
+        self.temporary = tempfile.TemporaryDirectory(prefix='subfilter-promises-')
+        self.folder = Path(self.temporary.name)
+        self.address = str(self.folder / 'socket')
+        self.configuration = (CONFIGURATION + lines).format(
+            user=pwd.getpwuid(os.getuid()).pw_name, folder=self.folder, plugins=os.environ['MOSQUITTO_PLUGINS'])
+        with open(self.folder / 'clocks', 'w+b') as file:
+            file.truncate(16)
+            self.clocks = memoryview(mmap.mmap(file.fileno(), 0)).cast('q')
+        self.clocks[WALL_AHEAD] = 1_800_000_000_000
+
+    def write(self, name: str, text: str) -> None:
+        (self.folder / name).touch(0o600)
+        (self.folder / name).write_text(text)
+
+    def pass_time(self, ms: int) -> None:
+        self.clocks[MONOTONIC] += ms
+
+    def step_wall_clock(self, ms: int) -> None:
+        self.clocks[WALL_AHEAD] += ms
+
+    def try_start(self, more_lines: str = '') -> bool:
+        """As after a reboot: the monotonic clock begins anew."""
+        self.step_wall_clock(self.clocks[MONOTONIC] - UPTIME_MS)
+        self.clocks[MONOTONIC] = UPTIME_MS
+        self.write('mosquitto.conf', self.configuration + more_lines)
+        with open(self.folder / 'log', 'a') as log:
+            self.process = subprocess.Popen(
+                [os.environ['MOSQUITTO'], '-c', 'mosquitto.conf'], cwd=self.folder, stdout=subprocess.PIPE, stderr=log,
+                env={**os.environ, 'LD_PRELOAD': os.environ['TEST_PRELOAD']},
+                restore_signals=False)  # ignore SIGPIPE: nobody reads the output after the start
+        assert self.process.stdout
+        with self.process.stdout as output:
+            return any(line.endswith(b' running\n') for line in output)
+
+    def start(self) -> None:
+        if not self.try_start():
+            raise ChildProcessError('the broker does not start')
+
+    def fail_to_start(self) -> None:
+        """The broker loads its plugins, and then cannot open a listener."""
+        if self.try_start(f'listener 0 {self.folder}/missing/socket\n'):
+            raise ChildProcessError('the broker starts without its listener')
+        self.process.wait(PATIENCE_S)
+
+    def await_exit(self) -> None:
+        if self.process.wait(PATIENCE_S) != 0:
+            raise ChildProcessError(f'the broker has ended with status {self.process.returncode}')
+
+    def kill(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+    def state_files(self) -> set[tuple[int, int, int]]:
+        """Each write of the plugin makes a new element."""
+        return {(s.st_ino, s.st_size, s.st_mtime_ns) for s in map(os.stat, self.folder.glob('subscription-filter*'))}
+
+    def log(self) -> str:
+        return (self.folder / 'log').read_text(errors='replace')
+
+    def close(self) -> None:
+        self.kill()
+        self.temporary.cleanup()

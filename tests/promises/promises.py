@@ -1,0 +1,276 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The five promises of docs/options.md, as checks of a record. They know nothing of how the plugin keeps them."""
+from bisect import bisect_right
+from collections import Counter, defaultdict
+from dataclasses import dataclass, field
+from itertools import accumulate
+from typing import Hashable, Iterator, NamedTuple
+
+from history import SECRET
+from record import NEVER, Copy, Fault, Offer, Record, Subscription, Trouble
+
+SLACK = 2000  # a timer may be this late, because the clocks move in strides
+RECOVERY = 70_000  # after a fault that has held up copies, a repeat may take this long
+SAVE = 3000  # a kill may lose what has changed in this time
+HOLD_UPS = (Fault.AWAY, Fault.SLOW, Fault.FULL, Fault.DENIED)
+STARTS = (Fault.RESTART, Fault.KILL)
+
+
+class Stream:
+    """The part of a subscription that is about one topic, or one value of per:."""
+
+    def __init__(self, subscription: Subscription, topic: str):
+        self.subscription = subscription
+        self.job = subscription.job
+        self.offers: list[Offer] = []
+        self.copies: list[Copy] = []
+        self.troubles = sorted((t for t in subscription.troubles if t.topic in (None, topic)), key=lambda t: t.start)
+        self.excused: Counter[Trouble] = Counter()
+
+    def during(self, start: int, end: int, *faults: Fault) -> list[Trouble]:
+        return [t for t in self.troubles if t.start <= end and start <= t.end and t.fault in faults]
+
+    def deadline(self, start: int, duration: int) -> int:
+        """When something that takes `duration` must be over."""
+        end = start + duration
+        for t in self.troubles:
+            if t.start > end:
+                break
+            if t.fault in HOLD_UPS and t.end + RECOVERY >= start:
+                end = max(end, t.end + RECOVERY + duration)
+        return end
+
+    def has_qos_0(self, offer: Offer) -> bool:
+        return min(self.subscription.qos, offer.message.qos) == 0
+
+    def excuse_repeat(self, start: int, end: int) -> bool:
+        """Each fault excuses one copy too many. One that holds up copies excuses one more whenever its duration doubles,
+        and one a minute. More is a flood."""
+        for t in self.troubles:
+            seconds = (min(t.end, end) - t.start) // 1000 if t.fault in HOLD_UPS else 0
+            if t.start <= end and start <= t.end and self.excused[t] < 1 + seconds.bit_length() + seconds // 60:
+                self.excused[t] += 1
+                return True
+        return False
+
+
+class Breach(NamedTuple):
+    promise: int
+    what: str
+    stream: Stream | None = None
+    offer: Offer | None = None
+
+
+def streams(subscription: Subscription) -> dict[Hashable, Stream]:
+    found: dict[Hashable, Stream] = {}
+    on_topic = defaultdict(list)
+
+    def concerned(offer: Offer) -> list[Stream]:
+        m = offer.message
+        key = subscription.job.key(m)
+        if key not in found:
+            found[key] = Stream(subscription, m.topic)
+            on_topic[m.topic].append(found[key])
+        return on_topic[m.topic] if m.is_empty else [found[key]]
+
+    for offer in subscription.offers:
+        if subscription.job.covers(offer.message.topic) and offer.message.topic != SECRET:
+            for stream in concerned(offer):
+                stream.offers.append(offer)
+    for copy in subscription.copies:
+        for stream in concerned(copy.offer):
+            stream.copies.append(copy)
+    return found
+
+
+# ---- each copy by itself ----
+
+def check_copies(stream: Stream) -> Iterator[Breach]:
+    denials = stream.during(0, NEVER, Fault.DENIED)
+    newest: Counter[str] = Counter()
+    for copy in stream.copies:
+        m = copy.offer.message
+        if m.topic == SECRET or any(t.start < copy.time < t.end for t in denials):
+            yield Breach(5, 'a message arrives that the client may not read', stream, copy.offer)
+        if not stream.job.truth(m):
+            yield Breach(4, 'a message arrives that the filter excludes', stream, copy.offer)
+        if (copy.topic, copy.payload) != (m.topic, stream.job.payload(m)):
+            yield Breach(1, 'a message is altered', stream, copy.offer)
+        if copy.offer.number < newest[copy.client] and not copy.offer.is_replay:
+            yield Breach(1, 'an older message follows a newer one', stream, copy.offer)
+        newest[copy.client] = max(newest[copy.client], copy.offer.number)
+
+
+# ---- values ----
+
+def may_lose_value(stream: Stream, offer: Offer, deadline: int) -> bool:
+    """The promise then begins with the device's next report."""
+    faults = [Fault.FULL, Fault.DENIED, Fault.KILL]
+    if stream.has_qos_0(offer):
+        faults += [Fault.AWAY, Fault.BROKEN]
+    if stream.subscription.role == 'group':
+        faults += [Fault.RESTART]
+    return bool(stream.during(offer.time, deadline, *faults))
+
+
+def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], what: str) -> Iterator[Breach]:
+    """In due time the client has each value, an equal one, or a newer one."""
+    job = stream.job
+    arrivals = {copy.offer.number: copy.time for copy in reversed(copies)}
+    places = list(accumulate((copy.offer[:2] for copy in copies), max))
+    known_at = NEVER
+    for offer in reversed(offers):
+        before = bisect_right(places, (offer.time, offer.number - 1))
+        old = copies[before - 1] if before else None
+        is_urgent = old and offer.message.is_readable and job.urgent(old.offer.message, offer.message)
+        duration = job.time + SLACK if job.time and not is_urgent else 0
+        deadline = stream.deadline(offer.time, duration)
+        if deadline == offer.time:
+            newer_at = NEVER  # nothing may take its place
+        else:
+            newer_at = known_at
+        own_at = arrivals.get(offer.number, NEVER)
+        if old and not is_urgent and job.same(old.offer.message, offer.message):
+            own_at = min(own_at, max(old.time, offer.time))
+        if min(own_at, newer_at) > deadline and deadline < stream.subscription.end and not may_lose_value(stream, offer, deadline):
+            yield Breach(1, what, stream, offer)
+        known_at = min(known_at, own_at)
+
+
+def check_needless_values(stream: Stream, copies: list[Copy]) -> Iterator[Breach]:
+    job = stream.job
+    for old, new in zip(copies, copies[1:]):
+        a, b = old.offer.message, new.offer.message
+        if new.offer.is_replay or not a.is_readable or not b.is_readable:
+            continue
+        is_repeat = old.offer.number == new.offer.number
+        if not is_repeat and (job.urgent(a, b) or stream.subscription.role == 'bridge' and a.retain != b.retain):
+            continue
+        if (is_repeat or job.same(a, b)) and not stream.excuse_repeat(old.offer.time, new.time):
+            yield Breach(2, 'a value is repeated without cause', stream, new.offer)
+
+
+def check_values(stream: Stream) -> Iterator[Breach]:
+    job = stream.job
+    offers = [o for o in stream.offers if not o.is_replay and job.truth(o.message) and job.counts(o.message)]
+    copies = [c for c in stream.copies if job.counts(c.offer.message)]
+    if stream.subscription.role == 'group':
+        copies.sort(key=lambda c: c.offer.number)  # members read at their own pace
+    yield from check_needless_values(stream, copies)
+    for shape in dict.fromkeys(job.shape(o.message) for o in offers):
+        def fits(offer: Offer) -> bool:
+            return job.shape(offer.message) == shape or offer.message.is_empty
+        yield from check_last_values(stream, list(filter(fits, offers)), [c for c in copies if fits(c.offer)], 'a value does not arrive')
+    if stream.subscription.role == 'bridge':
+        yield from check_last_values(stream, [o for o in offers if o.message.retain], [c for c in copies if c.retain],
+                                     'a bridge does not retain what the hub does')
+
+
+# ---- alarms ----
+
+@dataclass
+class Episode:
+    """A time in which the expression of becomes is true, or the silence after a message."""
+    offers: list[Offer]
+    end: int = NEVER
+    copies: list[Copy] = field(default_factory=list)
+
+
+def episodes(stream: Stream) -> list[Episode]:
+    found: list[Episode] = []
+    for offer in stream.offers:
+        if offer.is_replay:
+            continue
+        truth = False if offer.message.is_empty else stream.job.truth(offer.message)
+        ends = offer.message.is_empty or truth is (stream.job.kind == 'silent')
+        if ends and found:
+            found[-1].end = min(found[-1].end, offer.time)
+        if truth and found and found[-1].end == NEVER:
+            found[-1].offers.append(offer)
+        elif truth:
+            found.append(Episode([offer]))
+    return found
+
+
+def due_time(stream: Stream, episode: Episode) -> int:
+    """The latest time for the alarm. It begins anew with each start of the broker."""
+    duration = stream.job.time and stream.job.time + SLACK
+    due = episode.offers[0].time + duration
+    for start in stream.during(episode.offers[0].time, episode.end, *STARTS):
+        if start.start < due:
+            due = start.end + duration
+    return due
+
+
+def may_lose_alarm(stream: Stream, offer: Offer, deadline: int) -> bool:
+    faults = [Fault.DENIED]
+    if stream.subscription.role == 'group':
+        faults += STARTS
+    is_unsaved = stream.during(offer.time, offer.time + SAVE, Fault.KILL)
+    is_unread = stream.has_qos_0(offer) and any(t.start < t.end for t in stream.during(offer.time, deadline, Fault.BROKEN))
+    is_retired = any(o.message.is_empty and offer.number < o.number and o.time <= deadline for o in stream.offers)
+    return bool(is_unsaved or is_unread or is_retired or stream.during(offer.time, deadline, *faults))
+
+
+def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
+    """If a fault excuses the loss of an alarm, the next message of the episode must raise it."""
+    first = episode.offers[0]
+    for i, offer in enumerate(episode.offers):
+        due = due_time(stream, Episode(episode.offers[i:], episode.end))
+        deadline = stream.deadline(offer.time, due - offer.time)
+        if due > episode.end or deadline >= stream.subscription.end:
+            return
+        # One alarm can wait for each topic. While copies are held up, it stands for the others.
+        copies = episode.copies if deadline == due else stream.copies
+        if any(first.time + stream.job.time <= copy.time <= deadline for copy in copies):
+            return
+        if not may_lose_alarm(stream, offer, deadline):
+            yield Breach(3 if stream.job.kind == 'silent' else 2, 'an alarm does not arrive', stream, offer)
+            return
+
+
+def check_alarm_is_true(stream: Stream, episode: Episode) -> Iterator[Breach]:
+    start = episode.offers[0].time
+    for i, copy in enumerate(episode.copies):
+        if min(copy.time, episode.end) < start + stream.job.time:
+            if not stream.during(start, copy.time, Fault.KILL):
+                yield Breach(2, 'a false alarm', stream, copy.offer)
+        elif i > 0 and not stream.excuse_repeat(start, copy.time):
+            yield Breach(2, 'an alarm is repeated without cause', stream, copy.offer)
+
+
+def check_alarms(stream: Stream) -> Iterator[Breach]:
+    found = episodes(stream)
+    by_number = {offer.number: episode for episode in found for offer in episode.offers}
+    for copy in stream.copies:
+        if copy.offer.number in by_number:
+            by_number[copy.offer.number].copies.append(copy)
+        elif stream.job.truth(copy.offer.message):
+            yield Breach(2, 'an alarm for a retired topic', stream, copy.offer)
+    for episode in found:
+        yield from check_alarm_arrives(stream, episode)
+        yield from check_alarm_is_true(stream, episode)
+
+
+# ---- whole records ----
+
+def check(record: Record) -> Iterator[Breach]:
+    if record.needless_writes:
+        yield Breach(3, 'healthy sensors cause disk writes')
+    for subscription in record.subscriptions:
+        for stream in streams(subscription).values():
+            yield from check_copies(stream)
+            yield from check_values(stream) if stream.job.kind == 'values' else check_alarms(stream)
+
+
+def compare(record: Record, twin: Record, promise: int, what: str) -> Iterator[Breach]:
+    """The subscribers of the twin get the same messages at the same times, and the same notes."""
+    names = {s.name for s in twin.subscriptions}
+    if sorted(note for note in record.notes if note[0].startswith(tuple(names))) != sorted(twin.notes):
+        yield Breach(promise, f'{what} the notes: {set(record.notes) ^ set(twin.notes)}')
+    for ours, theirs in zip((s for s in record.subscriptions if s.name in names), twin.subscriptions):
+        got, expected = (Counter((c.time, c.offer.number, c.retain) for c in s.copies) for s in (ours, theirs))
+        if got != expected:
+            _, number, _ = min((got - expected) + (expected - got))
+            offer = next(o for o in ours.offers if o.number == number)
+            yield Breach(promise, f'{what} whether or when a message arrives', streams(ours)[ours.job.key(offer.message)], offer)

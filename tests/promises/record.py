@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""What was published, what went wrong and what arrived, as seen from outside the broker. No two steps have the same time."""
+from dataclasses import dataclass, field
+from enum import Enum
+from typing import NamedTuple
+
+from jobs import Job, Message
+
+NEVER = 1 << 60
+
+
+class Fault(Enum):
+    AWAY = 'the client is away'
+    SLOW = 'the client does not read'
+    BROKEN = 'the connection is dead'
+    FULL = 'the queue may be full'
+    DENIED = 'the ACL denies the topic'
+    SUBSCRIBE = 'the client subscribes again'
+    RELOAD = 'SIGHUP'
+    RESTART = 'the broker is restarted'
+    KILL = 'the broker is killed'
+
+
+@dataclass(eq=False)
+class Trouble:
+    fault: Fault
+    start: int
+    end: int = NEVER
+    topic: str | None = None  # None: all
+
+
+class Offer(NamedTuple):
+    """A message that the subscription would get without its filter."""
+    time: int
+    number: int  # counts the published messages
+    message: Message
+    is_replay: bool = False  # a retained message that was offered before
+
+
+class Copy(NamedTuple):
+    """A message that a client has received and acknowledged."""
+    time: int
+    offer: Offer
+    client: str
+    topic: str
+    payload: bytes
+    retain: bool
+
+
+@dataclass(eq=False)
+class Subscription:
+    name: str
+    job: Job
+    qos: int
+    role: str
+    troubles: list[Trouble]
+    end: int = NEVER
+    offers: list[Offer] = field(default_factory=list)
+    copies: list[Copy] = field(default_factory=list)
+
+
+@dataclass
+class Record:
+    subscriptions: list[Subscription] = field(default_factory=list)
+    notes: list[tuple[str, bytes]] = field(default_factory=list)
+    events: list[tuple[int, str]] = field(default_factory=list)  # for the reader of a failure
+    needless_writes: list[int] = field(default_factory=list)  # their times
+    published: int = 0

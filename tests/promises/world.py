@@ -1,0 +1,344 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Plays a history against a real broker, and records it."""
+import select
+import signal
+from dataclasses import dataclass, field
+
+from connection import NO_LOCAL, RETAIN_AS_PUBLISHED, Connection, Received, publish_packets
+from history import REVOCABLE, SECRET, History, Subscriber
+from jobs import MAX_PAYLOAD_BYTES, Message
+from process import STORES, Broker
+from record import NEVER, Copy, Fault, Offer, Record, Subscription, Trouble
+
+STRIDE = 1000  # the clocks move at most this far at a time
+REST = 100_000  # longer than a recovery may take
+NOTES = '$SYS/broker/subscription-filter/notes/'
+OTHER = 1  # the Subscription Identifier for notes and noise
+
+
+@dataclass
+class Client:
+    name: str
+    subscriber: Subscriber
+    troubles: list[Trouble]  # the members of a group share these two lists
+    subscriptions: list[Subscription]
+    connection: Connection | None = None
+    absence: list[Trouble] = field(default_factory=list)  # these end when it reads again
+    backlog: int = 0  # messages during the absence
+
+
+class World:
+    def __init__(self, history: History, plugin: str | None, with_secrets: bool = True):
+        self.history = history
+        self.with_secrets = with_secrets
+        self.record = Record()
+        self.now = 0
+        self.set_back = 0  # the wall clock, in all
+        self.published: dict[int, Offer] = {}
+        self.retained: dict[str, Offer] = {}
+        self.last_reports: dict[tuple[str, int], Message] = {}
+        # Each SUBSCRIBE has an identifier of its own, which tells the retained messages sent for it from earlier copies.
+        self.identifiers: dict[int, tuple[Subscription, dict[int, Offer]]] = {}
+        self.denial: Trouble | None = None
+        self.clients: dict[str, Client] = {}
+        for subscriber in history.subscribers:
+            troubles: list[Trouble] = []
+            subscriptions: list[Subscription] = []
+            self.clients |= {name: Client(name, subscriber, troubles, subscriptions) for name in subscriber.clients()}
+        lines = f'max_queued_messages {history.queue}\n'
+        if plugin:
+            lines += f'global_plugin {plugin}\nplugin_opt_retained filter\nplugin_opt_max_payload_bytes {MAX_PAYLOAD_BYTES}\n'
+            lines += 'plugin_opt_per_topic true\n' * history.per_topic
+        self.broker = Broker(lines + STORES[history.store])
+
+    def play(self) -> Record:
+        try:
+            self.write_acl()
+            self.start()
+            for client in self.clients.values():
+                self.begin_session(client)
+            for name, *arguments in [*self.history.steps, ('recover',)]:
+                self.wait(1)
+                getattr(self, name)(*arguments)
+                self.settle()
+            self.stop()
+        except OSError as error:
+            raise ChildProcessError(f'{error}; the log ends with:\n{self.broker.log()[-5000:]}') from error
+        finally:
+            self.broker.close()
+        for subscription in self.record.subscriptions:
+            subscription.end = min(subscription.end, self.now)
+        return self.record
+
+    # ---- recording ----
+
+    def settle(self) -> None:
+        """Return when the broker has nothing more to send. Each ping takes a turn of its loop, and whatever it has written
+        to a Unix socket can be read at once. A deferred message needs one turn to become due, and one to be sent."""
+        readers = {c.connection: c for c in self.clients.values() if c.connection}
+        quiet_turns = 0
+        while quiet_turns < 3:
+            self.publisher.ping()
+            quiet_turns += 1
+            for connection in select.select(readers, [], [], 0)[0]:
+                connection.read()
+                quiet_turns = 0
+            for connection, client in readers.items():
+                if (connection.inbox or connection.completions) and not client.absence:
+                    quiet_turns = 0
+                    for received in connection.take():
+                        self.receive(client, received)
+
+    def receive(self, client: Client, received: Received) -> None:
+        if received.topic.startswith(NOTES):
+            self.record.notes.append((client.name, received.payload))
+        elif received.topic != 'noise':
+            subscription, replays = self.identifiers[received.subscription_id]
+            number = int(received.properties[b'n'])
+            offer = replays.get(number) or self.published[number]
+            subscription.copies.append(Copy(self.now, offer, client.name, received.topic, received.payload, received.retain))
+
+    def one_of_each(self) -> list[Client]:
+        return [self.clients[subscriber.clients()[0]] for subscriber in self.history.subscribers]
+
+    def trouble_all(self, trouble: Trouble) -> None:
+        for client in self.one_of_each():
+            client.troubles.append(trouble)
+
+    def begin_absence(self, client: Client, fault: Fault) -> None:
+        client.absence.append(Trouble(fault, self.now))
+        client.troubles.append(client.absence[-1])
+
+    def count_queued(self, client: Client, offered: int) -> None:
+        """Record it if the client's queue could be full after `offered` more messages for each subscription."""
+        if client.absence:
+            client.backlog += offered
+        if max(offered, client.backlog) * len(client.subscriptions) <= self.history.queue:
+            return
+        if not client.absence:
+            client.troubles.append(Trouble(Fault.FULL, self.now, self.now))
+        elif all(trouble.fault is not Fault.FULL for trouble in client.absence):
+            self.begin_absence(client, Fault.FULL)
+
+    # ---- steps of devices and clocks ----
+
+    def publish(self, *messages: Message) -> None:
+        offers = [Offer(self.now, self.record.published + i, m) for i, m in enumerate(messages, 1)]
+        self.record.published += len(offers)
+        for offer in offers:
+            m = offer.message
+            self.published[offer.number] = offer
+            self.last_reports.pop((m.topic, m.id), None)
+            self.last_reports[m.topic, m.id] = m
+            if m.is_empty:
+                self.retained.pop(m.topic, None)
+            elif m.retain:
+                self.retained[m.topic] = offer
+        for client in self.one_of_each():
+            for subscription in client.subscriptions:
+                subscription.offers += offers
+        for client in self.clients.values():
+            self.count_queued(client, len(offers))
+        self.publisher.ping(b''.join(publish_packets(m.topic, m.payload, m.qos, m.retain, number)
+                                     for _, number, m, _ in offers if self.with_secrets or m.topic != SECRET))
+
+    def wait(self, ms: int) -> None:
+        for passed in range(0, ms, STRIDE):
+            stride = min(STRIDE, ms - passed)
+            self.now += stride
+            self.broker.pass_time(stride)
+            self.settle()
+
+    def step_clock(self, ms: int) -> None:
+        self.record.events.append((self.now, f'the wall clock is moved by {ms // 1000} s'))
+        self.set_back = max(0, self.set_back - ms)
+        self.broker.step_wall_clock(ms)
+
+    def recover(self) -> None:
+        """The faults end, and each device reports again."""
+        self.allow()
+        self.all_come_back()
+        self.wait(REST)
+        reports = list(self.last_reports.values())
+        at_once = min(100, self.history.queue // 2)
+        for first in range(0, len(reports), at_once):
+            self.publish(*reports[first:first + at_once])
+            self.settle()
+        self.wait(REST // 4)
+
+    def stay_healthy(self) -> None:
+        files = set()
+        for turn in range(200):
+            self.publish(*[Message(f'd/{i}', v=20 + turn % 7, retain=i < 2) for i in range(4)])
+            self.settle()
+            self.wait(3000 + turn % 4 * 1000)
+            if turn == 20:
+                files = self.broker.state_files()
+        if self.broker.state_files() - files:
+            self.record.needless_writes.append(self.now)
+
+    # ---- steps of clients ----
+
+    def connect(self, client: Client) -> Connection:
+        client.connection = Connection(self.broker.address, client.name, 'reader', client.subscriber.window)
+        return client.connection
+
+    def begin_session(self, client: Client) -> None:
+        connection = self.connect(client)
+        connection.subscribe('noise', 1, OTHER)
+        connection.subscribe(NOTES + client.name, 0, OTHER)
+        if not client.subscriptions:
+            s = client.subscriber
+            client.subscriptions += [Subscription(s.name, job, s.qos, s.role, client.troubles) for job in s.jobs]
+            self.record.subscriptions += client.subscriptions
+        self.send_subscriptions(client, is_replay=False)
+        self.settle()
+
+    def send_subscriptions(self, client: Client, is_replay: bool) -> None:
+        assert client.connection
+        self.count_queued(client, len(self.retained))
+        for subscription in client.subscriptions:
+            text, options = subscription.job.text(), subscription.qos
+            replays = {o.number: Offer(self.now, o.number, o.message, is_replay) for o in self.retained.values()}
+            if subscription.role == 'group':
+                text, replays = '$share/g/' + text, {}
+            elif subscription.role == 'bridge':
+                options |= NO_LOCAL | RETAIN_AS_PUBLISHED
+            identifier = OTHER + 1 + len(self.identifiers)
+            self.identifiers[identifier] = subscription, replays
+            subscription.offers += replays.values()
+            client.connection.subscribe(text, options, identifier)
+
+    def new_session(self, name: str) -> None:
+        client = self.clients[name]
+        if client.connection and not client.absence and client.subscriber.role == 'client':
+            client.connection.disconnect(expiry_s=0)
+            self.close(client)
+            while client.subscriptions:
+                client.subscriptions.pop().end = self.now
+            client.troubles = [trouble for trouble in client.troubles if trouble.end == NEVER]
+            self.begin_session(client)
+
+    def subscribe(self, name: str) -> None:
+        client = self.clients[name]
+        if client.connection:
+            client.troubles.append(Trouble(Fault.SUBSCRIBE, self.now, self.now))
+            self.send_subscriptions(client, is_replay=True)
+
+    def stall(self, name: str) -> None:
+        if not self.clients[name].absence:
+            self.be_absent(self.clients[name], Fault.SLOW)
+
+    def be_absent(self, client: Client, fault: Fault) -> None:
+        self.begin_absence(client, fault)
+        self.count_queued(client, 2 * len(self.last_reports))  # deferred messages and their repeats
+
+    def leave(self, name: str) -> None:
+        client = self.clients[name]
+        if client.connection and not client.absence:
+            client.connection.disconnect()
+            self.close(client)
+            self.be_absent(client, Fault.AWAY)
+
+    def close(self, client: Client) -> None:
+        assert client.connection
+        client.connection.socket.close()
+        client.connection = None
+
+    def lose_unread(self, client: Client) -> None:
+        client.troubles.append(Trouble(Fault.BROKEN, client.absence[0].start if client.absence else self.now, self.now))
+
+    def cut(self, name: str) -> None:
+        client = self.clients[name]
+        if client.connection:
+            self.lose_unread(client)
+            self.close(client)
+            self.be_absent(client, Fault.AWAY)
+
+    def take_over(self, name: str) -> None:
+        client = self.clients[name]
+        if client.connection:
+            self.lose_unread(client)
+            with client.connection.socket:
+                client.connection = None
+                self.come_back(name)
+
+    def come_back(self, name: str) -> None:
+        client = self.clients[name]
+        if not client.connection:
+            self.connect(client)
+            if client.subscriber.role != 'client':  # Mosquitto's bridges do, and mosquitto.db has no groups
+                self.subscribe(name)
+        while client.absence:
+            client.absence.pop().end = self.now
+        client.backlog = 0
+
+    def all_come_back(self) -> None:
+        for name in self.clients:
+            self.come_back(name)
+        self.settle()
+
+    # ---- steps of the operator ----
+
+    def write_acl(self) -> None:
+        denied = [SECRET, REVOCABLE] if self.denial else [SECRET]
+        self.broker.write('acl', f'pattern read {NOTES}%c\nuser device\ntopic #\nuser reader\ntopic read #\n' + ''.join(f'topic deny {t}\n' for t in denied))
+
+    def deny(self) -> None:
+        if not self.denial:
+            self.all_come_back()  # a denied message in a queue would stall its client (docs/broker.md, F13)
+            self.denial = Trouble(Fault.DENIED, self.now, topic=REVOCABLE)
+            self.trouble_all(self.denial)
+            self.reload()
+
+    def allow(self) -> None:
+        if self.denial:
+            self.denial.end = self.now
+            self.denial = None
+            self.reload()
+
+    def reload(self) -> None:
+        self.write_acl()
+        self.trouble_all(Trouble(Fault.RELOAD, self.now, self.now))
+        self.broker.process.send_signal(signal.SIGHUP)
+        self.settle()
+
+    def start(self) -> None:
+        self.broker.start()
+        self.publisher = Connection(self.broker.address, 'devices', 'device', expiry_s=0)
+        self.settle()
+
+    def stop(self) -> None:
+        self.broker.process.terminate()
+        self.publisher.socket.close()  # wakes a broker that was about to sleep
+        self.broker.await_exit()
+
+    def start_again(self, fault: Fault) -> None:
+        connected = [name for name, client in self.clients.items() if client.connection]
+        for name in connected:
+            self.cut(name)
+        self.trouble_all(Trouble(fault, self.now, self.now))
+        self.start()
+        for name, client in self.clients.items():
+            if name in connected or client.subscriber.role == 'group':
+                self.come_back(name)
+
+    def restart(self) -> None:
+        self.stop()
+        self.start_again(Fault.RESTART)
+
+    def failed_start(self) -> None:
+        self.stop()
+        self.record.events.append((self.now, 'a start fails'))
+        self.broker.fail_to_start()
+        self.start_again(Fault.RESTART)
+
+    def kill(self) -> None:
+        """The broker has just saved its own data: no plugin can make up for lost sessions and queues."""
+        if self.history.store == 'mosquitto.db':
+            self.broker.process.send_signal(signal.SIGUSR1)
+        elif self.set_back:
+            self.step_clock(self.set_back)  # persist-sqlite saves nothing until then (docs/broker.md, F32)
+        self.settle()
+        self.broker.kill()
+        self.start_again(Fault.KILL)
