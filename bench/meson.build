@@ -25,7 +25,7 @@ test(
 # It fails if mosquitto_filter and the model of options disagree.
 if get_option('cli')
     test('bench-house', import('python').find_installation('python3'), args: [files('house.py'), cli_exe],
-        env: {'PYTHONDONTWRITEBYTECODE': '1'}, suite: 'bench', timeout: 300)
+        env: {'PYTHONDONTWRITEBYTECODE': '1'}, suite: 'bench', timeout: 300, priority: 1)
 endif
 
 if get_option('plugin')
@@ -108,6 +108,7 @@ if get_option('plugin')
         args: count_instructions,
         suite: 'bench',
         timeout: 300,
+        priority: 1,
     )
     benchmark('instructions', import('python').find_installation('python3'), args: count_instructions, timeout: 300)
 endif

@@ -18,7 +18,7 @@ twin = executable('twin',
     c_args: '-DTEST_PLUGINS_DIR="@0@"'.format(meson.current_build_dir() / '..' / 'broker' / 'plugins'),
 )
 
-test('twin', twin, suite: 'broker', protocol: 'tap', depends: broker_test_depends, timeout: 600)
+test('twin', twin, suite: 'broker', protocol: 'tap', depends: broker_test_depends, timeout: 600, priority: 1)
 
 # The same with a plugin that often takes its markers for wrong although they are right. Clients may get messages that their
 # filters exclude then, but none is lost.
@@ -37,6 +37,7 @@ test('twin-in-doubt', twin,
     protocol: 'tap',
     depends: broker_test_depends + [doubting_module],
     timeout: 600,
+    priority: 1,
 )
 
 test('twin-histories',
