@@ -41,7 +41,7 @@ class History:
                        steps=[('wait', 0) if step[-1] in others else step for step in self.steps])
 
     def without_bursts(self) -> 'History':
-        steps = []
+        steps: list[Step] = []
         for step in self.steps:
             steps += [('publish', m) for m in step[1:]] if step[0] == 'publish' else [step]
         return replace(self, steps=steps)
