@@ -8,14 +8,19 @@
 
 enum { NAME_BYTES = 200 };
 
+static bool lacks(struct sf_message *message, uint32_t field) {
+    struct sf_text value;
+    enum sf_content content = sf_read_text(message, field, &value.data, &value.bytes);
+    return content == SF_CONTENT_MISSING || content == SF_CONTENT_UNREADABLE;
+}
+
 void property_lint(const struct sf_filter *filter, struct sf_message *message, has_property_fn *has,
                    const void *properties, sf_write_fn *write, void *user) {
     uint32_t field;
     for (size_t i = 0; (field = sf_filter_field(filter, i)) != SF_NO_FIELD; i++) {
         bool is_property;
-        struct sf_text value, path = sf_filter_field_name(filter, field, &is_property);
-        if (is_property || path.data[0] != '.' || path.bytes > NAME_BYTES ||
-            sf_read_text(message, field, &value.data, &value.bytes) == SF_CONTENT_TEXT) {
+        struct sf_text path = sf_filter_field_name(filter, field, &is_property);
+        if (is_property || path.data[0] != '.' || path.bytes > NAME_BYTES || !lacks(message, field)) {
             continue;
         }
         char name[NAME_BYTES], note[NAME_BYTES + 100];

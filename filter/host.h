@@ -17,6 +17,10 @@
 struct sf_text sf_filter_field_name(const struct sf_filter *filter, uint32_t slot,
                                     bool *is_property_out);
 
+/* If a filter reads a User Property where the payload may be meant, write how that is spelt. The filter may well be
+ * right. sf_filter_write_notes with `all` includes this. */
+void sf_filter_write_dot_tip(const struct sf_filter *filter, sf_write_fn *write, void *user);
+
 /* ---- delivery options (docs/options.md) ------------------------------------------------------------------------ */
 
 enum { SF_MAX_OPTION_FIELDS = 16 }; /* of each option */

@@ -52,6 +52,7 @@ subfilter_sources = files(
     'eval/projection.c',
     'explain/explain.c',
     'explain/listing.c',
+    'explain/name_notes.c',
     'explain/notes.c',
     'explain/simplify.c',
     'explain/suggest.c',

@@ -64,6 +64,10 @@ static inline bool sf_text_starts_with(struct sf_text text, const char *start) {
     return text.bytes >= bytes && memcmp(text.data, start, bytes) == 0;
 }
 
+static inline bool sf_text_has(struct sf_text text, char c) {
+    return text.bytes > 0 && memchr(text.data, c, text.bytes) != NULL;
+}
+
 static inline struct sf_text sf_text_trim(struct sf_text text) {
     while (text.bytes > 0 && sf_is_space(text.data[0])) {
         text.data++;

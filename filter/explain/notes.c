@@ -47,15 +47,6 @@ void sf_note(const struct sf_notes *notes, const char *format, ...) {
     notes->write(notes->user, shown, used);
 }
 
-static bool begins_with(struct sf_text text, const char *word) {
-    text.bytes = text.bytes > strlen(word) ? strlen(word) : text.bytes;
-    return sf_text_is_word(text, word);
-}
-
-static bool has(struct sf_text text, char c) {
-    return text.bytes > 0 && memchr(text.data, c, text.bytes) != NULL;
-}
-
 void sf_notes_write_field(struct sf_buffer *text, enum sf_dialect dialect,
                           const struct sf_field *field) {
     if (dialect == SF_DIALECT_KV) {
@@ -85,34 +76,6 @@ static void note_sql(struct noter *noter, const char *why, const struct sf_field
         sf_filter_dialect(noter->filter) == SF_DIALECT_KV ? &escaped : &plain;
     if (!plain.failed && !escaped.failed) {
         sf_note(&noter->notes, "%s write sql:%.*s", why, (int)sql->bytes, sql->data);
-    }
-}
-
-/* ---- keys of kv ------------------------------------------------------------------------------------------------- */
-
-/* Whether a key begins with a misspelt dialect, such as "sq:", or with SQL that has no prefix. */
-static bool is_of_other_dialect(struct sf_text key) {
-    bool is_prefix = begins_with(key, "sq") || begins_with(key, "tag") || begins_with(key, "kv");
-    return (is_prefix && has(key, ':')) || begins_with(key, "sql ") || begins_with(key, "select ");
-}
-
-/* A key that looks like SQL, a tag expression, or several clauses. */
-static void note_key(struct noter *noter, struct sf_text key) {
-    if (sf_option_find(key) != NULL) {
-        sf_note(&noter->notes,
-                "%.*s is a User Property; the option is written %.*s:", (int)key.bytes, key.data,
-                (int)key.bytes, key.data);
-    }
-    if (is_of_other_dialect(key)) {
-        sf_note(&noter->notes,
-                "this is key=value with the key \"%.*s\"; sql: in front makes it SQL, tag: a list "
-                "of tags",
-                (int)key.bytes, key.data);
-    } else if (has(key, ' ')) {
-        sf_note(&noter->notes,
-                "the blanks belong to the key \"%.*s\"; & joins clauses, and sql: in front makes "
-                "it SQL",
-                (int)key.bytes, key.data);
     }
 }
 
@@ -183,7 +146,8 @@ static void note_quoted_name(struct noter *noter, struct sf_text name) {
 /* action = myAction. Names in quotes have a note already. */
 static void note_bare_name(struct noter *noter, const struct sf_field *field) {
     struct sf_text name = field_text(noter, field);
-    if (name.bytes > 0 && name.data[0] != '"' && !has(noter->text, '"')) {
+    if (name.bytes > 0 && name.data[0] != '"' && !sf_text_has(noter->text, '"') &&
+        !sf_notes_is_clock(name)) {
         sf_note(&noter->notes, "%.*s is the property of that name; a text is written '%.*s'",
                 (int)name.bytes, name.data, (int)name.bytes, name.data);
     }
@@ -200,6 +164,47 @@ static void note_constant(struct noter *noter, const struct sf_node *number) {
     }
 }
 
+/* ---- lists ------------------------------------------------------------------------------------------------------ */
+
+/* Whether two paths with [*] lead to different members of the elements of one list. */
+static bool are_siblings(struct sf_text a, struct sf_text b) {
+    size_t list = sf_path_elements_start(a);
+    return list == sf_path_elements_start(b) && memcmp(a.data, b.data, list) == 0 &&
+           !sf_text_equal(a, b);
+}
+
+/* .e[*].n=temp&.e[*].v>30 */
+static void note_elements(struct noter *noter, const struct sf_node *conjunction) {
+    for (const struct sf_node *one = conjunction->first; one != NULL; one = one->next) {
+        const struct sf_node *a = sf_node_elements(one);
+        for (const struct sf_node *other = one->next; a != NULL && other != NULL;
+             other = other->next) {
+            const struct sf_node *b = sf_node_elements(other);
+            if (b != NULL && are_siblings(a->field.name, b->field.name)) {
+                struct sf_text first = field_text(noter, &a->field),
+                               second = field_text(noter, &b->field);
+                bool is_kv = sf_filter_dialect(noter->filter) == SF_DIALECT_KV;
+                sf_note(&noter->notes,
+                        "%.*s and %.*s can be in different elements; to choose one by a member, "
+                        "replace [*] as in .list[name:%s].value",
+                        (int)first.bytes, first.data, (int)second.bytes, second.data,
+                        is_kv ? "temp" : "'temp'");
+                return;
+            }
+        }
+    }
+}
+
+/* LENGTH(.errors) > 0 is right for a string, but holds for an empty list too. */
+static void note_length(struct noter *noter, const struct sf_field *field) {
+    if (field->source == SF_SOURCE_FUNCTION && sf_text_starts_with(field->name, "LENGTH(") &&
+        field->argument->source == SF_SOURCE_PAYLOAD && sf_field_is_path(field->argument)) {
+        static const char condition[] = "[*] IS NOT NULL";
+        note_sql(noter, "LENGTH counts characters, and [] has two; for a list that is not empty",
+                 field->argument, (struct sf_text){condition, sizeof condition - 1});
+    }
+}
+
 /* ---- conditions ------------------------------------------------------------------------------------------------- */
 
 static void note_comparison(struct noter *noter, const struct sf_node *node) {
@@ -212,6 +217,9 @@ static void note_comparison(struct noter *noter, const struct sf_node *node) {
     if (left->type != SF_NODE_FIELD) {
         return;
     }
+    if (noter->all) {
+        note_length(noter, &left->field);
+    }
     bool is_client = left->field.source == SF_SOURCE_ATTRIBUTE &&
                      sf_attribute_is_of_client(left->field.attribute); /* $username = owner */
     if (!is_client && right->type == SF_NODE_FIELD && right->field.source == SF_SOURCE_PROPERTY) {
@@ -220,7 +228,7 @@ static void note_comparison(struct noter *noter, const struct sf_node *node) {
         if (is_kv) {
             note_quotes(noter, right->text);
         }
-        if (is_kv && has(right->text, '|')) {
+        if (is_kv && sf_text_has(right->text, '|')) {
             note_alternatives(noter, &left->field, right->text);
         }
         if (sf_field_is_path(&left->field)) {
@@ -233,6 +241,9 @@ static void note_conditions(struct noter *noter, const struct sf_node *node) {
     if (node->type == SF_NODE_COMPARE) {
         note_comparison(noter, node);
         return;
+    }
+    if (node->type == SF_NODE_AND) {
+        note_elements(noter, node);
     }
     for (const struct sf_node *child = node->first; child != NULL; child = child->next) {
         note_conditions(noter, child);
@@ -342,111 +353,8 @@ static void note_tags(struct noter *noter, const struct sf_node *root) {
     }
 }
 
-/* ---- fields of the payload -------------------------------------------------------------------------------------- */
-
-/* Whether a name with dots is a path and not, for example, the number 1.7.0. */
-static bool is_nested(struct sf_text name) {
-    bool is_start = true;
-    for (size_t i = 0; i < name.bytes; i++) {
-        if (is_start && (name.data[i] == '.' || sf_is_digit(name.data[i]))) {
-            return false;
-        }
-        is_start = name.data[i] == '.';
-    }
-    return !is_start && has(name, '.');
-}
-
-/* What programs put before the fields of a payload: Node-RED calls it msg.payload. 0: nothing. */
-static size_t payload_prefix(struct sf_text name) {
-    static const char *const prefixes[] = {"payload.", "msg.payload."};
-    for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
-        size_t bytes = strlen(prefixes[i]);
-        if (begins_with(name, prefixes[i]) && name.bytes > bytes) {
-            return bytes;
-        }
-    }
-    return 0;
-}
-
-/* Add indices such as [0][*]. False: the text is something else. */
-static bool add_indices(struct sf_buffer *path, struct sf_text text) {
-    while (sf_text_starts_with(text, "[") && has(text, ']')) {
-        size_t end = (size_t)((const char *)memchr(text.data, ']', text.bytes) - text.data);
-        if (!sf_path_add_index(path, (struct sf_text){text.data + 1, end - 1})) {
-            return false;
-        }
-        text.data += end + 1;
-        text.bytes -= end + 1;
-    }
-    return text.bytes == 0;
-}
-
-/* zones[*] is a name with an index, but temp[C] is only a name. */
-static void add_member(struct sf_buffer *path, struct sf_text name) {
-    struct sf_buffer indices = {.arena = path->arena};
-    const char *open = has(name, '[') ? memchr(name.data, '[', name.bytes) : name.data;
-    size_t bytes = (size_t)(open - name.data);
-    if (bytes > 0 && add_indices(&indices, (struct sf_text){open, name.bytes - bytes})) {
-        sf_path_add_name(path, (struct sf_text){name.data, bytes});
-        sf_buffer_add(path, indices.data, indices.bytes);
-        path->failed |= indices.failed;
-    } else {
-        sf_path_add_name(path, name);
-    }
-}
-
-void sf_notes_add_nested(struct sf_buffer *path, struct sf_text name) {
-    size_t prefix = payload_prefix(name);
-    name.data += prefix;
-    name.bytes -= prefix;
-    while (is_nested(name)) {
-        size_t bytes = (size_t)((const char *)memchr(name.data, '.', name.bytes) - name.data);
-        add_member(path, (struct sf_text){name.data, bytes});
-        name.data += bytes + 1;
-        name.bytes -= bytes + 1;
-    }
-    add_member(path, name);
-}
-
-/* Few publishers set User Properties, so the payload may be meant. */
-static void note_property(struct noter *noter) {
-    const char *name = sf_filter_property(noter->filter, 0, NULL);
-    bool is_subscription = name != NULL && strchr(name, '?') != NULL; /* topic?expression */
-    if (name == NULL || is_subscription || sf_filter_path(noter->filter, 0, NULL) != NULL) {
-        return;
-    }
-    struct sf_text property = {name, strlen(name)};
-    bool is_payload =
-        sf_text_is_word(property, "payload") || sf_text_is_word(property, "msg.payload");
-    if (!noter->all && !is_payload && payload_prefix(property) == 0) {
-        return;
-    }
-    if (is_of_other_dialect(property) || sf_option_find(property) != NULL) {
-        return; /* note_key says more */
-    }
-    struct sf_buffer attribute = {.arena = &noter->arena};
-    struct sf_buffer path = {.arena = &noter->arena};
-    struct sf_field found;
-    sf_buffer_add_char(&attribute, '$');
-    sf_buffer_add(&attribute, property.data, property.bytes);
-    sf_notes_add_nested(&path, property);
-    const char *meant_name = is_payload ? "payload" : name;
-    if (attribute.failed || path.failed) {
-        return;
-    }
-    if (is_payload || sf_field_find_attribute(sf_buffer_text(&attribute), false, &found)) {
-        sf_note(&noter->notes, "%s is a User Property; the %s of the message itself is $%s", name,
-                meant_name, meant_name);
-        return;
-    }
-    struct sf_field field = sf_field_of_payload(sf_buffer_text(&path));
-    struct sf_text meant = field_text(noter, &field);
-    sf_note(&noter->notes, "%s is a User Property; the same in a JSON payload is %.*s", name,
-            (int)meant.bytes, meant.data);
-}
-
-/* becomes:.battery<20 looks like an option, but is a key, and tag:A&every:10s has one tag. False: no option is meant. */
-static bool note_option(struct noter *noter) {
+/* becomes:.battery<20 looks like an option, but is a key, and tag:A&every:10s has one tag. */
+static void note_option(struct noter *noter) {
     char hint[SF_OPTION_HINT_BYTES] =
         "options stand before the expression; this one is part of a tag";
     bool is_tag = sf_filter_dialect(noter->filter) == SF_DIALECT_TAG;
@@ -460,30 +368,22 @@ static bool note_option(struct noter *noter) {
     if (is_meant) {
         sf_note(&noter->notes, "%s", hint);
     }
-    return is_meant;
 }
 
 /* ---- all -------------------------------------------------------------------------------------------------------- */
 
 static void note_tree(struct noter *noter, const struct sf_node *root) {
-    const char *key;
     switch (sf_filter_dialect(noter->filter)) {
     case SF_DIALECT_KV:
-        if (!note_option(noter)) {
-            note_property(noter);
-        }
-        for (size_t i = 0; (key = sf_filter_property(noter->filter, i, NULL)) != NULL; i++) {
-            note_key(noter, (struct sf_text){key, strlen(key)});
-        }
+        note_option(noter);
         note_conditions(noter, root);
         break;
     case SF_DIALECT_SQL:
-        note_property(noter);
         note_quoted(noter);
         note_conditions(noter, root);
         break;
     case SF_DIALECT_TAG:
-        (void)note_option(noter);
+        note_option(noter);
         note_tags(noter, root);
         break;
     }
@@ -497,6 +397,10 @@ void sf_filter_write_notes(const struct sf_filter *filter, const char *text, siz
     sf_arena_init(&noter.arena, first, sizeof first, SIZE_MAX);
     const struct sf_node *root = sf_filter_parse(filter, &noter.arena);
     note_unseen(&noter);
+    if (all) {
+        sf_filter_write_dot_tip(filter, write, user);
+    }
+    sf_notes_on_names(filter, &noter.notes);
     if (root != NULL) {
         note_tree(&noter, root);
     }

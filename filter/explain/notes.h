@@ -21,6 +21,17 @@ void sf_note(const struct sf_notes *notes, const char *format, ...)
 void sf_notes_write_field(struct sf_buffer *text, enum sf_dialect dialect,
                           const struct sf_field *field);
 
+/* ---- name_notes.c ---- */
+
+/* Write notes about the names that a filter reads, in its expression and its delivery options. */
+void sf_notes_on_names(const struct sf_filter *filter, const struct sf_notes *notes);
+
+/* Whether this is the present time in other dialects of SQL. */
+bool sf_notes_is_clock(struct sf_text name);
+
+/* The length of what other programs put before the fields of a payload, such as "msg.payload.". 0: nothing. */
+size_t sf_notes_payload_prefix(struct sf_text name);
+
 /* Add the path that the name of a User Property probably means: a.b is the field b in a, and payload.a is a. */
 void sf_notes_add_nested(struct sf_buffer *path, struct sf_text name);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Notes about fields that a message lacks, although its payload has one that was probably meant: the dot is forgotten, a
- * letter is wrong, a name contains dots, or the field is in a list. Each advice is tried before it is given: the payload has
+ * letter is wrong, a name contains dots, or the field is in a list or an object. Each advice is tried before it is given: the payload has
  * a value there. */
 #include <stddef.h>
 #include <string.h>
@@ -26,6 +26,7 @@ struct search {
     size_t bytes;
     size_t tries_left;
     bool is_for_option;
+    bool all; /* see sf_filter_write_missing */
     struct sf_arena arena;
 };
 
@@ -92,7 +93,8 @@ static bool has_value(struct search *search, const struct sf_buffer *path) {
 
 /* ---- names that are nearly the same ---------------------------------------------------------------------------- */
 
-/* Whether one letter is wrong, missing, too much, or in the place of the next one; or only the letter case differs. */
+/* Whether one letter is wrong, missing, too much, or in the place of the next one; or only the letter case differs.
+ * Digits and first letters differ on purpose: POWER1 and POWER2, power and apower. */
 static bool is_similar(struct sf_text a, struct sf_text b) {
     size_t start = 0;
     size_t end = 0;
@@ -108,7 +110,10 @@ static bool is_similar(struct sf_text a, struct sf_text b) {
     size_t differ = most - start - end;
     bool is_swapped = differ == 2 && a.bytes == b.bytes && a.data[start] == b.data[start + 1] &&
                       a.data[start + 1] == b.data[start];
-    return differ == 0 ? !sf_text_equal(a, b) : least > 2 && (differ == 1 || is_swapped);
+    bool is_numbered = (start < a.bytes - end && sf_is_digit(a.data[start])) ||
+                       (start < b.bytes - end && sf_is_digit(b.data[start]));
+    return differ == 0 ? !sf_text_equal(a, b)
+                       : least > 2 && start > 0 && !is_numbered && (differ == 1 || is_swapped);
 }
 
 /* The end of the string that begins at `at`, after its closing quote. */
@@ -268,11 +273,52 @@ static bool mend_steps(struct search *search, const struct steps *steps,
     return found;
 }
 
+/* Whether `path` ends with the steps of `end`, in any letter case. */
+static bool ends_with(const struct steps *path, const struct steps *end) {
+    bool is_same = end->n <= path->n;
+    for (size_t i = 0; is_same && i < end->n; i++) {
+        struct sf_text a = path->list[path->n - end->n + i], b = end->list[i];
+        is_same = a.bytes == b.bytes;
+        for (size_t k = 0; is_same && k < a.bytes; k++) {
+            is_same = sf_to_lower(a.data[k]) == sf_to_lower(b.data[k]);
+        }
+    }
+    return is_same;
+}
+
+/* People write .Power or .energy.power for .ENERGY.Power. Walk through the payload, and keep the path to each member. */
+static bool find_anywhere(struct search *search, const struct steps *steps,
+                          struct sf_buffer *path_out) {
+    static const char any[] = {SF_INDEX_MARK, '*'};
+    const struct sf_text json = {search->payload, search->bytes};
+    struct sf_text string = {0};
+    struct steps here = {0};
+    for (size_t at = 0; at < json.bytes && here.n < SF_MAX_STEPS && search->tries_left > 0; at++) {
+        char c = json.data[at];
+        if (c == '"') {
+            string = (struct sf_text){json.data + at + 1, string_end(json, at) - at - 2};
+            at += string.bytes + 1;
+        } else if (c == '{' || c == '[') {
+            here.list[here.n++] = (struct sf_text){any, sizeof any};
+        } else if ((c == '}' || c == ']') && here.n > 0) {
+            here.n--;
+        } else if (c == ':' && here.n > 0 && string.bytes > 0) {
+            here.list[here.n - 1] = string;
+            if (ends_with(&here, steps)) {
+                *path_out = path_of(search, &here, here.n);
+                return has_value(search, path_out);
+            }
+        }
+    }
+    return false;
+}
+
 static bool mend_path(struct search *search, struct sf_text path, struct sf_buffer *path_out) {
     struct steps steps;
     return take_steps(search, path, &steps) &&
            (mend_indices(search, &steps, path_out) || enter_list(search, &steps, path_out) ||
-            mend_steps(search, &steps, path_out));
+            mend_steps(search, &steps, path_out) ||
+            (search->all && may_try(search) && find_anywhere(search, &steps, path_out)));
 }
 
 /* Find the path that a User Property was probably meant to be. */
@@ -289,10 +335,18 @@ static bool find_for_property(struct search *search, struct sf_text name,
            (!path_out->failed && mend_path(search, sf_buffer_text(path_out), path_out));
 }
 
+/* People write .value_json.battery for .battery. */
+static bool drop_prefix(struct search *search, struct sf_text path, struct sf_buffer *path_out) {
+    size_t prefix = sf_notes_payload_prefix((struct sf_text){path.data + 1, path.bytes - 1});
+    *path_out = (struct sf_buffer){.arena = &search->arena};
+    sf_buffer_add(path_out, path.data + prefix, path.bytes - prefix);
+    return prefix > 0 && has_value(search, path_out);
+}
+
 static bool find_for_path(struct search *search, struct sf_text path, struct sf_buffer *path_out) {
     struct steps steps;
     return (take_steps(search, path, &steps) && join_steps(search, &steps, path_out)) ||
-           mend_path(search, path, path_out);
+           drop_prefix(search, path, path_out) || mend_path(search, path, path_out);
 }
 
 /* ---- notes ------------------------------------------------------------------------------------------------------ */
@@ -307,12 +361,30 @@ static bool take_first_elements(struct search *search, struct sf_buffer *path) {
     return !is_changed || has_value(search, path);
 }
 
+/* value>100, and the payload is 230.5. */
+static bool means_plain_number(const struct search *search, const struct sf_field *field) {
+    const struct sf_text payload = sf_text_trim((struct sf_text){search->payload, search->bytes});
+    bool is_compared = field->source == SF_SOURCE_PROPERTY && !search->is_for_option &&
+                       sf_filter_field(search->filter, 1) == SF_NO_FIELD &&
+                       strpbrk(sf_filter_text(search->filter, NULL), "<>") != NULL;
+    return (is_compared || sf_text_is_word(field->name, "value") ||
+            sf_text_is_word(field->name, ".value")) &&
+           sf_number_parse(payload).kind != SF_NUMBER_NONE;
+}
+
 static void note_field(struct search *search, enum sf_dialect dialect, const struct sf_field *field,
                        const struct sf_notes *notes) {
     struct sf_buffer path = {.arena = &search->arena};
     struct sf_buffer shown = {.arena = &search->arena};
     struct sf_buffer meant = {.arena = &search->arena};
     bool is_property = field->source == SF_SOURCE_PROPERTY;
+    if (search->all && means_plain_number(search, field)) {
+        sf_note(
+            notes,
+            "the message has no %s%.*s; its payload is a plain number, which is read with $payload",
+            is_property ? "User Property " : "", (int)field->name.bytes, field->name.data);
+        return;
+    }
     if (is_property ? !find_for_property(search, field->name, &path)
                     : !find_for_path(search, field->name, &path)) {
         return;
@@ -334,11 +406,12 @@ static void note_field(struct search *search, enum sf_dialect dialect, const str
 
 /* Note a field if the message lacks it. */
 static void note_slot(struct search *search, enum sf_dialect dialect, struct sf_message *message,
-                      uint32_t slot, bool all, const struct sf_notes *notes) {
+                      uint32_t slot, const struct sf_notes *notes) {
     const char *text;
     size_t bytes;
     struct sf_field field = sf_fields_at(&search->filter->schema->fields, slot);
-    bool can_be_meant = field.source == SF_SOURCE_PROPERTY || (all && sf_field_is_path(&field));
+    bool can_be_meant =
+        field.source == SF_SOURCE_PROPERTY || (search->all && sf_field_is_path(&field));
     if (can_be_meant && sf_read_text(message, slot, &text, &bytes) == SF_CONTENT_MISSING) {
         _Alignas(max_align_t) char first[FIRST_BYTES];
         sf_arena_init(&search->arena, first, sizeof first, SIZE_MAX);
@@ -359,15 +432,16 @@ void sf_filter_write_missing(const struct sf_filter *filter, struct sf_message *
                             .payload = payload,
                             .bytes = bytes,
                             .tries_left = tries_for(bytes),
-                            .is_for_option = true};
+                            .is_for_option = true,
+                            .all = all};
     uint32_t slot;
     for (size_t i = 0; i < n_of_options && search.tries_left > 0; i++) {
-        note_slot(&search, SF_DIALECT_KV, message, options->slots[i], all, &notes);
+        note_slot(&search, SF_DIALECT_KV, message, options->slots[i], &notes);
     }
     search.is_for_option = false;
     for (size_t i = 0; reads_fields && search.tries_left > 0 &&
                        (slot = sf_filter_field(filter, i)) != SF_NO_FIELD;
          i++) {
-        note_slot(&search, dialect, message, slot, all, &notes);
+        note_slot(&search, dialect, message, slot, &notes);
     }
 }

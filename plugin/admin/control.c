@@ -100,9 +100,9 @@ static json_t *list_notes(struct batch *batch, json_t *command, const char **err
     const struct note_queue *notes = batch->control->status.notes;
     json_t *items = json_array();
     bool done = items != NULL;
-    for (uint32_t i = notes->n_kept; done && i > 0; i--) {
-        json_t *item = note_json(notes->kept[i - 1]);
-        done = json_object_set_new(item, "time", json_integer((json_int_t)notes->kept[i - 1]->at_s)) == 0 &&
+    for (uint32_t i = notes->kept.n; done && i > 0; i--) {
+        json_t *item = note_json(notes->kept.at[i - 1]);
+        done = json_object_set_new(item, "time", json_integer((json_int_t)notes->kept.at[i - 1]->at_s)) == 0 &&
                json_array_append(items, item) == 0;
         json_decref(item);
     }

@@ -3,6 +3,7 @@
 
 #include "plugin/broker/broker.h"
 #include "util/json_text.h"
+#include "util/topics.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -53,8 +54,16 @@ static const char *find_id(const char *topic) {
 bool client_topics_may_read(const char *topic, const char *client_id) {
     char escaped[ID_BYTES];
     const char *id = find_id(topic);
+    if (id != NULL && client_id != NULL && strcmp(client_id, "count") == 0 &&
+        strcmp(topic, PREFIX "notes/count") == 0) {
+        return false; /* an ACL that allows notes/%c does not mean this counter, which hidden messages can move */
+    }
     return id == NULL || strcmp(id, "count") == 0 ||
            (client_id != NULL && escape_id(client_id, escaped) && strcmp(id, escaped) == 0);
+}
+
+bool client_topics_covers_notes(const char *topic_filter) {
+    return topic_filter[0] == '$' && topic_filters_overlap(topic_filter, PREFIX "notes/+");
 }
 
 void client_topics_publish(const char *kind, const char *client_id, const json_t *value) {

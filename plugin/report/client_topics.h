@@ -17,4 +17,7 @@ void client_topics_publish(const char *kind, const char *client_id, const json_t
 /* Whether a client may read `topic`. Topics of others are denied; all that is not about one client is allowed at once. */
 bool client_topics_may_read(const char *topic, const char *client_id);
 
+/* Whether a subscription to this topic filter can get notes. */
+bool client_topics_covers_notes(const char *topic_filter);
+
 #endif

@@ -45,7 +45,7 @@ static char *copy(char **end, const char *text, size_t most) {
 }
 
 /* NULL: out of memory. */
-static struct note *new_note(const char *client_id, const char *subscription, const char *text, bool is_for_client) {
+static struct note *new_note(const char *client_id, const char *subscription, const char *text) {
     size_t id_bytes = strlen(client_id) + 1;
     struct note *note = calloc(1, sizeof *note + id_bytes + SUBSCRIPTION_BYTES + TEXT_BYTES + 2);
     if (note == NULL) {
@@ -53,7 +53,6 @@ static struct note *new_note(const char *client_id, const char *subscription, co
     }
     char *end = note->texts + id_bytes;
     note->at_s = clock_wall_s();
-    note->is_for_client = is_for_client;
     note->client = memcpy(note->texts, client_id, id_bytes);
     note->subscription = copy(&end, subscription, SUBSCRIPTION_BYTES);
     note->text = copy(&end, text, TEXT_BYTES);
@@ -66,55 +65,69 @@ static bool is_same(const struct note *a, const struct note *b) {
 }
 
 /* Free a note of the list. */
-static void drop(struct note_queue *notes, uint32_t i) {
-    free(notes->kept[i]);
-    memmove(&notes->kept[i], &notes->kept[i + 1], (--notes->n_kept - i) * sizeof notes->kept[0]);
+static void drop(struct note_list *list, uint32_t i) {
+    free(list->at[i]);
+    memmove(&list->at[i], &list->at[i + 1], (--list->n - i) * sizeof list->at[0]);
 }
 
-/* Make room for `note`. A client that has its share replaces its own notes. false: `note` is not needed, or all of them are still to
- * be sent. */
-static bool make_room(struct note_queue *notes, const struct note *note) {
+/* Make room for `note`. A client that has its share replaces its own notes. false: all of them are still to be sent. */
+static bool make_room(struct note_list *list, const struct note *note) {
     uint32_t n_own = 0;
     uint32_t oldest = NOTES_KEPT; /* of the client, among those that have been sent */
-    for (uint32_t i = 0; i < notes->n_kept; i++) {
-        if (is_same(notes->kept[i], note)) {
-            if (!note->is_for_client) {
-                drop(notes, i);
-            }
-            return !note->is_for_client; /* the client has been told */
+    for (uint32_t i = 0; i < list->n; i++) {
+        if (is_same(list->at[i], note)) {
+            drop(list, i);
+            return true;
         }
-        if (strcmp(notes->kept[i]->client, note->client) == 0) {
+        if (strcmp(list->at[i]->client, note->client) == 0) {
             n_own++;
-            oldest = oldest == NOTES_KEPT && notes->kept[i]->is_sent ? i : oldest;
+            oldest = oldest == NOTES_KEPT && list->at[i]->is_sent ? i : oldest;
         }
     }
     if (n_own >= KEPT_OF_CLIENT) {
         if (oldest < NOTES_KEPT) {
-            drop(notes, oldest);
+            drop(list, oldest);
         }
         return oldest < NOTES_KEPT;
     }
-    if (notes->n_kept == NOTES_KEPT) {
-        drop(notes, 0);
+    if (list->n == NOTES_KEPT) {
+        drop(list, 0);
     }
     return true;
 }
 
-void note_queue_add(struct note_queue *notes, const char *client_id, const char *subscription, const char *text,
-                    bool is_for_client) {
-    notes->count += is_for_client ? 0 : 1;
-    struct note *note = notes->is_sending ? NULL : new_note(client_id, subscription, text, is_for_client);
-    if (note != NULL && make_room(notes, note)) {
-        notes->kept[notes->n_kept++] = note;
+/* Takes over `note`, which may be NULL. */
+static void append(struct note_list *list, struct note *note) {
+    if (note != NULL && make_room(list, note)) {
+        list->at[list->n++] = note;
     } else {
         free(note);
     }
 }
 
-void note_queue_deinit(struct note_queue *notes) {
-    while (notes->n_kept > 0) {
-        free(notes->kept[--notes->n_kept]);
+static void clear(struct note_list *list) {
+    while (list->n > 0) {
+        free(list->at[--list->n]);
     }
+}
+
+void note_queue_add(struct note_queue *notes, const char *client_id, const char *subscription, const char *text,
+                    unsigned audience) {
+    if (notes->is_sending) {
+        return;
+    }
+    if (audience & NOTE_FOR_OPERATOR) {
+        notes->count++;
+        append(&notes->kept, new_note(client_id, subscription, text));
+    }
+    if ((audience & NOTE_FOR_CLIENT) && notes->publish) {
+        append(&notes->outbox, new_note(client_id, subscription, text));
+    }
+}
+
+void note_queue_deinit(struct note_queue *notes) {
+    clear(&notes->kept);
+    clear(&notes->outbox);
 }
 
 json_t *note_json(const struct note *note) {
@@ -143,16 +156,12 @@ static void write_log(struct note_queue *notes, const struct note *note) {
     }
 }
 
-static void send(struct note_queue *notes, struct note *note) {
-    if (!note->is_for_client) {
-        write_log(notes, note);
-    }
-    json_t *report = notes->publish ? note_json(note) : NULL;
+static void publish(const struct note *note) {
+    json_t *report = note_json(note);
     if (report != NULL) {
         client_topics_publish("notes", note->client, report);
     }
     json_decref(report);
-    note->is_sent = true;
 }
 
 void note_queue_tick(struct note_queue *notes, time_t now_s) {
@@ -162,15 +171,15 @@ void note_queue_tick(struct note_queue *notes, time_t now_s) {
         memset(notes->lines_of, 0, sizeof notes->lines_of);
     }
     notes->is_sending = true;
-    for (uint32_t i = 0; i < notes->n_kept;) {
-        if (!notes->kept[i]->is_sent) {
-            send(notes, notes->kept[i]);
-        }
-        if (notes->kept[i]->is_for_client) {
-            drop(notes, i);
-        } else {
-            i++;
+    for (uint32_t i = 0; i < notes->kept.n; i++) {
+        if (!notes->kept.at[i]->is_sent) {
+            write_log(notes, notes->kept.at[i]);
+            notes->kept.at[i]->is_sent = true;
         }
     }
+    for (uint32_t i = 0; i < notes->outbox.n; i++) {
+        publish(notes->outbox.at[i]);
+    }
+    clear(&notes->outbox);
     notes->is_sending = false;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * note_queue: what a client should know about its subscriptions, although nothing was refused. A note goes to the log, to
- * $SYS/broker/subscription-filter/notes/<client identifier> (client_topics.h), and into a list for operators (listNotes in
- * the control API).
+ * note_queue: what is worth knowing about a subscription, although nothing was refused. The client gets its notes on
+ * $SYS/broker/subscription-filter/notes/<client identifier> (client_topics.h), the operator in the log and from listNotes.
+ * The two share no list and no limit, so a client cannot tell what the operator was told.
  *
- * Memory is bounded, and so is what one client can cause: 20 of the 100 notes that are kept, 10 of the 100 lines that the
+ * Memory is bounded, and so is what one client can cause: 20 of the 100 notes in each list, 10 of the 100 lines that the
  * log gets in ten seconds. The log gets the same note only once.
  */
 #ifndef PLUGIN_NOTE_QUEUE_H
@@ -18,22 +18,28 @@
 
 enum { NOTES_KEPT = 100, NOTES_LOGGED = 1024, NOTES_CLIENTS = 256 };
 
+enum note_audience { NOTE_FOR_CLIENT = 1, NOTE_FOR_OPERATOR = 2 };
+
 struct note {
     time_t at_s;
-    bool is_sent;       /* to the log and to the client */
-    bool is_for_client; /* only */
+    bool is_sent;       /* to the log */
     char *client;       /* in `texts`, like those below */
     char *subscription; /* topic?expression; a long one is cut */
     char *text;         /* without control characters */
     char texts[];
 };
 
+struct note_list {
+    struct note *at[NOTES_KEPT]; /* the oldest first */
+    uint32_t n;
+};
+
 struct note_queue {
     bool is_sending;                 /* a log line can be a message itself: no notes about those */
     bool publish;                    /* to $SYS */
-    uint64_t count;                  /* since the start, or the last resetStats */
-    struct note *kept[NOTES_KEPT];   /* the oldest first */
-    uint32_t n_kept;                 /* in use */
+    uint64_t count;                  /* for the operator, since the start, or the last resetStats */
+    struct note_list kept;           /* for the operator */
+    struct note_list outbox;         /* for clients, until the next TICK */
     uint32_t logged[NOTES_LOGGED];   /* hashes of notes that the log has; new ones replace old ones */
     time_t since_s;                  /* when the counts of lines began */
     unsigned lines;                  /* in the log since then */
@@ -43,11 +49,11 @@ struct note_queue {
 /* Free everything. */
 void note_queue_deinit(struct note_queue *notes);
 
-/* Tell a client something about its subscription. `text` is one sentence without a full stop. All arguments are borrowed.
- * `is_for_client`: the log and the list do not get it. It is sent in the next TICK, so this can be called in the middle of a
+/* Say something about a subscription. `text` is one sentence without a full stop. All arguments are borrowed.
+ * `audience` is a sum of enum note_audience. It is sent in the next TICK, so this can be called in the middle of a
  * delivery. Without memory there is no note. */
 void note_queue_add(struct note_queue *notes, const char *client_id, const char *subscription, const char *text,
-                    bool is_for_client);
+                    unsigned audience);
 
 /* Send the new notes. Call this at each TICK. */
 void note_queue_tick(struct note_queue *notes, time_t now_s);

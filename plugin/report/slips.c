@@ -7,6 +7,7 @@
 #include "plugin/broker/broker.h"
 #include "plugin/broker/log.h"
 #include "plugin/broker/user_property.h"
+#include "plugin/report/client_topics.h"
 #include "plugin/store/subscription_text.h"
 #include "plugin/store/subscriptions.h"
 #include "util/clock.h"
@@ -24,6 +25,9 @@ enum {
     FIRST_MS =
         3000, /* messages that come so early may be retained ones, and another may follow that satisfies the filter */
     MOST_REPLACED = 20, /* filters of one client between two TICKs that it is told about */
+    MOST_TIPS = 100,    /* of all clients between two TICKs */
+    ENOUGH = 20,        /* messages without a value, until the operator is told */
+    EVERYBODY = NOTE_FOR_CLIENT | NOTE_FOR_OPERATOR,
     SILENCE_MS = 10000, /* without a message on the topic */
 };
 
@@ -31,9 +35,9 @@ enum {
 struct slip {
     struct slips *slips;
     const char *client_id;
-    const char *entry;  /* NULL: out of memory; there are no notes */
-    bool is_for_client; /* only, because the filter may well be right */
-    unsigned n;         /* notes so far */
+    const char *entry; /* NULL: out of memory; there are no notes */
+    unsigned audience; /* sum of enum note_audience */
+    unsigned n;        /* notes so far */
 };
 
 static void add_note(void *user, const char *text, size_t bytes) {
@@ -41,7 +45,7 @@ static void add_note(void *user, const char *text, size_t bytes) {
     char note[NOTE_BYTES];
     snprintf(note, sizeof note, "%.*s", (int)bytes, text);
     if (slip->entry != NULL) {
-        note_queue_add(&slip->slips->notes, slip->client_id, slip->entry, note, slip->is_for_client);
+        note_queue_add(&slip->slips->notes, slip->client_id, slip->entry, note, slip->audience);
     }
     slip->n++;
 }
@@ -67,11 +71,46 @@ static char *entry_of(const struct subscription *subscription) {
     return entry;
 }
 
+/* Who may get a note that depends on messages. */
+static unsigned allowed_audience(const struct slips *slips) {
+    return slips->settings->notes_from_messages ? EVERYBODY : NOTE_FOR_OPERATOR;
+}
+
+/* Whether the filter has found its values in a message that it held back while it was watched. */
+static bool has_judged(const struct subscription *subscription) {
+    return (uint32_t)subscription_dropped(subscription) != subscription->unjudged;
+}
+
+/* ---- the tip about the dot: most filters on User Properties are right, so only readers of notes get it ---- */
+
+static void give_tip(struct slips *slips, const struct subscription *subscription) {
+    if (++slips->n_tips > MOST_TIPS || subscription->state != SUBSCRIPTION_HELD ||
+        subscription->terms.default_number != 0) {
+        return;
+    }
+    char *entry = entry_of(subscription);
+    struct slip slip = {
+        .slips = slips, .client_id = subscription->session->id, .entry = entry, .audience = NOTE_FOR_CLIENT};
+    sf_filter_write_dot_tip(subscription->terms.filter, add_note, &slip);
+    free(entry);
+}
+
+/* A client subscribes to its notes. It may have subscribed with filters just before. */
+static void add_reader(struct slips *slips, const struct mosquitto *client) {
+    uint32_t hash = mosquitto_client_id_hashv(client);
+    const struct session *session = session_find(slips->subscriptions, mosquitto_client_id(client), hash);
+    const struct subscription *s = session == NULL ? NULL : session->subscriptions;
+    for (; s != NULL && slips->n_tips < MOST_TIPS; s = s->next_of_session) {
+        give_tip(slips, s);
+    }
+    slips->readers[hash % SLIPS_READERS] = true;
+}
+
 /* ---- SUBSCRIBE ---- */
 
 void slips_note_filter(struct slips *slips, const char *client_id, const char *entry, const struct sf_filter *filter,
                        const char *expression, size_t expression_bytes) {
-    struct slip slip = {.slips = slips, .client_id = client_id, .entry = entry};
+    struct slip slip = {.slips = slips, .client_id = client_id, .entry = entry, .audience = EVERYBODY};
     topic_lint(entry, false, add_note, &slip);
     uint32_t hash = TEXT_HASH_START;
     for (size_t i = 0; i < expression_bytes; i++) {
@@ -85,9 +124,13 @@ void slips_note_filter(struct slips *slips, const char *client_id, const char *e
 }
 
 void slips_note_plain(struct slips *slips, const char *client_id, const char *entry, const char *why) {
-    struct slip slip = {.slips = slips, .client_id = client_id, .entry = entry};
+    struct slip slip = {.slips = slips, .client_id = client_id, .entry = entry, .audience = EVERYBODY};
     const char *mark = strchr(entry, '?');
     bool looks_like_filter = mark != NULL && strpbrk(mark, "=<>:") != NULL;
+    const struct mosquitto *reader = client_topics_covers_notes(entry) ? mosquitto_client(client_id) : NULL;
+    if (reader != NULL && !slips->settings->notes_from_messages) {
+        add_reader(slips, reader);
+    }
     if (mark == NULL) {
         topic_lint(entry, false, add_note, &slip);
     } else if (looks_like_filter && why != NULL) {
@@ -110,7 +153,7 @@ static void note_replaced(struct slips *slips, const struct subscription *subscr
     char *entry = entry_of(subscription);
     char *a = is_shared ? NULL : subscription_entry("a", plain, sf_filter_text(old, NULL));
     char *b = is_shared ? NULL : subscription_entry("b", plain, sf_filter_text(subscription->terms.filter, NULL));
-    struct slip slip = {.slips = slips, .client_id = subscription->session->id, .entry = entry};
+    struct slip slip = {.slips = slips, .client_id = subscription->session->id, .entry = entry, .audience = EVERYBODY};
     if (a != NULL && b != NULL && strlen(a) + strlen(b) < NOTE_BYTES - 200) {
         write_note(&slip, "%s subscribe to %s and %s, with names instead of a and b that no other client uses",
                    replaced, a, b);
@@ -155,15 +198,13 @@ static const struct subscription *find(const struct slips *slips, const struct n
 /* Whether a filter can rightly deliver nothing for a long time, whatever the messages are. */
 static bool is_patient(const struct sf_filter *filter) {
     const struct sf_delivery *delivery = sf_filter_delivery(filter);
-    return delivery != NULL && (delivery->silent_s > 0 || delivery->becomes_s > 0);
+    return delivery != NULL && (delivery->silent_s > 0 || delivery->has_becomes);
 }
 
 /* The messages are gone, so nobody knows what their values were. */
 static void tell_other_values(struct slip *slip, const struct sf_filter *filter) {
     bool reads_payload = sf_filter_path(filter, 0, NULL) != NULL;
-    write_note(slip,
-               "all messages were held back so far: they have other values. Letter case matters%s. "
-               "mosquitto_filter match says more",
+    write_note(slip, "no message has matched so far, which may be right. Letter case matters%s",
                reads_payload ? "; if a field is a list, [*] after it stands for any element" : "");
 }
 
@@ -185,11 +226,10 @@ static void look_at(struct slips *slips, struct newcomer *newcomer) {
     }
     int64_t age_ms = clock_ms() - newcomer->since_ms;
     uint64_t n_held_back = subscription_dropped(subscription);
-    bool is_false = n_held_back + subscription->watched > SLIPS_WATCHED && age_ms >= FIRST_MS &&
-                    !is_patient(subscription->terms.filter);
+    bool is_false = has_judged(subscription) && age_ms >= FIRST_MS && !is_patient(subscription->terms.filter);
     bool is_silent = n_held_back == 0 && age_ms >= SILENCE_MS && !newcomer->is_told;
     char *entry = is_false || is_silent ? entry_of(subscription) : NULL;
-    struct slip slip = {.slips = slips, .client_id = newcomer->client, .entry = entry, .is_for_client = true};
+    struct slip slip = {.slips = slips, .client_id = newcomer->client, .entry = entry, .audience = NOTE_FOR_CLIENT};
     if (entry != NULL && is_false) {
         tell_other_values(&slip, subscription->terms.filter);
         forget(newcomer);
@@ -203,10 +243,14 @@ static void look_at(struct slips *slips, struct newcomer *newcomer) {
 void slips_begin(struct slips *slips, struct subscription *subscription, const struct sf_filter *replaced) {
     bool is_own = subscription->terms.default_number == 0; /* the client has written the filter */
     subscription->watched = is_own ? SLIPS_WATCHED : 0;
+    subscription->unjudged = (uint32_t)subscription_dropped(subscription);
     if (is_own && replaced != NULL && !has_replaced_many(slips, subscription->session)) {
         note_replaced(slips, subscription, replaced);
     }
-    if (is_own && !subscription->takes_all) {
+    if (slips->readers[subscription->session->hash % SLIPS_READERS]) {
+        give_tip(slips, subscription);
+    }
+    if (is_own && !subscription->takes_all && slips->settings->notes_from_messages) {
         add_newcomer(slips, subscription);
     }
 }
@@ -215,7 +259,8 @@ void slips_begin(struct slips *slips, struct subscription *subscription, const s
 
 void slips_note_value(struct slips *slips, const struct subscription *subscription, bool has_value) {
     char *entry = entry_of(subscription);
-    struct slip slip = {.slips = slips, .client_id = subscription->session->id, .entry = entry};
+    struct slip slip = {
+        .slips = slips, .client_id = subscription->session->id, .entry = entry, .audience = allowed_audience(slips)};
     write_note(
         &slip,
         "get: holds for all messages that this client gets on these topics. One for another of its subscriptions %s. "
@@ -237,25 +282,28 @@ static void note_missing(struct slip *slip, const struct subscription *subscript
 }
 
 /* Write why a filter is unknown for a message. No values: another plugin may hide the message from the client. */
-static void write_reason(const struct sf_filter *filter, struct sf_message *message, char reason[NOTE_BYTES]) {
+static void write_reason(const struct sf_filter *filter, struct sf_message *message, bool is_too_long,
+                         char reason[NOTE_BYTES]) {
     bool is_true = sf_eval(filter, message) == SF_TRUE;
     uint32_t field;
     snprintf(reason, NOTE_BYTES, "%s",
              is_true ? "a value that get: or changed: names is missing"
-                     : "a value is not a number, or is missing in a list");
+                     : "a value is not a number, or is missing in a list; mosquitto_filter match says which");
     for (size_t i = 0; !is_true && (field = sf_filter_field(filter, i)) != SF_NO_FIELD; i++) {
         const char *text;
         size_t bytes;
         enum sf_content content = sf_read_text(message, field, &text, &bytes);
         if (content == SF_CONTENT_UNREADABLE) {
-            snprintf(reason, NOTE_BYTES, "the payload cannot be read as JSON");
+            snprintf(reason, NOTE_BYTES, "%s",
+                     is_too_long ? "the payload is longer than plugin_opt_max_payload_bytes"
+                                 : "the payload cannot be read as JSON; mosquitto_filter match says why");
             return;
         }
-        if (content == SF_CONTENT_MISSING) {
+        if (content == SF_CONTENT_MISSING || content == SF_CONTENT_NULL) {
             bool is_property;
             const struct sf_text name = sf_filter_field_name(filter, field, &is_property);
-            snprintf(reason, NOTE_BYTES, "%s%.*s is missing", is_property ? "the User Property " : "", (int)name.bytes,
-                     name.data);
+            snprintf(reason, NOTE_BYTES, "%s%.*s is %s", is_property ? "the User Property " : "", (int)name.bytes,
+                     name.data, content == SF_CONTENT_NULL ? "null" : "missing");
         }
     }
 }
@@ -264,62 +312,62 @@ static bool has_property(const void *properties, const char *name) {
     return user_property_find(properties, &name, 1) != NULL;
 }
 
-/* Tell the client why its messages are held back, and what its filter could mean instead. It may wait for messages that
- * are rare. */
-static void tell_reason(struct slip *slip, const struct subscription *subscription, struct sf_message *message) {
+/* Name the field that was probably meant. If there is none, write `opening` (NULL: nothing) and the reason. */
+static void explain(struct slip *slip, const struct subscription *subscription, struct sf_message *message,
+                    const struct mosquitto_evt_acl_check *check, const char *opening) {
     const struct sf_filter *filter = subscription->terms.filter;
-    const char *expression = strchr(slip->entry, '?') + 1;
-    char reason[NOTE_BYTES];
-    write_reason(filter, message, reason);
-    write_note(slip, "all messages were held back so far: %s. mosquitto_filter match says more", reason);
-    sf_filter_write_notes(filter, expression, strlen(expression), true, add_note, slip);
+    note_missing(slip, subscription, message, check, true);
+    property_lint(filter, message, has_property, check->properties, add_note, slip);
+    if (slip->n == 0 && opening != NULL && !has_judged(subscription)) {
+        char reason[NOTE_BYTES];
+        write_reason(filter, message, check->payloadlen > slip->slips->settings->max_payload_bytes, reason);
+        write_note(slip, "%s: %s", opening, reason);
+    }
 }
 
-/* One message may rightly lack a field. So after the first one only the client is told, except for a forgotten dot. */
-static void explain(struct slips *slips, struct subscription *subscription, struct sf_message *message,
+/* One message may rightly lack a field, so after the first one the operator is only told of a forgotten dot. So may many
+ * below a wildcard, where lamps publish beside batteries: there it takes a field that was probably meant. */
+static void examine(struct slips *slips, struct subscription *subscription, struct sf_message *message,
                     const struct mosquitto_evt_acl_check *check, bool is_first) {
     char *entry = entry_of(subscription);
-    struct slip slip = {.slips = slips, .client_id = subscription->session->id, .entry = entry};
-    if (entry == NULL) {
-        return;
+    struct slip slip = {
+        .slips = slips, .client_id = subscription->session->id, .entry = entry, .audience = allowed_audience(slips)};
+    if (is_first) {
+        note_missing(&slip, subscription, message, check, false);
+    } else {
+        bool has_wildcard = strpbrk(section_topic(subscription->section), "+#") != NULL;
+        explain(&slip, subscription, message, check,
+                has_wildcard ? NULL : "all messages were held back so far, the last one for this reason");
     }
-    note_missing(&slip, subscription, message, check, !is_first);
     if (slip.n > 0) {
         subscription->watched = 0;
-        free(entry);
-        return;
-    }
-    slip.is_for_client = is_first;
-    if (is_first) {
-        note_missing(&slip, subscription, message, check, true);
-    }
-    property_lint(subscription->terms.filter, message, has_property, check->properties, add_note, &slip);
-    if (slip.n == 0) {
-        tell_reason(&slip, subscription, message);
+    } else if (is_first && slips->settings->notes_from_messages) {
+        slip.audience = NOTE_FOR_CLIENT;
+        explain(&slip, subscription, message, check, "the first message was held back");
     }
     free(entry);
 }
 
 void slips_watch(struct slips *slips, struct subscription *subscription, struct sf_message *message,
                  const struct mosquitto_evt_acl_check *check) {
-    bool is_first = subscription->watched == SLIPS_WATCHED;
-    bool is_last = subscription->watched == 1;
+    unsigned nth = SLIPS_WATCHED + 1u - subscription->watched;
+    bool is_spelt_right = has_judged(subscription) && sf_filter_field(subscription->terms.filter, 1) == SF_NO_FIELD &&
+                          sf_eval(subscription->terms.filter, message) == SF_UNKNOWN;
     if (subscription->passed > 0) {
         subscription->watched = 0;
-        return;
+    } else if (is_spelt_right || (nth > 1 && nth < ENOUGH)) {
+        subscription->watched--;
+    } else if (slips->work <= MOST_WORK) { /* otherwise the next message will do */
+        subscription->watched--;
+        examine(slips, subscription, message, check, nth == 1);
     }
-    if ((is_first || is_last) && slips->work > MOST_WORK) {
-        return; /* the next message will do */
-    }
-    subscription->watched--;
-    if (is_first || is_last) {
-        explain(slips, subscription, message, check, is_first);
-    }
+    subscription->unjudged++;
 }
 
 void slips_tick(struct slips *slips, time_t now_s) {
     slips->replacing = NULL;
     slips->work = 0;
+    slips->n_tips = 0;
     look_at(slips, &slips->newcomers[slips->looked_at++ % SLIPS_NEWCOMERS]);
     note_queue_tick(&slips->notes, now_s);
 }

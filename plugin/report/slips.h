@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * slips: finds valid subscriptions that are probably mistakes, and adds a note for each (note_queue.h): once for each
- * SUBSCRIBE, so that a client which subscribes to its notes and then again to its topic gets them. */
+ * SUBSCRIBE, so that a client which subscribes to its notes and then again to its topic gets them.
+ *
+ * Filters see messages before access control by topic does. So a note that depends on a message, or on the lack of one,
+ * reaches the client only with `plugin_opt_notes messages`. */
 #ifndef PLUGIN_SLIPS_H
 #define PLUGIN_SLIPS_H
 
+#include "config/settings.h"
 #include "filter/subfilter.h"
 #include "plugin/report/note_queue.h"
 
@@ -15,7 +19,7 @@ struct subscription;
 struct subscriptions;
 
 /* How many copies that a new filter holds back because of a missing value are counted. */
-enum { SLIPS_WATCHED = 20, SLIPS_NEWCOMERS = 32, SLIPS_FLAWLESS = 1024 };
+enum { SLIPS_WATCHED = 30, SLIPS_NEWCOMERS = 32, SLIPS_FLAWLESS = 1024, SLIPS_READERS = 4096 };
 
 /* A new subscription that has got nothing yet. If no message comes, or its guard (host.h) excludes all of them, only the
  * counters show it. */
@@ -29,6 +33,7 @@ struct newcomer {
 
 struct slips {
     struct note_queue notes;
+    const struct settings *settings;
     const struct subscriptions *subscriptions;
     const struct session *replacing; /* the client that replaced a filter last, since the last TICK; only compared */
     unsigned n_replaced;             /* by it */
@@ -36,6 +41,8 @@ struct slips {
     unsigned next_newcomer;
     unsigned looked_at;
     uint32_t flawless[SLIPS_FLAWLESS]; /* hashes of expressions that got no note: many clients send the same */
+    bool readers[SLIPS_READERS];       /* by the hash of its identifier: such a client has subscribed to notes */
+    unsigned n_tips;                   /* since the last TICK */
     size_t work;                       /* bytes of payloads since the last TICK, about */
 };
 
@@ -57,7 +64,7 @@ void slips_note_value(struct slips *slips, const struct subscription *subscripti
 
 /* The filter of a subscription, whose `watched` is not 0, has held back a message because a value is missing. After the first
  * such message the client learns why. If the payload has the field that was probably meant, everybody does: at once for a
- * User Property, and after the last message that is watched for any field. It can be called in the middle of a delivery. */
+ * User Property, and after twenty messages for any field. It can be called in the middle of a delivery. */
 void slips_watch(struct slips *slips, struct subscription *subscription, struct sf_message *message,
                  const struct mosquitto_evt_acl_check *check);
 

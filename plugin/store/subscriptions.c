@@ -250,6 +250,9 @@ uint64_t subscription_dropped(const struct subscription *subscription) {
 
 void subscription_reset_counters(struct subscription *subscription) {
     struct recipient *recipient = find_recipient(subscription);
+    if (subscription->passed > 0 || subscription_dropped(subscription) > 0) {
+        subscription->watched = 0; /* notes could no longer say what has happened so far */
+    }
     subscription->passed = 0;
     subscription->dropped = 0;
     if (recipient != NULL) {

@@ -112,6 +112,7 @@ struct subscription {
     uint32_t filter_id;         /* of the filter */
     uint32_t place;             /* in section->recipients */
     uint32_t asked;             /* number of the last message for which READ was about this subscription */
+    uint32_t unjudged;          /* what subscription_dropped is if the filter was unknown for all watched copies */
     uint64_t passed;            /* copies that the filter let through … */
     uint64_t dropped;           /* … and held back: see subscription_dropped */
 

@@ -27,6 +27,7 @@ broker_tests = [
     'loading',
     'mqtt3',
     'notes',
+    'notes_default',
     'options',
     'options_memory',
     'options_random',

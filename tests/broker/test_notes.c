@@ -8,7 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define NOTES "$SYS/broker/subscription-filter/notes/"
+#define NOTES         "$SYS/broker/subscription-filter/notes/"
+#define FROM_MESSAGES "plugin_opt_notes messages\n"
 
 /* The text of the first note that a client has got. "": there is none. Valid until the next call. */
 static const char *first_note(const struct client *client) {
@@ -63,7 +64,7 @@ static void test_probable_mistakes(void) {
         {"$share/?.a=4/t ", "write t?.a=4"},
         {"t%3F.a=1", "a filter begins with a ?"},
     };
-    struct broker *broker = start_plugin("");
+    struct broker *broker = start_plugin(FROM_MESSAGES);
     struct client *reader = open_with_notes(broker, "reader");
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         for (int time = 1; time <= 2;
@@ -84,7 +85,7 @@ static void test_probable_mistakes(void) {
 static void test_other_filters_have_none(void) {
     static const char *const subscriptions[] = {"t?temp>25", "t?sql:a = 'b'",   "t?tag:a||b",
                                                 "t?.a=1",    "t?selected=true", "t"};
-    struct broker *broker = start_plugin("");
+    struct broker *broker = start_plugin(FROM_MESSAGES);
     struct client *reader = open_with_notes(broker, "reader");
     for (size_t i = 0; i < N_ROWS(subscriptions); i++) {
         subscribe(reader, subscriptions[i], 1);
@@ -111,7 +112,7 @@ static void test_a_filter_of_an_mqtt_3_client(void) {
 /* ---- what messages show ---- */
 
 static void test_a_forgotten_dot(void) {
-    struct broker *broker = start_plugin("");
+    struct broker *broker = start_plugin(FROM_MESSAGES);
     struct client *writer = client_open(broker, "writer");
     struct client *reader = open_with_notes(broker, "reader");
     subscribe(reader, "home/+/climate?humidity>80", 1);
@@ -145,7 +146,7 @@ static void test_forgotten_dots_elsewhere(void) {
         {"t?changed:power", "{\"power\":9}", ".power"},
         {"t?changed:power&by:5&.power>5", "{\"power\":9}", ".power"},
     };
-    struct broker *broker = start_plugin("");
+    struct broker *broker = start_plugin(FROM_MESSAGES);
     struct client *writer = client_open(broker, "writer");
     struct client *other = client_open(broker, "other");
     for (size_t i = 0; i < N_ROWS(rows); i++) {
@@ -168,7 +169,7 @@ static void test_forgotten_dots_elsewhere(void) {
  * it too. */
 static void test_a_misspelt_field(void) {
     static const char expected[] = "the payload has no .humidty; it has .humidity";
-    struct broker *broker = start_plugin("");
+    struct broker *broker = start_plugin(FROM_MESSAGES);
     struct client *writer = client_open(broker, "writer");
     struct client *reader = open_with_notes(broker, "reader");
     subscribe(reader, "t?.humidty>80", 1);
@@ -189,7 +190,7 @@ static void test_a_misspelt_field(void) {
 
 /* It is a User Property, and not in the payload. */
 static void test_a_dot_too_much(void) {
-    struct broker *broker = start_plugin("");
+    struct broker *broker = start_plugin(FROM_MESSAGES);
     struct client *writer = client_open(broker, "writer");
     struct client *reader = open_with_notes(broker, "reader");
     subscribe(reader, "t?.x=1", 1);
@@ -199,7 +200,7 @@ static void test_a_dot_too_much(void) {
 }
 
 static void test_a_filter_that_has_passed_is_right(void) {
-    struct broker *broker = start_plugin("");
+    struct broker *broker = start_plugin(FROM_MESSAGES);
     struct client *writer = client_open(broker, "writer");
     struct client *reader = open_with_notes(broker, "reader");
     subscribe(reader, "t?x=1", 1);
@@ -220,6 +221,11 @@ static void test_a_filter_that_holds_back_everything(void) {
         {"{\"temp\":\"21.5 C\"}", "a value is not a number"},
         {"{\"data\":{\"celsius\":21.5}}", ": .temp is missing"},
         {"{\"rx\":[{\"rssi\":21.5}]}", "is missing in a list", "t?.rx[*].snr>5"},
+        {"{\"temp\":null}", ": .temp is null"},
+        {"{\"temp\":21.5,\"comment\":\"this is more than forty bytes\"}",
+         "longer than plugin_opt_max_payload_bytes"},
+        {"21.5", "read with $payload", "t?value>100"},
+        {"{\"ENERGY\":{\"Power\":21.5}}", "it has .ENERGY.Power", "t?.Power>100"},
         {"21.5", ": .temp is missing"},
         {"{\"celsius\":21.5}", ": the User Property temp is missing", "t?temp>20"},
         {"{\"on\":\"21.5\"}", ": the User Property amp;.temp is missing",
@@ -227,7 +233,7 @@ static void test_a_filter_that_holds_back_everything(void) {
         {"{\"celsius\":21.5}", "a value that get: or changed: names is missing", "t?get:.temp"},
         {"{\"celsius\":21.5}", "a value that get: or changed: names is missing", "t?changed:.temp"},
     };
-    struct broker *broker = start_plugin(CONTROL);
+    struct broker *broker = start_plugin(FROM_MESSAGES CONTROL "plugin_opt_max_payload_bytes 40\n");
     struct client *admin = admin_open(broker, "admin");
     struct client *writer = client_open(broker, "writer");
     for (size_t i = 0; i < N_ROWS(rows); i++) {
@@ -258,7 +264,7 @@ static void test_the_operator_is_told_after_twenty_messages(void) {
 
 /* The values differ, here only in letter case. It does not matter whether other messages lack the field. */
 static void test_a_filter_that_is_always_false(void) {
-    struct broker *broker = start_plugin("");
+    struct broker *broker = start_plugin(FROM_MESSAGES);
     struct client *writer = client_open(broker, "writer");
     struct client *reader = open_with_notes(broker, "reader");
     struct client *right = open_with_notes(broker, "right");
@@ -279,7 +285,7 @@ static void test_a_filter_that_is_always_false(void) {
 
 /* Nothing comes at all. Whoever waits for it reads why. */
 static void test_a_topic_without_messages(void) {
-    struct broker *broker = start_plugin("");
+    struct broker *broker = start_plugin(FROM_MESSAGES);
     struct client *writer = client_open(broker, "writer");
     struct client *reader = open_with_notes(broker, "reader");
     struct client *right = open_with_notes(broker, "right");
@@ -297,7 +303,8 @@ static void test_a_topic_without_messages(void) {
 
 /* A rule hides these messages: not even their fields may be learned. */
 static void test_messages_that_rules_hide(void) {
-    struct broker *broker = broker_new(PLUGIN NO_STATE "plugin_opt_config_file @DIR@/rules.json\n");
+    struct broker *broker =
+        broker_new(PLUGIN NO_STATE FROM_MESSAGES "plugin_opt_config_file @DIR@/rules.json\n");
     broker_write_file(broker, "rules.json",
                       "{\"rules\":[{\"name\":\"r\",\"topic\":\"t\",\"read\":\".open = 1\"}]}");
     broker_run(broker);
@@ -311,6 +318,18 @@ static void test_messages_that_rules_hide(void) {
     CHECK(client_count(reader) == 0, "%s", first_note(reader));
     publish_json(writer, "t", "{\"salary\":5,\"open\":1}");
     CHECK(strstr(next_note(reader), ".salary") != NULL, "allowed");
+}
+
+static void test_resetting_counters_causes_no_note(void) {
+    struct broker *broker = start_plugin(FROM_MESSAGES CONTROL);
+    struct client *admin = admin_open(broker, "admin");
+    struct client *reader = open_with_notes(broker, "reader");
+    subscribe(reader, "t?.a=1", 1);
+    publish_json(admin, "t", "{\"a\":1}");
+    admin_ask(admin, "{'command':'resetStats'}");
+    publish_json(admin, "t", "{\"zzz\":1}");
+    await_last_note(broker);
+    CHECK_ARRIVED(reader, admin, "{\"a\":1}");
 }
 
 /* ---- replaced filters ---- */
@@ -423,6 +442,7 @@ int main(int argc, char **argv) {
         TEST(test_a_filter_that_is_always_false),
         TEST(test_a_topic_without_messages),
         TEST(test_messages_that_rules_hide),
+        TEST(test_resetting_counters_causes_no_note),
         TEST(test_a_second_filter_for_the_same_topic_filter),
         TEST(test_replacing_a_filter_on_purpose),
         TEST(test_nobody_else_sees_them),

@@ -73,6 +73,12 @@ static void test_fields_that_were_meant(void) {
         {"sql:", ".\"device-tipe\".\"a b\"", "{\"device-type\":{\"a b\":85}}"},
         {"", ".list[1].vallue", "{\"list\":[{\"value\":1},{\"value\":85}]}"},
         {"", "msg.payload.temp", "{\"temp\":85}"},
+        {"", "value_json.battery", "{\"battery\":85}"},
+        {"", ".value_json.battery", "{\"battery\":85}"},
+        /* deeper, in other letters */
+        {"", ".energy.power", "{\"ENERGY\":{\"Power\":85}}"},
+        {"sql:", ".Power", "{\"a\":[\"Power\",{}],\"ENERGY\":{\"Power\":85}}"},
+        {"", "rssi", "{\"up\":{\"rx-info\":[{\"rssi\":85}]}}"},
         /* in a list */
         {"", ".list.0", "{\"list\":[85]}"},
         {"sql:", ".list.\"1\".value", "{\"list\":[1,{\"value\":85}]}"},
@@ -128,6 +134,9 @@ static void test_fields_that_nothing_is_like(void) {
         {".a.b>80", "{\"a\":{\"c\":85}}"},
         {".humidity>80", "{\"humidity\":20}"},
         {".humidity>80", "{\"x\":\"humidty\"}"},
+        {".POWER1=ON", "{\"POWER\":\"ON\",\"POWER2\":\"ON\"}"},
+        {".after.id=1", "{\"before\":{\"id\":1}}"},
+        {"room=a", "21.5"},
         {"$qos=1", "{\"qos\":1}"},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
@@ -158,6 +167,10 @@ static void test_spellings(void) {
         {"a[*].b[1]>20", "JSON payload is ", NULL, "%s>20", "{\"a\":[{\"b\":[1,21]}]}", NULL},
         {"temp[C]>20", "JSON payload is ", NULL, "%s>20", "{\"temp[C]\":21}", NULL},
         {"a[1]b>20", "JSON payload is ", NULL, "%s>20", "{\"a[1]b\":21}", NULL},
+        {"value_json.battery>20", "JSON payload is ", NULL, "%s>20", "{\"battery\":21}", NULL},
+        {"get:power", "JSON payload is ", NULL, "get:%s", "{\"power\":21}", NULL},
+        {"value>20", "plain payload is ", NULL, "%s>20", "21", NULL},
+        {"sql:LENGTH(.errors) > 0", "write ", NULL, "%s", "{\"errors\":[1]}", NULL},
         {"payload>20", "itself is ", NULL, "%s>20", "21", NULL},
         {"sql:payload>20", "itself is ", NULL, "sql:%s>20", "21", NULL},
         {"sql:name LIKE '%250%'", "write ", NULL, "sql:name %s", "", "name=R-250-a"},
@@ -227,6 +240,27 @@ static void test_topics(void) {
     }
 }
 
+/* They are valid, but mean something else. Each gets one note. */
+static void test_natural_guesses(void) {
+    static const struct {
+        const char *filter, *note;
+    } rows[] = {
+        {".e[*].n=temp&.e[*].v>30", "can be in different elements"},
+        {"sql:.e[*].n = 'temp' AND .x = 1 AND .e[*].v > 30", "can be in different elements"},
+        {".Zb.*.Power=1", "* after a dot is a name"},
+        {"changed:!.snr", "!.snr is read as a User Property"},
+        {"becomes&until:.m>22&.m<20", "there is no option until:"},
+        {"sql:.tst > CURRENT_TIMESTAMP - 600", "CURRENT_TIMESTAMP is read as a User Property"},
+        {"sql:.tst > CURRENT_TIMESTAMP", "CURRENT_TIMESTAMP is read as a User Property"},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        char output[TEXT];
+        CHECK(run(rows[i].filter, NULL, NULL, output) == 0 && strstr(output, rows[i].note) &&
+                  !strstr(strstr(output, "note:") + 1, "note:"),
+              "%s: %s", rows[i].filter, output);
+    }
+}
+
 /* A client that follows the advice gets no further advice. */
 static void test_right_filters_have_no_notes(void) {
     static const char *const filters[] = {
@@ -238,6 +272,8 @@ static void test_right_filters_have_no_notes(void) {
         "sql:.\"1\" = 5",
         "sql:$topic = '1' AND .x IS NULL",
         "tag:A||B",
+        ".z[*]=a&.z[*]=b&.y[*].n=1",
+        "sql:.e[*].n = 1 OR .e[*].v = 2",
         "becomes&.battery<20",
         "every:10s&changed:.t",
     };
@@ -258,6 +294,7 @@ int main(int argc, char **argv) {
         TEST(test_a_subscription_as_expression),
         TEST(test_spellings),
         TEST(test_topics),
+        TEST(test_natural_guesses),
         TEST(test_right_filters_have_no_notes),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
