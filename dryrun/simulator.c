@@ -58,6 +58,7 @@ enum throttle_answer simulator_publish(struct simulator *simulator, const struct
         .payload_bytes = message->payload.bytes,
         .content = message->content,
         .own = message->own,
+        .is_retained = message->is_retained && !message->is_incomplete,
         .payload_hash = message->is_incomplete ? ++simulator->n_incomplete : 0,
     };
     return throttle_take(simulator->throttle, &offered, truth, simulator->now_ms);

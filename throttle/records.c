@@ -4,19 +4,27 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { FIRST_SLOTS = 8 };
+enum { FIRST_SLOTS = 8, EVICTION_CANDIDATES = 16 };
 
 /* ---- limits ---------------------------------------------------------------------------------------------------- */
 
-static bool has_room(const struct throttle_budget *budget, size_t n_topics, size_t bytes) {
-    return budget->n_topics + n_topics <= budget->max_topics &&
-           budget->waiting_bytes + bytes <= budget->max_waiting_bytes;
+static struct throttle_budget *budget_of(const struct records *records, enum scope scope) {
+    return scope == SCOPE_CLIENT ? records->budget : &records->host->all;
 }
 
-/* Whether the limits allow more topics, or more memory for messages that wait. */
-static bool may_use(const struct records *records, size_t n_topics, size_t bytes) {
-    return has_room(records->budget, n_topics, bytes) &&
-           has_room(&records->host->all, n_topics, bytes);
+/* What a message that waits costs all clients together. */
+static size_t common_bytes(const struct records *records, size_t bytes) {
+    return records->host->shares_copies && bytes > 0 ? sizeof(struct waiting) : bytes;
+}
+
+static bool has_room(const struct throttle_budget *budget, size_t more, size_t less) {
+    return more <= less || budget->waiting_bytes + more - less <= budget->max_waiting_bytes;
+}
+
+/* Whether the limits allow a message of `more` bytes instead of one of `less`. */
+static bool may_use_bytes(const struct records *records, size_t more, size_t less) {
+    return has_room(records->budget, more, less) &&
+           has_room(&records->host->all, common_bytes(records, more), common_bytes(records, less));
 }
 
 static void use_topics(struct records *records, size_t more, size_t less) {
@@ -26,13 +34,68 @@ static void use_topics(struct records *records, size_t more, size_t less) {
 
 static void use_bytes(struct records *records, size_t more, size_t less) {
     records->budget->waiting_bytes += more - less;
-    records->host->all.waiting_bytes += more - less;
+    records->host->all.waiting_bytes += common_bytes(records, more) - common_bytes(records, less);
+    records->waiting_bytes += more - less;
 }
 
 static void count_waiting(struct records *records, uint64_t more, uint64_t less) {
     records->counts.waiting += more - less;
     records->budget->counts.waiting += more - less;
     records->host->all.counts.waiting += more - less;
+}
+
+/* ---- the table by topic ------------------------------------------------------------------------------------------ */
+
+/* Follows the words of a record. A topic can have very many records, so each is unlinked without a search. */
+struct topic_link {
+    uint64_t topic;
+    struct record *next;
+    struct record **from; /* what points to this record */
+};
+
+static struct topic_link *topic_link(const struct records *records, struct record *record) {
+    return (struct topic_link *)(record->words + records->n_words);
+}
+
+static struct record **topic_slot(const struct records *records, uint64_t topic) {
+    return &records->slots[records->n_slots + (topic & (records->n_slots - 1))];
+}
+
+static void link_topic(struct records *records, struct record *record, uint64_t topic) {
+    struct record **slot = topic_slot(records, topic);
+    struct topic_link *link = topic_link(records, record);
+    *link = (struct topic_link){.topic = topic, .next = *slot, .from = slot};
+    if (link->next != NULL) {
+        topic_link(records, link->next)->from = &link->next;
+    }
+    *slot = record;
+}
+
+static void unlink_topic(struct records *records, struct record *record) {
+    const struct topic_link *link = topic_link(records, record);
+    *link->from = link->next;
+    if (link->next != NULL) {
+        topic_link(records, link->next)->from = link->from;
+    }
+}
+
+static uint64_t topic_of(const struct records *records, struct record *record) {
+    return records->has_topics ? topic_link(records, record)->topic : 0;
+}
+
+void records_set_topic(struct records *records, struct record *record, uint64_t topic) {
+    if (topic_of(records, record) != topic) {
+        unlink_topic(records, record);
+        link_topic(records, record, topic);
+    }
+}
+
+struct record *records_find_topic(const struct records *records, uint64_t topic) {
+    struct record *record = records->n_slots == 0 ? NULL : *topic_slot(records, topic);
+    while (record != NULL && topic_of(records, record) != topic) {
+        record = topic_link(records, record)->next;
+    }
+    return record;
 }
 
 /* ---- the table ------------------------------------------------------------------------------------------------- */
@@ -49,10 +112,22 @@ struct record *records_find(const struct records *records, uint64_t key) {
     return record;
 }
 
-static void link_record(struct records *records, struct record *record) {
+struct record *records_next(const struct records *records, const struct record *record) {
+    struct record *next = record == NULL ? NULL : record->next_in_slot;
+    size_t i = record == NULL ? 0 : (size_t)(slot_of(records, record->key) - records->slots) + 1;
+    for (; next == NULL && i < records->n_slots; i++) {
+        next = records->slots[i];
+    }
+    return next;
+}
+
+static void link_record(struct records *records, struct record *record, uint64_t topic) {
     struct record **slot = slot_of(records, record->key);
     record->next_in_slot = *slot;
     *slot = record;
+    if (records->has_topics) {
+        link_topic(records, record, topic);
+    }
 }
 
 /* Keep at least one slot for each record. If there is no memory, the table stays as it is, and is only slower. */
@@ -60,7 +135,8 @@ static bool grow(struct records *records) {
     size_t n_before = records->n_slots;
     struct record **before = records->slots;
     size_t n_slots = n_before == 0 ? FIRST_SLOTS : 2 * n_before;
-    struct record **slots = calloc(n_slots, sizeof(struct record *));
+    struct record **slots =
+        calloc(records->has_topics ? 2 * n_slots : n_slots, sizeof(struct record *));
     if (slots == NULL) {
         return n_before > 0;
     }
@@ -69,25 +145,88 @@ static bool grow(struct records *records) {
     for (size_t i = 0; i < n_before; i++) {
         for (struct record *record = before[i], *next; record != NULL; record = next) {
             next = record->next_in_slot;
-            link_record(records, record);
+            link_record(records, record, topic_of(records, record));
         }
     }
     free(before);
     return true;
 }
 
-/* ---- lists ----------------------------------------------------------------------------------------------------- */
+/* ---- idle records, and which of them make room ------------------------------------------------------------------- */
 
-static void append(struct record_list *list, struct record *record) {
-    record->older = list->newest;
-    record->newer = NULL;
-    *(list->newest == NULL ? &list->oldest : &list->newest->newer) = record;
-    list->newest = record;
+static void join_ring(struct records *records, enum scope scope) {
+    struct records **first = &budget_of(records, scope)->evictable;
+    struct ring *ring = &records->rings[scope];
+    if (*first == NULL) {
+        *first = ring->prev = ring->next = records;
+    } else if (ring->next == NULL) {
+        *ring = (struct ring){.prev = (*first)->rings[scope].prev, .next = *first};
+        ring->prev->rings[scope].next = ring->next->rings[scope].prev = records;
+    }
 }
 
-static void unlist(struct record_list *list, struct record *record) {
-    *(record->older == NULL ? &list->oldest : &record->older->newer) = record->newer;
-    *(record->newer == NULL ? &list->newest : &record->newer->older) = record->older;
+static void leave_ring(struct records *records, enum scope scope) {
+    struct records **first = &budget_of(records, scope)->evictable;
+    struct ring *ring = &records->rings[scope];
+    if (ring->next == NULL) {
+        return;
+    }
+    if (*first == records) {
+        *first = ring->next == records ? NULL : ring->next;
+    }
+    ring->prev->rings[scope].next = ring->next;
+    ring->next->rings[scope].prev = ring->prev;
+    *ring = (struct ring){0};
+}
+
+static size_t n_idle(const struct records *records) {
+    return records->n - records->n_timed;
+}
+
+/* The subscription with the most idle records, of the next few. It stays the first of the ring and meets others next time.
+ * NULL: none has any. */
+static struct records *find_victim(struct throttle_budget *budget, enum scope scope) {
+    while (budget->evictable != NULL && n_idle(budget->evictable) == 0) {
+        leave_ring(budget->evictable, scope);
+    }
+    for (size_t i = 0; budget->evictable != NULL && i < EVICTION_CANDIDATES; i++) {
+        struct records *first = budget->evictable;
+        struct records *second = first->rings[scope].next;
+        struct records *smaller = n_idle(first) < n_idle(second) ? first : second;
+        leave_ring(smaller, scope);
+        join_ring(smaller, scope);
+    }
+    return budget->evictable;
+}
+
+/* Make room for one more record. False: there is none. */
+static bool make_room(struct records *records, enum scope scope) {
+    struct throttle_budget *budget = budget_of(records, scope);
+    if (budget->n_topics < budget->max_topics) {
+        return true;
+    }
+    struct records *victim = find_victim(budget, scope);
+    if (victim != NULL) {
+        records_remove(victim, victim->oldest);
+    }
+    return victim != NULL;
+}
+
+static void append(struct records *records, struct record *record) {
+    if (records->is_evictable && records->newest == NULL) {
+        join_ring(records, SCOPE_CLIENT);
+        join_ring(records, SCOPE_ALL);
+    }
+    record->place = PLACE_IDLE;
+    record->older = records->newest;
+    record->newer = NULL;
+    *(records->newest == NULL ? &records->oldest : &records->newest->newer) = record;
+    records->newest = record;
+}
+
+static void unlist(struct records *records, struct record *record) {
+    *(record->older == NULL ? &records->oldest : &record->older->newer) = record->newer;
+    *(record->newer == NULL ? &records->newest : &record->newer->older) = record->older;
 }
 
 /* ---- the heap -------------------------------------------------------------------------------------------------- */
@@ -134,7 +273,7 @@ static void untime(struct records *records, uint32_t at) {
     }
 }
 
-/* Make room for one more message that waits, wherever it is. False: out of memory. */
+/* Make room for one more message that waits. False: out of memory. */
 static bool reserve(struct records *records) {
     if (records->counts.waiting < records->heap_size) {
         return true;
@@ -155,31 +294,49 @@ static void take_out(struct records *records, struct record *record) {
     if (record->place >= PLACE_TIMED) {
         untime(records, record->place - PLACE_TIMED);
     } else {
-        unlist(&records->lists[record->place], record);
+        unlist(records, record);
     }
 }
 
 void records_move(struct records *records, struct record *record, enum place place) {
-    take_out(records, record);
-    if (place == PLACE_TIMED) {
+    if (place == PLACE_IDLE) {
+        take_out(records, record);
+        append(records, record);
+    } else if (record->place == PLACE_IDLE) {
+        unlist(records, record);
         rise(records, records->n_timed++, record);
     } else {
-        record->place = place;
-        append(&records->lists[place], record);
+        rise(records, record->place - PLACE_TIMED, record);
+        sink(records, record->place - PLACE_TIMED, record);
     }
 }
 
-struct record *records_add(struct records *records, uint64_t key) {
-    if (!may_use(records, 1, 0) || (records->n >= records->n_slots && !grow(records))) {
+static size_t words_bytes(const struct records *records) {
+    return records->n_words * sizeof(uint64_t);
+}
+
+/* A record that is not linked yet. NULL: a limit is reached. */
+static struct record *new_record(struct records *records) {
+    if (!make_room(records, SCOPE_CLIENT) || !make_room(records, SCOPE_ALL) ||
+        (records->n >= records->n_slots && !grow(records))) {
         return NULL;
     }
-    struct record *record = calloc(1, sizeof *record + records->n_words * sizeof *record->words);
+    size_t link_bytes = records->has_topics ? sizeof(struct topic_link) : 0;
+    return calloc(1, sizeof(struct record) + words_bytes(records) + link_bytes);
+}
+
+static void insert(struct records *records, struct record *record, uint64_t topic) {
+    link_record(records, record, topic);
+    append(records, record);
+    records->n++;
+    use_topics(records, 1, 0);
+}
+
+struct record *records_add(struct records *records, uint64_t key, uint64_t topic) {
+    struct record *record = new_record(records);
     if (record != NULL) {
         record->key = key;
-        link_record(records, record);
-        append(&records->lists[PLACE_IDLE], record);
-        records->n++;
-        use_topics(records, 1, 0);
+        insert(records, record, topic);
     }
     return record;
 }
@@ -191,6 +348,9 @@ void records_remove(struct records *records, struct record *record) {
         link = &(*link)->next_in_slot;
     }
     *link = record->next_in_slot;
+    if (records->has_topics) {
+        unlink_topic(records, record);
+    }
     take_out(records, record);
     records->n--;
     use_topics(records, 0, 1);
@@ -203,17 +363,38 @@ void records_deinit(struct records *records) {
             records_remove(records, records->slots[i]);
         }
     }
+    leave_ring(records, SCOPE_CLIENT);
+    leave_ring(records, SCOPE_ALL);
     free(records->slots);
     free(records->heap);
 }
 
+void records_set_budget(struct records *records, struct throttle_budget *budget) {
+    leave_ring(records, SCOPE_CLIENT);
+    records->budget->n_topics -= records->n;
+    records->budget->waiting_bytes -= records->waiting_bytes;
+    records->budget->counts.waiting -= records->counts.waiting;
+    records->budget = budget;
+    budget->n_topics += records->n;
+    budget->waiting_bytes += records->waiting_bytes;
+    budget->counts.waiting += records->counts.waiting;
+    if (records->is_evictable) {
+        join_ring(records, SCOPE_CLIENT);
+    }
+}
+
 /* ---- messages that wait ---------------------------------------------------------------------------------------- */
+
+/* NULL: out of memory. */
+static struct waiting *new_waiting(struct records *records) {
+    return reserve(records) ? calloc(1, sizeof(struct waiting) + words_bytes(records)) : NULL;
+}
 
 /* Keep a copy of a message in `waiting`, instead of the one that is there. False: a limit is reached. */
 static bool keep_copy(struct records *records, const struct throttle_message *message,
                       struct waiting *waiting) {
-    size_t more = message->copy_bytes > waiting->bytes ? message->copy_bytes - waiting->bytes : 0;
-    void *copy = may_use(records, 0, more) ? records->host->copy(message->own) : NULL;
+    bool fits = may_use_bytes(records, message->copy_bytes, waiting->bytes);
+    void *copy = fits ? records->host->copy(message->own) : NULL;
     if (copy == NULL) {
         return false;
     }
@@ -223,19 +404,17 @@ static bool keep_copy(struct records *records, const struct throttle_message *me
     use_bytes(records, message->copy_bytes, waiting->bytes);
     waiting->copy = copy;
     waiting->bytes = message->copy_bytes;
-    waiting->needs_client = message->needs_client;
+    waiting->is_qos0 = message->is_qos0;
+    waiting->is_retained = message->is_retained;
+    waiting->is_replay = message->is_replay;
     return true;
 }
 
 bool records_hold(struct records *records, struct record *record,
                   const struct throttle_message *message, struct marks marks, const uint64_t *words,
                   uint64_t due_ms) {
-    size_t words_bytes = records->n_words * sizeof *words;
-    struct waiting *waiting = record->waiting;
-    bool is_new = waiting == NULL;
-    if (is_new) {
-        waiting = reserve(records) ? calloc(1, sizeof *waiting + words_bytes) : NULL;
-    }
+    bool is_new = record->waiting == NULL;
+    struct waiting *waiting = is_new ? new_waiting(records) : record->waiting;
     if (waiting == NULL || !keep_copy(records, message, waiting)) {
         free(is_new ? waiting : NULL);
         return false;
@@ -243,7 +422,7 @@ bool records_hold(struct records *records, struct record *record,
     count_waiting(records, is_new ? 1 : 0, 0);
     record->waiting = waiting;
     waiting->marks = marks;
-    memcpy(waiting->words, words, words_bytes);
+    memcpy(waiting->words, words, words_bytes(records));
     waiting->due_ms = due_ms;
     waiting->order = ++records->n_held;
     records_move(records, record, PLACE_TIMED);
@@ -264,4 +443,32 @@ void records_drop(struct records *records, struct record *record) {
     if (record->waiting != NULL) {
         records->host->free(records_take(records, record));
     }
+}
+
+struct record *records_add_copy(struct records *records, struct record *original,
+                                void *(*share)(void *copy)) {
+    struct waiting *waiting = NULL;
+    if (original->waiting != NULL && (!may_use_bytes(records, original->waiting->bytes, 0) ||
+                                      (waiting = new_waiting(records)) == NULL)) {
+        return NULL;
+    }
+    /* no eviction: it could hit the original */
+    bool fits = records->budget->n_topics < records->budget->max_topics &&
+                records->host->all.n_topics < records->host->all.max_topics;
+    struct record *record = fits ? new_record(records) : NULL;
+    if (record == NULL) {
+        free(waiting);
+        return NULL;
+    }
+    memcpy(record, original, sizeof *record + words_bytes(records));
+    record->waiting = waiting;
+    insert(records, record, topic_of(records, original));
+    if (waiting != NULL) {
+        memcpy(waiting, original->waiting, sizeof *waiting + words_bytes(records));
+        waiting->copy = share(waiting->copy);
+        use_bytes(records, waiting->bytes, 0);
+        count_waiting(records, 1, 0);
+        records_move(records, record, PLACE_TIMED);
+    }
+    return record;
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * The records of a throttle: one for each key, in a hash table, each with at most one message that waits. This module alone
- * knows the limits: it counts what is used for the client and for all clients. Each record is in one of three places:
+ * knows the limits: it counts what is used for the client and for all clients. Each record is in one of two places:
  *
  *     timed    its message is due at a time; the first is found at once (a heap)
- *     parked   its message waits until the client is back
  *     idle     no message waits; the one used longest ago comes first */
 #ifndef THROTTLE_RECORDS_H
 #define THROTTLE_RECORDS_H
@@ -23,46 +22,57 @@ struct waiting {
     size_t bytes;
     uint64_t due_ms;
     uint64_t order; /* of those that are due at the same time, the smallest comes first */
-    bool needs_client;
+    bool is_qos0, is_retained, is_replay; /* as in struct throttle_message */
     struct marks marks;
     uint64_t words[]; /* of the message, as in struct record */
 };
 
-/* There may be a million of these. 72 bytes, and 8 for each value. */
+/* There may be a million of these. 72 bytes, 8 for each value, and 24 more with per:. */
 struct record {
     uint64_t key;
     struct record *next_in_slot;
-    struct record *older; /* idle or parked */
+    struct record *older; /* if it is idle */
     struct record *newer;
     struct waiting *waiting; /* NULL: none */
     uint64_t until_ms;       /* every: the interval ends */
     uint64_t delivered_ms;   /* the last one */
-    uint32_t number;         /* of the connection in which that was; 0: forgotten */
-    uint32_t place;          /* enum place, or PLACE_TIMED + the index in the heap */
+    unsigned epoch : 28;     /* of the throttle at that time; 0: nothing was delivered */
+    bool is_delivered : 1;   /* and not lost since */
+    bool is_qos0 : 1;        /* what was delivered last */
+    bool has_retained : 1;   /* becomes: the retained message satisfies the expression … */
+    bool has_ended : 1;      /* … but a newer message does not */
+    uint32_t place;          /* PLACE_IDLE, or PLACE_TIMED + the index in the heap */
     struct marks marks;      /* of what was delivered last */
     uint64_t words[];
 };
 
-enum place { PLACE_IDLE, PLACE_PARKED, PLACE_TIMED };
+enum { MAX_EPOCH = (1 << 28) - 1 };
 
-struct record_list {
-    struct record *oldest;
-    struct record *newest;
-};
+enum place { PLACE_IDLE, PLACE_TIMED };
+
+/* The budgets that records are charged to. */
+enum scope { SCOPE_CLIENT, SCOPE_ALL, N_SCOPES };
 
 struct records {
     struct throttle_host *host;
     struct throttle_budget *budget; /* of the client */
     struct throttle_counts counts;  /* of this subscription */
     size_t n_words;                 /* in each record */
+    bool has_topics;                /* keys are not topics, so there is a second table by topic */
+    bool is_evictable;              /* idle records make room when a limit is reached */
     size_t n;
-    size_t n_slots; /* a power of two, or 0 */
-    struct record **slots;
-    struct record **heap; /* with room for all messages that wait, also parked ones */
+    size_t n_slots;        /* a power of two, or 0 */
+    struct record **slots; /* by key, then as many by topic */
+    struct record **heap;
     uint32_t n_timed;
     uint32_t heap_size;
-    uint64_t n_held;                       /* messages that have waited so far */
-    struct record_list lists[PLACE_TIMED]; /* idle and parked */
+    uint64_t n_held; /* messages that have waited so far */
+    size_t waiting_bytes;
+    struct record *oldest; /* of the idle ones */
+    struct record *newest;
+    struct ring {
+        struct records *prev, *next; /* NULL: not in throttle_budget.evictable */
+    } rings[N_SCOPES];
 };
 
 /* Forget all records, and free what waits. */
@@ -71,8 +81,24 @@ void records_deinit(struct records *records);
 /* NULL: there is none. */
 struct record *records_find(const struct records *records, uint64_t key);
 
-/* Add an idle record, all zeros. NULL: a limit is reached. */
-SF_MUST_CHECK struct record *records_add(struct records *records, uint64_t key);
+/* A record of the topic with this hash, if `has_topics`. NULL: there is none. */
+struct record *records_find_topic(const struct records *records, uint64_t topic);
+
+/* The record after `record` (NULL: the first), in no order. NULL: there is none. */
+struct record *records_next(const struct records *records, const struct record *record);
+
+/* Add an idle record, all zeros. This may evict an idle one. NULL: a limit is reached. */
+SF_MUST_CHECK struct record *records_add(struct records *records, uint64_t key, uint64_t topic);
+
+/* Add a copy of a record of another table. NULL: a limit is reached. */
+SF_MUST_CHECK struct record *records_add_copy(struct records *records, struct record *original,
+                                              void *(*share)(void *copy));
+
+/* The last message of a record had the topic with this hash. Only if `has_topics`. */
+void records_set_topic(struct records *records, struct record *record, uint64_t topic);
+
+/* Charge everything to another client. */
+void records_set_budget(struct records *records, struct throttle_budget *budget);
 
 /* Forget a record, and free its message. */
 void records_remove(struct records *records, struct record *record);

@@ -59,7 +59,7 @@ static uint64_t hash_payload(const struct throttle_host *host, struct throttle_m
     return message->payload_hash;
 }
 
-static uint64_t hash_topic(const struct throttle_host *host, struct throttle_message *message) {
+uint64_t sample_topic(const struct throttle_host *host, struct throttle_message *message) {
     if (message->topic_hash == 0) {
         message->topic_hash = hash(host, 0, message->topic, message->topic_bytes);
     }
@@ -88,7 +88,7 @@ bool sample_key(const struct sf_delivery *delivery, const struct throttle_host *
         }
     }
     /* without one of the fields, other topics may mean something else */
-    *key_out = is_whole ? key : key ^ hash_topic(host, message);
+    *key_out = is_whole ? key : key ^ sample_topic(host, message);
     return true;
 }
 

@@ -24,6 +24,9 @@ struct sample {
 size_t sample_n_changed(const struct sf_delivery *delivery);
 size_t sample_n_words(const struct sf_delivery *delivery);
 
+/* The hash of the topic. Without per: this is the key. */
+uint64_t sample_topic(const struct throttle_host *host, struct throttle_message *message);
+
 /* Find out to which key a message belongs. False: the payload cannot be read. */
 bool sample_key(const struct sf_delivery *delivery, const struct throttle_host *host,
                 struct throttle_message *message, uint64_t *key_out);

@@ -11,6 +11,9 @@
  * What is remembered belongs to a *key*: the topic of the message, or with per: the values of these fields. Each key
  * has one record, with at most one message that waits.
  *
+ * A message counts as delivered once the host has it. A host that can lose it afterwards reads its ticket, and either
+ * sends it again or calls throttle_lost.
+ *
  * Beyond a limit a message is delivered rather than lost. Running out of memory is such a limit. */
 #ifndef THROTTLE_THROTTLE_H
 #define THROTTLE_THROTTLE_H
@@ -35,6 +38,7 @@ struct throttle_budget {
     size_t n_topics;
     size_t waiting_bytes;
     struct throttle_counts counts;
+    struct records *evictable; /* a ring of those whose idle records make room for others */
 };
 
 /* How the host keeps messages that wait. */
@@ -42,6 +46,9 @@ struct throttle_host {
     /* Copy the message throttle_message.own. NULL: there is no memory. */
     void *(*copy)(const void *own);
     void (*free)(void *copy);
+    /* Subscriptions share one copy. The host adds it to all.waiting_bytes, and refuses it beyond that limit. */
+    bool shares_copies;
+    bool per_topic;             /* per: never joins topics */
     struct throttle_budget all; /* of all clients */
     uint64_t key[2];            /* random, for hashes: sf_hash_make_key */
 };
@@ -67,13 +74,21 @@ struct throttle_message {
     struct sf_message *content; /* with everything that filters can read */
     const void *own;            /* for throttle_host.copy */
     size_t copy_bytes;          /* the memory that a copy takes */
-    bool needs_client;          /* an offline client would never get it: QoS 0 */
+    bool is_qos0;               /* a connection that breaks can take it along */
+    bool is_retained;           /* it was published with the retain flag */
+    bool is_replay;             /* it is retained, and comes because of a SUBSCRIBE */
     /* Calculated for the first subscription that needs them. The host sets them to 0. */
     uint64_t topic_hash;
     uint64_t payload_hash;
+    const struct sf_filter *has_values_for; /* of get: */
     size_t n_hashes;
     struct throttle_hash hashes[THROTTLE_N_HASHES];
 };
+
+/* An empty retained message retires its topic: nothing of it is remembered or watched any more. */
+static inline bool throttle_retires(const struct throttle_message *message) {
+    return message->is_retained && message->payload_bytes == 0;
+}
 
 enum throttle_answer {
     THROTTLE_DROP,    /* do not deliver it */
@@ -106,31 +121,68 @@ uint64_t throttle_next_ms(const struct throttle *throttle);
  * until it returns NULL: nothing more is due. */
 SF_MUST_CHECK void *throttle_due(struct throttle *throttle, uint64_t now_ms);
 
-/* The key of the message that the last call of throttle_take or throttle_due was about. 0: it has none. A message that is
- * delivered now makes an older one with the same key pointless, if the host has not sent that yet. */
-uint64_t throttle_last_key(const struct throttle *throttle);
+/* ---- for hosts that can lose a message --------------------------------------------------------------------------- */
 
-/* The host needed until now to send a message from throttle_due, with this key. So its interval begins now. */
+#define THROTTLE_ALL_FIELDS UINT64_MAX
+
+/* What a message means for its subscriber. */
+struct throttle_ticket {
+    uint64_t key;
+    /* A bit for each thing that it tells. A newer message of the key with all these bits makes it obsolete. Messages with
+     * a bit in common must stay in order. 0: it has no key. */
+    uint64_t fields;
+    bool is_event;  /* it counts by itself, as an alarm does: a newer one should not replace it */
+    bool is_owed;   /* send it again if it is lost: no later message may make up for it */
+    bool is_repeat; /* it is held back only because an earlier one counts as delivered */
+};
+
+/* The ticket of the message that the last call was about. */
+const struct throttle_ticket *throttle_ticket(const struct throttle *throttle);
+
+/* Like throttle_due, but also returns the messages that `changed` holds back. Their tickets say so. */
+SF_MUST_CHECK void *throttle_due_or_repeat(struct throttle *throttle, uint64_t now_ms);
+
+/* The host needed until now to send a message with this key, so its interval begins now. */
 void throttle_sent(struct throttle *throttle, uint64_t key, uint64_t now_ms);
 
-/* ---- when the state ends ------------------------------------------------------------------------------------------ */
+/* A message with this key will not arrive, so the next one is not a repeat. */
+void throttle_lost(struct throttle *throttle, uint64_t key);
 
-/* The client subscribes again, or the configuration was read again: forget what `every` and `changed` have delivered.
- * What waits stays, and so does what `becomes` knows. This takes no longer with many topics. */
+/* The same for all keys whose last message was delivered with QoS 0, at this time or later. */
+void throttle_lost_since(struct throttle *throttle, uint64_t since_ms);
+
+/* Forget one key of the topic that `message` retires. False: none is left. throttle_take forgets them all. */
+bool throttle_retire_key(struct throttle *throttle, struct throttle_message *message,
+                         uint64_t *key_out);
+
+/* ---- when the subscription changes ------------------------------------------------------------------------------- */
+
+/* The client subscribes again: forget what `every` and `changed` have delivered, and when. What waits stays, and so does
+ * what `becomes` and `silent` know. This takes no longer with many topics. */
 void throttle_forget(struct throttle *throttle);
+
+/* The same, but the intervals of `every` go on. */
+void throttle_forget_values(struct throttle *throttle);
 
 /* The filter will end soon, but its client does not know and must not miss anything. So what waits for `every` is due now,
  * and nothing begins to wait for it. Returns whether anything is due. `is_ending` false: the filter stays after all. */
 bool throttle_end_every(struct throttle *throttle, bool is_ending);
 
-/* The client is offline, or is back. What was delivered to an offline client may be lost, so it is forgotten when the
- * client is back. Messages that need the client wait until then. A new throttle is online. */
-void throttle_set_online(struct throttle *throttle, bool is_online, uint64_t now_ms);
+/* Charge everything to another client, even beyond its limits. */
+void throttle_set_budget(struct throttle *throttle, struct throttle_budget *budget);
 
-/* ---- restarts -------------------------------------------------------------------------------------------------- */
+/* Copy the keys that only `from` has, as far as the limits allow. Both have the same filter and host. `share` returns
+ * another reference to a copy. */
+void throttle_merge(struct throttle *throttle, const struct throttle *from,
+                    void *(*share)(void *copy));
+
+/* ---- restarts ---------------------------------------------------------------------------------------------------- */
+
+/* The message that waits with this key. NULL: none. */
+const void *throttle_waiting(const struct throttle *throttle, uint64_t key);
 
 /* Receives a message that waits, and the time that is left until it is due. */
-typedef void throttle_save_fn(void *user, const void *copy, uint64_t left_ms);
+typedef void throttle_save_fn(void *user, uint64_t key, const void *copy, uint64_t left_ms);
 
 /* Call `save` for all messages that wait, in no order. */
 void throttle_save(const struct throttle *throttle, uint64_t now_ms, throttle_save_fn *save,
@@ -140,6 +192,10 @@ void throttle_save(const struct throttle *throttle, uint64_t now_ms, throttle_sa
  * limit or because the options have changed. */
 SF_MUST_CHECK bool throttle_restore(struct throttle *throttle, struct throttle_message *message,
                                     uint64_t now_ms, uint64_t left_ms);
+
+/* Make the ticket of a message that was due before the restart. False: it has no key. */
+SF_MUST_CHECK bool throttle_restore_due(struct throttle *throttle, struct throttle_message *message,
+                                        uint64_t now_ms);
 
 /* ---- for operators --------------------------------------------------------------------------------------------- */
 

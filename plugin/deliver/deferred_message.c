@@ -1,13 +1,30 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/deliver/deferred_message.h"
 
-#include "plugin/broker/broker.h"
+#include "plugin/broker/property_size.h"
+#include "throttle/throttle.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-void *deferred_message_copy(const void *message) {
-    const struct mosquitto_evt_acl_check *check = message;
+enum { PROPERTY_BYTES = 128 }; /* what the broker allocates for one, apart from its content */
+
+void original_clear(struct original *original) {
+    deferred_message_unref(original->copy);
+    *original = (struct original){.budget = original->budget};
+}
+
+void original_set(struct original *original, const struct mosquitto_evt_acl_check *check, uint64_t number) {
+    original_clear(original);
+    const struct property_size properties = property_size(check->properties);
+    original->check = check;
+    original->number = number;
+    original->bytes = sizeof(struct deferred_message) + strlen(check->topic) + 1 + check->payloadlen +
+                      properties.n * PROPERTY_BYTES + properties.bytes;
+}
+
+static struct deferred_message *make_copy(const struct original *original) {
+    const struct mosquitto_evt_acl_check *check = original->check;
     size_t topic_bytes = strlen(check->topic);
     struct deferred_message *deferred = malloc(sizeof *deferred + topic_bytes + 1 + check->payloadlen);
     if (deferred == NULL) {
@@ -19,21 +36,43 @@ void *deferred_message_copy(const void *message) {
         return NULL;
     }
     *deferred = (struct deferred_message){
+        .n_references = 1,
+        .bytes = original->bytes,
+        .budget = original->budget,
         .properties = properties,
         .payload_bytes = check->payloadlen,
         .topic_bytes = (uint32_t)topic_bytes,
         .qos = check->qos,
+        .retain = check->retain,
     };
     memcpy(deferred->text, check->topic, topic_bytes + 1);
     if (check->payloadlen > 0) {
         memcpy(deferred->text + topic_bytes + 1, check->payload, check->payloadlen);
     }
+    deferred->budget->waiting_bytes += deferred->bytes;
     return deferred;
 }
 
-void deferred_message_free(void *freed) {
-    struct deferred_message *deferred = freed;
-    mosquitto_property *properties = deferred->properties;
-    mosquitto_property_free_all(&properties);
-    free(deferred);
+struct deferred_message *original_copy(struct original *original) {
+    const struct throttle_budget *budget = original->budget;
+    if (original->copy == NULL && budget->waiting_bytes + original->bytes <= budget->max_waiting_bytes) {
+        original->copy = make_copy(original);
+    }
+    return original->copy == NULL ? NULL : deferred_message_ref(original->copy);
+}
+
+void *deferred_message_ref(void *deferred) {
+    struct deferred_message *message = deferred;
+    message->n_references++;
+    return message;
+}
+
+void deferred_message_unref(void *deferred) {
+    struct deferred_message *message = deferred;
+    if (message != NULL && --message->n_references == 0) {
+        mosquitto_property *properties = message->properties;
+        mosquitto_property_free_all(&properties);
+        message->budget->waiting_bytes -= message->bytes;
+        free(message);
+    }
 }

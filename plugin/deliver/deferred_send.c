@@ -4,23 +4,26 @@
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
 #include "plugin/broker/quirks.h"
+#include "plugin/deliver/confirm.h"
+#include "plugin/deliver/outbox.h"
 #include "plugin/store/broker_tree.h"
 #include "util/clock.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
-
-#include <utlist.h>
 
 #define ROUTE DEFERRED_TOPICS "#" /* what the dispatcher and the route subscribe to */
 
-enum { MOST_AT_ONCE = 1000 }; /* deferred messages in one TICK: others wait for some milliseconds */
+enum {
+    PLACE_AT = sizeof DEFERRED_TOPICS - 1, /* in the topic */
+    TOPIC_AT = PLACE_AT + 2,
+    RUN_MS = 40,        /* other clients wait so long. A quiet broker then sleeps for 100 ms (F32) */
+    RUN_STEPS = 100000, /* even if the clock stands still */
+};
 
-/* ---- READ ---- */
+/* ---- the route ---- */
 
-void deferred_send_remove_route(struct deferred_sender *sender) {
-    struct tracker *tracker = sender->tracker;
+static void remove_route(struct tracker *tracker) {
     if (tracker->late != NULL) {
         (void)broker_tree_remove(tracker->late->session->id, ROUTE);
         tracker->late = NULL;
@@ -29,70 +32,67 @@ void deferred_send_remove_route(struct deferred_sender *sender) {
     }
 }
 
-/* Give the route to the client of a subscription. The broker comes to it next. false: out of memory. */
-static bool add_route(struct deferred_sender *sender, struct subscription *subscription, const char *topic) {
-    struct tracker *tracker = sender->tracker;
+/* Give the route to the client of a subscription, and the message its real topic. The broker comes to the client next.
+ * false: out of memory, or the session has expired. */
+static bool add_route(struct tracker *tracker, struct subscription *subscription, uint8_t options, char *topic) {
     const struct mosquitto_subscription route = {
         .clientid = subscription->session->id,
         .topic_filter = (char *)(uintptr_t)ROUTE,
         .identifier = subscription->terms.identifier,
-        .options = subscription->terms.options,
+        .options = options,
     };
-    if (mosquitto_subscription_add(&route) > 0) {
+    if (tracker->late != NULL && tracker->late->session != subscription->session) {
+        remove_route(tracker);
+    }
+    int rc = mosquitto_subscription_add(&route);
+    if (rc == MOSQ_ERR_NOT_FOUND) {
+        session_set_unsure(tracker->subscriptions, subscription->session);
+    }
+    if (rc > 0) {
         return false;
     }
+    memmove(topic, topic + TOPIC_AT, strlen(topic + TOPIC_AT) + 1);
     tracker->late = subscription;
     tracker->late_client = mosquitto_client(subscription->session->id);
     tracker->late_topic = topic;
     return true;
 }
 
-static struct deferred_message *find_deferred(const struct scheduler *scheduler, uint64_t number) {
-    struct deferred_message *deferred = scheduler->sent;
-    while (deferred != NULL && deferred->number != number) {
-        deferred = deferred->next;
-    }
-    return deferred;
+/* ---- places ---- */
+
+static void put(struct pending **place, struct pending *pending) {
+    *place = pending;
+    pending->publication = place;
 }
 
-/* Remove the route unless it is for the client that gets the next deferred message too: the broker looks through all subscriptions of a
- * client to remove one. */
-static void remove_other_route(struct deferred_sender *sender, const struct subscription *receiver) {
-    const struct subscription *late = sender->tracker->late;
-    if (receiver == NULL || late == NULL || late->session != receiver->session) {
-        deferred_send_remove_route(sender);
+static struct pending *take(struct pending **place) {
+    struct pending *pending = *place;
+    if (pending != NULL) {
+        pending->publication = NULL;
+        *place = NULL;
     }
+    return pending;
 }
 
-void deferred_send_dispatch(struct deferred_sender *sender, const struct mosquitto_evt_acl_check *check) {
-    char *topic = quirk_writable_topic(check->topic);
-    char *real_topic = NULL;
-    tracker_event(sender->tracker); /* the broker publishes this between two events */
-    struct deferred_message *deferred =
-        find_deferred(sender->scheduler, strtoull(topic + sizeof DEFERRED_TOPICS - 1, &real_topic, 16));
-    memmove(topic, real_topic + 1, strlen(real_topic + 1) + 1);
-    /* no deferred message: a newer message has come first, or the subscription is gone */
-    struct subscription *receiver = deferred == NULL ? NULL : schedule_receiver(deferred->schedule);
-    if (receiver != NULL && mosquitto_client(receiver->session->id) == NULL) {
-        receiver = NULL;
-    }
-    remove_other_route(sender, receiver);
-    if (receiver != NULL && !add_route(sender, receiver, topic)) {
-        deferred_send_remove_route(sender); /* the next TICK sends it again */
-    } else if (deferred != NULL) {
-        throttle_sent(deferred->schedule->throttle, deferred->key, (uint64_t)clock_ms());
-        scheduler_not_sent(sender->scheduler, deferred);
-        deferred_message_free(deferred);
+/* A copy was published in vain. It gets another turn. */
+static void put_back(struct pending *pending) {
+    if (pending != NULL && pending->outbox != NULL) {
+        outbox_wake(pending->outbox);
+    } else if (pending != NULL) {
+        outbox_enlist(pending->schedule);
     }
 }
 
-/* ---- TICK ---- */
+/* ---- publishing ---- */
 
 /* The properties of a late copy. false: out of memory. */
-static bool copy_properties(const struct deferred_message *deferred, mosquitto_property **copy_out) {
-    const struct sf_delivery *delivery = sf_filter_delivery(deferred->schedule->filter);
+static bool copy_properties(const struct pending *pending, mosquitto_property **copy_out) {
+    const struct deferred_message *deferred = pending->message;
+    const struct sf_delivery *delivery = sf_filter_delivery(pending->schedule->filter);
     char seconds[16];
-    snprintf(seconds, sizeof seconds, "%" PRIu32, delivery->silent_s);
+    if (delivery->silent_s > 0) {
+        snprintf(seconds, sizeof seconds, "%" PRIu32, delivery->silent_s);
+    }
     *copy_out = NULL;
     bool is_copied =
         (deferred->properties == NULL ||
@@ -105,63 +105,195 @@ static bool copy_properties(const struct deferred_message *deferred, mosquitto_p
     return is_copied;
 }
 
-/* If this fails, the deferred message is not asked about, and sent again. */
-static void publish(struct deferred_sender *sender, struct deferred_message *deferred) {
-    deferred->number = ++sender->last_number;
-    snprintf(sender->topic, sizeof sender->topic, DEFERRED_TOPICS "%" PRIx64 "/%s", deferred->number, deferred->text);
+static const char *make_topic(struct deferred_sender *sender, size_t place, const char *topic) {
+    memcpy(sender->topic, place == 0 ? DEFERRED_TOPICS "0/" : DEFERRED_TOPICS "1/", TOPIC_AT);
+    memcpy(sender->topic + TOPIC_AT, topic, strlen(topic) + 1);
+    return sender->topic;
+}
+
+/* If these two fail, the dispatcher misses a message, which the next TICK notices. */
+static void publish_empty(struct deferred_sender *sender, size_t place) {
+    sender->n_published++;
+    (void)mosquitto_broker_publish_copy(NULL, make_topic(sender, place, ""), 0, NULL, 0, false, NULL);
+}
+
+static void publish(struct deferred_sender *sender, size_t place, struct pending *pending) {
+    const struct deferred_message *deferred = pending->message;
+    sender->n_published++;
+    put(&sender->places[place], pending);
+    if (pending->outbox != NULL) {
+        (void)mosquitto_broker_publish_copy(pending->outbox->session->id, DEFERRED_TOPICS, 0, NULL, 0, false, NULL);
+    }
     mosquitto_property *properties;
-    if (copy_properties(deferred, &properties) &&
-        mosquitto_broker_publish_copy(NULL, sender->topic, (int)deferred->payload_bytes,
+    if (copy_properties(pending, &properties) &&
+        mosquitto_broker_publish_copy(NULL, make_topic(sender, place, deferred->text), (int)deferred->payload_bytes,
                                       deferred->text + deferred->topic_bytes + 1, deferred->qos, false,
                                       properties) != MOSQ_ERR_SUCCESS) {
         mosquitto_property_free_all(&properties);
     }
 }
 
-static void renew_dispatcher(struct deferred_sender *sender) {
-    if (sender->dispatcher != NULL) {
-        marker_remove(sender->markers, sender->dispatcher, ROUTE, 0);
-    }
-    sender->dispatcher = marker_add(sender->markers, MARKER_BEGIN, ROUTE, 0, NULL);
+static void begin_run(struct deferred_sender *sender) {
+    sender->n_ticks = 0;
+    publish_empty(sender, 0);
+    publish_empty(sender, 1);
 }
 
-/* READ has not come for some deferred messages: memory ran out, or another plugin has ended the session of the dispatcher. */
-static size_t send_again(struct deferred_sender *sender) {
-    size_t n = 0;
-    struct deferred_message *deferred;
-    if (sender->scheduler->sent != NULL) {
-        renew_dispatcher(sender);
-    }
-    DL_FOREACH(sender->scheduler->sent, deferred) {
-        publish(sender, deferred);
-        n++;
-    }
-    return n;
+static void end_run(struct deferred_sender *sender) {
+    sender->n_steps = RUN_STEPS;
 }
 
-/* Log the first client beyond a limit. READ must not (docs/broker.md, F15). */
-static void log_beyond(struct scheduler *scheduler) {
-    if (scheduler->beyond_limit != NULL && !scheduler->is_beyond_logged) {
-        scheduler->is_beyond_logged = true;
-        log_warning(
-            "client %s: its filters with options cannot remember more, because plugin_opt_%s allows %zu. Messages "
-            "arrive at once instead, and silent: and becomes:<time> watch no further topics. Only the first client is "
-            "named here; $SYS/broker/subscription-filter/messages/beyondLimit counts the messages.",
-            scheduler->beyond_client, scheduler->beyond_limit, scheduler->beyond_value);
+/* Fill the place that has become free. `was_used`: the outcome of its copy may bring more work. */
+static void go_on(struct deferred_sender *sender, size_t place, bool was_used) {
+    if (sender->n_published == 0 || sender->n_steps >= RUN_STEPS || sender->now_ms >= sender->began_ms + RUN_MS) {
+        return;
     }
+    struct pending *next = outbox_next(&sender->scheduler->outboxes);
+    if (next != NULL) {
+        publish(sender, place, next);
+    } else if (was_used || sender->places[1 - place] != NULL || scheduler_collect(sender->scheduler, sender->now_ms)) {
+        publish_empty(sender, place);
+    }
+}
+
+/* ---- probes ---- */
+
+static void end_probe(struct deferred_sender *sender, enum probe_result result) {
+    struct pending *pending = take(&sender->probed);
+    sender->probe_topic = NULL;
+    if (pending != NULL && !pending->outbox->session->is_offline) {
+        confirm_probed(pending, result, sender->now_ms);
+    }
+}
+
+/* After a probe that was denied, another message can have its address (F12). */
+static bool is_probe(const struct deferred_sender *sender, const struct mosquitto_evt_message *event) {
+    if (event->topic != sender->probe_topic || event->client != sender->tracker->late_client || event->qos > 0 ||
+        sender->probed == NULL) {
+        return false;
+    }
+    const struct deferred_message *message = sender->probed->message;
+    return strcmp(event->topic, message->text) == 0 && event->payloadlen == message->payload_bytes;
+}
+
+static void route_probe(struct deferred_sender *sender, struct pending *pending, char *topic) {
+    const struct schedule *schedule = pending->schedule;
+    const struct session *session = pending->outbox->session;
+    struct subscription *receiver = schedule->subscription;
+    if (receiver == NULL) {
+        receiver = subscription_find(sender->tracker->subscriptions, session, schedule->group);
+    }
+    put(&sender->probed, pending);
+    if (receiver == NULL || receiver->state != SUBSCRIPTION_HELD) { /* it has left the group */
+        end_probe(sender, PROBE_ALLOWED);
+    } else if (!sender->is_writable || session->is_offline || !add_route(sender->tracker, receiver, 0, topic)) {
+        end_probe(sender, PROBE_CONGESTED);
+    } else {
+        sender->probe_topic = topic;
+    }
+}
+
+/* ---- events ---- */
+
+static void route_copy(struct deferred_sender *sender, struct pending *pending,
+                       const struct mosquitto_evt_acl_check *check) {
+    struct schedule *schedule = pending->schedule;
+    struct subscription *receiver = pending == schedule->unsent ? outbox_receiver(schedule) : NULL;
+    if (receiver == NULL) {
+        return;
+    }
+    if (!map_reserve(&schedule->outboxes->by_identity) ||
+        !add_route(sender->tracker, receiver, receiver->terms.options, quirk_writable_topic(check->topic))) {
+        end_run(sender);
+        return;
+    }
+    throttle_sent(schedule->throttle, pending->key, sender->now_ms);
+    confirm_late(pending, receiver, check, ++sender->tracker->messages);
+}
+
+void deferred_send_dispatch(struct deferred_sender *sender, const struct mosquitto_evt_acl_check *check) {
+    if (!marker_is_id(mosquitto_client_id(check->client)) || sender->n_published == 0) {
+        return; /* the route of the last client */
+    }
+    tracker_event(sender->tracker); /* the broker publishes this between two events */
+    sender->tracker->late_topic = NULL;
+    sender->now_ms = (uint64_t)clock_ms();
+    end_probe(sender, PROBE_DENIED);
+    confirm_settle(&sender->scheduler->outboxes);
+    if (sender->n_steps++ == 0) {
+        sender->began_ms = sender->now_ms;
+        (void)scheduler_collect(sender->scheduler, sender->now_ms);
+    }
+    sender->n_published--;
+    size_t place = check->topic[PLACE_AT] == '1';
+    struct pending *pending = take(&sender->places[place]);
+    bool was_used = pending != NULL;
+    if (was_used && pending->outbox != NULL) {
+        route_probe(sender, pending, quirk_writable_topic(check->topic));
+    } else if (was_used) {
+        route_copy(sender, pending, check);
+        outbox_enlist(pending->schedule);
+    }
+    sender->is_writable = false;
+    go_on(sender, place, was_used);
+}
+
+bool deferred_send_message_out(struct deferred_sender *sender, struct mosquitto_evt_message *event) {
+    if (event->topic[0] == '$' && deferred_send_is_topic(event->topic)) {
+        sender->is_writable = true;
+        return false;
+    }
+    if (is_probe(sender, event)) {
+        end_probe(sender, PROBE_ALLOWED);
+        return false;
+    }
+    const struct subscriptions *subscriptions = sender->tracker->subscriptions;
+    uint32_t hash = mosquitto_client_id_hashv(event->client);
+    const struct session *session = client_set_may_have(subscriptions->clients, hash)
+                                        ? session_find(subscriptions, mosquitto_client_id(event->client), hash)
+                                        : NULL;
+    if (session == NULL || session->outbox == NULL) {
+        return true;
+    }
+    confirm_left(session->outbox, event);
+    /* An acknowledgement has made room. A run that TICK begins could start 100 ms later. */
+    if (session->outbox->prev_active != NULL && sender->n_steps == 0 && sender->n_published == 0 &&
+        sender->dispatcher != NULL) {
+        begin_run(sender);
+    }
+    return true;
+}
+
+void deferred_send_remove_route(struct deferred_sender *sender) {
+    if (sender->tracker->late != NULL) {
+        end_probe(sender, PROBE_DENIED);
+        remove_route(sender->tracker);
+    }
+}
+
+/* The dispatcher has missed a message: memory ran out, or another plugin has ended its session. */
+static void recover(struct deferred_sender *sender) {
+    marker_remove(sender->markers, sender->dispatcher, ROUTE, 0);
+    sender->dispatcher = NULL;
+    sender->n_published = 0;
+    put_back(take(&sender->places[0]));
+    put_back(take(&sender->places[1]));
 }
 
 void deferred_send_tick(struct deferred_sender *sender, struct mosquitto_evt_tick *tick) {
-    log_beyond(sender->scheduler);
-    size_t n = send_again(sender);
-    struct deferred_message *deferred;
-    while (n < MOST_AT_ONCE && (deferred = scheduler_due(sender->scheduler)) != NULL) {
+    /* A run that MESSAGE_OUT has begun may start only after this TICK. */
+    sender->n_ticks = sender->n_published == 0 ? 0 : sender->n_ticks + 1;
+    if (sender->n_ticks > 1) {
+        recover(sender);
+    }
+    sender->n_steps = 0;
+    if (scheduler_tick(sender->scheduler) && sender->n_published == 0) {
         if (sender->dispatcher == NULL) {
-            renew_dispatcher(sender);
+            sender->dispatcher = marker_add(sender->markers, MARKER_BEGIN, ROUTE, 0, NULL);
         }
-        scheduler_sent(sender->scheduler, deferred);
-        publish(sender, deferred);
-        n++;
+        if (sender->dispatcher != NULL) {
+            begin_run(sender);
+        }
     }
     quirk_request_tick(tick, scheduler_next_ms(sender->scheduler));
 }

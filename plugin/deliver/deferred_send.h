@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * deferred_send: sends a message that has waited to exactly one subscription. It must go through the broker's own delivery, with
- * access control, rules, queues and the Subscription Identifier, but nobody else may get it. So it is published on a topic
- * that no client can have, and the subscriber gets a *route* there: a subscription that exists only for this message.
+ * deferred_send: sends a late copy to exactly one subscription. It must go through the broker's own delivery, with access
+ * control, rules, queues and the Subscription Identifier, but nobody else may get it. So it is published on a topic that
+ * no client can have, $lat<0x01>/<place>/<topic>. Only a hidden session subscribes there, the *dispatcher*. Its READ
  *
- *     TICK                     publish $lat<0x01>/7/<topic>. The broker delivers it before the next TICK
- *     READ, for the dispatcher       a hidden session, the only one that subscribes to these topics all the time. Give the client
- *                              the route behind it, and move the real topic to the front of the broker's buffer. So
- *                              everybody sees only that from now on
- *     READ, for the client     the route's: rules and other plugins decide about the message
- *     the next READ for the    remove the route, unless the next message is for the same client
- *     dispatcher, or the next event
+ * - gives the client a *route*, a subscription behind its own, which is removed when another client is next;
+ * - moves the real topic to the front of the broker's buffer, so that everybody sees only that from now on;
+ * - publishes another copy. The broker goes on with it in the same *run* if one more is waiting in between
+ *   (docs/broker.md, F43), so there are two places, and an empty message fills one that has no copy.
+ *
+ * A *probe* takes the same way with QoS 0, and MESSAGE_OUT drops it (F44). If it does not get that far, access control has
+ * denied it or the socket is full. An empty message directly before it, which needs no permission, tells which.
  */
 #ifndef PLUGIN_DEFERRED_SEND_H
 #define PLUGIN_DEFERRED_SEND_H
@@ -22,9 +22,10 @@
 #include <stdbool.h>
 #include <string.h>
 
-#define DEFERRED_TOPICS "$lat\x01/" /* before the number of the deferred message */
+#define DEFERRED_TOPICS "$lat\x01/"
 
 struct mosquitto_evt_acl_check;
+struct mosquitto_evt_message;
 struct mosquitto_evt_tick;
 
 struct deferred_sender {
@@ -32,7 +33,15 @@ struct deferred_sender {
     struct tracker *tracker;
     struct markers *markers;
     struct hidden_session *dispatcher; /* NULL: nothing was sent yet */
-    uint64_t last_number;              /* of a deferred message */
+    struct pending *places[2];         /* NULL: an empty message, or one that is out of date */
+    unsigned n_published;              /* messages that the dispatcher has yet to see */
+    unsigned n_steps;                  /* those that it has seen since the last TICK */
+    unsigned n_ticks;                  /* since the run was begun */
+    uint64_t began_ms;
+    uint64_t now_ms;
+    struct pending *probed;  /* NULL: no probe is under way */
+    const char *probe_topic; /* the broker's text, only compared; NULL: the same */
+    bool is_writable;        /* the message before the probe has reached MESSAGE_OUT */
     char topic[TOPIC_CAPACITY + 32];
 };
 
@@ -41,13 +50,22 @@ static inline bool deferred_send_is_topic(const char *topic) {
     return strncmp(topic, DEFERRED_TOPICS, sizeof DEFERRED_TOPICS - 1) == 0;
 }
 
-/* READ for the dispatcher: give the client its route. The answer to READ is no. */
+/* READ on such a topic. The answer is no. */
 void deferred_send_dispatch(struct deferred_sender *sender, const struct mosquitto_evt_acl_check *check);
+
+/* MESSAGE_OUT, before get: changes the payload. false: drop the copy, which was only a probe. */
+bool deferred_send_message_out(struct deferred_sender *sender, struct mosquitto_evt_message *event)
+    __attribute__((warn_unused_result));
+
+/* Whether that is needed. */
+static inline bool deferred_send_needs_message_out(const struct deferred_sender *sender, const char *topic) {
+    return sender->scheduler->outboxes.by_identity.count > 0 || topic[0] == '$';
+}
 
 /* Remove the route. Call this first at each event that cannot come during a delivery. */
 void deferred_send_remove_route(struct deferred_sender *sender);
 
-/* Send what is due. */
+/* Begin a run if anything is due. */
 void deferred_send_tick(struct deferred_sender *sender, struct mosquitto_evt_tick *tick);
 
 #endif

@@ -106,35 +106,29 @@ struct saving {
     const struct subscription *subscription;
 };
 
-static void save_deferred(void *user, const void *copy, uint64_t left_ms) {
+static void save_deferred(void *user, const struct saved_message *saved) {
     const struct saving *saving = user;
-    const struct deferred_message *deferred = copy;
+    const struct deferred_message *deferred = saved->message;
     json_t *properties = json_array();
     for (const mosquitto_property *p = deferred->properties; p != NULL; p = mosquitto_property_next(p)) {
         (void)json_array_append_new(properties, write_property(p));
     }
-    json_t *message = json_pack("{s:s, s:o, s:i, s:I, s:o}", "topic", deferred->text, "payload",
+    json_t *message = json_pack("{s:s, s:o, s:i, s:I, s:b, s:b, s:o}", "topic", deferred->text, "payload",
                                 write_bytes(deferred->text + deferred->topic_bytes + 1, deferred->payload_bytes), "qos",
-                                deferred->qos, "left_ms", (json_int_t)left_ms, "properties", properties);
+                                deferred->qos, "left_ms", (json_int_t)saved->left_ms, "due", saved->is_due, "retain",
+                                deferred->retain, "properties", properties);
     state_file_add_waiting(saving->file, saving->subscription, message);
     json_decref(message);
 }
 
 void deferred_state_save(const struct store *store, const struct scheduler *scheduler) {
     struct saving saving = {.file = store->file};
-    uint64_t now_ms = (uint64_t)clock_ms();
+    (void)scheduler;
     const struct subscription *s = subscriptions_first(store->subscriptions.sessions);
     for (; store->file != NULL && s != NULL; s = subscription_after(s)) {
         saving.subscription = s;
         if (s->schedule != NULL) {
-            throttle_save(s->schedule->throttle, now_ms, save_deferred, &saving);
-        }
-    }
-    const struct deferred_message *deferred;
-    DL_FOREACH(scheduler->sent, deferred) { /* the broker has ended before it delivered them */
-        saving.subscription = deferred->schedule->subscription;
-        if (saving.subscription != NULL && store->file != NULL) {
-            save_deferred(&saving, deferred, 0);
+            schedule_save(s->schedule, save_deferred, &saving);
         }
     }
 }
@@ -156,13 +150,15 @@ static void restore_deferred(struct delivery *delivery, struct subscription *sub
         .payload = payload,
         .payloadlen = (uint32_t)payload_bytes,
         .qos = (uint8_t)json_integer_value(json_object_get(message, "qos")),
+        .retain = json_is_true(json_object_get(message, "retain")),
         .properties = properties,
     };
     struct message *bound = &delivery->tracker.alone.message;
     if (topic != NULL && payload != NULL && message_bind(bound, &check)) {
         message_set_payload(bound, &check);
         scheduler_restore(&delivery->scheduler, subscription, bound->bound, &check,
-                          (uint64_t)json_integer_value(json_object_get(message, "left_ms")));
+                          (uint64_t)json_integer_value(json_object_get(message, "left_ms")),
+                          json_is_true(json_object_get(message, "due")));
     }
     mosquitto_property_free_all(&properties);
     free(payload);

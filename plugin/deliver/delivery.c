@@ -12,12 +12,14 @@ enum { MIN_ANSWERS = 16 };
 bool delivery_init(struct delivery *delivery, struct store *store, struct sf_schema *schema) {
     delivery->clients = store->subscriptions.clients;
     delivery->schema = schema;
-    scheduler_init(&delivery->scheduler, deferred_message_copy, deferred_message_free);
-    store->subscriptions.end_schedule = schedule_end;
+    scheduler_init(&delivery->scheduler, &store->subscriptions);
     return tracker_init(&delivery->tracker, &store->subscriptions, &store->sections, schema);
 }
 
 void delivery_deinit(struct delivery *delivery) {
+    if (delivery->tracker.subscriptions != NULL) {
+        scheduler_deinit(&delivery->scheduler, delivery->tracker.subscriptions->sessions);
+    }
     tracker_deinit(&delivery->tracker);
     free(delivery->answers);
     delivery->answers = NULL;
@@ -55,11 +57,16 @@ void delivery_expect_retained(struct delivery *delivery, const struct mosquitto 
 /* An enum sf_truth, or UNDECIDED: memory has run out. If the filter remembers (scheduler.h), REMEMBERS is added. */
 enum { UNDECIDED = SF_UNKNOWN + 1, REMEMBERS = 4, ANSWER_BITS = 3 };
 
+/* Delivery options must hear of a deletion, whatever guards and get: say. */
+static inline bool is_deletion(const struct mosquitto_evt_acl_check *check) {
+    return check->retain && check->payloadlen == 0;
+}
+
 /* The answer of a filter with options. */
 __attribute__((noinline)) static unsigned add_options(const struct delivery *delivery,
                                                       const struct mosquitto_evt_acl_check *check,
                                                       const struct subscription *subscription, unsigned truth) {
-    if (subscription->has_value && truth == SF_TRUE &&
+    if (subscription->has_value && truth == SF_TRUE && !is_deletion(check) &&
         !projection_has_value(delivery->projection, subscription->terms.filter, check)) {
         truth = SF_UNKNOWN;
     }
@@ -74,7 +81,7 @@ static inline unsigned evaluate(struct delivery *delivery, struct fan_out *fan_o
             return UNDECIDED;
         }
         fan_out->bound = true;
-        fan_out->values = sf_message_values(fan_out->message.bound);
+        fan_out->values = is_deletion(check) ? NULL : sf_message_values(fan_out->message.bound);
         fan_out->reads_payload = sf_schema_reads_payload(delivery->schema);
         delivery->counts.too_long += fan_out->reads_payload && check->payloadlen > delivery->max_payload_bytes;
     }
@@ -170,8 +177,10 @@ static bool decide_retained(struct delivery *delivery, const struct copy *copy,
         delivery->counts.retained_held_back++;
         return count(delivery, copy->subscription, false);
     }
-    return delivery_decide(delivery, copy->message, check, copy->subscription) ||
-           (delivery->replay == REPLAY_TO_NODE && cluster_must_replay(check));
+    delivery->scheduler.is_replay = true;
+    bool is_delivered = delivery_decide(delivery, copy->message, check, copy->subscription);
+    delivery->scheduler.is_replay = false;
+    return is_delivered || (delivery->replay == REPLAY_TO_NODE && cluster_must_replay(check));
 }
 
 /* Any filter that the client has for the topic may let the copy through. One whose message has to wait does not speak for the
@@ -194,6 +203,12 @@ static bool decide_in_doubt(struct delivery *delivery, const struct copy *copy,
     return copy->may_be_plain || conclude(delivery, copy->message, check, copy->subscription, truth);
 }
 
+/* Its filter has decided long ago. A probe hands over no copy, and is not counted. */
+static bool decide_late(struct delivery *delivery, struct subscription *subscription) {
+    delivery->allowed_by = subscription;
+    return delivery->scheduler.outboxes.last == NULL || count(delivery, subscription, true);
+}
+
 bool delivery_find(struct delivery *delivery, const struct mosquitto_evt_acl_check *check, bool is_allowed) {
     const struct copy copy = tracker_find(&delivery->tracker, check);
     if (!is_allowed) {
@@ -209,7 +224,7 @@ bool delivery_find(struct delivery *delivery, const struct mosquitto_evt_acl_che
     case COPY_RETAINED:
         return decide_retained(delivery, &copy, check);
     case COPY_LATE:
-        return conclude(delivery, NULL, check, copy.subscription, SF_TRUE);
+        return decide_late(delivery, copy.subscription);
     case COPY_IN_DOUBT:
         return decide_in_doubt(delivery, &copy, check);
     case COPY_FOR_NOBODY:

@@ -6,20 +6,12 @@
 
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
+#include "plugin/broker/property_size.h"
 
 enum {
     FREE_BYTES = 8000,   /* of each message: to send it without a filter takes as long */
     OPERATOR_BYTES = 16, /* an operator takes as long as reading these */
 };
-
-static uint64_t property_bytes(const mosquitto_property *p) {
-    uint64_t bytes = 0;
-    for (; p != NULL && mosquitto_property_string_value_length != NULL; p = mosquitto_property_next(p)) {
-        bytes +=
-            mosquitto_property_identifier(p) == MQTT_PROP_USER_PROPERTY ? mosquitto_property_string_value_length(p) : 0;
-    }
-    return bytes;
-}
 
 /* A payload is read once, and each search goes through a text that can be all of it. */
 static uint64_t bytes_to_read(const struct retained_budget *budget, const struct sf_filter *filter,
@@ -28,7 +20,7 @@ static uint64_t bytes_to_read(const struct retained_budget *budget, const struct
                          (sf_filter_path(filter, 0, NULL) != NULL || sf_filter_delivery(filter) != NULL);
     uint64_t searches = sf_filter_searches(filter);
     uint64_t payload = reads_payload ? check->payloadlen : 0;
-    uint64_t text = searches == 0 ? 0 : payload + property_bytes(check->properties);
+    uint64_t text = searches == 0 ? 0 : payload + property_size(check->properties).bytes;
     return payload + searches * text + OPERATOR_BYTES * sf_filter_operators(filter);
 }
 

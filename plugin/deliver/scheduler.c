@@ -8,6 +8,9 @@
 #include "filter/base/hash.h"
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
+#include "plugin/broker/invariant.h"
+#include "plugin/deliver/confirm.h"
+#include "plugin/deliver/outbox.h"
 #include "plugin/store/subscriptions.h"
 #include "util/clock.h"
 
@@ -16,41 +19,7 @@
 
 #include <utlist.h>
 
-/* ---- deferred messages ---- */
-
-static size_t properties_bytes(const mosquitto_property *properties) {
-    return mosquitto_property_get_length_all == NULL ? 0 : mosquitto_property_get_length_all(properties);
-}
-
-static size_t deferred_bytes(const struct mosquitto_evt_acl_check *check, size_t topic_bytes) {
-    /* a property takes about four times its length, and the block of a short one more */
-    return sizeof(struct deferred_message) + topic_bytes + 1 + check->payloadlen +
-           4 * properties_bytes(check->properties);
-}
-
-void scheduler_sent(struct scheduler *scheduler, struct deferred_message *deferred) {
-    DL_APPEND(scheduler->sent, deferred);
-    deferred->schedule->n_sent++;
-}
-
-void scheduler_not_sent(struct scheduler *scheduler, struct deferred_message *deferred) {
-    DL_DELETE(scheduler->sent, deferred);
-    deferred->schedule->n_sent--;
-}
-
-/* Free the deferred messages of a schedule that are on their way: all, or those with this key. */
-static void call_back(struct schedule *schedule, const uint64_t *key) {
-    struct deferred_message *deferred, *next;
-    if (schedule->n_sent == 0) {
-        return;
-    }
-    DL_FOREACH_SAFE(schedule->scheduler->sent, deferred, next) {
-        if (deferred->schedule == schedule && (key == NULL || deferred->key == *key)) {
-            scheduler_not_sent(schedule->scheduler, deferred);
-            schedule->scheduler->host.free(deferred);
-        }
-    }
-}
+enum { COLLECT_AT_ONCE = 8192, COLLECT_IN_TURN = 256 }; /* messages of all schedules, and of one */
 
 /* ---- the calendar ---- */
 
@@ -97,212 +66,360 @@ static void open_slots(struct scheduler *scheduler, uint64_t now_ms) {
     }
 }
 
-static bool is_any_online(const struct section *group) {
-    const struct subscription *member = group->members;
-    while (member != NULL && member->session->is_offline) {
-        member = member->next;
+/* Returns how many messages were due. */
+static size_t collect(struct schedule *schedule, uint64_t now_ms) {
+    size_t n = 0;
+    struct deferred_message *message;
+    for (; n < COLLECT_IN_TURN && (message = throttle_due_or_repeat(schedule->throttle, now_ms)) != NULL; n++) {
+        confirm_due(schedule, throttle_ticket(schedule->throttle), message);
     }
-    return member != NULL;
+    return n;
 }
 
-/* Tell a schedule whether its client, or any member of its group, is online. */
-static void check_online(struct schedule *schedule, uint64_t now_ms) {
-    bool is_online =
-        schedule->group != NULL ? is_any_online(schedule->group) : !schedule->subscription->session->is_offline;
-    throttle_set_online(schedule->throttle, is_online, now_ms);
-}
-
-/* A client has come or gone. */
-static void refresh(struct schedule *schedule) {
-    check_online(schedule, (uint64_t)clock_ms());
-    refile(schedule);
-}
-
-struct deferred_message *scheduler_due(struct scheduler *scheduler) {
-    uint64_t now_ms = (uint64_t)clock_ms();
-    if (scheduler->n_filed == 0) {
-        scheduler->slot = now_ms / SCHEDULER_SLOT_MS;
-        return NULL;
-    }
+bool scheduler_collect(struct scheduler *scheduler, uint64_t now_ms) {
+    size_t n = 0;
     open_slots(scheduler, now_ms);
-    struct schedule *schedule;
-    while ((schedule = scheduler->due) != NULL) {
-        check_online(schedule, now_ms);
-        struct deferred_message *deferred = throttle_due(schedule->throttle, now_ms);
+    while (scheduler->due != NULL && n < COLLECT_AT_ONCE) {
+        struct schedule *schedule = scheduler->due;
+        n += collect(schedule, now_ms);
         unfile(schedule);
-        if (deferred != NULL) {
-            deferred->schedule = schedule;
-            deferred->key = throttle_last_key(schedule->throttle);
+        if (throttle_next_ms(schedule->throttle) <= now_ms) {
             file(schedule, &scheduler->due, 0); /* behind the others */
-            return deferred;
+        } else {
+            refile(schedule);
         }
-        refile(schedule);
     }
-    return NULL;
+    return n > 0;
+}
+
+bool scheduler_tick(struct scheduler *scheduler) {
+    uint64_t now_ms = (uint64_t)clock_ms();
+    original_clear(&scheduler->original);
+    limit_warning_tick(&scheduler->warning, now_ms);
+    confirm_settle(&scheduler->outboxes);
+    confirm_review(&scheduler->outboxes, now_ms);
+    open_slots(scheduler, now_ms);
+    return scheduler->due != NULL || scheduler->outboxes.active != NULL;
 }
 
 int scheduler_next_ms(const struct scheduler *scheduler) {
-    if (scheduler->n_filed == 0) {
-        return -1;
+    if (scheduler->due != NULL || scheduler->outboxes.active != NULL) {
+        return 1;
     }
-    int slots = 0;
-    while (scheduler->due == NULL && slots < 100 / SCHEDULER_SLOT_MS &&
-           scheduler->slots[(scheduler->slot + 1 + (uint64_t)slots) % N_SCHEDULER_SLOTS] == NULL) {
+    if (scheduler->n_filed == 0) {
+        return scheduler->outboxes.to_review == NULL ? -1 : CONFIRM_REVIEW_MS;
+    }
+    int slots = 1;
+    while (slots < CONFIRM_REVIEW_MS / SCHEDULER_SLOT_MS &&
+           scheduler->slots[(scheduler->slot + (uint64_t)slots) % N_SCHEDULER_SLOTS] == NULL) {
         slots++;
     }
-    return scheduler->due != NULL ? 1 : (slots + 1) * SCHEDULER_SLOT_MS;
+    return slots * SCHEDULER_SLOT_MS;
 }
 
 /* ---- schedules ---- */
-
-void scheduler_init(struct scheduler *scheduler, void *(*copy)(const void *check), void (*free)(void *deferred)) {
-    scheduler->host.copy = copy;
-    scheduler->host.free = free;
-    sf_hash_make_key(scheduler->host.key);
-    scheduler_limit(scheduler, (struct scheduler_limits){0}, (struct scheduler_limits){0});
-    scheduler->slot = (uint64_t)clock_ms() / SCHEDULER_SLOT_MS;
-}
 
 static struct schedule **place_of(struct subscription *subscription) {
     return subscription->section->shared == NULL ? &subscription->schedule : &subscription->section->schedule;
 }
 
-/* The budget of a client, or a new one for a share group. NULL: out of memory. */
-static struct throttle_budget *get_budget(const struct scheduler *scheduler, const struct subscription *subscription) {
-    struct throttle_budget *budget = subscription->section->shared == NULL ? subscription->session->budget : NULL;
-    if (budget == NULL && (budget = malloc(sizeof *budget)) != NULL) {
-        *budget = scheduler->client;
-    }
-    return budget;
-}
-
 static struct schedule *new_schedule(struct scheduler *scheduler, struct subscription *subscription) {
-    struct schedule *schedule = calloc(1, sizeof *schedule);
-    struct throttle_budget *budget = schedule == NULL ? NULL : get_budget(scheduler, subscription);
-    if (budget == NULL) {
-        free(schedule);
+    struct section *group = subscription->section->shared == NULL ? NULL : subscription->section;
+    struct outbox *payer = outbox_get(&scheduler->outboxes, (group == NULL ? subscription : group->members)->session);
+    struct sf_filter *filter = subscription->terms.filter;
+    struct throttle *throttle = payer == NULL ? NULL : throttle_new(filter, &scheduler->outboxes.host, &payer->budget);
+    struct schedule *schedule = throttle == NULL ? NULL : malloc(sizeof *schedule);
+    if (schedule == NULL) {
+        throttle_free(throttle);
         return NULL;
     }
-    bool is_group = subscription->section->shared != NULL;
-    schedule->scheduler = scheduler;
-    schedule->filter = sf_filter_ref(subscription->terms.filter);
-    schedule->subscription = is_group ? NULL : subscription;
-    schedule->group = is_group ? subscription->section : NULL;
-    schedule->own = is_group ? budget : NULL;
-    if (!is_group) {
-        subscription->session->budget = budget;
-    }
-    schedule->throttle = throttle_new(schedule->filter, &scheduler->host, budget);
-    if (schedule->throttle == NULL) {
-        schedule_end(schedule);
-        return NULL;
-    }
-    check_online(schedule, (uint64_t)clock_ms());
+    const struct sf_delivery *delivery = sf_filter_delivery(filter);
+    *schedule = (struct schedule){
+        .throttle = throttle,
+        .outboxes = &scheduler->outboxes,
+        .budget = &payer->budget,
+        .filter = sf_filter_ref(filter),
+        .subscription = group == NULL ? subscription : NULL,
+        .group = group,
+        .has_alarms = delivery->has_becomes || delivery->silent_s > 0,
+        .has_watchdogs = delivery->becomes_s > 0 || delivery->silent_s > 0,
+        .has_per = sf_delivery_n(delivery, SF_LIST_PER) > 0,
+        .scheduler = scheduler,
+        .number = ++scheduler->n_made,
+    };
     return schedule;
 }
 
-void schedule_end(struct schedule *schedule) {
-    if (schedule == NULL) {
-        return;
+/* NULL: out of memory. */
+static struct schedule *get_schedule(struct scheduler *scheduler, struct subscription *subscription) {
+    struct schedule **place = place_of(subscription);
+    if (*place == NULL) {
+        *place = new_schedule(scheduler, subscription);
     }
-    call_back(schedule, NULL);
+    return *place;
+}
+
+static void report_state(void *schedule, const struct saved_message *saved) {
+    pending_report(schedule, saved->key);
+}
+
+static void report_end(void *user, const struct saved_message *saved) {
+    struct schedule *schedule = user;
+    schedule->outboxes->on_watchdog(schedule->outboxes->watchdog_user, schedule, saved->key, NULL, NULL);
+}
+
+static void report_all(struct schedule *schedule, schedule_save_fn *report) {
+    if (schedule->has_watchdogs && schedule->outboxes->on_watchdog != NULL) {
+        schedule_save(schedule, report, schedule);
+    }
+}
+
+static void end_schedule(struct schedule *schedule) {
+    report_all(schedule, report_end);
+    schedule->has_watchdogs = false;
+    while (schedule->handed != NULL) {
+        outbox_wake(schedule->handed->outbox);
+        pending_free(schedule->handed);
+    }
+    while (schedule->unsent != NULL) {
+        pending_free(schedule->unsent);
+    }
+    outbox_delist(schedule);
     unfile(schedule);
     throttle_free(schedule->throttle);
     sf_filter_unref(schedule->filter);
-    free(schedule->own);
     free(schedule);
 }
 
-struct subscription *schedule_receiver(struct schedule *schedule) {
-    if (schedule->group == NULL) {
-        return schedule->subscription;
+/* ---- share groups ---- */
+
+/* A group counts against the limits of its first member. */
+static void charge_first_member(struct schedule *schedule) {
+    struct outbox *payer = outbox_get(schedule->outboxes, schedule->group->members->session);
+    schedule->budget->waiting_bytes -= schedule->pending_bytes;
+    schedule->budget = payer == NULL ? &schedule->scheduler->spare : &payer->budget;
+    schedule->budget->waiting_bytes += schedule->pending_bytes;
+    throttle_set_budget(schedule->throttle, schedule->budget);
+}
+
+/* A member has left, and others stay. They get what an ended session has taken along. */
+static void member_left(struct schedule *schedule, const struct session *session) {
+    charge_first_member(schedule);
+    if (session->outbox != NULL && mosquitto_client(session->id) == NULL) {
+        confirm_lose_all(session->outbox, schedule);
     }
-    struct subscription *member = schedule->group->members;
-    if (member == NULL) {
-        return NULL;
+    outbox_enlist(schedule);
+}
+
+struct schedule *scheduler_leave_group(const struct subscription *member) {
+    struct section *group = member->section;
+    struct schedule *schedule = group->schedule;
+    if (schedule != NULL && group->n_members == 1) { /* it must not end with its last member */
+        schedule->is_moving = true;
+        group->schedule = NULL;
     }
-    uint32_t n = schedule->group->n_members;
-    bool prefers_online = is_any_online(schedule->group);
-    for (uint32_t i = schedule->turn++ % n; i > 0; i--) {
-        member = member->next;
+    return schedule;
+}
+
+static void copy_owed(struct schedule *schedule, const struct pending *list) {
+    for (const struct pending *p = list; p != NULL; p = p->next) {
+        if (p->message != NULL) {
+            const struct throttle_ticket ticket = {.key = p->key, .fields = p->fields, .is_event = p->is_event};
+            confirm_due(schedule, &ticket, deferred_message_ref(p->message));
+        }
     }
-    while (prefers_online && member->session->is_offline) {
-        member = member->next == NULL ? schedule->group->members : member->next;
+}
+
+/* Rules decide about each copy, so it does no harm that a group learns keys that its members may not read. */
+static void merge(struct schedule *schedule, const struct schedule *from) {
+    if (schedule == NULL || schedule->merged == from->number) {
+        return;
     }
-    return member;
+    schedule->merged = from->number;
+    throttle_merge(schedule->throttle, from->throttle, deferred_message_ref);
+    copy_owed(schedule, from->handed);
+    copy_owed(schedule, from->unsent);
+    refile(schedule);
+    report_all(schedule, report_state);
+}
+
+void scheduler_join_group(struct schedule *schedule, struct section *group) {
+    if (schedule == NULL || group->schedule == schedule) {
+        return;
+    }
+    if (group->members == NULL || !schedule->is_moving || group->schedule != NULL) {
+        merge(group->members == NULL ? NULL : get_schedule(schedule->scheduler, group->members), schedule);
+        if (schedule->is_moving) {
+            end_schedule(schedule);
+        }
+        return;
+    }
+    if (schedule->group != group) {
+        report_all(schedule, report_end);
+        schedule->group = group;
+        report_all(schedule, report_state);
+    }
+    schedule->is_moving = false;
+    group->schedule = schedule;
+    charge_first_member(schedule);
+    outbox_enlist(schedule);
+}
+
+/* ---- the whole ---- */
+
+static void *copy_original(const void *original) {
+    return original_copy((struct original *)(uintptr_t)original);
+}
+
+void scheduler_init(struct scheduler *scheduler, struct subscriptions *subscriptions) {
+    struct throttle_host *host = &scheduler->outboxes.host;
+    *host = (struct throttle_host){.copy = copy_original, .free = deferred_message_unref, .shares_copies = true};
+    sf_hash_make_key(host->key);
+    scheduler->original.budget = &host->all;
+    scheduler_limit(scheduler, (struct scheduler_limits){0}, (struct scheduler_limits){0});
+    scheduler->slot = (uint64_t)clock_ms() / SCHEDULER_SLOT_MS;
+    subscriptions->end_schedule = end_schedule;
+    subscriptions->member_left = member_left;
+    subscriptions->end_outbox = confirm_end;
+}
+
+void scheduler_deinit(struct scheduler *scheduler, const struct session *sessions) {
+    scheduler->outboxes.on_watchdog = NULL;
+    for (struct subscription *s = subscriptions_first(sessions); s != NULL; s = subscription_after(s)) {
+        if (*place_of(s) != NULL) {
+            end_schedule(*place_of(s));
+            *place_of(s) = NULL;
+        }
+    }
+    original_clear(&scheduler->original);
+    INVARIANT(scheduler->outboxes.host.all.waiting_bytes == 0);
+    map_deinit(&scheduler->outboxes.by_key);
+    map_deinit(&scheduler->outboxes.by_identity);
 }
 
 /* ---- READ ---- */
-
-/* Remember who was the first beyond a limit. READ must not log (docs/broker.md, F15). */
-static void note_beyond(struct scheduler *scheduler, const struct schedule *schedule, const char *client) {
-    const struct throttle_budget *all = &scheduler->host.all;
-    const struct throttle_budget *own = schedule->own != NULL ? schedule->own : schedule->subscription->session->budget;
-    bool is_own_topics = own->n_topics >= own->max_topics, is_all_topics = all->n_topics >= all->max_topics;
-    bool is_own_bytes = own->max_waiting_bytes - own->waiting_bytes <= all->max_waiting_bytes - all->waiting_bytes;
-    log_text(scheduler->beyond_client, client);
-    scheduler->beyond_limit = is_own_topics   ? "max_topics_per_client"
-                              : is_all_topics ? "max_topics"
-                              : is_own_bytes  ? "max_waiting_bytes_per_client"
-                                              : "max_waiting_bytes";
-    scheduler->beyond_value = is_own_topics   ? own->max_topics
-                              : is_all_topics ? all->max_topics
-                              : is_own_bytes  ? own->max_waiting_bytes
-                                              : all->max_waiting_bytes;
-}
 
 /* The message as throttle/ needs it. What it has calculated for the last subscriber is still there for this one. */
 static struct throttle_message *describe(struct scheduler *scheduler, const struct subscription *subscription,
                                          struct sf_message *content, const struct mosquitto_evt_acl_check *check,
                                          uint64_t number) {
     struct throttle_message *message = &scheduler->message;
-    if (scheduler->message_number != number) {
-        scheduler->message_number = number;
-        *message = (struct throttle_message){.topic_bytes = strlen(check->topic), .payload_bytes = check->payloadlen};
-        message->copy_bytes = deferred_bytes(check, message->topic_bytes);
+    if (scheduler->original.number != number) {
+        original_set(&scheduler->original, check, number);
+        scheduler->now_ms = (uint64_t)clock_ms();
+        *message = (struct throttle_message){
+            .topic = check->topic,
+            .topic_bytes = strlen(check->topic),
+            .payload = check->payload,
+            .payload_bytes = check->payloadlen,
+            .content = content,
+            .own = &scheduler->original,
+            .copy_bytes = scheduler->original.bytes,
+            .is_retained = check->retain,
+            .is_replay = scheduler->is_replay,
+        };
     }
-    message->topic = check->topic;
-    message->payload = check->payload;
-    message->content = content;
-    message->own = check;
-    message->needs_client = check->qos == 0 || MQTT_SUB_OPT_GET_QOS(subscription->terms.options) == 0;
+    scheduler->original.check = check;
+    message->is_qos0 = check->qos == 0 || MQTT_SUB_OPT_GET_QOS(subscription->terms.options) == 0;
     return message;
+}
+
+static void retire(struct schedule *schedule, struct throttle_message *message) {
+    for (uint64_t key; throttle_retire_key(schedule->throttle, message, &key);) {
+        confirm_cancel(schedule, key);
+        pending_report(schedule, key);
+    }
+    confirm_cancel(schedule, message->topic_hash); /* an alarm can outlive its record */
+}
+
+/* Ask the throttle, and report what it has armed, disarmed or refused. */
+static enum throttle_answer ask(struct schedule *schedule, const struct subscription *subscription,
+                                struct throttle_message *message, enum sf_truth truth) {
+    struct scheduler *scheduler = schedule->scheduler;
+    const struct throttle_budget *all = &scheduler->outboxes.host.all;
+    const struct throttle_counts before = all->counts;
+    enum throttle_answer answer = throttle_take(schedule->throttle, message, truth, scheduler->now_ms);
+    if (all->counts.waiting != before.waiting) {
+        pending_report(schedule, throttle_ticket(schedule->throttle)->key);
+    }
+    if (all->counts.beyond_limit != before.beyond_limit) {
+        const struct subscription *payer = schedule->group == NULL ? subscription : schedule->group->members;
+        limit_warning_note(&scheduler->warning, payer->session->id, schedule->budget, all, message->copy_bytes);
+    }
+    return answer;
 }
 
 bool scheduler_take(struct scheduler *scheduler, struct subscription *subscription, enum sf_truth truth,
                     struct sf_message *content, const struct mosquitto_evt_acl_check *check, uint64_t number) {
-    struct schedule **place = place_of(subscription);
-    if (*place == NULL && (*place = new_schedule(scheduler, subscription)) == NULL) {
+    struct schedule *schedule = get_schedule(scheduler, subscription);
+    if (schedule == NULL) {
         return truth == SF_TRUE;
     }
-    struct schedule *schedule = *place;
-    uint64_t beyond = scheduler->host.all.counts.beyond_limit;
-    enum throttle_answer answer = throttle_take(
-        schedule->throttle, describe(scheduler, subscription, content, check, number), truth, (uint64_t)clock_ms());
+    confirm_settle(&scheduler->outboxes);
+    struct throttle_message *message = describe(scheduler, subscription, content, check, number);
+    if (throttle_retires(message)) {
+        retire(schedule, message);
+    } else if (schedule->has_watchdogs && schedule->filed_ms <= scheduler->now_ms) {
+        (void)collect(schedule, scheduler->now_ms); /* this message comes too late to stop them */
+    }
+    enum throttle_answer answer = ask(schedule, subscription, message, truth);
     if (answer == THROTTLE_DELIVER) {
-        uint64_t key = throttle_last_key(schedule->throttle);
-        call_back(schedule, &key); /* an older message must not come after this one */
-    } else if (answer == THROTTLE_WAIT) {
+        return confirm_live(schedule, subscription, &scheduler->original, message->is_replay);
+    }
+    if (answer == THROTTLE_WAIT) {
         refile(schedule);
+    } else if (schedule->handed != NULL && throttle_ticket(schedule->throttle)->is_repeat) {
+        confirm_repeat(schedule, &scheduler->original);
     }
-    if (scheduler->host.all.counts.beyond_limit != beyond && scheduler->beyond_limit == NULL) {
-        note_beyond(scheduler, schedule, subscription->session->id);
+    return false;
+}
+
+/* ---- restarts ---- */
+
+struct saving {
+    schedule_save_fn *save;
+    void *user;
+};
+
+static void save_waiting(void *user, uint64_t key, const void *copy, uint64_t left_ms) {
+    const struct saving *saving = user;
+    saving->save(saving->user, &(struct saved_message){.message = copy, .key = key, .left_ms = left_ms});
+}
+
+/* A value in the broker's queue is left to the broker, unless it would lose its retain flag. */
+static void save_pending(const struct pending *list, const struct saving *saving) {
+    for (const struct pending *p = list; p != NULL; p = p->next) {
+        if (p->message != NULL && (p->outbox == NULL || p->qos == 0 || p->needs_retain || p->schedule->has_alarms)) {
+            saving->save(saving->user, &(struct saved_message){.message = p->message, .key = p->key, .is_due = true});
+        }
     }
-    return answer == THROTTLE_DELIVER;
+}
+
+void schedule_save(const struct schedule *schedule, schedule_save_fn *save, void *user) {
+    struct saving saving = {save, user};
+    save_pending(schedule->handed, &saving);
+    save_pending(schedule->unsent, &saving);
+    throttle_save(schedule->throttle, (uint64_t)clock_ms(), save_waiting, &saving);
 }
 
 void scheduler_restore(struct scheduler *scheduler, struct subscription *subscription, struct sf_message *content,
-                       const struct mosquitto_evt_acl_check *check, uint64_t left_ms) {
-    struct schedule **place = place_of(subscription);
-    bool is_new = subscription->remembers && *place == NULL;
-    *place = is_new ? new_schedule(scheduler, subscription) : *place;
-    if (*place != NULL) {
-        scheduler->message_number = 0;
-        struct throttle_message *message = describe(scheduler, subscription, content, check, UINT64_MAX);
-        if (throttle_restore((*place)->throttle, message, (uint64_t)clock_ms(), left_ms)) {
-            refile(*place);
-        }
+                       const struct mosquitto_evt_acl_check *check, uint64_t left_ms, bool is_due) {
+    struct schedule *schedule = subscription->remembers ? get_schedule(scheduler, subscription) : NULL;
+    if (schedule == NULL) {
+        return;
     }
+    const struct throttle_ticket *ticket = throttle_ticket(schedule->throttle);
+    struct throttle_message *message = describe(scheduler, subscription, content, check, UINT64_MAX);
+    if (is_due && throttle_restore_due(schedule->throttle, message, scheduler->now_ms)) {
+        struct deferred_message *copy = original_copy(&scheduler->original);
+        if (copy != NULL) {
+            confirm_due(schedule, ticket, copy);
+        }
+    } else if (!is_due && throttle_restore(schedule->throttle, message, scheduler->now_ms, left_ms)) {
+        pending_report(schedule, ticket->key);
+        refile(schedule);
+    }
+    original_clear(&scheduler->original);
 }
 
 /* ---- for operators ---- */
@@ -313,8 +430,9 @@ static void set_limits(struct throttle_budget *budget, struct scheduler_limits l
 }
 
 void scheduler_limit(struct scheduler *scheduler, struct scheduler_limits client, struct scheduler_limits all) {
-    set_limits(&scheduler->client, client);
-    set_limits(&scheduler->host.all, all);
+    set_limits(&scheduler->outboxes.client_limits, client);
+    set_limits(&scheduler->spare, client);
+    set_limits(&scheduler->outboxes.host.all, all);
 }
 
 const struct throttle_counts *scheduler_counts(const struct subscription *subscription) {
@@ -325,7 +443,8 @@ const struct throttle_counts *scheduler_counts(const struct subscription *subscr
 }
 
 void scheduler_reset_counters(struct scheduler *scheduler, const struct session *sessions) {
-    scheduler->host.all.counts = (struct throttle_counts){.waiting = scheduler->host.all.counts.waiting};
+    scheduler->outboxes.host.all.counts =
+        (struct throttle_counts){.waiting = scheduler->outboxes.host.all.counts.waiting};
     for (struct subscription *s = subscriptions_first(sessions); s != NULL; s = subscription_after(s)) {
         struct schedule *schedule = *place_of(s);
         if (schedule != NULL) {
@@ -334,30 +453,14 @@ void scheduler_reset_counters(struct scheduler *scheduler, const struct session 
     }
 }
 
-/* ---- when the state ends ---- */
-
-struct schedule *scheduler_leave_group(const struct subscription *member) {
-    struct section *group = member->section;
-    struct schedule *schedule = group->n_members == 1 ? group->schedule : NULL;
-    group->schedule = schedule == NULL ? group->schedule : NULL;
-    return schedule;
-}
-
-void scheduler_join_group(struct schedule *schedule, struct section *group) {
-    if (schedule == NULL || group->schedule != NULL) {
-        schedule_end(schedule); /* the group has a schedule of its own */
-        return;
-    }
-    schedule->group = group;
-    group->schedule = schedule;
-}
+/* ---- when the subscription changes ---- */
 
 void scheduler_subscribed(struct subscription *subscription) {
     struct schedule *schedule = *place_of(subscription);
     if (schedule != NULL && schedule->group == NULL) {
         throttle_forget(schedule->throttle);
     } else if (schedule != NULL) { /* others remember too; but they may all be offline */
-        refresh(schedule);
+        outbox_enlist(schedule);
     }
 }
 
@@ -369,23 +472,57 @@ bool scheduler_end_every(struct subscription *subscription, bool is_ending) {
     schedule->is_ending = is_ending;
     bool is_due = throttle_end_every(schedule->throttle, is_ending);
     refile(schedule);
-    return is_ending && (is_due || schedule->n_sent > 0);
+    return is_ending && (is_due || schedule->ready_in != NULL);
 }
 
-void scheduler_set_online(struct session *session, bool is_online) {
-    session->is_offline = !is_online;
+/* The broker notices a dead connection after one and a half keepalives. What it has sent with QoS 0 since may be lost. */
+static uint64_t dead_since_ms(const struct mosquitto *client) {
+    uint64_t now_ms = (uint64_t)clock_ms();
+    uint64_t dead_ms = (uint64_t)mosquitto_client_keepalive(client) * 2 * 1000;
+    return dead_ms == 0 || dead_ms > now_ms ? 0 : now_ms - dead_ms;
+}
+
+static void change_connection(struct session *session, const struct mosquitto *client, bool is_broken) {
     for (struct subscription *s = session->subscriptions; s != NULL; s = s->next_of_session) {
         struct schedule *schedule = s->state == SUBSCRIPTION_HELD ? *place_of(s) : NULL;
+        if (schedule != NULL && is_broken) {
+            throttle_lost_since(schedule->throttle, dead_since_ms(client));
+        }
         if (schedule != NULL) {
-            refresh(schedule);
+            outbox_enlist(schedule);
         }
     }
 }
 
+void scheduler_connected(struct session *session, const struct mosquitto *client) {
+    bool was_offline = session->is_offline;
+    session->is_offline = false;
+    if (session->outbox != NULL) {
+        confirm_online(session->outbox, was_offline);
+    }
+    change_connection(session, client, !was_offline);
+}
+
+void scheduler_disconnected(struct session *session, const struct mosquitto *client, bool is_broken) {
+    if (session->is_offline) {
+        return;
+    }
+    session->is_offline = true;
+    if (session->outbox != NULL) {
+        confirm_offline(session->outbox);
+    }
+    change_connection(session, client, is_broken);
+}
+
 void scheduler_reload(struct session *sessions) {
+    for (const struct session *session = sessions; session != NULL; session = session->hh.next) {
+        if (session->outbox != NULL) {
+            confirm_reload(session->outbox);
+        }
+    }
     for (struct subscription *s = subscriptions_first(sessions); s != NULL; s = subscription_after(s)) {
         if (s->state == SUBSCRIPTION_HELD && *place_of(s) != NULL) {
-            throttle_forget((*place_of(s))->throttle);
+            throttle_forget_values((*place_of(s))->throttle);
         }
     }
 }

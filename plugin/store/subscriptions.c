@@ -71,7 +71,9 @@ void session_free(struct subscriptions *subscriptions, struct session *session) 
     filter_costs_forget(&subscriptions->costs, session);
     HASH_DEL(subscriptions->sessions, session);
     topic_tree_free(session->by_topic);
-    free(session->budget);
+    if (session->outbox != NULL) {
+        subscriptions->end_outbox(session->outbox);
+    }
     free(session);
 }
 
@@ -340,6 +342,8 @@ static void delist(struct subscriptions *subscriptions, struct subscription *sub
         forget(subscriptions, &subscription->schedule);
         if (subscription->section->n_members == 0) {
             forget(subscriptions, &subscription->section->schedule);
+        } else if (subscription->section->schedule != NULL) {
+            subscriptions->member_left(subscription->section->schedule, subscription->session);
         }
     } else {
         DL_DELETE(subscriptions->gone, subscription);

@@ -23,8 +23,8 @@
 
 struct mosquitto;
 struct hidden_session;
+struct outbox;
 struct schedule;
-struct throttle_budget;
 
 /* ---- sections: see sections.h ---- */
 
@@ -150,7 +150,7 @@ struct session {
     struct subscription *subscriptions; /* by next_of_session, in any state */
     struct topic_tree *by_topic;        /* the same; NULL: session_visit has not needed it */
     struct session *next_unsure;
-    struct throttle_budget *budget; /* of all its schedules (scheduler.h); NULL: it never had one */
+    struct outbox *outbox; /* for delivery options (pending.h); NULL: it never had any */
     bool is_offline;
     UT_hash_handle hh;
     char id[]; /* NUL-terminated */
@@ -170,7 +170,10 @@ struct subscriptions {
     struct subscription *gone;  /* utlist, the oldest first */
     struct subscription *walk;  /* where filter_list.c continues; NULL: at the end */
     struct filter_costs costs;
-    void (*end_schedule)(struct schedule *schedule); /* of scheduler.h, which is above this module */
+    /* of scheduler.h, which is above this module */
+    void (*end_schedule)(struct schedule *schedule);
+    void (*member_left)(struct schedule *schedule, const struct session *session);
+    void (*end_outbox)(struct outbox *outbox);
     uint64_t changes; /* of members, their filters and sections, and events: afterwards no place in them is valid */
     size_t n_held;
     size_t n_values; /* those with get: */

@@ -70,6 +70,12 @@ const char *mosquitto_client_id(const struct mosquitto *client) {
     return NULL;
 }
 
+int mosquitto_client_keepalive(const struct mosquitto *client) {
+    (void)client;
+    n_other_calls++;
+    return 0;
+}
+
 int mosquitto_client_protocol_version(const struct mosquitto *client) {
     (void)client;
     n_other_calls++;

@@ -181,9 +181,8 @@ static void test_a_client_that_was_offline(void) {
     publish(writer, "t", "b", 1, NULL);
     client_reconnect(reader);
     CHECK_ARRIVED(reader, writer, "b");
-    publish(writer, "t", "b", 1, NULL); /* the broker may have dropped the first */
     publish(writer, "t", "b", 1, NULL);
-    CHECK_ARRIVED(reader, writer, "b");
+    CHECK_ARRIVED(reader, writer, "");
 }
 
 static void test_what_is_due_while_the_client_is_offline(void) {

@@ -5,7 +5,7 @@
  *     every:10s&changed:.t NUL 0a{"t":1} NUL 5a{"t":2} NUL !
  *
  * A digit is a message after so many seconds; the next byte is its topic, and the rest its payload. "!" is a new
- * SUBSCRIBE; "<" and ">" take the client offline and back. */
+ * SUBSCRIBE; "<" is a broken connection, and ">" the loss of the last message. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -123,7 +123,9 @@ static void take_message(const char *text, size_t bytes) {
         .payload_bytes = bytes - topic_bytes,
         .content = run.message,
         .copy_bytes = bytes,
-        .needs_client = bytes % 2 == 1,
+        .is_qos0 = bytes % 2 == 1,
+        .is_retained = bytes % 3 == 1,
+        .is_replay = bytes % 6 == 4,
     };
     must(sf_message_reset(run.message) == SF_OK, "out of memory");
     (void)sf_message_set_payload(run.message, message.payload, message.payload_bytes);
@@ -145,8 +147,10 @@ static void take_part(const char *text, size_t bytes) {
     if (what >= '0' && what <= '9') {
         wait_until(run.now_ms + (uint64_t)(what - '0') * MS_PER_S);
         take_message(text + 1, bytes - 1);
-    } else if (what == '<' || what == '>') {
-        throttle_set_online(run.throttle, what == '>', run.now_ms);
+    } else if (what == '<') {
+        throttle_lost_since(run.throttle, 0);
+    } else if (what == '>') {
+        throttle_lost(run.throttle, throttle_ticket(run.throttle)->key);
     } else {
         throttle_forget(run.throttle);
     }

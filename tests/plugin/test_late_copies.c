@@ -31,9 +31,9 @@ static int n_deferred;
 
 static void post(const char *topic, const void *payload, size_t bytes) {
     if (strncmp(topic, "$lat\x01/", 6) == 0) {
-        REQUIRE(n_deferred < MAX_DEFERRED && bytes == sizeof(int), "%d letters", n_deferred);
+        REQUIRE(n_deferred < MAX_DEFERRED && bytes <= sizeof(int), "%d messages", n_deferred);
         snprintf(deferred[n_deferred].topic, sizeof deferred[0].topic, "%s", topic);
-        memcpy(&deferred[n_deferred++].payload, payload, bytes);
+        memcpy(&deferred[n_deferred++].payload, bytes == 0 ? "" : payload, bytes);
     }
 }
 

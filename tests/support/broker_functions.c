@@ -32,6 +32,10 @@ int mosquitto_client_protocol_version(const struct mosquitto *client) {
     return client == NULL ? 0 : client->protocol_version;
 }
 
+int mosquitto_client_keepalive(const struct mosquitto *client) {
+    return client == NULL ? -1 : 60;
+}
+
 bool mosquitto_client_clean_session(const struct mosquitto *client) {
     return client == NULL || client->clean_start;
 }

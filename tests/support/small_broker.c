@@ -69,9 +69,26 @@ static bool is_allowed(struct mosquitto *client, int access,
 
 /* ---- messages ---- */
 
+/* There are no queues here: each copy leaves at once. */
+static bool leaves(struct mosquitto *client, const struct mosquitto_evt_acl_check *message) {
+    struct mosquitto_evt_message out = {
+        .client = client,
+        .topic = (char *)(uintptr_t)message->topic,
+        .payload = (void *)(uintptr_t)message->payload,
+        .payloadlen = message->payloadlen,
+        .properties = message->properties,
+        .qos = message->qos,
+    };
+    int rc = broker_call(MOSQ_EVT_MESSAGE_OUT, &out);
+    if (out.payload != message->payload) {
+        mosquitto_free(out.payload);
+    }
+    return rc == MOSQ_ERR_SUCCESS;
+}
+
 static void send_copy(struct mosquitto *client, const struct leaf *leaf,
                       const struct mosquitto_evt_acl_check *message) {
-    bool delivered = is_allowed(client, MOSQ_ACL_READ, message);
+    bool delivered = is_allowed(client, MOSQ_ACL_READ, message) && leaves(client, message);
     if (broker.after_read != NULL && message->topic != broker.self_check) {
         broker.after_read(leaf, message, delivered);
     }

@@ -106,7 +106,7 @@ class Subscriber:
         is_unknown = not message.is_readable and read_payload(options.get)
         if message.verdict and options.get and not is_unknown and all(message.fields.get(name) is None for name in options.get):
             return
-        if is_unknown or (not message.is_readable and read_payload(options.changed, options.unless, options.unless_changed, options.per)):
+        if not message.is_readable and read_payload(options.per):
             if message.verdict:
                 self.got.append((message.number, False))
             return
@@ -117,6 +117,9 @@ class Subscriber:
             pass
         elif options.silent:
             memory.waiting, memory.due = message, message.at + options.silent
+        elif is_unknown or (not message.is_readable and read_payload(options.changed, options.unless, options.unless_changed)):
+            memory.waiting, memory.arrived, memory.payload = None, {}, MISSING
+            self.got.append((message.number, False))
         else:
             self.take_paced(message, memory)
 
@@ -133,16 +136,23 @@ class Subscriber:
         elif message.verdict is True and memory.waiting is not None:
             memory.waiting = message
 
+    def is_unrelated(self, fields: dict[str, Value], waiting: dict[str, Value]) -> bool:
+        """A message says nothing about the fields of `changed` that wait, and contradicts no others."""
+        changed, both = self.options.changed or (), fields.keys() & waiting.keys()
+        return bool(changed) and both.isdisjoint(changed) and all(fields[name] == waiting[name] for name in both & set(self.options.unless_changed))
+
     def take_paced(self, message: Message, memory: Memory) -> None:
         options, fields = self.options, message.fields
         is_urgent = any(says_something(fields.get(name)) for name in options.unless) or any_changed(fields, memory, options.unless_changed)
         is_running = memory.due != float('inf')
+        is_unrelated = memory.waiting is not None and self.is_unrelated(fields, memory.waiting.fields)
         if is_urgent:
-            memory.waiting = None
+            memory.waiting = memory.waiting if is_unrelated else None
         elif options.changed and not any(name in fields for name in options.changed):
             return
         elif is_running:
-            memory.waiting = message
+            if not is_unrelated or self.is_news(message, memory, message.at):
+                memory.waiting = message
             return
         elif not self.is_news(message, memory, message.at):
             return

@@ -34,8 +34,12 @@ static const struct row {
     /* null is a value like any other */
     {"changed:.t", "0 a 1; 1 a {\"t\":null}; 2 a {\"t\":null}; 3 a {\"t\":\"null\"}; 4 a 1",
      "0 a 1; 1 a {\"t\":null}; 3 a {\"t\":\"null\"}; 4 a 1"},
-    /* what cannot be read arrives, and replaces nothing */
-    {"changed:.t", "0 a 1; 1 a {\"t\":1; 2 a {\"t\":1; 3 a 1", "0 a 1; 1 a {\"t\":1; 2 a {\"t\":1"},
+    /* what cannot be read arrives, nothing older follows it, and the next one is news */
+    {"changed:.t", "0 a 1; 1 a {\"t\":1; 2 a {\"t\":1; 3 a 1", "0 a 1; 1 a {\"t\":1; 2 a {\"t\":1; 3 a 1"},
+    {"every:1m&unless:.b", "0 a 1; 1 a 2; 2 a {\"t\":3; 99", "0 a 1; 2 a {\"t\":3"},
+    {"every:1m&changed:.t", "0 a 1; 1 a 2; 2 a {\"t\":3; 99", "0 a 1; 2 a {\"t\":3"},
+    {"every:1m&get:.t", "0 a 1; 1 a 2; 2 a {\"t\":3; 99", "0 a 1; 2 a {\"t\":3"},
+    {"silent:1m&get:.t", "0 a 1; 2 a {\"t\":3; 99", "62 a {\"t\":3"},
     {"changed:.t&.t>5", "0 a 6; 1 a 1; 2 a 6; 3 a 7", "0 a 6; 3 a 7"},
 
     /* by: */
@@ -111,10 +115,32 @@ static const struct row {
     {"changed", "0 a ON; 1 !forget; 2 a ON; 3 a ON", "0 a ON; 2 a ON"},
     {"changed:.t,.u", "0 a {\"t\":1,\"u\":1}; 1 !forget; 2 a {\"t\":1}; 3 a {\"u\":1}", "0 a {\"t\":1,\"u\":1}; 2 a {\"t\":1}; 3 a {\"u\":1}"},
     {"becomes&.t<20", "0 a 1; 1 !forget; 2 a 1", "0 a 1"},
-    {"changed", "0 a ON; 1 !offline; 2 a ON; 3 a OFF; 4 a OFF; 5 !online; 6 a OFF; 7 a OFF", "0 a ON; 3 a OFF; 6 a OFF"},
-    {"changed", "0 a ON; 1 !offline; 2 !online; 3 a ON", "0 a ON"},
-    {"changed", "0 !offline; 1 a ON; 2 a ON; 3 !forget; 4 a ON", "1 a ON; 4 a ON"},
-    {"becomes&.t<20", "0 a 1; 1 !offline; 2 b 1; 3 !online; 4 a 1; 5 b 1; 6 b 1", "0 a 1; 2 b 1; 5 b 1"},
+    {"every:1d", "0 a 1; 10 !reload; 20 a 2; 86400", "0 a 1; 86400 a 2"},
+
+    /* a message about other fields leaves the value that waits alone */
+    {"every:1m&changed:.t&unless:.b", "0 a 20; 1 a 25; 2 a {\"b\":1}; 99", "0 a 20; 2 a {\"b\":1}; 60 a 25"},
+    {"every:1m&changed:.t,.h", "0 a {\"t\":20,\"h\":50}; 1 a 25; 2 a {\"h\":50}; 99", "0 a {\"t\":20,\"h\":50}; 60 a 25"},
+    {"every:1m&changed:.t&unless:changed:.s", "0 a {\"s\":0}; 1 a {\"s\":0,\"t\":1}; 2 a {\"s\":1}; 99", "0 a {\"s\":0}; 2 a {\"s\":1}"},
+
+    /* after a loss the next message is not a repeat, but it keeps to the interval */
+    {"changed", "0 a ON; 1 !lost; 2 a ON; 3 a ON", "0 a ON; 2 a ON"},
+    {"becomes&.t<20", "0 a 1; 1 !lost; 2 a 1; 3 a 1", "0 a 1; 2 a 1"},
+    {"every:1m&changed", "0 a 1; 1 !lost; 2 a 1; 99", "0 a 1; 60 a 1"},
+
+    /* a replay of the retained message is not news */
+    {"silent:1m", "0 *a 1; 30 !forget; 30 *a 1; 70 !forget; 70 *a 1; 999", "60 a 1"},
+    {"every:1m", "0 *a 1; 1 a 2; 2 !forget; 2 *a 1; 99", "0 a 1; 60 a 2"},
+    {"becomes:1m&.t=1", "0 *a 0; 1 a 1; 2 !forget; 2 *a 0; 99", "61 a 1"},
+    {"becomes&.t=1", "0 *a 1; 1 a 0; 2 !forget; 2 *a 1; 3 a 1", "0 a 1; 3 a 1"},
+
+    /* an empty retained message retires its topic */
+    {"silent:1m", "0 +a 1; 0 b 1; 1 +a -; 99", "60 b 1"},
+    {"silent:1m&per:.t", "0 a 1; 0 a 2; 0 a 3; 1 b 3; 2 +a -; 99", "61 b 3"},
+    {"becomes:1m&.t=1", "0 +a 1; 1 +a -; 99", ""},
+    {"becomes&.t=1", "0 +a 1; 1 +a -; 2 a 1", "0 a 1; 2 a 1"},
+    {"every:1m", "0 +a 1; 1 +a 2; 2 +a -; 99", "0 a 1; 2 a -"},
+    {"changed:.t&get:.t", "0 +a 1; 1 +a -; 2 +a 1", "0 a 1; 1 a -; 2 a 1"},
+    {"every:1m&.t>0", "0 +a 1; 1 +a 2; 2 +a -; 99", "0 a 1"},
 };
 
 /* clang-format on */
@@ -127,43 +153,6 @@ static void test_what_a_subscriber_gets(void) {
     }
 }
 
-static void test_qos_0_waits_for_the_client(void) {
-    struct world *world = world_open("every:1m");
-    world->needs_client = true;
-    const char *got =
-        world_run(world, "0 a 1; 0 b 1; 10 a 2; 10 b 2; 20 !offline; 99; 200 !online; 201");
-    CHECK(strcmp(got, "0 a 1; 0 b 1; 200 a 2; 200 b 2") == 0, "%s", got);
-    got = world_run(world, "1000 a 3; 1001 a 4; 1002 !offline; 1070 a 5; 1200");
-    CHECK(strcmp(got, "1000 a 3") == 0, "%s", got);
-}
-
-/* After a reload nothing is known of what was delivered. Still, a message that the broker drops takes none with it. */
-static void test_what_waits_is_not_lost_with_others(void) {
-    struct world *world = world_open("every:1m&unless:.b");
-    world->needs_client = true;
-    const char *got =
-        world_run(world, "0 a 1; 10 a 2; 20 !offline; 30 !forget; 40 a {\"b\":1}; 99 !online; 99");
-    CHECK(strcmp(got, "0 a 1; 99 a 2") == 0, "%s", got);
-    got =
-        world_run(world, "200 a 3; 210 a 4; 220 !offline; 230 !forget; 240 a 5; 999 !online; 999");
-    CHECK(strcmp(got, "200 a 3; 999 a 5") == 0, "%s", got);
-}
-
-/* The host needs until now to send "a 2". Meanwhile the client has gone, and the next message waits until it is back. */
-static void test_what_waits_for_the_client_goes_on_waiting(void) {
-    struct world *world = world_open("every:1s");
-    world->needs_client = true;
-    (void)world_run(world, "0 a 1; 0 a 2; 1 a 3; 1 !offline; 2");
-    uint64_t key = throttle_last_key(world->throttle);
-    world->needs_client = false;
-    (void)world_run(world, "2 b 1; 2 c 1; 2 d 1; 2 e 1; 2 f 1; 2 g 1; 2 h 1; 2 i 1");
-    (void)world_run(world, "2 b 2; 2 c 2; 2 d 2; 2 e 2; 2 f 2; 2 g 2; 2 h 2; 2 i 2");
-    throttle_sent(world->throttle, key, world->now_ms);
-    const char *got = world_run(world, "60; 60 !online; 60");
-    CHECK(strcmp(got, "3 b 2; 3 c 2; 3 d 2; 3 e 2; 3 f 2; 3 g 2; 3 h 2; 3 i 2; 60 a 3") == 0, "%s",
-          got);
-}
-
 static void test_messages_due_together_come_in_order(void) {
     struct world *world = world_open("every:10s");
     const char *got = world_run(world, "0 a 1; 0 b 1; 0 c 1; 1 c 2; 2 a 2; 3 b 2; 4 c 3; 10");
@@ -173,9 +162,6 @@ static void test_messages_due_together_come_in_order(void) {
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_what_a_subscriber_gets),
-        TEST(test_qos_0_waits_for_the_client),
-        TEST(test_what_waits_is_not_lost_with_others),
-        TEST(test_what_waits_for_the_client_goes_on_waiting),
         TEST(test_messages_due_together_come_in_order),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Random messages on a few topics, with pauses, new subscriptions and times offline. Whatever happens, a subscriber ends up
+ * Random messages on a few topics, with pauses, new subscriptions and reloads. Whatever happens, a subscriber ends up
  * with the newest value that it would have got without the filter, or a newer one, sees no value twice, and none before its
  * time. */
 #include "tests/support/runner.h"
@@ -14,7 +14,6 @@ enum { N_TOPICS = 5, N_STEPS = 400, EVERY_MS = 10000 };
 /* What was sent and what arrived, by topic. Values count up. */
 static struct {
     unsigned sent;
-    unsigned owed; /* the last that the client would have got without the filter */
     unsigned last; /* that arrived */
     uint64_t last_ms;
 } topics[N_TOPICS];
@@ -41,7 +40,6 @@ static void send_next(struct world *world, unsigned i) {
     char topic[] = {(char)('a' + i), '\0'};
     char value[16];
     snprintf(value, sizeof value, "%u", ++topics[i].sent);
-    topics[i].owed = world->needs_client && world->is_offline ? topics[i].owed : topics[i].sent;
     (void)world_send(world, topic, value);
 }
 
@@ -59,7 +57,6 @@ static void run_once(uint64_t *random, const char *filter) {
     memset(topics, 0, sizeof topics);
     world->budget.max_topics = test_random(random) % 4 == 0 ? 3 : 1000;
     bool may_hurry = world->budget.max_topics == 3 || filter[0] != 'e';
-    world->needs_client = test_random(random) % 2 == 0;
     for (int step = 0; step < N_STEPS && !test_has_failed(); step++) {
         uint64_t what = test_random(random) % 40;
         pass_time(world, world->now_ms + test_random(random) % 3000, may_hurry);
@@ -67,18 +64,16 @@ static void run_once(uint64_t *random, const char *filter) {
             throttle_forget(world->throttle);
             may_hurry = true;
         } else if (what < 3) {
-            world_set_online(world, what == 1);
-            may_hurry = true;
+            throttle_forget_values(world->throttle);
         } else {
             send_next(world, (unsigned)(test_random(random) % N_TOPICS));
             take_arrivals(world, may_hurry);
         }
     }
-    world_set_online(world, true);
     pass_time(world, world->now_ms + 2 * EVERY_MS, true);
     for (unsigned i = 0; i < N_TOPICS; i++) {
-        CHECK(topics[i].last >= topics[i].owed, "%s: %c ends with %u, not %u", filter, 'a' + (int)i,
-              topics[i].last, topics[i].owed);
+        CHECK(topics[i].last >= topics[i].sent, "%s: %c ends with %u, not %u", filter, 'a' + (int)i,
+              topics[i].last, topics[i].sent);
     }
 }
 

@@ -9,8 +9,8 @@
 
 static char saved[256];
 
-static void save(void *user, const void *copy, uint64_t left_ms) {
-    (void)user;
+static void save(void *user, uint64_t key, const void *copy, uint64_t left_ms) {
+    (void)user, (void)key;
     size_t n = strlen(saved);
     snprintf(saved + n, sizeof saved - n, "%s%llu %s", n == 0 ? "" : "; ",
              (unsigned long long)(left_ms / 1000), (const char *)copy);
@@ -68,16 +68,6 @@ static void test_restart(void) {
     }
 }
 
-static void test_a_message_waits_for_an_offline_client(void) {
-    struct world *world = world_open("every:1m");
-    world->needs_client = true;
-    world_run(world, "0 a 1; 10 a 2; 20 !offline; 99");
-    world = restart(world, "every:1m");
-    CHECK(strcmp(saved, "0 a 2") == 0, "saved %s", saved);
-    const char *got = world_run(world, "0; 1");
-    CHECK(strcmp(got, "0 a 2") == 0, "%s", got);
-}
-
 /* The operator has lowered max_payload_bytes, so the payload cannot be read any more. */
 static void test_an_unreadable_message_is_not_lost(void) {
     struct world *world = world_open("every:1m&changed:.t");
@@ -89,7 +79,6 @@ static void test_an_unreadable_message_is_not_lost(void) {
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_restart),
-        TEST(test_a_message_waits_for_an_offline_client),
         TEST(test_an_unreadable_message_is_not_lost),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));

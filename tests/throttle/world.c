@@ -81,6 +81,9 @@ static struct throttle_message *make_message(const char *topic, const char *payl
     static char json[1024];
     static char own[1200];
     static struct throttle_message message;
+    bool is_replay = topic[0] == '*';
+    bool is_retained = is_replay || topic[0] == '+';
+    topic += is_retained;
     bool is_empty = strcmp(payload, "-") == 0;
     bool is_number = !is_empty && strspn(payload, "-.0123456789") == strlen(payload);
     snprintf(json, sizeof json, is_number ? "{\"t\":%s}" : "%s", is_empty ? "" : payload);
@@ -95,7 +98,8 @@ static struct throttle_message *make_message(const char *topic, const char *payl
         .content = world.message,
         .own = own,
         .copy_bytes = strlen(own) + 1,
-        .needs_client = world.needs_client,
+        .is_retained = is_retained,
+        .is_replay = is_replay,
     };
     return &message;
 }
@@ -104,7 +108,7 @@ enum throttle_answer world_send(struct world *w, const char *topic, const char *
     struct throttle_message *message = make_message(topic, payload);
     enum throttle_answer answer =
         throttle_take(w->throttle, message, sf_eval(w->filter, w->message), w->now_ms);
-    if (answer == THROTTLE_DELIVER && !(w->is_offline && w->needs_client)) {
+    if (answer == THROTTLE_DELIVER) {
         write_down(message->own);
     }
     return answer;
@@ -112,11 +116,6 @@ enum throttle_answer world_send(struct world *w, const char *topic, const char *
 
 bool world_restore(struct world *w, const char *topic, const char *payload, uint64_t left_ms) {
     return throttle_restore(w->throttle, make_message(topic, payload), w->now_ms, left_ms);
-}
-
-void world_set_online(struct world *w, bool is_online) {
-    w->is_offline = !is_online;
-    throttle_set_online(w->throttle, is_online, w->now_ms);
 }
 
 static void take_step(char *step) {
@@ -131,8 +130,10 @@ static void take_step(char *step) {
     } else if (topic != NULL &&
                (strcmp(topic + 1, "!end") == 0 || strcmp(topic + 1, "!stay") == 0)) {
         (void)!throttle_end_every(world.throttle, topic[2] == 'e');
+    } else if (topic != NULL && strcmp(topic + 1, "!reload") == 0) {
+        throttle_forget_values(world.throttle);
     } else if (topic != NULL) {
-        world_set_online(&world, strcmp(topic + 1, "!online") == 0);
+        throttle_lost(world.throttle, throttle_ticket(world.throttle)->key);
     }
 }
 

@@ -4,8 +4,10 @@
  *
  *     0 a 21       after 0 seconds the topic a gets {"t":21}
  *     10 a ON      anything that is not a number is the payload itself; "-" is an empty one
+ *     10 +a 21     the message is retained; *a: it is replayed for a SUBSCRIBE
  *     60           the time passes, and nothing else happens
- *     60 !forget   the client subscribes again; also !offline and !online
+ *     60 !forget   the client subscribes again; !reload: SIGHUP
+ *     60 !lost     the last message does not arrive after all
  *     60 !end      the operator is about to take the filter away; !stay: not after all
  *
  * What the subscriber gets is written in the same way. */
@@ -23,8 +25,6 @@ struct world {
     struct throttle_budget budget;
     struct throttle *throttle;
     uint64_t now_ms;
-    bool needs_client; /* messages have QoS 0: the broker drops them while the client is offline */
-    bool is_offline;
     char got[4096];
     size_t n_copies; /* that live now */
 };
@@ -37,9 +37,6 @@ void world_wait(struct world *world, uint64_t now_ms);
 
 /* A message comes now. It is written down if it is delivered at once. */
 enum throttle_answer world_send(struct world *world, const char *topic, const char *payload);
-
-/* The client comes or goes. */
-void world_set_online(struct world *world, bool is_online);
 
 /* Let a message wait again. */
 bool world_restore(struct world *world, const char *topic, const char *payload, uint64_t left_ms);

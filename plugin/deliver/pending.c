@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/deliver/pending.h"
+
+#include "plugin/broker/invariant.h"
+
+#include <stdlib.h>
+
+#include <utlist.h>
+
+/* ---- memory ---- */
+
+static void charge(struct schedule *schedule, size_t more, size_t less) {
+    schedule->pending_bytes += more - less;
+    schedule->budget->waiting_bytes += more - less;
+}
+
+static bool has_room(const struct throttle_budget *budget, size_t bytes) {
+    return budget->waiting_bytes + bytes <= budget->max_waiting_bytes / 4 * 3;
+}
+
+bool pending_may_use(const struct schedule *schedule, size_t bytes) {
+    return has_room(schedule->budget, bytes) && has_room(&schedule->outboxes->host.all, bytes);
+}
+
+/* ---- by key ---- */
+
+/* The pair that stands for a key in the map. Where pointers have 32 bits, the first takes the key's upper half. */
+struct pair {
+    const void *a, *b;
+};
+
+static struct pair pair_of(const struct schedule *schedule, uint64_t key) {
+    uintptr_t upper = (uintptr_t)(key >> 32);
+    return (struct pair){(const void *)(((uintptr_t)schedule ^ upper) | 1), (const void *)(uintptr_t)key};
+}
+
+struct pending *pending_newest(const struct schedule *schedule, uint64_t key) {
+    if (schedule->pending_bytes == 0) {
+        return NULL;
+    }
+    const struct pair pair = pair_of(schedule, key);
+    return map_get(&schedule->outboxes->by_key, pair.a, pair.b);
+}
+
+/* Set a pair that the map has or has room for. NULL removes it. */
+static void set(struct map *map, struct pair pair, struct pending *value) {
+    if (value == NULL) {
+        map_remove(map, pair.a, pair.b);
+    } else if (!map_put(map, pair.a, pair.b, value)) {
+        INVARIANT(false);
+    }
+}
+
+static void unlink_key(struct pending *pending) {
+    if (pending->older != NULL) {
+        pending->older->newer = pending->newer;
+    }
+    if (pending->newer != NULL) {
+        pending->newer->older = pending->older;
+    } else {
+        set(&pending->schedule->outboxes->by_key, pair_of(pending->schedule, pending->key), pending->older);
+    }
+}
+
+void pending_report(struct schedule *schedule, uint64_t key) {
+    const struct outboxes *outboxes = schedule->outboxes;
+    if (schedule->has_watchdogs && outboxes->on_watchdog != NULL) {
+        const struct pending *alarm = pending_newest(schedule, key);
+        outboxes->on_watchdog(outboxes->watchdog_user, schedule, key, throttle_waiting(schedule->throttle, key),
+                              alarm == NULL ? NULL : alarm->message);
+    }
+}
+
+/* ---- handed copies ---- */
+
+/* What deferred_send.c has published for it is out of date. */
+static void withdraw(struct pending *pending) {
+    if (pending->publication != NULL) {
+        *pending->publication = NULL;
+        pending->publication = NULL;
+    }
+}
+
+void pending_set_probe(struct pending *pending, bool needs_probe) {
+    if (needs_probe && pending->prev_probe == NULL) {
+        DL_APPEND2(pending->outbox->to_probe, pending, prev_probe, next_probe);
+    } else if (!needs_probe && pending->prev_probe != NULL) {
+        DL_DELETE2(pending->outbox->to_probe, pending, prev_probe, next_probe);
+        pending->prev_probe = NULL;
+    }
+}
+
+void pending_hand_over(struct pending *pending, struct outbox *outbox, uintptr_t identity) {
+    INVARIANT(pending->outbox == NULL);
+    withdraw(pending);
+    DL_DELETE(pending->schedule->unsent, pending);
+    DL_APPEND(pending->schedule->handed, pending);
+    DL_APPEND2(outbox->handed, pending, prev_handed, next_handed);
+    const struct pair pair = {outbox, (const void *)identity};
+    pending->outbox = outbox;
+    pending->identity = identity;
+    pending->twin = map_get(&outbox->outboxes->by_identity, pair.a, pair.b);
+    set(&outbox->outboxes->by_identity, pair, pending);
+    pending->n_left = outbox->n_left;
+    outbox->n_in_window += pending->is_in_window;
+    outbox->outboxes->last = pending;
+}
+
+static void unlink_identity(struct pending *pending) {
+    struct map *map = &pending->outbox->outboxes->by_identity;
+    const struct pair pair = {pending->outbox, (const void *)pending->identity};
+    struct pending *later = map_get(map, pair.a, pair.b);
+    if (later == pending) {
+        set(map, pair, pending->twin);
+        return;
+    }
+    while (later->twin != pending) {
+        later = later->twin;
+    }
+    later->twin = pending->twin;
+}
+
+void pending_take_back(struct pending *pending) {
+    struct outbox *outbox = pending->outbox;
+    withdraw(pending);
+    pending_set_probe(pending, false);
+    unlink_identity(pending);
+    DL_DELETE2(outbox->handed, pending, prev_handed, next_handed);
+    DL_DELETE(pending->schedule->handed, pending);
+    DL_PREPEND(pending->schedule->unsent, pending);
+    outbox->n_in_window -= pending->is_in_window;
+    if (outbox->outboxes->last == pending) {
+        outbox->outboxes->last = NULL;
+    }
+    pending->outbox = NULL;
+}
+
+/* ---- the whole ---- */
+
+struct pending *pending_new(struct schedule *schedule, const struct throttle_ticket *ticket) {
+    struct outboxes *outboxes = schedule->outboxes;
+    struct pending *pending = map_reserve(&outboxes->by_key) ? malloc(sizeof *pending) : NULL;
+    if (pending == NULL) {
+        return NULL;
+    }
+    *pending = (struct pending){
+        .schedule = schedule,
+        .older = pending_newest(schedule, ticket->key),
+        .key = ticket->key,
+        .fields = ticket->fields,
+        .is_event = ticket->is_event,
+    };
+    if (pending->older != NULL) {
+        pending->older->newer = pending;
+    }
+    set(&outboxes->by_key, pair_of(schedule, ticket->key), pending);
+    DL_APPEND(schedule->unsent, pending);
+    charge(schedule, sizeof *pending, 0);
+    outboxes->host.all.waiting_bytes += sizeof *pending;
+    return pending;
+}
+
+static size_t bytes_of(const struct deferred_message *message) {
+    return message == NULL ? 0 : message->bytes;
+}
+
+void pending_set_message(struct pending *pending, struct deferred_message *message) {
+    if (message == NULL) {
+        withdraw(pending);
+        pending_set_probe(pending, false);
+    }
+    charge(pending->schedule, bytes_of(message), bytes_of(pending->message));
+    deferred_message_unref(pending->message);
+    pending->message = message;
+}
+
+void pending_free(struct pending *pending) {
+    struct schedule *schedule = pending->schedule;
+    if (pending->outbox != NULL) {
+        pending_take_back(pending);
+    }
+    pending_set_message(pending, NULL);
+    DL_DELETE(schedule->unsent, pending);
+    unlink_key(pending);
+    charge(schedule, 0, sizeof *pending);
+    schedule->outboxes->host.all.waiting_bytes -= sizeof *pending;
+    if (pending->newer == NULL) {
+        pending_report(schedule, pending->key);
+    }
+    free(pending);
+}

@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * pending: the copies that delivery options have let through, until they have left the broker. This module keeps their
+ * lists and counts their memory; outbox.h sends them, and confirm.h finds out what became of them.
+ *
+ *     due --> unsent ---- sent late ----> handed ---- MESSAGE_OUT ----> gone
+ *               ^                          ^  |
+ *               |         READ allows it --+  +-- denied, or lost and not owed --> gone, and the throttle forgets it
+ *               +------- lost and owed -------+
+ *
+ * A copy is *owed* if the plugin keeps its message, to send it again.
+ */
+#ifndef PLUGIN_PENDING_H
+#define PLUGIN_PENDING_H
+
+#include "plugin/deliver/deferred_message.h"
+#include "throttle/throttle.h"
+#include "util/map.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct pending {
+    struct schedule *schedule;
+    struct pending *prev, *next;   /* utlist: schedule->unsent or schedule->handed */
+    struct pending *older, *newer; /* with the same key */
+    uint64_t key;                  /* these three are from its ticket (throttle.h) */
+    uint64_t fields;
+    bool is_event;
+    bool is_incomplete;               /* its message is a repeat that lacks some of these fields */
+    struct deferred_message *message; /* a reference; NULL: it is not owed */
+    struct pending **publication;     /* where deferred_send.c refers to it; NULL: nowhere */
+
+    /* while it is handed to the broker */
+    struct outbox *outbox;                     /* NULL: it is unsent */
+    struct pending *prev_handed, *next_handed; /* utlist: outbox->handed */
+    struct pending *prev_probe, *next_probe;   /* utlist: outbox->to_probe; prev_probe NULL: not in it */
+    struct pending *twin;                      /* an earlier one with the same identity */
+    uintptr_t identity;                        /* by which MESSAGE_OUT recognizes it */
+    uint64_t order;                            /* original.number */
+    uint32_t n_left;                           /* of the outbox at that time */
+    uint8_t qos;                               /* with which it will leave */
+    uint8_t max_qos;                           /* of the subscription */
+    bool is_replay;                            /* a retained message for a SUBSCRIBE */
+    bool was_offline;
+    bool is_in_window;
+    bool needs_retain; /* set the flag when it leaves */
+};
+
+/* What a subscription with delivery options remembers, or a share group. */
+struct schedule {
+    struct throttle *throttle;
+    struct outboxes *outboxes;
+    struct throttle_budget *budget;    /* of the client, or of the group's first member */
+    struct sf_filter *filter;          /* a reference */
+    struct subscription *subscription; /* NULL: it belongs to … */
+    struct section *group;             /* … a share group */
+    uint32_t turn;                     /* of its members */
+    bool has_alarms;                   /* becomes or silent: */
+    bool has_watchdogs;                /* becomes:<time> or silent: */
+    bool has_per;
+
+    struct pending *unsent; /* in their order */
+    struct pending *handed;
+    size_t pending_bytes;
+    struct outbox *ready_in;                  /* NULL: it is not waiting for a turn to send */
+    struct schedule *prev_ready, *next_ready; /* utlist: ready_in->ready */
+
+    /* for scheduler.c */
+    struct scheduler *scheduler;
+    struct schedule **list;       /* a slot, or scheduler.due; NULL: no message is due at a time */
+    struct schedule *prev, *next; /* utlist, in that list */
+    uint64_t filed_ms;            /* no message is due earlier */
+    uint64_t number;              /* unique */
+    uint64_t merged;              /* the number of the schedule whose keys it has copied last */
+    bool is_moving;               /* with the last member of its group */
+    bool is_ending;               /* scheduler_end_every */
+};
+
+/* What is on its way to one client. */
+struct outbox {
+    struct outboxes *outboxes;
+    struct session *session;
+    struct throttle_budget budget;
+    struct schedule *ready;   /* those with unsent copies */
+    struct pending *handed;   /* in the order of the broker's queue */
+    struct pending *to_probe; /* owed ones that access control may have denied */
+    uint32_t n_in_window;     /* late copies that were handed over while the client was online */
+    uint32_t window;          /* how many there may be */
+    uint32_t n_left;          /* counts signs that the broker's queue moves */
+    uint32_t n_left_seen;     /* at the last review, or when the client went offline */
+    uint64_t quiet_since_ms;
+    uint32_t n_doublings;                     /* of the time after which a copy is sent again */
+    bool is_congested;                        /* its socket took nothing: wait for the next review */
+    struct outbox *prev_active, *next_active; /* utlist: outboxes.active; prev_active NULL: not in it */
+    struct outbox *prev_review, *next_review; /* the same for outboxes.to_review */
+};
+
+/* A key of silent: or becomes:<time> has changed its state. `armed` waits for its time, and `due` is the newest alarm
+ * that has not left the broker. Both can be NULL. Not called when a message only replaces the armed one. This may come
+ * during a delivery. */
+typedef void watchdog_fn(void *user, struct schedule *schedule, uint64_t key, const struct deferred_message *armed,
+                         const struct deferred_message *due);
+
+struct outboxes {
+    struct map by_key;        /* (schedule, key) -> the newest copy */
+    struct map by_identity;   /* (outbox, identity) -> the copy that was handed over last */
+    struct pending *last;     /* was handed over just now, and may leave at once; NULL: none */
+    struct outbox *active;    /* those that may have something to send, in turns */
+    struct outbox *to_review; /* those with owed copies that did not leave at once */
+    uint32_t n_in_turn;       /* what the first active one has sent */
+    uint64_t reviewed_ms;
+    bool upgrades_qos; /* the broker has shown that upgrade_outgoing_qos is set */
+    struct throttle_host host;
+    struct throttle_budget client_limits;
+    watchdog_fn *on_watchdog; /* can be NULL */
+    void *watchdog_user;
+};
+
+/* Add an unsent copy, the newest of its key, without a message. NULL: out of memory. */
+struct pending *pending_new(struct schedule *schedule, const struct throttle_ticket *ticket)
+    __attribute__((warn_unused_result));
+void pending_free(struct pending *pending);
+
+/* The newest copy with this key. NULL: there is none. */
+struct pending *pending_newest(const struct schedule *schedule, uint64_t key);
+
+/* Replace the message (NULL: it is not owed any more). The copy takes over the reference. */
+void pending_set_message(struct pending *pending, struct deferred_message *message);
+
+/* The broker has an unsent copy now. Call map_reserve for by_identity first. */
+void pending_hand_over(struct pending *pending, struct outbox *outbox, uintptr_t identity);
+
+/* A handed copy is unsent again, and comes first. */
+void pending_take_back(struct pending *pending);
+
+/* Add a handed copy to outbox->to_probe, or remove it. */
+void pending_set_probe(struct pending *pending, bool needs_probe);
+
+/* Whether pending copies may use so much more memory. They leave a quarter of each limit to messages that must wait. */
+bool pending_may_use(const struct schedule *schedule, size_t bytes);
+
+/* Call on_watchdog with the state of a key. */
+void pending_report(struct schedule *schedule, uint64_t key);
+
+#endif
