@@ -23,7 +23,7 @@ void sf_filter_write_dot_tip(const struct sf_filter *filter, sf_write_fn *write,
 
 /* ---- delivery options (docs/options.md) ------------------------------------------------------------------------ */
 
-enum { SF_MAX_OPTION_FIELDS = 16 }; /* of each option */
+enum { SF_MAX_OPTION_FIELDS = 64 }; /* of each option */
 
 /* The lists of fields, in the order in which they are stored. */
 enum sf_option_list {
@@ -32,6 +32,9 @@ enum sf_option_list {
     SF_LIST_UNLESS_CHANGED,
     SF_LIST_PER,
     SF_LIST_GET,
+    SF_LIST_EXCEPT,
+    SF_LIST_ONLY,
+    SF_LIST_PARTIAL, /* just the whole document, which `partial` reads */
     SF_N_LISTS,
 };
 
@@ -43,9 +46,14 @@ struct sf_delivery {
     uint32_t silent_s;
     bool has_changed;
     bool has_becomes;
-    double by;                      /* 0: there is none */
-    uint8_t starts[SF_N_LISTS + 1]; /* list i is slots[starts[i]] … slots[starts[i + 1] - 1] */
-    uint32_t *slots;                /* with a reference to each */
+    bool has_partial;
+    bool is_per_topic;               /* per: has $topic, which is not in its list */
+    bool includes_threshold;         /* becomes with by: the expression has <= or >= */
+    double threshold;                /* the number that it compares with */
+    double by;                       /* 0: there is none */
+    double by_percent;               /* 0: there is none */
+    uint16_t starts[SF_N_LISTS + 1]; /* list i is slots[starts[i]] … slots[starts[i + 1] - 1] */
+    uint32_t *slots;                 /* with a reference to each */
     const char *names; /* of the fields of get: "a": and a NUL for each, as in a JSON object */
 };
 
@@ -62,6 +70,20 @@ static inline bool sf_filter_remembers(const struct sf_filter *filter) {
     return options != NULL && (options->every_s > 0 || options->has_changed ||
                                options->has_becomes || options->silent_s > 0);
 }
+
+/* ---- digests of JSON payloads ------------------------------------------------------------------------------------ */
+
+/* Whether the payload is a JSON object or list (SF_CONTENT_TEXT), has no fields (SF_CONTENT_MISSING), or cannot be read.
+ * Only in the first case it has digests. A living filter must read a path, or have `partial`. */
+enum sf_content sf_message_structure(struct sf_message *message);
+
+/* A hash of all fields and their values, without those in the slots `ignored` (of at most two options). White space,
+ * escapes and the order of members do not count. */
+uint64_t sf_digest_values(struct sf_message *message, const uint64_t key[2],
+                          const uint32_t *ignored, size_t n_ignored);
+
+/* A hash of the set of paths in the payload, without the indexes of lists. */
+uint64_t sf_digest_shape(const struct sf_message *message, const uint64_t key[2]);
 
 /* ---- guards ---------------------------------------------------------------------------------------------------- */
 

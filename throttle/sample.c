@@ -71,7 +71,8 @@ uint64_t sample_topic(const struct throttle_host *host, struct throttle_message 
 bool sample_key(const struct sf_delivery *delivery, const struct throttle_host *host,
                 struct throttle_message *message, uint64_t *key_out) {
     uint64_t key = 0;
-    bool is_whole = sf_delivery_n(delivery, SF_LIST_PER) > 0;
+    bool is_whole =
+        sf_delivery_n(delivery, SF_LIST_PER) > 0 && !delivery->is_per_topic && !host->per_topic;
     for (size_t i = delivery->starts[SF_LIST_PER]; i < delivery->starts[SF_LIST_PER + 1]; i++) {
         struct sf_text text;
         enum sf_content content =
@@ -189,7 +190,7 @@ static void read_payload(const struct sf_filter *filter, const struct throttle_h
 bool sample_values(const struct sf_filter *filter, const struct throttle_host *host,
                    struct throttle_message *message, struct sample *sample_out) {
     const struct sf_delivery *delivery = sf_filter_delivery(filter);
-    const uint8_t *starts = delivery->starts;
+    const uint16_t *starts = delivery->starts;
     size_t n = 0;
     sample_out->is_event = false;
     sample_out->marks = (struct marks){0};

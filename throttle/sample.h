@@ -9,7 +9,7 @@
 #include "throttle/records.h"
 #include "throttle/throttle.h"
 
-enum { MAX_WORDS = 2 * SF_MAX_OPTION_FIELDS };
+enum { MAX_WORDS = 32 };
 _Static_assert(MAX_WORDS <= 32, "struct marks has a bit for each");
 
 /* The values of `changed`, then those of unless:changed. `changed` without fields has one value: the whole payload. */

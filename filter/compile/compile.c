@@ -364,13 +364,19 @@ static struct sf_node *make_comparison(struct compiler *c, const struct sf_node 
     return nodes;
 }
 
-/* kv: key=value. For a path, equal numbers hold too: .t=25 holds for 25.0. */
-static void emit_clause(struct compiler *c, const struct sf_node *key, const struct sf_node *value,
-                        struct sf_group *group) {
+/* The value of a clause as a number. Its kind is SF_NUMBER_NONE if it is not one. */
+static struct sf_node number_of_value(const struct sf_node *value) {
     struct sf_node number = *value;
     number.type = SF_NODE_NUMBER;
     number.is_constant = true;
     number.number = sf_number_parse(value->text);
+    return number;
+}
+
+/* kv: key=value. For a path, equal numbers hold too: .t=25 holds for 25.0. */
+static void emit_clause(struct compiler *c, const struct sf_node *key, const struct sf_node *value,
+                        struct sf_group *group) {
+    const struct sf_node number = number_of_value(value);
     if (!sf_field_is_path(&key->field) || number.number.kind == SF_NUMBER_NONE) {
         emit_equal(c, key, value->text, true, group)->special |= SF_VALUE_EARLIER;
         return;
@@ -383,6 +389,38 @@ static void emit_clause(struct compiler *c, const struct sf_node *key, const str
     }
 }
 
+/* kv: .t!=25. Other than NOT .t=25, it is true for a string that is not "25", not unknown. So it is the negation of
+ * same_text OR (same_number IS NOT NULL AND same_number). */
+static void emit_unequal_number(struct compiler *c, const struct sf_node *key,
+                                const struct sf_node *value, bool negated, struct sf_group *group) {
+    const struct sf_node number = number_of_value(value);
+    struct sf_node *same_text = make_comparison(c, key, SF_EQUAL, value, false);
+    struct sf_node *same_number = make_comparison(c, key, SF_EQUAL, &number, true);
+    struct sf_node is_number = {
+        .type = SF_NODE_IS_NULL, .negated = true, .first = same_number, .next = same_number};
+    struct sf_node both = {.type = SF_NODE_AND, .first = &is_number, .next = same_text};
+    if (same_text != NULL && same_number != NULL) {
+        emit_junction(c, &(struct sf_node){.type = SF_NODE_OR, .first = &both}, !negated, group);
+    }
+}
+
+/* kv: key!=value. Of several User Properties with this name, none may be equal. */
+static void emit_unequal_clause(struct compiler *c, const struct sf_node *key,
+                                const struct sf_node *value, bool negated, struct sf_group *group) {
+    if (key->field.source == SF_SOURCE_PROPERTY) {
+        const struct sf_node *equal = make_comparison(c, key, SF_EQUAL, value, true);
+        if (equal != NULL) {
+            emit_truth(c, equal, c->open_truths, group);
+            sf_group_emit(&c->out, group, SF_OP_HOLDS, negated)->left = c->open_truths;
+        }
+    } else if (sf_field_is_path(&key->field) &&
+               sf_number_parse(value->text).kind != SF_NUMBER_NONE) {
+        emit_unequal_number(c, key, value, negated, group);
+    } else {
+        emit_equal(c, key, value->text, negated, group);
+    }
+}
+
 static void emit_comparison(struct compiler *c, const struct sf_node *node, bool negated,
                             struct sf_group *group) {
     const struct sf_node *left = node->first;
@@ -390,7 +428,9 @@ static void emit_comparison(struct compiler *c, const struct sf_node *node, bool
     enum sf_reading reading = sf_node_reading(node);
     enum sf_relation relation = negated ? node->relation ^ SF_ANY_RELATION : node->relation;
     bool accepted = (relation & SF_EQUAL) != 0;
-    if (node->any && right->type == SF_NODE_STRING) {
+    if (node->any && right->type == SF_NODE_STRING && node->relation != SF_EQUAL) {
+        emit_unequal_clause(c, left, right, negated, group);
+    } else if (node->any && right->type == SF_NODE_STRING) {
         emit_clause(c, left, right, group);
     } else if (node->any) {
         emit_slot_comparison(c, left, right, relation, true, group);
@@ -554,36 +594,26 @@ static void emit_is_null(struct compiler *c, const struct sf_node *node, bool ne
     }
 }
 
-/* The condition that is asked for each element: for <> and forms with NOT, the one that they negate. */
-static struct sf_node condition_of_element(const struct sf_node *node, bool *negated) {
-    struct sf_node one = *node;
-    one.next = NULL;
-    if (node->type == SF_NODE_IS_NULL) { /* whether there is a value */
-        one.negated = true;
-        *negated = *negated != !node->negated;
-    } else if (node->type == SF_NODE_COMPARE && node->relation == (SF_LESS | SF_GREATER)) {
-        one.relation = SF_EQUAL;
-        *negated = !*negated;
-    } else if (node->type != SF_NODE_FIELD) {
-        one.negated = false;
-        *negated = *negated != node->negated;
+/* Whether a condition holds if no element satisfies its opposite: <>, IS NULL and the forms with NOT. */
+static bool is_negative(const struct sf_node *node) {
+    if (node->type == SF_NODE_COMPARE) {
+        return node->relation == (SF_LESS | SF_GREATER);
     }
-    return one;
+    return node->negated != (node->type == SF_NODE_IS_NULL);
 }
 
 /* A condition on a field with [*] holds if it holds for any element. */
 static void emit_for_elements(struct compiler *c, const struct sf_node *node, bool negated,
                               const struct sf_node *elements, struct sf_group *group) {
-    const struct sf_node one = condition_of_element(node, &negated);
     uint16_t register_ = c->open_truths;
     size_t each = sf_emit_each(&c->out, elements->slot, register_);
     struct sf_group inner = sf_group_inside(&c->out, SF_FALSE, group);
     c->is_in_each = true;
-    emit_condition(c, &one, false, &inner);
+    emit_condition(c, node, is_negative(node), &inner);
     c->is_in_each = false;
     sf_group_return(&c->out, &inner);
     sf_emit_each_end(&c->out, each);
-    sf_group_emit(&c->out, group, SF_OP_HOLDS, !negated)->left = register_;
+    sf_group_emit(&c->out, group, SF_OP_HOLDS, negated == is_negative(node))->left = register_;
 }
 
 static void emit_condition(struct compiler *c, const struct sf_node *node, bool negated,

@@ -5,7 +5,8 @@
 
 #include <stdlib.h>
 
-#include "filter/json/json_scan.h"
+#include "filter/json/json_walk.h"
+#include "filter/json/selector.h"
 
 /* More values than the objects in a payload of 64 KiB can have. Only the part in use takes up memory. */
 enum { N_CACHED_VALUES = 64 * SF_MAX_ELEMENTS };
@@ -20,60 +21,12 @@ struct sf_element_cache {
     struct sf_elements fields[]; /* by slot */
 };
 
-/* ---- paths ------------------------------------------------------------------------------------------------------ */
-
-/* Whether a member has the name of a step, in which quotes are doubled. */
-static bool is_named(struct sf_text name, const struct sf_step *step) {
-    if (step->type == SF_STEP_NAME) {
-        return sf_text_equal(name, step->name);
-    }
-    size_t at = 0;
-    for (size_t i = 0; i < name.bytes; i++) {
-        if (at == step->name.bytes || step->name.data[at] != name.data[i]) {
-            return false;
-        }
-        at += name.data[i] == '"' ? 2 : 1;
-    }
-    return at == step->name.bytes;
-}
-
-/* ---- the document ----------------------------------------------------------------------------------------------- */
-
-static bool ends_value(char c) {
-    return c == ',' || c == ']' || c == '}' || (unsigned char)c <= ' ';
-}
-
-static const char *skip_value(const char *at) {
-    size_t depth = 0;
-    while (depth == 0 && *at != '"' && *at != '{' && *at != '[') { /* a number or literal */
-        if (ends_value(*++at)) {
-            return at;
-        }
-    }
-    do {
-        char c = *at++;
-        depth += c == '{' || c == '[' ? 1 : 0;
-        depth -= c == '}' || c == ']' ? 1 : 0;
-        at = c == '"' ? sf_json_skip_string(at) : at;
-    } while (depth > 0);
-    return at;
-}
-
-/* The text of a string that has quotes, without escapes. */
-static struct sf_text string_at(const struct sf_json *json, const char *start, const char *end) {
-    struct sf_text text = {start + 1, (size_t)(end - start) - 2};
-    if (text.bytes > 0 && memchr(text.data, '\\', text.bytes) != NULL) {
-        char *decoded = json->decoded + (text.data - json->text);
-        text = (struct sf_text){decoded, sf_json_decode(text, decoded)};
-    }
-    return text;
-}
-
 /* ---- elements --------------------------------------------------------------------------------------------------- */
 
 struct walk {
     const struct sf_json *json;
     struct sf_elements *out;
+    struct sf_text last; /* the value that was found last, as it stands in the document */
     uint32_t indexes[SF_MAX_STEPS]; /* of the present element in each list */
     uint32_t n_indexes;
     /* for sf_elements_write_path: where to put the indexes of out->values[wanted] */
@@ -83,6 +36,7 @@ struct walk {
 
 static void add_value(struct walk *walk, const char *start, const char *end) {
     struct sf_elements *out = walk->out;
+    walk->last = (struct sf_text){start, (size_t)(end - start)};
     if (*start == 'n') {
         out->has_absent = true;
         return;
@@ -94,9 +48,8 @@ static void add_value(struct walk *walk, const char *start, const char *end) {
     if (walk->wanted_indexes != NULL && out->n == walk->wanted) {
         memcpy(walk->wanted_indexes, walk->indexes, sizeof walk->indexes);
     }
-    bool is_number = sf_is_digit(*start) || (*start == '-' && sf_is_digit(start[1]));
-    struct sf_text text = *start == '"' ? string_at(walk->json, start, end)
-                                        : (struct sf_text){start, (size_t)(end - start)};
+    bool is_number = sf_json_is_number(start);
+    struct sf_text text = sf_json_value_text(walk->json, start, end);
     out->values[out->n] = (struct sf_value){
         .word = sf_text_word(text.data, text.bytes),
         .bytes = (uint32_t)text.bytes,
@@ -127,42 +80,52 @@ static const char *collect_one(struct walk *walk, const char *at, const struct s
     const bool is_cut = walk->out->is_cut;
     const bool has_absent = walk->out->has_absent;
     bool is_found = false;
-    bool is_object = *at == '{';
-    at = sf_json_skip_space(at + 1);
-    for (uint32_t i = 0; *at != '}' && *at != ']'; i++) {
-        bool is_here = step->type == SF_STEP_INDEX && i == step->index;
-        if (is_object) {
-            const char *end = sf_json_skip_string(at + 1);
-            is_here = is_named(string_at(walk->json, at, end), step);
-            at = sf_json_skip_space(sf_json_skip_space(end) + 1);
-        }
+    struct sf_json_cursor item = sf_json_enter(at);
+    for (uint32_t i = 0; sf_json_next(walk->json, &item); i++) {
+        bool is_here = item.is_object ? sf_step_has_name(step, item.name) : i == step->index;
         if (is_here) {
             walk->out->is_repeated |= is_found;
             is_found = true;
+            walk->last.data = NULL;
             walk->out->n = n;
             walk->out->is_cut = is_cut;
             walk->out->has_absent = has_absent;
         }
-        at = sf_json_skip_space(is_here ? collect(walk, at, path) : skip_value(at));
-        at = *at == ',' ? sf_json_skip_space(at + 1) : at;
+        item.at = is_here ? collect(walk, item.at, path) : sf_json_skip_value(item.at);
     }
     walk->out->has_absent |= !is_found;
-    return at + 1;
+    return item.at;
+}
+
+/* Collect what is in the element that a selector chooses from the value at `at`. Returns the end of that value. */
+static const char *collect_selected(struct walk *walk, const char *at, const struct sf_step *step,
+                                    struct sf_text path) {
+    const struct sf_selection selection = sf_select(walk->json, at, step);
+    walk->out->is_repeated |= selection.is_repeated;
+    if (selection.element != NULL) {
+        (void)collect(walk, selection.element, path);
+    } else {
+        walk->out->has_absent = true;
+    }
+    return selection.end;
 }
 
 /* Collect the values at `path` in the value at `at`. Returns its end. Recursive; a path has at most SF_MAX_STEPS
  * steps. */
 static const char *collect(struct walk *walk, const char *at, struct sf_text path) {
     if (path.bytes == 0) {
-        const char *end = skip_value(at);
+        const char *end = sf_json_skip_value(at);
         add_value(walk, at, end);
         return end;
     }
     const struct sf_step step = sf_path_next(&path);
+    if (step.type == SF_STEP_SELECTOR) {
+        return collect_selected(walk, at, &step, path);
+    }
     bool is_member = step.type == SF_STEP_NAME || step.type == SF_STEP_QUOTED;
     if (*at != (is_member ? '{' : '[')) {
         walk->out->has_absent = true;
-        return skip_value(at);
+        return sf_json_skip_value(at);
     }
     return step.type == SF_STEP_ANY ? collect_elements(walk, at, path)
                                     : collect_one(walk, at, &step, path);
@@ -245,6 +208,32 @@ void sf_elements_write_path(struct sf_message *message, uint32_t slot, uint32_t 
             sf_buffer_add(out, start, (size_t)(rest.data - start));
         }
     }
+}
+
+/* The steps of a path from its first selector on. */
+static struct sf_text from_selector(struct sf_text path) {
+    for (struct sf_text rest = path; sf_path_next(&rest).type != SF_STEP_SELECTOR;) {
+        path = rest;
+    }
+    return path;
+}
+
+void sf_elements_select(struct sf_message *message, uint32_t slot, uint32_t container) {
+    struct sf_json *json = &message->json;
+    const struct sf_interned *field = field_at(message, slot);
+    const char *at = container == SF_ROOT ? sf_json_skip_space(json->text)
+                                          : sf_json_text_at(json, container).data;
+    struct sf_elements one = {.values = &message->values[slot], .texts = &message->texts[slot]};
+    struct walk walk = {.json = json, .out = &one};
+    if (at != NULL) {
+        (void)collect(&walk, at, from_selector((struct sf_text){field->text, field->bytes}));
+    }
+    if (one.n == 0) {
+        message->values[slot] = sf_value_absent();
+        message->values[slot].bytes = SF_NO_RESULT;
+    }
+    message->touched[message->n_touched++] = slot;
+    sf_json_set_found(json, field->number, walk.last, one.is_repeated);
 }
 
 /* ---- memory ----------------------------------------------------------------------------------------------------- */

@@ -37,4 +37,8 @@ struct sf_elements *sf_elements_read(struct sf_message *message, uint32_t slot);
 void sf_elements_write_path(struct sf_message *message, uint32_t slot, uint32_t i,
                             struct sf_buffer *out);
 
+/* Find the one value of a path with a selector and without [*], and put it into its slot. `container` is from
+ * sf_paths_before_selector. Only once for each payload, which must be JSON. */
+void sf_elements_select(struct sf_message *message, uint32_t slot, uint32_t container);
+
 #endif

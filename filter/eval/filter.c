@@ -99,14 +99,14 @@ static bool acquire_slots(struct sf_schema *schema, struct sf_delivery *delivery
     enum sf_status status = SF_OK;
     size_t n = 0;
     for (size_t list = 0; list < SF_N_LISTS; list++) {
-        delivery->starts[list] = (uint8_t)n;
+        delivery->starts[list] = (uint16_t)n;
         for (size_t i = 0; i < lists[list].n && status == SF_OK; i++) {
             status =
                 sf_fields_acquire(&schema->fields, &lists[list].at[i].field, &delivery->slots[n]);
             n += status == SF_OK ? 1 : 0;
         }
     }
-    delivery->starts[SF_N_LISTS] = (uint8_t)n;
+    delivery->starts[SF_N_LISTS] = (uint16_t)n;
     return status == SF_OK;
 }
 
@@ -283,6 +283,8 @@ static enum sf_status read_source(struct sf_parse *parse, const struct sf_option
     }
     if (has_options && parse->status != SF_OK) {
         sf_options_explain_error(parse->sent, start, parse->error);
+    } else if (source->options != NULL) {
+        sf_options_take_threshold(parse, source->options, source->root);
     }
     return parse->status;
 }

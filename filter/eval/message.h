@@ -41,6 +41,11 @@ static inline bool sf_message_is_bound(const struct sf_message *message) {
     return message->generation == message->schema->generation;
 }
 
+/* Whether the payload was read, and is JSON. */
+static inline bool sf_message_has_json(const struct sf_message *message) {
+    return message->has_read_payload && message->payload_fault == NULL;
+}
+
 /* What every filter gives for a message that is not bound. */
 static inline enum sf_truth sf_message_verdict(const struct sf_message *message) {
     return message->n_properties > SF_MAX_PROPERTIES ? SF_FALSE : SF_UNKNOWN;
@@ -67,7 +72,7 @@ static inline const struct sf_value *sf_message_value(struct sf_message *message
                                                       unsigned states) {
     const struct sf_value *value = &message->values[at];
     bool may_be_pending = (value->state & SF_VALUE_ABSENT) != 0 &&
-                          (message->has_unread_payload || message->schema->fields.n_functions > 0);
+                          (message->has_unread_payload || message->schema->fields.n_lazy > 0);
     return may_be_pending || (value->state & states & SF_VALUE_UNCONVERTED) != 0
                ? sf_message_prepare(message, at, states)
                : value;

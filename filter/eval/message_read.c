@@ -158,10 +158,29 @@ __attribute__((noinline)) static void compute_function(struct sf_message *messag
 
 /* ---- values that were put off ---------------------------------------------------------------------------------- */
 
+/* Find a field of the payload that the JSON reader leaves out: the document itself, or a path with a selector. */
+__attribute__((noinline)) static void find_in_payload(struct sf_message *message, uint32_t slot) {
+    const struct sf_fields *fields = &message->schema->fields;
+    if (message->has_unread_payload) {
+        read_payload(message);
+    }
+    if (!sf_message_has_json(message)) {
+        return;
+    }
+    uint32_t container = sf_paths_before_selector(&fields->paths, sf_fields_path(fields, slot));
+    if (container != SF_NO_PATH) {
+        sf_elements_select(message, slot, container);
+    } else if (slot == fields->document_slot) {
+        set_payload_text(message, slot, sf_json_document(&message->json), SF_VALUE_TEXT);
+    }
+}
+
 /* A value seems to be missing. Perhaps the payload was not read yet, or a function not calculated. */
 static void fetch(struct sf_message *message, uint32_t at) {
     enum sf_source source = sf_fields_source(&message->schema->fields, at);
-    if (source == SF_SOURCE_PAYLOAD && message->has_unread_payload) {
+    if (source == SF_SOURCE_PAYLOAD && message->schema->fields.n_lazy > 0) {
+        find_in_payload(message, at);
+    } else if (source == SF_SOURCE_PAYLOAD && message->has_unread_payload) {
         read_payload(message);
     } else if (source == SF_SOURCE_FUNCTION) {
         compute_function(message, at);

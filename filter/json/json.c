@@ -345,6 +345,13 @@ struct sf_text sf_json_text_at(const struct sf_json *json, uint32_t path) {
                     : (struct sf_text){NULL, 0};
 }
 
+void sf_json_set_found(struct sf_json *json, uint32_t path, struct sf_text value,
+                       bool is_repeated) {
+    uint32_t start = value.data == NULL ? 0 : (uint32_t)(value.data - json->text);
+    json->found[path] = (struct sf_json_found){start, start + (uint32_t)value.bytes, is_repeated};
+    json->visited[json->n_visited++] = path;
+}
+
 bool sf_json_is_repeated(const struct sf_json *json, const struct sf_paths *paths, uint32_t path) {
     while (path >= SF_FIRST_PATH && !json->found[path].is_repeated) {
         path = sf_paths_at(paths, path)->scope;

@@ -92,6 +92,9 @@ struct sf_json_fault sf_json_find_fault(const struct sf_json *json);
  * none. */
 struct sf_text sf_json_text_at(const struct sf_json *json, uint32_t path);
 
+/* Record the value at a path that the reader does not follow, once for each document. Without data: there is none. */
+void sf_json_set_found(struct sf_json *json, uint32_t path, struct sf_text value, bool is_repeated);
+
 /* Whether the document that was read last has several members of one name where `path` has one. */
 bool sf_json_is_repeated(const struct sf_json *json, const struct sf_paths *paths, uint32_t path);
 

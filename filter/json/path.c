@@ -14,14 +14,26 @@ static bool needs_quotes(struct sf_text name) {
            sf_name_end(name, 0, &symbol) < name.bytes || symbol < name.bytes;
 }
 
-void sf_path_add_name(struct sf_buffer *path, struct sf_text name) {
-    bool looks_like_number = path->bytes == 0 && sf_is_digit(name.data[0]); /* .5 */
-    sf_buffer_add_char(path, '.');
+static void add_name(struct sf_buffer *path, struct sf_text name, bool looks_like_number) {
     if (!needs_quotes(name) && !looks_like_number) {
         sf_buffer_add(path, name.data, name.bytes);
     } else {
         sf_buffer_add_quoted(path, name, '"');
     }
+}
+
+void sf_path_add_name(struct sf_buffer *path, struct sf_text name) {
+    bool looks_like_number = path->bytes == 0 && sf_is_digit(name.data[0]); /* .5 */
+    sf_buffer_add_char(path, '.');
+    add_name(path, name, looks_like_number);
+}
+
+void sf_path_add_selector(struct sf_buffer *path, struct sf_text key, struct sf_text value) {
+    sf_buffer_add_char(path, '[');
+    add_name(path, key, sf_is_digit(key.data[0]));
+    sf_buffer_add_char(path, ':');
+    sf_buffer_add_quoted(path, value, '\'');
+    sf_buffer_add_char(path, ']');
 }
 
 bool sf_path_add_index(struct sf_buffer *path, struct sf_text digits) {
@@ -56,15 +68,34 @@ struct sf_text sf_step_of_index(uint32_t index, char out[SF_INDEX_BYTES]) {
     return (struct sf_text){out + start, SF_INDEX_BYTES - start};
 }
 
-/* The end of a quoted name that starts at `at`. Quotes in it are doubled. */
+/* The end of a string that starts at `at`, after its quote. Quotes in it are doubled. */
 static size_t quoted_end(struct sf_text path, size_t at) {
-    while (path.data[at] != '"' || (at + 1 < path.bytes && path.data[at + 1] == '"')) {
-        at += path.data[at] == '"' ? 2 : 1;
+    const char quote = path.data[at - 1];
+    while (path.data[at] != quote || (at + 1 < path.bytes && path.data[at + 1] == quote)) {
+        at += path.data[at] == quote ? 2 : 1;
     }
     return at;
 }
 
+static struct sf_step next_selector(struct sf_text *path) {
+    const char *text = path->data;
+    size_t n_quotes = text[1] == '"' ? 1 : 0; /* on each side of the key */
+    size_t key = 1 + n_quotes;
+    size_t key_end = n_quotes > 0 ? quoted_end(*path, key)
+                                  : (size_t)((const char *)memchr(text, ':', path->bytes) - text);
+    size_t value = key_end + n_quotes + strlen(":'");
+    size_t value_end = quoted_end(*path, value);
+    size_t end = value_end + strlen("']");
+    *path = (struct sf_text){text + end, path->bytes - end};
+    return (struct sf_step){.type = SF_STEP_SELECTOR,
+                            .name = {text + key, key_end - key},
+                            .value = {text + value, value_end - value}};
+}
+
 struct sf_step sf_path_next(struct sf_text *path) {
+    if (path->data[0] == '[' && sf_is_selector_start(path->data[1])) {
+        return next_selector(path);
+    }
     struct sf_step step = {.type = path->data[0] == '.' ? SF_STEP_NAME : SF_STEP_INDEX};
     size_t start = 1;
     size_t end = 1;
@@ -73,7 +104,8 @@ struct sf_step sf_path_next(struct sf_text *path) {
         start = 2;
         end = quoted_end(*path, start);
     } else {
-        while (end < path->bytes && strchr(".[]", path->data[end]) == NULL) {
+        while (end < path->bytes && path->data[end] != '.' && path->data[end] != '[' &&
+               path->data[end] != ']') {
             end++;
         }
     }
@@ -101,20 +133,44 @@ size_t sf_path_elements_start(struct sf_text path) {
     return path.bytes;
 }
 
-struct sf_text sf_path_take_step(struct sf_text *path, char *copy) {
-    const struct sf_step step = sf_path_next(path);
+size_t sf_path_count_selectors(struct sf_text path) {
     size_t n = 0;
-    if (step.type == SF_STEP_NAME) {
-        return step.name;
+    while (path.bytes > 0) {
+        n += sf_path_next(&path).type == SF_STEP_SELECTOR ? 1 : 0;
     }
-    if (step.type != SF_STEP_QUOTED) {
-        copy[n++] = SF_INDEX_MARK;
-    }
-    for (size_t i = 0; i < step.name.bytes; i++) {
-        copy[n++] = step.name.data[i];
-        i += step.name.data[i] == '"' ? 1 : 0; /* it is doubled */
+    return n;
+}
+
+struct sf_text sf_undouble(struct sf_text text, char quote, char *copy) {
+    size_t n = 0;
+    for (size_t i = 0; i < text.bytes; i++) {
+        copy[n++] = text.data[i];
+        i += text.data[i] == quote ? 1 : 0;
     }
     return (struct sf_text){copy, n};
+}
+
+bool sf_equals_doubled(struct sf_text text, struct sf_text doubled, char quote) {
+    size_t at = 0;
+    for (size_t i = 0; i < text.bytes; i++) {
+        if (at == doubled.bytes || doubled.data[at] != text.data[i]) {
+            return false;
+        }
+        at += text.data[i] == quote ? 2 : 1;
+    }
+    return at == doubled.bytes;
+}
+
+struct sf_text sf_path_take_step(struct sf_text *path, char *copy) {
+    const char *start = path->data;
+    const struct sf_step step = sf_path_next(path);
+    if (*start == '.') {
+        return step.type == SF_STEP_NAME ? step.name : sf_undouble(step.name, '"', copy);
+    }
+    size_t bytes = (size_t)(path->data - start) - 1;
+    memcpy(copy, start, bytes);
+    copy[0] = SF_INDEX_MARK;
+    return (struct sf_text){copy, bytes};
 }
 
 /* ---- tree ------------------------------------------------------------------------------------------------------- */
@@ -171,6 +227,18 @@ enum sf_status sf_paths_add(struct sf_paths *paths, struct sf_text text, uint32_
 void sf_paths_remove(struct sf_paths *paths, uint32_t path) {
     sf_paths_at(paths, path)->number = 0;
     release_steps(paths, path);
+}
+
+uint32_t sf_paths_before_selector(const struct sf_paths *paths, uint32_t path) {
+    uint32_t before = SF_NO_PATH;
+    while (path >= SF_FIRST_PATH) {
+        const struct sf_interned *step = sf_paths_at(paths, path);
+        path = step->scope;
+        if (step->text[0] == SF_INDEX_MARK && sf_is_selector_start(step->text[1])) {
+            before = path;
+        }
+    }
+    return before;
 }
 
 uint32_t sf_paths_find(const struct sf_paths *paths, uint32_t path, struct sf_text step) {

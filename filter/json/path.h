@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Paths into JSON documents, like `.AM2301.Temperature` and `[0]."device type"`. A path is stored as it is written
- * in sql, with quotes only where they are needed. So each path has exactly one text.
+ * Paths into JSON documents, like `.AM2301.Temperature`, `[0]."device type"` and `.e[n:'temp'].v`. A path is stored as
+ * it is written in sql, with quotes only where they are needed. So each path has exactly one text.
  *
  * The JSON reader (json.h) needs the paths as a tree of steps. Paths with the same beginning share their first
  * steps. */
@@ -12,7 +12,8 @@
 #include "filter/base/intern.h"
 
 #define SF_PAYLOAD   "$payload"
-#define SF_MAX_STEPS 32 /* in a path */
+#define SF_DOCUMENT  "." /* the payload if it is JSON, as in get:. */
+#define SF_MAX_STEPS 32  /* in a path */
 
 /* ---- text ------------------------------------------------------------------------------------------------------ */
 
@@ -21,7 +22,16 @@ void sf_path_add_name(struct sf_buffer *path, struct sf_text name);
 /* Add an array index. False: `digits` are not one to nine digits, or a *. */
 bool sf_path_add_index(struct sf_buffer *path, struct sf_text digits);
 #define SF_PATH_INDEX_RULE                                                                         \
-    "an element is written [0]: one to nine digits, counted from 0; any element is [*]"
+    "an element is written [0]: one to nine digits, counted from 0; any element is [*], "          \
+    "and the one whose id is 7 is [id:7]"
+
+/* Add a selector: the element whose member `key` equals `value`. Neither is empty. */
+void sf_path_add_selector(struct sf_buffer *path, struct sf_text key, struct sf_text value);
+
+/* Whether the text after a [ is that of a selector. A key that begins with a digit has quotes. */
+static inline bool sf_is_selector_start(char c) {
+    return c != '*' && !sf_is_digit(c);
+}
 
 /* The text of a step with an array index. It starts with a byte that is never in UTF-8, so it differs from all
  * names. */
@@ -29,19 +39,34 @@ enum { SF_INDEX_BYTES = 11 };
 #define SF_INDEX_MARK '\xFF'
 struct sf_text sf_step_of_index(uint32_t index, char out[SF_INDEX_BYTES]);
 
-/* A step as it is written: .name, ."na""me", [5] or [*]. `name` is what stands between dots, quotes or brackets. */
+/* A step as it is written: .name, ."na""me", [5], [*] or [name:'val''ue']. `name` and `value` are without the quotes
+ * around them; quotes in them are still doubled. */
 struct sf_step {
     struct sf_text name;
-    enum { SF_STEP_NAME, SF_STEP_QUOTED, SF_STEP_INDEX, SF_STEP_ANY } type;
+    struct sf_text value; /* SF_STEP_SELECTOR */
+    enum { SF_STEP_NAME, SF_STEP_QUOTED, SF_STEP_INDEX, SF_STEP_ANY, SF_STEP_SELECTOR } type;
     uint32_t index; /* SF_STEP_INDEX */
 };
 
 /* Remove the first step of a path, which must not be empty. */
 struct sf_step sf_path_next(struct sf_text *path);
 
-/* The same, but return the step as the tree has it. If its name contains quotes, it is
+/* The same, but return the step as the tree has it: a name, or SF_INDEX_MARK and what is between the brackets. It may be
  * written to `copy`, which must have the size of the path. */
 struct sf_text sf_path_take_step(struct sf_text *path, char *copy);
+
+/* Copy a string in which each `quote` is doubled, with single ones. */
+struct sf_text sf_undouble(struct sf_text text, char quote, char *copy);
+
+/* Whether `text` is what sf_undouble would make of `doubled`. */
+bool sf_equals_doubled(struct sf_text text, struct sf_text doubled, char quote);
+
+static inline bool sf_step_has_name(const struct sf_step *step, struct sf_text name) {
+    return step->type == SF_STEP_NAME ? sf_text_equal(name, step->name)
+                                      : sf_equals_doubled(name, step->name, '"');
+}
+
+size_t sf_path_count_selectors(struct sf_text path);
 
 /* Where the first [*] of a path is; path.bytes: there is none. */
 size_t sf_path_elements_start(struct sf_text path);
@@ -80,6 +105,10 @@ void sf_paths_remove(struct sf_paths *paths, uint32_t path);
 static inline struct sf_interned *sf_paths_at(const struct sf_paths *paths, uint32_t path) {
     return sf_intern_at(&paths->steps, path - SF_FIRST_PATH);
 }
+
+/* The JSON reader does not follow selectors. Returns the path before the first one.
+ * SF_NO_PATH: the path has no selector. */
+uint32_t sf_paths_before_selector(const struct sf_paths *paths, uint32_t path);
 
 static inline size_t sf_step_shape(struct sf_text step) {
     return (step.bytes << 5 ^ (unsigned char)step.data[0]) % SF_N_SHAPES;

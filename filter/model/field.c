@@ -53,6 +53,8 @@ void sf_fields_init(struct sf_fields *fields, const uint64_t key[2]) {
     sf_intern_init(&fields->names, key);
     sf_paths_init(&fields->paths, key);
     fields->payload_slot = 0;
+    fields->document_slot = 0;
+    fields->n_lazy = 0;
     fields->n_functions = 0;
     fields->n_lists = 0;
 }
@@ -70,6 +72,14 @@ uint32_t sf_fields_find(const struct sf_fields *fields, const struct sf_field *f
     return id == SF_NO_ID ? SF_NO_SLOT : id + SF_N_ATTRIBUTES;
 }
 
+/* Functions, the document, and paths with a selector. */
+static bool is_lazy(const struct sf_fields *fields, uint32_t slot) {
+    enum sf_source source = sf_fields_source(fields, slot);
+    return source == SF_SOURCE_FUNCTION || slot == fields->document_slot ||
+           (source == SF_SOURCE_PAYLOAD &&
+            sf_paths_before_selector(&fields->paths, sf_fields_path(fields, slot)) != SF_NO_PATH);
+}
+
 /* Register a new field where its values come from, for example in the paths of the JSON reader. */
 static enum sf_status start_reading(struct sf_fields *fields, const struct sf_field *field,
                                     uint32_t slot) {
@@ -83,13 +93,24 @@ static enum sf_status start_reading(struct sf_fields *fields, const struct sf_fi
     if (sf_field_is_path(field)) {
         return sf_paths_add(&fields->paths, field->name, slot, &name->number);
     }
+    if (sf_field_is_document(field)) {
+        /* Payloads are read as JSON while the tree has a step. This one is never found. */
+        enum sf_status status =
+            sf_paths_add(&fields->paths, (struct sf_text){"[*]", 3}, slot, &name->number);
+        fields->document_slot = status == SF_OK ? slot : 0;
+        return status;
+    }
     if (field->source == SF_SOURCE_PAYLOAD) {
         fields->payload_slot = slot;
     }
     return SF_OK;
 }
 
-static void stop_reading(struct sf_fields *fields, const struct sf_interned *name) {
+static void stop_reading(struct sf_fields *fields, const struct sf_interned *name, uint32_t slot) {
+    fields->n_lazy -= is_lazy(fields, slot) ? 1 : 0;
+    if (slot == fields->document_slot) {
+        fields->document_slot = 0;
+    }
     if (name->scope == SF_SOURCE_FUNCTION) {
         fields->n_functions--;
     } else if (name->scope == SF_SOURCE_ELEMENTS) {
@@ -117,6 +138,7 @@ enum sf_status sf_fields_acquire(struct sf_fields *fields, const struct sf_field
         (void)sf_intern_release(&fields->names, id);
         return SF_E_NOMEM;
     }
+    fields->n_lazy += is_new && is_lazy(fields, *slot_out) ? 1 : 0;
     return SF_OK;
 }
 
@@ -126,7 +148,7 @@ bool sf_fields_release(struct sf_fields *fields, uint32_t slot) {
     }
     const struct sf_interned *name = sf_intern_at(&fields->names, slot - SF_N_ATTRIBUTES);
     if (name->n_references == 1) {
-        stop_reading(fields, name);
+        stop_reading(fields, name, slot);
     }
     return sf_intern_release(&fields->names, slot - SF_N_ATTRIBUTES);
 }

@@ -63,9 +63,13 @@ static inline struct sf_field sf_field_of_property(struct sf_text name) {
     return (struct sf_field){.source = SF_SOURCE_PROPERTY, .name = name};
 }
 
-/* `name`: "$payload" or the text of a path. */
+/* `name`: SF_PAYLOAD, SF_DOCUMENT or the text of a path. */
 static inline struct sf_field sf_field_of_payload(struct sf_text name) {
     return (struct sf_field){.source = SF_SOURCE_PAYLOAD, .name = name};
+}
+
+static inline bool sf_field_is_document(const struct sf_field *field) {
+    return field->source == SF_SOURCE_PAYLOAD && field->name.bytes == strlen(SF_DOCUMENT);
 }
 
 /* Whether the value is only fetched when a filter needs it. */
@@ -81,14 +85,21 @@ enum sf_part {
     SF_PART_ELEMENTS = 4, /* paths that begin with an index */
 };
 
-/* The part that a field is in, perhaps through a function. 0: it is not in the payload. */
+/* The parts that a field can be in, perhaps through a function. 0: it is not in the payload. */
 static inline unsigned sf_field_part(const struct sf_field *field) {
     const struct sf_field *read =
         field->source == SF_SOURCE_FUNCTION && field->argument != NULL ? field->argument : field;
-    return read->source != SF_SOURCE_PAYLOAD && read->source != SF_SOURCE_ELEMENTS ? 0
-           : read->name.data[0] == '$'                                             ? SF_PART_ALL
-           : read->name.data[0] == '[' ? SF_PART_ELEMENTS
-                                       : SF_PART_MEMBERS;
+    const char *name = read->name.data;
+    if (read->source != SF_SOURCE_PAYLOAD && read->source != SF_SOURCE_ELEMENTS) {
+        return 0;
+    }
+    if (name[0] == '$') {
+        return SF_PART_ALL;
+    }
+    if (sf_field_is_document(read) || (name[0] == '[' && sf_is_selector_start(name[1]))) {
+        return SF_PART_MEMBERS | SF_PART_ELEMENTS;
+    }
+    return name[0] == '[' ? SF_PART_ELEMENTS : SF_PART_MEMBERS;
 }
 
 /* Whether the value depends on the payload. */
@@ -99,7 +110,8 @@ static inline bool sf_field_reads_payload(const struct sf_field *field) {
 /* Whether the field is inside the payload. Only there values can be numbers; all others are texts. */
 static inline bool sf_field_is_path(const struct sf_field *field) {
     return field->source == SF_SOURCE_ELEMENTS ||
-           (field->source == SF_SOURCE_PAYLOAD && field->name.data[0] != '$');
+           (field->source == SF_SOURCE_PAYLOAD && field->name.data[0] != '$' &&
+            !sf_field_is_document(field));
 }
 
 /* ---- slots ----------------------------------------------------------------------------------------------------- */
@@ -111,7 +123,9 @@ struct sf_fields {
      * number in `paths`; that of a function or of elements is the slot of the argument. */
     struct sf_intern names;
     struct sf_paths paths;
-    uint32_t payload_slot; /* of $payload; 0: no filter reads it */
+    uint32_t payload_slot;  /* of $payload; 0: no filter reads it */
+    uint32_t document_slot; /* the same for SF_DOCUMENT */
+    uint32_t n_lazy;        /* fields that are found one by one, when they are needed */
     uint32_t n_functions;
     uint32_t n_lists; /* fields with [*] */
 };

@@ -57,20 +57,36 @@ static void write_step(struct sf_buffer *buffer, struct sf_text name, const char
     }
 }
 
-/* Write a path. Only names are written differently than in SQL. */
+/* Write the key or the value of a selector. */
+static void write_selector_part(struct sf_buffer *buffer, struct sf_text text, bool is_key,
+                                const char *syntax) {
+    for (size_t i = 0; i < text.bytes; i++) {
+        char c = text.data[i];
+        bool is_of_selector = strchr(is_key ? "[]:" : "[]", c) != NULL ||
+                              (i == 0 && sf_selector_refuses_start(c, is_key));
+        add_part(buffer, c, is_of_selector || is_syntax(text, i, syntax));
+    }
+}
+
+/* Write a path, with escapes where SQL has quotes. */
 static void write_path(struct sf_buffer *buffer, struct sf_text path, const char *syntax) {
     char *copy = sf_arena_alloc(buffer->arena, path.bytes);
     buffer->failed = buffer->failed || copy == NULL;
     while (!buffer->failed && path.bytes > 0) {
-        struct sf_text step = sf_path_take_step(&path, copy);
-        bool is_index = step.data[0] == SF_INDEX_MARK;
-        sf_buffer_add_char(buffer, is_index ? '[' : '.');
-        if (is_index) {
-            sf_buffer_add(buffer, step.data + 1, step.bytes - 1);
-            sf_buffer_add_char(buffer, ']');
+        const char opening = path.data[0];
+        const struct sf_step step = sf_path_next(&path);
+        const struct sf_text name = sf_undouble(step.name, '"', copy);
+        sf_buffer_add_char(buffer, opening);
+        if (opening == '.') {
+            write_step(buffer, name, syntax);
+        } else if (step.type == SF_STEP_SELECTOR) {
+            write_selector_part(buffer, name, true, syntax);
+            sf_buffer_add_char(buffer, ':');
+            write_selector_part(buffer, sf_undouble(step.value, '\'', copy), false, syntax);
         } else {
-            write_step(buffer, step, syntax);
+            sf_buffer_add(buffer, name.data, name.bytes);
         }
+        sf_buffer_add(buffer, "]", opening == '[' ? 1 : 0);
     }
 }
 
@@ -96,7 +112,11 @@ void sf_canonical_write_key(struct sf_buffer *buffer, const struct sf_field *fie
 
 static void write_clause(struct sf_buffer *buffer, const struct sf_node *node, const char *syntax) {
     write_key(buffer, &node->first->field, syntax);
-    sf_buffer_add_string(buffer, sf_relation_name(node->relation));
+    if (!buffer->failed && buffer->data[buffer->bytes - 1] == '!') { /* it is not part of a != */
+        buffer->bytes--;
+        add_escaped(buffer, '!');
+    }
+    sf_buffer_add_string(buffer, sf_kv_operator(node->relation));
     write_part(buffer, node->first->next->text, syntax);
 }
 

@@ -135,7 +135,12 @@ static void check_comparison(struct checker *checker, const struct sf_node *node
         return;
     }
     for (const struct sf_node *operand = node->first; operand != NULL; operand = operand->next) {
-        check_numeric(checker, operand, sf_relation_name(node->relation), "compares numbers only");
+        bool is_date = operand->type == SF_NODE_STRING && operand->text.bytes > strlen("2026-") &&
+                       sf_is_digit(operand->text.data[0]) && operand->text.data[4] == '-';
+        check_numeric(
+            checker, operand, sf_relation_name(node->relation),
+            is_date ? "compares numbers only; STARTSWITH finds the times of one month, day or hour"
+                    : "compares numbers only");
     }
 }
 

@@ -188,12 +188,7 @@ static bool copy_undoubled(struct sf_lexer *lexer, struct sf_token *token, char 
     if (copy == NULL) {
         return false;
     }
-    size_t n = 0;
-    for (size_t i = 0; i < token->text.bytes; i++) {
-        copy[n++] = token->text.data[i];
-        i += token->text.data[i] == quote ? 1 : 0;
-    }
-    token->text = (struct sf_text){copy, n};
+    token->text = sf_undouble(token->text, quote, copy);
     return true;
 }
 
@@ -236,15 +231,15 @@ static size_t refuse_step(struct sf_lexer *lexer, size_t start, size_t end, cons
     return 0;
 }
 
-/* Read the name after a dot. Returns its end; 0: refused. */
+/* Read the name of a member. Returns its end; 0: refused. */
 static size_t read_member(struct sf_lexer *lexer, size_t path_start, size_t at,
-                          struct sf_buffer *path) {
+                          struct sf_text *name_out) {
     if (char_at(lexer, at) == '"') {
         struct sf_token name = {.start = at};
         if (!read_quoted(lexer, &name)) {
             return 0;
         }
-        sf_path_add_name(path, name.text);
+        *name_out = name.text;
         return at + name.bytes;
     }
     size_t end = at;
@@ -264,7 +259,7 @@ static size_t read_member(struct sf_lexer *lexer, size_t path_start, size_t at,
                            "letters, digits, _ and $ needs double quotes");
     }
     note_name(lexer, at, end, path_start);
-    sf_path_add_name(path, name);
+    *name_out = name;
     return end;
 }
 
@@ -280,13 +275,64 @@ static size_t read_index(struct sf_lexer *lexer, size_t at, struct sf_buffer *pa
     return end + 1;
 }
 
+/* Read the string or number of a selector. Returns its end; 0: refused. It is empty if there is neither. */
+static size_t read_selected(struct sf_lexer *lexer, size_t at, struct sf_text *value_out) {
+    if (char_at(lexer, at) == '\'') {
+        struct sf_token string = {.start = at};
+        bool is_read = read_quoted(lexer, &string);
+        *value_out = string.text;
+        return is_read ? at + string.bytes : 0;
+    }
+    bool is_integer = false;
+    size_t digits = at + (char_at(lexer, at) == '-' ? 1 : 0);
+    size_t bytes = sf_number_scan(slice(lexer, digits, lexer->text.bytes), &is_integer);
+    *value_out = slice(lexer, at, bytes == 0 ? at : digits + bytes);
+    return at + value_out->bytes;
+}
+
+/* Read key:value after a [. Returns the end of the ]; 0: refused. */
+static size_t read_selector(struct sf_lexer *lexer, size_t at, struct sf_buffer *path) {
+    struct sf_text key = {0};
+    struct sf_text value = {0};
+    size_t end = read_member(lexer, at, at, &key);
+    if (end != 0 && char_at(lexer, end) != ':') {
+        return refuse_step(lexer, at - 1, at, SF_PATH_INDEX_RULE);
+    }
+    end = end == 0 ? 0 : read_selected(lexer, end + 1, &value);
+    if (end == 0) {
+        return 0;
+    }
+    if (value.bytes == 0 || char_at(lexer, end) != ']') {
+        return refuse_step(lexer, at - 1, end,
+                           "an element is chosen by a number, or by a string that is not empty: "
+                           "[id:7], [name:'temp']");
+    }
+    sf_path_add_selector(path, key, value);
+    return end + 1;
+}
+
+/* Read the step that begins with the . or [ at `at`. Returns its end; 0: refused. */
+static size_t read_step(struct sf_lexer *lexer, size_t path_start, size_t at,
+                        struct sf_buffer *path) {
+    if (char_at(lexer, at) == '[') {
+        char first = char_at(lexer, at + 1);
+        bool has_key = sf_is_name_start(first) || first == '$' || first == '"';
+        return has_key ? read_selector(lexer, at + 1, path) : read_index(lexer, at + 1, path);
+    }
+    struct sf_text name = {0};
+    size_t end = read_member(lexer, path_start, at + 1, &name);
+    if (end != 0) {
+        sf_path_add_name(path, name);
+    }
+    return end;
+}
+
 /* Read the steps of a path from `at` on. Without steps it is the whole payload. */
 static bool read_path(struct sf_lexer *lexer, struct sf_token *token, size_t at) {
     struct sf_buffer path = {.arena = lexer->parse->arena};
     size_t n_steps = 0;
     for (char c = char_at(lexer, at); c == '.' || c == '['; c = char_at(lexer, at)) {
-        at = c == '.' ? read_member(lexer, token->start, at + 1, &path)
-                      : read_index(lexer, at + 1, &path);
+        at = read_step(lexer, token->start, at, &path);
         if (at == 0) {
             return false;
         }
@@ -302,6 +348,10 @@ static bool read_path(struct sf_lexer *lexer, struct sf_token *token, size_t at)
 
 /* Read what begins with a $. */
 static bool read_attribute(struct sf_lexer *lexer, struct sf_token *token) {
+    char next = char_at(lexer, token->start + 1);
+    if (next == '.' || next == '[') { /* as in JSONPath */
+        return read_path(lexer, token, token->start + 1);
+    }
     size_t symbol = 0;
     size_t end = sf_name_end(lexer->text, token->start, &symbol);
     token->text = slice(lexer, token->start, end);
@@ -437,8 +487,8 @@ static bool refuse_character(struct sf_lexer *lexer, const struct sf_token *toke
         char c;
         const char *text;
     } hints[] = {
-        {'&', "; write AND"},
-        {'|', "; write OR"},
+        {'&', "; write AND between conditions; there are no operators for bits"},
+        {'|', "; write OR between conditions; there are no operators for bits"},
         {'!', "; write NOT or <>"},
         {'`', "; names are quoted with \""},
         {';', "; an expression has no end mark"},
@@ -458,13 +508,17 @@ static bool refuse_character(struct sf_lexer *lexer, const struct sf_token *toke
     return false;
 }
 
-/* Refuse ==, =< and =>. */
+/* Refuse =< and =>. */
 static bool refuse_operator(struct sf_lexer *lexer, const struct sf_token *token, char second) {
-    sf_parse_refuse(lexer->parse, SF_E_SYNTAX, token->start, 2, "unexpected =%c; write %s", second,
-                    second == '='   ? "="
-                    : second == '<' ? "<="
-                                    : ">=");
+    sf_parse_refuse(lexer->parse, SF_E_SYNTAX, token->start, 2, "unexpected =%c; write %c=", second,
+                    second);
     return false;
+}
+
+/* Read == or && as the operator `word`. */
+static bool read_doubled(struct sf_lexer *lexer, struct sf_token *token, const char *word) {
+    token->op = sf_operator_find((struct sf_text){word, strlen(word)});
+    return finish(lexer, token, SF_TOKEN_OPERATOR, 2);
 }
 
 static bool read_symbol(struct sf_lexer *lexer, struct sf_token *token) {
@@ -480,9 +534,14 @@ static bool read_symbol(struct sf_lexer *lexer, struct sf_token *token) {
     case '*':
     case '/':
         return read_operator(lexer, token, 1);
+    case '&':
+        return next == '&' ? read_doubled(lexer, token, "AND") : refuse_character(lexer, token);
     case '=':
-        return next == '=' || next == '<' || next == '>' ? refuse_operator(lexer, token, next)
-                                                         : read_operator(lexer, token, 1);
+        if (next == '=') {
+            return read_doubled(lexer, token, "=");
+        }
+        return next == '<' || next == '>' ? refuse_operator(lexer, token, next)
+                                          : read_operator(lexer, token, 1);
     case '<':
         return read_operator(lexer, token, next == '=' || next == '>' ? 2 : 1);
     case '>':

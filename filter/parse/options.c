@@ -1,22 +1,32 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Reads options, and writes their canonical text. An option is a clause without an operator; all other clauses have
- * one. So the first clause shows whether a filter has options. */
+ * Reads delivery options. An option is a clause without an operator; all other clauses have one. */
 #include "filter/parse/options.h"
-
-#include "filter/json/json.h"
 
 #include "filter/base/subscription.h"
 
-/* In the order of canonical text. */
-enum option { EVERY, CHANGED, BECOMES, SILENT, BY, REFRESH, UNLESS, PER, GET, N_OPTIONS };
+enum option {
+    EVERY,
+    CHANGED,
+    BECOMES,
+    SILENT,
+    BY,
+    REFRESH,
+    UNLESS,
+    PER,
+    GET,
+    EXCEPT,
+    ONLY,
+    PARTIAL,
+    N_OPTIONS
+};
 
 #define BIT(option) (1u << (option))
 enum { MEMORIES = BIT(EVERY) | BIT(CHANGED) | BIT(BECOMES) | BIT(SILENT) };
 
 static const struct row {
     const char *name;
-    enum { TIME, NUMBER, FIELDS } value;
+    enum { TIME, NUMBER, FIELDS, NOTHING } value;
     bool can_be_alone; /* without a value */
     unsigned excludes; /* options before this one */
     unsigned needs;    /* one of these */
@@ -33,8 +43,9 @@ static const struct row {
                 .excludes = BIT(EVERY) | BIT(CHANGED) | BIT(BECOMES)},
     [BY] = {.name = "by",
             .value = NUMBER,
-            .needs = BIT(CHANGED),
-            .missing = "by: refines changed: write changed:.temperature&by:0.5"},
+            .needs = BIT(CHANGED) | BIT(BECOMES),
+            .missing =
+                "by: refines changed:<fields> and becomes: write changed:.temperature&by:0.5"},
     [REFRESH] = {.name = "refresh",
                  .value = TIME,
                  .needs = BIT(CHANGED),
@@ -48,6 +59,22 @@ static const struct row {
              .needs = MEMORIES,
              .missing = "per: refines every:, changed, becomes and silent: write every:1m&per:.id"},
     [GET] = {.name = "get", .value = FIELDS},
+    [EXCEPT] =
+        {.name = "except",
+         .value = FIELDS,
+         .needs = BIT(CHANGED),
+         .missing =
+             "except: refines changed without fields and without get: write changed&except:.time"},
+    [ONLY] = {.name = "only",
+              .value = FIELDS,
+              .needs = BIT(EVERY),
+              .missing = "only: names the fields that may wait: write every:1m&only:.power; to "
+                         "receive only some fields, write get:.power"},
+    [PARTIAL] = {.name = "partial",
+                 .value = NOTHING,
+                 .can_be_alone = true,
+                 .needs = BIT(EVERY),
+                 .missing = "partial refines every: write every:1m&partial"},
 };
 
 /* N_OPTIONS: it is not the name of an option, in any letter case. */
@@ -64,6 +91,15 @@ const char *sf_option_find(struct sf_text name) {
     return option == N_OPTIONS ? NULL : rows[option].name;
 }
 
+bool sf_option_is_clause(struct sf_text clause) {
+    return sf_option_operator(clause) == clause.bytes &&
+           find_option(sf_option_name(clause)) != N_OPTIONS;
+}
+
+bool sf_option_is_reserved(struct sf_text clause) {
+    return sf_option_operator(clause) < clause.bytes && find_option(sf_option_name(clause)) <= GET;
+}
+
 /* ---- values ---------------------------------------------------------------------------------------------------- */
 
 struct reader {
@@ -72,15 +108,23 @@ struct reader {
     struct sf_text given[N_OPTIONS]; /* as sent; data is NULL if the option is not there */
 };
 
-/* Refuse `part`, which is in the text as sent. Returns false. */
 static bool refuse(const struct reader *reader, enum sf_status code, struct sf_text part,
                    const char *sentence) {
-    size_t start = (size_t)(part.data - reader->parse->sent.data);
-    sf_parse_refuse(reader->parse, code, start, part.bytes, "%s", sentence);
-    return false;
+    return sf_option_refuse(reader->parse, code, part, sentence);
 }
 
 enum { MAX_TIME_S = 30 * 86400 };
+
+/* The seconds of a unit: its letter, or a word in singular or plural. 0: it is something else, such as ms. */
+static uint32_t read_unit(struct sf_text unit) {
+    static const char *const words[] = {"sec", "second", "min", "minute", "hr", "hour", "day"};
+    bool is_known = unit.bytes == 1;
+    unit.bytes -= unit.bytes > 1 && unit.data[unit.bytes - 1] == 's' ? 1 : 0;
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        is_known = is_known || sf_text_is_word(unit, words[i]);
+    }
+    return is_known ? sf_option_unit(unit.data[0]) : 0;
+}
 
 static bool read_time(const struct reader *reader, struct sf_text value, uint32_t *seconds_out) {
     uint64_t number = 0;
@@ -88,7 +132,7 @@ static bool read_time(const struct reader *reader, struct sf_text value, uint32_
     for (; at < value.bytes && sf_is_digit(value.data[at]); at++) {
         number = number > MAX_TIME_S ? number : number * 10 + (uint64_t)(value.data[at] - '0');
     }
-    uint32_t unit_s = at + 1 == value.bytes ? sf_option_unit(value.data[at]) : 0;
+    uint32_t unit_s = read_unit((struct sf_text){value.data + at, value.bytes - at});
     if (at == 0 || unit_s == 0) {
         return refuse(reader, SF_E_NUMBER, value,
                       "a time is one whole number and one unit, as in 90s, 5m, 2h or 7d");
@@ -115,7 +159,18 @@ static struct sf_text shorten_number(struct sf_text number) {
     return number;
 }
 
+/* Remove a % or %25 from the end. False: there is none. */
+static bool take_percent(struct sf_text *value) {
+    const char *sign = memchr(value->data, '%', value->bytes);
+    size_t bytes = sign == NULL ? 0 : (size_t)(value->data + value->bytes - sign);
+    bool is_percent = bytes == 1 || (bytes == 3 && memcmp(sign, "%25", 3) == 0);
+    value->bytes -= is_percent ? bytes : 0;
+    return is_percent;
+}
+
 static bool read_by(const struct reader *reader, struct sf_text value) {
+    struct sf_options_read *read = reader->read;
+    const bool is_percent = take_percent(&value);
     size_t n_points = 0;
     size_t n_digits = 0;
     for (size_t i = 0; i < value.bytes; i++) {
@@ -127,113 +182,22 @@ static bool read_by(const struct reader *reader, struct sf_text value) {
     if (n_points > 1 || n_points + n_digits < value.bytes || !sf_is_digit(value.data[0]) ||
         !(by > 0)) {
         return refuse(reader, SF_E_NUMBER, value,
-                      "by: takes a number above 0, written like 0.5 or 10");
+                      "by: takes a number above 0, written like 0.5, 10 or 10%");
     }
-    reader->read->delivery.by = by;
-    reader->read->by = shorten_number(value);
+    double *amount = is_percent ? &read->delivery.by_percent : &read->delivery.by;
+    struct sf_text *text = is_percent ? &read->by_percent : &read->by;
+    if (*amount > 0) {
+        return refuse(reader, SF_E_SYNTAX, reader->given[BY],
+                      "by: can be there twice only with a number and a percentage: by:5&by:10%");
+    }
+    *amount = by;
+    *text = shorten_number(value);
     return true;
-}
-
-/* ---- fields ---------------------------------------------------------------------------------------------------- */
-
-/* Write a field like a key of kv. What has a meaning in options is escaped too. */
-static struct sf_text write_field(struct sf_parse *parse, const struct sf_field *field) {
-    struct sf_buffer key = {.arena = parse->arena};
-    sf_canonical_write_key(&key, field);
-    struct sf_buffer text = {.arena = parse->arena};
-    bool is_word = sf_text_equal(sf_buffer_text(&key), (struct sf_text){"changed", 7});
-    for (size_t i = 0; !key.failed && i < key.bytes; i++) {
-        char c = key.data[i];
-        if (strchr(",: ", c) != NULL || (is_word && i == 0)) { /* unless:changed is not a field */
-            sf_buffer_print(&text, "%%%02X", (unsigned)(unsigned char)c);
-        } else {
-            sf_buffer_add_char(&text, c);
-        }
-    }
-    if (key.failed || text.failed) {
-        (void)sf_parse_no_memory(parse);
-    }
-    return sf_buffer_text(&text);
-}
-
-static int compare_texts(struct sf_text a, struct sf_text b) {
-    size_t bytes = a.bytes < b.bytes ? a.bytes : b.bytes;
-    int order = memcmp(a.data, b.data, bytes);
-    return order != 0 ? order : (a.bytes > b.bytes) - (a.bytes < b.bytes);
-}
-
-/* Add a field where it belongs. One that is there already makes no difference. */
-static void insert_field(struct sf_option_fields *fields, const struct sf_option_field *field,
-                         bool is_sorted) {
-    size_t at = fields->n;
-    while (is_sorted && at > 0 && compare_texts(field->text, fields->at[at - 1].text) < 0) {
-        at--;
-    }
-    if (is_sorted && at > 0 && sf_text_equal(field->text, fields->at[at - 1].text)) {
-        return;
-    }
-    memmove(&fields->at[at + 1], &fields->at[at], (fields->n - at) * sizeof *field);
-    fields->at[at] = *field;
-    fields->n++;
-}
-
-static bool has_blank(struct sf_text text) {
-    size_t i = 0;
-    while (i < text.bytes && !sf_is_space(text.data[i])) {
-        i++;
-    }
-    return i < text.bytes;
-}
-
-static bool read_field(const struct reader *reader, struct sf_text sent, enum sf_option_list list) {
-    struct sf_parse *parse = reader->parse;
-    struct sf_option_fields *fields = &reader->read->lists[list];
-    struct sf_option_field field = {0};
-    size_t start = (size_t)(sent.data - parse->sent.data);
-    if (sent.bytes == 0) {
-        return refuse(reader, SF_E_EMPTY, sent, "a field is missing, such as .temperature");
-    }
-    if (has_blank(sent)) {
-        return refuse(reader, SF_E_NAME, sent,
-                      "fields of options are separated by commas only; write a blank as %20");
-    }
-    if (!sf_parse_count(parse, start, sent.bytes, "clauses and fields") ||
-        !sf_parse_key(parse, sent, start, &field.field)) {
-        return false;
-    }
-    if (field.field.source == SF_SOURCE_ATTRIBUTE) {
-        return refuse(reader, SF_E_NAME, sent,
-                      "options read fields of the payload and User Properties only");
-    }
-    if (field.field.source == SF_SOURCE_ELEMENTS) {
-        return refuse(
-            reader, SF_E_KIND, sent,
-            "an option takes one value, and [*] stands for several; without [*] it is the "
-            "whole list");
-    }
-    if (fields->n == SF_MAX_OPTION_FIELDS) {
-        return refuse(reader, SF_E_LIMIT, sent, "an option has at most 16 fields");
-    }
-    field.text = write_field(parse, &field.field);
-    if (parse->status == SF_OK) {
-        insert_field(fields, &field, list != SF_LIST_GET);
-    }
-    return parse->status == SF_OK;
 }
 
 static bool read_fields(const struct reader *reader, struct sf_text value,
                         enum sf_option_list list) {
-    for (;;) {
-        const char *comma = value.bytes == 0 ? NULL : memchr(value.data, ',', value.bytes);
-        size_t bytes = comma == NULL ? value.bytes : (size_t)(comma - value.data);
-        if (!read_field(reader, (struct sf_text){value.data, bytes}, list)) {
-            return false;
-        }
-        if (comma == NULL) {
-            return true;
-        }
-        value = (struct sf_text){comma + 1, value.bytes - bytes - 1};
-    }
+    return sf_option_read_fields(reader->parse, reader->read, value, list);
 }
 
 static bool read_unless(const struct reader *reader, struct sf_text value) {
@@ -248,58 +212,6 @@ static bool read_unless(const struct reader *reader, struct sf_text value) {
     }
     return read_fields(reader, (struct sf_text){value.data + bytes + 1, value.bytes - bytes - 1},
                        SF_LIST_UNLESS_CHANGED);
-}
-
-/* ---- get ------------------------------------------------------------------------------------------------------- */
-
-static void add_text(void *user, const char *text, size_t bytes) {
-    sf_buffer_add(user, text, bytes);
-}
-
-/* The last step of a path, or the name of a property. */
-static struct sf_text last_step(struct sf_parse *parse, const struct sf_field *field) {
-    struct sf_text rest = field->name;
-    struct sf_text step = rest;
-    char *copy = sf_parse_alloc(parse, rest.bytes);
-    while (copy != NULL && sf_field_is_path(field) && rest.bytes > 0) {
-        step = sf_path_take_step(&rest, copy);
-    }
-    bool is_index = step.bytes > 0 && step.data[0] == SF_INDEX_MARK;
-    return is_index ? (struct sf_text){step.data + 1, step.bytes - 1} : step;
-}
-
-static bool has_name(struct sf_text names, const char *name) {
-    for (const char *at = names.data; at < name; at += strlen(at) + 1) {
-        if (strcmp(at, name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool name_values(const struct reader *reader) {
-    const struct sf_option_fields *fields = &reader->read->lists[SF_LIST_GET];
-    struct sf_buffer names = {.arena = reader->parse->arena};
-    for (size_t i = 0; i < fields->n; i++) {
-        const struct sf_field *field = &fields->at[i].field;
-        size_t start = names.bytes;
-        sf_write_json_string(last_step(reader->parse, field), add_text, &names);
-        sf_buffer_add(&names, ":", 2); /* with the NUL */
-        if (names.failed || reader->parse->status != SF_OK) {
-            (void)sf_parse_no_memory(reader->parse);
-            return false;
-        }
-        if (fields->n > 1 && sf_text_equal(field->name, (struct sf_text){SF_PAYLOAD, 8})) {
-            return refuse(reader, SF_E_NAME, reader->given[GET],
-                          "$payload is the whole payload; get it alone");
-        }
-        if (has_name(sf_buffer_text(&names), names.data + start)) {
-            return refuse(reader, SF_E_NAME, reader->given[GET],
-                          "get: names each value by the last step of its path; two are the same");
-        }
-    }
-    reader->read->names = sf_buffer_text(&names);
-    return true;
 }
 
 /* ---- one option ------------------------------------------------------------------------------------------------ */
@@ -325,6 +237,11 @@ static bool read_value(const struct reader *reader, enum option option, struct s
         return read_fields(reader, value, SF_LIST_PER);
     case GET:
         return read_fields(reader, value, SF_LIST_GET);
+    case EXCEPT:
+        return read_fields(reader, value, SF_LIST_EXCEPT);
+    case ONLY:
+        return read_fields(reader, value, SF_LIST_ONLY);
+    case PARTIAL:
     case N_OPTIONS:
         break;
     }
@@ -336,6 +253,7 @@ static bool read_option(struct reader *reader, enum option option, struct sf_tex
         [TIME] = "a time is missing, such as every:10s",
         [NUMBER] = "a number is missing: write changed:.temperature&by:0.5",
         [FIELDS] = "fields are missing, such as .temperature",
+        [NOTHING] = "partial takes no value: write every:1m&partial",
     };
     const struct row *row = &rows[option];
     size_t name_bytes = strlen(row->name);
@@ -343,15 +261,26 @@ static bool read_option(struct reader *reader, enum option option, struct sf_tex
         return refuse(reader, SF_E_NAME, (struct sf_text){clause.data, name_bytes},
                       "options are written in lower case");
     }
-    if (reader->given[option].data != NULL && option != UNLESS) {
+    if (reader->given[option].data != NULL && option != UNLESS && option != BY) {
         return refuse(reader, SF_E_SYNTAX, clause, "this option is there twice");
     }
     reader->given[option] = clause;
     reader->read->delivery.has_changed |= option == CHANGED;
     reader->read->delivery.has_becomes |= option == BECOMES;
-    if (clause.bytes == name_bytes && row->can_be_alone) {
-        reader->parse->n_searches += option == CHANGED ? 1 : 0; /* it looks at the whole payload */
-        return true;
+    reader->read->delivery.has_partial |= option == PARTIAL;
+    bool is_alone = clause.bytes == name_bytes && row->can_be_alone;
+    bool reads_all = option == ONLY || option == PARTIAL || (option == CHANGED && is_alone);
+    if (reads_all &&
+        !sf_parse_count_search(reader->parse, (size_t)(clause.data - reader->parse->sent.data),
+                               clause.bytes)) {
+        return false;
+    }
+    if (is_alone) {
+        return option != PARTIAL ||
+               sf_option_add_document(reader->parse, reader->read, clause, SF_LIST_PARTIAL);
+    }
+    if (row->value == NOTHING) {
+        return refuse(reader, SF_E_SYNTAX, clause, missing[NOTHING]);
     }
     if (clause.bytes <= name_bytes + 1) {
         return refuse(reader, SF_E_EMPTY, clause, missing[row->value]);
@@ -374,7 +303,16 @@ static bool check_option(const struct reader *reader, enum option option, unsign
     if (row->needs != 0 && (given & row->needs) == 0) {
         return refuse(reader, SF_E_KIND, reader->given[option], row->missing);
     }
-    if (option == BY && reader->read->lists[SF_LIST_CHANGED].n == 0) {
+    const struct sf_delivery *delivery = &reader->read->delivery;
+    bool has_fields = reader->read->lists[SF_LIST_CHANGED].n > 0;
+    if (option == BY && delivery->has_becomes &&
+        (delivery->becomes_s > 0 || delivery->by_percent > 0)) {
+        return refuse(reader, SF_E_KIND, reader->given[option],
+                      "becomes with by: takes neither a time nor a percentage: write "
+                      "becomes&by:2&.battery<20");
+    }
+    if ((option == BY && delivery->has_changed && !has_fields) ||
+        (option == EXCEPT && (has_fields || (given & BIT(GET)) != 0))) {
         return refuse(reader, SF_E_KIND, reader->given[option], row->missing);
     }
     if (option == BECOMES && !reader->read->has_expression && (given & BIT(PER)) == 0) {
@@ -394,7 +332,7 @@ static bool check_all(const struct reader *reader) {
             return false;
         }
     }
-    return name_values(reader);
+    return sf_option_name_values(reader->parse, reader->read, reader->given[GET]);
 }
 
 /* A clause such as becomes:.battery<20 is a condition on a User Property of this name. Behind an option nobody means
@@ -403,7 +341,7 @@ static bool check_clauses(const struct reader *reader, struct sf_text expression
     for (size_t at = 0, end = 0; at < expression.bytes; at = end + 1) {
         struct sf_text clause = sf_option_clause(expression, at, &end);
         char hint[SF_OPTION_HINT_BYTES];
-        if (sf_option_hint(clause, hint)) {
+        if (sf_option_is_reserved(clause) && sf_option_hint(clause, hint)) {
             return refuse(reader, SF_E_OPERATOR, clause, hint);
         }
     }
@@ -412,13 +350,13 @@ static bool check_clauses(const struct reader *reader, struct sf_text expression
 
 /* Read the clause at `at` if it is an option. *is_option_out: it was one. False: refused. */
 static bool take_clause(struct reader *reader, struct sf_text clause, bool *is_option_out) {
-    struct sf_text name = sf_option_name(clause);
-    enum option option = find_option(name);
-    const char *hint = sf_option_other_word(name);
     *is_option_out = false;
     if (sf_option_operator(clause) < clause.bytes) {
         return true;
     }
+    struct sf_text name = sf_option_name(clause);
+    enum option option = find_option(name);
+    const char *hint = sf_option_other_word(name);
     if (hint != NULL) {
         return refuse(reader, SF_E_OPERATOR, clause, hint);
     }
@@ -429,8 +367,7 @@ static bool take_clause(struct reader *reader, struct sf_text clause, bool *is_o
     return option == N_OPTIONS || (reader->read != NULL && read_option(reader, option, clause));
 }
 
-/* Read all options. False: refused. reader->read stays NULL if there are none: most filters have none, and it takes
- * more memory than all the rest of reading them. */
+/* Read the options before the expression. False: refused. reader->read stays NULL if there are none. */
 static bool take_options(struct reader *reader) {
     struct sf_text text = reader->parse->sent;
     size_t at = 0;
@@ -446,9 +383,26 @@ static bool take_options(struct reader *reader) {
         }
         if (is_option) {
             has_expression = end < text.bytes;
-            at = end + (has_expression ? 1 : 0);
+            at = has_expression ? sf_option_next_clause(text, end) : end;
             reader->read->has_expression = has_expression;
             reader->read->bytes = at;
+        }
+    }
+    return true;
+}
+
+/* Read the options after the first clause of a key-value expression. False: refused. */
+static bool take_later_options(struct reader *reader, struct sf_text expression) {
+    size_t end = 0;
+    (void)sf_option_clause(expression, 0, &end);
+    while (end < expression.bytes) {
+        bool is_option = false;
+        if (!take_clause(reader, sf_option_clause(expression, end + 1, &end), &is_option)) {
+            return false;
+        }
+        if (is_option) {
+            reader->read->has_expression = true;
+            reader->parse->has_options = true;
         }
     }
     return true;
@@ -457,17 +411,54 @@ static bool take_options(struct reader *reader) {
 enum sf_status sf_options_read(struct sf_parse *parse, struct sf_options_read **read_out) {
     struct reader reader = {.parse = parse};
     *read_out = NULL;
-    if (!take_options(&reader) || reader.read == NULL) {
+    if (!take_options(&reader)) {
         return parse->status;
     }
-    struct sf_text rest = {parse->sent.data + reader.read->bytes,
-                           parse->sent.bytes - reader.read->bytes};
+    size_t start = reader.read == NULL ? 0 : reader.read->bytes;
+    struct sf_text rest = {parse->sent.data + start, parse->sent.bytes - start};
     size_t prefix = 0;
     bool is_kv = sf_dialect_of(rest, &prefix) == SF_DIALECT_KV;
-    rest.data += prefix;
-    rest.bytes -= prefix;
-    if (check_all(&reader) && (!is_kv || check_clauses(&reader, rest))) {
+    const struct sf_text clauses = {rest.data + prefix, is_kv ? rest.bytes - prefix : 0};
+    if (take_later_options(&reader, clauses) && reader.read != NULL && check_all(&reader) &&
+        check_clauses(&reader, clauses)) {
         *read_out = reader.read;
     }
     return parse->status;
+}
+
+/* ---- hysteresis -------------------------------------------------------------------------------------------------- */
+
+/* Whether an operand is a field that options can read. */
+static bool is_single_field(const struct sf_node *node) {
+    return node->type == SF_NODE_FIELD &&
+           (node->field.source == SF_SOURCE_PAYLOAD || node->field.source == SF_SOURCE_PROPERTY);
+}
+
+/* The constant with which a condition such as .t>30 compares a field. NULL: it is another condition. */
+static const struct sf_node *find_threshold(const struct sf_node *node) {
+    if (node->type != SF_NODE_COMPARE || sf_relation_is_equality(node->relation)) {
+        return NULL;
+    }
+    const struct sf_node *left = node->first;
+    const struct sf_node *constant = left->is_constant ? left : left->next;
+    bool is_number = constant->is_constant && constant->number.kind != SF_NUMBER_NONE;
+    return is_number && (is_single_field(left) || is_single_field(left->next)) ? constant : NULL;
+}
+
+void sf_options_take_threshold(struct sf_parse *parse, struct sf_options_read *read,
+                               const struct sf_node *root) {
+    if (!read->delivery.has_becomes || read->by.bytes == 0) {
+        return;
+    }
+    bool is_one_clause = root->type == SF_NODE_AND && root->first->next == NULL;
+    const struct sf_node *condition = is_one_clause ? root->first : root;
+    const struct sf_node *threshold = find_threshold(condition);
+    if (threshold == NULL) {
+        sf_parse_refuse(parse, SF_E_KIND, root->start, root->bytes,
+                        "becomes with by: needs one field, one of < <= > >=, and a number: write "
+                        "becomes&by:2&.battery<20");
+        return;
+    }
+    read->delivery.threshold = sf_number_to_real(threshold->number);
+    read->delivery.includes_threshold = (condition->relation & SF_EQUAL) != 0;
 }

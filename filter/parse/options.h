@@ -15,6 +15,14 @@
 /* The clause that begins at `at`, without blanks around it. *end_out is its &, or the end of the text. */
 struct sf_text sf_option_clause(struct sf_text text, size_t at, size_t *end_out);
 
+/* Where the next clause begins, after the & or && at `end`. Beyond the text if there is none. */
+static inline size_t sf_option_next_clause(struct sf_text text, size_t end) {
+    return end + (end + 1 < text.bytes && text.data[end + 1] == '&' ? 2 : 1);
+}
+
+/* Whether a clause is an option: it has such a name, and no operator. */
+bool sf_option_is_clause(struct sf_text clause);
+
 /* The part of a clause before its first colon. */
 struct sf_text sf_option_name(struct sf_text clause);
 
@@ -35,6 +43,10 @@ const char *sf_option_other_word(struct sf_text name);
 enum { SF_OPTION_HINT_BYTES = 256 };
 bool sf_option_hint(struct sf_text clause, char hint_out[SF_OPTION_HINT_BYTES]);
 
+/* Whether such a condition is refused in a filter with options. Canonical texts depend on this, so it is only true for
+ * the options of version 1.1. */
+bool sf_option_is_reserved(struct sf_text clause);
+
 /* ---- for filter.c ----------------------------------------------------------------------------------------------- */
 
 struct sf_option_field {
@@ -47,18 +59,24 @@ struct sf_options_read {
     struct sf_delivery delivery; /* without slots and names */
     /* Sorted by their texts, but for those of get. */
     struct sf_option_fields {
-        struct sf_option_field at[SF_MAX_OPTION_FIELDS];
+        struct sf_option_field *at; /* room for SF_MAX_OPTION_FIELDS; NULL while there is none */
         size_t n;
     } lists[SF_N_LISTS];
-    struct sf_text names; /* sf_delivery.names */
-    struct sf_text by;    /* canonical */
-    size_t bytes;         /* of the options in the text, with the & after them */
-    bool has_expression;  /* there is something after them */
+    struct sf_text names;      /* sf_delivery.names */
+    struct sf_text by;         /* canonical */
+    struct sf_text by_percent; /* canonical, without the % */
+    size_t bytes;              /* of the options before the expression, with the & after them */
+    bool has_expression;       /* there is something after them */
 };
 
-/* Read the options that parse->sent begins with. *read_out is NULL if there are none. Returns parse->status. */
+/* Read the options that parse->sent begins with, and those among the clauses of a key-value expression. *read_out is
+ * NULL if there are none. Returns parse->status. */
 SF_MUST_CHECK enum sf_status sf_options_read(struct sf_parse *parse,
                                              struct sf_options_read **read_out);
+
+/* becomes with by: needs a threshold. Take it from the expression, or refuse that. */
+void sf_options_take_threshold(struct sf_parse *parse, struct sf_options_read *read,
+                               const struct sf_node *root);
 
 /* An expression was refused. If an option in it is the reason, say so instead. */
 void sf_options_explain_error(struct sf_text sent, size_t start, struct sf_error *error);
@@ -69,5 +87,23 @@ void sf_options_write(struct sf_buffer *buffer, const struct sf_options_read *re
 
 /* The length of the options that a canonical text begins with, with the & after them. */
 size_t sf_options_bytes(struct sf_text canonical);
+
+/* ---- for options.c ----------------------------------------------------------------------------------------------- */
+
+/* Refuse `part`, which is in the text as sent. Returns false. */
+bool sf_option_refuse(struct sf_parse *parse, enum sf_status code, struct sf_text part,
+                      const char *sentence);
+
+/* Add the fields in `value`, which is in the text as sent, to a list. False here and below: refused or out of memory. */
+bool sf_option_read_fields(struct sf_parse *parse, struct sf_options_read *read,
+                           struct sf_text value, enum sf_option_list list);
+
+/* Add the whole document to a list, because of `part`. */
+bool sf_option_add_document(struct sf_parse *parse, struct sf_options_read *read,
+                            struct sf_text part, enum sf_option_list list);
+
+/* Make read->names for the option `get`. */
+bool sf_option_name_values(struct sf_parse *parse, struct sf_options_read *read,
+                           struct sf_text get);
 
 #endif

@@ -16,10 +16,13 @@ static const struct {
     {"once", "once, when a condition becomes true, is becomes&.battery<20"},
     {"for", "a condition that has been true for ten minutes is becomes:10m&.contact=false"},
     {"throttle", "at most one message a minute is every:1m"},
-    {"debounce", "the newest message of each minute is every:1m; "
+    {"debounce", "the last message before a pause is silent:5s; "
+                 "the newest message of each minute is every:1m; "
                  "a condition that stays true for a minute is becomes:1m&.state=ON"},
     {"delta", "a change by at least so much is changed:.temperature&by:0.5"},
     {"deadband", "a change by at least so much is changed:.temperature&by:0.5"},
+    {"hysteresis", "an alarm below 20 that is ready again at 22 is becomes&by:2&.battery<20"},
+    {"ignore", "a change in any field but these is changed&except:.time,.rssi"},
     {"heartbeat", "a sign of life beside changes is changed&refresh:10m; "
                   "a word when a device is silent is silent:15m"},
     {"watchdog", "a word when a device is silent is silent:15m"},
@@ -90,6 +93,15 @@ static struct sf_text value_of(struct sf_text clause, size_t operator_at) {
     return (struct sf_text){clause.data + at, clause.bytes - at};
 }
 
+/* Whether the operator is between brackets, as in .e[n=temp]. */
+static bool is_in_brackets(struct sf_text clause, size_t operator_at) {
+    size_t at = operator_at;
+    while (at > 0 && clause.data[at] != '[' && clause.data[at] != ']') {
+        at--;
+    }
+    return clause.data[at] == '[';
+}
+
 bool sf_option_hint(struct sf_text clause, char hint_out[SF_OPTION_HINT_BYTES]) {
     static const char start[] = "an option has no operator; write";
     struct sf_text name = sf_option_name(clause);
@@ -103,11 +115,19 @@ bool sf_option_hint(struct sf_text clause, char hint_out[SF_OPTION_HINT_BYTES]) 
                  "a & stands between options and the expression, as in every:1m&.temperature>25");
         return true;
     }
+    if (is_in_brackets(clause, operator_at)) {
+        snprintf(hint_out, SF_OPTION_HINT_BYTES,
+                 "%s [key:value] to choose an element, as in .e[n:temp].v, and %%3D for a = in the "
+                 "value",
+                 start);
+        return true;
+    }
     struct sf_quoted field;
     struct sf_quoted rest;
     struct sf_quoted value;
     size_t behind = name.bytes + 1;
-    sf_quote(&field, (struct sf_text){clause.data + behind, operator_at - behind});
+    size_t field_end = operator_at - (clause.data[operator_at - 1] == '!' ? 1 : 0);
+    sf_quote(&field, (struct sf_text){clause.data + behind, field_end - behind});
     sf_quote(&rest, (struct sf_text){clause.data + behind, clause.bytes - behind});
     sf_quote(&value, value_of(clause, operator_at));
     if (strcmp(option, "changed") == 0 && clause.data[operator_at] != '=') {
@@ -128,6 +148,11 @@ void sf_options_explain_error(struct sf_text sent, size_t start, struct sf_error
         return;
     }
     at += sent.data[at] == '&' ? 1 : 0;
+    size_t word = at; /* sql reads the name of an option after &&, and stops at its colon */
+    while (word > start && (sf_is_letter(sent.data[word - 1]) || sent.data[word - 1] == ' ')) {
+        word--;
+    }
+    at = word > start && sent.data[word - 1] == '&' ? word : at;
     size_t end = 0;
     struct sf_text clause = sf_option_clause(sent, at, &end);
     struct sf_text name = sf_option_name(clause);
@@ -161,13 +186,20 @@ static void write_fields(struct sf_buffer *buffer, const char *name,
     sf_buffer_add(buffer, "&", fields->n > 0 ? 1 : 0);
 }
 
+static void write_by(struct sf_buffer *buffer, struct sf_text number, const char *end) {
+    if (number.bytes > 0) {
+        sf_buffer_add_string(buffer, "by:");
+        sf_buffer_add(buffer, number.data, number.bytes);
+        sf_buffer_add_string(buffer, end);
+    }
+}
+
 /* Write a kv expression so that no clause in it looks like an option with an operator. */
 static void write_clauses(struct sf_buffer *buffer, struct sf_text expression, size_t prefix) {
     sf_buffer_add(buffer, expression.data, prefix);
     for (size_t at = prefix, end = 0; at < expression.bytes; at = end + 1) {
         struct sf_text clause = sf_option_clause(expression, at, &end);
-        char ignored[SF_OPTION_HINT_BYTES];
-        size_t bytes = sf_option_hint(clause, ignored) ? sf_option_name(clause).bytes : 0;
+        size_t bytes = sf_option_is_reserved(clause) ? sf_option_name(clause).bytes : 0;
         sf_buffer_add(buffer, clause.data, bytes);
         sf_buffer_add(buffer, "%3A", bytes > 0 ? 3 : 0);
         bytes += bytes > 0 ? 1 : 0;
@@ -182,6 +214,8 @@ void sf_options_write(struct sf_buffer *buffer, const struct sf_options_read *re
     const struct sf_option_fields *lists = read->lists;
     size_t prefix = 0;
     write_time(buffer, "every", delivery->every_s);
+    sf_buffer_add_string(buffer, delivery->has_partial ? "partial&" : "");
+    write_fields(buffer, "only:", &lists[SF_LIST_ONLY]);
     sf_buffer_add_string(buffer,
                          delivery->has_changed && lists[SF_LIST_CHANGED].n == 0 ? "changed&" : "");
     write_fields(buffer, "changed:", &lists[SF_LIST_CHANGED]);
@@ -189,15 +223,15 @@ void sf_options_write(struct sf_buffer *buffer, const struct sf_options_read *re
                          delivery->has_becomes && delivery->becomes_s == 0 ? "becomes&" : "");
     write_time(buffer, "becomes", delivery->becomes_s);
     write_time(buffer, "silent", delivery->silent_s);
-    if (read->by.bytes > 0) {
-        sf_buffer_add_string(buffer, "by:");
-        sf_buffer_add(buffer, read->by.data, read->by.bytes);
-        sf_buffer_add_char(buffer, '&');
-    }
+    write_fields(buffer, "except:", &lists[SF_LIST_EXCEPT]);
+    write_by(buffer, read->by, "&");
+    write_by(buffer, read->by_percent, "%&");
     write_time(buffer, "refresh", delivery->refresh_s);
     write_fields(buffer, "unless:", &lists[SF_LIST_UNLESS]);
     write_fields(buffer, "unless:changed:", &lists[SF_LIST_UNLESS_CHANGED]);
-    write_fields(buffer, "per:", &lists[SF_LIST_PER]);
+    sf_buffer_add_string(buffer,
+                         delivery->is_per_topic && lists[SF_LIST_PER].n == 0 ? "per:$topic&" : "");
+    write_fields(buffer, delivery->is_per_topic ? "per:$topic," : "per:", &lists[SF_LIST_PER]);
     write_fields(buffer, "get:", &lists[SF_LIST_GET]);
     buffer->bytes -= !buffer->failed && expression.bytes == 0 ? 1 : 0; /* the last & */
     if (sf_dialect_of(expression, &prefix) == SF_DIALECT_KV) {

@@ -38,12 +38,6 @@ void sf_parse_refuse_attribute(struct sf_parse *parse, size_t start, struct sf_t
                                const char *otherwise) {
     struct sf_field field;
     struct sf_quoted quoted;
-    struct sf_text path = {name.data + 1, name.bytes - 1};
-    if (path.bytes > 0 && (path.data[0] == '.' || path.data[0] == '[')) { /* as in JSONPath */
-        sf_parse_refuse(parse, SF_E_NAME, start, name.bytes, "a field of the payload is written %s",
-                        sf_quote(&quoted, path));
-        return;
-    }
     sf_quote(&quoted, name);
     if (sf_field_find_attribute(name, true, &field)) {
         sf_parse_refuse(parse, SF_E_NAME, start, name.bytes, "only rules know %s", quoted.text);
@@ -118,8 +112,8 @@ bool sf_parse_decode(struct sf_parse *parse, struct sf_text sent, size_t start,
 bool sf_parse_count_search(struct sf_parse *parse, size_t start, size_t bytes) {
     if (++parse->n_searches > SF_MAX_SEARCHES) {
         sf_parse_refuse(parse, SF_E_LIMIT, start, bytes,
-                        "an expression has at most %d searches: LIKE, CONTAINS, functions, [*], = "
-                        "between names",
+                        "an expression has at most %d searches: LIKE, CONTAINS, functions, [*], "
+                        "[key:value], = between names",
                         SF_MAX_SEARCHES);
         return false;
     }
@@ -149,9 +143,11 @@ bool sf_parse_path(struct sf_parse *parse, size_t start, size_t bytes, const str
         sf_parse_refuse(parse, SF_E_NAME, start, bytes, "a path has at most %d steps",
                         SF_MAX_STEPS);
     } else if (parse->max_payload_bytes == 0) {
-        sf_parse_refuse(parse, SF_E_LIMIT, start, bytes,
-                        "filters cannot read the payload here: max_payload_bytes is 0");
+        sf_parse_refuse(parse, SF_E_LIMIT, start, bytes, SF_PAYLOAD_IS_OFF);
     } else if (n_steps > 0) {
+        for (size_t n = sf_path_count_selectors(field_out->name); n > 0; n--) {
+            (void)sf_parse_count_search(parse, start, bytes);
+        }
         size_t list = sf_path_elements_start(field_out->name);
         if (list < field_out->name.bytes && sf_parse_count_search(parse, start, bytes)) {
             make_elements(parse, list, field_out);

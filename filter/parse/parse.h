@@ -21,6 +21,7 @@ struct sf_parse {
     size_t max_payload_bytes; /* 0: filters cannot read the payload */
     bool is_plain;            /* sql: there are no escapes in it */
     bool has_client;          /* $username and $clientid can be read */
+    bool has_options;         /* kv: clauses that are delivery options were read already */
     size_t n_operators;
     size_t n_searches;
 };
@@ -72,6 +73,8 @@ void sf_parse_refuse_bytes(struct sf_parse *parse, size_t start, size_t bytes, b
 bool sf_parse_decode(struct sf_parse *parse, struct sf_text sent, size_t start,
                      struct sf_text *decoded_out);
 
+#define SF_PAYLOAD_IS_OFF "filters cannot read the payload here: max_payload_bytes is 0"
+
 /* Make a field of a path. Without steps it is the whole payload. False: refused or out of memory, which is recorded. */
 bool sf_parse_path(struct sf_parse *parse, size_t start, size_t bytes, const struct sf_buffer *path,
                    size_t n_steps, struct sf_field *field_out);
@@ -80,6 +83,15 @@ bool sf_parse_path(struct sf_parse *parse, size_t start, size_t bytes, const str
  * out of memory, which is recorded. */
 bool sf_parse_key(struct sf_parse *parse, struct sf_text key, size_t start,
                   struct sf_field *field_out);
+
+/* How kv writes a relation. */
+const char *sf_kv_operator(enum sf_relation relation);
+
+/* In kv, the key or value of a selector cannot begin with this character unless it is escaped. Whoever writes [n:'a']
+ * or [0:2] means something else. */
+static inline bool sf_selector_refuses_start(char c, bool is_key) {
+    return c == '"' || c == '\'' || (is_key && (c == '-' || sf_is_digit(c)));
+}
 
 /* How many bytes to show for an empty part: its blanks, or the character after it. */
 size_t sf_parse_empty_bytes(const struct sf_parse *parse, size_t start, size_t bytes);

@@ -6,6 +6,7 @@
 #include "filter/base/error.h"
 #include "filter/model/operator.h"
 #include "filter/parse/lexer.h"
+#include "filter/parse/options.h"
 #include "filter/parse/parse.h"
 
 /* A clause as sent, without blanks around it. Positions are in the body. */
@@ -16,6 +17,10 @@ struct clause {
     size_t operator_bytes;
     enum sf_relation relation;
 };
+
+const char *sf_kv_operator(enum sf_relation relation) {
+    return relation == (SF_LESS | SF_GREATER) ? "!=" : sf_relation_name(relation);
+}
 
 static bool is_operator(char c) {
     return c == '=' || c == '<' || c == '>';
@@ -48,13 +53,59 @@ static bool has_escaped_operator(struct sf_text clause) {
 static const char *hint(struct sf_text clause) {
     return sf_lexer_has_keyword(clause)                     ? "; an SQL expression begins with sql:"
            : memchr(clause.data, '|', clause.bytes) != NULL ? "; for OR write sql:a = 1 OR b = 2"
-           : has_unequal(clause)                            ? "; for not equal write sql:a <> 1"
+           : has_unequal(clause)                            ? "; for not equal write !="
                                                             : "";
 }
 
-/* The operator that was probably meant by two characters in a row. */
-static const char *likely_operator(char first, char second) {
-    return first != '=' ? "" : second == '=' ? " =, or" : second == '<' ? " <=, or" : " >=, or";
+/* Whether a clause is a short word or number, such as Offline. */
+static bool is_word(struct sf_text text) {
+    size_t n = 0;
+    while (n < text.bytes && n < 32 && (sf_is_letter(text.data[n]) || sf_is_digit(text.data[n]))) {
+        n++;
+    }
+    return n == text.bytes;
+}
+
+static void refuse_no_operator(struct sf_parse *parse, struct sf_text text, size_t start) {
+    struct sf_quoted quoted;
+    const char *advice = has_escaped_operator(text) ? "; operators are not escaped" : hint(text);
+    bool may_be_payload = advice[0] == '\0' && is_word(text);
+    sf_quote(&quoted, text);
+    sf_parse_refuse(parse, SF_E_OPERATOR, start, text.bytes,
+                    "\"%s\" has no operator; expected key=value (or != > < >= <=)%s%s", quoted.text,
+                    may_be_payload ? "; for the whole payload write $payload=" : advice,
+                    may_be_payload ? quoted.text : "");
+}
+
+/* What was probably meant by a clause with another operator at `second`. */
+static const char *likely_meaning(struct sf_text body, const struct clause *clause, size_t second) {
+    size_t value = clause->operator_start + clause->operator_bytes;
+    if (second == value && clause->relation == SF_EQUAL && body.data[second] != '=') {
+        return body.data[second] == '<' ? " <=, or" : " >=, or";
+    }
+    if (second == value && sf_relation_is_equality(clause->relation)) {
+        return clause->relation == SF_EQUAL ? " =, or" : " !=, or";
+    }
+    if (memchr(body.data + value, ']', second - value) != NULL) {
+        return " [key:value] to choose an element, or";
+    }
+    bool has_separator = memchr(body.data + value, ',', second - value) != NULL ||
+                         memchr(body.data + value, ';', second - value) != NULL;
+    return has_separator ? " & between two conditions, or" : "";
+}
+
+/* Read the operator whose first = < or > is at `at`. */
+static void read_operator(struct sf_text body, size_t at, struct clause *clause) {
+    const char c = body.data[at];
+    bool is_unequal = c == '=' && at > clause->start && body.data[at - 1] == '!';
+    bool has_equal = at + 1 < clause->start + clause->bytes && body.data[at + 1] == '=';
+    clause->operator_start = is_unequal ? at - 1 : at;
+    clause->operator_bytes = is_unequal || has_equal ? 2 : 1;
+    if (c == '=') {
+        clause->relation = is_unequal ? SF_LESS | SF_GREATER : SF_EQUAL;
+    } else {
+        clause->relation = (c == '<' ? SF_LESS : SF_GREATER) | (has_equal ? SF_EQUAL : 0);
+    }
 }
 
 /* Find the operator of a clause. False: refused. */
@@ -63,32 +114,16 @@ static bool find_relation(struct sf_parse *parse, struct sf_text body, struct cl
     size_t end = clause->start + clause->bytes;
     size_t at = find_operator(body, clause->start, end);
     if (at == end) {
-        struct sf_quoted quoted;
-        sf_parse_refuse(parse, SF_E_OPERATOR, clause->start, clause->bytes,
-                        "\"%s\" has no operator; expected key=value (or > < >= <=)%s",
-                        sf_quote(&quoted, text),
-                        has_escaped_operator(text) ? "; operators are not escaped" : hint(text));
+        refuse_no_operator(parse, text, clause->start);
         return false;
     }
-    clause->operator_start = at;
-    clause->operator_bytes = 1;
-    clause->relation = body.data[at] == '='   ? SF_EQUAL
-                       : body.data[at] == '<' ? SF_LESS
-                                              : SF_GREATER;
-    if (body.data[at] != '=' && at + 1 < end && body.data[at + 1] == '=') {
-        clause->operator_bytes = 2;
-        clause->relation |= SF_EQUAL;
-    }
-    size_t second = find_operator(body, at + clause->operator_bytes, end);
+    read_operator(body, at, clause);
+    size_t second = find_operator(body, clause->operator_start + clause->operator_bytes, end);
     if (second < end) {
         sf_parse_refuse(
             parse, SF_E_OPERATOR, second, 1,
-            "a second operator; write%s %s if this character belongs to the key or value%s",
-            second == at + 1 ? likely_operator(body.data[at], body.data[second]) : "",
-            body.data[second] == '='   ? "%3D"
-            : body.data[second] == '<' ? "%3C"
-                                       : "%3E",
-            hint(text));
+            "a second operator; write%s %%%02X if this character belongs to the key or value%s",
+            likely_meaning(body, clause, second), (unsigned)body.data[second], hint(text));
         return false;
     }
     return true;
@@ -121,25 +156,67 @@ static bool add_name(struct sf_parse *parse, struct sf_text raw, size_t start,
     return true;
 }
 
+/* Decode the key or the value of a selector. `raw` is at `start`. */
+static bool read_selector_part(struct sf_parse *parse, struct sf_text raw, size_t start,
+                               bool is_key, struct sf_text *text_out) {
+    if (raw.bytes == 0 || sf_text_trim(raw).bytes < raw.bytes ||
+        sf_selector_refuses_start(raw.data[0], is_key)) {
+        return refuse_key(
+            parse, start, raw.bytes,
+            "[key:value] chooses an element by a member, as in [name:temp]; it has no quotes or "
+            "outer spaces, and is not a range. To mean such a character, write it as %HH");
+    }
+    return sf_parse_decode(parse, raw, start, text_out);
+}
+
+/* Add [5], [*] or [key:value] to a path. `raw` is at `start`, and begins with the bracket. */
+static bool add_element(struct sf_parse *parse, struct sf_text raw, size_t start,
+                        struct sf_buffer *path) {
+    if (memchr(raw.data, ']', raw.bytes) != raw.data + raw.bytes - 1) {
+        return refuse_key(parse, start, raw.bytes, SF_PATH_INDEX_RULE);
+    }
+    const struct sf_text inner = {raw.data + 1, raw.bytes - 2};
+    const char *colon = memchr(raw.data, ':', raw.bytes);
+    if (colon == NULL) {
+        return sf_path_add_index(path, inner) ||
+               refuse_key(parse, start, raw.bytes, SF_PATH_INDEX_RULE);
+    }
+    struct sf_text key = {inner.data, (size_t)(colon - inner.data)};
+    struct sf_text value = {colon + 1, inner.bytes - key.bytes - 1};
+    size_t value_start = start + (size_t)(value.data - raw.data);
+    if (!read_selector_part(parse, key, start + 1, true, &key) ||
+        !read_selector_part(parse, value, value_start, false, &value)) {
+        return false;
+    }
+    sf_path_add_selector(path, key, value);
+    return true;
+}
+
+/* The end of the step at `at`. Between brackets a dot is an ordinary character. */
+static size_t step_end(struct sf_text key, size_t at) {
+    bool is_in_brackets = key.data[at++] == '[';
+    for (; at < key.bytes && key.data[at] != '[' && (is_in_brackets || key.data[at] != '.'); at++) {
+        is_in_brackets = is_in_brackets && key.data[at] != ']';
+    }
+    return at;
+}
+
 /* Read the steps of a key from `at` on. Without steps it is the whole payload. */
 static bool read_path(struct sf_parse *parse, struct sf_text key, size_t start, size_t at,
                       struct sf_field *field_out) {
     struct sf_buffer path = {.arena = parse->arena};
     size_t n_steps = 0;
+    if (key.bytes == 1 && key.data[0] == '.') {
+        return refuse_key(parse, start + 1, 0,
+                          "a name is missing after the dot; the whole payload is $payload");
+    }
     while (at < key.bytes) {
-        bool is_index = key.data[at] == '[';
-        size_t end = at + 1;
-        while (end < key.bytes && key.data[end] != '.' && key.data[end] != '[') {
-            end++;
-        }
-        struct sf_text step = {key.data + at + 1, end - at - 1};
-        if (!is_index && !add_name(parse, step, start + at + 1, &path)) {
+        size_t end = step_end(key, at);
+        const struct sf_text step = {key.data + at, end - at};
+        const struct sf_text name = {step.data + 1, step.bytes - 1};
+        if (step.data[0] == '[' ? !add_element(parse, step, start + at, &path)
+                                : !add_name(parse, name, start + at + 1, &path)) {
             return false;
-        }
-        bool is_closed = step.bytes > 0 && step.data[step.bytes - 1] == ']';
-        if (is_index &&
-            !(is_closed && sf_path_add_index(&path, (struct sf_text){step.data, step.bytes - 1}))) {
-            return refuse_key(parse, start + at, end - at, SF_PATH_INDEX_RULE);
         }
         at = end;
         n_steps++;
@@ -154,6 +231,9 @@ bool sf_parse_key(struct sf_parse *parse, struct sf_text key, size_t start,
     char next = payload_bytes < key.bytes ? key.data[payload_bytes] : '.';
     if (next == '.' || next == '[') {
         return read_path(parse, key, start, payload_bytes, field_out);
+    }
+    if (sf_text_starts_with(key, "$.") || sf_text_starts_with(key, "$[")) { /* as in JSONPath */
+        return read_path(parse, key, start, 1, field_out);
     }
     if (key.data[0] == '$' && !sf_field_find_attribute(key, false, field_out)) {
         char hint[128];
@@ -187,14 +267,16 @@ static struct sf_node *read_part(struct sf_parse *parse, enum sf_node_type type,
     struct sf_text raw = {sf_parse_body(parse).data + start, bytes};
     struct sf_text trimmed = sf_text_trim(raw);
     if (trimmed.bytes == 0) {
-        return sf_parse_refuse(parse, SF_E_EMPTY, start, sf_parse_empty_bytes(parse, start, bytes),
-                               type == SF_NODE_FIELD ? "a key is missing before the operator"
-                                                     : "a value is missing after the operator");
+        return sf_parse_refuse(
+            parse, SF_E_EMPTY, start, sf_parse_empty_bytes(parse, start, bytes),
+            type == SF_NODE_FIELD
+                ? "a key is missing before the operator; the whole payload is $payload"
+                : "a value is missing after the operator");
     }
     start += (size_t)(trimmed.data - raw.data);
     if (type == SF_NODE_FIELD && trimmed.data[trimmed.bytes - 1] == '!') {
         return sf_parse_refuse(parse, SF_E_OPERATOR, start + trimmed.bytes - 1, 1,
-                               "key=value has no negation; write sql:a <> 1, or %%21 if the ! "
+                               "not equal is written !=; write %%21 if the ! "
                                "belongs to the key");
     }
     struct sf_node *node = sf_parse_node(parse, type, start, trimmed.bytes);
@@ -207,7 +289,8 @@ static struct sf_node *read_part(struct sf_parse *parse, enum sf_node_type type,
 /* $retain can only be compared with true and false. */
 static bool read_truth(struct sf_parse *parse, struct sf_node *value, enum sf_relation relation) {
     bool is_true = sf_text_is_word(value->text, "true");
-    if (relation != SF_EQUAL || (!is_true && !sf_text_is_word(value->text, "false"))) {
+    if (!sf_relation_is_equality(relation) ||
+        (!is_true && !sf_text_is_word(value->text, "false"))) {
         sf_parse_refuse(parse, SF_E_KIND, value->start, value->bytes,
                         "$retain is true or false: write $retain=true or $retain=false");
         return false;
@@ -224,7 +307,7 @@ static bool read_number(struct sf_parse *parse, struct sf_node *value, enum sf_r
         struct sf_quoted quoted;
         sf_parse_refuse(parse, SF_E_NUMBER, value->start, value->bytes,
                         "\"%s\" is not a number; %s compares numbers only%s",
-                        sf_quote(&quoted, value->text), sf_relation_name(relation),
+                        sf_quote(&quoted, value->text), sf_kv_operator(relation),
                         hint(value->text));
         return false;
     }
@@ -241,7 +324,8 @@ static bool read_value(struct sf_parse *parse, const struct sf_node *key, struct
     if (kind == SF_KIND_CONDITION) {
         return read_truth(parse, value, relation);
     }
-    return (kind != SF_KIND_NUMBER && relation == SF_EQUAL) || read_number(parse, value, relation);
+    return (kind != SF_KIND_NUMBER && sf_relation_is_equality(relation)) ||
+           read_number(parse, value, relation);
 }
 
 static struct sf_node *parse_clause(struct sf_parse *parse, size_t start, size_t bytes) {
@@ -279,16 +363,18 @@ struct sf_node *sf_parse_kv(struct sf_parse *parse) {
     struct sf_text body = sf_parse_body(parse);
     struct sf_node *root = sf_parse_node(parse, SF_NODE_AND, 0, body.bytes);
     struct sf_node **link = root == NULL ? NULL : &root->first;
-    for (size_t start = 0; root != NULL && start <= body.bytes;) {
-        const char *end =
-            body.bytes == start ? NULL : memchr(body.data + start, '&', body.bytes - start);
-        size_t bytes = end == NULL ? body.bytes - start : (size_t)(end - body.data) - start;
-        *link = parse_clause(parse, start, bytes);
+    size_t end = 0;
+    for (size_t start = 0; root != NULL && start <= body.bytes;
+         start = sf_option_next_clause(body, end)) {
+        struct sf_text clause = sf_option_clause(body, start, &end);
+        if (parse->has_options && start > 0 && sf_option_is_clause(clause)) {
+            continue;
+        }
+        *link = parse_clause(parse, start, end - start);
         if (*link == NULL) {
             return NULL;
         }
         link = &(*link)->next;
-        start += bytes + 1;
     }
     return root;
 }

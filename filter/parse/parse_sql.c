@@ -60,6 +60,12 @@ static const char *hint(const struct parser *parser) {
     if (is_next(parser, SF_TOKEN_NULL)) {
         return "; IS NULL and IS NOT NULL ask whether a value is missing";
     }
+    if (sf_text_is_word(token_text(parser), "ILIKE")) {
+        return "; to ignore letter case write LOWER(.msg) LIKE '%error%'";
+    }
+    if (is_next(parser, SF_TOKEN_OPEN) && parser->lexer.name_end == parser->token.start) {
+        return "; the only functions are LOWER, UPPER and LENGTH";
+    }
     bool is_after_string = parser->end > 0 && parser->end == parser->token.start &&
                            parser->lexer.text.data[parser->end - 1] == '\'';
     char first = parser->lexer.text.data[parser->token.start];
@@ -443,7 +449,10 @@ static struct sf_node *parse_in(struct parser *parser, struct sf_node *left) {
         return NULL;
     }
     if (!is_next(parser, SF_TOKEN_OPEN)) {
-        return refuse_unexpected(parser, "( and a list");
+        bool is_path = is_next(parser, SF_TOKEN_FIELD) && sf_field_is_path(&parser->token.field);
+        return refuse_unexpected(parser, is_path ? "( and a list; a list in the payload is "
+                                                   "searched with [*], as in .zones[*] = 'yard'"
+                                                 : "( and a list");
     }
     size_t open = parser->token.start;
     struct sf_node **link = &left->next;

@@ -105,7 +105,7 @@ static void test_all_that_a_message_carries_is_read(void) {
 
 static void test_a_refused_filter_ends_it(void) {
     struct broker *broker = broker_start("%s", "");
-    start_consumer(broker, "t?a==1", false);
+    start_consumer(broker, "t?a=>1", false);
     int status = program_end(consumer, 0);
     CHECK(status == 1, "status %d", status);
 }

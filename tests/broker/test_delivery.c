@@ -148,7 +148,7 @@ static void test_subscribing_again_replaces_the_filter(void) {
 }
 
 static void test_a_refused_replacement_changes_nothing(void) {
-    static const char *const refused[] = {"t?", "t?x==2", "t?sql:x = ", "t?tag:||", "t?x=%00"};
+    static const char *const refused[] = {"t?", "t?x=>2", "t?sql:x = ", "t?tag:||", "t?x=%00"};
     struct broker *broker = start_plugin("");
     struct client *writer = client_open(broker, "writer");
     struct client *reader = client_open(broker, "reader");

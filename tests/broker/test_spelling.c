@@ -128,7 +128,7 @@ static void test_mistakes_in_it(void) {
         const char *log;
     } rows[] = {
         {"$share/?x/t", "subscription '$share/?x/t' refused (operator, offset 8)"},
-        {"$share/g?x==1/t", "subscription '$share/g?x==1/t' refused (operator, offset 11)"},
+        {"$share/g?x=>1/t", "subscription '$share/g?x=>1/t' refused (operator, offset 11)"},
         {"$share/g?x=1/t?y=1", "subscription '$share/g?x=1/t?y=1' refused (topic, offset 14)"},
         {"$share/g?x=1", "subscription '$share/g?x=1' refused (topic, "},
     };

@@ -130,7 +130,7 @@ static void test_damage_stops_the_start(void) {
 static void test_a_filter_that_is_not_valid_any_more(void) {
     struct broker *broker = stopped_broker();
     broker_write_file(broker, STATE_FILE,
-                      FIRST_LINE "{\"client\":\"reader\",\"topic\":\"t\",\"filter\":\"kv:x==1\","
+                      FIRST_LINE "{\"client\":\"reader\",\"topic\":\"t\",\"filter\":\"kv:x=>1\","
                                  "\"options\":1,\"identifier\":0}\n");
     broker_run(broker);
     CHECK(broker_log_count(broker, "client reader gets nothing from its subscription 't' until it "

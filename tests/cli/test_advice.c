@@ -192,11 +192,8 @@ static void test_spellings(void) {
          "{\"params\":{\"switch-0\":{\"apower\":11}}}", NULL},
         {"sql:em:temp-1:x > 10", "write ", " for", "sql:%s > 10", "", "em:temp-1:x=11"},
         {"sql:.a-5 > 10", "for the name, ", " for", "sql:%s > 10", "{\"a\":16}", NULL},
-        {"$.POWER=ON", "is written ", NULL, "%s=ON", "{\"POWER\":\"ON\"}", NULL},
-        {"$[0].a=ON", "is written ", NULL, "%s=ON", "[{\"a\":\"ON\"}]", NULL},
-        {"sql:$.POWER = 'ON'", "is written ", NULL, "sql:%s = 'ON'", "{\"POWER\":\"ON\"}", NULL},
         {"$size=5", "is written ", NULL, "%s=5", "", "$size=5"},
-        {"a==5", "write ", ",", "a%s5", "", "a=5"},
+        {"a===5", "write ", ",", "a%s5", "", "a=5"},
         {"a=1|b=2", "for OR write ", NULL, "%s", "", "b=2"},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {

@@ -89,7 +89,7 @@ static const struct row {
     {"sql:$payload > 25", WARM_JSON COLD_JSON NUMBER_JSON, 0, NUMBER_JSON},
     {"sql:$payload = 'null'", NULL_JSON, 0, NULL_JSON},
 
-    {"room==A", ALL, 2, "", "...operator at offset 5: "},
+    {"room=>A", ALL, 2, "", "...operator at offset 5: "},
     {"room=A", "[1]\n", 65, "", "mosquitto_filter: line 1 is left out: this is not what mosquitto_sub -F %j prints\n"},
     {"room=A", "{\"expr\":\"a=1\"}\n", 65, "", "...line 1 is left out: this is not what "},
 };

@@ -21,7 +21,7 @@ static const struct row {
     {"the three answers",
      "{\"expr\": \"a=1\", \"props\": [[\"a\", \"1\"]]}\n"
      "{\"expr\": \"a=1\", \"props\": [[\"a\", \"2\"]]}\n"
-     "{\"expr\": \"a==1\", \"props\": []}\n", 0, "match\nnomatch\ninvalid\n", ""},
+     "{\"expr\": \"a=>1\", \"props\": []}\n", 0, "match\nnomatch\ninvalid\n", ""},
     {"the last line without an end", "{\"expr\": \"a=1\", \"props\": [[\"a\", \"1\"]]}", 0, "match\n", ""},
     {"carriage returns", "{\"expr\": \"a=1\", \"props\": [[\"a\", \"1\"]]}\r\n", 0, "match\n", ""},
     {"all attributes",
@@ -83,7 +83,7 @@ static const struct row {
      "mosquitto_filter: line 1: props[0] is not a pair of strings\n"},
     {"not a pair", "{\"expr\": \"a=1\", \"props\": [\"ab\"]}\n", 65, "",
      "mosquitto_filter: line 1: props[0] is not a pair of strings\n"},
-    {"wrong also where the filter is invalid", "{\"expr\": \"a==1\", \"props\": [5]}\n", 65, "",
+    {"wrong also where the filter is invalid", "{\"expr\": \"a=>1\", \"props\": [5]}\n", 65, "",
      "mosquitto_filter: line 1: props[0] is not a pair of strings\n"},
     {"attrs of a wrong type", "{\"expr\": \"a=1\", \"props\": [], \"attrs\": []}\n", 65, "",
      "mosquitto_filter: line 1: attrs must be an object\n"},

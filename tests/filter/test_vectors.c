@@ -3,7 +3,7 @@
  * The vectors in tests/data/vectors: one JSON object on each line, with "expr" (what follows the '?'), "props" (a
  * list of ["name", "value"]), perhaps "attrs" ({"$qos": 1, ...}), and "expect" ("match", "nomatch" or "invalid").
  * The expected answers for kv and sql come from running other brokers, and all others from LANGUAGE: each of these rows has
- * something that no other has. test_differential asks many more. */
+ * something that no other has. test_differential asks many more. The answers for != == && are from LANGUAGE too. */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -162,7 +162,7 @@ static const char *pick_text(struct generator *g) {
 }
 
 static void put_kv(struct generator *g) {
-    static const char *const ops[] = {"=", "=", "=", ">", "<", ">=", "<="};
+    static const char *const ops[] = {"=", "=", "=", "!=", "!=", ">", "<", ">=", "<="};
     size_t n = 1 + (gen_chance(g, 60) ? gen_pick(g, 4) : 0);
     bool prefix = gen_spell_chance(g, 30);
     for (size_t i = 0; i < n; i++) {
@@ -173,6 +173,7 @@ static void put_kv(struct generator *g) {
             put_prefix(g, "kv:");
         }
         gen_put(g, i == 0 ? "" : "&");
+        gen_put(g, i > 0 && gen_spell_chance(g, 10) ? "&" : "");
         if (gen_chance(g, 30)) {
             put_blank(g);
             gen_path(g, false);
@@ -181,7 +182,8 @@ static void put_kv(struct generator *g) {
             put_escaped(g, name, "$.[{", "&=<>");
         }
         gen_put(g, op);
-        if (op[0] != '=' && gen_chance(g, 97)) {
+        gen_put(g, op[0] == '=' && gen_spell_chance(g, 10) ? "=" : "");
+        if (strchr("<>", op[0]) != NULL && gen_chance(g, 97)) {
             char number[64];
             bool minus = gen_chance(g, 15);
             snprintf(number, sizeof number, "%s%s", minus ? "-" : "",
@@ -257,6 +259,7 @@ void generate_damage(uint64_t *state, struct generated_expression *expression) {
         "1e400",    "%2B",      "?",
         "$payload", "[0]",      "[",
         "]",        ".a",       "{",
+        ":",        "[a:1]",
     };
     size_t n = 1 + test_random(state) % 3;
     for (size_t i = 0; i < n; i++) {

@@ -23,6 +23,16 @@ static const char *const numbers[] = {
     "0", "1", "2", "3", "5", "5.0", "0.5", "1e3", "1000", "1E+3", "1e-3", "26.5", "-5", "-0", "25", "7",
     "9007199254740993", "9007199254740993.5", "9223372036854775808", "1e400", "0.30000000000000004",
 };
+
+/* The values of selectors. */
+static const struct {
+    const char *kv;
+    const char *sql;
+    const char *json;
+} labels[] = {
+    {"5", "5", "5.0"}, {"5", "'5'", "\"5\""}, {"5.0", "5.0", "\"5.0\""}, {"x", "'x'", "\"\\u0078\""}, {"null", "'null'", "null"},
+    {"%27a.b:%5D\"", "'''a.b:]\"'", "\"'a.b:]\\\"\""},
+};
 /* clang-format on */
 
 /* ---- paths ----------------------------------------------------------------------------------- */
@@ -44,11 +54,12 @@ static void put_quoted(struct generator *g, const char *name) {
     gen_put(g, "\"");
 }
 
-static void put_kv_name(struct generator *g, const char *name) {
+static void put_kv_name(struct generator *g, const char *name, const char *not_first) {
     size_t bytes = strlen(name);
     for (size_t i = 0; i < bytes; i++) {
         bool at_end = i == 0 || i + 1 == bytes;
-        bool must = strchr(".[]&=<>%", name[i]) != NULL || (i == 0 && name[i] == '"') ||
+        bool must = strchr(".[]&=<>%", name[i]) != NULL ||
+                    (i == 0 && strchr(not_first, name[i]) != NULL) ||
                     (at_end && strchr(" !", name[i]) != NULL);
         if (must || gen_spell_chance(g, 5)) {
             char escape[4];
@@ -60,26 +71,44 @@ static void put_kv_name(struct generator *g, const char *name) {
     }
 }
 
+/* `is_like_number`: a digit at its start would be misread. */
+static void put_name(struct generator *g, bool is_sql, bool is_like_number) {
+    size_t step = gen_chance(g, 60) ? gen_pick(g, 4) : gen_pick(g, COUNT(steps));
+    const char *name = steps[step].name;
+    if (!is_sql) {
+        put_kv_name(g, name, is_like_number ? "\"5" : "\"");
+    } else if (!steps[step].plain || (is_like_number && name[0] == '5') ||
+               gen_spell_chance(g, 15)) {
+        put_quoted(g, name);
+    } else {
+        gen_put(g, name);
+    }
+}
+
+static void put_selector(struct generator *g, bool is_sql) {
+    size_t label = gen_pick(g, COUNT(labels));
+    gen_put(g, "[");
+    put_name(g, is_sql, true);
+    gen_put(g, ":");
+    gen_put(g, is_sql ? labels[label].sql : labels[label].kv);
+    gen_put(g, "]");
+}
+
 void gen_path(struct generator *g, bool is_sql) {
     size_t n = gen_chance(g, 10) ? 0 : 1 + (gen_chance(g, 40) ? gen_pick(g, 3) : 0);
     bool has_prefix = n == 0 || gen_spell_chance(g, 20);
-    gen_put(g, has_prefix ? "$payload" : "");
+    gen_put(g, has_prefix ? "$" : "");
+    gen_put(g, n == 0 || (has_prefix && gen_spell_chance(g, 50)) ? "payload" : "");
     for (size_t i = 0; i < n; i++) {
         if (gen_chance(g, 15)) {
             put_index(g);
             continue;
         }
-        size_t step = gen_chance(g, 60) ? gen_pick(g, 4) : gen_pick(g, COUNT(steps));
-        const char *name = steps[step].name;
-        bool is_number = i == 0 && !has_prefix && name[0] == '5';
-        gen_put(g, ".");
-        if (!is_sql) {
-            put_kv_name(g, name);
-        } else if (!steps[step].plain || is_number || gen_spell_chance(g, 15)) {
-            put_quoted(g, name);
-        } else {
-            gen_put(g, name);
+        if (gen_chance(g, i == 0 ? 8 : 25)) {
+            put_selector(g, is_sql);
         }
+        gen_put(g, ".");
+        put_name(g, is_sql, is_sql && i == 0 && !has_prefix);
     }
 }
 
@@ -118,12 +147,30 @@ static void add_string(struct writer *writer, const char *text) {
     add(writer, "\"");
 }
 
+static void add_value(struct writer *writer, size_t depth);
+
+/* An object that selectors may choose, or a list of them. */
+static void add_labelled(struct writer *writer, size_t depth) {
+    size_t n = 1 + pick(writer, 3);
+    add(writer, n > 1 ? "[" : "");
+    for (size_t i = 0; i < n; i++) {
+        add(writer, i == 0 ? "{\"b\":" : ",{\"b\":");
+        add_value(writer, depth + 1);
+        add(writer, ",\"a\":");
+        add(writer, labels[pick(writer, COUNT(labels))].json);
+        add(writer, "}");
+    }
+    add(writer, n > 1 ? "]" : "");
+}
+
 static void add_value(struct writer *writer, size_t depth) {
     static const char *const words[] = {"true", "false", "null", "NaN", "-Infinity", "\"5 \xB0\""};
     static const char *const identifiers[] = {"18446744073709551614", "18446744073709551615",
                                               "-18446744073709551615", "\"18446744073709551614\""};
-    size_t kind = pick(writer, depth < 3 ? 8 : 5);
-    if (kind < 2) {
+    size_t kind = pick(writer, depth < 3 ? 10 : 5);
+    if (kind >= 8) {
+        add_labelled(writer, depth);
+    } else if (kind < 2) {
         add(writer, numbers[pick(writer, pick(writer, 2) == 0 ? 6 : COUNT(numbers))]);
     } else if (kind < 4) {
         const char *const *pool = pick(writer, 2) == 0 ? gen_texts : gen_numbers;

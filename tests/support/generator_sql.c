@@ -247,7 +247,7 @@ static void put_number(struct generator *g, enum level place) {
 /* ---- sql: conditions ------------------------------------------------------------------------- */
 
 static void put_equality_op(struct generator *g) {
-    static const char *const ops[] = {"=", "<>", "!="};
+    static const char *const ops[] = {"=", "<>", "!=", "=="};
     put_token(g, ops[gen_pick(g, COUNT(ops))]);
 }
 
@@ -431,7 +431,8 @@ static void put_junction(struct generator *g, enum level place) {
     put_condition(g, level);
     size_t more = 1 + (gen_chance(g, 20) ? gen_pick(g, 4) : 0);
     for (size_t i = 0; i < more; i++) {
-        put_keyword(g, and? "AND" : "OR");
+        const char *and_word = gen_spell_chance(g, 10) ? "&&" : "AND";
+        put_keyword(g, and? and_word : "OR");
         if (gen_chance(g, 2)) {
             put_any(g, (enum level)(level + 1));
         } else {

@@ -165,6 +165,9 @@ void ref_add_step(struct ref_filter *filter, struct ref_node *node, struct ref_s
     if (n > 32) {
         filter->codes |= REF_CODE(SF_E_NAME);
     }
+    if (step.value.text != NULL && ++filter->n_searches > SF_MAX_SEARCHES) {
+        filter->codes |= REF_CODE(SF_E_LIMIT);
+    }
     *link = ref_allocate(filter, sizeof step);
     **link = step;
 }
@@ -177,12 +180,28 @@ bool ref_has_list(const struct ref_node *node) {
     return step != NULL;
 }
 
+/* One side of [key:value]. */
+static struct ref_text parse_side(struct ref_filter *filter, const char *start, const char *end,
+                                  const char *not_first) {
+    struct ref_text text = {start, (size_t)(end - start)};
+    if (text.bytes == 0 || strchr(not_first, *start) != NULL || ref_trim(text).bytes < text.bytes ||
+        memchr(start, ']', text.bytes) != NULL) {
+        filter->codes |= REF_CODE(SF_E_NAME);
+    }
+    return decode(filter, text, false);
+}
+
 /* One step of a key, from its dot or bracket up to the next one. */
 static void parse_step(struct ref_filter *filter, struct ref_node *node, struct ref_text text) {
     struct ref_text inside = {text.text + 1, text.bytes - 1};
     struct ref_step step = {.is_index = text.text[0] == '['};
     bool fine = inside.bytes > 0;
-    if (step.is_index) {
+    const char *colon = memchr(text.text, ':', text.bytes);
+    const char *last = text.text + text.bytes - 1;
+    if (step.is_index && colon != NULL && *last == ']') {
+        step.name = parse_side(filter, inside.text, colon, "'\"-0123456789");
+        step.value = parse_side(filter, colon + 1, last, "'\"");
+    } else if (step.is_index) {
         fine =
             fine && inside.bytes <= 10 && inside.text[inside.bytes - 1] == ']' && inside.bytes > 1;
         step.is_any = fine && inside.bytes == 2 && inside.text[0] == '*';
@@ -207,11 +226,19 @@ static struct ref_node *parse_key(struct ref_filter *filter, struct ref_text key
     size_t start = sizeof payload - 1;
     bool named = key.bytes >= start && memcmp(key.text, payload, start) == 0;
     start = named ? start : 0;
+    if (key.bytes > 1 && key.text[0] == '$' && (key.text[1] == '.' || key.text[1] == '[')) {
+        named = true;
+        start = 1;
+    }
     if (key.bytes > 0 && key.text[0] != '\0' && (named || strchr(".[", key.text[0]) != NULL) &&
         (start == key.bytes || strchr(".[", key.text[start]) != NULL)) {
         struct ref_node *node = ref_node(filter, REF_OP_PAYLOAD, REF_NAME);
         while (start < key.bytes) {
             size_t end = start + 1;
+            while (key.text[start] == '[' && end < key.bytes && key.text[end] != '[' &&
+                   key.text[end] != ']') {
+                end++;
+            }
             while (end < key.bytes && strchr(".[", key.text[end]) == NULL) {
                 end++;
             }
@@ -261,9 +288,10 @@ static struct ref_node *parse_clause(struct ref_filter *filter, struct ref_text 
         filter->codes |= REF_CODE(SF_E_OPERATOR);
         return NULL;
     }
-    bool or_equal = clause.text[at] != '=' && at + 1 < clause.bytes && clause.text[at + 1] == '=';
+    bool is_unequal = at > 0 && memcmp(clause.text + at - 1, "!=", 2) == 0;
+    bool or_equal = !is_unequal && at + 1 < clause.bytes && clause.text[at + 1] == '=';
     size_t after = at + (or_equal ? 2 : 1);
-    struct ref_text key = ref_trim((struct ref_text){clause.text, at});
+    struct ref_text key = ref_trim((struct ref_text){clause.text, is_unequal ? at - 1 : at});
     struct ref_text value = ref_trim((struct ref_text){clause.text + after, clause.bytes - after});
     ref_codes codes = 0;
     for (size_t i = after; i < clause.bytes; i++) {
@@ -279,6 +307,7 @@ static struct ref_node *parse_clause(struct ref_filter *filter, struct ref_text 
     }
     filter->codes |= codes;
     struct ref_node *node = ref_node(filter, kv_op(clause.text[at], or_equal), REF_CONDITION);
+    node->negated = is_unequal;
     node->left = parse_key(filter, key);
     node->text = node->left == NULL ? decode(filter, key, false) : key;
     node->right = ref_node(filter, REF_OP_STRING, REF_STRING);
@@ -322,6 +351,7 @@ static void parse_list(struct ref_filter *filter, struct ref_text text, const ch
         }
         n++;
         at += found ? separator_bytes : 1;
+        at += separator[0] == '&' && at < text.bytes && text.text[at] == '&' ? 1 : 0; /* && */
         start = at;
     }
     if (n > SF_MAX_OPERATORS) {

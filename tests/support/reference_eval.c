@@ -542,23 +542,28 @@ static bool clause_holds_alone(const struct context *context, const struct ref_n
 }
 
 static enum sf_truth clause_truth(const struct context *context, const struct ref_node *clause) {
-    return truth(clause_holds_alone(context, clause));
+    bool is_missing = plain_is_null(context, clause->left) == SF_TRUE;
+    return is_missing ? SF_UNKNOWN : truth(clause_holds_alone(context, clause));
+}
+
+static enum sf_truth property_truth(const struct context *context, const struct ref_node *clause) {
+    enum sf_truth answer = SF_UNKNOWN;
+    for (size_t i = 0; i < context->message->n_properties && answer != SF_TRUE; i++) {
+        const struct ref_property *property = &context->message->properties[i];
+        if (ref_equal(property->name, clause->text)) {
+            answer = truth(clause_holds_for(clause, property->value));
+        }
+    }
+    return answer;
 }
 
 static bool clause_holds(const struct context *context, const struct ref_node *clause) {
-    if (clause->left != NULL && ref_has_list(clause->left)) {
-        return any(context, clause, clause_truth) == SF_TRUE;
+    enum sf_truth wanted = truth(!clause->negated);
+    if (clause->left == NULL) {
+        return property_truth(context, clause) == wanted;
     }
-    if (clause->left != NULL) {
-        return clause_holds_alone(context, clause);
-    }
-    for (size_t i = 0; i < context->message->n_properties; i++) {
-        const struct ref_property *property = &context->message->properties[i];
-        if (ref_equal(property->name, clause->text) && clause_holds_for(clause, property->value)) {
-            return true;
-        }
-    }
-    return false;
+    return (ref_has_list(clause->left) ? any(context, clause, clause_truth)
+                                       : clause_truth(context, clause)) == wanted;
 }
 
 static bool tag_holds(const struct context *context, const struct ref_node *tag) {

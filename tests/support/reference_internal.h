@@ -72,6 +72,7 @@ enum ref_op {
 /* Of a path into the payload. */
 struct ref_step {
     struct ref_text name;
+    struct ref_text value; /* of [name:value]; .text NULL: it is another step */
     bool is_index;
     bool is_any;  /* [*]: the evaluator tries each index */
     size_t index; /* REF_NO_INDEX: nothing is there */

@@ -224,14 +224,49 @@ static void read_value(struct reader *r, struct ref_text *value_out) {
 
 /* ---- paths ------------------------------------------------------------------------------------ */
 
+static struct ref_text step_into(struct ref_text value, const struct ref_step *step,
+                                 bool *is_repeated);
+
+/* Whether a valid string, which has its quotes, has these characters. */
+static bool has_characters(struct ref_text string, struct ref_text characters) {
+    char *text = allocate(string.bytes);
+    bool is_equal = ref_equal((struct ref_text){text, decode(string, text)}, characters);
+    free(text);
+    return is_equal;
+}
+
+static bool are_same_strings(struct ref_text a, struct ref_text b) {
+    char *text = allocate(a.bytes);
+    bool is_equal = has_characters(b, (struct ref_text){text, decode(a, text)});
+    free(text);
+    return is_equal;
+}
+
+/* Whether an element is one that [name:value] asks for. */
+static bool fits(struct ref_text element, const struct ref_step *step, bool *is_repeated) {
+    struct ref_text member =
+        step_into(element, &(struct ref_step){.name = step->name}, is_repeated);
+    if (member.text == NULL || member.text[0] == 'n') {
+        return false;
+    }
+    if (member.text[0] == '"') {
+        return has_characters(member, step->value);
+    }
+    struct ref_number a = ref_number_parse(member.text, member.bytes);
+    struct ref_number b = ref_number_parse(step->value.text, step->value.bytes);
+    return ref_equal(member, step->value) || (a.known && b.known && ref_number_compare(a, b) == 0);
+}
+
 /* The last member of that name, or that element, of a valid value; .text NULL: there is none. *is_repeated is set if there are
  * several. */
 static struct ref_text step_into(struct ref_text value, const struct ref_step *step,
                                  bool *is_repeated) {
     struct reader r = {value.text + 1, value.text + value.bytes, 0, true};
     struct ref_text found = {NULL, 0};
+    struct ref_text found_name = {NULL, 0};
+    bool is_selector = step->value.text != NULL;
     bool is_object = value.text[0] == '{';
-    if ((!is_object && value.text[0] != '[') || is_object == step->is_index) {
+    if ((!is_object && value.text[0] != '[') || (!is_selector && is_object == step->is_index)) {
         return found;
     }
     skip_space(&r);
@@ -239,13 +274,12 @@ static struct ref_text step_into(struct ref_text value, const struct ref_step *s
         (void)take(&r, ',');
         skip_space(&r);
         bool here = i == step->index;
+        struct ref_text name = {NULL, 0};
         if (is_object) {
             const char *start = r.at;
             read_string(&r);
-            struct ref_text raw = {start, (size_t)(r.at - start)};
-            char *name = allocate(raw.bytes);
-            here = ref_equal((struct ref_text){name, decode(raw, name)}, step->name);
-            free(name);
+            name = (struct ref_text){start, (size_t)(r.at - start)};
+            here = has_characters(name, step->name);
             skip_space(&r);
             need(&r, ':');
             skip_space(&r);
@@ -253,6 +287,10 @@ static struct ref_text step_into(struct ref_text value, const struct ref_step *s
         struct ref_text inner;
         read_value(&r, &inner);
         skip_space(&r);
+        here = is_selector ? fits(inner, step, is_repeated) : here;
+        *is_repeated =
+            *is_repeated || (found_name.text != NULL && are_same_strings(name, found_name));
+        found_name = here ? name : found_name;
         *is_repeated = *is_repeated || (here && found.text != NULL);
         found = here ? inner : found;
     }
@@ -294,7 +332,9 @@ bool ref_payload_is_unknown(struct ref_text payload, const struct ref_node *node
     payload = clean(payload);
     struct ref_text start = ref_trim(payload);
     char opening = node->steps->is_index ? '[' : '{';
-    return start.bytes > 0 && start.text[0] == opening &&
+    return start.bytes > 0 &&
+           (start.text[0] == opening ||
+            (node->steps->value.text != NULL && start.text[0] == '{')) &&
            (is_long || !read_document(payload, &value));
 }
 

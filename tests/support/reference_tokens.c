@@ -254,17 +254,54 @@ static size_t read_letters(struct ref_parser *parser, struct ref_token *token, s
     }
 }
 
+/* Read a name or a string in quotes, as a part of `token`. Returns its end. */
+static size_t read_inner(struct ref_parser *parser, struct ref_token *token, size_t start,
+                         struct ref_text *text_out) {
+    struct ref_token quoted = {.start = start};
+    read_quoted(parser, &quoted, at(parser, start));
+    token->faults |= quoted.faults;
+    *text_out = quoted.text;
+    return quoted.end;
+}
+
+/* Read name:value] of a step. Returns its end. */
+static size_t read_selector(struct ref_parser *parser, struct ref_token *token, size_t start,
+                            struct ref_step *step) {
+    size_t index = read_letters(parser, token, start);
+    step->name = (struct ref_text){parser->text + start, index - start};
+    index = at(parser, start) == '"' ? read_inner(parser, token, start, &step->name) : index;
+    if (step->name.bytes == 0 || at(parser, index) != ':') {
+        token->faults |= REF_CODE(SF_E_NAME);
+        return index;
+    }
+    start = ++index;
+    struct ref_token number = {.start = start + (at(parser, start) == '-' ? 1 : 0)};
+    if (at(parser, start) == '\'') {
+        index = read_inner(parser, token, start, &step->value);
+    } else if (is_digit(at(parser, number.start + (at(parser, number.start) == '.' ? 1 : 0)))) {
+        read_number(parser, &number);
+        index = number.end - (is_letter(at(parser, number.end - 1)) ? 1 : 0); /* no L here */
+        step->value = (struct ref_text){parser->text + start, index - start};
+    }
+    bool fine = step->value.bytes > 0 && at(parser, index) == ']';
+    token->faults |= fine ? 0 : REF_CODE(SF_E_NAME);
+    return index + (fine ? 1 : 0);
+}
+
 /* Read $payload, if it is there, and the steps after it. */
 static void read_payload(struct ref_parser *parser, struct ref_token *token) {
     token->type = REF_TOKEN_ATTRIBUTE;
     token->node = ref_node(parser->filter, REF_OP_PAYLOAD, REF_NAME);
-    size_t index = token->start + (at(parser, token->start) == '$' ? strlen("$payload") : 0);
+    size_t index = token->start + (at(parser, token->start) == '$' ? 1 : 0);
+    index += is_at(parser, index, "payload") ? strlen("payload") : 0;
     bool plain = true;
     while (at(parser, index) == '.' || at(parser, index) == '[') {
         struct ref_step step = {.is_index = at(parser, index) == '['};
         size_t start = ++index;
         plain = !step.is_index && at(parser, index) != '"';
-        if (step.is_index) {
+        if (step.is_index && !is_digit(at(parser, index)) && at(parser, index) != '*') {
+            index = read_selector(parser, token, start, &step);
+        } else if (step.is_index) {
             for (; is_digit(at(parser, index)); index++) {
                 step.index = step.index * 10 + (size_t)(at(parser, index) - '0');
             }
@@ -274,11 +311,7 @@ static void read_payload(struct ref_parser *parser, struct ref_token *token) {
             token->faults |= fine ? 0 : REF_CODE(SF_E_NAME);
             index += fine ? 1 : 0;
         } else if (!plain) {
-            struct ref_token quoted = {.start = start};
-            read_quoted(parser, &quoted, '"');
-            token->faults |= quoted.faults;
-            step.name = quoted.text;
-            index = quoted.end;
+            index = read_inner(parser, token, start, &step.name);
         } else {
             index = read_letters(parser, token, index);
             step.name = (struct ref_text){parser->text + start, index - start};
@@ -335,6 +368,16 @@ static void read_word(struct ref_parser *parser, struct ref_token *token) {
 static void read_symbol(struct ref_parser *parser, struct ref_token *token) {
     static const char *const symbols[] = {"<>", "<=", "!=", ">=", "<", ">", "=",
                                           "(",  ")",  ",",  "+",  "-", "*", "/"};
+    if (is_at(parser, token->start, "=<") || is_at(parser, token->start, "=>")) {
+        token->faults |= REF_CODE(SF_E_SYNTAX);
+    }
+    bool is_and = is_at(parser, token->start, "&&");
+    if (is_and || is_at(parser, token->start, "==")) {
+        token->type = is_and ? REF_TOKEN_KEYWORD : REF_TOKEN_SYMBOL;
+        token->text = is_and ? (struct ref_text){"AND", 3} : (struct ref_text){"=", 1};
+        token->end = token->start + 2;
+        return;
+    }
     for (size_t i = 0; i < sizeof symbols / sizeof symbols[0]; i++) {
         if (is_at(parser, token->start, symbols[i])) {
             token->type = REF_TOKEN_SYMBOL;
@@ -366,7 +409,8 @@ void ref_advance(struct ref_parser *parser) {
         read_quoted(parser, &token, c);
     } else if (is_digit(c) || (c == '.' && is_digit(at(parser, token.start + 1)))) {
         read_number(parser, &token);
-    } else if (c == '.' || c == '[' || is_payload(parser, token.start)) {
+    } else if (c == '.' || c == '[' || is_at(parser, token.start, "$.") ||
+               is_at(parser, token.start, "$[") || is_payload(parser, token.start)) {
         read_payload(parser, &token);
     } else if (is_letter(c) || c == '_' || c == '$' || is_non_ascii(c)) {
         read_word(parser, &token);

@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Reads the lists of fields in delivery options, and names the values of get:. */
+#include "filter/json/json.h"
+#include "filter/parse/options.h"
+
+bool sf_option_refuse(struct sf_parse *parse, enum sf_status code, struct sf_text part,
+                      const char *sentence) {
+    sf_parse_refuse(parse, code, (size_t)(part.data - parse->sent.data), part.bytes, "%s",
+                    sentence);
+    return false;
+}
+
+/* ---- fields ---------------------------------------------------------------------------------------------------- */
+
+/* Write a field like a key of kv. What has a meaning in options is escaped too. */
+static struct sf_text write_field(struct sf_parse *parse, const struct sf_field *field) {
+    struct sf_buffer key = {.arena = parse->arena};
+    sf_canonical_write_key(&key, field);
+    struct sf_buffer text = {.arena = parse->arena};
+    /* unless:changed is not a field */
+    bool is_word = sf_text_equal(sf_buffer_text(&key), (struct sf_text){"changed", 7});
+    bool is_in_brackets = false; /* of a path, where a colon is that of a selector */
+    for (size_t i = 0; !key.failed && i < key.bytes; i++) {
+        char c = key.data[i];
+        is_in_brackets = c == '[' ? sf_field_is_path(field) : is_in_brackets && c != ']';
+        if (strchr(is_in_brackets ? ", " : ",: ", c) != NULL || (is_word && i == 0)) {
+            sf_buffer_print(&text, "%%%02X", (unsigned)(unsigned char)c);
+        } else {
+            sf_buffer_add_char(&text, c);
+        }
+    }
+    if (key.failed || text.failed) {
+        (void)sf_parse_no_memory(parse);
+    }
+    return sf_buffer_text(&text);
+}
+
+static int compare_texts(struct sf_text a, struct sf_text b) {
+    size_t bytes = a.bytes < b.bytes ? a.bytes : b.bytes;
+    int order = memcmp(a.data, b.data, bytes);
+    return order != 0 ? order : (a.bytes > b.bytes) - (a.bytes < b.bytes);
+}
+
+/* Add a field where it belongs. One that is there already makes no difference. */
+static void insert_field(struct sf_option_fields *fields, const struct sf_option_field *field,
+                         bool is_sorted) {
+    size_t at = fields->n;
+    while (is_sorted && at > 0 && compare_texts(field->text, fields->at[at - 1].text) < 0) {
+        at--;
+    }
+    if (is_sorted && at > 0 && sf_text_equal(field->text, fields->at[at - 1].text)) {
+        return;
+    }
+    memmove(&fields->at[at + 1], &fields->at[at], (fields->n - at) * sizeof *field);
+    fields->at[at] = *field;
+    fields->n++;
+}
+
+static bool has_blank(struct sf_text text) {
+    size_t i = 0;
+    while (i < text.bytes && !sf_is_space(text.data[i])) {
+        i++;
+    }
+    return i < text.bytes;
+}
+
+/* Add a field that was written as `sent`. */
+static bool add_field(struct sf_parse *parse, struct sf_options_read *read, struct sf_text sent,
+                      enum sf_option_list list, const struct sf_field *field) {
+    struct sf_option_fields *fields = &read->lists[list];
+    if (fields->n == 16 && (list == SF_LIST_CHANGED || list == SF_LIST_UNLESS_CHANGED)) {
+        return sf_option_refuse(parse, SF_E_LIMIT, sent, "changed: has at most 16 fields");
+    }
+    if (fields->n == SF_MAX_OPTION_FIELDS) {
+        return sf_option_refuse(parse, SF_E_LIMIT, sent, "an option has at most 64 fields");
+    }
+    if (fields->at == NULL) {
+        fields->at = sf_parse_alloc(parse, SF_MAX_OPTION_FIELDS * sizeof *fields->at);
+    }
+    const struct sf_option_field entry = {*field, write_field(parse, field)};
+    if (parse->status == SF_OK) {
+        insert_field(fields, &entry, list != SF_LIST_GET);
+    }
+    return parse->status == SF_OK;
+}
+
+bool sf_option_add_document(struct sf_parse *parse, struct sf_options_read *read,
+                            struct sf_text part, enum sf_option_list list) {
+    const struct sf_field document = sf_field_of_payload((struct sf_text){SF_DOCUMENT, 1});
+    if (parse->max_payload_bytes == 0) {
+        return sf_option_refuse(parse, SF_E_LIMIT, part, SF_PAYLOAD_IS_OFF);
+    }
+    return add_field(parse, read, part, list, &document);
+}
+
+static bool check_field(struct sf_parse *parse, struct sf_text sent, enum sf_option_list list,
+                        const struct sf_field *field) {
+    if (field->source == SF_SOURCE_ELEMENTS) {
+        return sf_option_refuse(parse, SF_E_KIND, sent,
+                                "an option takes one value, and [*] stands for several; without "
+                                "[*] it is the whole list, and [key:value] chooses one element");
+    }
+    if ((list == SF_LIST_EXCEPT || list == SF_LIST_ONLY) && !sf_field_is_path(field)) {
+        return sf_option_refuse(parse, SF_E_NAME, sent,
+                                "except: and only: take fields of the payload, with a dot: .time");
+    }
+    return field->source != SF_SOURCE_ATTRIBUTE ||
+           sf_option_refuse(parse, SF_E_NAME, sent,
+                            "options read fields of the payload and User Properties only; per: "
+                            "also takes $topic");
+}
+
+static bool read_field(struct sf_parse *parse, struct sf_options_read *read, struct sf_text sent,
+                       enum sf_option_list list) {
+    struct sf_field field;
+    size_t start = (size_t)(sent.data - parse->sent.data);
+    if (sent.bytes == 0) {
+        return sf_option_refuse(parse, SF_E_EMPTY, sent,
+                                "a field is missing, such as .temperature");
+    }
+    if (has_blank(sent)) {
+        return sf_option_refuse(
+            parse, SF_E_NAME, sent,
+            "fields of options are separated by commas only; write a space as %20");
+    }
+    if (!sf_parse_count(parse, start, sent.bytes, "clauses and fields")) {
+        return false;
+    }
+    if (list == SF_LIST_GET && sf_text_is_word(sent, SF_DOCUMENT)) {
+        return sf_option_add_document(parse, read, sent, list);
+    }
+    if (list == SF_LIST_PER && sf_text_equal(sent, (struct sf_text){"$topic", 6})) {
+        read->delivery.is_per_topic = true;
+        return true;
+    }
+    return sf_parse_key(parse, sent, start, &field) && check_field(parse, sent, list, &field) &&
+           add_field(parse, read, sent, list, &field);
+}
+
+bool sf_option_read_fields(struct sf_parse *parse, struct sf_options_read *read,
+                           struct sf_text value, enum sf_option_list list) {
+    for (;;) {
+        const char *comma = value.bytes == 0 ? NULL : memchr(value.data, ',', value.bytes);
+        size_t bytes = comma == NULL ? value.bytes : (size_t)(comma - value.data);
+        if (!read_field(parse, read, (struct sf_text){value.data, bytes}, list)) {
+            return false;
+        }
+        if (comma == NULL) {
+            return true;
+        }
+        value = (struct sf_text){comma + 1, value.bytes - bytes - 1};
+    }
+}
+
+/* ---- the names of get -------------------------------------------------------------------------------------------- */
+
+/* The name of a value is the end of `steps`: at first the last step, and more while another name is equal. */
+struct name {
+    struct sf_buffer steps; /* all, joined by _ */
+    size_t starts[SF_MAX_STEPS];
+    size_t first; /* the step with which the name begins */
+};
+
+static struct sf_text name_text(const struct name *name) {
+    size_t start = name->starts[name->first];
+    return (struct sf_text){name->steps.data + start, name->steps.bytes - start};
+}
+
+/* A User Property is one step, and a selector is named by its value. False: out of memory. */
+static bool init_name(struct name *name, struct sf_parse *parse, const struct sf_field *field) {
+    struct sf_text rest = field->name;
+    name->steps.arena = parse->arena;
+    if (!sf_field_is_path(field)) {
+        sf_buffer_add(&name->steps, rest.data, rest.bytes);
+        return !name->steps.failed;
+    }
+    char *copy = sf_parse_alloc(parse, rest.bytes);
+    for (size_t i = 0; copy != NULL && rest.bytes > 0; i++) {
+        const struct sf_step step = sf_path_next(&rest);
+        const struct sf_text text = step.type == SF_STEP_SELECTOR
+                                        ? sf_undouble(step.value, '\'', copy)
+                                        : sf_undouble(step.name, '"', copy);
+        sf_buffer_add(&name->steps, "_", i > 0 ? 1 : 0);
+        name->first = i;
+        name->starts[i] = name->steps.bytes;
+        sf_buffer_add(&name->steps, text.data, text.bytes);
+    }
+    return copy != NULL && !name->steps.failed;
+}
+
+/* A bit for each name that equals another one. */
+static uint64_t find_equal_names(const struct name *names, size_t n) {
+    _Static_assert(SF_MAX_OPTION_FIELDS <= 64, "one bit for each");
+    uint64_t equal = 0;
+    for (size_t i = 0; i < n; i++) {
+        for (size_t k = 0; k < i; k++) {
+            if (sf_text_equal(name_text(&names[i]), name_text(&names[k]))) {
+                equal |= UINT64_C(1) << i | UINT64_C(1) << k;
+                break;
+            }
+        }
+    }
+    return equal;
+}
+
+/* False: some names are equal with all their steps. */
+static bool tell_apart(struct name *names, size_t n) {
+    uint64_t equal = 0;
+    for (bool has_grown = true; has_grown;) {
+        equal = find_equal_names(names, n);
+        has_grown = false;
+        for (size_t i = 0; i < n; i++) {
+            if ((equal >> i & 1) != 0 && names[i].first > 0) {
+                names[i].first--;
+                has_grown = true;
+            }
+        }
+    }
+    return equal == 0;
+}
+
+static void add_text(void *user, const char *text, size_t bytes) {
+    sf_buffer_add(user, text, bytes);
+}
+
+bool sf_option_name_values(struct sf_parse *parse, struct sf_options_read *read,
+                           struct sf_text get) {
+    const struct sf_option_fields *fields = &read->lists[SF_LIST_GET];
+    if (fields->n < 2) {
+        return true; /* one value arrives without a name */
+    }
+    struct name *names = sf_parse_alloc(parse, fields->n * sizeof *names);
+    for (size_t i = 0; i < fields->n; i++) {
+        const struct sf_field *field = &fields->at[i].field;
+        if (field->source == SF_SOURCE_PAYLOAD && !sf_field_is_path(field)) {
+            return sf_option_refuse(parse, SF_E_NAME, get,
+                                    "$payload and . are the whole payload; get it alone");
+        }
+        if (names == NULL || !init_name(&names[i], parse, field)) {
+            (void)sf_parse_no_memory(parse);
+            return false;
+        }
+    }
+    if (!tell_apart(names, fields->n)) {
+        return sf_option_refuse(parse, SF_E_NAME, get,
+                                "get: names each value by the steps of its path; two are the same");
+    }
+    struct sf_buffer out = {.arena = parse->arena};
+    for (size_t i = 0; i < fields->n; i++) {
+        sf_write_json_string(name_text(&names[i]), add_text, &out);
+        sf_buffer_add(&out, ":", 2); /* with the NUL */
+    }
+    read->names = sf_buffer_text(&out);
+    if (out.failed) {
+        (void)sf_parse_no_memory(parse);
+    }
+    return !out.failed;
+}
