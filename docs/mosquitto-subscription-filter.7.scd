@@ -54,12 +54,17 @@ longer than the option *max_payload_bytes*, its fields are unknown, and *IS NULL
 *[\*]* stands for any element of a list: *.zones[\*]=porch*. A comparison is true if it is true for one of them. *<>*, *!=* and comparisons with
 NOT are true if they are true for all.
 
+*[*_key_*:*_value_*]* chooses the element, or the member of an object, whose member _key_ equals _value_: *.e[n:temp].v>30*, in *sql*
+*.e[n:'temp'].v > 30*. Of several, the last one counts. *$.temp* is the same as *.temp*.
+
 # KEY-VALUE
 
-Clauses joined by *&*, which must all hold. If several properties have the same name, any of them may satisfy a clause.
+Clauses joined by *&* or *&&*, which must all hold. If several properties have the same name, any of them may satisfy a clause.
 
-_key_=_value_
+_key_=_value_, _key_==_value_
 	The property has exactly this text.
+_key_!=_value_
+	The property is there, and none of this name has this text.
 _key_>_n_, _key_<_n_, _key_>=_n_, _key_<=_n_
 	The property is a decimal number, such as 5, -0.5 or 1e3, and compares so.
 
@@ -77,11 +82,11 @@ From loosest to tightest:
 
 *OR*
 	either condition is true
-*AND*
+*AND* *&&*
 	both are
 *NOT*
 	it is false
-*=* *<>* *!=*
+*=* *==* *<>* *!=*
 	texts, numbers or booleans are equal, or differ
 *IS NULL*, *IS NOT NULL*
 	a property is missing, or a condition unknown; or not
@@ -121,7 +126,7 @@ condition).
 # OPTIONS
 
 Options say which of the messages that satisfy the expression arrive, and when. They come before it, also before *sql:* and *tag:*, and
-*&* joins them. Without an expression they hold for every message. These are for each topic:
+*&* joins them. They can also follow a key-value expression. Without an expression they hold for every message. These are for each topic:
 
 *every:*_time_
 	The first message at once; of those that follow in this time, the newest at its end.
@@ -132,27 +137,33 @@ Options say which of the messages that satisfy the expression arrive, and when. 
 *silent:*_time_
 	The last message again, when none has followed in this time. Nothing else arrives.
 *get:*_fields_
-	Only the value of the field arrives, not the whole payload; of several fields, a small JSON object.
+	Only the value of the field arrives, not the whole payload; of several fields, a small JSON object. *get:.* is the whole JSON.
 
 *every* and *changed* can be combined, and *get:* goes with everything. These refine them:
 
-*by:*_number_
-	With *changed:*, numbers must differ by at least this much.
+*by:*_number_, *by:*_number_*%*
+	With *changed:*, numbers must differ by at least this much. With *becomes*, hysteresis: *becomes&by:2&.battery<20* is ready again at 22.
+*except:*_fields_
+	With *changed*, the payload is compared without these fields.
+*only:*_fields_
+	With *every*, only changes of these fields wait. A message in which anything else differs, or that has no fields, arrives at once.
+*partial*
+	With *every*, a message replaces only a waiting one with the same set of fields. All that wait arrive, in order.
 *refresh:*_time_
 	With *changed*, an unchanged message arrives if the last one arrived at least this long ago.
 *unless:*_fields_, *unless:changed:*_fields_
 	With *every* and *changed*, a message arrives at once if one of these fields says something, or has changed.
 *per:*_fields_
-	For each value of these fields instead of for each topic.
+	For each value of these fields instead of for each topic. With *$topic* among them, for each topic and value.
 
-A time is a number and a unit: *90s*, *5m*, *2h*, *7d*. Commas separate fields, which are written as in key-value expressions. Recipes are
+A time is a number and a unit: *90s*, *5m*, *2h*, *7d*, *1min*. Commas separate fields, which are written as in key-value expressions. Recipes are
 in _/usr/share/doc/mosquitto-subscription-filter/docs/options.md_.
 
 # LIMITS
 
 4096 bytes of expression, unless configured otherwise; 512 operators, clauses or tags; 200 levels of parentheses, NOT and
-signs; 256 literals in an IN; 64 characters between two % of a pattern with \_; 16 searches (LIKE, CONTAINS, functions, *[\*]*, *=* between
-two names); 16 fields in an option. A message with more than 256 User
+signs; 256 literals in an IN; 64 characters between two % of a pattern with \_; 16 searches (LIKE, CONTAINS, functions, *[\*]*, *[*_key_*:*_value_*]*, *=* between
+two names); 64 fields in an option. A message with more than 256 User
 Properties matches no filter.
 
 # ERRORS

@@ -51,7 +51,6 @@ struct throttle_host {
     bool per_topic;             /* per: never joins topics */
     struct throttle_budget all; /* of all clients */
     uint64_t key[2];            /* random, for hashes: sf_hash_make_key */
-    bool per_topic;             /* per: always has $topic */
 };
 
 /* ---- messages -------------------------------------------------------------------------------------------------- */

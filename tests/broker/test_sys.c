@@ -473,7 +473,7 @@ static void test_long_subscriptions_are_cut(void) {
     client_await(client, 1); /* the counter */
     for (size_t shift = 0; shift < 4; shift++) {
         memset(text, '"', BYTES);
-        memcpy(text, "t?x=>", 5);
+        memcpy(text, "t?x==", 5);
         for (size_t i = 5 + shift; i + 8 <= BYTES; i += 4) {
             memcpy(text + i, "\U0001F600", 4);
         }

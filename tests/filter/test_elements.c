@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Any element of a list: paths with [*]. */
+ * Elements of lists: paths with [*] and [key:value]. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -89,6 +89,55 @@ static void test_an_empty_list_has_no_element_and_without_a_list_nothing_is_know
         {"sql:.z[*] > 5", "{\"z\":[1,\"x\"]}", SF_UNKNOWN},
         {"sql:.z[*] > 5", "{\"z\":[\"x\",6]}", SF_TRUE},
         {"sql:.z[*].a = 1", "{\"z\":[{\"a\":2},{}]}", SF_UNKNOWN},
+    };
+    check_rows(rows, N_ROWS(rows));
+}
+
+static void test_an_element_is_chosen_by_its_name(void) {
+    static const struct row rows[] = {
+        {".e[n:temp].v>30", "{\"e\":[{\"n\":\"temp\",\"v\":21},{\"n\":\"light\",\"v\":140}]}",
+         SF_FALSE},
+        {"sql:.e[n:'temp'].v > 30", "{\"e\":[{\"n\":\"light\",\"v\":1},{\"v\":31,\"n\":\"temp\"}]}",
+         SF_TRUE},
+        {".e[n:temp].v>30", "{\"e\":[{\"n\":\"light\",\"v\":140}]}", SF_UNKNOWN},
+        {"sql:.e[n:'temp'] IS NULL", "{\"e\":[]}", SF_TRUE},
+        {".p[Port:6].soc=91", "{\"p\":[{\"Port\":6.0,\"soc\":91},{\"Port\":\"6.0\",\"soc\":1}]}",
+         SF_TRUE},
+        {".e[n:ns%3D2;s%3Da:b].v=1", "{\"e\":[{\"n\":\"ns=2;s=a:b\",\"v\":1}]}", SF_TRUE},
+        {"[n:a].v=2", "[{\"n\":\"a\",\"v\":1},5,[],{\"n\":\"a\",\"v\":2}]", SF_TRUE},
+        {"[n:a].v=1", "[{\"n\":\"a\",\"v\":1},{\"n\":\"a\"}]", SF_UNKNOWN},
+        {"[Id:0A].t=1", "{\"Time\":\"x\",\"p1\":{\"Id\":\"0A\",\"t\":1}}", SF_TRUE},
+        {"[n:null].v=1", "[{\"n\":null,\"v\":1}]", SF_UNKNOWN},
+        {"[n:a].e[k:1].z[*]=5", "[{\"n\":\"a\",\"e\":[{\"k\":1,\"z\":[4,5]}]}]", SF_TRUE},
+        {".d[*].e[n:a].v>5",
+         "{\"d\":[{\"e\":[{\"n\":\"a\",\"v\":1}]},{\"e\":[{\"n\":\"a\",\"v\":6}]}]}", SF_TRUE},
+        {"sql:LOWER([n:'a'].s) = 'on' AND [n:'a'].v * 2 = 4",
+         "[{\"n\":\"a\",\"s\":\"ON\",\"v\":2}]", SF_TRUE},
+        {"sql:[n:'a'] IS NULL", "{\"x\":", SF_UNKNOWN},
+        {"sql:[n:'a'] IS NULL", "[1,", SF_UNKNOWN},
+        {"sql:[n:'a'] IS NULL", "ON", SF_TRUE},
+    };
+    check_rows(rows, N_ROWS(rows));
+}
+
+static void test_a_name_is_found_among_any_number_of_elements(void) {
+    static char text[65536] = "[0";
+    size_t bytes = 2;
+    for (int i = 0; i < 2000; i++) {
+        bytes +=
+            (size_t)snprintf(text + bytes, sizeof text - bytes, ",{\"id\":%d,\"v\":%d}", i, 2 * i);
+    }
+    text[bytes] = ']';
+    CHECK(evaluate("[id:1999].v=3998", text) == SF_TRUE, "%s", "the last of 2000");
+}
+
+static void test_unequal_in_kv_is_only_unknown_without_a_value(void) {
+    static const struct row rows[] = {
+        {".t!=25", "{\"t\":25.0}", SF_FALSE},       {".t!=25", "{\"t\":\"25\"}", SF_FALSE},
+        {".t!=25", "{\"t\":\"25.0\"}", SF_TRUE},    {".t!=25", "{\"t\":\"off\"}", SF_TRUE},
+        {".t!=25", "{\"t\":null}", SF_UNKNOWN},     {"t!=25", "{}", SF_UNKNOWN},
+        {"$payload!=online", "offline", SF_TRUE},   {".z[*]!=5", "{\"z\":[4,5.0]}", SF_FALSE},
+        {".z[*]!=5", "{\"z\":[4,\"x\"]}", SF_TRUE}, {".z[*]!=5", "{}", SF_UNKNOWN},
     };
     check_rows(rows, N_ROWS(rows));
 }
@@ -259,6 +308,9 @@ int main(int argc, char **argv) {
         TEST(test_a_comparison_holds_for_any_element),
         TEST(test_negations_hold_for_no_element),
         TEST(test_an_empty_list_has_no_element_and_without_a_list_nothing_is_known),
+        TEST(test_an_element_is_chosen_by_its_name),
+        TEST(test_a_name_is_found_among_any_number_of_elements),
+        TEST(test_unequal_in_kv_is_only_unknown_without_a_value),
         TEST(test_the_first_256_values_count),
         TEST(test_white_space_and_nesting_make_no_difference),
         TEST(test_one_list_in_a_comparison_and_none_where_one_value_is_needed),
