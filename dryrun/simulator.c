@@ -32,6 +32,12 @@ uint64_t simulator_next_ms(const struct simulator *simulator) {
     return simulator->throttle == NULL ? THROTTLE_NEVER : throttle_next_ms(simulator->throttle);
 }
 
+void simulator_list_waiting(const struct simulator *simulator, throttle_save_fn *visit, void *user) {
+    if (simulator->throttle != NULL) {
+        throttle_save(simulator->throttle, simulator->now_ms, visit, user);
+    }
+}
+
 void simulator_advance(struct simulator *simulator, uint64_t now_ms) {
     const struct simulator_receiver *receiver = &simulator->receiver;
     if (now_ms > simulator->now_ms) {

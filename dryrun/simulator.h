@@ -54,6 +54,9 @@ void simulator_advance(struct simulator *simulator, uint64_t now_ms);
 /* When the next deferred message is due. THROTTLE_NEVER: there is none. */
 uint64_t simulator_next_ms(const struct simulator *simulator);
 
+/* Call `visit` for each deferred message, in no order. */
+void simulator_list_waiting(const struct simulator *simulator, throttle_save_fn *visit, void *user);
+
 /* A message is published now. The receiver gets only those that were deferred. */
 SF_MUST_CHECK enum throttle_answer simulator_publish(struct simulator *simulator,
                                                      const struct simulator_message *message);

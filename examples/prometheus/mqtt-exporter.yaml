@@ -3,10 +3,10 @@ mqtt:
   server: tcp://127.0.0.1:1883
   topic_path: $SYS/broker/subscription-filter/#
   qos: 1
-  # The exporter needs a "device". Here it is always the same.
-  device_id_regex: ".*/(?P<deviceid>subscription-filter)/.*"
+  # The exporter needs a "device": the name of a rule, or else "subscription-filter".
+  device_id_regex: "^.SYS/broker/(subscription-filter/rules/)?(?P<deviceid>[^/]+)/"
   metric_per_topic_config:
-    metric_name_regex: ".*/subscription-filter/(?P<metricname>.*)"
+    metric_name_regex: "^.SYS/broker/subscription-filter/(rules/[^/]+/)?(?P<metricname>.*)"
 cache:
   # Never forget a value: the plugin only publishes values that have changed.
   timeout: -1
@@ -75,4 +75,49 @@ metrics:
     mqtt_name: config/version
     help: Equal where the rules are equal, and all settings that matter for clients.
     type: gauge
+    omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_config_rejected
+    mqtt_name: config/rejected
+    help: 1 if the last reload of the config_file was rejected.
+    type: gauge
+    omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_state_file_failed
+    mqtt_name: stateFile/failed
+    help: 1 while the state file cannot be written.
+    type: gauge
+    omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_self_check_failed
+    mqtt_name: selfCheck/failed
+    help: 1 if the broker does not behave as the plugin expects.
+    type: gauge
+    omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_payload_too_long_total
+    mqtt_name: messages/payloadTooLong
+    help: Messages that filters did not read because of max_payload_bytes.
+    type: counter
+    omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_retained_held_back_total
+    mqtt_name: messages/retainedHeldBack
+    help: Retained messages that were held back unread because of max_retained_bytes.
+    type: counter
+    omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_undecided_total
+    mqtt_name: messages/undecided
+    help: Copies of messages that were held back because memory ran out.
+    type: counter
+    omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_not_given_total
+    mqtt_name: subscriptions/notGiven
+    help: Subscriptions whose default filter could not be set.
+    type: counter
+    omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_rule_denied_total
+    mqtt_name: denied
+    help: Copies and publishes that a rule denied.
+    type: counter
+    omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_rule_denied_writes_total
+    mqtt_name: deniedWrites
+    help: Publishes that a rule denied.
+    type: counter
     omit_timestamp: true

@@ -32,7 +32,9 @@ enum {
 /* One message with commands. */
 struct batch {
     const struct control *control; /* while it is worked on */
+    struct replays *replays;
     struct batch *next;
+    json_t *asker; /* [client identifier, user name] */
     json_t *message;
     size_t at;                /* index of the command that is next */
     struct filter_list *list; /* the unfinished answer to that command; NULL: none */
@@ -158,11 +160,12 @@ static json_t *test_rules(struct batch *batch, json_t *command, const char **err
 /* ---- getStats, resetStats, setEnabled, testFilter ---- */
 
 static json_t *count_messages(const struct delivery_counts *counts, const struct throttle_counts *throttle_counts) {
-    return json_pack("{sI, sI, sI, sI, sI, sI, sI, sI, sI}", "passed", (json_int_t)counts->passed, "dropped",
+    return json_pack("{sI, sI, sI, sI, sI, sI, sI, sI, sI, sI}", "passed", (json_int_t)counts->passed, "dropped",
                      (json_int_t)counts->dropped, "unknown", (json_int_t)counts->unknown, "undecided",
                      (json_int_t)counts->undecided, "payloadTooLong", (json_int_t)counts->too_long, "waiting",
                      (json_int_t)throttle_counts->waiting, "late", (json_int_t)throttle_counts->late, "unchanged",
-                     (json_int_t)throttle_counts->unchanged, "beyondLimit", (json_int_t)throttle_counts->beyond_limit);
+                     (json_int_t)throttle_counts->unchanged, "beyondLimit", (json_int_t)throttle_counts->beyond_limit,
+                     "retainedHeldBack", (json_int_t)counts->retained_held_back);
 }
 
 static json_t *get_stats(struct batch *batch, json_t *command, const char **error) {
@@ -171,12 +174,13 @@ static json_t *get_stats(struct batch *batch, json_t *command, const char **erro
     const struct subscriptions *subscriptions = &status->store->subscriptions;
     enum filtering enabled = status->settings->live.enabled;
     return json_pack(
-        "{sb, sb, sI, sI, sI, so, sI, sI, sI, sb}", "enabled", enabled == FILTERING_ON, "deliver",
+        "{sb, sb, sI, sI, sI, so, sI, sI, sI, sb, sb, sb, sb}", "enabled", enabled == FILTERING_ON, "deliver",
         enabled == FILTERING_DELIVER, "sessions", (json_int_t)HASH_COUNT(subscriptions->sessions), "subscriptions",
         (json_int_t)subscriptions->n_held, "filters", (json_int_t)sf_schema_filters(status->schema), "messages",
         count_messages(status->counts, status->throttle_counts), "refused", (json_int_t)status->refusals->count,
         "noted", (json_int_t)status->notes->count, "notGiven", (json_int_t)status->defaults->missing, "stateFileWell",
-        state_file_error(status->store->file) == 0);
+        state_file_error(status->store->file) == 0, "configRejected", status->is_config_rejected, "selfCheckFailed",
+        status->self_check_failure != NULL, "controlUsers", status->settings->control_users != NULL);
 }
 
 static json_t *reset_stats(struct batch *batch, json_t *command, const char **error) {
@@ -209,6 +213,10 @@ static json_t *test_filter(struct batch *batch, json_t *command, const char **er
     return control_try_filter(&batch->control->status, command, error);
 }
 
+static json_t *replay_filter(struct batch *batch, json_t *command, const char **error) {
+    return replays_run(batch->replays, batch->control->status.settings, batch->asker, command, error);
+}
+
 static json_t *test_delivery(struct batch *batch, json_t *command, const char **error) {
     return control_try_delivery(&batch->control->status, command, error);
 }
@@ -227,6 +235,7 @@ static const struct command {
     {"listNotes", "", false, list_notes},
     {"listRules", "topic username clientid", false, list_rules},
     {"testFilter", CONTROL_TRY_FILTER_KEYS, false, test_filter},
+    {"replayFilter", REPLAY_KEYS, false, replay_filter},
     {"testRules", CONTROL_TRY_RULES_KEYS, false, test_rules},
     {"testDelivery", CONTROL_TRY_DELIVERY_KEYS, false, test_delivery},
     {"getStats", "", false, get_stats},
@@ -323,6 +332,7 @@ static void publish(struct batch *batch) {
 static void free_batch(struct batch *batch) {
     forget_list(batch);
     mosquitto_property_free_all(&batch->address);
+    json_decref(batch->asker);
     json_decref(batch->responses);
     json_decref(batch->message);
     free(batch);
@@ -343,6 +353,7 @@ static struct batch *new_batch(const struct mosquitto_evt_control *event, bool i
     }
     const char *id = mosquitto_client_id(event->client);
     log_text(batch->client, id);
+    batch->asker = json_pack("[s?, s?]", id, mosquitto_client_username(event->client));
     batch->room = MAX_LISTED_BYTES;
     batch->responses = json_array();
     if (event->payloadlen > MAX_PAYLOAD_BYTES) {
@@ -391,6 +402,7 @@ static bool go_on(struct batch *batch) {
 }
 
 void control_go_on(struct control_queue *queue, const struct control *control) {
+    replays_tick(&queue->replays);
     if (queue->first == NULL) {
         return;
     }
@@ -398,6 +410,7 @@ void control_go_on(struct control_queue *queue, const struct control *control) {
     while (queue->first != NULL) {
         struct batch *batch = queue->first;
         batch->control = control;
+        batch->replays = &queue->replays;
         batch->until_ms = until_ms;
         if (!go_on(batch)) {
             return;
@@ -435,5 +448,6 @@ void control_deinit(struct control_queue *queue) {
     LL_FOREACH_SAFE(queue->first, batch, next) {
         free_batch(batch);
     }
+    replays_deinit(&queue->replays);
     *queue = (struct control_queue){0};
 }

@@ -8,6 +8,7 @@
 
 #include "plugin/admin/control_access.h"
 #include "plugin/admin/reload.h"
+#include "plugin/admin/replay.h"
 #include "plugin/admin/status.h"
 
 /* What the commands read and change. */
@@ -18,10 +19,11 @@ struct control {
     void (*reset_stats)(void);           /* set all counters to 0 */
 };
 
-/* Messages with unfinished commands. Empty when zeroed. */
+/* Messages with unfinished commands, and unfinished replays. Empty when zeroed. */
 struct control_queue {
     struct batch *first;
     size_t n;
+    struct replays replays;
 };
 
 /* Run the commands of one message in order, and publish one answer for all on CONTROL_TOPIC/response. An invalid

@@ -6,6 +6,7 @@
 #include "plugin/access/provenance.h"
 #include "plugin/admin/sample_message.h"
 #include "plugin/admin/timeline.h"
+#include "plugin/admin/trial.h"
 #include "plugin/broker/broker.h"
 #include "plugin/store/subscription_text.h"
 
@@ -15,35 +16,6 @@
 enum { MAX_MESSAGES = 1000 /* in one testFilter */, MAX_TRIED = 100 /* subscriptions in one testDelivery */ };
 
 /* ---- filters ---- */
-
-/* A filter in a schema of its own, so that those of clients stay as they are. Begin with only `settings`. */
-struct trial {
-    const struct settings *settings;
-    struct sf_schema *schema;
-    struct sf_filter *filter;
-    struct sf_message *message;
-};
-
-static enum sf_status trial_compile(struct trial *trial, const struct sf_options *options, const char *text,
-                                    size_t bytes, struct sf_error *why) {
-    trial->schema = sf_schema_new();
-    if (trial->schema == NULL) {
-        return SF_E_NOMEM;
-    }
-    sf_schema_set_max_payload_bytes(trial->schema, trial->settings->max_payload_bytes);
-    enum sf_status status = sf_compile_delivery(trial->schema, options, text, bytes, &trial->filter, why);
-    if (status != SF_OK) {
-        return status;
-    }
-    trial->message = sf_message_new(trial->schema);
-    return trial->message == NULL ? SF_E_NOMEM : SF_OK;
-}
-
-static void trial_deinit(struct trial *trial) {
-    sf_message_free(trial->message);
-    sf_filter_unref(trial->filter);
-    sf_schema_free(trial->schema);
-}
 
 static json_t *test_messages(struct timeline *timeline, struct sf_message *message, json_t *messages,
                              const char **error) {

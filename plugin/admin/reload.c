@@ -91,7 +91,8 @@ bool reload_again(struct reload *file) {
     if (file->settings->config_file == NULL) {
         return false;
     }
-    if (!apply(file, change, error)) {
+    file->is_rejected = !apply(file, change, error);
+    if (file->is_rejected) {
         log_error("the settings are unchanged: %s.", error);
         return false;
     }

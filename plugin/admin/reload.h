@@ -17,6 +17,7 @@ struct reload {
     struct live_settings configured; /* from mosquitto.conf */
     struct permissions *permissions;
     struct defaults *defaults;
+    bool is_rejected; /* the last SIGHUP has found a mistake */
     bool is_for_some; /* the plugin is loaded for some listeners, not for all clients */
 };
 

@@ -24,6 +24,7 @@ struct status {
     const struct defaults *defaults;
     const struct sf_schema *schema;
     const char *self_check_failure; /* NULL: none */
+    bool is_config_rejected;
 };
 
 #endif

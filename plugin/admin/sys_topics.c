@@ -9,79 +9,6 @@
 
 #define PREFIX "$SYS/broker/subscription-filter/"
 
-static uint64_t enabled(const struct status *status) {
-    return status->settings->live.enabled == FILTERING_ON;
-}
-
-static uint64_t subscriptions(const struct status *status) {
-    return status->store->subscriptions.n_held;
-}
-
-static uint64_t filters(const struct status *status) {
-    return sf_schema_filters(status->schema);
-}
-
-static uint64_t passed(const struct status *status) {
-    return status->counts->passed;
-}
-
-static uint64_t dropped(const struct status *status) {
-    return status->counts->dropped;
-}
-
-static uint64_t unknown(const struct status *status) {
-    return status->counts->unknown;
-}
-
-static uint64_t waiting(const struct status *status) {
-    return status->throttle_counts->waiting;
-}
-
-static uint64_t unchanged(const struct status *status) {
-    return status->throttle_counts->unchanged;
-}
-
-static uint64_t late(const struct status *status) {
-    return status->throttle_counts->late;
-}
-
-static uint64_t beyond_limit(const struct status *status) {
-    return status->throttle_counts->beyond_limit;
-}
-
-static uint64_t refused(const struct status *status) {
-    return status->refusals->count;
-}
-
-static uint64_t notes(const struct status *status) {
-    return status->notes->count;
-}
-
-static uint64_t version(const struct status *status) {
-    return config_fingerprint(status->settings, status->permissions->rules, status->defaults->default_filters);
-}
-
-/* clang-format off */
-static const struct {
-    const char *topic;
-    uint64_t (*value)(const struct status *status);
-} topics[SYS_TOPICS] = {
-    {PREFIX "enabled", enabled},
-    {PREFIX "subscriptions/count", subscriptions},
-    {PREFIX "filters/count", filters},
-    {PREFIX "messages/passed", passed},
-    {PREFIX "messages/dropped", dropped},
-    {PREFIX "messages/unknown", unknown},
-    {PREFIX "refused/count", refused},
-    {PREFIX "notes/count", notes},
-    {PREFIX "config/version", version},
-    {PREFIX "messages/waiting", waiting},
-    {PREFIX "messages/unchanged", unchanged},
-    {PREFIX "messages/late", late},
-    {PREFIX "messages/beyondLimit", beyond_limit},
-};
-/* clang-format on */
-
 /* false: out of memory. */
 static bool publish(const char *topic, uint64_t value) {
     char text[24];
@@ -89,15 +16,57 @@ static bool publish(const char *topic, uint64_t value) {
     return mosquitto_broker_publish_copy(NULL, topic, bytes, text, 0, true, NULL) == MOSQ_ERR_SUCCESS;
 }
 
-/* Publish how much each rule has denied. The topic of a removed rule keeps its last value until the broker ends. */
+static void publish_counters(struct sys_topics *sys, const struct status *status) {
+    const struct {
+        const char *topic;
+        uint64_t value;
+    } rows[] = {
+        {PREFIX "enabled", status->settings->live.enabled == FILTERING_ON},
+        {PREFIX "subscriptions/count", status->store->subscriptions.n_held},
+        {PREFIX "subscriptions/notGiven", status->defaults->missing},
+        {PREFIX "filters/count", sf_schema_filters(status->schema)},
+        {PREFIX "messages/passed", status->counts->passed},
+        {PREFIX "messages/dropped", status->counts->dropped},
+        {PREFIX "messages/unknown", status->counts->unknown},
+        {PREFIX "messages/undecided", status->counts->undecided},
+        {PREFIX "messages/payloadTooLong", status->counts->too_long},
+        {PREFIX "messages/retainedHeldBack", status->counts->retained_held_back},
+        {PREFIX "messages/waiting", status->throttle_counts->waiting},
+        {PREFIX "messages/unchanged", status->throttle_counts->unchanged},
+        {PREFIX "messages/late", status->throttle_counts->late},
+        {PREFIX "messages/beyondLimit", status->throttle_counts->beyond_limit},
+        {PREFIX "refused/count", status->refusals->count},
+        {PREFIX "notes/count", status->notes->count},
+        {PREFIX "config/version",
+         config_fingerprint(status->settings, status->permissions->rules, status->defaults->default_filters)},
+        {PREFIX "config/rejected", status->is_config_rejected},
+        {PREFIX "stateFile/failed", state_file_error(status->store->file) != 0},
+        {PREFIX "selfCheck/failed", status->self_check_failure != NULL},
+    };
+    _Static_assert(sizeof rows / sizeof rows[0] == SYS_TOPICS, "one value is kept for each row");
+    for (size_t i = 0; i < SYS_TOPICS; i++) {
+        uint64_t value = rows[i].value;
+        if (!sys->published || value != sys->values[i]) {
+            sys->values[i] = publish(rows[i].topic, value) ? value : ~value; /* out of memory: again next time */
+        }
+    }
+}
+
+static bool publish_for_rule(const struct rule *rule, const char *name, uint64_t value) {
+    char topic[sizeof PREFIX + RULE_NAME_BYTES + 32];
+    snprintf(topic, sizeof topic, PREFIX "rules/%s/%s", rule->name, name);
+    return publish(topic, value);
+}
+
+/* Publish how much each rule has denied. The topics of a removed rule keep their last values until the broker ends. */
 static void publish_rules(struct permissions *permissions) {
     for (size_t i = 0; permissions->rules != NULL && i < permissions->rules->n; i++) {
-        char topic[sizeof PREFIX + RULE_NAME_BYTES + 32];
+        const struct rule *rule = &permissions->rules->list[i];
         struct rule_denials *denials = &permissions->denials[i];
         uint64_t value = denials->read.count + denials->write.count;
-        snprintf(topic, sizeof topic, PREFIX "rules/%s/denied", permissions->rules->list[i].name);
         if (!denials->is_published || denials->published != value) {
-            denials->is_published = publish(topic, value);
+            denials->is_published =
+                publish_for_rule(rule, "denied", value) && publish_for_rule(rule, "deniedWrites", denials->write.count);
             denials->published = value;
         }
     }
@@ -110,13 +79,7 @@ void sys_topics_tick(struct sys_topics *sys, const struct status *status, struct
     if (interval_s == 0 || (sys->published && is_early)) {
         return;
     }
-    for (size_t i = 0; i < SYS_TOPICS; i++) {
-        uint64_t value = topics[i].value(status);
-        if (sys->published && value == sys->values[i]) {
-            continue;
-        }
-        sys->values[i] = publish(topics[i].topic, value) ? value : ~value; /* out of memory: again next time */
-    }
+    publish_counters(sys, status);
     publish_rules(permissions);
     sys->published = true;
     sys->published_at_s = now_s;

@@ -16,6 +16,7 @@ broker_tests = [
     'control',
     'control_access',
     'control_input',
+    'control_replay',
     'control_try',
     'default_filters',
     'delivery',

@@ -223,8 +223,16 @@ static const char *const topics[] = {
     "messages/unchanged",
     "messages/late",
     "messages/beyondLimit",
+    /* troubles: see tests/web/test_monitoring.py */
+    "messages/undecided",
+    "messages/payloadTooLong",
+    "messages/retainedHeldBack",
+    "subscriptions/notGiven",
+    "config/rejected",
+    "stateFile/failed",
+    "selfCheck/failed",
 };
-enum { COUNTERS = N_ROWS(topics) - 5 /* before config/version, which is no counter */ };
+enum { COUNTERS = 8 /* before config/version, which is no counter */ };
 
 /* The last value that has arrived on a topic below PREFIX, or NULL. */
 static const char *value_of(struct client *watcher, const char *name) {
@@ -337,7 +345,8 @@ static void test_the_prometheus_example_knows_all_topics(void) {
         }
     }
     fclose(file);
-    CHECK(n == N_ROWS(topics) && n_known == n, "%zu metrics, %zu of them known", n, n_known);
+    CHECK(n_known == N_ROWS(topics) && n == n_known + 2 /* for each rule */,
+          "%zu metrics, %zu of them known", n, n_known);
 }
 
 /* ---- why a subscription was refused ---- */
@@ -473,7 +482,7 @@ static void test_long_subscriptions_are_cut(void) {
     client_await(client, 1); /* the counter */
     for (size_t shift = 0; shift < 4; shift++) {
         memset(text, '"', BYTES);
-        memcpy(text, "t?x==", 5);
+        memcpy(text, "t?x=>", 5);
         for (size_t i = 5 + shift; i + 8 <= BYTES; i += 4) {
             memcpy(text + i, "\U0001F600", 4);
         }

@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/admin/replay.h"
+
+#include "filter/host.h"
+#include "plugin/admin/sample_message.h"
+#include "plugin/admin/trial.h"
+#include "util/clock.h"
+
+#include <stdlib.h>
+
+#include <utlist.h>
+
+enum {
+    MAX_REPLAYS = 16,
+    MAX_MESSAGES = 1000, /* in one command */
+    MAX_TOPICS = 100000, /* whatever the settings allow */
+    N_FORECAST = 200,    /* of the newest messages, those that wait are told when they will arrive */
+    IDLE_MS = 3 * 60 * 1000,
+};
+
+struct filter_replay {
+    struct filter_replay *next;
+    json_t *owner;
+    int64_t used_ms;
+    struct trial trial;
+    struct simulator simulator;
+    json_int_t n_messages;
+    json_t *results; /* of the running command; NULL between commands */
+    bool failed;     /* out of memory */
+};
+
+/* Stands for a deferred message. The client has the message itself. */
+struct ticket {
+    struct filter_replay *replay;
+    json_int_t index;
+    bool has_arrived;
+};
+
+/* ---- results ---- */
+
+/* Append a result and return it, borrowed. `at_ms` THROTTLE_NEVER: it has no time. NULL: out of memory. */
+static json_t *report(const struct ticket *ticket, enum throttle_answer state, uint64_t at_ms) {
+    static const char *const names[] = {
+        [THROTTLE_DROP] = "held back", [THROTTLE_DELIVER] = "delivered", [THROTTLE_WAIT] = "waits"};
+    json_t *result = json_pack("{sI, ss}", "index", ticket->index, "state", names[state]);
+    bool done =
+        json_array_append_new(ticket->replay->results, result) == 0 &&
+        (at_ms == THROTTLE_NEVER || json_object_set_new(result, "arrives", json_real((double)at_ms / 1000)) == 0);
+    ticket->replay->failed |= !done;
+    return done ? result : NULL;
+}
+
+static void *copy_ticket(const void *own) {
+    struct ticket *ticket = malloc(sizeof *ticket);
+    if (ticket != NULL) {
+        *ticket = *(const struct ticket *)own;
+    }
+    return ticket;
+}
+
+static void arrive(void *user, void *copy, uint64_t at_ms) {
+    (void)user;
+    struct ticket *ticket = copy;
+    ticket->has_arrived = true;
+    report(ticket, THROTTLE_DELIVER, at_ms);
+}
+
+/* The message that is being published does not wait yet: take reports it. */
+static void free_ticket(void *copy) {
+    struct ticket *ticket = copy;
+    if (!ticket->has_arrived && ticket->replay->results != NULL && ticket->index < ticket->replay->n_messages) {
+        report(ticket, THROTTLE_DROP, THROTTLE_NEVER);
+    }
+    free(ticket);
+}
+
+static void forecast(void *user, const void *copy, uint64_t left_ms) {
+    const struct filter_replay *replay = user;
+    const struct ticket *ticket = copy;
+    if (ticket->index >= replay->n_messages - N_FORECAST) {
+        report(ticket, THROTTLE_WAIT, replay->simulator.now_ms + left_ms);
+    }
+}
+
+/* ---- one replay ---- */
+
+static void free_replay(struct filter_replay *replay) {
+    if (replay != NULL) {
+        simulator_deinit(&replay->simulator);
+        trial_deinit(&replay->trial);
+        json_decref(replay->owner);
+        free(replay);
+    }
+}
+
+static struct filter_replay *new_replay(const struct settings *settings, json_t *owner, const json_t *expression,
+                                        const char **error) {
+    static struct sf_error why;
+    if (!json_is_string(expression)) {
+        *error = "expression is needed, as a string";
+        return NULL;
+    }
+    struct filter_replay *replay = malloc(sizeof *replay);
+    if (replay == NULL) {
+        return NULL;
+    }
+    *replay = (struct filter_replay){.owner = json_incref(owner), .trial = {.settings = settings}};
+    const struct sf_options options = settings_compile_options(settings);
+    struct simulator_settings limits = trial_simulator_settings(settings);
+    if (limits.max_topics == 0 || limits.max_topics > MAX_TOPICS) {
+        limits.max_topics = MAX_TOPICS;
+    }
+    enum sf_status status =
+        trial_compile(&replay->trial, &options, json_string_value(expression), json_string_length(expression), &why);
+    if (status == SF_OK && simulator_init(&replay->simulator, replay->trial.filter, limits,
+                                          (struct simulator_receiver){copy_ticket, free_ticket, arrive, NULL})) {
+        return replay;
+    }
+    *error = status == SF_OK || status == SF_E_NOMEM ? NULL : why.text;
+    free_replay(replay);
+    return NULL;
+}
+
+static bool take(struct filter_replay *replay, json_t *described, const char **error) {
+    struct sf_message *message = replay->trial.message;
+    if (!sample_message_bind(message, described, true, error) ||
+        !trial_advance(&replay->simulator, json_object_get(described, "time"), error)) {
+        return false;
+    }
+    const struct ticket ticket = {.replay = replay, .index = replay->n_messages};
+    enum throttle_answer state = trial_publish(&replay->simulator, message, described, true, &ticket);
+    json_t *result = report(&ticket, state, THROTTLE_NEVER);
+    replay->n_messages++;
+    return result != NULL &&
+           (state == THROTTLE_DROP || sample_message_add_payload(replay->trial.filter, message, result));
+}
+
+static bool pass_time(struct filter_replay *replay, const json_t *until, const char **error) {
+    if (!trial_advance(&replay->simulator, until, error)) {
+        return false;
+    }
+    simulator_list_waiting(&replay->simulator, forecast, replay);
+    return true;
+}
+
+static json_t *run(struct filter_replay *replay, json_t *command, const char **error) {
+    const json_t *messages = json_object_get(command, "messages"), *until = json_object_get(command, "until");
+    if (!json_is_array(messages) || json_array_size(messages) > MAX_MESSAGES) {
+        *error = "messages is a list of up to 1000 objects with topic, payload, properties, attributes and time";
+        return NULL;
+    }
+    replay->results = json_array();
+    bool done = true;
+    for (size_t i = 0; done && i < json_array_size(messages); i++) {
+        done = take(replay, json_array_get(messages, i), error);
+    }
+    done = done && (until == NULL || pass_time(replay, until, error)) && !replay->failed;
+    bool filters_retained =
+        replay->trial.settings->live.filter_retained || sf_filter_delivery(replay->trial.filter) != NULL;
+    json_t *data = done ? json_pack("{sO, sb}", "results", replay->results, "filtersRetained", filters_retained) : NULL;
+    json_decref(replay->results);
+    replay->results = NULL;
+    return data;
+}
+
+/* ---- all replays ---- */
+
+static void end_oldest(struct replays *replays) {
+    struct filter_replay *oldest = replays->list;
+    replays->list = oldest->next;
+    free_replay(oldest);
+}
+
+/* Take the replay of `owner` out of the list. NULL: there is none. */
+static struct filter_replay *check_out(struct replays *replays, const json_t *owner) {
+    for (struct filter_replay **link = &replays->list; *link != NULL; link = &(*link)->next) {
+        struct filter_replay *replay = *link;
+        if (json_equal(replay->owner, owner)) {
+            *link = replay->next;
+            return replay;
+        }
+    }
+    return NULL;
+}
+
+static void check_in(struct replays *replays, struct filter_replay *replay) {
+    const struct filter_replay *other;
+    size_t n;
+    replay->used_ms = clock_ms();
+    LL_APPEND(replays->list, replay);
+    LL_COUNT(replays->list, other, n);
+    if (n > MAX_REPLAYS) {
+        end_oldest(replays);
+    }
+}
+
+json_t *replays_run(struct replays *replays, const struct settings *settings, json_t *owner, json_t *command,
+                    const char **error) {
+    const json_t *offset = json_object_get(command, "offset");
+    struct filter_replay *replay = check_out(replays, owner);
+    if (offset == NULL || (json_is_integer(offset) && json_integer_value(offset) == 0)) {
+        free_replay(replay);
+        replay = new_replay(settings, owner, json_object_get(command, "expression"), error);
+    } else if (replay == NULL || !json_is_integer(offset) || json_integer_value(offset) != replay->n_messages) {
+        *error = "this client has no replay at this offset; begin again with offset 0";
+        free_replay(replay);
+        return NULL;
+    }
+    json_t *data = replay == NULL ? NULL : run(replay, command, error);
+    if (data == NULL) {
+        free_replay(replay);
+        return NULL;
+    }
+    check_in(replays, replay);
+    return data;
+}
+
+void replays_tick(struct replays *replays) {
+    if (replays->list != NULL && clock_ms() - replays->list->used_ms > IDLE_MS) {
+        end_oldest(replays);
+    }
+}
+
+void replays_deinit(struct replays *replays) {
+    while (replays->list != NULL) {
+        end_oldest(replays);
+    }
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * trial: a filter that a command tries. It has a schema of its own, so that the filters of clients stay as they are.
+ */
+#ifndef PLUGIN_TRIAL_H
+#define PLUGIN_TRIAL_H
+
+#include "config/settings.h"
+#include "dryrun/simulator.h"
+
+#include <jansson.h>
+
+/* Begin with only `settings`. */
+struct trial {
+    const struct settings *settings;
+    struct sf_schema *schema;
+    struct sf_filter *filter;
+    struct sf_message *message;
+};
+
+/* Call trial_deinit whatever it returns. */
+SF_MUST_CHECK enum sf_status trial_compile(struct trial *trial, const struct sf_options *options, const char *text,
+                                           size_t bytes, struct sf_error *why);
+void trial_deinit(struct trial *trial);
+
+/* The settings with which a simulator behaves like one client of this broker. */
+struct simulator_settings trial_simulator_settings(const struct settings *settings);
+
+/* Go to a time in seconds since 1970. NULL is now at first, and later the time before. false: see *error. */
+SF_MUST_CHECK bool trial_advance(struct simulator *simulator, const json_t *time, const char **error);
+
+/* Publish a message that sample_message_bind has bound with these arguments. `own`: see simulator_message. */
+SF_MUST_CHECK enum throttle_answer trial_publish(struct simulator *simulator, struct sf_message *message,
+                                                 json_t *described, bool is_whole, const void *own);
+
+#endif

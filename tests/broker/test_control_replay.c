@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The command replayFilter. tests/web compares its counts with those of real subscribers.
+ */
+#include "tests/broker/admin.h"
+#include "tests/broker/scenario.h"
+
+#include <stdio.h>
+
+#define BEGIN "'expression':'every:1m','messages':[{'time':10},{'time':20}]"
+#define GO_ON "'offset':2,'messages':[],'until':99"
+#define ENDED "this client has no replay at this offset; begin again with offset 0"
+
+/* `expected` is the error, or "<index> <state> <arrives> <payload>;" for each result. */
+static void check_replay(struct client *client, const char *keys, const char *expected) {
+    char text[512];
+    snprintf(text, sizeof text, "{'command':'replayFilter',%s}", keys);
+    const json_t *response = admin_ask(client, text);
+    size_t index, used = (size_t)snprintf(text, sizeof text, "%s", text_in(response, "error"));
+    json_t *result;
+    json_array_foreach(json_object_get(json_object_get(response, "data"), "results"), index,
+                       result) {
+        used += (size_t)snprintf(text + used, sizeof text - used, "%ld %s %g %s;",
+                                 number_in(result, "index"), text_in(result, "state"),
+                                 json_number_value(json_object_get(result, "arrives")),
+                                 text_in(result, "payload"));
+    }
+    CHECK(strcmp(text, expected) == 0, "%s: %s", keys, text);
+}
+
+static void begin(struct client *client) {
+    check_replay(client, BEGIN, "0 delivered 0 ;1 waits 0 ;");
+}
+
+static void test_state_lasts_between_commands(void) {
+    struct client *admin = admin_open(start_plugin(CONTROL), "admin");
+    begin(admin);
+    check_replay(admin, "'offset':2,'messages':[{'time':30}]", "1 held back 0 ;2 waits 0 ;");
+    check_replay(admin, "'offset':3,'messages':[],'until':40", "2 waits 70 ;");
+    check_replay(admin, "'offset':3,'messages':[{'time':500}]", "2 delivered 70 ;3 delivered 0 ;");
+    check_replay(admin, "'expression':'get:[1]','messages':[{'payload':'[4,5]'},{'payload':'[4]'}]",
+                 "0 delivered 0 5;1 held back 0 ;");
+}
+
+static void test_a_mistake_ends_the_replay(void) {
+    static const char *const rows[][2] = {
+        {"'offset':1,'messages':[]", ENDED},
+        {"'offset':'2','messages':[]", ENDED},
+        {"'offset':2,'messages':[{},{'time':-1}]", "time is a number: seconds since 1970"},
+        {"'messages':[]", "expression is needed, as a string"},
+    };
+    struct client *admin = admin_open(start_plugin(CONTROL), "admin");
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(admin);
+        check_replay(admin, rows[i][0], rows[i][1]);
+        check_replay(admin, GO_ON, ENDED);
+    }
+    const json_t *invalid = admin_ask(admin, "{'command':'replayFilter','expression':'v=>5'}");
+    CHECK(strstr(text_in(invalid, "error"), "a second operator") != NULL, "the reason");
+}
+
+static void test_replays_are_separate_and_limited(void) {
+    struct broker *broker = broker_new(PLUGIN NO_STATE CONTROL);
+    broker_stop_clocks(broker);
+    broker_run(broker);
+    struct client *clients[17];
+    for (size_t i = 0; i < N_ROWS(clients); i++) {
+        clients[i] = admin_open(broker, (char[]){(char)('a' + (int)i), '\0'});
+        begin(clients[i]);
+    }
+    check_replay(clients[0], GO_ON, ENDED);
+    check_replay(clients[1], GO_ON, "1 delivered 70 ;");
+    client_disconnect(clients[16]);
+    struct client *other =
+        client_connect(broker, &(struct client_options){.id = "q", .username = "other"});
+    subscribe(other, CONTROL_TOPIC "/response", 1);
+    check_replay(other, GO_ON, ENDED);
+    broker_pass_time(broker, 181000);
+    check_replay(admin_open(broker, "c"), GO_ON, ENDED);
+}
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_state_lasts_between_commands),
+        TEST(test_a_mistake_ends_the_replay),
+        TEST(test_replays_are_separate_and_limited),
+    };
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}
