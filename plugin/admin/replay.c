@@ -74,7 +74,8 @@ static void free_ticket(void *copy) {
     free(ticket);
 }
 
-static void forecast(void *user, const void *copy, uint64_t left_ms) {
+static void forecast(void *user, uint64_t key, const void *copy, uint64_t left_ms) {
+    (void)key;
     const struct filter_replay *replay = user;
     const struct ticket *ticket = copy;
     if (ticket->index >= replay->n_messages - N_FORECAST) {
