@@ -145,6 +145,7 @@ subdir('filter')
 subdir('throttle')
 if get_option('plugin') or get_option('cli') or get_option('tests')
     subdir('util')
+    subdir('formats')
     subdir('config')
     subdir('dryrun')
 endif

@@ -104,7 +104,7 @@ json_t *entry_begin(struct entry_reader *reader) {
         entry_refuse(reader, "it is not an object");
         return NULL;
     }
-    if (!read_name(reader)) {
+    if (reader->names != NULL && !read_name(reader)) {
         return NULL;
     }
     json_object_foreach(object, key, value) {

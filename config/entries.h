@@ -16,7 +16,7 @@ struct entry_reader {
     const char *kind;           /* what errors call an entry: "rule" */
     const json_t *list;         /* an array */
     const char *const *members; /* that an entry can have; the last one is "comment" */
-    json_t *names;              /* an object that gets the index of each entry, by its name */
+    json_t *names;              /* an object that gets the index of each entry, by its name; NULL: they have none */
     size_t index;               /* of the present entry */
     const char *name;           /* of this entry; NULL: it has no valid one */
     char *error;                /* RULES_ERROR_BYTES */

@@ -49,6 +49,9 @@ uint32_t config_fingerprint(const struct settings *settings, const struct rules 
         const struct rule *rule = &rules->list[i];
         version += add_part(add_part(text_hash(start, rule->topic), rule->read), rule->write);
     }
+    for (size_t i = 0; rules != NULL && i < rules->formats.n; i++) {
+        version += text_hash(start, rules->formats.filters[i]);
+    }
     for (size_t i = 0; default_filters != NULL && i < default_filters->n; i++) { /* the first that fits counts */
         const struct default_filter *entry = &default_filters->list[i];
         version = add_part(add_part(text_hash(version, entry->topic), entry->for_client), entry->filter);

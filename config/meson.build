@@ -6,6 +6,7 @@ config_sources = files(
     'default_filters.c',
     'entries.c',
     'fingerprint.c',
+    'format_list.c',
     'rule_lint.c',
     'rules.c',
     'settings.c',
@@ -13,9 +14,9 @@ config_sources = files(
 )
 config_dep = declare_dependency(
     link_with: static_library('config', config_sources,
-        dependencies: [util_dep],
+        dependencies: [formats_dep],
         gnu_symbol_visibility: 'hidden',
         pic: true,
     ),
-    dependencies: [util_dep],
+    dependencies: [formats_dep],
 )

@@ -123,6 +123,10 @@ void rules_free(struct rules *rules) {
         sf_filter_unref(rules->list[i].read);
         sf_filter_unref(rules->list[i].write);
     }
+    for (size_t i = 0; i < rules->formats.n; i++) {
+        free(rules->formats.filters[i]);
+    }
+    free(rules->formats.filters);
     json_decref(rules->names);
     topic_tree_free(rules->by_topic);
     free(rules->found);

@@ -12,6 +12,7 @@
 #define CONFIG_RULES_H
 
 #include "filter/subfilter.h"
+#include "formats/formats.h"
 #include "util/topic_tree.h"
 #include "util/topics.h"
 
@@ -50,6 +51,8 @@ struct rules {
     json_t *names;            /* for entry_find */
     struct topic_tree *by_topic;
     struct rule **found; /* the result of rules_find; has room for all */
+    /* These decide what the rules see in a payload, so both are replaced together (format_list.h). */
+    struct format_topics formats;
     size_t n;
     struct rule list[]; /* in the order of the file */
 };

@@ -5,6 +5,7 @@
  */
 #include "config/settings_internal.h"
 
+#include "config/format_list.h"
 #include "util/json_text.h"
 #include "util/log_text.h"
 #include "util/read_file.h"
@@ -20,6 +21,7 @@
 
 #define RULES           "rules"
 #define DEFAULT_FILTERS "subscriptions"
+#define FORMATS         "formats"
 #define COMMENT         "comment" /* says anything, here and in each rule */
 
 enum { VALUE_BYTES = 64 };
@@ -145,7 +147,8 @@ static bool read_members(struct settings *settings, json_t *object, char error[S
     const char *key;
     json_t *value;
     json_object_foreach(object, key, value) {
-        bool is_setting = strcmp(key, RULES) != 0 && strcmp(key, DEFAULT_FILTERS) != 0 && strcmp(key, COMMENT) != 0;
+        bool is_setting = strcmp(key, RULES) != 0 && strcmp(key, DEFAULT_FILTERS) != 0 && strcmp(key, FORMATS) != 0 &&
+                          strcmp(key, COMMENT) != 0;
         if (is_setting && !read_member(settings, key, value, error)) {
             return false;
         }
@@ -153,7 +156,7 @@ static bool read_members(struct settings *settings, json_t *object, char error[S
     return true;
 }
 
-/* Read the rules and default filters. false: `error` says why. */
+/* Read the rules, default filters and formats. false: `error` says why. */
 static bool read_lists(const struct settings *settings, const json_t *object, struct rules **rules_out,
                        struct default_filters **default_filters_out, char error[SETTINGS_ERROR_BYTES]) {
     char why[RULES_ERROR_BYTES];
@@ -163,7 +166,8 @@ static bool read_lists(const struct settings *settings, const json_t *object, st
                                                   ? NULL
                                                   : default_filters_read(json_object_get(object, DEFAULT_FILTERS),
                                                                          &options, settings->max_payload_bytes, why);
-    if (default_filters == NULL) {
+    if (default_filters == NULL || !format_list_read(rules, json_object_get(object, FORMATS), why)) {
+        default_filters_free(default_filters);
         rules_free(rules);
         snprintf(error, SETTINGS_ERROR_BYTES, "config_file '%s': %s", settings->config_file, why);
         return false;

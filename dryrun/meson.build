@@ -4,15 +4,16 @@
 
 dryrun_sources = files(
     'attributes.c',
+    'format_lint.c',
     'property_lint.c',
     'simulator.c',
     'topic_lint.c',
 )
 dryrun_dep = declare_dependency(
     link_with: static_library('dryrun', dryrun_sources,
-        dependencies: [util_dep, throttle_dep],
+        dependencies: [formats_dep, throttle_dep],
         gnu_symbol_visibility: 'hidden',
         pic: true,
     ),
-    dependencies: [util_dep, throttle_dep],
+    dependencies: [formats_dep, throttle_dep],
 )

@@ -85,6 +85,20 @@ uint64_t sf_digest_values(struct sf_message *message, const uint64_t key[2],
 /* A hash of the set of paths in the payload, without the indexes of lists. */
 uint64_t sf_digest_shape(const struct sf_message *message, const uint64_t key[2]);
 
+/* ---- binary payloads ------------------------------------------------------------------------------------------- */
+
+enum { SF_REASON_BYTES = 320 };
+
+/* Returns NULL and the payload as JSON, or the reason why it cannot be decoded. The engine copies both. */
+typedef const char *sf_decode_fn(void *user, struct sf_text *json_out);
+
+/* Paths read what `decode` makes of the payload, and are unknown if it fails. $payload stays as it was sent. `decode` is
+ * called at most once, when a path is first needed. Set it after sf_message_reset and before the payload. NULL: none. */
+void sf_message_set_decoder(struct sf_message *message, sf_decode_fn *decode, void *user);
+
+/* Why the payload could not be decoded. NULL: it has no decoder, was not needed, or was decoded. */
+const char *sf_message_decoding_fault(const struct sf_message *message);
+
 /* ---- guards ---------------------------------------------------------------------------------------------------- */
 
 /* A guard shows that a filter is false without running it. It is a text that one value of the message must be equal to.

@@ -32,6 +32,7 @@ subdir('filter')
 subdir('released')
 subdir('cli')
 subdir('throttle')
+subdir('formats')
 if fs.exists('fuzz/meson.build')
     subdir('fuzz')
 endif

@@ -3,6 +3,7 @@
 #   util_dep   small helpers, for the plugin and the command line
 
 util_sources = files(
+    'hex.c',
     'json_text.c',
     'log_text.c',
     'map.c',

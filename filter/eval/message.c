@@ -22,6 +22,7 @@ void sf_message_free(struct sf_message *message) {
         free(message->touched);
         free(message->folded);
         free(message->elements);
+        free(message->undecoded);
         sf_json_deinit(&message->json);
         free(message);
     }
@@ -59,6 +60,16 @@ static enum sf_status reserve_slots(struct sf_message *message) {
 
 static enum sf_status reserve_payload(struct sf_message *message) {
     const struct sf_schema *schema = message->schema;
+    if (schema->max_payload_bytes > message->json.max_bytes) {
+        free(message->undecoded);
+        message->undecoded = NULL;
+    }
+    if (schema->fields.payload_slot != 0 && message->undecoded == NULL) {
+        message->undecoded = malloc(schema->max_payload_bytes + 1);
+        if (message->undecoded == NULL) {
+            return SF_E_NOMEM;
+        }
+    }
     return sf_fields_have_payload(&schema->fields)
                ? sf_json_reserve(&message->json, schema->max_payload_bytes, &schema->fields.paths)
                : SF_OK;
@@ -112,6 +123,7 @@ enum sf_status sf_message_reset(struct sf_message *message) {
     message->n_earlier = 0;
     message->kept_folded_bytes = 0;
     message->n_properties = 0;
+    message->decode = NULL;
     clear_payload(message);
     return sf_message_is_bound(message) ? SF_OK : reserve(message);
 }
@@ -171,9 +183,20 @@ bool sf_message_set_payload(struct sf_message *message, const char *payload, siz
     if (bytes > schema->max_payload_bytes) {
         message->has_unread_payload = false;
         message->payload_fault = "the payload is too long for filters";
-        message->too_long_parts = SF_PART_ALL | sf_payload_parts(message->payload);
+        message->too_long_parts =
+            SF_PART_ALL |
+            (message->decode == NULL ? sf_payload_parts(message->payload) : SF_DECODED_PARTS);
     }
     return message->has_unread_payload;
+}
+
+void sf_message_set_decoder(struct sf_message *message, sf_decode_fn *decode, void *user) {
+    message->decode = decode;
+    message->decode_user = user;
+}
+
+const char *sf_message_decoding_fault(const struct sf_message *message) {
+    return message->decode == NULL ? NULL : message->payload_fault;
 }
 
 /* Forget the payload, and all functions: those of other fields are calculated again. */

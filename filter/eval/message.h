@@ -5,6 +5,7 @@
 #define SUBFILTER_MESSAGE_H
 
 #include "filter/base/value.h"
+#include "filter/host.h"
 #include "filter/json/json.h"
 #include "filter/model/schema.h"
 
@@ -34,6 +35,10 @@ struct sf_message {
     size_t kept_folded_bytes;
     unsigned n_folded;
     struct sf_element_cache *elements; /* of lists that filters have read; NULL: none does */
+    sf_decode_fn *decode;              /* NULL: the payload is read as it is */
+    void *decode_user;
+    char *undecoded;              /* with a decoder: the copy for $payload */
+    char reason[SF_REASON_BYTES]; /* the decoder's */
 };
 
 /* Whether filters can look at the message. */
@@ -54,6 +59,9 @@ static inline enum sf_truth sf_message_verdict(const struct sf_message *message)
 /* The fields that a payload may have if it cannot be read: an object has no elements, an array no names, a text
  * neither. */
 uint8_t sf_payload_parts(struct sf_text payload);
+
+/* What a payload with a decoder may have. */
+enum { SF_DECODED_PARTS = SF_PART_MEMBERS | SF_PART_ELEMENTS };
 
 /* Do the work that was put off until somebody needs values[at]. */
 const struct sf_value *sf_message_prepare(struct sf_message *message, uint32_t at, unsigned states);

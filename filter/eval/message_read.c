@@ -3,6 +3,8 @@
  * Reads the values of a message when somebody first needs them: payload, functions and numbers. */
 #include "filter/eval/message.h"
 
+#include <stdio.h>
+
 #include "filter/eval/elements.h"
 #include "filter/eval/filter.h"
 #include "filter/model/function.h"
@@ -42,11 +44,46 @@ static void take_value(void *user, uint32_t slot, enum sf_json_type type, struct
     }
 }
 
+/* Give $payload its value without decoding. */
+__attribute__((noinline)) static void keep_undecoded(struct sf_message *message) {
+    const uint32_t slot = message->schema->fields.payload_slot;
+    const size_t bytes = message->payload.bytes;
+    if (slot == 0 || (message->values[slot].state & SF_VALUE_ABSENT) == 0) {
+        return;
+    }
+    if (bytes > 0) {
+        memcpy(message->undecoded, message->payload.data, bytes);
+    }
+    set_payload_text(message, slot, (struct sf_text){message->undecoded, bytes}, SF_VALUE_TEXT);
+}
+
+__attribute__((noinline)) static void decode_payload(struct sf_message *message) {
+    const struct sf_paths *paths = &message->schema->fields.paths;
+    struct sf_text json;
+    keep_undecoded(message);
+    const char *reason = message->decode(message->decode_user, &json);
+    if (reason == NULL && json.bytes > message->schema->max_payload_bytes) {
+        reason = "the payload is too long as JSON";
+    }
+    sf_json_load(&message->json, reason == NULL ? json : (struct sf_text){"", 0});
+    if (reason != NULL) {
+        snprintf(message->reason, sizeof message->reason, "%s", reason);
+        message->payload_fault = message->reason;
+    } else if (paths->steps.n_living > 0 &&
+               !sf_json_read(&message->json, paths, take_value, message)) {
+        message->payload_fault = "the decoded payload is not JSON";
+    }
+}
+
 static void read_payload(struct sf_message *message) {
     const struct sf_fields *fields = &message->schema->fields;
     message->has_unread_payload = false;
     message->has_read_payload = true;
     sf_elements_forget(message);
+    if (message->decode != NULL) {
+        decode_payload(message);
+        return;
+    }
     sf_json_load(&message->json, message->payload);
     if (fields->payload_slot != 0) {
         struct sf_text text = sf_text_trim(sf_json_document(&message->json));
@@ -62,12 +99,19 @@ unsigned sf_message_unreadable(struct sf_message *message) {
     if (message->has_unread_payload) {
         read_payload(message);
     }
-    return message->has_read_payload && message->payload_fault != NULL
-               ? sf_payload_parts(sf_json_document(&message->json))
-               : message->too_long_parts;
+    if (!message->has_read_payload || message->payload_fault == NULL) {
+        return message->too_long_parts;
+    }
+    return message->decode == NULL ? sf_payload_parts(sf_json_document(&message->json))
+                                   : SF_DECODED_PARTS;
 }
 
 void sf_message_write_fault(struct sf_message *message, struct sf_buffer *out) {
+    if (message->decode != NULL) {
+        sf_buffer_add_visible(
+            out, (struct sf_text){message->payload_fault, strlen(message->payload_fault)});
+        return;
+    }
     const struct sf_text payload = sf_json_document(&message->json);
     bool looks_like_json = message->has_read_payload && sf_message_unreadable(message) != 0;
     bool is_utf16 = looks_like_json && payload.bytes > 1 &&
@@ -178,7 +222,10 @@ __attribute__((noinline)) static void find_in_payload(struct sf_message *message
 /* A value seems to be missing. Perhaps the payload was not read yet, or a function not calculated. */
 static void fetch(struct sf_message *message, uint32_t at) {
     enum sf_source source = sf_fields_source(&message->schema->fields, at);
-    if (source == SF_SOURCE_PAYLOAD && message->schema->fields.n_lazy > 0) {
+    if (message->decode != NULL && message->has_unread_payload &&
+        at == message->schema->fields.payload_slot) {
+        keep_undecoded(message);
+    } else if (source == SF_SOURCE_PAYLOAD && message->schema->fields.n_lazy > 0) {
         find_in_payload(message, at);
     } else if (source == SF_SOURCE_PAYLOAD && message->has_unread_payload) {
         read_payload(message);
@@ -238,7 +285,8 @@ static enum sf_content content_of(struct sf_message *message, uint32_t slot,
         return (value->state & SF_VALUE_TEXT) != 0 ? SF_CONTENT_TEXT : SF_CONTENT_NUMBER;
     }
     struct sf_field field = sf_fields_at(&message->schema->fields, slot);
-    bool is_unreadable = (sf_message_unreadable(message) & sf_field_part(&field)) != 0;
+    bool is_unreadable = sf_field_reads_payload(&field) &&
+                         (sf_message_unreadable(message) & sf_field_part(&field)) != 0;
     return json_out->data != NULL ? SF_CONTENT_NULL
            : is_unreadable        ? SF_CONTENT_UNREADABLE
                                   : SF_CONTENT_MISSING;

@@ -2,6 +2,7 @@
  *
  * What the option get: delivers instead of the payload. */
 #include "filter/eval/filter.h"
+#include "filter/eval/message.h"
 #include "filter/host.h"
 #include "filter/json/json.h"
 
@@ -51,6 +52,9 @@ enum sf_content sf_write_payload(const struct sf_filter *filter, struct sf_messa
         found = content == SF_CONTENT_UNREADABLE                              ? content
                 : content == SF_CONTENT_MISSING || content == SF_CONTENT_NULL ? found
                                                                               : SF_CONTENT_TEXT;
+    }
+    if (found == SF_CONTENT_UNREADABLE && n > 0 && message->decode != NULL) {
+        return SF_CONTENT_MISSING; /* a subscriber who asks for values cannot read the bytes either */
     }
     if (found == SF_CONTENT_TEXT && n == 1) {
         write(user, text.data, text.bytes);

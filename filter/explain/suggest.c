@@ -428,6 +428,13 @@ void sf_filter_write_missing(const struct sf_filter *filter, struct sf_message *
     const size_t n_of_options = options == NULL ? 0 : options->starts[SF_N_LISTS];
     enum sf_dialect dialect = sf_filter_dialect(filter);
     bool reads_fields = dialect != SF_DIALECT_TAG && sf_eval(filter, message) != SF_TRUE;
+    if (message->decode != NULL) {
+        if (sf_message_unreadable(message) != 0 || !sf_message_has_json(message)) {
+            return;
+        }
+        payload = message->json.text;
+        bytes = message->json.bytes;
+    }
     struct search search = {.filter = filter,
                             .payload = payload,
                             .bytes = bytes,

@@ -16,6 +16,7 @@ fuzz_targets = {
     'json': [files('fuzz.c', 'fuzz_json.c'), []],
     'rule': [files('fuzz.c', 'fuzz_rule.c'), []],
     'throttle': [files('fuzz.c', 'fuzz_throttle.c'), []],
+    'sparkplug': [files('fuzz.c', 'fuzz_sparkplug.c'), []],
     'jsonl': [
         files('fuzz.c', 'fuzz_jsonl.c', '../../cli/jsonl.c', '../../cli/lines.c', '../../cli/log_record.c',
             '../../cli/replay.c', '../../cli/text.c'),
@@ -43,7 +44,8 @@ if get_option('fuzz')
     fuzz_flags = ['-fsanitize=fuzzer,address,undefined', '-fno-sanitize-recover=undefined']
     foreach name, parts : fuzz_targets
         # The engine is compiled again, with what tells the fuzzer where it has been.
-        executable('fuzz_' + name, parts[0], subfilter_sources, throttle_sources, util_sources, dryrun_sources, reference_sources,
+        executable('fuzz_' + name, parts[0], subfilter_sources, throttle_sources, util_sources, formats_sources,
+            dryrun_sources, reference_sources,
             c_args: fuzz_flags + ['-DSF_VERSION="fuzz"'],
             link_args: fuzz_flags + parts[1],
             include_directories: root_inc,

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * format_list: the topics in config_file whose payloads are binary (docs/sparkplug.md):
+ *
+ *     "formats": [{"topic": "spBv1.0/#", "format": "sparkplug"}, …] */
+#ifndef CONFIG_FORMAT_LIST_H
+#define CONFIG_FORMAT_LIST_H
+
+#include "config/rules.h"
+
+/* Read the value of "formats" (borrowed; NULL: there are none) into rules->formats. false: `error` says what is wrong. */
+bool format_list_read(struct rules *rules, const json_t *value, char error[RULES_ERROR_BYTES])
+    __attribute__((warn_unused_result));
+
+/* Whether both have the same formats. `old` can be NULL. */
+bool format_list_is_same(const struct rules *old, const struct rules *new);
+
+#endif

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dryrun/format_lint.h"
+
+static bool is_for_sparkplug(const char *topic_filter) {
+    const char *start = strstr(topic_filter, "spBv1.0/");
+    return start == NULL ? strcmp(topic_filter, "#") == 0 : strstr(start, "/STATE/") == NULL;
+}
+
+static bool gets_one_metric(const struct sf_filter *filter, const struct sf_delivery *options) {
+    bool is_property;
+    return sf_delivery_n(options, SF_LIST_GET) == 1 &&
+           sf_text_starts_with(sf_filter_field_name(filter, options->slots[options->starts[SF_LIST_GET]], &is_property),
+                               ".metrics.");
+}
+
+void format_lint(const struct format_topics *topics, const char *topic_filter, const struct sf_filter *filter,
+                 sf_write_fn *write, void *user) {
+    static const char host[] =
+        "never filter a Sparkplug host, or a bridge to one: it needs every birth, death and seq. "
+        "Other clients can add get:. to receive JSON";
+    static const char every[] = "a Sparkplug message has only the metrics that changed, so every: loses updates. "
+                                "Add partial, or get: a single metric, such as get:.metrics.Temp";
+    if (!format_topics_overlap(topics, topic_filter) || !is_for_sparkplug(topic_filter)) {
+        return;
+    }
+    const struct sf_delivery *options = sf_filter_delivery(filter);
+    if (options == NULL || sf_delivery_n(options, SF_LIST_GET) == 0) {
+        write(user, host, strlen(host));
+    }
+    if (options != NULL && options->every_s > 0 && !options->has_partial && !gets_one_metric(filter, options)) {
+        write(user, every, strlen(every));
+    }
+}

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * format_lint: filters on Sparkplug topics that are valid, but can do harm. */
+#ifndef DRYRUN_FORMAT_LINT_H
+#define DRYRUN_FORMAT_LINT_H
+
+#include "formats/formats.h"
+
+/* Write a sentence for each danger of `filter` on `topic_filter`. `topics` can be NULL. */
+void format_lint(const struct format_topics *topics, const char *topic_filter, const struct sf_filter *filter,
+                 sf_write_fn *write, void *user);
+
+#endif

@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "formats/births.h"
+
+#include "filter/base/hash.h"
+#include "formats/alias_table.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include <utlist.h>
+
+enum { MAX_TOPIC_BYTES = 1024 };
+
+void births_init(struct births *births, size_t max_bytes) {
+    uint64_t key[2];
+    sf_hash_make_key(key);
+    *births = (struct births){.max_bytes = max_bytes};
+    sf_intern_init(&births->devices, key);
+}
+
+/* ---- devices ---- */
+
+/* A device is known by the topic of its births. Empty: that is too long. */
+static struct sf_text device_name(const struct sparkplug_topic *topic, char out[MAX_TOPIC_BYTES + 1]) {
+    static const char verb[] = "BIRTH";
+    const size_t tail_bytes = strlen(topic->tail);
+    const size_t bytes = topic->head.bytes + strlen(verb) + tail_bytes;
+    if (bytes > MAX_TOPIC_BYTES) {
+        return (struct sf_text){"", 0};
+    }
+    memcpy(out, topic->head.data, topic->head.bytes);
+    memcpy(out + topic->head.bytes, verb, sizeof verb);
+    memcpy(out + bytes - tail_bytes, topic->tail, tail_bytes + 1);
+    return (struct sf_text){out, bytes};
+}
+
+static struct birth *last_birth(const struct births *births, const struct sparkplug_topic *topic) {
+    char name[MAX_TOPIC_BYTES + 1];
+    const uint32_t device = sf_intern_find_in(&births->devices, 0, device_name(topic, name));
+    return device == SF_NO_ID ? NULL : sf_intern_at(&births->devices, device)->owner;
+}
+
+static uint64_t timestamp_of(const struct sparkplug_message *message) {
+    struct fault ignored; /* whoever decodes the message finds it again */
+    fault_init(&ignored, message->payload);
+    return sparkplug_read_header(message->payload, &ignored).timestamp.bits;
+}
+
+struct birth *births_find(const struct births *births, const struct sparkplug_message *message) {
+    const bool is_data = message->topic.verb == SPARKPLUG_DATA;
+    if (message->topic.verb == SPARKPLUG_BIRTH || (is_data && message->retain)) {
+        return NULL;
+    }
+    struct birth *birth = last_birth(births, &message->topic);
+    if (birth == NULL || birth->is_disputed) {
+        return NULL;
+    }
+    const bool may_be_older = is_data && birth->was_stored && timestamp_of(message) <= birth->timestamp;
+    return may_be_older ? NULL : birth;
+}
+
+void births_touch(struct births *births, struct birth *birth) {
+    DL_DELETE(births->by_use, birth);
+    DL_APPEND(births->by_use, birth);
+}
+
+/* ---- forgetting ---- */
+
+static void drop_table(struct births *births, struct birth *birth) {
+    if (birth->table != NULL) {
+        DL_DELETE(births->by_use, birth);
+        births->bytes -= birth->bytes;
+        free(birth->table);
+        birth->table = NULL;
+    }
+}
+
+void births_release(struct births *births, struct birth *birth) {
+    if (--birth->n_holders == 0) {
+        drop_table(births, birth);
+        free(birth);
+    }
+}
+
+/* Take a birth from its device. If others hold it, it is the first to make room. */
+static void retire(struct births *births, struct birth *birth) {
+    (void)sf_intern_release(&births->devices, birth->device);
+    birth->device = SF_NO_ID;
+    births->count--;
+    DL_DELETE(births->by_use, birth);
+    DL_PREPEND(births->by_use, birth);
+    births_release(births, birth);
+}
+
+void births_forget(struct births *births, const struct sparkplug_topic *topic) {
+    struct birth *birth = last_birth(births, topic);
+    if (birth != NULL) {
+        retire(births, birth);
+    }
+}
+
+void births_deinit(struct births *births) {
+    struct birth *birth, *next;
+    DL_FOREACH_SAFE(births->by_use, birth, next) {
+        free(birth->table);
+        free(birth);
+    }
+    sf_intern_deinit(&births->devices);
+    *births = (struct births){0};
+}
+
+static void note_lost(struct births *births, const char *topic, const char *reason) {
+    char shown[LOG_TEXT_BYTES];
+    if (births->n_lost++ == 0) {
+        snprintf(births->first_lost, sizeof births->first_lost, "%s: %s", log_text(shown, topic), reason);
+    }
+}
+
+static void keep_limit(struct births *births) {
+    while (births->max_bytes != 0 && births->bytes > births->max_bytes) {
+        struct birth *birth = births->by_use;
+        if (birth->device == SF_NO_ID) {
+            drop_table(births, birth);
+        } else {
+            note_lost(births, sf_intern_at(&births->devices, birth->device)->text,
+                      "plugin_opt_max_birth_bytes is reached, and it was unused for longest");
+            retire(births, birth);
+        }
+    }
+}
+
+/* ---- learning ---- */
+
+/* Give a copy of `learned` to a device that has no birth. Returns NULL, or the reason why that failed. */
+static const char *add(struct births *births, const struct sparkplug_topic *topic, struct birth learned) {
+    char buffer[MAX_TOPIC_BYTES + 1];
+    const struct sf_text name = device_name(topic, buffer);
+    learned.bytes = sizeof learned + alias_table_bytes(learned.table) + sf_intern_entry_bytes(name.bytes);
+    if (name.bytes == 0) {
+        return "its topic is too long";
+    }
+    if (births->max_bytes != 0 && learned.bytes > births->max_bytes) {
+        return "it needs more than plugin_opt_max_birth_bytes";
+    }
+    struct birth *birth = malloc(sizeof *birth);
+    if (birth == NULL || sf_intern_acquire(&births->devices, name, &learned.device) != SF_OK) {
+        free(birth);
+        return "out of memory";
+    }
+    *birth = learned;
+    birth->number = ++births->last_number;
+    births_hold(birth);
+    sf_intern_at(&births->devices, birth->device)->owner = birth;
+    DL_APPEND(births->by_use, birth);
+    births->count++;
+    births->bytes += birth->bytes;
+    keep_limit(births);
+    return NULL;
+}
+
+/* An equal birth has arrived. */
+static void confirm(struct births *births, struct birth *birth, const struct birth *learned) {
+    birth->was_stored &= learned->was_stored;
+    if (!learned->was_stored || learned->timestamp >= birth->timestamp) {
+        birth->is_disputed = false;
+        birth->timestamp = learned->timestamp;
+    }
+    births_touch(births, birth);
+}
+
+/* Takes learned.table. Returns NULL, or the reason why the device's aliases are unknown now. */
+static const char *replace(struct births *births, const struct sparkplug_topic *topic, struct birth learned) {
+    struct birth *last = last_birth(births, topic);
+    const char *reason = NULL;
+    if (last != NULL && alias_table_equal(last->table, learned.table)) {
+        confirm(births, last, &learned);
+    } else if (last != NULL && learned.was_stored && learned.timestamp <= last->timestamp) {
+        last->is_disputed = true;
+        reason = "a retained birth or certificate differs from the last birth, but is not newer";
+    } else {
+        births_forget(births, topic);
+        reason = add(births, topic, learned);
+        if (reason == NULL) {
+            return NULL;
+        }
+    }
+    free(learned.table);
+    return reason;
+}
+
+void births_learn(struct births *births, const struct sparkplug_message *message) {
+    struct fault fault;
+    fault_init(&fault, message->payload);
+    struct birth learned = {
+        .table = alias_table_new(message->payload, births->devices.key, &fault),
+        .was_stored = message->retain || message->topic.is_certificate,
+    };
+    const char *reason = fault.reason;
+    if (learned.table == NULL) {
+        births_forget(births, &message->topic);
+    } else {
+        learned.timestamp = timestamp_of(message);
+        reason = replace(births, &message->topic, learned);
+    }
+    if (reason != NULL) {
+        note_lost(births, message->topic.head.data, reason);
+    }
+}

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * births: the last birth of each node and device, and earlier ones that somebody still holds.
+ *
+ * A message belongs to the birth that arrived last before it. Only messages that another broker has stored can break that
+ * order, because its bridge sends them again at each connect (docs/broker.md, F36). So retained DATA belongs to no birth,
+ * and a certificate or retained birth only counts for DATA with a later timestamp. */
+#ifndef FORMATS_BIRTHS_H
+#define FORMATS_BIRTHS_H
+
+#include "filter/base/intern.h"
+#include "filter/host.h"
+#include "util/log_text.h"
+
+struct sparkplug_message;
+struct sparkplug_topic;
+
+struct birth {
+    struct alias_table *table; /* NULL: dropped to make room */
+    uint64_t number;           /* no other birth has it */
+    uint64_t timestamp;
+    bool was_stored;  /* it is only known from a certificate or retained message */
+    bool is_disputed; /* such a message differs and seems older, but the node's clock may have gone back */
+    uint32_t device;  /* its id in births.devices; SF_NO_ID: it is not the device's last birth */
+    size_t n_holders;
+    size_t bytes;
+    struct birth *prev, *next; /* in births.by_use, while it has a table */
+};
+
+struct births {
+    struct sf_intern devices; /* the owner of each is its last birth */
+    struct birth *by_use;     /* the first is dropped first */
+    size_t count;             /* of devices with a birth */
+    size_t bytes;
+    size_t max_bytes; /* 0: no limit */
+    uint64_t last_number;
+    uint64_t n_lost; /* births that could not be read or kept; the host may set this to 0 */
+    char first_lost[LOG_TEXT_BYTES + SF_REASON_BYTES + 2]; /* "topic: reason", for the log */
+};
+
+void births_init(struct births *births, size_t max_bytes);
+
+/* Release all births first. A zeroed struct is allowed. */
+void births_deinit(struct births *births);
+
+/* A birth has arrived. If it cannot be read or kept, its device has none from now on. */
+void births_learn(struct births *births, const struct sparkplug_message *message);
+
+/* The device of this topic has no birth from now on. */
+void births_forget(struct births *births, const struct sparkplug_topic *topic);
+
+/* The birth that a message belongs to if it arrives now. NULL: none, or it is in doubt. */
+struct birth *births_find(const struct births *births, const struct sparkplug_message *message);
+
+/* Make it the last one to be dropped. Only for a result of births_find. */
+void births_touch(struct births *births, struct birth *birth);
+
+/* Keep a birth beyond the next one of its device. It can still lose its table. */
+static inline void births_hold(struct birth *birth) {
+    birth->n_holders++;
+}
+
+void births_release(struct births *births, struct birth *birth);
+
+#endif

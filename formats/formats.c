@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "formats/formats.h"
+
+#include "formats/sparkplug_json.h"
+#include "util/topics.h"
+
+#include <stdlib.h>
+
+enum { MAX_TOPIC_BYTES = 65535 };
+
+const struct format_topics format_all_topics = {2, (char *[]){(char[]){"#"}, (char[]){SPARKPLUG_CERTIFICATES "#"}}};
+
+/* The last result, and all that it depends on. Rules, filters and get: ask for the same message one after the other. */
+struct last_decoded {
+    struct json_writer result;
+    uint64_t birth; /* its number; 0: none */
+    bool retain;    /* only a reason depends on it */
+    struct sf_text payload;
+    char topic[MAX_TOPIC_BYTES + 1];
+    char room[]; /* max_payload_bytes for the payload, and as many for its JSON */
+};
+
+void formats_init(struct formats *formats, size_t max_payload_bytes, size_t max_birth_bytes) {
+    *formats = (struct formats){.max_payload_bytes = max_payload_bytes};
+    births_init(&formats->births, max_birth_bytes);
+}
+
+void formats_deinit(struct formats *formats) {
+    births_deinit(&formats->births);
+    free(formats->last);
+    *formats = (struct formats){0};
+}
+
+/* ---- which messages ---- */
+
+bool format_topics_overlap(const struct format_topics *topics, const char *topic) {
+    for (size_t i = 0; topics != NULL && i < topics->n; i++) {
+        if (topic_filters_overlap(topics->filters[i], topic)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* false: it is not a Sparkplug message. */
+static bool read_message(const struct format_input *input, struct sparkplug_message *message_out) {
+    message_out->payload = input->payload;
+    message_out->retain = input->retain;
+    return input->payload.bytes > 0 && sparkplug_read_topic(input->topic, &message_out->topic);
+}
+
+bool formats_cover(const struct format_input *input) {
+    struct sparkplug_message message;
+    return read_message(input, &message) && format_topics_overlap(input->formats->topics, input->topic);
+}
+
+/* The birth of a message that arrives now. One that is too long to be decoded needs none. */
+static struct birth *find_birth(const struct formats *formats, const struct sparkplug_message *message) {
+    return message->payload.bytes > formats->max_payload_bytes ? NULL : births_find(&formats->births, message);
+}
+
+struct birth *formats_learn(const struct format_input *input) {
+    struct births *births = &input->formats->births;
+    struct sparkplug_message message;
+    if (!read_message(input, &message)) {
+        return NULL;
+    }
+    if (message.topic.verb != SPARKPLUG_BIRTH) {
+        struct birth *birth = find_birth(input->formats, &message);
+        if (birth != NULL) {
+            births_touch(births, birth);
+        }
+        return birth;
+    }
+    if (format_topics_overlap(input->formats->topics, input->topic)) {
+        births_learn(births, &message);
+    } else if (!message.topic.is_certificate) {
+        births_forget(births, &message.topic); /* its topic may be listed again later */
+    }
+    return NULL;
+}
+
+/* ---- decoding ---- */
+
+static bool is_last(const struct format_input *input, uint64_t birth) {
+    const struct last_decoded *last = input->formats->last;
+    return last->birth == birth && sf_text_equal(last->payload, input->payload) &&
+           strcmp(last->topic, input->topic) == 0 && (last->retain == input->retain || !last->result.fault.is_set);
+}
+
+static void decode(const struct format_input *input, const struct alias_table *table, uint64_t birth) {
+    struct formats *formats = input->formats;
+    struct last_decoded *last = formats->last;
+    const size_t topic_bytes = strnlen(input->topic, MAX_TOPIC_BYTES);
+    memcpy(last->topic, input->topic, topic_bytes);
+    last->topic[topic_bytes] = '\0';
+    last->payload =
+        (struct sf_text){memcpy(last->room, input->payload.data, input->payload.bytes), input->payload.bytes};
+    last->birth = birth;
+    last->retain = input->retain;
+    last->result.used = 0;
+    fault_init(&last->result.fault, input->payload);
+
+    struct sparkplug_message message;
+    if (read_message(input, &message)) {
+        sparkplug_write_json(&last->result, &message, table);
+    } else {
+        fault_set(&last->result.fault, "the message has no format");
+    }
+    formats->n_decoded++;
+    formats->n_undecodable += last->result.fault.is_set;
+}
+
+/* false: out of memory. */
+static bool allocate_last(struct formats *formats) {
+    formats->last = calloc(1, sizeof *formats->last + 2 * formats->max_payload_bytes);
+    if (formats->last == NULL) {
+        return false;
+    }
+    formats->last->result.text = formats->last->room + formats->max_payload_bytes;
+    formats->last->result.capacity = formats->max_payload_bytes;
+    return true;
+}
+
+const char *formats_decode_with(const struct format_input *input, const struct birth *birth, struct sf_text *json_out) {
+    struct formats *formats = input->formats;
+    *json_out = (struct sf_text){"", 0};
+    if (input->payload.bytes > formats->max_payload_bytes) {
+        return "the payload is too long for filters";
+    }
+    if (formats->last == NULL && !allocate_last(formats)) {
+        return "out of memory";
+    }
+    const struct alias_table *table = birth == NULL ? NULL : birth->table;
+    const uint64_t number = table == NULL ? 0 : birth->number;
+    if (!is_last(input, number)) {
+        decode(input, table, number);
+    }
+    const struct json_writer *result = &formats->last->result;
+    if (result->fault.is_set) {
+        return result->fault.reason;
+    }
+    *json_out = (struct sf_text){result->text, result->used};
+    return NULL;
+}
+
+const char *formats_decode(const struct format_input *input, struct sf_text *json_out) {
+    struct sparkplug_message message;
+    return formats_decode_with(input, read_message(input, &message) ? find_birth(input->formats, &message) : NULL,
+                               json_out);
+}
+
+static const char *decode_for_engine(void *input, struct sf_text *json_out) {
+    return formats_decode(input, json_out);
+}
+
+void formats_set_payload(struct format_input *input, struct sf_message *message) {
+    sf_message_set_decoder(message, formats_cover(input) ? decode_for_engine : NULL, input);
+    (void)sf_message_set_payload(message, input->payload.data, input->payload.bytes);
+}

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * formats: turns binary payloads into the JSON that filters, rules and get: read (docs/sparkplug.md). The only format
+ * is Sparkplug B. This is the folder's interface. */
+#ifndef FORMATS_FORMATS_H
+#define FORMATS_FORMATS_H
+
+#include "filter/subfilter.h"
+#include "formats/births.h"
+
+#define FORMAT_SPARKPLUG "sparkplug"
+
+/* The topic filters on which the operator expects Sparkplug B. */
+struct format_topics {
+    size_t n;
+    char **filters;
+};
+
+/* Every Sparkplug topic, and the certificates. */
+extern const struct format_topics format_all_topics;
+
+/* Whether they have a topic, or any topic of a topic filter. `topics` can be NULL. */
+bool format_topics_overlap(const struct format_topics *topics, const char *topic);
+
+struct formats {
+    const struct format_topics *topics; /* borrowed, and may be replaced at any time; NULL: none */
+    size_t max_payload_bytes;           /* for a payload, and for its JSON */
+    struct births births;
+    uint64_t n_decoded; /* messages that were decoded, with or without success */
+    uint64_t n_undecodable;
+    struct last_decoded *last;
+};
+
+/* A message, and the formats that it is read with. Everything is borrowed. */
+struct format_input {
+    struct formats *formats;
+    const char *topic;
+    struct sf_text payload;
+    bool retain;
+};
+
+/* Allocates nothing. `max_birth_bytes` can be 0: no limit. */
+void formats_init(struct formats *formats, size_t max_payload_bytes, size_t max_birth_bytes);
+
+/* A zeroed struct is allowed. */
+void formats_deinit(struct formats *formats);
+
+/* Whether the message has a format. If not, it is read as JSON or text. */
+bool formats_cover(const struct format_input *input);
+
+/* Call this for every accepted message, in the order of arrival. It learns births, and returns the birth that any other
+ * message belongs to, or NULL. No other function changes what aliases mean. */
+struct birth *formats_learn(const struct format_input *input);
+
+/* Decode a covered message as if it arrived now. Returns NULL and the JSON, or the reason why there is none. Both are
+ * UTF-8, and valid until the next message is decoded. The last result is kept, so asking again is cheap. */
+const char *formats_decode(const struct format_input *input, struct sf_text *json_out)
+    __attribute__((warn_unused_result));
+
+/* The same for a message that arrived earlier, with what formats_learn returned then. NULL: that is not known. */
+const char *formats_decode_with(const struct format_input *input, const struct birth *birth, struct sf_text *json_out)
+    __attribute__((warn_unused_result));
+
+/* Use this instead of sf_message_set_payload. If the message is covered, the engine calls formats_decode when a filter
+ * needs a field, so `input` must live as long as `message` is read. */
+void formats_set_payload(struct format_input *input, struct sf_message *message);
+
+#endif

@@ -1,0 +1,20 @@
+# SPDX-License-Identifier: BSD-3-Clause
+#
+# Tests of formats/.
+
+test('formats-sparkplug',
+    executable('test_sparkplug', 'test_sparkplug.c', dependencies: [test_support_dep, failing_memory_dep, formats_dep]),
+    suite: 'unit',
+    protocol: 'tap',
+    timeout: 120,
+)
+
+node = find_program('node', required: false)
+if node.found()
+    test('formats-peer', node,
+        args: [files('peer/compare.js'), executable('decode', 'decode.c', dependencies: formats_dep)],
+        env: {'NODE_PATH': meson.project_source_root() / '.deps/sparkplug/node_modules'},
+        suite: 'unit',
+        timeout: 120,
+    )
+endif

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Fuzz target: Sparkplug B messages, separated by "~~". The first byte of each chooses its topic and retain flag. What is
+ * decoded must be JSON for jansson, and an earlier message must keep its meaning or lose it, whatever births follow. */
+#include "filter/base/utf8.h"
+#include "formats/formats.h"
+#include "formats/protobuf.h"
+#include "tests/fuzz/fuzz.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+
+enum { MAX_PAYLOAD_BYTES = 2048, MAX_BIRTH_BYTES = 4096, MAX_MESSAGES = 8, RETAIN = 8 };
+
+static const char *const topics[RETAIN] = {
+    "spBv1.0/g/DBIRTH/n/d", "spBv1.0/g/DDATA/n/d",
+    "spBv1.0/g/DCMD/n/d",   "$sparkplug/certificates/spBv1.0/g/DBIRTH/n/d",
+    "spBv1.0/g/NBIRTH/n",   "spBv1.0/g/NDATA/n",
+    "spBv1.0/g/NDEATH/n",   NULL, /* the payload is the topic too */
+};
+
+struct arrived {
+    struct format_input input;
+    char *payload; /* a block of its own, so that reading beyond it is noticed */
+    char *topic;
+    struct birth *birth;
+    char *json; /* NULL: it was not decoded */
+};
+
+static bool is_json(struct sf_text text) {
+    json_error_t error;
+    json_t *parsed =
+        json_loadb(text.data, text.bytes, JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, &error);
+    bool is_good = parsed == NULL ? json_error_code(&error) == json_error_null_byte_in_key
+                                  : json_is_object(json_object_get(parsed, "metrics"));
+    json_decref(parsed);
+    return is_good;
+}
+
+static void arrive(struct formats *formats, struct sf_text text, struct arrived *message) {
+    const uint8_t choice = (uint8_t)*pb_take(&text, 1).data;
+    const char *topic = topics[choice % RETAIN];
+    message->payload = malloc(text.bytes);
+    message->topic = topic == NULL ? strndup(text.data, text.bytes) : strdup(topic);
+    if (message->payload == NULL || message->topic == NULL) {
+        abort();
+    }
+    memcpy(message->payload, text.data, text.bytes);
+    message->input = (struct format_input){
+        formats, message->topic, {message->payload, text.bytes}, (choice & RETAIN) != 0};
+    message->birth = formats_learn(&message->input);
+    if (message->birth != NULL) {
+        births_hold(message->birth);
+    }
+    struct sf_text json = {"", 0};
+    const char *reason =
+        formats_cover(&message->input) ? formats_decode(&message->input, &json) : "no format";
+    if (reason == NULL ? !is_json(json)
+                       : !sf_utf8_is_valid((struct sf_text){reason, strlen(reason)})) {
+        fuzz_fault("the result is neither JSON nor a reason", text.data, text.bytes);
+    }
+    message->json = reason == NULL ? strndup(json.data, json.bytes) : NULL;
+}
+
+static void leave(struct arrived *message) {
+    struct sf_text json;
+    if (message->json != NULL &&
+        formats_decode_with(&message->input, message->birth, &json) == NULL &&
+        !sf_text_equal(json, (struct sf_text){message->json, strlen(message->json)})) {
+        fuzz_fault("a message has changed its meaning", json.data, json.bytes);
+    }
+    if (message->birth != NULL) {
+        births_release(&message->input.formats->births, message->birth);
+    }
+    free(message->payload);
+    free(message->topic);
+    free(message->json);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+    struct formats formats;
+    formats_init(&formats, MAX_PAYLOAD_BYTES, MAX_BIRTH_BYTES);
+    formats.topics = &format_all_topics;
+    struct arrived messages[MAX_MESSAGES];
+    size_t n = 0;
+    for (size_t start = 0, end = 2; end <= size && n < MAX_MESSAGES; end++) {
+        if (end == size || (end + 1 < size && data[end] == '~' && data[end + 1] == '~')) {
+            arrive(&formats, (struct sf_text){(const char *)data + start, end - start},
+                   &messages[n++]);
+            start = end + 2;
+            end = start + 1;
+        }
+    }
+    if (formats.births.bytes > MAX_BIRTH_BYTES) {
+        fuzz_fault("the births are beyond their limit", data, size);
+    }
+    for (size_t i = 0; i < n; i++) {
+        leave(&messages[i]);
+    }
+    formats_deinit(&formats);
+    return 0;
+}

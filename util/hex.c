@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "util/hex.h"
+
+#include <stdlib.h>
+
+bool hex_decode(struct sf_text digits, char *out) {
+    for (size_t i = 0; i < digits.bytes / 2; i++) {
+        const int high = sf_hex_value(digits.data[2 * i]), low = sf_hex_value(digits.data[2 * i + 1]);
+        if (high < 0 || low < 0) {
+            return false;
+        }
+        out[i] = (char)(high << 4 | low);
+    }
+    return digits.bytes % 2 == 0;
+}
+
+json_t *hex_encode(const void *data, size_t n) {
+    static const char digits[] = "0123456789abcdef";
+    const unsigned char *bytes = data;
+    char *text = malloc(2 * n + 1);
+    for (size_t i = 0; text != NULL && i < n; i++) {
+        text[2 * i] = digits[bytes[i] >> 4];
+        text[2 * i + 1] = digits[bytes[i] & 15];
+    }
+    json_t *value = text == NULL ? NULL : json_stringn_nocheck(text, 2 * n);
+    free(text);
+    return value;
+}
