@@ -79,8 +79,8 @@ bool json_text_add_string(struct json_text *text, const char *string) {
     }
 }
 
-bool json_text_add_number(struct json_text *text, uint32_t number) {
-    char digits[10];
+bool json_text_add_number(struct json_text *text, uint64_t number) {
+    char digits[20];
     size_t first = sizeof digits;
     do {
         digits[--first] = (char)('0' + number % 10);

@@ -36,6 +36,6 @@ void json_text_write(void *text, const char *data, size_t bytes);
 bool json_text_add_string(struct json_text *text, const char *string) __attribute__((warn_unused_result));
 
 /* Append a number, many times faster than printf. */
-bool json_text_add_number(struct json_text *text, uint32_t number) __attribute__((warn_unused_result));
+bool json_text_add_number(struct json_text *text, uint64_t number) __attribute__((warn_unused_result));
 
 #endif

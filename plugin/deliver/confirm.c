@@ -354,6 +354,7 @@ bool confirm_live(struct schedule *schedule, struct subscription *subscription, 
     bool must_wait = replace_unsent(pending) || needs_other_time_or_member(schedule, subscription, check->qos);
     if ((is_owed || must_wait) && pending_may_use(schedule, original->bytes)) {
         pending_set_message(pending, original_copy(original));
+        pending_report(schedule, ticket->key);
     }
     if (must_wait && pending->message != NULL) {
         outbox_enlist(schedule);

@@ -39,6 +39,7 @@ static struct deferred_message *make_copy(const struct original *original) {
         .n_references = 1,
         .bytes = original->bytes,
         .budget = original->budget,
+        .number = original->number,
         .properties = properties,
         .payload_bytes = check->payloadlen,
         .topic_bytes = (uint32_t)topic_bytes,

@@ -17,6 +17,7 @@ struct deferred_message {
     size_t bytes;                   /* the memory that it takes … */
     struct throttle_budget *budget; /* … of that of all clients */
     void *properties;               /* mosquitto_property */
+    uint64_t number;                /* of the original */
     uint32_t payload_bytes;
     uint32_t topic_bytes;
     uint8_t qos;

@@ -1,179 +1,159 @@
-/* SPDX-License-Identifier: BSD-3-Clause
- *
- * A message is a JSON object. Its payload can be any bytes, and is written as hexadecimal digits. "properties" has an array for
- * each: its number in MQTT, and its value, or for a User Property the name and the value.
- */
+/* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/deliver/deferred_state.h"
 
-#include "plugin/broker/broker.h"
-#include "util/clock.h"
+#include "plugin/deliver/deferred_json.h"
+#include "plugin/store/subscription_text.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include <utlist.h>
-
-static const char digits[] = "0123456789abcdef";
-
-/* ---- bytes ---- */
-
-static json_t *write_bytes(const void *data, size_t n) {
-    const unsigned char *bytes = data;
-    char *text = malloc(2 * n + 1);
-    for (size_t i = 0; text != NULL && i < n; i++) {
-        text[2 * i] = digits[bytes[i] >> 4];
-        text[2 * i + 1] = digits[bytes[i] & 15];
-    }
-    json_t *value = text == NULL ? NULL : json_stringn_nocheck(text, 2 * n);
-    free(text);
-    return value;
-}
-
-/* The bytes in new memory, with a NUL after them. NULL: out of memory, or `value` is something else. */
-static void *read_bytes(const json_t *value, size_t *n_out) {
-    const char *text = json_string_value(value);
-    size_t n = json_string_length(value) / 2;
-    char *bytes = text == NULL ? NULL : malloc(n + 1);
-    for (size_t i = 0; bytes != NULL && i < n; i++) {
-        const char *high = strchr(digits, text[2 * i]), *low = strchr(digits, text[2 * i + 1]);
-        bytes[i] = high == NULL || low == NULL ? '?' : (char)((high - digits) << 4 | (low - digits));
-    }
-    if (bytes != NULL) {
-        bytes[n] = '\0';
-    }
-    *n_out = n;
-    return bytes;
-}
-
-/* ---- properties ---- */
-
-static json_t *write_property(const mosquitto_property *property) {
-    int id = mosquitto_property_identifier(property);
-    char *name = NULL, *value = NULL;
-    void *data = NULL;
-    uint16_t n = 0;
-    uint8_t byte = 0;
-    json_t *written = NULL;
-    switch (id) {
-    case MQTT_PROP_USER_PROPERTY:
-        (void)mosquitto_property_read_string_pair(property, id, &name, &value, false);
-        written = json_pack("[i, s, s]", id, name == NULL ? "" : name, value == NULL ? "" : value);
-        break;
-    case MQTT_PROP_CONTENT_TYPE:
-    case MQTT_PROP_RESPONSE_TOPIC:
-        (void)mosquitto_property_read_string(property, id, &value, false);
-        written = json_pack("[i, s]", id, value == NULL ? "" : value);
-        break;
-    case MQTT_PROP_CORRELATION_DATA:
-        (void)mosquitto_property_read_binary(property, id, &data, &n, false);
-        written = json_pack("[i, o]", id, write_bytes(data, n));
-        break;
-    case MQTT_PROP_PAYLOAD_FORMAT_INDICATOR:
-        (void)mosquitto_property_read_byte(property, id, &byte, false);
-        written = json_pack("[i, i]", id, byte);
-        break;
-    default: /* others are not for subscribers */
-        break;
-    }
-    mosquitto_free(name);
-    mosquitto_free(value);
-    mosquitto_free(data);
-    return written;
-}
-
-/* If memory runs out, the message lacks the property. */
-static void read_property(const json_t *value, mosquitto_property **properties) {
-    int id = (int)json_integer_value(json_array_get(value, 0));
-    const json_t *first = json_array_get(value, 1), *second = json_array_get(value, 2);
-    size_t n = 0;
-    void *data = NULL;
-    if (id == MQTT_PROP_USER_PROPERTY && json_is_string(first) && json_is_string(second)) {
-        (void)mosquitto_property_add_string_pair(properties, id, json_string_value(first), json_string_value(second));
-    } else if (id == MQTT_PROP_CORRELATION_DATA && (data = read_bytes(first, &n)) != NULL) {
-        (void)mosquitto_property_add_binary(properties, id, data, (uint16_t)n);
-    } else if (id == MQTT_PROP_PAYLOAD_FORMAT_INDICATOR) {
-        (void)mosquitto_property_add_byte(properties, id, (uint8_t)json_integer_value(first));
-    } else if (json_is_string(first)) {
-        (void)mosquitto_property_add_string(properties, id, json_string_value(first));
-    }
-    free(data);
-}
-
 /* ---- saving ---- */
 
-struct saving {
-    struct state_file *file;
-    const struct subscription *subscription;
+struct item {
+    const struct schedule *schedule;
+    struct saved_message saved;
 };
 
-static void save_deferred(void *user, const struct saved_message *saved) {
-    const struct saving *saving = user;
-    const struct deferred_message *deferred = saved->message;
-    json_t *properties = json_array();
-    for (const mosquitto_property *p = deferred->properties; p != NULL; p = mosquitto_property_next(p)) {
-        (void)json_array_append_new(properties, write_property(p));
+/* All deferred messages, in the order of publishing. So the subscribers of a message stand together, and share it. */
+struct snapshot {
+    struct state_source source; /* first: its functions get this address */
+    struct item *items;         /* NULL: they are only counted */
+    size_t n, n_written;
+    const struct schedule *schedule; /* whose messages are being added */
+};
+
+static void add_item(void *user, const struct saved_message *saved) {
+    struct snapshot *snapshot = user;
+    if (snapshot->items != NULL) {
+        snapshot->items[snapshot->n] = (struct item){snapshot->schedule, *saved};
     }
-    json_t *message = json_pack("{s:s, s:o, s:i, s:I, s:b, s:b, s:o}", "topic", deferred->text, "payload",
-                                write_bytes(deferred->text + deferred->topic_bytes + 1, deferred->payload_bytes), "qos",
-                                deferred->qos, "left_ms", (json_int_t)saved->left_ms, "due", saved->is_due, "retain",
-                                deferred->retain, "properties", properties);
-    state_file_add_waiting(saving->file, saving->subscription, message);
-    json_decref(message);
+    snapshot->n++;
 }
 
-void deferred_state_save(const struct store *store, const struct scheduler *scheduler) {
-    struct saving saving = {.file = store->file};
-    (void)scheduler;
-    const struct subscription *s = subscriptions_first(store->subscriptions.sessions);
-    for (; store->file != NULL && s != NULL; s = subscription_after(s)) {
-        saving.subscription = s;
-        if (s->schedule != NULL) {
-            schedule_save(s->schedule, save_deferred, &saving);
+static void add_items(struct snapshot *snapshot, const struct session *sessions) {
+    snapshot->n = 0;
+    for (const struct subscription *s = subscriptions_first(sessions); s != NULL; s = subscription_after(s)) {
+        bool is_first_member = s->section->shared != NULL && s->section->members == s;
+        snapshot->schedule = is_first_member ? s->section->schedule : s->schedule;
+        if (snapshot->schedule != NULL) {
+            schedule_save(snapshot->schedule, add_item, snapshot);
         }
     }
+}
+
+static int compare_items(const void *a, const void *b) {
+    uint64_t first = ((const struct item *)a)->saved.message->number;
+    uint64_t second = ((const struct item *)b)->saved.message->number;
+    return (first > second) - (first < second);
+}
+
+static void begin_copy(struct state_source *source) {
+    ((struct snapshot *)source)->n_written = 0;
+}
+
+static bool add_copy(struct state_source *source, struct json_text *text) {
+    struct snapshot *snapshot = (struct snapshot *)source;
+    struct deferred_lines lines = {.text = text};
+    for (; snapshot->n_written < snapshot->n; snapshot->n_written++) {
+        const struct item *item = &snapshot->items[snapshot->n_written];
+        if (deferred_json_is_part(&lines, item->saved.message)) {
+            return true;
+        }
+        deferred_json_write(&lines, item->schedule, &item->saved, 0);
+    }
+    return false;
+}
+
+void deferred_state_save(struct store *store) {
+    struct snapshot snapshot = {.source = {.begin_copy = begin_copy, .add_copy = add_copy}};
+    if (store->file == NULL) {
+        return;
+    }
+    add_items(&snapshot, store->subscriptions.sessions);
+    snapshot.items = snapshot.n == 0 ? NULL : calloc(snapshot.n, sizeof *snapshot.items);
+    if (snapshot.items != NULL) { /* otherwise the file keeps the alarms, as after a crash */
+        add_items(&snapshot, store->subscriptions.sessions);
+        qsort(snapshot.items, snapshot.n, sizeof *snapshot.items, compare_items);
+        state_file_replace_source(store->file, &snapshot.source);
+    }
+    state_file_close(store->file);
+    store->file = NULL;
+    free(snapshot.items);
 }
 
 /* ---- restoring ---- */
 
-static void restore_deferred(struct delivery *delivery, struct subscription *subscription, const json_t *message) {
-    size_t payload_bytes = 0;
-    char *payload = read_bytes(json_object_get(message, "payload"), &payload_bytes);
-    const char *topic = json_string_value(json_object_get(message, "topic"));
-    mosquitto_property *properties = NULL;
-    size_t i;
-    json_t *property;
-    json_array_foreach(json_object_get(message, "properties"), i, property) {
-        read_property(property, &properties);
+struct restoring {
+    struct store *store;
+    struct delivery *delivery;
+    struct mosquitto_evt_acl_check message; /* the last one in the file */
+    uint64_t number;                        /* of that message; 0: it could not be read */
+    size_t n_lost;
+};
+
+/* A member of the share group that had this name in the broker. NULL: it has not come back. */
+static struct subscription *find_member(const struct store *store, const char *name) {
+    const struct shared_topic *shared = shared_topic_find(&store->sections, name + share_topic_offset(name));
+    for (const struct section *group = shared == NULL ? NULL : shared->groups; group != NULL; group = group->next) {
+        if (group->members != NULL && share_has_same_filter(group->text, name)) {
+            return group->members;
+        }
     }
-    const struct mosquitto_evt_acl_check check = {
-        .topic = topic,
-        .payload = payload,
-        .payloadlen = (uint32_t)payload_bytes,
-        .qos = (uint8_t)json_integer_value(json_object_get(message, "qos")),
-        .retain = json_is_true(json_object_get(message, "retain")),
-        .properties = properties,
-    };
-    struct message *bound = &delivery->tracker.alone.message;
-    if (topic != NULL && payload != NULL && message_bind(bound, &check)) {
-        message_set_payload(bound, &check);
-        scheduler_restore(&delivery->scheduler, subscription, bound->bound, &check,
-                          (uint64_t)json_integer_value(json_object_get(message, "left_ms")),
-                          json_is_true(json_object_get(message, "due")));
+    return NULL;
+}
+
+/* Whose message it is. If rules have changed the name of a share group, it follows the member. NULL: nobody's. */
+static struct subscription *find_subscriber(const struct store *store, const struct state_deferred *line) {
+    const char *group = json_string_value(json_object_get(line->waiting, "group"));
+    const struct mosquitto *client = mosquitto_client(line->client);
+    struct subscription *found = group != NULL && share_has_filter(group) ? find_member(store, group) : NULL;
+    if (found == NULL && client != NULL) {
+        found = store_find(store, client, line->topic);
     }
-    mosquitto_property_free_all(&properties);
-    free(payload);
+    return found != NULL && deferred_json_has_filter(line->waiting, found->terms.filter) ? found : NULL;
+}
+
+static void read_message(struct restoring *restoring, const json_t *waiting) {
+    struct tracker *tracker = &restoring->delivery->tracker;
+    deferred_json_free(&restoring->message);
+    restoring->number = 0;
+    if (deferred_json_read(waiting, &restoring->message) &&
+        message_bind(&tracker->alone.message, &restoring->message)) {
+        message_set_payload(&tracker->alone.message, &restoring->message);
+        restoring->number = ++tracker->messages;
+    }
+}
+
+static void restore_line(void *user, const struct state_deferred *line) {
+    struct restoring *restoring = user;
+    struct delivery *delivery = restoring->delivery;
+    if (json_object_get(line->waiting, "topic") != NULL) {
+        read_message(restoring, line->waiting);
+    }
+    struct subscription *subscription = line->is_forgotten ? NULL : find_subscriber(restoring->store, line);
+    uint32_t left_ms = (uint32_t)json_integer_value(json_object_get(line->waiting, "left_ms"));
+    bool is_due = json_is_true(json_object_get(line->waiting, "due"));
+    if (subscription != NULL) {
+        restoring->n_lost +=
+            restoring->number == 0 ||
+            !scheduler_restore(&delivery->scheduler, subscription, delivery->tracker.alone.message.bound,
+                               &restoring->message, restoring->number, left_ms, is_due);
+    }
 }
 
 void deferred_state_restore(struct store *store, struct delivery *delivery) {
-    for (const struct state_record *record = store->restored; record != NULL; record = record->hh.next) {
-        const struct mosquitto *client = record->waiting == NULL ? NULL : mosquitto_client(record->client);
-        struct subscription *subscription = client == NULL ? NULL : store_find(store, client, record->topic);
-        size_t i;
-        json_t *message;
-        json_array_foreach(subscription == NULL ? NULL : record->waiting, i, message) {
-            restore_deferred(delivery, subscription, message);
-        }
+    struct restoring restoring = {.store = store, .delivery = delivery};
+    char error[STATE_FILE_ERROR_BYTES];
+    if (store->path != NULL && !state_file_read_deferred(store->path, restore_line, &restoring, error)) {
+        log_error("some deferred messages and watchdogs were not restored: %s.", error);
     }
-    state_records_free(store->restored);
-    store->restored = NULL;
+    deferred_json_free(&restoring.message);
+    if (restoring.n_lost > 0) {
+        log_warning(
+            "%zu deferred messages and watchdogs were not restored: memory or the limits plugin_opt_max_topics and "
+            "plugin_opt_max_waiting_bytes are too small, or their per: fields cannot be read. Their topics are watched "
+            "again "
+            "from their next message.",
+            restoring.n_lost);
+    }
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * deferred_state: messages that wait (scheduler.h) survive an orderly stop of the broker, in the state file. Those of share groups do
- * not, because mosquitto.db has no share groups.
+ * deferred_state: deferred messages survive a restart in the state file. An orderly stop saves all of them. While the
+ * broker runs, the file has only those of alarms (alarm_journal.h): after a crash, a saved value could follow a newer one.
  */
 #ifndef PLUGIN_DEFERRED_STATE_H
 #define PLUGIN_DEFERRED_STATE_H
@@ -9,10 +9,10 @@
 #include "plugin/deliver/delivery.h"
 #include "plugin/store/store.h"
 
-/* The broker ends: add all messages that wait to the state file. */
-void deferred_state_save(const struct store *store, const struct scheduler *scheduler);
+/* The broker ends: write all deferred messages to the state file, and close it. */
+void deferred_state_save(struct store *store);
 
-/* The subscriptions have their filters back: let their messages wait again, and free the records of the state file. */
+/* The subscriptions have their filters back: give them their deferred messages. The log counts those that are lost. */
 void deferred_state_restore(struct store *store, struct delivery *delivery);
 
 #endif

@@ -24,21 +24,11 @@ bool pending_may_use(const struct schedule *schedule, size_t bytes) {
 
 /* ---- by key ---- */
 
-/* The pair that stands for a key in the map. Where pointers have 32 bits, the first takes the key's upper half. */
-struct pair {
-    const void *a, *b;
-};
-
-static struct pair pair_of(const struct schedule *schedule, uint64_t key) {
-    uintptr_t upper = (uintptr_t)(key >> 32);
-    return (struct pair){(const void *)(((uintptr_t)schedule ^ upper) | 1), (const void *)(uintptr_t)key};
-}
-
 struct pending *pending_newest(const struct schedule *schedule, uint64_t key) {
     if (schedule->pending_bytes == 0) {
         return NULL;
     }
-    const struct pair pair = pair_of(schedule, key);
+    const struct pair pair = pending_pair(schedule, key);
     return map_get(&schedule->outboxes->by_key, pair.a, pair.b);
 }
 
@@ -58,16 +48,14 @@ static void unlink_key(struct pending *pending) {
     if (pending->newer != NULL) {
         pending->newer->older = pending->older;
     } else {
-        set(&pending->schedule->outboxes->by_key, pair_of(pending->schedule, pending->key), pending->older);
+        set(&pending->schedule->outboxes->by_key, pending_pair(pending->schedule, pending->key), pending->older);
     }
 }
 
 void pending_report(struct schedule *schedule, uint64_t key) {
-    const struct outboxes *outboxes = schedule->outboxes;
-    if (schedule->has_watchdogs && outboxes->on_watchdog != NULL) {
-        const struct pending *alarm = pending_newest(schedule, key);
-        outboxes->on_watchdog(outboxes->watchdog_user, schedule, key, throttle_waiting(schedule->throttle, key),
-                              alarm == NULL ? NULL : alarm->message);
+    const struct alarm_observer *observer = &schedule->outboxes->observer;
+    if (schedule->has_alarms && observer->on_change != NULL) {
+        observer->on_change(observer->user, schedule, key);
     }
 }
 
@@ -153,7 +141,7 @@ struct pending *pending_new(struct schedule *schedule, const struct throttle_tic
     if (pending->older != NULL) {
         pending->older->newer = pending;
     }
-    set(&outboxes->by_key, pair_of(schedule, ticket->key), pending);
+    set(&outboxes->by_key, pending_pair(schedule, ticket->key), pending);
     DL_APPEND(schedule->unsent, pending);
     charge(schedule, sizeof *pending, 0);
     outboxes->host.all.waiting_bytes += sizeof *pending;
@@ -184,8 +172,6 @@ void pending_free(struct pending *pending) {
     unlink_key(pending);
     charge(schedule, 0, sizeof *pending);
     schedule->outboxes->host.all.waiting_bytes -= sizeof *pending;
-    if (pending->newer == NULL) {
-        pending_report(schedule, pending->key);
-    }
+    pending_report(schedule, pending->key);
     free(pending);
 }

@@ -67,6 +67,8 @@ struct schedule {
     struct outbox *ready_in;                  /* NULL: it is not waiting for a turn to send */
     struct schedule *prev_ready, *next_ready; /* utlist: ready_in->ready */
 
+    struct journal_entry *journal_entries; /* for alarm_journal.c */
+
     /* for scheduler.c */
     struct scheduler *scheduler;
     struct schedule **list;       /* a slot, or scheduler.due; NULL: no message is due at a time */
@@ -97,11 +99,13 @@ struct outbox {
     struct outbox *prev_review, *next_review; /* the same for outboxes.to_review */
 };
 
-/* A key of silent: or becomes:<time> has changed its state. `armed` waits for its time, and `due` is the newest alarm
- * that has not left the broker. Both can be NULL. Not called when a message only replaces the armed one. This may come
- * during a delivery. */
-typedef void watchdog_fn(void *user, struct schedule *schedule, uint64_t key, const struct deferred_message *armed,
-                         const struct deferred_message *due);
+/* Follows the schedules with alarms, also during a delivery. Zeroed: nobody does. */
+struct alarm_observer {
+    /* A key was armed or disarmed, or its pending alarms have changed. Not called when a message replaces the armed one. */
+    void (*on_change)(void *user, struct schedule *schedule, uint64_t key);
+    void (*on_end)(void *user, struct schedule *schedule);
+    void *user;
+};
 
 struct outboxes {
     struct map by_key;        /* (schedule, key) -> the newest copy */
@@ -114,9 +118,18 @@ struct outboxes {
     bool upgrades_qos; /* the broker has shown that upgrade_outgoing_qos is set */
     struct throttle_host host;
     struct throttle_budget client_limits;
-    watchdog_fn *on_watchdog; /* can be NULL */
-    void *watchdog_user;
+    struct alarm_observer observer;
 };
+
+/* The pair that stands for a key in a map. Where pointers have 32 bits, the first takes the key's upper half. */
+struct pair {
+    const void *a, *b;
+};
+
+static inline struct pair pending_pair(const struct schedule *schedule, uint64_t key) {
+    uintptr_t upper = (uintptr_t)(key >> 32);
+    return (struct pair){(const void *)(((uintptr_t)schedule ^ upper) | 1), (const void *)(uintptr_t)key};
+}
 
 /* Add an unsent copy, the newest of its key, without a message. NULL: out of memory. */
 struct pending *pending_new(struct schedule *schedule, const struct throttle_ticket *ticket)
@@ -141,7 +154,7 @@ void pending_set_probe(struct pending *pending, bool needs_probe);
 /* Whether pending copies may use so much more memory. They leave a quarter of each limit to messages that must wait. */
 bool pending_may_use(const struct schedule *schedule, size_t bytes);
 
-/* Call on_watchdog with the state of a key. */
+/* Tell the observer that a key has changed. */
 void pending_report(struct schedule *schedule, uint64_t key);
 
 #endif

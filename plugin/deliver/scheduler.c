@@ -163,20 +163,18 @@ static void report_state(void *schedule, const struct saved_message *saved) {
     pending_report(schedule, saved->key);
 }
 
-static void report_end(void *user, const struct saved_message *saved) {
-    struct schedule *schedule = user;
-    schedule->outboxes->on_watchdog(schedule->outboxes->watchdog_user, schedule, saved->key, NULL, NULL);
-}
-
-static void report_all(struct schedule *schedule, schedule_save_fn *report) {
-    if (schedule->has_watchdogs && schedule->outboxes->on_watchdog != NULL) {
-        schedule_save(schedule, report, schedule);
+static void report_all(struct schedule *schedule) {
+    if (schedule->has_alarms) {
+        schedule_save(schedule, report_state, schedule);
     }
 }
 
 static void end_schedule(struct schedule *schedule) {
-    report_all(schedule, report_end);
-    schedule->has_watchdogs = false;
+    const struct alarm_observer *observer = &schedule->outboxes->observer;
+    if (observer->on_end != NULL) {
+        observer->on_end(observer->user, schedule);
+    }
+    schedule->has_alarms = false; /* no more reports */
     while (schedule->handed != NULL) {
         outbox_wake(schedule->handed->outbox);
         pending_free(schedule->handed);
@@ -240,7 +238,7 @@ static void merge(struct schedule *schedule, const struct schedule *from) {
     copy_owed(schedule, from->handed);
     copy_owed(schedule, from->unsent);
     refile(schedule);
-    report_all(schedule, report_state);
+    report_all(schedule);
 }
 
 void scheduler_join_group(struct schedule *schedule, struct section *group) {
@@ -255,9 +253,8 @@ void scheduler_join_group(struct schedule *schedule, struct section *group) {
         return;
     }
     if (schedule->group != group) {
-        report_all(schedule, report_end);
         schedule->group = group;
-        report_all(schedule, report_state);
+        report_all(schedule);
     }
     schedule->is_moving = false;
     group->schedule = schedule;
@@ -284,7 +281,6 @@ void scheduler_init(struct scheduler *scheduler, struct subscriptions *subscript
 }
 
 void scheduler_deinit(struct scheduler *scheduler, const struct session *sessions) {
-    scheduler->outboxes.on_watchdog = NULL;
     for (struct subscription *s = subscriptions_first(sessions); s != NULL; s = subscription_after(s)) {
         if (*place_of(s) != NULL) {
             end_schedule(*place_of(s));
@@ -402,24 +398,28 @@ void schedule_save(const struct schedule *schedule, schedule_save_fn *save, void
     throttle_save(schedule->throttle, (uint64_t)clock_ms(), save_waiting, &saving);
 }
 
-void scheduler_restore(struct scheduler *scheduler, struct subscription *subscription, struct sf_message *content,
-                       const struct mosquitto_evt_acl_check *check, uint64_t left_ms, bool is_due) {
+bool scheduler_restore(struct scheduler *scheduler, struct subscription *subscription, struct sf_message *content,
+                       const struct mosquitto_evt_acl_check *check, uint64_t number, uint64_t left_ms, bool is_due) {
     struct schedule *schedule = subscription->remembers ? get_schedule(scheduler, subscription) : NULL;
     if (schedule == NULL) {
-        return;
+        return false;
     }
     const struct throttle_ticket *ticket = throttle_ticket(schedule->throttle);
-    struct throttle_message *message = describe(scheduler, subscription, content, check, UINT64_MAX);
-    if (is_due && throttle_restore_due(schedule->throttle, message, scheduler->now_ms)) {
-        struct deferred_message *copy = original_copy(&scheduler->original);
+    struct throttle_message *message = describe(scheduler, subscription, content, check, number);
+    if (is_due) {
+        bool has_key = throttle_restore_due(schedule->throttle, message, scheduler->now_ms);
+        struct deferred_message *copy = has_key ? original_copy(&scheduler->original) : NULL;
         if (copy != NULL) {
             confirm_due(schedule, ticket, copy);
         }
-    } else if (!is_due && throttle_restore(schedule->throttle, message, scheduler->now_ms, left_ms)) {
-        pending_report(schedule, ticket->key);
-        refile(schedule);
+        return copy != NULL;
     }
-    original_clear(&scheduler->original);
+    if (!throttle_restore(schedule->throttle, message, scheduler->now_ms, left_ms)) {
+        return false;
+    }
+    pending_report(schedule, ticket->key);
+    refile(schedule);
+    return true;
 }
 
 /* ---- for operators ---- */

@@ -49,7 +49,7 @@ struct scheduler {
 /* `scheduler` must be zeroed. */
 void scheduler_init(struct scheduler *scheduler, struct subscriptions *subscriptions);
 
-/* End all schedules, without calling on_watchdog. A zeroed struct is allowed. */
+/* End all schedules. A zeroed struct is allowed. */
 void scheduler_deinit(struct scheduler *scheduler, const struct session *sessions);
 
 /* READ: whether a message goes out now. `truth` is what the filter of the subscription says, and `content` has the whole
@@ -66,7 +66,7 @@ bool scheduler_collect(struct scheduler *scheduler, uint64_t now_ms);
 /* In how many milliseconds to look again: about 100 at most. -1: nothing waits for a time. */
 int scheduler_next_ms(const struct scheduler *scheduler);
 
-/* ---- restarts: see also outboxes.on_watchdog ---- */
+/* ---- restarts: see also outboxes.observer ---- */
 
 /* A message that the broker's own persistence would not bring to the subscriber. */
 struct saved_message {
@@ -78,9 +78,10 @@ struct saved_message {
 typedef void schedule_save_fn(void *user, const struct saved_message *saved);
 void schedule_save(const struct schedule *schedule, schedule_save_fn *save, void *user);
 
-/* Take such a message back. For a share group, `subscription` is any member. */
-void scheduler_restore(struct scheduler *scheduler, struct subscription *subscription, struct sf_message *content,
-                       const struct mosquitto_evt_acl_check *check, uint64_t left_ms, bool is_due);
+/* Take such a message back. For a share group, `subscription` is any member. false: it is lost. */
+bool scheduler_restore(struct scheduler *scheduler, struct subscription *subscription, struct sf_message *content,
+                       const struct mosquitto_evt_acl_check *check, uint64_t number, uint64_t left_ms, bool is_due)
+    __attribute__((warn_unused_result));
 
 /* ---- for operators ---- */
 

@@ -24,17 +24,17 @@
 
 enum {
     FILE_MODE = 0600,         /* it names clients and topics */
-    PART_BYTES = 64 * 1024,   /* copied at once, in half a millisecond */
     MAX_COPY_MS = 10,         /* in one TICK, if it is urgent */
     OLD_PART_BYTES = 8 << 20, /* freed at once, in a millisecond or two */
     MIN_DEAD_BYTES = 2 << 20, /* a small file need not be rewritten */
     MAX_DEAD_BYTES = 7 << 20, /* leaves room for one more line */
+    SOURCE_BYTES = 8 << 20,   /* of changes to deferred messages, in one second */
     SYNC_MS = 1000,           /* between two syncs of changes */
 };
 
 static const char first_line[] = "{\"subscription-filter\":1}\n"; /* the format is a digit: see write_format */
 
-enum { FORMAT_1 = 1, FORMAT_2 = 2 /* with what version 1.0.0 does not know */ };
+enum { FORMAT_1 = 1, FORMAT_2 = 2, FORMAT_3 = 3 };
 
 /* Bringing a file to the disk, in a thread of the C library. */
 struct sync {
@@ -52,7 +52,12 @@ struct state_file {
     size_t live_bytes;      /* the size that it would have after rewriting */
     size_t most_live_bytes; /* the largest live_bytes since it was written */
     int format;             /* in its first line */
-    bool has_waiting;       /* it has lines of state_file_add_waiting */
+    bool is_started;
+
+    struct state_source *source; /* NULL: none */
+    bool is_source_left;         /* the new file lacks some of its lines */
+    int64_t source_second;       /* in which … */
+    size_t source_bytes;         /* … its changes have taken so much */
 
     int new_fd;    /* of <path>.new; -1: the file is not being rewritten */
     int new_error; /* why the last rewriting failed; 0: it has not */
@@ -88,13 +93,21 @@ static bool add_topic(struct json_text *lines, const struct subscription *subscr
     return done;
 }
 
+bool state_file_begin_line(struct json_text *lines, const struct subscription *subscription) {
+    return json_text_add_characters(lines, "{\"client\":") && json_text_add_string(lines, subscription->session->id) &&
+           json_text_add_characters(lines, ",\"topic\":") && add_topic(lines, subscription);
+}
+
+void state_file_add_forget(struct json_text *lines, uint64_t number) {
+    lines->failed |= !(json_text_add_characters(lines, "{\"forget\":") && json_text_add_number(lines, number) &&
+                       json_text_add_characters(lines, "}\n"));
+}
+
 /* Add a line for a subscription: with its present state, or if `is_known` is false, with nothing to remember. Returns
  * the length of the line; 0: out of memory, nothing was added. */
 static size_t add_line(struct json_text *lines, const struct subscription *subscription, bool is_known) {
     size_t before = lines->used;
-    bool done = json_text_add_characters(lines, "{\"client\":") &&
-                json_text_add_string(lines, subscription->session->id) &&
-                json_text_add_characters(lines, ",\"topic\":") && add_topic(lines, subscription);
+    bool done = state_file_begin_line(lines, subscription);
     if (is_known && subscription->state == SUBSCRIPTION_REPLACED) {
         done = done && json_text_add_characters(lines, ",\"replaced\":true");
     } else if (is_known && subscription->terms.filter != NULL) {
@@ -114,15 +127,28 @@ static size_t add_line(struct json_text *lines, const struct subscription *subsc
     return lines->used - before;
 }
 
+static void count_live(struct state_file *file, size_t bytes, size_t before) {
+    file->live_bytes += bytes - before;
+    if (file->live_bytes > file->most_live_bytes) {
+        file->most_live_bytes = file->live_bytes;
+    }
+}
+
+/* Call a function of the source. Returns what it does. */
+static bool add_from_source(struct state_file *file, bool (*add)(struct state_source *, struct json_text *)) {
+    size_t before = file->source->live_bytes;
+    bool is_left = add(file->source, &file->lines);
+    count_live(file, file->source->live_bytes, before);
+    file->lines_format = file->lines.used > 0 ? FORMAT_3 : FORMAT_1;
+    return is_left;
+}
+
 static bool add_subscription(struct state_file *file, struct subscription *subscription) {
     size_t bytes = add_line(&file->lines, subscription, true);
     if (bytes == 0) {
         return false;
     }
-    file->live_bytes += bytes - subscription->record_bytes;
-    if (file->live_bytes > file->most_live_bytes) {
-        file->most_live_bytes = file->live_bytes;
-    }
+    count_live(file, bytes, subscription->record_bytes);
     subscription->record_bytes = (uint32_t)bytes;
     file->lines_format = subscription->terms.default_number != 0 ? FORMAT_2 : file->lines_format;
     return true;
@@ -154,6 +180,7 @@ static int write_lines(const struct state_file *file, int fd, int *format) {
 
 static void clear_lines(struct state_file *file) {
     file->lines.used = 0;
+    file->lines.failed = false;
     file->lines_format = FORMAT_1;
 }
 
@@ -199,6 +226,10 @@ static void begin_new(struct state_file *file) {
     file->new_bytes = 0;
     file->new_format = FORMAT_1;
     file->next = subscriptions_first(file->subscriptions->sessions);
+    file->is_source_left = file->source != NULL;
+    if (file->source != NULL) {
+        file->source->begin_copy(file->source);
+    }
     if (!json_text_add_characters(&file->lines, first_line)) {
         file->new_error = ENOMEM;
     }
@@ -207,7 +238,7 @@ static void begin_new(struct state_file *file) {
 }
 
 static void copy_part(struct state_file *file) {
-    while (file->next != NULL && file->lines.used < PART_BYTES && file->new_error == 0) {
+    while (file->next != NULL && file->lines.used < STATE_FILE_PART_BYTES && file->new_error == 0) {
         if (add_subscription(file, file->next)) {
             file->next = subscription_after(file->next);
         } else {
@@ -216,6 +247,21 @@ static void copy_part(struct state_file *file) {
     }
     write_new(file);
     clear_lines(file);
+    if (file->next == NULL && file->is_source_left && file->new_error == 0) {
+        file->is_source_left = add_from_source(file, file->source->add_copy);
+        file->new_error = file->lines.failed ? ENOMEM : 0;
+        write_new(file);
+        clear_lines(file);
+    }
+}
+
+static bool is_copied(const struct state_file *file) {
+    return file->next == NULL && !file->is_source_left;
+}
+
+/* Filters are refused, or will be soon. */
+static bool is_urgent(const struct state_file *file) {
+    return file->error != 0 || file->bytes > file->most_live_bytes * 3 / 2 + 2 * MIN_DEAD_BYTES;
 }
 
 /* The new file is complete: replace the old one. */
@@ -254,13 +300,13 @@ static void discard_new(struct state_file *file) {
     file->next = NULL;
 }
 
-/* Copy one part; more if filters are refused, or will be soon. */
+/* Copy one part; more if it is urgent. */
 static void copy_at_tick(struct state_file *file) {
-    bool hurry = file->error != 0 || file->bytes > file->most_live_bytes * 3 / 2 + 2 * MIN_DEAD_BYTES;
+    bool hurry = is_urgent(file);
     int64_t end_ms = clock_ms() + MAX_COPY_MS;
     do {
         copy_part(file);
-    } while (hurry && file->next != NULL && file->new_error == 0 && clock_ms() < end_ms);
+    } while (hurry && !is_copied(file) && file->new_error == 0 && clock_ms() < end_ms);
 }
 
 /* The new file is complete when this is over. */
@@ -280,12 +326,51 @@ static void go_on(struct state_file *file) {
         end_new(file);
     } else if (file->new_error == 0) {
         copy_at_tick(file);
-        if (file->next == NULL && file->new_error == 0) {
+        if (is_copied(file) && file->new_error == 0) {
             file->new_error = begin_sync(&file->new_sync, file->new_fd);
         }
     }
     if (file->new_error != 0 && !file->new_sync.is_running) {
         discard_new(file);
+    }
+}
+
+/* ---- appending ---- */
+
+/* Write the lines to the file, and to the new one. `made`: false if memory ran out and a line is missing. */
+static bool write_changes(struct state_file *file, bool made) {
+    if (!file->is_started) {
+        clear_lines(file);
+        return true;
+    }
+    int error = !made ? ENOMEM : file->error == 0 ? write_lines(file, file->fd, &file->format) : 0;
+    if (error != 0) {
+        file->error = error;
+        if (file->new_fd >= 0) {
+            file->new_error = error; /* begin again, because the caller may undo the change */
+        }
+    } else if (file->new_fd >= 0) {
+        write_new(file);
+    }
+    file->bytes += file->error == 0 ? file->lines.used : 0;
+    clear_lines(file);
+    return file->error == 0;
+}
+
+/* Publishers cause these changes, at any rate. They wait rather than hold up the broker or get filters refused. */
+static void write_source_changes(struct state_file *file) {
+    int64_t start_ms = clock_ms();
+    if (start_ms / 1000 != file->source_second) {
+        file->source_second = start_ms / 1000;
+        file->source_bytes = 0;
+    }
+    bool is_left = true;
+    while (is_left && file->source_bytes < SOURCE_BYTES && (file->error != 0 || !is_urgent(file))) {
+        is_left = add_from_source(file, file->source->add_changes) && clock_ms() < start_ms + MAX_COPY_MS / 2;
+        file->source_bytes += file->lines.used;
+        if (file->lines.used > 0 || file->lines.failed) {
+            (void)write_changes(file, !file->lines.failed);
+        }
     }
 }
 
@@ -336,6 +421,9 @@ enum state_file_news state_file_tick(struct state_file *file) {
         return STATE_FILE_NO_NEWS;
     }
     state_file_flush(file);
+    if (file->source != NULL) {
+        write_source_changes(file);
+    }
     sync_changes(file);
     if (file->old_fd >= 0 && !file->sync.is_running) {
         close_old(file);
@@ -357,48 +445,12 @@ enum state_file_news state_file_tick(struct state_file *file) {
 
 /* ---- changes ---- */
 
-/* Write the lines to the file, and to the new one. `made`: false if memory ran out and a line is missing. */
-static bool write_changes(struct state_file *file, bool made) {
-    int error = !made ? ENOMEM : file->error == 0 ? write_lines(file, file->fd, &file->format) : 0;
-    if (error != 0) {
-        file->error = error;
-        if (file->new_fd >= 0) {
-            file->new_error = error; /* begin again, because the caller may undo the change */
-        }
-    } else if (file->new_fd >= 0) {
-        write_new(file);
-    }
-    file->bytes += file->error == 0 ? file->lines.used : 0;
-    clear_lines(file);
-    return file->error == 0;
-}
-
 bool state_file_write(struct state_file *file, struct subscription *subscription) {
     return file == NULL || write_changes(file, add_subscription(file, subscription));
 }
 
 void state_file_write_anyway(struct state_file *file, struct subscription *subscription) {
     (void)!state_file_write(file, subscription);
-}
-
-void state_file_add_waiting(struct state_file *file, const struct subscription *subscription, const json_t *message) {
-    struct json_text *lines = &file->lines;
-    if (lines->used > 0) {
-        state_file_flush(file);
-    }
-    bool made = json_text_add_characters(lines, "{\"client\":") &&
-                json_text_add_string(lines, subscription->session->id) &&
-                json_text_add_characters(lines, ",\"topic\":") && add_topic(lines, subscription) &&
-                json_text_add_characters(lines, ",\"waiting\":") && json_text_add(lines, message, JSON_COMPACT) &&
-                json_text_add_characters(lines, "}\n");
-    if (made) {
-        file->lines_format = FORMAT_2;
-        file->has_waiting = true;
-        (void)write_changes(file, true);
-    } else { /* the message is lost, but no filter */
-        lines->failed = false;
-        clear_lines(file);
-    }
 }
 
 bool state_file_move(struct state_file *file, struct subscription *from, struct subscription *to) {
@@ -427,7 +479,7 @@ void state_file_forget(struct state_file *file, const struct subscription *subsc
     if (subscription->record_bytes > 0) {
         file->live_bytes -= subscription->record_bytes;
         bool made = add_line(&file->lines, subscription, false) > 0;
-        if (!made || file->lines.used >= PART_BYTES) {
+        if (!made || file->lines.used >= STATE_FILE_PART_BYTES) {
             (void)write_changes(file, made);
         }
     }
@@ -448,7 +500,7 @@ static void write_first(struct state_file *file) {
          subscription = subscription_after(subscription)) {
         subscription->record_bytes = 0;
     }
-    while (file->next != NULL && file->new_error == 0) {
+    while (!is_copied(file) && file->new_error == 0) {
         copy_part(file);
     }
     if (file->new_error == 0 && fdatasync(file->new_fd) != 0) {
@@ -464,8 +516,8 @@ static void write_first(struct state_file *file) {
 
 /* Make room for the lines of one part, and for the longest line. */
 static bool make_room(struct state_file *file) {
-    file->lines.bytes = malloc(2 * PART_BYTES);
-    file->lines.capacity = file->lines.bytes == NULL ? 0 : 2 * PART_BYTES;
+    file->lines.bytes = malloc(2 * STATE_FILE_PART_BYTES);
+    file->lines.capacity = file->lines.bytes == NULL ? 0 : 2 * STATE_FILE_PART_BYTES;
     return file->lines.bytes != NULL;
 }
 
@@ -484,8 +536,23 @@ struct state_file *state_file_open(const char *path, struct subscriptions *subsc
         state_file_close(file);
         return NULL;
     }
-    write_first(file);
     return file;
+}
+
+void state_file_start(struct state_file *file, struct state_source *source) {
+    if (file != NULL) {
+        clear_lines(file);
+        file->is_started = true;
+        file->source = source;
+        file->live_bytes = 0;
+        write_first(file);
+    }
+}
+
+void state_file_replace_source(struct state_file *file, struct state_source *source) {
+    state_file_flush(file);
+    file->source = source;
+    file->error = ESTALE;
 }
 
 static void close_if_open(int fd) {
@@ -494,13 +561,13 @@ static void close_if_open(int fd) {
     }
 }
 
-/* Whether version 1.0.0 could read the file if it were written anew. */
+/* Whether an older version might read the file if it were written anew. */
 static bool is_needlessly_new(const struct state_file *file) {
     const struct subscription *subscription = subscriptions_first(file->subscriptions->sessions);
     while (subscription != NULL && subscription->terms.default_number == 0) {
         subscription = subscription_after(subscription);
     }
-    return file->format == FORMAT_2 && !file->has_waiting && subscription == NULL;
+    return file->format > (subscription == NULL ? FORMAT_1 : FORMAT_2);
 }
 
 void state_file_close(struct state_file *file) {
@@ -515,7 +582,8 @@ void state_file_close(struct state_file *file) {
     discard_new(file);
     close_if_open(file->old_fd);
     file->old_fd = -1;
-    if (file->error != 0 || is_needlessly_new(file)) { /* it may still have filters that clients gave up */
+    if (file->is_started &&
+        (file->error != 0 || is_needlessly_new(file))) { /* it may still have filters that clients gave up */
         write_first(file);
     }
     close_if_open(file->fd);

@@ -13,11 +13,13 @@
  *     {"client":"c1","topic":"$share/w<0x01>kv:x=1/a","replaced":true}
  *     {"client":"c2","topic":"a/+","filter":"kv:value>25","options":1,"identifier":0,"given":true}
  *
- *     {"client":"c1","topic":"a/+","waiting":{"topic":"a/b", … }}   after the line with its filter
+ *     {"client":"c1","topic":"a/+","number":5,"waiting":{"topic":"a/b", … }}
+ *     {"forget":5}                                                the lines with this number do not count
  *
- * "waiting": a message that waited when the broker was stopped (deferred_state.h); there can be several such lines.
- * "given": the operator gave the filter to the client (defaults.h). The number in the first line is the format: 2 if the file has
- * or had such a line, because version 1.0.0 does not know them, and says so if it finds a 2. Otherwise it is 1.
+ * "waiting": a deferred message (deferred_json.h); a subscription can have many.
+ * "given": it is a default filter (defaults.h).
+ * The first line has the lowest format that the file needs, so that older versions read it if they can: 2 (version 1.1.0)
+ * with default filters, 3 with deferred messages. Format 2 had those too, without numbers.
  *
  * "topic" is as the client wrote it, without the filter. Only version 1.0.0 wrote the names that share groups have in the
  * broker, because persist-sqlite had saved them. If the broker brings back one that is "replaced", the client must leave
@@ -31,6 +33,7 @@
 #define PLUGIN_STATE_FILE_H
 
 #include "plugin/store/subscriptions.h"
+#include "util/json_text.h"
 #include "util/table.h"
 
 #include <stdbool.h>
@@ -40,6 +43,7 @@
 #include <jansson.h>
 
 #define STATE_FILE_ERROR_BYTES 512
+#define STATE_FILE_PART_BYTES  ((size_t)64 * 1024) /* written at once, in half a millisecond */
 
 /* What the file says about one subscription. */
 struct state_record {
@@ -47,7 +51,6 @@ struct state_record {
     bool in_table;
     bool replaced;
     struct terms terms; /* without the filter */
-    json_t *waiting;    /* an array of messages (deferred_state.h); NULL: none */
     const char *client; /* these texts are in `text`, each NUL-terminated */
     const char *topic;
     const char *filter; /* NULL when `replaced` */
@@ -63,12 +66,44 @@ bool state_file_read(const char *path, struct state_record **records_out, bool *
 
 void state_records_free(struct state_record *records);
 
+/* A line with a deferred message. */
+struct state_deferred {
+    const char *client;
+    const char *topic;
+    const json_t *waiting;
+    bool is_forgotten;
+};
+typedef void state_deferred_fn(void *user, const struct state_deferred *line);
+
+/* Read the file again, and pass on these lines one at a time. false: some are missing, and `error` says why. */
+bool state_file_read_deferred(const char *path, state_deferred_fn *take, void *user, char error[STATE_FILE_ERROR_BYTES])
+    __attribute__((warn_unused_result));
+
+/* Provides the lines with deferred messages. Each call adds about one part, and returns whether more are left. */
+struct state_source {
+    bool (*add_changes)(struct state_source *source, struct json_text *lines);
+    void (*begin_copy)(struct state_source *source); /* for a new file, which also gets the changes from now on */
+    bool (*add_copy)(struct state_source *source, struct json_text *lines);
+    size_t live_bytes; /* of its lines that still count */
+};
+
+/* For sources: begin a line with "client" and "topic"; add a "forget" line. */
+bool state_file_begin_line(struct json_text *lines, const struct subscription *subscription)
+    __attribute__((warn_unused_result));
+void state_file_add_forget(struct json_text *lines, uint64_t number);
+
 struct state_file; /* an open file. NULL: there is no state file, and all functions below succeed and do nothing */
 
-/* Write all `subscriptions` to the file at `path`, and keep it open. `subscriptions` must outlive it. If the file
- * cannot be written, it is failing. NULL: out of memory. */
+/* Prepare to keep `subscriptions`, which must outlive it, in the file at `path`. Nothing is written before
+ * state_file_start, so a start that fails leaves the file as it is. NULL: out of memory. */
 struct state_file *state_file_open(const char *path, struct subscriptions *subscriptions)
     __attribute__((warn_unused_result));
+
+/* Write the whole file, and keep it open. If it cannot be written, it is failing. `source` is kept; NULL: none. */
+void state_file_start(struct state_file *file, struct state_source *source);
+
+/* Directly before state_file_close: let that write the file anew, with the lines of another source. */
+void state_file_replace_source(struct state_file *file, struct state_source *source);
 
 /* Close it; NULL is allowed. If it is failing, this tries to write it once more. */
 void state_file_close(struct state_file *file);
@@ -85,9 +120,6 @@ void state_file_write_anyway(struct state_file *file, struct subscription *subsc
  * Usually there is nothing to write. Returns what state_file_write does. */
 bool state_file_move(struct state_file *file, struct subscription *from, struct subscription *to)
     __attribute__((warn_unused_result));
-
-/* Add a message that waits for a subscription (deferred_state.h). It is there until the file is written anew. */
-void state_file_add_waiting(struct state_file *file, const struct subscription *subscription, const json_t *message);
 
 /* Another subscription of the client in the same share group was written. It has the same name in the file, so this one is
  * no longer there. */

@@ -23,7 +23,15 @@ struct reader {
     size_t line;
     struct state_record *records;
     bool torn;
-    char *error; /* STATE_FILE_ERROR_BYTES */
+    char *error;                                       /* STATE_FILE_ERROR_BYTES */
+    const char *mark;                                  /* only lines that contain this are read; NULL: all */
+    bool (*read)(struct reader *reader, json_t *line); /* for those after the first */
+
+    /* for state_file_read_deferred */
+    json_int_t *forgotten; /* numbers */
+    size_t n_forgotten, forgotten_capacity;
+    state_deferred_fn *take;
+    void *user;
 };
 
 /* ---- errors ---- */
@@ -71,11 +79,6 @@ static struct state_record *record_new(const char *client, const char *topic, co
     return record;
 }
 
-static void record_free(struct state_record *record) {
-    json_decref(record->waiting);
-    free(record);
-}
-
 /* Add `record`, and remove an earlier one for the same client and topic. A record without a filter only removes the
  * earlier one. The table owns `record`; NULL: out of memory. */
 static bool take_record(struct reader *reader, struct state_record *record) {
@@ -87,7 +90,7 @@ static bool take_record(struct reader *reader, struct state_record *record) {
     HASH_FIND(hh, reader->records, record->text, key_bytes, earlier);
     if (earlier != NULL) {
         HASH_DEL(reader->records, earlier);
-        record_free(earlier);
+        free(earlier);
     }
     if (record->filter == NULL && !record->replaced) {
         free(record);
@@ -102,30 +105,18 @@ static bool take_record(struct reader *reader, struct state_record *record) {
     return true;
 }
 
-/* Add a message to the record of its subscription. */
-static bool take_waiting(struct reader *reader, const char *client, const char *topic, json_t *message) {
-    struct state_record *key = record_new(client, topic, NULL), *record = NULL;
-    if (key == NULL) {
-        return fail_memory(reader);
-    }
-    HASH_FIND(hh, reader->records, key->text, strlen(client) + 1 + strlen(topic), record);
-    free(key);
-    if (record == NULL) {
-        return true; /* the subscription is gone */
-    }
-    record->waiting = record->waiting == NULL ? json_array() : record->waiting;
-    return json_array_append(record->waiting, message) == 0 || fail_memory(reader);
-}
-
 static bool read_record(struct reader *reader, json_t *line) {
     const char *client = NULL, *topic = NULL, *filter = NULL;
     int replaced = 0, is_default = 0;
-    json_int_t options = 0, identifier = 0;
+    json_int_t options = 0, identifier = 0, number = 0;
     json_t *waiting = NULL;
     json_error_t error;
-    if (json_unpack_ex(line, &error, 0, "{ss, ss, s?s, s?I, s?I, s?b, s?b, s?o !}", "client", &client, "topic", &topic,
-                       "filter", &filter, "options", &options, "identifier", &identifier, "replaced", &replaced,
-                       "given", &is_default, "waiting", &waiting) != 0) {
+    if (json_object_size(line) == 1 && json_is_integer(json_object_get(line, "forget"))) {
+        return true;
+    }
+    if (json_unpack_ex(line, &error, 0, "{ss, ss, s?s, s?I, s?I, s?b, s?b, s?I, s?o !}", "client", &client, "topic",
+                       &topic, "filter", &filter, "options", &options, "identifier", &identifier, "replaced", &replaced,
+                       "given", &is_default, "number", &number, "waiting", &waiting) != 0) {
         return fail_line(reader, "this is not a line of a state file (%s)", error.text);
     }
     if (topic[0] == '\0' || options < 0 || options > UINT8_MAX || identifier < 0 || identifier > UINT32_MAX ||
@@ -133,7 +124,7 @@ static bool read_record(struct reader *reader, json_t *line) {
         return fail_line(reader, "this is not a valid subscription");
     }
     if (waiting != NULL) {
-        return take_waiting(reader, client, topic, waiting);
+        return true; /* for state_file_read_deferred */
     }
     struct state_record *record = record_new(client, topic, filter);
     if (record != NULL) {
@@ -150,8 +141,8 @@ static bool read_first_line(struct reader *reader, json_t *line) {
     if (json_unpack(line, "{si}", "subscription-filter", &version) != 0) {
         return fail_line(reader, "this is not a state file of the plugin");
     }
-    return version == 1 || version == 2 ||
-           fail_line(reader, "it has version %d, this plugin reads up to 2: install the newer plugin again", version);
+    return (version >= 1 && version <= 3) ||
+           fail_line(reader, "it has version %d, this plugin reads up to 3: install the newer plugin again", version);
 }
 
 /* If memory runs out, jansson may leave out characters without an error. So check first that there is enough. */
@@ -162,6 +153,9 @@ static bool has_memory_for_line(size_t bytes) {
 }
 
 static bool read_line(struct reader *reader, const char *text, size_t bytes) {
+    if (reader->mark != NULL && strstr(text, reader->mark) == NULL) {
+        return true;
+    }
     if (!has_memory_for_line(bytes)) {
         return fail_memory(reader);
     }
@@ -170,7 +164,7 @@ static bool read_line(struct reader *reader, const char *text, size_t bytes) {
     if (line == NULL) {
         return fail_line(reader, "the line is damaged (%s)", error.text);
     }
-    bool good = reader->line == 1 ? read_first_line(reader, line) : read_record(reader, line);
+    bool good = reader->line == 1 ? read_first_line(reader, line) : reader->read(reader, line);
     json_decref(line);
     return good;
 }
@@ -245,7 +239,7 @@ static bool read_file(struct reader *reader) {
 
 bool state_file_read(const char *path, struct state_record **records_out, bool *torn_out,
                      char error[STATE_FILE_ERROR_BYTES]) {
-    struct reader reader = {.path = path, .error = error};
+    struct reader reader = {.path = path, .error = error, .read = read_record};
     if (!read_file(&reader) || !check_folder(&reader)) {
         state_records_free(reader.records);
         return false;
@@ -259,6 +253,59 @@ void state_records_free(struct state_record *records) {
     struct state_record *record, *next;
     HASH_ITER(hh, records, record, next) {
         HASH_DEL(records, record);
-        record_free(record);
+        free(record);
     }
+}
+
+/* ---- deferred messages ---- */
+
+static int compare_numbers(const void *a, const void *b) {
+    json_int_t first = *(const json_int_t *)a, second = *(const json_int_t *)b;
+    return (first > second) - (first < second);
+}
+
+static bool read_forget(struct reader *reader, json_t *line) {
+    if (reader->n_forgotten == reader->forgotten_capacity) {
+        size_t capacity = 2 * reader->forgotten_capacity + 16;
+        json_int_t *grown = realloc(reader->forgotten, capacity * sizeof *grown);
+        if (grown == NULL) {
+            return fail_memory(reader);
+        }
+        reader->forgotten = grown;
+        reader->forgotten_capacity = capacity;
+    }
+    reader->n_forgotten += json_unpack(line, "{sI}", "forget", &reader->forgotten[reader->n_forgotten]) == 0;
+    return true;
+}
+
+static bool read_deferred(struct reader *reader, json_t *line) {
+    struct state_deferred deferred = {0};
+    json_int_t number = 0;
+    if (json_unpack(line, "{ss, ss, s?I, so}", "client", &deferred.client, "topic", &deferred.topic, "number", &number,
+                    "waiting", &deferred.waiting) == 0) {
+        deferred.is_forgotten = reader->n_forgotten > 0 && bsearch(&number, reader->forgotten, reader->n_forgotten,
+                                                                   sizeof number, compare_numbers) != NULL;
+        reader->take(reader->user, &deferred);
+    }
+    return true;
+}
+
+static bool read_marked(struct reader *reader, const char *mark, bool (*read)(struct reader *, json_t *)) {
+    reader->line = 0;
+    reader->torn = false;
+    reader->mark = mark;
+    reader->read = read;
+    return read_file(reader);
+}
+
+bool state_file_read_deferred(const char *path, state_deferred_fn *take, void *user,
+                              char error[STATE_FILE_ERROR_BYTES]) {
+    struct reader reader = {.path = path, .error = error, .take = take, .user = user};
+    bool good = read_marked(&reader, "\"forget\"", read_forget);
+    if (reader.n_forgotten > 0) {
+        qsort(reader.forgotten, reader.n_forgotten, sizeof *reader.forgotten, compare_numbers);
+    }
+    good = good && read_marked(&reader, "\"waiting\"", read_deferred);
+    free(reader.forgotten);
+    return good;
 }

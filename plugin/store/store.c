@@ -549,13 +549,15 @@ bool store_restore(struct store *store, store_compile_fn *compile, void *user, c
             return false;
         }
     }
+    state_records_free(store->restored);
+    store->restored = NULL;
     if (!restore_members(store)) {
         return false;
     }
     /* 2. The broker says which subscriptions there are. All others are dropped while the markers are placed. */
     sections_doubt_all(&store->sections);
     sections_repair(&store->sections, true, drop_unrestored, store);
-    /* 3. From now on the state file has what is in memory. */
+    /* 3. From state_file_start on, the state file has what is in memory. */
     store->file = store->path == NULL ? NULL : state_file_open(store->path, &store->subscriptions);
     return store->path == NULL || store->file != NULL;
 }

@@ -24,7 +24,7 @@ struct store {
     struct sections sections;
     struct state_file *file;       /* NULL: there is none, or store_restore has not run yet */
     char *path;                    /* of that file; NULL: there is none */
-    struct state_record *restored; /* the content of the file at the start, until deferred_state_restore */
+    struct state_record *restored; /* the content of the file at the start, until store_restore */
     bool torn;                     /* its last line was incomplete */
     struct tombstones tombstones;
     unsigned lingering;   /* for so many TICKs the tree may have subscriptions of sessions that have ended */

@@ -5,6 +5,7 @@
 
 broker_tests = [
     'access',
+    'alarm_restarts',
     'beside',
     'bridge',
     'bridge_losses',

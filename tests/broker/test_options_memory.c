@@ -276,12 +276,12 @@ static void test_an_orderly_stop(void) {
         client_disconnect(writer);
         client_disconnect(watch);
         broker_stop(broker);
-        CHECK(count_lines(broker, STATE_FILE, "{\"subscription-filter\":2}") == 1, "format 2");
+        CHECK(count_lines(broker, STATE_FILE, "{\"subscription-filter\":3}") == 1, "format 3");
         broker_run(broker);
+        writer = client_open(broker, "writer");
         CHECK(count_lines(broker, STATE_FILE, "{\"subscription-filter\":1}") == 1,
               "format 1 again");
         client_reconnect(reader);
-        writer = client_open(broker, "writer");
         REQUIRE(client_await(reader, 1), "the late one");
         const struct message *late = client_message(reader, 0);
         CHECK(late->payload_bytes == 3 && memcmp(late->payload, "\xff\0\"", 3) == 0 &&

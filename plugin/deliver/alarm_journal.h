@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * alarm_journal: keeps armed watchdogs and undelivered alarms in the state file, so that they survive a crash. A key is
+ * written when it is armed, due or disarmed, but not when a new message replaces the armed one. So healthy sensors cause
+ * no writes, and after a crash an alarm has an older payload.
+ *
+ * A change only marks its key. The next TICK writes the key's messages under a new number, and forgets the old number.
+ */
+#ifndef PLUGIN_ALARM_JOURNAL_H
+#define PLUGIN_ALARM_JOURNAL_H
+
+#include "plugin/deliver/pending.h"
+#include "plugin/store/state_file.h"
+
+struct alarm_journal {
+    struct state_source source;    /* first: its functions get this address */
+    struct map by_key;             /* (schedule, key) -> entry */
+    struct journal_entry *entries; /* utlist, by number */
+    struct journal_entry *changed; /* utlist, the oldest change first */
+    uint64_t last_number;
+    struct journal_entry *next_to_copy; /* while the file is rewritten … */
+    uint64_t last_to_copy;              /* … up to this number. Later ones go to the new file as changes */
+};
+
+/* Follow the schedules of `outboxes` from now on. `journal` must be zeroed. */
+void alarm_journal_init(struct alarm_journal *journal, struct outboxes *outboxes);
+
+/* Call this after the schedules have ended. A zeroed struct is allowed. */
+void alarm_journal_deinit(struct alarm_journal *journal);
+
+/* The whole file is about to be written, so the changes so far need no lines of their own. */
+void alarm_journal_skip_changes(struct alarm_journal *journal);
+
+#endif

@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/deliver/deferred_json.h"
+
+#include "filter/base/utf8.h"
+#include "plugin/store/state_file.h"
+#include "util/text_hash.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static const char digits[] = "0123456789abcdef";
+
+/* ---- bytes ---- */
+
+static json_t *write_bytes(const void *data, size_t n) {
+    const unsigned char *bytes = data;
+    char *text = malloc(2 * n + 1);
+    for (size_t i = 0; text != NULL && i < n; i++) {
+        text[2 * i] = digits[bytes[i] >> 4];
+        text[2 * i + 1] = digits[bytes[i] & 15];
+    }
+    json_t *value = text == NULL ? NULL : json_stringn_nocheck(text, 2 * n);
+    free(text);
+    return value;
+}
+
+/* The bytes in new memory, with a NUL after them. NULL: out of memory, or `value` is something else. */
+static void *read_bytes(const json_t *value, size_t *n_out) {
+    const char *text = json_string_value(value);
+    size_t n = json_string_length(value) / 2;
+    char *bytes = text == NULL ? NULL : malloc(n + 1);
+    for (size_t i = 0; bytes != NULL && i < n; i++) {
+        const char *high = strchr(digits, text[2 * i]), *low = strchr(digits, text[2 * i + 1]);
+        bytes[i] = high == NULL || low == NULL ? '?' : (char)((high - digits) << 4 | (low - digits));
+    }
+    if (bytes != NULL) {
+        bytes[n] = '\0';
+    }
+    *n_out = n;
+    return bytes;
+}
+
+/* ---- properties ---- */
+
+static json_t *write_property(const mosquitto_property *property) {
+    int id = mosquitto_property_identifier(property);
+    char *name = NULL, *value = NULL;
+    void *data = NULL;
+    uint16_t n = 0;
+    uint8_t byte = 0;
+    json_t *written = NULL;
+    switch (id) {
+    case MQTT_PROP_USER_PROPERTY:
+        (void)mosquitto_property_read_string_pair(property, id, &name, &value, false);
+        written = json_pack("[i, s, s]", id, name == NULL ? "" : name, value == NULL ? "" : value);
+        break;
+    case MQTT_PROP_CONTENT_TYPE:
+    case MQTT_PROP_RESPONSE_TOPIC:
+        (void)mosquitto_property_read_string(property, id, &value, false);
+        written = json_pack("[i, s]", id, value == NULL ? "" : value);
+        break;
+    case MQTT_PROP_CORRELATION_DATA:
+        (void)mosquitto_property_read_binary(property, id, &data, &n, false);
+        written = json_pack("[i, o]", id, write_bytes(data, n));
+        break;
+    case MQTT_PROP_PAYLOAD_FORMAT_INDICATOR:
+        (void)mosquitto_property_read_byte(property, id, &byte, false);
+        written = json_pack("[i, i]", id, byte);
+        break;
+    default: /* others are not for subscribers */
+        break;
+    }
+    mosquitto_free(name);
+    mosquitto_free(value);
+    mosquitto_free(data);
+    return written;
+}
+
+/* If memory runs out, the message lacks the property. */
+static void read_property(const json_t *value, mosquitto_property **properties) {
+    int id = (int)json_integer_value(json_array_get(value, 0));
+    const json_t *first = json_array_get(value, 1), *second = json_array_get(value, 2);
+    size_t n = 0;
+    void *data = NULL;
+    if (id == MQTT_PROP_USER_PROPERTY && json_is_string(first) && json_is_string(second)) {
+        (void)mosquitto_property_add_string_pair(properties, id, json_string_value(first), json_string_value(second));
+    } else if (id == MQTT_PROP_CORRELATION_DATA && (data = read_bytes(first, &n)) != NULL) {
+        (void)mosquitto_property_add_binary(properties, id, data, (uint16_t)n);
+    } else if (id == MQTT_PROP_PAYLOAD_FORMAT_INDICATOR) {
+        (void)mosquitto_property_add_byte(properties, id, (uint8_t)json_integer_value(first));
+    } else if (json_is_string(first)) {
+        (void)mosquitto_property_add_string(properties, id, json_string_value(first));
+    }
+    free(data);
+}
+
+/* ---- lines ---- */
+
+static uint32_t hash_of(const struct sf_filter *filter) {
+    return text_hash(TEXT_HASH_START, sf_filter_text(filter, NULL));
+}
+
+static bool add_number(struct json_text *text, const char *before, uint64_t number) {
+    return json_text_add_characters(text, before) && json_text_add_number(text, number);
+}
+
+static bool add_string(struct json_text *text, const char *before, const char *string) {
+    return json_text_add_characters(text, before) && json_text_add_string(text, string);
+}
+
+static bool add_payload(struct json_text *text, const struct deferred_message *message) {
+    json_t *hex = write_bytes(message->text + message->topic_bytes + 1, message->payload_bytes);
+    bool done = hex != NULL && add_string(text, ",\"payload\":", json_string_value(hex));
+    json_decref(hex);
+    return done;
+}
+
+static bool add_properties(struct json_text *text, const mosquitto_property *first) {
+    json_t *properties = json_array();
+    for (const mosquitto_property *p = first; p != NULL; p = mosquitto_property_next(p)) {
+        (void)json_array_append_new(properties, write_property(p));
+    }
+    bool done = json_text_add_characters(text, ",\"properties\":") && json_text_add(text, properties, JSON_COMPACT);
+    json_decref(properties);
+    return done;
+}
+
+static bool add_message(struct json_text *text, const struct deferred_message *message) {
+    return add_string(text, ",\"topic\":", message->text) && add_number(text, ",\"qos\":", message->qos) &&
+           (!message->retain || json_text_add_characters(text, ",\"retain\":true")) && add_payload(text, message) &&
+           (message->properties == NULL || add_properties(text, message->properties));
+}
+
+void deferred_json_write(struct deferred_lines *lines, const struct schedule *schedule,
+                         const struct saved_message *saved, uint64_t number) {
+    struct json_text *text = lines->text;
+    const struct section *group = schedule->group;
+    if (!sf_utf8_is_valid((struct sf_text){saved->message->text, saved->message->topic_bytes})) {
+        return; /* only a plugin can publish such a topic */
+    }
+    bool done = state_file_begin_line(text, group == NULL ? schedule->subscription : group->members) &&
+                (number == 0 || add_number(text, ",\"number\":", number)) &&
+                add_number(text, ",\"waiting\":{\"filter\":", hash_of(schedule->filter)) &&
+                (group == NULL || add_string(text, ",\"group\":", group->text)) &&
+                (saved->left_ms == 0 || add_number(text, ",\"left_ms\":", saved->left_ms)) &&
+                (!saved->is_due || json_text_add_characters(text, ",\"due\":true")) &&
+                (saved->message == lines->last || add_message(text, saved->message)) &&
+                json_text_add_characters(text, "}}\n");
+    text->failed |= !done;
+    lines->last = saved->message;
+}
+
+bool deferred_json_is_part(const struct deferred_lines *lines, const struct deferred_message *next) {
+    return lines->text->used >= STATE_FILE_PART_BYTES && (next == NULL || next != lines->last);
+}
+
+bool deferred_json_has_filter(const json_t *waiting, const struct sf_filter *filter) {
+    const json_t *hash = json_object_get(waiting, "filter"); /* format 2 has none */
+    return hash == NULL || json_integer_value(hash) == hash_of(filter);
+}
+
+bool deferred_json_read(const json_t *waiting, struct mosquitto_evt_acl_check *check) {
+    const char *topic = json_string_value(json_object_get(waiting, "topic"));
+    size_t payload_bytes = 0, i;
+    json_t *property;
+    check->topic = topic == NULL || strlen(topic) > UINT16_MAX ? NULL : strdup(topic);
+    check->payload = read_bytes(json_object_get(waiting, "payload"), &payload_bytes);
+    check->payloadlen = (uint32_t)payload_bytes;
+    check->qos = (uint8_t)json_integer_value(json_object_get(waiting, "qos"));
+    check->retain = json_is_true(json_object_get(waiting, "retain"));
+    json_array_foreach(json_object_get(waiting, "properties"), i, property) {
+        read_property(property, &check->properties);
+    }
+    return check->topic != NULL && check->payload != NULL && check->qos <= 2;
+}
+
+void deferred_json_free(struct mosquitto_evt_acl_check *check) {
+    free((void *)(uintptr_t)check->topic);
+    free((void *)(uintptr_t)check->payload);
+    mosquitto_property_free_all(&check->properties);
+    *check = (struct mosquitto_evt_acl_check){0};
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * deferred_json: a deferred message as a line of the state file (state_file.h). Its member "waiting" has:
+ *
+ *     topic, qos, retain
+ *     payload      hexadecimal digits
+ *     properties   an array for each: its number in MQTT and its value, or the name and value of a User Property
+ *     left_ms      until it is due
+ *     due          it was on its way to the client
+ *     filter       a hash of the filter that deferred it
+ *     group        the share group in the broker's form; "client" is one of its members
+ *
+ * Without "topic" it is the message of the previous such line, for another subscriber.
+ */
+#ifndef PLUGIN_DEFERRED_JSON_H
+#define PLUGIN_DEFERRED_JSON_H
+
+#include "plugin/broker/broker.h"
+#include "plugin/deliver/scheduler.h"
+#include "util/json_text.h"
+
+/* Lines that are written in one piece. */
+struct deferred_lines {
+    struct json_text *text;
+    const struct deferred_message *last; /* of the previous line; NULL: none */
+};
+
+/* Add a line. `number` is for state_file_add_forget; 0: it has none. */
+void deferred_json_write(struct deferred_lines *lines, const struct schedule *schedule,
+                         const struct saved_message *saved, uint64_t number);
+
+/* Whether a piece is long enough, and can end before `next` without writing a message twice. */
+bool deferred_json_is_part(const struct deferred_lines *lines, const struct deferred_message *next);
+
+/* Whether `filter` is the one that deferred the message. */
+bool deferred_json_has_filter(const json_t *waiting, const struct sf_filter *filter);
+
+/* Read the message into a zeroed `check`. Call deferred_json_free in any case. false: out of memory, or it is damaged. */
+bool deferred_json_read(const json_t *waiting, struct mosquitto_evt_acl_check *check)
+    __attribute__((warn_unused_result));
+void deferred_json_free(struct mosquitto_evt_acl_check *check);
+
+#endif
