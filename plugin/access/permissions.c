@@ -114,7 +114,8 @@ static bool bind(struct permissions *permissions, const struct mosquitto_evt_acl
 /* Bind the message, unless it has the same content as the last one. false: out of memory. */
 static bool prepare(struct permissions *permissions, const struct mosquitto_evt_acl_check *check, bool with_payload) {
     bool is_same = permissions->is_bound && permissions->has_payload == with_payload &&
-                   content_is_same(&permissions->content, check);
+                   content_is_same(&permissions->content, check) &&
+                   (!with_payload || message_decodes_alike(&permissions->message, check));
     if (!is_same && !bind(permissions, check, with_payload)) {
         return false;
     }

@@ -186,6 +186,7 @@ static json_t *decide(const struct rules *rules, json_t *command, const char *us
         const char *topic = json_string_value(json_object_get(command, "topic"));
         set_client(message, username, clientid);
         data = describe_decision(rules_find_denial(rules, message, topic, is_write), message, is_write);
+        sample_message_add_decoded(command, data);
     }
     sf_message_free(message);
     return data;
@@ -339,6 +340,7 @@ json_t *control_try_delivery(const struct status *status, json_t *command, const
         static const char note[] = "only the broker can ask access control by topic, which may still deny the message";
         control_note(data, note, sizeof note - 1);
     }
+    sample_message_add_decoded(command, data);
     json_decref(tried);
     json_decref(decision);
     return data;

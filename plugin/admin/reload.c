@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/admin/reload.h"
 
+#include "config/format_list.h"
 #include "plugin/access/provenance.h"
+#include "plugin/broker/decoding.h"
 #include "plugin/broker/log.h"
 
 #include <stdio.h>
@@ -41,6 +43,7 @@ static void describe_change(const struct reload *file, const struct live_setting
     add_change(text, about_lists);
     default_filters_describe_change(file->defaults->default_filters, default_filters, about_lists);
     add_change(text, about_lists);
+    add_change(text, format_list_is_same(file->permissions->rules, rules) ? "" : "formats changed");
 }
 
 bool reload_can_apply(const struct reload *file, const struct rules *rules, char error[SETTINGS_ERROR_BYTES]) {
@@ -74,6 +77,7 @@ static bool apply(struct reload *file, char change[CHANGE_BYTES], char error[SET
         default_filters_free(default_filters);
         return false;
     }
+    decoding_set_topics(&rules->formats);
     log_all_notes(rules, default_filters);
     defaults_set(file->defaults, default_filters);
     file->settings->live = live;

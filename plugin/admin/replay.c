@@ -131,6 +131,7 @@ static bool take(struct filter_replay *replay, json_t *described, const char **e
     const struct ticket ticket = {.replay = replay, .index = replay->n_messages};
     enum throttle_answer state = trial_publish(&replay->simulator, message, described, true, &ticket);
     json_t *result = report(&ticket, state, THROTTLE_NEVER);
+    sample_message_add_decoded(described, result);
     replay->n_messages++;
     return result != NULL &&
            (state == THROTTLE_DROP || sample_message_add_payload(replay->trial.filter, message, result));

@@ -2,7 +2,10 @@
 #include "plugin/admin/sample_message.h"
 
 #include "dryrun/attributes.h"
+#include "filter/base/utf8.h"
+#include "plugin/broker/decoding.h"
 #include "plugin/broker/log.h"
+#include "util/hex.h"
 #include "util/json_text.h"
 
 #include <stdio.h>
@@ -72,6 +75,11 @@ bool sample_message_add_payload(const struct sf_filter *filter, struct sf_messag
         free(payload.bytes);
         return true;
     }
+    if (!payload.failed && !sf_utf8_is_valid((struct sf_text){payload.bytes, payload.used})) {
+        json_t *hex = hex_encode(payload.bytes, payload.used);
+        free(payload.bytes);
+        return json_object_set_new(answer, "payloadHex", hex) == 0;
+    }
     return json_object_set_new(answer, "payload", take_string(&payload)) == 0;
 }
 
@@ -81,6 +89,75 @@ const json_t *sample_message_text(json_t *described, const char *name) {
     const json_t *text = json_object_get(json_object_get(described, "attributes"), attribute);
     return text != NULL ? text : json_object_get(described, name);
 }
+
+/* ---- binary payloads ---- */
+
+static struct sf_text text_of(const json_t *string) {
+    return (struct sf_text){json_string_value(string), json_string_length(string)};
+}
+
+/* Replace "payloadHex" by a "payload" with its bytes, which need not be UTF-8. */
+static bool read_hex(json_t *described, const char **error) {
+    const json_t *hex = json_object_get(described, "payloadHex");
+    if (hex == NULL) {
+        return true;
+    }
+    const size_t n = json_string_length(hex) / 2;
+    char *bytes = malloc(n + 1);
+    if (bytes == NULL) {
+        return false;
+    }
+    bool done =
+        json_is_string(hex) && sample_message_text(described, "payload") == NULL && hex_decode(text_of(hex), bytes);
+    if (done) {
+        done = json_object_set_new(described, "payload", json_stringn_nocheck(bytes, n)) == 0 &&
+               json_object_del(described, "payloadHex") == 0;
+    } else {
+        *error = "payloadHex is a string with two hexadecimal digits for each byte, and is given instead of payload";
+    }
+    free(bytes);
+    return done;
+}
+
+static bool has_decoded(const json_t *described) {
+    return json_is_string(json_object_get(described, "decoded")) ||
+           json_is_string(json_object_get(described, "undecodable"));
+}
+
+/* Decode the message with the broker's births, without changing them or the counters. false: out of memory. */
+static bool decode(json_t *described) {
+    struct formats *formats = decoding_formats();
+    const struct format_input input = {
+        .formats = formats,
+        .topic = json_string_value(sample_message_text(described, "topic")),
+        .payload = text_of(sample_message_text(described, "payload")),
+        .retain = json_is_true(json_object_get(json_object_get(described, "attributes"), "$retain")),
+    };
+    if (has_decoded(described) || input.topic == NULL || !formats_cover(&input)) {
+        return true;
+    }
+    const uint64_t n_decoded = formats->n_decoded, n_undecodable = formats->n_undecodable;
+    struct sf_text json;
+    const char *reason = formats_decode(&input, &json);
+    formats->n_decoded = n_decoded;
+    formats->n_undecodable = n_undecodable;
+    if (reason != NULL) {
+        return json_object_set_new(described, "undecodable", json_string(reason)) == 0;
+    }
+    return json_object_set_new(described, "decoded", json_stringn(json.data, json.bytes)) == 0;
+}
+
+static const char *give_decoded(void *described, struct sf_text *json_out) {
+    *json_out = text_of(json_object_get(described, "decoded"));
+    return json_string_value(json_object_get(described, "undecodable"));
+}
+
+void sample_message_add_decoded(const json_t *described, json_t *answer) {
+    (void)json_object_set(answer, "decoded", json_object_get(described, "decoded"));
+    (void)json_object_set(answer, "undecodable", json_object_get(described, "undecodable"));
+}
+
+/* ---- binding ---- */
 
 /* The texts that stand beside properties and attributes. */
 static bool set_texts(struct sf_message *message, json_t *described) {
@@ -99,10 +176,11 @@ static bool set_texts(struct sf_message *message, json_t *described) {
 }
 
 bool sample_message_bind(struct sf_message *message, json_t *described, bool is_whole, const char **error) {
-    if (message == NULL || sf_message_reset(message) != SF_OK) {
+    if (message == NULL || sf_message_reset(message) != SF_OK || !read_hex(described, error) || !decode(described)) {
         return false;
     }
-    if (is_whole) {
+    sf_message_set_decoder(message, has_decoded(described) ? give_decoded : NULL, described);
+    if (is_whole || has_decoded(described)) {
         sf_message_set_payload_bytes(message, 0);
         (void)sf_message_set_payload(message, "", 0);
     }

@@ -5,6 +5,8 @@
  *     {"topic": "a/b", "payload": "…", "properties": {"name": "value"}, "attributes": {"$qos": 1}}
  *
  * Each part can be missing. "properties" is a list of [name, value] pairs if a name occurs more than once.
+ * A binary payload is given as "payloadHex". If the topic has a format, binding adds "decoded" (JSON, as a string) or
+ * "undecodable" (the reason), unless the client has given one of them from an earlier answer.
  */
 #ifndef PLUGIN_SAMPLE_MESSAGE_H
 #define PLUGIN_SAMPLE_MESSAGE_H
@@ -16,7 +18,7 @@
 
 #include <jansson.h>
 
-#define SAMPLE_MESSAGE_KEYS "topic payload properties attributes"
+#define SAMPLE_MESSAGE_KEYS "topic payload payloadHex decoded undecodable properties attributes"
 
 /* Bind the message that `described` (borrowed) describes. `is_whole`: without a payload it has an empty one, as every real
  * message; otherwise the payload is missing. false: *error (a static text) says what is wrong, or stays NULL if
@@ -30,6 +32,9 @@ json_t *sample_message_judge(const struct sf_filter *filter, struct sf_message *
 /* Add the "payload" that the option get: delivers of the message to `answer`, if the filter has one. false: out of memory. */
 bool sample_message_add_payload(const struct sf_filter *filter, struct sf_message *message, json_t *answer)
     __attribute__((warn_unused_result));
+
+/* Copy "decoded" or "undecodable" of a bound message to `answer`, which can be NULL. If memory runs out, it is missing. */
+void sample_message_add_decoded(const json_t *described, json_t *answer);
 
 /* The "topic" or "payload" of a described message, which can also be an attribute. Borrowed. NULL: it is missing. */
 const json_t *sample_message_text(json_t *described, const char *name);

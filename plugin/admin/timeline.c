@@ -34,6 +34,9 @@ json_t *timeline_take(struct timeline *timeline, json_t *described, struct sf_me
         return NULL;
     }
     json_t *answer = sample_message_judge(filter, message);
+    if (!timeline->is_whole) { /* testDelivery has it once for all subscriptions */
+        sample_message_add_decoded(described, answer);
+    }
     if (answer != NULL) {
         if (trial_publish(&timeline->simulator, message, described, timeline->is_whole, answer) == THROTTLE_DELIVER) {
             arrive(timeline, answer, timeline->simulator.now_ms);

@@ -127,10 +127,16 @@ bool message_bind(struct message *message, const struct mosquitto_evt_acl_check 
         message->text_capacity = capacity;
         bytes = bind_all(message, check, topic_bytes);
     }
+    if (decoding_version != 0) {
+        message->topic_bytes = topic_bytes;
+        decoding_bind(&message->decoding, message->bound, check);
+    }
     return bytes != SIZE_MAX;
 }
 
 void message_set_payload(struct message *message, const struct mosquitto_evt_acl_check *check) {
+    message->decoding.input.topic = check->topic;
+    message->decoding.input.payload.data = check->payload;
     (void)sf_message_set_payload(message->bound, check->payload, check->payloadlen);
 }
 

@@ -7,16 +7,17 @@
 #define PLUGIN_MESSAGE_H
 
 #include "filter/subfilter.h"
+#include "plugin/broker/decoding.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 
-struct mosquitto_evt_acl_check;
-
 struct message {
     struct sf_message *bound;
-    char *text; /* the copied values */
+    char *text; /* the topic, then the copied values */
     size_t text_capacity;
+    size_t topic_bytes;
+    struct decoding decoding;
 };
 
 /* Make an empty message for `schema`, which must outlive it. false: out of memory. */
@@ -34,5 +35,11 @@ bool message_bind(struct message *message, const struct mosquitto_evt_acl_check 
 /* Set the payload. Call this before each sf_eval, because the payload may have moved. The engine copies it only when a
  * filter reads it. */
 void message_set_payload(struct message *message, const struct mosquitto_evt_acl_check *check);
+
+/* Whether `check`, which has the same bytes as the bound message, is also decoded in the same way. */
+static inline bool message_decodes_alike(const struct message *message, const struct mosquitto_evt_acl_check *check) {
+    return decoding_version == 0 ||
+           decoding_is_same(&message->decoding, (struct sf_text){message->text, message->topic_bytes}, check);
+}
 
 #endif

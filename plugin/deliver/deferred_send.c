@@ -3,6 +3,7 @@
 
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
+#include "plugin/broker/decoding.h"
 #include "plugin/broker/quirks.h"
 #include "plugin/deliver/confirm.h"
 #include "plugin/deliver/outbox.h"
@@ -228,6 +229,9 @@ void deferred_send_dispatch(struct deferred_sender *sender, const struct mosquit
     size_t place = check->topic[PLACE_AT] == '1';
     struct pending *pending = take(&sender->places[place]);
     bool was_used = pending != NULL;
+    if (was_used) {
+        decoding_note_copy(pending->message->text + pending->message->topic_bytes + 1, check->payload);
+    }
     if (was_used && pending->outbox != NULL) {
         route_probe(sender, pending, quirk_writable_topic(check->topic));
     } else if (was_used) {

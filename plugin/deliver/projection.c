@@ -100,7 +100,7 @@ static bool bind_new(struct projection *projection, const struct mosquitto_evt_a
 /* false: out of memory. */
 static bool bind(struct projection *projection, const struct mosquitto_evt_acl_check *check) {
     bool is_same = projection->generation == sf_schema_generation(projection->schema) &&
-                   content_is_same(&projection->content, check);
+                   content_is_same(&projection->content, check) && message_decodes_alike(&projection->message, check);
     if (!is_same && !bind_new(projection, check)) {
         return false;
     }

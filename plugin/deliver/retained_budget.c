@@ -6,11 +6,13 @@
 
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
+#include "plugin/broker/decoding.h"
 #include "plugin/broker/property_size.h"
 
 enum {
     FREE_BYTES = 8000,   /* of each message: to send it without a filter takes as long */
     OPERATOR_BYTES = 16, /* an operator takes as long as reading these */
+    DECODING_BYTES = 10, /* so does decoding one byte */
 };
 
 /* A payload is read once, and each search goes through a text that can be all of it. */
@@ -20,6 +22,10 @@ static uint64_t bytes_to_read(const struct retained_budget *budget, const struct
                          (sf_filter_path(filter, 0, NULL) != NULL || sf_filter_delivery(filter) != NULL);
     uint64_t searches = sf_filter_searches(filter);
     uint64_t payload = reads_payload ? check->payloadlen : 0;
+    const struct format_input input = {decoding_formats(), check->topic, {check->payload, check->payloadlen}};
+    if (formats_cover(&input)) {
+        payload *= DECODING_BYTES;
+    }
     uint64_t text = searches == 0 ? 0 : payload + property_size(check->properties).bytes;
     return payload + searches * text + OPERATOR_BYTES * sf_filter_operators(filter);
 }

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/report/slips.h"
 
+#include "dryrun/format_lint.h"
 #include "dryrun/property_lint.h"
 #include "dryrun/topic_lint.h"
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
+#include "plugin/broker/decoding.h"
 #include "plugin/broker/log.h"
 #include "plugin/broker/user_property.h"
 #include "plugin/report/client_topics.h"
@@ -165,6 +167,21 @@ static void note_replaced(struct slips *slips, const struct subscription *subscr
     free(b);
 }
 
+static void note_format(struct slips *slips, const struct subscription *subscription) {
+    const struct format_topics *topics = decoding_formats()->topics;
+    const char *topic = section_topic(subscription->section);
+    if (subscription->takes_all || !format_topics_overlap(topics, topic) || ++slips->n_tips > MOST_TIPS) {
+        return;
+    }
+    char *entry = entry_of(subscription);
+    struct slip slip = {.slips = slips,
+                        .client_id = subscription->session->id,
+                        .entry = entry,
+                        .audience = subscription->terms.default_number == 0 ? EVERYBODY : NOTE_FOR_OPERATOR};
+    format_lint(topics, topic, subscription->terms.filter, add_note, &slip);
+    free(entry);
+}
+
 /* ---- newcomers: subscriptions that have got nothing yet ---- */
 
 static void forget(struct newcomer *newcomer) {
@@ -247,6 +264,7 @@ void slips_begin(struct slips *slips, struct subscription *subscription, const s
     if (is_own && replaced != NULL && !has_replaced_many(slips, subscription->session)) {
         note_replaced(slips, subscription, replaced);
     }
+    note_format(slips, subscription);
     if (slips->readers[subscription->session->hash % SLIPS_READERS]) {
         give_tip(slips, subscription);
     }
@@ -318,7 +336,10 @@ static void explain(struct slip *slip, const struct subscription *subscription, 
     const struct sf_filter *filter = subscription->terms.filter;
     note_missing(slip, subscription, message, check, true);
     property_lint(filter, message, has_property, check->properties, add_note, slip);
-    if (slip->n == 0 && opening != NULL && !has_judged(subscription)) {
+    const char *fault = sf_message_decoding_fault(message);
+    if (slip->n == 0 && fault != NULL) {
+        write_note(slip, "a message could not be decoded: %s", fault);
+    } else if (slip->n == 0 && opening != NULL && !has_judged(subscription)) {
         char reason[NOTE_BYTES];
         write_reason(filter, message, check->payloadlen > slip->slips->settings->max_payload_bytes, reason);
         write_note(slip, "%s: %s", opening, reason);

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/broker/decoding.h"
+
+#include "filter/base/hash.h"
+#include "plugin/broker/log.h"
+#include "util/map.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include <utlist.h>
+
+/* No event says that a message is gone. But its address is soon used again, so there are only many arrivals if many
+ * messages wait. Beyond this number the oldest loses its birth. */
+enum { MAX_ARRIVALS = 250000, LOG_INTERVAL_S = 10 };
+
+struct arrival {
+    const void *payload; /* may have been freed */
+    uint64_t number;
+    uint64_t hash;
+    struct birth *birth; /* held */
+    struct arrival *prev, *next;
+};
+
+uint64_t decoding_version;
+
+static struct {
+    struct formats formats;
+    struct map by_address;
+    struct arrival *by_age;
+    uint64_t last_number;
+    time_t logged_at_s;
+} state;
+
+/* ---- arrivals ---- */
+
+static struct arrival *find_arrival(const void *payload) {
+    return payload == NULL ? NULL : map_get(&state.by_address, payload, NULL);
+}
+
+static void forget_arrival(struct arrival *arrival) {
+    if (arrival != NULL) {
+        map_remove(&state.by_address, arrival->payload, NULL);
+        DL_DELETE(state.by_age, arrival);
+        births_release(&state.formats.births, arrival->birth);
+        free(arrival);
+    }
+}
+
+/* Without memory nothing is noted, so the message has no birth. */
+static void note_arrival(struct arrival noted) {
+    struct arrival *arrival = find_arrival(noted.payload);
+    births_hold(noted.birth);
+    if (arrival != NULL) {
+        DL_DELETE(state.by_age, arrival);
+        births_release(&state.formats.births, arrival->birth);
+    } else {
+        arrival = malloc(sizeof *arrival);
+        if (arrival == NULL || !map_put(&state.by_address, noted.payload, NULL, arrival)) {
+            births_release(&state.formats.births, noted.birth);
+            free(arrival);
+            return;
+        }
+    }
+    *arrival = noted;
+    DL_APPEND(state.by_age, arrival);
+    if (state.by_address.count > MAX_ARRIVALS) {
+        forget_arrival(state.by_age);
+    }
+}
+
+static uint64_t hash_of(const struct format_input *input) {
+    const uint64_t *secret = state.formats.births.devices.key;
+    const uint64_t key[2] = {secret[0], sf_hash(secret, (struct sf_text){input->topic, strlen(input->topic)})};
+    return sf_hash(key, input->payload);
+}
+
+void decoding_message_in(const struct mosquitto_evt_message *message) {
+    if (decoding_version == 0) {
+        return;
+    }
+    const struct format_input input = {
+        &state.formats, message->topic, {message->payload, message->payloadlen}, message->retain};
+    struct birth *birth = formats_learn(&input);
+    if (birth == NULL) {
+        forget_arrival(find_arrival(message->payload));
+    } else {
+        note_arrival((struct arrival){message->payload, ++state.last_number, hash_of(&input), birth});
+    }
+}
+
+void decoding_note_copy(const void *from, const void *to) {
+    const struct arrival *original = find_arrival(from);
+    if (original == NULL || to == NULL) {
+        forget_arrival(find_arrival(to));
+    } else {
+        note_arrival((struct arrival){to, original->number, original->hash, original->birth});
+    }
+}
+
+/* ---- bound messages ---- */
+
+static const char *decode(void *user, struct sf_text *json_out) {
+    const struct decoding *decoding = user;
+    if (decoding->is_arriving) {
+        return formats_decode(&decoding->input, json_out);
+    }
+    const struct arrival *arrival = find_arrival(decoding->input.payload.data);
+    const bool is_known = arrival != NULL && arrival->hash == hash_of(&decoding->input);
+    return formats_decode_with(&decoding->input, is_known ? arrival->birth : NULL, json_out);
+}
+
+static uint64_t arrival_number(const struct mosquitto_evt_acl_check *check) {
+    const struct arrival *arrival = find_arrival(check->payload);
+    return arrival == NULL ? 0 : arrival->number;
+}
+
+void decoding_bind(struct decoding *decoding, struct sf_message *message, const struct mosquitto_evt_acl_check *check) {
+    decoding->input =
+        (struct format_input){&state.formats, check->topic, {check->payload, check->payloadlen}, check->retain};
+    decoding->version = decoding_version;
+    decoding->has_format = formats_cover(&decoding->input);
+    if (decoding->has_format) {
+        decoding->is_arriving = check->access == MOSQ_ACL_WRITE;
+        decoding->arrival = arrival_number(check);
+        sf_message_set_decoder(message, decode, decoding);
+    }
+}
+
+bool decoding_is_same(const struct decoding *decoding, struct sf_text topic,
+                      const struct mosquitto_evt_acl_check *check) {
+    if (decoding->version != decoding_version ||
+        !sf_text_equal(topic, (struct sf_text){check->topic, strlen(check->topic)})) {
+        return false;
+    }
+    return !decoding->has_format ||
+           (!decoding->is_arriving && check->access != MOSQ_ACL_WRITE && decoding->arrival == arrival_number(check));
+}
+
+/* ---- the plugin ---- */
+
+void decoding_init(size_t max_payload_bytes, size_t max_birth_bytes) {
+    formats_init(&state.formats, max_payload_bytes, max_birth_bytes);
+}
+
+void decoding_deinit(void) {
+    while (state.by_age != NULL) {
+        forget_arrival(state.by_age);
+    }
+    map_deinit(&state.by_address);
+    formats_deinit(&state.formats);
+    decoding_version = 0;
+}
+
+struct formats *decoding_formats(void) {
+    return &state.formats;
+}
+
+void decoding_set_topics(const struct format_topics *topics) {
+    state.formats.topics = topics;
+    if (topics->n > 0 || decoding_version > 0) {
+        decoding_version++;
+    }
+}
+
+void decoding_tick(time_t now_s) {
+    struct births *births = &state.formats.births;
+    if (births->n_lost == 0 || (now_s >= state.logged_at_s && now_s - state.logged_at_s < LOG_INTERVAL_S)) {
+        return;
+    }
+    log_warning("dropped %" PRIu64 " Sparkplug %s on %s. Aliases are unknown until the next birth.", births->n_lost,
+                births->n_lost == 1 ? "birth" : "births, the first", births->first_lost);
+    births->n_lost = 0;
+    state.logged_at_s = now_s;
+}

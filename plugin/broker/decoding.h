@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * decoding: applies "formats" to the broker's messages (docs/sparkplug.md).
+ *
+ * A copy can be read long after its message arrived, and several births later. Its bytes do not say which birth it
+ * belongs to, because clocks can stand still or go back. But the broker keeps a payload at one address from MESSAGE_IN
+ * until its last copy is sent (docs/broker.md, F51). So each arrival is noted by address, with its birth. A hash of topic
+ * and payload guards against a message that got the address without MESSAGE_IN. Such a message has no birth, like those
+ * from before a restart.
+ *
+ * Every module that reads payloads needs this state, so it is not passed around. */
+#ifndef PLUGIN_DECODING_H
+#define PLUGIN_DECODING_H
+
+#include "formats/formats.h"
+#include "plugin/broker/broker.h"
+
+#include <time.h>
+
+/* Counts the changes of "formats". 0: there have never been any, and nothing is decoded. */
+extern uint64_t decoding_version __attribute__((visibility("hidden")));
+
+/* How a bound message is decoded. */
+struct decoding {
+    struct format_input input;
+    bool has_format;
+    bool is_arriving; /* WRITE comes before MESSAGE_IN */
+    uint64_t arrival; /* its number; 0: none was noted */
+    uint64_t version;
+};
+
+void decoding_init(size_t max_payload_bytes, size_t max_birth_bytes);
+void decoding_deinit(void);
+
+/* For counters, and for messages that are only tried. */
+struct formats *decoding_formats(void);
+
+/* `topics` must live until the next call. Births are kept. */
+void decoding_set_topics(const struct format_topics *topics);
+
+/* MESSAGE_IN, when the message is accepted. */
+void decoding_message_in(const struct mosquitto_evt_message *message);
+
+/* The payload at `from` was copied to `to`. The copy keeps its birth. */
+void decoding_note_copy(const void *from, const void *to);
+
+/* Log births that were lost. */
+void decoding_tick(time_t now_s);
+
+/* Give `message` a decoder, if `check` has a format. The decoder reads decoding->input: keep that up to date. */
+void decoding_bind(struct decoding *decoding, struct sf_message *message, const struct mosquitto_evt_acl_check *check);
+
+/* Whether `check`, which has the payload of the message that was bound on `topic`, also has its meaning. */
+bool decoding_is_same(const struct decoding *decoding, struct sf_text topic,
+                      const struct mosquitto_evt_acl_check *check);
+
+#endif
