@@ -9,6 +9,7 @@ web_configuration() {
     cp -rL "$root/web" "$work/"
     cat > "$work/settings.json" <<'JSON'
 {"rules": [{"name": "plausible", "topic": "home/+/climate", "write": ".temperature BETWEEN -40 AND 60"}],
+ "formats": [{"topic": "spBv1.0/#", "format": "sparkplug"}],
  "subscriptions": [{"name": "panel", "for": "$clientid = 'panel'", "topic": "home/#", "filter": "every:10s&get:.temperature"}]}
 JSON
     cat <<CONF
@@ -34,6 +35,7 @@ web_subscriptions=(
     'big-orders | orders/created?sql:.amount > 150 AND region <> '\''Oslo'\'
     'accounting | orders/created?tag:paid||refunded'
     'database | home/+/climate?every:1m&changed:.temperature'
+    'oil-alarm | spBv1.0/%23?becomes&get:.metrics.Temp&.metrics.Temp>80'
     'panel | home/+/climate'
     'washroom-fan | home/bathroom/climate?humidity>65'
     'new-app | home/+/climate?.temperature=>25'
@@ -57,6 +59,35 @@ web_publish() {
     exec "$bin/mosquitto_pub" -V 5 -h 127.0.0.1 -p "$port" -q 1 -l -t "$topic" "${options[@]}" 2> /dev/null
 }
 
+# Print a Protobuf varint, as escapes for printf.
+varint() {
+    local n
+    for ((n = $1; n > 127; n >>= 7)); do
+        printf '\\x%02x' $((n & 127 | 128))
+    done
+    printf '\\x%02x' "$n"
+}
+
+# Publish a Sparkplug B message with topic $1, seq $2 and the metrics $3.
+sparkplug_publish() {
+    printf '\x08%b%b\x18%b' "$(varint "${EPOCHSECONDS}000")" "$3" "$(varint "$2")" |
+        "$bin/mosquitto_pub" -h 127.0.0.1 -p "$port" -q 1 -s -t "spBv1.0/plant/$1" 2> /dev/null
+}
+
+# A Sparkplug device. Its birth defines Temp (a Float with alias 1) and Strokes (a UInt32 with alias 2); its data has only the aliases.
+sparkplug_device() {
+    local seq temp strokes
+    sparkplug_publish NBIRTH/gw1 0 '\x12\x0b\x0a\x05bdSeq\x20\x04\x58\x00'
+    sparkplug_publish DBIRTH/gw1/press1 1 \
+        '\x12\x0f\x0a\x04Temp\x10\x01\x20\x09\x65\x00\x00\x90\x42\x12\x0f\x0a\x07Strokes\x10\x02\x20\x07\x50\x00'
+    for ((seq = 2; ; seq++)); do
+        printf -v temp '\\x12\\x07\\x10\\x01\\x65\\x00\\x00\\x%02x\\x42' $((0x90 + RANDOM % 25)) # 72 to 84
+        strokes='\x12\x04\x10\x02\x50'$(varint $((40 + RANDOM % 9)))
+        sparkplug_publish DDATA/gw1/press1 $((seq % 256)) "$temp$strokes" || return 0
+        sleep 1
+    done
+}
+
 show_page() {
     local row order='{"amount":%d,"items":%d}'
     for row in "${web_subscriptions[@]}"; do
@@ -75,11 +106,15 @@ show_page() {
     pids+=($!)
     web_publish orders/created region=Oslo TAGS=open < <(web_payloads "$order" 300 9) &
     pids+=($!)
+    sparkplug_device &
+    pids+=($!)
     cat <<TEXT
 
 Open this address in your browser:
 
     http://localhost:$((port + 2))/#topic=home/%2B/climate&filter=.temperature%3E22
+
+For a Sparkplug B device, try the topic spBv1.0/# with the filter .metrics.Temp>80.
 
 If your browser is on another computer, run this there first:
 
