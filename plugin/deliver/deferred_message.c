@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/deliver/deferred_message.h"
 
+#include "plugin/broker/decoding.h"
 #include "plugin/broker/property_size.h"
 #include "throttle/throttle.h"
 
@@ -49,6 +50,7 @@ static struct deferred_message *make_copy(const struct original *original) {
     memcpy(deferred->text, check->topic, topic_bytes + 1);
     if (check->payloadlen > 0) {
         memcpy(deferred->text + topic_bytes + 1, check->payload, check->payloadlen);
+        decoding_note_copy(check->payload, deferred->text + topic_bytes + 1);
     }
     deferred->budget->waiting_bytes += deferred->bytes;
     return deferred;
