@@ -3,40 +3,21 @@
 
 #include "filter/base/utf8.h"
 #include "plugin/store/state_file.h"
+#include "util/hex.h"
 #include "util/text_hash.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-static const char digits[] = "0123456789abcdef";
-
-/* ---- bytes ---- */
-
-static json_t *write_bytes(const void *data, size_t n) {
-    const unsigned char *bytes = data;
-    char *text = malloc(2 * n + 1);
-    for (size_t i = 0; text != NULL && i < n; i++) {
-        text[2 * i] = digits[bytes[i] >> 4];
-        text[2 * i + 1] = digits[bytes[i] & 15];
-    }
-    json_t *value = text == NULL ? NULL : json_stringn_nocheck(text, 2 * n);
-    free(text);
-    return value;
-}
-
-/* The bytes in new memory, with a NUL after them. NULL: out of memory, or `value` is something else. */
+/* The bytes in new memory. NULL: out of memory, or `value` is not hexadecimal. */
 static void *read_bytes(const json_t *value, size_t *n_out) {
-    const char *text = json_string_value(value);
-    size_t n = json_string_length(value) / 2;
-    char *bytes = text == NULL ? NULL : malloc(n + 1);
-    for (size_t i = 0; bytes != NULL && i < n; i++) {
-        const char *high = strchr(digits, text[2 * i]), *low = strchr(digits, text[2 * i + 1]);
-        bytes[i] = high == NULL || low == NULL ? '?' : (char)((high - digits) << 4 | (low - digits));
+    const struct sf_text digits = {json_string_value(value), json_string_length(value)};
+    char *bytes = digits.data == NULL ? NULL : calloc(digits.bytes / 2 + 1, 1);
+    if (bytes == NULL || !hex_decode(digits, bytes)) {
+        free(bytes);
+        return NULL;
     }
-    if (bytes != NULL) {
-        bytes[n] = '\0';
-    }
-    *n_out = n;
+    *n_out = digits.bytes / 2;
     return bytes;
 }
 
@@ -61,7 +42,7 @@ static json_t *write_property(const mosquitto_property *property) {
         break;
     case MQTT_PROP_CORRELATION_DATA:
         (void)mosquitto_property_read_binary(property, id, &data, &n, false);
-        written = json_pack("[i, o]", id, write_bytes(data, n));
+        written = json_pack("[i, o]", id, hex_encode(data, n));
         break;
     case MQTT_PROP_PAYLOAD_FORMAT_INDICATOR:
         (void)mosquitto_property_read_byte(property, id, &byte, false);
@@ -109,7 +90,7 @@ static bool add_string(struct json_text *text, const char *before, const char *s
 }
 
 static bool add_payload(struct json_text *text, const struct deferred_message *message) {
-    json_t *hex = write_bytes(message->text + message->topic_bytes + 1, message->payload_bytes);
+    json_t *hex = hex_encode(message->text + message->topic_bytes + 1, message->payload_bytes);
     bool done = hex != NULL && add_string(text, ",\"payload\":", json_string_value(hex));
     json_decref(hex);
     return done;
