@@ -6,6 +6,7 @@
 
 #include "dryrun/attributes.h"
 #include "filter/subfilter.h"
+#include "formats/formats.h"
 
 #include <stdio.h>
 
@@ -22,12 +23,24 @@ enum cli_exit {
 
 /* ---- the command line (mosquitto_filter.c) ---- */
 
+/* How to record binary payloads. */
+#define HEX_RECORDING "mosquitto_sub -F '{\"tst\":\"%I\",\"topic\":\"%t\",\"payloadHex\":\"%x\"}'"
+
 struct cli {
     struct sf_options options;
-    bool subscription; /* the argument is a whole subscription string */
+    size_t max_payload_bytes;
+    bool per_topic;
+    const struct format_topics *format; /* where --format applies; NULL: not given */
+    struct sf_text payload;             /* without data: not given */
+    bool subscription;                  /* the argument is a whole subscription string */
     bool jsonl;
     bool has_attributes;
     const char *attributes[N_ATTRIBUTES]; /* the texts given with --attr; NULL if there was none */
+    /* of grep */
+    bool invert;
+    bool count;
+    bool plain;
+    enum { NAMES_IF_SEVERAL, NAMES_ALWAYS, NAMES_NEVER } file_names;
     /* of rules */
     const char *topic; /* one of the attributes too; NULL: not given, like the next two */
     const char *username;
@@ -48,7 +61,10 @@ struct subject {
     char *text;
     /* the parts of `text`; without --subscription all of it is the expression */
     struct sf_subscription split;
-    size_t topic_bytes; /* of the decoded topic filter */
+    size_t topic_bytes;   /* of the decoded topic filter */
+    bool is_subscription; /* by --subscription, or by its looks */
+    const char
+        *topic_filter; /* in `text`, of a subscription that was told by its looks; otherwise NULL */
     struct sf_schema *schema;
     struct sf_filter *filter; /* NULL if a subscription string has no expression */
 };
@@ -59,6 +75,9 @@ enum cli_exit subject_compile(struct subject *subject, const struct cli *cli,
                               enum cli_exit refused);
 void subject_free(struct subject *subject);
 
+/* Say so if a valid expression cannot be sent in a subscription as it is. */
+void subject_note_unsendable(const struct subject *subject);
+
 /* ---- lines of standard input (lines.c) ---- */
 
 struct line {
@@ -66,6 +85,9 @@ struct line {
     char *text;    /* with its line feed, which the last line may not have */
     size_t bytes;  /* at least 1 */
 };
+
+/* A line without its line feed and carriage return. */
+struct sf_text line_content(const struct line *line);
 
 /* Receives one line (borrowed). Any result except CLI_OK ends the reading. */
 typedef enum cli_exit take_line_fn(void *user, const struct line *line);
@@ -80,13 +102,30 @@ __attribute__((format(printf, 2, 3))) enum cli_exit bad_line(const struct line *
 
 /* ---- commands (commands.c, grep.c, jsonl.c, rules.c) ---- */
 
-/* Bind the properties and attributes from the command line. If the result is not CLI_OK, the error has been
- * reported. */
-enum cli_exit bind_arguments(struct sf_message *message, const struct cli *cli);
+/* The message on the command line. Begin with zeros. */
+struct given_message {
+    struct sf_message *content;
+    struct formats formats;
+    struct format_input input;
+};
 
-/* Say what the payload from the command line has in place of the fields that `message` lacks. */
-void print_missing(const struct sf_filter *filter, struct sf_message *message,
-                   const struct cli *cli);
+/* `topics` have a format; NULL: none. If the result is not CLI_OK, the error has been reported. Free it in any case. */
+enum cli_exit given_message_bind(struct given_message *message, struct sf_schema *schema,
+                                 const struct format_topics *topics, const struct cli *cli);
+void given_message_free(struct given_message *message);
+
+/* An sf_write_fn for notes on standard error. */
+void print_note(void *user, const char *text, size_t bytes);
+
+/* Say why a valid argument may not be what was meant. `all`: see sf_filter_write_notes. */
+void print_subject_notes(const struct subject *subject, bool all);
+
+/* Say what the payload has in place of the fields that `message` lacks. */
+void write_missing(const struct sf_filter *filter, struct sf_message *message,
+                   const struct format_input *input, sf_write_fn *write, void *user);
+
+/* Whether the delivery options of a filter can let a message through that satisfies its expression. */
+bool options_allow(struct sf_filter *filter, struct sf_message *message);
 
 enum cli_exit command_check(const struct cli *cli);
 enum cli_exit command_explain(const struct cli *cli);
@@ -106,6 +145,9 @@ void text_print(FILE *out, const char *text, size_t bytes);
 
 /* Write "mosquitto_filter: " and a message to standard error, like text_print. Very long messages are cut. */
 __attribute__((format(printf, 1, 2))) void complain(const char *format, ...);
+
+/* From now on, complaints begin with the name of this file (kept). NULL: no longer. */
+void complain_about(const char *path);
 
 /* Report it, and return CLI_NOMEM. */
 enum cli_exit out_of_memory(void);

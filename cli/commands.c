@@ -2,9 +2,10 @@
  *
  * The commands check, explain, match and split. Answers go to standard output, errors to standard error. */
 #include "cli/cli.h"
-#include "cli/replay.h"
 #include "dryrun/property_lint.h"
+#include "dryrun/simulator.h"
 #include "dryrun/topic_lint.h"
+#include "filter/host.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -22,14 +23,13 @@ static void print_line(const char *label, const char *text, size_t bytes) {
 
 /* ---- check ---- */
 
-static void print_note(void *user, const char *text, size_t bytes) {
+void print_note(void *user, const char *text, size_t bytes) {
     (void)user;
     complain("note: %.*s", (int)bytes, text);
 }
 
-/* Say on standard error why a valid argument may not be what was meant. */
-static void print_notes(const struct subject *subject, const struct cli *cli, bool all) {
-    if (cli->subscription) {
+void print_subject_notes(const struct subject *subject, bool all) {
+    if (subject->is_subscription) {
         topic_lint(subject->sent, true, print_note, NULL);
     }
     if (subject->filter) {
@@ -38,13 +38,19 @@ static void print_notes(const struct subject *subject, const struct cli *cli, bo
     }
 }
 
-void print_missing(const struct sf_filter *filter, struct sf_message *message,
-                   const struct cli *cli) {
-    for (size_t i = 0; i < N_ATTRIBUTES; i++) {
-        if (cli->attributes[i] && strcmp(attributes[i].name, "$payload") == 0) {
-            sf_filter_write_missing(filter, message, cli->attributes[i], strlen(cli->attributes[i]),
-                                    true, print_note, NULL);
-        }
+void write_missing(const struct sf_filter *filter, struct sf_message *message,
+                   const struct format_input *input, sf_write_fn *write, void *user) {
+    static const char sparkplug[] =
+        "Sparkplug is only read with --format sparkplug, or \"formats\" in the config_file";
+    struct formats all = {.topics = &format_all_topics};
+    const struct format_input with_format = {&all, input->topic, input->payload};
+    if (!input->payload.data) {
+        return;
+    }
+    sf_filter_write_missing(filter, message, input->payload.data, input->payload.bytes, true, write,
+                            user);
+    if (!formats_cover(input) && formats_cover(&with_format) && sf_filter_path(filter, 0, NULL)) {
+        write(user, sparkplug, sizeof sparkplug - 1);
     }
 }
 
@@ -64,7 +70,8 @@ enum cli_exit command_check(const struct cli *cli) {
     enum cli_exit result = subject_compile(&subject, cli, CLI_NO);
     if (result == CLI_OK) {
         puts(subject.filter ? "valid" : "valid, without a filter");
-        print_notes(&subject, cli, true);
+        subject_note_unsendable(&subject);
+        print_subject_notes(&subject, true);
     }
     subject_free(&subject);
     return result;
@@ -127,13 +134,7 @@ enum cli_exit command_explain(const struct cli *cli) {
 
 /* ---- match ---- */
 
-enum cli_exit bind_arguments(struct sf_message *message, const struct cli *cli) {
-    for (size_t i = 0; i < N_ATTRIBUTES; i++) {
-        if (cli->attributes[i] && strcmp(attributes[i].name, "$payload") == 0) {
-            /* --attr can still change this */
-            sf_message_set_payload_bytes(message, strlen(cli->attributes[i]));
-        }
-    }
+static enum cli_exit bind_arguments(struct sf_message *message, const struct cli *cli) {
     for (size_t i = 0; i < N_ATTRIBUTES; i++) {
         if (cli->attributes[i] && !attribute_set(message, &attributes[i], cli->attributes[i])) {
             complain("--attr '%s=%s': %s is expected", attributes[i].name, cli->attributes[i],
@@ -152,6 +153,85 @@ enum cli_exit bind_arguments(struct sf_message *message, const struct cli *cli) 
         sf_message_add(message, name, (size_t)(equals - name), equals + 1, strlen(equals + 1));
     }
     return CLI_OK;
+}
+
+enum cli_exit given_message_bind(struct given_message *message, struct sf_schema *schema,
+                                 const struct format_topics *topics, const struct cli *cli) {
+    const char *topic = cli->attributes[attribute_find("$topic") - attributes];
+    const char *retain = cli->attributes[attribute_find("$retain") - attributes];
+    if (!topic) {
+        topic = cli->format ? "spBv1.0/group/NDATA/node" : "";
+    }
+    formats_init(&message->formats, cli->max_payload_bytes, 0);
+    message->formats.topics = topics;
+    message->input = (struct format_input){&message->formats, topic, cli->payload,
+                                           retain && strcmp(retain, "true") == 0};
+    message->content = sf_message_new(schema);
+    if (!message->content || sf_message_reset(message->content) != SF_OK) {
+        return out_of_memory();
+    }
+    if (cli->payload.data) {
+        sf_message_set_payload_bytes(message->content,
+                                     cli->payload.bytes); /* --attr can still change this */
+        formats_set_payload(&message->input, message->content);
+    }
+    return bind_arguments(message->content, cli);
+}
+
+void given_message_free(struct given_message *message) {
+    sf_message_free(message->content);
+    formats_deinit(&message->formats);
+}
+
+static void *copy_nothing(const void *own) {
+    (void)own;
+    return malloc(1);
+}
+
+/* What happens to the first message of a topic. */
+static enum throttle_answer offer(struct sf_filter *filter, struct sf_message *message) {
+    const struct simulator_receiver receiver = {.copy = copy_nothing, .free = free};
+    const struct simulator_message published = {
+        .topic.data = "", .payload.data = "", .content = message};
+    struct simulator simulator;
+    enum throttle_answer answer = THROTTLE_DELIVER;
+    if (simulator_init(&simulator, filter, (struct simulator_settings){0}, receiver)) {
+        answer = simulator_publish(&simulator, &published);
+    }
+    simulator_deinit(&simulator);
+    return answer;
+}
+
+bool options_allow(struct sf_filter *filter, struct sf_message *message) {
+    return offer(filter, message) != THROTTLE_DROP;
+}
+
+/* Count the bytes, too. */
+static void print_part(void *user, const char *text, size_t bytes) {
+    size_t *n_printed = user;
+    text_print(stdout, text, bytes);
+    *n_printed += bytes;
+}
+
+/* Say what the delivery options do with a message that satisfies the expression. */
+static void print_options(struct sf_filter *filter, struct sf_message *message) {
+    enum throttle_answer answer = offer(filter, message);
+    if (answer == THROTTLE_DROP) {
+        puts("the message has none of the fields that the options need");
+        return;
+    }
+    if (answer == THROTTLE_WAIT) {
+        puts("it arrives when the time of the options is over");
+    }
+    const struct sf_delivery *delivery = sf_filter_delivery(filter);
+    if (delivery && sf_delivery_n(delivery, SF_LIST_GET) > 0) {
+        size_t n_printed = 0;
+        fputs("get: delivers ", stdout);
+        enum sf_content content = sf_write_payload(filter, message, print_part, &n_printed);
+        puts(content != SF_CONTENT_TEXT ? "the payload as it is"
+             : n_printed == 0           ? "an empty payload"
+                                        : "");
+    }
 }
 
 static enum cli_exit explain_match(struct sf_filter *filter, struct sf_message *message) {
@@ -173,27 +253,27 @@ enum cli_exit command_match(const struct cli *cli) {
         return match_lines(cli, stdin);
     }
     struct subject subject = {0};
-    struct sf_message *message = NULL;
+    struct given_message message = {0};
     enum cli_exit result = subject_compile(&subject, cli, CLI_BAD_FILTER);
     if (result == CLI_OK) {
-        message = sf_message_new(subject.schema);
-        if (message && sf_message_reset(message) == SF_OK) {
-            result = bind_arguments(message, cli);
-        } else {
-            result = out_of_memory();
-        }
+        result = given_message_bind(&message, subject.schema, cli->format, cli);
     }
     if (result == CLI_OK && subject.filter) {
-        result = explain_match(subject.filter, message);
-        print_notes(&subject, cli, false); /* a filter can match more than was meant */
-        print_missing(subject.filter, message, cli);
+        result = explain_match(subject.filter, message.content);
+        print_subject_notes(&subject, false); /* a filter can match more than was meant */
+        write_missing(subject.filter, message.content, &message.input, print_note, NULL);
         if (result == CLI_NO) {
-            property_lint(subject.filter, message, has_property, cli, print_note, NULL);
+            property_lint(subject.filter, message.content, has_property, cli, print_note, NULL);
+        }
+        if (!cli->has_attributes && cli->n_arguments == 1 &&
+            sf_schema_reads_payload(subject.schema)) {
+            complain("note: no payload was given, and match does not read standard input; use "
+                     "--payload \"$(cat FILE)\"");
         }
     } else if (result == CLI_OK) {
         puts("match\nno filter: every message on the topic is delivered");
     }
-    sf_message_free(message);
+    given_message_free(&message);
     subject_free(&subject);
     return result;
 }

@@ -9,7 +9,6 @@
  */
 #include "cli/cli.h"
 #include "cli/log_record.h"
-#include "cli/replay.h"
 
 #include <jansson.h>
 
@@ -128,7 +127,7 @@ static enum cli_exit answer_object(struct matcher *matcher, json_t *object) {
     if (!json_is_string(expression)) {
         return bad_line(matcher->line, "expr must be a string");
     }
-    if (!json_is_array(properties)) {
+    if (properties && !json_is_array(properties)) {
         return bad_line(matcher->line, "props must be a list of pairs");
     }
     if (attrs && !json_is_object(attrs)) {
@@ -192,6 +191,9 @@ static enum cli_exit answer_line(void *user, const struct line *line) {
 
 enum cli_exit match_lines(const struct cli *cli, FILE *in) {
     struct matcher matcher = {.options = &cli->options, .schema = sf_schema_new()};
+    if (matcher.schema) {
+        sf_schema_set_max_payload_bytes(matcher.schema, cli->max_payload_bytes);
+    }
     matcher.message = matcher.schema ? sf_message_new(matcher.schema) : NULL;
     enum cli_exit result = matcher.message ? log_record_init(&matcher.record) : out_of_memory();
     if (result == CLI_OK) {

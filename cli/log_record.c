@@ -18,6 +18,7 @@ static const char *const names[LOG_MEMBERS] = {
     [LOG_RESPONSE_TOPIC] = ".properties.\"response-topic\"",
     [LOG_USER_PROPERTIES] = ".properties.\"user-properties\"",
     [LOG_PAYLOAD] = ".payload",
+    [LOG_PAYLOAD_HEX] = ".payloadHex",
 };
 
 enum cli_exit log_record_init(struct log_record *record) {

@@ -22,6 +22,7 @@ enum log_record_member {
     LOG_RESPONSE_TOPIC,
     LOG_USER_PROPERTIES,
     LOG_PAYLOAD,
+    LOG_PAYLOAD_HEX,
     LOG_MEMBERS,
 };
 

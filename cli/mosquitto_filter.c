@@ -5,6 +5,7 @@
 #include "cli/cli.h"
 
 #include "config/settings.h"
+#include "util/hex.h"
 #include "util/parse_number.h"
 
 #include <getopt.h>
@@ -17,7 +18,7 @@ static const struct command {
     enum cli_exit (*run)(const struct cli *cli);
 } commands[] = {
     {"check", 1, command_check},        {"explain", 1, command_explain},
-    {"grep", 1, command_grep},          {"match", SIZE_MAX, command_match},
+    {"grep", SIZE_MAX, command_grep},   {"match", SIZE_MAX, command_match},
     {"rules", SIZE_MAX, command_rules}, {"split", 1, command_split},
 };
 
@@ -27,7 +28,7 @@ static const char usage[] =
     "       mosquitto_filter explain [OPTIONS] EXPRESSION\n"
     "       mosquitto_filter match   [OPTIONS] EXPRESSION [--payload TEXT] [NAME=VALUE...]\n"
     "       mosquitto_filter match   [OPTIONS] --jsonl\n"
-    "       mosquitto_filter grep    [OPTIONS] EXPRESSION\n"
+    "       mosquitto_filter grep    [OPTIONS] EXPRESSION [FILE...]\n"
     "       mosquitto_filter split   [OPTIONS] SUBSCRIPTION\n"
     "       mosquitto_filter rules   FILE [--topic TOPIC [--user NAME] [--client ID]\n"
     "                                [--write] [--payload TEXT] [NAME=VALUE...]]\n"
@@ -45,8 +46,8 @@ static const char help[] =
     "  explain  show how it is read: its program, and the fields that it reads\n"
     "  match    say whether a message with this payload and these User Properties would be\n"
     "           delivered, and why\n"
-    "  grep     read the output of mosquitto_sub -V 5 -F %j, and print the lines that match; with\n"
-    "           options, what a subscriber would have got\n"
+    "  grep     print the lines that a subscriber would get, of JSON lines or of the output of\n"
+    "           mosquitto_sub -v or mosquitto_sub -V 5 -F %j\n"
     "  split    show the parts of a whole subscription string\n"
     "  rules    check a config_file of the plugin as the broker does; with --topic say whether its\n"
     "           rules let a client read such a message, or with --write publish it, and which rule\n"
@@ -57,16 +58,24 @@ static const char help[] =
     "  --strict-integers         RocketMQ's rule for integer literals\n"
     "  --dialects LIST           the dialects that may be used (kv,sql,tag)\n"
     "  --max-expression-bytes N  longer expressions are refused (4096)\n"
+    "  --max-payload-bytes N     longer payloads are not read (65536)\n"
+    "  --per-topic               per: never joins topics\n"
+    "  --format sparkplug        grep, match: decode Sparkplug B\n"
+    "  -v, --invert-match        grep: print the lines that are held back\n"
+    "  -c, --count               grep: print only the number of lines\n"
+    "  -H, -h                    grep: always, or never, print the names of files\n"
+    "  --plain                   grep: each line is a payload, whatever it looks like\n"
     "  --payload TEXT            match, rules: the payload of the message\n"
+    "  --payload-hex DIGITS      the same for a binary payload\n"
     "  --attr NAME=VALUE         match, rules: a system attribute of the message, as in --attr qos=1:\n"
     "                            topic, qos, retain, payload_bytes, content_type or response_topic\n"
     "  --jsonl                   match: read lines of JSON from standard input, each with the members\n"
-    "                            expr, props (a list of [name, value]) and perhaps payload and attrs\n"
+    "                            expr and perhaps payload, props (a list of [name, value]) and attrs\n"
     "                            ({\"$qos\": 1}); answer each with match, nomatch or invalid\n"
     "  --help, --version         show this text, or the version, and do nothing else\n"
     "\n"
     "Exit status: 0 valid, match, allowed, or all lines answered; 1 invalid, no match, or denied;\n"
-    "2 match and grep: invalid filter, rules: invalid file; 64 wrong usage; 65 a bad line of JSON;\n"
+    "2 match and grep: invalid filter, rules: invalid file; 64 wrong usage; 65 a bad line of input;\n"
     "71 out of memory; 74 reading or writing failed.\n";
 /* clang-format on */
 
@@ -90,9 +99,53 @@ static bool set_max_expression_bytes(struct cli *cli, const char *text) {
     return true;
 }
 
+static bool set_max_payload_bytes(struct cli *cli, const char *text) {
+    enum { MQTT_MAX_BYTES = 268435455 };
+    uint64_t number;
+    if (!parse_number(text, MQTT_MAX_BYTES, &number)) {
+        complain("--max-payload-bytes: '%s' is not a number from 0 to %d", text, MQTT_MAX_BYTES);
+        return false;
+    }
+    cli->max_payload_bytes = (size_t)number;
+    return true;
+}
+
+static bool set_format(struct cli *cli, const char *name) {
+    if (!sf_text_is_word((struct sf_text){name, strlen(name)}, FORMAT_SPARKPLUG)) {
+        complain("--format: '%s' is unknown; the only one is " FORMAT_SPARKPLUG
+                 ", and JSON needs none",
+                 name);
+        return false;
+    }
+    cli->format = &format_all_topics;
+    return true;
+}
+
+/* Decoded in place. Spaces and line breaks, as xxd -p and od write them, are left out. */
+static bool set_payload_hex(struct cli *cli, char *digits) {
+    size_t n = 0;
+    for (const char *at = digits; *at != '\0'; at++) {
+        if (!sf_is_space(*at)) {
+            digits[n++] = *at;
+        }
+    }
+    if (!hex_decode((struct sf_text){digits, n}, digits)) {
+        complain("--payload-hex: pairs of hexadecimal digits are expected, as mosquitto_sub -F %%x "
+                 "prints them");
+        return false;
+    }
+    cli->has_attributes = true;
+    cli->payload = (struct sf_text){digits, n / 2};
+    return true;
+}
+
 /* `name` has no $. False: there is no such attribute. */
 static bool take_attribute(struct cli *cli, const char *name, size_t bytes, const char *value) {
     cli->has_attributes = true;
+    if (sf_text_is_word((struct sf_text){name, bytes}, "payload")) {
+        cli->payload = (struct sf_text){value, strlen(value)};
+        return true;
+    }
     for (size_t i = 0; i < N_ATTRIBUTES; i++) {
         const char *candidate = attributes[i].name + 1;
         if (strlen(candidate) == bytes && memcmp(candidate, name, bytes) == 0) {
@@ -123,7 +176,12 @@ enum {
     OPTION_STRICT_INTEGERS,
     OPTION_DIALECTS,
     OPTION_MAX_EXPRESSION_BYTES,
+    OPTION_MAX_PAYLOAD_BYTES,
+    OPTION_PER_TOPIC,
+    OPTION_FORMAT,
+    OPTION_PLAIN,
     OPTION_PAYLOAD,
+    OPTION_PAYLOAD_HEX,
     OPTION_ATTR,
     OPTION_JSONL,
     OPTION_TOPIC,
@@ -142,6 +200,15 @@ static const struct option long_options[] = {
     {"dialects", required_argument, NULL, OPTION_DIALECTS},
     {"max-expression-bytes", required_argument, NULL, OPTION_MAX_EXPRESSION_BYTES},
     {"payload", required_argument, NULL, OPTION_PAYLOAD},
+    {"payload-hex", required_argument, NULL, OPTION_PAYLOAD_HEX},
+    {"max-payload-bytes", required_argument, NULL, OPTION_MAX_PAYLOAD_BYTES},
+    {"per-topic", no_argument, NULL, OPTION_PER_TOPIC},
+    {"format", required_argument, NULL, OPTION_FORMAT},
+    {"plain", no_argument, NULL, OPTION_PLAIN},
+    {"invert-match", no_argument, NULL, 'v'},
+    {"count", no_argument, NULL, 'c'},
+    {"with-filename", no_argument, NULL, 'H'},
+    {"no-filename", no_argument, NULL, 'h'},
     {"attr", required_argument, NULL, OPTION_ATTR},
     {"jsonl", no_argument, NULL, OPTION_JSONL},
     {"topic", required_argument, NULL, OPTION_TOPIC},
@@ -180,6 +247,28 @@ static bool take_option(struct cli *cli, int option, char *argument) {
         return set_max_expression_bytes(cli, argument);
     case OPTION_PAYLOAD:
         return take_attribute(cli, "payload", strlen("payload"), argument);
+    case OPTION_PAYLOAD_HEX:
+        return set_payload_hex(cli, argument);
+    case OPTION_MAX_PAYLOAD_BYTES:
+        return set_max_payload_bytes(cli, argument);
+    case OPTION_PER_TOPIC:
+        cli->per_topic = true;
+        return true;
+    case OPTION_FORMAT:
+        return set_format(cli, argument);
+    case OPTION_PLAIN:
+        cli->plain = true;
+        return true;
+    case 'v':
+        cli->invert = true;
+        return true;
+    case 'c':
+        cli->count = true;
+        return true;
+    case 'H':
+    case 'h':
+        cli->file_names = option == 'H' ? NAMES_ALWAYS : NAMES_NEVER;
+        return true;
     case OPTION_ATTR:
         return set_attribute(cli, argument);
     case OPTION_JSONL:
@@ -222,6 +311,15 @@ static const char *find_misuse(const struct cli *cli, const struct command *comm
     if (cli->jsonl && !is_match) {
         return "--jsonl works with match only";
     }
+    bool is_grep = command->run == command_grep;
+    if ((cli->invert || cli->count || cli->plain || cli->file_names != NAMES_IF_SEVERAL) &&
+        !is_grep) {
+        return "-v, -c, -H, -h and --plain work with grep only";
+    }
+    if (cli->format && !is_grep && (!is_match || cli->jsonl)) {
+        return "--format works with grep, and with match without --jsonl; rules reads \"formats\" "
+               "in its file";
+    }
     bool is_rules = command->run == command_rules;
     if (cli->has_attributes && !is_match && !is_rules) {
         return "--payload and --attr work with match and rules only";
@@ -245,10 +343,6 @@ static const char *find_misuse(const struct cli *cli, const struct command *comm
     }
     if (cli->n_arguments == 0) {
         return is_rules ? "a file is missing" : "an expression is missing";
-    }
-    if (cli->n_arguments > 1 && command->run == command_grep) {
-        return "too many arguments; an expression with blanks needs quotes, and a file is read "
-               "with < FILE";
     }
     return cli->n_arguments > command->max_arguments
                ? "too many arguments; an expression with blanks needs quotes"
@@ -277,8 +371,8 @@ static enum cli_exit run_command(struct cli *cli) {
 
 /* Parse the options, which can be anywhere, and run the command. */
 static enum cli_exit run(int argc, char **argv) {
-    struct cli cli = {.options = SF_OPTIONS_INIT};
-    for (int option; (option = getopt_long(argc, argv, "", long_options, NULL)) != -1;) {
+    struct cli cli = {.options = SF_OPTIONS_INIT, .max_payload_bytes = SF_MAX_PAYLOAD_BYTES};
+    for (int option; (option = getopt_long(argc, argv, "vcHh", long_options, NULL)) != -1;) {
         if (option == OPTION_HELP) {
             printf("%s%s", usage, help);
             return CLI_OK;

@@ -1,314 +1,202 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "cli/replay.h"
 
-#include "filter/base/buffer.h"
+#include "cli/log_edit.h"
 #include "filter/host.h"
+#include "util/topics.h"
 
-#include <stddef.h>
+#include <limits.h>
+#include <poll.h>
 #include <stdlib.h>
-#include <string.h>
-#include <time.h>
 
-/* ---- time stamps ----------------------------------------------------------------------------------------------- */
+/* ---- output ---- */
 
-/* Days since 1970 in the Gregorian calendar. March is the first month, so that leap days are at the end of a year. */
-static int64_t days_of(int year, int month, int day) {
-    int64_t y = month > 2 ? year : year - 1;
-    int64_t m = month > 2 ? month - 3 : month + 9;
-    return y * 365 + y / 4 - y / 100 + y / 400 + (153 * m + 2) / 5 + day - 719469;
+/* The fate of a message is known. `text` is its line, without the line feed. */
+static void conclude(struct replay *replay, struct sf_text text, bool is_delivered) {
+    if (is_delivered == replay->cli->invert) {
+        return;
+    }
+    replay->n_selected++;
+    if (replay->cli->count) {
+        return;
+    }
+    if (replay->label) {
+        printf("%s:", replay->label);
+    }
+    if (text.bytes > 0) {
+        fwrite(text.data, 1, text.bytes, stdout);
+    }
+    putchar('\n');
 }
 
-/* Read a time such as 2026-12-17T08:14:13.077448+0100, in milliseconds since 1970. */
-static bool parse_time(const char *text, uint64_t *ms_out) {
-    int year, month, day, hour, minute, second, bytes = 0;
-    int zone_hours = 0, zone_minutes = 0;
-    if (sscanf(text, "%4d-%2d-%2dT%2d:%2d:%2d%n", &year, &month, &day, &hour, &minute, &second,
-               &bytes) != 6 ||
-        year < 1970 || month < 1 || month > 12) {
-        return false;
-    }
-    text += bytes;
-    int64_t fraction_ms = 0;
-    for (int64_t unit = 100; *text == '.' || (*text >= '0' && *text <= '9'); text++) {
-        fraction_ms += *text == '.' ? 0 : (*text - '0') * unit;
-        unit /= *text == '.' ? 1 : 10;
-    }
-    bool has_zone = *text == '+' || *text == '-';
-    if (has_zone && sscanf(text + 1, "%2d%*[:]%2d", &zone_hours, &zone_minutes) != 2 &&
-        sscanf(text + 1, "%2d%2d", &zone_hours, &zone_minutes) != 2) {
-        return false;
-    }
-    int64_t zone_s = (zone_hours * 60 + zone_minutes) * 60 * (*text == '-' ? -1 : 1);
-    int64_t s = days_of(year, month, day) * 86400 + hour * 3600 + minute * 60 + second - zone_s;
-    *ms_out = (uint64_t)(s * 1000 + fraction_ms);
-    return s >= 0;
+static struct sf_text whole_line(const struct replay *replay) {
+    const struct line *line = replay->message.line;
+    return (struct sf_text){line->text, line->bytes - (line->text[line->bytes - 1] == '\n')};
 }
 
-/* When a message came. Without a time stamp it is now. False: the time stamp is something else. */
-static bool read_time(const struct log_record_value *stamp, uint64_t *ms_out) {
-    char text[64] = {0};
-    if (stamp->json.data) {
-        memcpy(text, stamp->text.data, stamp->text.bytes < sizeof text ? stamp->text.bytes : 0);
-        return parse_time(text, ms_out);
-    }
-    struct timespec now = {0};
-    clock_gettime(CLOCK_REALTIME, &now);
-    *ms_out = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-    return true;
-}
-
-/* ---- lines that have changed ----------------------------------------------------------------------------------- */
-
-/* A part of a line, and what stands there instead. */
-struct edit {
-    struct sf_text old;
-    struct sf_buffer new;
+/* The line of a message that delivery options let through, or defer. */
+struct copy {
+    struct replay *replay;
+    struct json_text text;
+    bool is_delivered;
 };
 
-static int compare_places(const void *a, const void *b) {
-    const struct edit *first = a;
-    const struct edit *second = b;
-    return first->old.data < second->old.data ? -1 : first->old.data > second->old.data;
-}
-
-/* A copy of a line, without its line feed. NULL: out of memory. */
-static char *copy_with(const struct line *line, struct edit *edits, size_t n_edits) {
-    size_t left = line->bytes - (line->text[line->bytes - 1] == '\n' ? 1 : 0);
-    size_t bytes = left + 1;
-    bool has_failed = false;
-    for (size_t i = 0; i < n_edits; i++) {
-        bytes += edits[i].new.bytes;
-        has_failed |= edits[i].new.failed;
+static struct copy *new_copy(struct replay *replay, bool is_deferred) {
+    struct json_text text = {0};
+    if (replay->cli->invert) {
+        json_text_write(&text, whole_line(replay).data, whole_line(replay).bytes);
+    } else {
+        log_edit_write(&replay->message, replay->subject->filter, replay->content, is_deferred,
+                       &text);
     }
-    char *copy = has_failed ? NULL : malloc(bytes);
+    struct copy *copy = text.failed ? NULL : malloc(sizeof *copy);
     if (!copy) {
+        free(text.bytes);
+        replay->failed = true;
         return NULL;
     }
-    qsort(edits, n_edits, sizeof *edits, compare_places);
-    const char *from = line->text;
-    char *to = copy;
-    for (size_t i = 0; i < n_edits; i++) {
-        size_t before = (size_t)(edits[i].old.data - from);
-        memcpy(to, from, before);
-        memcpy(to + before, edits[i].new.data, edits[i].new.bytes);
-        to += before + edits[i].new.bytes;
-        from += before + edits[i].old.bytes;
-        left -= before + edits[i].old.bytes;
-    }
-    memcpy(to, from, left);
-    to[left] = '\0';
+    *copy = (struct copy){replay, text, .is_delivered = !is_deferred};
     return copy;
 }
 
-static bool is_container(struct sf_text json) {
-    return json.data != NULL && (json.data[0] == '{' || json.data[0] == '[');
+static void *defer(const void *own) {
+    struct replay *const *replay = own;
+    return new_copy(*replay, true);
 }
 
-/* Go to the end of an array or object, to add something there. */
-static void go_to_end(struct edit *edit, struct sf_text container) {
-    const char *end = container.data + container.bytes - 1;
-    const char *last = end - 1;
-    while (sf_is_space(*last)) {
-        last--;
-    }
-    edit->old = (struct sf_text){end, 0};
-    sf_buffer_add_string(&edit->new, last == container.data ? "" : ",");
+static void receive(void *user, void *copy, uint64_t at_ms) {
+    (void)user, (void)at_ms;
+    ((struct copy *)copy)->is_delivered = true;
 }
 
-/* Add the User Property silent where mosquitto_sub prints it. */
-static void add_silence(struct edit *edit, const struct log_record *record, unsigned seconds) {
-    const struct sf_text list = record->values[LOG_USER_PROPERTIES].json;
-    const struct sf_text properties = record->values[LOG_PROPERTIES].json;
-    const struct sf_text topic = record->values[LOG_TOPIC].json;
-    if (is_container(list)) {
-        bool is_object = list.data[0] == '{'; /* mosquitto_sub 2.0 */
-        go_to_end(edit, list);
-        sf_buffer_print(&edit->new, is_object ? "\"silent\":\"%u\"" : "{\"silent\":\"%u\"}",
-                        seconds);
-    } else if (is_container(properties)) {
-        go_to_end(edit, properties);
-        sf_buffer_print(&edit->new, "\"user-properties\":[{\"silent\":\"%u\"}]", seconds);
-    } else {
-        edit->old = (struct sf_text){topic.data + topic.bytes, 0};
-        sf_buffer_print(&edit->new, ",\"properties\":{\"user-properties\":[{\"silent\":\"%u\"}]}",
-                        seconds);
+/* A copy has arrived, or never will. */
+static void end_copy(void *own) {
+    struct copy *copy = own;
+    if (copy) {
+        conclude(copy->replay, (struct sf_text){copy->text.bytes, copy->text.used},
+                 copy->is_delivered);
+        free(copy->text.bytes);
+        free(copy);
     }
 }
 
-/* ---- the value that get: delivers ------------------------------------------------------------------------------ */
+/* ---- messages ---- */
 
-struct value {
-    struct sf_buffer *json; /* a string as mosquitto_sub prints it: bytes that are not UTF-8 stay */
-    size_t bytes;           /* of the value */
-};
-
-static void add_escaped(void *user, const char *text, size_t bytes) {
-    static const char letters[] = {['\b'] = 'b', ['\t'] = 't', ['\n'] = 'n', ['\f'] = 'f',
-                                   ['\r'] = 'r', ['"'] = '"',  ['\\'] = '\\'};
-    struct value *value = user;
-    for (size_t i = 0; i < bytes; i++) {
-        unsigned char c = (unsigned char)text[i];
-        if (c < sizeof letters && letters[c] != '\0') {
-            const char escape[] = {'\\', letters[c]};
-            sf_buffer_add(value->json, escape, sizeof escape);
-        } else if (c < ' ') {
-            sf_buffer_print(value->json, "\\u%04x", c);
-        } else {
-            sf_buffer_add_char(value->json, text[i]);
-        }
-    }
-    value->bytes += bytes;
+static const struct sf_delivery *options_of(const struct replay *replay) {
+    return replay->subject->filter ? sf_filter_delivery(replay->subject->filter) : NULL;
 }
 
-/* ---- copies of a message --------------------------------------------------------------------------------------- */
-
-/* A message with all that is needed to print it. */
-struct own {
-    const struct replay *replay;
-    const struct line *line;
-    const struct log_record *record;
-    struct sf_message *message;
-};
-
-/* Put the value of get: in the place of the payload. Returns the number of edits. */
-static size_t edit_payload(const struct own *own, struct edit edits[2]) {
-    const struct sf_text payload = own->record->values[LOG_PAYLOAD].json;
-    const struct sf_text topic = own->record->values[LOG_TOPIC].json;
-    struct value value = {.json = &edits[0].new};
-    edits[0].old = payload.data ? payload : (struct sf_text){topic.data + topic.bytes, 0};
-    edits[1].old = own->record->values[LOG_PAYLOAD_BYTES].json;
-    sf_buffer_add_string(value.json, payload.data ? "\"" : ",\"payload\":\"");
-    if (sf_write_payload(own->replay->filter, own->message, add_escaped, &value) !=
-        SF_CONTENT_TEXT) {
-        return 0;
+static bool lacks_hex(const struct replay *replay) {
+    struct format_input published = replay->input;
+    if (replay->message.is_incomplete) {
+        published.payload = (struct sf_text){"", 1}; /* it was not empty, whatever is left of it */
     }
-    sf_buffer_add_char(value.json, '"');
-    sf_buffer_print(&edits[1].new, "%zu", value.bytes);
-    return edits[1].old.data ? 2 : 1;
+    return formats_cover(&published) && !replay->message.record.values[LOG_PAYLOAD_HEX].json.data;
 }
 
-/* The line as the subscriber gets it. silent_s 0: without the User Property. NULL: out of memory. */
-static char *copy_line(const struct own *own, uint32_t silent_s) {
-    max_align_t first[32];
-    struct sf_arena arena;
-    sf_arena_init(&arena, first, sizeof first, SIZE_MAX);
-    struct edit edits[3] = {{.new.arena = &arena}, {.new.arena = &arena}, {.new.arena = &arena}};
-    size_t n_edits = 0;
-    if (silent_s > 0) {
-        add_silence(&edits[n_edits++], own->record, silent_s);
-    }
-    n_edits += edit_payload(own, edits + n_edits);
-    char *copy = copy_with(own->line, edits, n_edits);
-    sf_arena_deinit(&arena);
-    return copy;
-}
-
-/* ---- the host of a throttle -------------------------------------------------------------------------------------- */
-
-static void *copy_waiting(const void *user) {
-    const struct own *own = user;
-    return copy_line(own, sf_filter_delivery(own->replay->filter)->silent_s);
-}
-
-static void print_copy(void *user, void *text, uint64_t at_ms) {
-    struct replay *replay = user;
-    (void)at_ms;
-    replay->has_printed = true;
-    puts(text);
-}
-
-enum cli_exit replay_line(struct replay *replay, const struct line *line,
-                          const struct log_record *record, struct sf_message *message) {
-    uint64_t now_ms = 0;
-    if (!read_time(&record->values[LOG_TIME], &now_ms)) {
-        return CLI_DATA;
-    }
-    simulator_advance(&replay->simulator, now_ms);
-    const struct sf_text retain = record->values[LOG_RETAIN].text;
-    const struct own own = {replay, line, record, message};
-    const struct simulator_message published = {
-        .topic = record->values[LOG_TOPIC].text,
-        .payload = log_record_payload(record),
-        .is_retained = sf_text_is_word(retain, "true") || sf_text_is_word(retain, "1"),
-        .content = message,
-        .own = &own,
-    };
-    if (simulator_publish(&replay->simulator, &published) != THROTTLE_DELIVER) {
-        return CLI_OK;
-    }
-    char *text = copy_line(&own, 0);
-    if (!text) {
+static enum cli_exit bind_message(struct replay *replay) {
+    struct log_message *message = &replay->message;
+    replay->topic.used = 0;
+    json_text_write(&replay->topic, message->topic.data, message->topic.bytes);
+    json_text_write(&replay->topic, "", 1);
+    if (replay->topic.failed || sf_message_reset(replay->content) != SF_OK) {
         return out_of_memory();
     }
-    print_copy(replay, text, now_ms);
-    free(text);
+    replay->input = (struct format_input){&replay->formats, replay->topic.bytes, message->payload,
+                                          message->is_retained};
+    if (lacks_hex(replay)) {
+        message->fault = "Sparkplug is binary; record it with " HEX_RECORDING;
+        return CLI_DATA;
+    }
+    formats_learn(&replay->input);
+    log_message_bind(message, replay->content);
+    formats_set_payload(&replay->input, replay->content);
     return CLI_OK;
 }
 
-enum cli_exit replay_finish(struct replay *replay) {
-    bool is_paced = sf_filter_delivery(replay->filter)->every_s > 0;
-    simulator_advance(&replay->simulator, is_paced ? THROTTLE_NEVER : replay->simulator.now_ms + 1);
-    return CLI_OK;
+static void publish(struct replay *replay) {
+    const struct log_message *message = &replay->message;
+    const char *topic_filter = replay->subject->topic_filter;
+    const struct simulator_message published = {
+        .topic = {replay->topic.bytes, message->topic.bytes},
+        .payload = message->payload,
+        .is_incomplete = message->is_incomplete,
+        .is_retained = message->is_retained,
+        .content = replay->content,
+        .own = &replay,
+    };
+    replay->is_subscribed = !topic_filter || !message->topic.data ||
+                            topic_filters_overlap(topic_filter, replay->topic.bytes);
+    enum throttle_answer answer =
+        replay->is_subscribed ? simulator_publish(&replay->simulator, &published) : THROTTLE_DROP;
+    replay->has_matched |= answer != THROTTLE_DROP;
+    if (answer == THROTTLE_DELIVER && options_of(replay)) {
+        end_copy(new_copy(replay, false));
+    } else if (answer != THROTTLE_WAIT) {
+        conclude(replay, whole_line(replay), answer == THROTTLE_DELIVER);
+    }
 }
 
-bool replay_begin(struct replay *replay, struct sf_filter *filter) {
-    *replay = (struct replay){.filter = filter};
-    return simulator_init(&replay->simulator, filter, (struct simulator_settings){0},
-                          (struct simulator_receiver){copy_waiting, free, print_copy, replay});
+enum cli_exit replay_line(struct replay *replay, const struct line *line) {
+    enum cli_exit result = log_message_read(&replay->message, line);
+    if (result != CLI_OK) {
+        return result;
+    }
+    if (options_of(replay) &&
+        !log_clock_set(&replay->clock, replay->message.record.values[LOG_TIME].text)) {
+        replay->message.fault = "\"tst\" is not a time as mosquitto_sub prints it";
+        return CLI_DATA;
+    }
+    simulator_advance(&replay->simulator, replay->clock.line_ms);
+    result = bind_message(replay);
+    if (result == CLI_OK) {
+        publish(replay);
+    }
+    return replay->failed ? out_of_memory() : result;
+}
+
+void replay_wait(struct replay *replay, int fd) {
+    struct pollfd input = {.fd = fd, .events = POLLIN};
+    uint64_t due_ms;
+    while (replay->clock.is_live &&
+           (due_ms = simulator_next_ms(&replay->simulator)) != THROTTLE_NEVER) {
+        uint64_t now_ms = log_clock_now(&replay->clock);
+        uint64_t wait_ms = due_ms < now_ms ? 0 : due_ms - now_ms + 1;
+        if (poll(&input, 1, wait_ms < INT_MAX ? (int)wait_ms : INT_MAX) != 0) {
+            return;
+        }
+        simulator_advance(&replay->simulator, now_ms + (wait_ms < INT_MAX ? wait_ms : INT_MAX));
+    }
+}
+
+enum cli_exit replay_begin(struct replay *replay, const struct cli *cli,
+                           const struct subject *subject, const char *label) {
+    const struct simulator_settings settings = {.per_topic = cli->per_topic};
+    const struct simulator_receiver receiver = {
+        .copy = defer, .free = end_copy, .receive = receive};
+    *replay = (struct replay){
+        .cli = cli,
+        .subject = subject,
+        .label = label,
+        .message.form = cli->plain ? FORM_PLAIN : FORM_UNKNOWN,
+        .content = sf_message_new(subject->schema),
+    };
+    formats_init(&replay->formats, cli->max_payload_bytes, 0);
+    replay->formats.topics = cli->format;
+    if (!replay->content ||
+        !simulator_init(&replay->simulator, subject->filter, settings, receiver)) {
+        return out_of_memory();
+    }
+    return log_record_init(&replay->message.record);
 }
 
 void replay_end(struct replay *replay) {
+    const struct sf_delivery *options = options_of(replay);
+    bool is_paced = options && options->every_s > 0;
+    simulator_advance(&replay->simulator, is_paced ? THROTTLE_NEVER : replay->simulator.now_ms + 1);
     simulator_deinit(&replay->simulator);
-}
-
-/* ---- match ----------------------------------------------------------------------------------------------------- */
-
-static void *copy_nothing(const void *own) {
-    (void)own;
-    return malloc(1);
-}
-
-/* What happens to the first message of a topic. */
-static enum throttle_answer offer(struct sf_filter *filter, struct sf_message *message) {
-    const struct simulator_receiver receiver = {.copy = copy_nothing, .free = free};
-    const struct simulator_message published = {
-        .topic.data = "", .payload.data = "", .content = message};
-    struct simulator simulator;
-    enum throttle_answer answer = THROTTLE_DELIVER;
-    if (simulator_init(&simulator, filter, (struct simulator_settings){0}, receiver)) {
-        answer = simulator_publish(&simulator, &published);
-    }
-    simulator_deinit(&simulator);
-    return answer;
-}
-
-bool options_allow(struct sf_filter *filter, struct sf_message *message) {
-    return offer(filter, message) != THROTTLE_DROP;
-}
-
-/* Count the bytes, too. */
-static void print_part(void *user, const char *text, size_t bytes) {
-    size_t *n_printed = user;
-    text_print(stdout, text, bytes);
-    *n_printed += bytes;
-}
-
-void print_options(struct sf_filter *filter, struct sf_message *message) {
-    enum throttle_answer answer = offer(filter, message);
-    if (answer == THROTTLE_DROP) {
-        puts("the message has none of the fields that the options need");
-        return;
-    }
-    if (answer == THROTTLE_WAIT) {
-        puts("it arrives when the time of the options is over");
-    }
-    const struct sf_delivery *delivery = sf_filter_delivery(filter);
-    if (delivery && sf_delivery_n(delivery, SF_LIST_GET) > 0) {
-        size_t n_printed = 0;
-        fputs("get: delivers ", stdout);
-        enum sf_content content = sf_write_payload(filter, message, print_part, &n_printed);
-        puts(content != SF_CONTENT_TEXT ? "the payload as it is"
-             : n_printed == 0           ? "an empty payload"
-                                        : "");
-    }
+    log_message_deinit(&replay->message);
+    sf_message_free(replay->content);
+    formats_deinit(&replay->formats);
+    free(replay->topic.bytes);
 }

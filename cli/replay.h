@@ -1,35 +1,42 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * grep for filters with options: replays a log by its time stamps, and prints what a subscriber would have got. */
+ * Runs the messages of one log through the simulator, and prints those that a subscriber gets, or with -v the others.
+ */
 #ifndef CLI_REPLAY_H
 #define CLI_REPLAY_H
 
-#include "cli/cli.h"
-#include "cli/log_record.h"
+#include "cli/log_clock.h"
+#include "cli/log_message.h"
 #include "dryrun/simulator.h"
 
 struct replay {
-    const struct sf_filter *filter; /* has options */
+    const struct cli *cli;
+    const struct subject *subject;
+    const char *label; /* before each line; NULL: nothing */
     struct simulator simulator;
-    bool has_printed;
+    struct log_clock clock;
+    struct formats formats;
+    struct log_message message; /* the last one, like the next four */
+    struct json_text topic;     /* with a NUL */
+    struct format_input input;
+    struct sf_message *content;
+    bool is_subscribed; /* to its topic */
+    bool has_matched;   /* any message was delivered or deferred */
+    size_t n_selected;
+    bool failed; /* out of memory */
 };
 
-/* False: out of memory. */
-bool replay_begin(struct replay *replay, struct sf_filter *filter);
+/* All arguments are kept. CLI_OK, or CLI_NOMEM, which was reported. Call replay_end in both cases. */
+enum cli_exit replay_begin(struct replay *replay, const struct cli *cli,
+                           const struct subject *subject, const char *label);
 
-/* A line of the log. `message` is bound to `raw`, which has read it. CLI_DATA: its time cannot be read, which was not
- * reported. */
-enum cli_exit replay_line(struct replay *replay, const struct line *line,
-                          const struct log_record *record, struct sf_message *message);
+/* The next line. CLI_DATA: message.fault says why it is left out. */
+enum cli_exit replay_line(struct replay *replay, const struct line *line);
 
-/* The end of the log: print what still waits for every:. */
-enum cli_exit replay_finish(struct replay *replay);
+/* Return when `fd` has input. In a live pipe, deferred messages arrive meanwhile. */
+void replay_wait(struct replay *replay, int fd);
 
+/* The log is over: what waits for every: arrives. Afterwards only n_selected can be read. */
 void replay_end(struct replay *replay);
-
-/* match: whether the options of a filter can let a message through that satisfies its expression. Call print_options
- * after the answer was written: it says what they do with the message. */
-bool options_allow(struct sf_filter *filter, struct sf_message *message);
-void print_options(struct sf_filter *filter, struct sf_message *message);
 
 #endif

@@ -17,7 +17,7 @@ struct content {
 };
 
 /* Read a config_file as a broker with default options does. False: an error was reported. */
-static bool load(char *path, struct content *content) {
+static bool load(const struct cli *cli, struct content *content) {
     char error[SETTINGS_ERROR_BYTES];
     struct settings settings;
     if (!settings_read(&settings, NULL, 0, error)) {
@@ -25,7 +25,8 @@ static bool load(char *path, struct content *content) {
         return false;
     }
     struct live_settings live = settings.live;
-    settings.config_file = path;
+    settings.config_file = cli->arguments[0];
+    settings.max_payload_bytes = cli->max_payload_bytes;
     settings.may_wait = true;
     bool good =
         settings_read_file(&settings, &live, &content->rules, &content->default_filters, error);
@@ -106,8 +107,9 @@ static enum cli_exit explain_allowed(struct rules *rules, struct sf_message *mes
     return result;
 }
 
-static enum cli_exit decide(struct rules *rules, struct sf_message *message,
+static enum cli_exit decide(struct rules *rules, const struct given_message *given,
                             const struct cli *cli) {
+    struct sf_message *message = given->content;
     const char *topic = cli->topic;
     const struct rule *denial = rules_find_denial(rules, message, topic, cli->is_write);
     puts(denial ? "denied" : "allowed");
@@ -120,20 +122,21 @@ static enum cli_exit decide(struct rules *rules, struct sf_message *message,
     if (repeated) {
         printf("%s: the message has %s several times\n", denial->name, repeated);
     }
-    print_missing(filter, message, cli);
+    write_missing(filter, message, &given->input, print_note, NULL);
     return result == CLI_OK ? CLI_NO : result;
 }
 
 static enum cli_exit decide_message(struct rules *rules, const struct cli *cli) {
-    struct sf_message *message = sf_message_new(rules->schema);
-    enum cli_exit result = message ? bind_arguments(message, cli) : out_of_memory();
+    struct given_message message = {0};
+    enum cli_exit result = given_message_bind(&message, rules->schema, &rules->formats, cli);
     if (result == CLI_OK) {
         const char *id = cli->clientid ? cli->clientid : "";
-        sf_message_set_username(message, cli->username, cli->username ? strlen(cli->username) : 0);
-        sf_message_set_clientid(message, id, strlen(id));
-        result = decide(rules, message, cli);
+        sf_message_set_username(message.content, cli->username,
+                                cli->username ? strlen(cli->username) : 0);
+        sf_message_set_clientid(message.content, id, strlen(id));
+        result = decide(rules, &message, cli);
     }
-    sf_message_free(message);
+    given_message_free(&message);
     return result;
 }
 
@@ -194,7 +197,7 @@ static enum cli_exit decide_subscription(const struct content *content, const st
 
 enum cli_exit command_rules(const struct cli *cli) {
     struct content content = {0};
-    if (!load(cli->arguments[0], &content)) {
+    if (!load(cli, &content)) {
         return CLI_BAD_FILTER;
     }
     enum cli_exit result = CLI_OK;

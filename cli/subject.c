@@ -116,23 +116,56 @@ static enum sf_status take_topic(struct subject *subject, struct sf_error *error
                : SF_OK;
 }
 
-static enum sf_status take_expression(struct subject *subject, const struct sf_options *options,
+static enum sf_status take_expression(struct subject *subject, const struct cli *cli,
                                       struct sf_error *error) {
     const struct sf_subscription *split = &subject->split;
     subject->schema = sf_schema_new();
     if (!subject->schema) {
         return refuse_for_memory(error);
     }
+    sf_schema_set_max_payload_bytes(subject->schema, cli->max_payload_bytes);
     if (!split->has_expression) {
         return SF_OK;
     }
-    enum sf_status status =
-        sf_compile_delivery(subject->schema, options, subject->text + split->expression_offset,
-                            split->expression_bytes, &subject->filter, error);
+    enum sf_status status = sf_compile_delivery(subject->schema, &cli->options,
+                                                subject->text + split->expression_offset,
+                                                split->expression_bytes, &subject->filter, error);
     if (status != SF_OK) {
         error->offset += split->expression_offset;
     }
     return status;
+}
+
+/* Nobody means home/+/climate?.t or t?.t as the name of a User Property. Whoever does, writes kv: before it. */
+static bool looks_like_subscription(const char *text) {
+    size_t mark = strcspn(text, "?=<>'\"&");
+    bool has_levels = strcspn(text, "/+#") < strcspn(text, "?:");
+    return text[mark] == '?' && !strchr(".[", text[0]) &&
+           (has_levels ||
+            (mark < strcspn(text, ":") && (text[mark + 1] == '.' || text[mark + 1] == '$')));
+}
+
+/* End the decoded topic filter with a NUL, and return it without $share/<group>/. */
+static const char *cut_topic_filter(struct subject *subject) {
+    subject->text[subject->topic_bytes] = '\0';
+    return subject->split.share_bytes == 0
+               ? subject->text
+               : strchr(subject->text + subject->split.share_offset, '/') + 1;
+}
+
+void subject_note_unsendable(const struct subject *subject) {
+    static const char topic[] = "t?";
+    const size_t bytes = strlen(topic) + subject->sent_bytes;
+    char *text = subject->is_subscription ? NULL : malloc(bytes + 1);
+    struct sf_error error;
+    if (text) {
+        snprintf(text, bytes + 1, "%s%s", topic, subject->sent);
+        if (check_as_sent(text, bytes, &error) != SF_OK) {
+            complain("note: offset %zu: in a subscription, %s", error.offset - strlen(topic),
+                     error.text);
+        }
+    }
+    free(text);
 }
 
 /* Most subscription strings are valid expressions too, with a '?' in the first key. */
@@ -164,15 +197,16 @@ static enum sf_status take_argument(struct subject *subject, const struct cli *c
     if (!subject->text) {
         return refuse_for_memory(error);
     }
-    if (!cli->subscription) {
-        return take_expression(subject, &cli->options, error);
+    subject->is_subscription = cli->subscription || looks_like_subscription(subject->sent);
+    if (!subject->is_subscription) {
+        return take_expression(subject, cli, error);
     }
     if (take_subscription(subject, error) != SF_OK) {
         return error->code;
     }
     enum sf_status status = take_topic(subject, error);
     if (status == SF_OK) {
-        status = take_expression(subject, &cli->options, error);
+        status = take_expression(subject, cli, error);
     }
     if (status != SF_OK) {
         sf_subscription_restore_spot(subject->sent, subject->sent_bytes, error);
@@ -185,8 +219,10 @@ enum cli_exit subject_compile(struct subject *subject, const struct cli *cli,
     struct sf_error error;
     enum sf_status status = take_argument(subject, cli, &error);
     enum cli_exit result = status == SF_OK ? CLI_OK : refuse(subject, &error, refused);
-    if (!cli->subscription) {
+    if (!subject->is_subscription) {
         note_question_mark(subject->sent);
+    } else if (result == CLI_OK && !cli->subscription) {
+        subject->topic_filter = cut_topic_filter(subject);
     }
     return result;
 }

@@ -42,6 +42,12 @@ void text_print(FILE *out, const char *text, size_t bytes) {
     }
 }
 
+static const char *current_path;
+
+void complain_about(const char *path) {
+    current_path = path;
+}
+
 void complain(const char *format, ...) {
     char text[1024];
     va_list arguments;
@@ -49,6 +55,10 @@ void complain(const char *format, ...) {
     int bytes = vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     fputs("mosquitto_filter: ", stderr);
+    if (current_path) {
+        text_print(stderr, current_path, strlen(current_path));
+        fputs(": ", stderr);
+    }
     text_print(stderr, text, strlen(text));
     fputs(bytes < (int)sizeof text ? "\n" : "...\n", stderr);
 }

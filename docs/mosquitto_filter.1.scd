@@ -10,7 +10,7 @@ mosquitto_filter - check, explain and try filters of MQTT subscriptions
 *mosquitto_filter explain* [_options_] _expression_++
 *mosquitto_filter match* [_options_] _expression_ [_name_=_value_...]++
 *mosquitto_filter match* [_options_] *--jsonl*++
-*mosquitto_filter grep* [_options_] _expression_++
+*mosquitto_filter grep* [_options_] _expression_ [_file_...]++
 *mosquitto_filter split* [_options_] _subscription_++
 *mosquitto_filter rules* _file_ [*--topic* _topic_ [_options_] [_name_=_value_...]]++
 *mosquitto_filter rules* _file_ *--subscribe* _topic-filter_ [_options_]
@@ -22,7 +22,8 @@ that satisfy the expression. *mosquitto\_filter* checks and evaluates such expre
 language is described in *mosquitto-subscription-filter*(7).
 
 _expression_ is what follows the question mark, with its dialect prefix if it has one. Put it in quotes for the shell: single quotes, or
-double quotes if it contains strings. If it begins with a dash, write *--* before it.
+double quotes if it contains strings. If it begins with a dash, write *--* before it. A whole subscription such as *home/+/climate?.t>25* is
+recognized by a slash or wildcard before its question mark, or a dot or dollar sign after it; *kv:* in front prevents that.
 
 *check*
 	Say whether the expression is valid. If it is not, print the error, and the expression with a caret under the mistake. If it is valid
@@ -38,8 +39,7 @@ double quotes if it contains strings. If it begins with a dash, write *--* befor
 	decided, which field was missing or not a number, and which arithmetic has no result. With *get:* it says what is delivered.
 
 *grep*
-	Read the output of *mosquitto_sub -V 5 -F %j* from standard input, and print the lines whose message satisfies the
-	expression. With options such as *every:1m*, print what a subscriber would have got. See below.
+	Print the lines of the files, or of standard input, whose message a subscriber would get. See *GREP* below.
 
 *split*
 	Print the parts of a whole subscription string: the topic filter as the broker will see it, the share group if
@@ -55,7 +55,7 @@ double quotes if it contains strings. If it begins with a dash, write *--* befor
 
 # OPTIONS
 
-The first four should have the same values as in the broker's configuration.
+The first six should have the same values as in the broker's configuration.
 
 *--tag-key* _name_
 	The User Property that carries the tag, instead of TAGS (*plugin_opt_tag_key*).
@@ -70,6 +70,28 @@ The first four should have the same values as in the broker's configuration.
 *--max-expression-bytes* _n_
 	Refuse longer expressions; 4096 unless given (*plugin_opt_max_expression_bytes*).
 
+*--max-payload-bytes* _n_
+	Filters do not read longer payloads; 65536 unless given (*plugin_opt_max_payload_bytes*).
+
+*--per-topic*
+	*per:* never joins topics (*plugin_opt_per_topic*).
+
+*--format sparkplug*
+	For *grep* and *match*: decode Sparkplug B on Sparkplug's topics. *rules* follows *formats* in its file. Only *grep* sees births, so
+	*match* and *rules* need metrics with names and types.
+
+*-v*, *--invert-match*
+	For *grep*: select the lines that are held back. A deferred message is printed once it is known that it never arrives.
+
+*-c*, *--count*
+	For *grep*: print only the number of selected lines of each file.
+
+*-H*, *--with-filename*, *-h*, *--no-filename*
+	For *grep*: always, or never, begin lines with the name of their file. The default is to do so for several files.
+
+*--plain*
+	For *grep*: each line is a payload, whatever it looks like.
+
 *--subscription*
 	The argument of *check*, *explain* or *match* is a whole subscription string, as *split* always takes it. Its topic filter
 	is checked too, also for what clients and brokers refuse before they look for an expression (a wildcard that is not a
@@ -77,6 +99,9 @@ The first four should have the same values as in the broker's configuration.
 
 *--payload* _text_
 	For *match* and *rules*: the payload of the message. Unless *--attr* says otherwise, *$payload_bytes* is its length.
+
+*--payload-hex* _digits_
+	The same for a binary payload, as *mosquitto_sub -F %x* or *xxd -p* prints it.
 
 *--attr* _name_=_value_
 	For *match* and *rules*: a system attribute of the message, as in *--attr qos=1*. The names are *topic*, *content_type* and
@@ -106,7 +131,7 @@ With *match --jsonl*, each line of standard input is a JSON object:
 		the expression, a string
 
 	*props*
-		the User Properties in order, a list of pairs: [["location", "roomA"], ["value", "26.5"]]
+		the User Properties in order, if there are any, a list of pairs: [["location", "roomA"], ["value", "26.5"]]
 
 	*payload*
 		the payload, if there is one: a string, or JSON as it is sent
@@ -124,36 +149,59 @@ If a line is not such an object, the program ends with exit status 65 and a mess
 
 *grep* needs no plugin, so it works with any broker, and with recorded messages. Without options it prints each line unchanged, as soon as it arrives.
 
-*mosquitto_sub* must speak MQTT 5 (*-V 5*), or there are no User Properties. The system attributes *$qos* and *$retain* are
-those of the message as it was received. To see what the publisher sent, subscribe with *-q 2 --retain-as-published*. With
-*--subscription*, only the expression is looked at, not the topic.
+Each file is a log of its own; join files with *cat* to read them as one. *-* is standard input. The first line that can be read tells the form:
 
-Options take the time from *tst* in the lines, so a day passes in a moment. At the end, what still waits for *every:* is printed. With *get:*,
-the lines have the value as their payload.
+*mosquitto_sub -V 5 -F %j*
+	Has everything: time, topic, payload and User Properties. *$qos* and *$retain* are those of the message as it was received; to see what
+	the publisher sent, subscribe with *-q 2 --retain-as-published*. A line in this form always counts as such, and sets the form of the rest.
 
-Filters on the payload work too. *-F %J* also works, but *mosquitto_sub* then leaves out payloads that are not JSON, and changes the white space
+*mosquitto_sub -v*
+	The topic, a space, and a payload of one line. The topic may contain spaces only before a JSON object.
+
+JSON lines
+	Each line is a payload.
+
+A subscription that is recognized as one also selects by its topic filter. With *--subscription*, only the expression is looked at.
+
+Delivery options take the time from *tst*, so a day passes in a moment. A message that comes just when a timer ends is in time. At the end, what still
+waits for *every:* is printed. With *get:*, the lines have the value as their payload.
+
+In a live pipe, timers also run between lines, so *silent:* is a watchdog for any broker. A pipe is live while its last line had no *tst*, or one
+within a minute of this machine's clock.
+
+If nothing matches because a dot is missing or a name is misspelt, a note on standard error says so: at the end, or in a pipe after three seconds.
+
+*mosquitto_sub -F %j* cuts a payload at its first NUL, and *changed* takes each such payload for a change. Record binary payloads, and always
+Sparkplug, like this. Begin before the births, from which *grep* learns the aliases.
+
+```
+$ mosquitto_sub -t 'spBv1.0/#' -F '{"tst":"%I","topic":"%t","payloadHex":"%x"}' > plant.jsonl
+$ mosquitto_filter grep --format sparkplug get:. plant.jsonl
+```
+
+*-F %J* also works, but *mosquitto_sub* then leaves out payloads that are not JSON, and changes the white space
 and numbers of all others, for example 25.0 to 25.
 
 A line that cannot be read is named on standard error and left out, and the exit status is 65. It stays 0 or 1 if the message is only cut off, as at
-the end of a log that is being written. If none of the first lines can be read, the program ends.
+the end of a log that is being written. If none of the first lines can be read, the rest of the file is skipped.
 
 # EXIT STATUS
 
 *0*
-	The expression is valid; the message matches, or is allowed; all lines were answered. *grep*: a message matched.
+	The expression is valid; the message matches, or is allowed; all lines were answered. *grep*: a line was selected.
 *1*
-	*check*, *explain*, *split*: the expression or the topic filter is invalid. *match*: the message does not match. *grep*: no message matched.
+	*check*, *explain*, *split*: the expression or the topic filter is invalid. *match*: the message does not match. *grep*: no line was selected.
 	*rules*: denied.
 *2*
 	*match*, *grep*: the expression or the topic filter is invalid. *rules*: the file is.
 *64*
 	The command line is wrong.
 *65*
-	A line of standard input is wrong.
+	A line of the input is wrong.
 *71*
 	Out of memory.
 *74*
-	Standard input could not be read, or standard output not be written.
+	The input could not be read, or standard output not be written.
 
 # EXAMPLES
 
@@ -184,7 +232,7 @@ $ mosquitto_sub -V 5 -t 'sensor/#' -F %j | mosquitto_filter grep location=roomA
 What would have arrived yesterday with one message a minute from each device?
 
 ```
-$ mosquitto_filter grep every:1m < yesterday.jsonl
+$ mosquitto_filter grep every:1m yesterday.jsonl
 ```
 
 # SEE ALSO

@@ -8,6 +8,7 @@ cli_tests = [
     'commands',
     'docs',
     'grep',
+    'grep_inputs',
     'jsonl',
     'text',
 ]

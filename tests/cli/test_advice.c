@@ -146,11 +146,11 @@ static void test_fields_that_nothing_is_like(void) {
     }
 }
 
-/* A whole subscription in place of an expression: the name of its "User Property" is no advice. */
+/* A whole subscription in place of an expression is read as one. */
 static void test_a_subscription_as_expression(void) {
     char output[TEXT];
     CHECK(run("home/+/climate?.temp>25", NULL, NULL, output) == 0, "%s", output);
-    CHECK(strstr(output, "--subscription") && !strstr(output, "User Property"), "%s", output);
+    CHECK(strcmp(output, "valid\n") == 0, "%s", output);
 }
 
 /* Notes and errors of `check`. What is between `before` and `end` replaces `wrong`, and the filter matches. */

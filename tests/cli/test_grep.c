@@ -90,8 +90,8 @@ static const struct row {
     {"sql:$payload = 'null'", NULL_JSON, 0, NULL_JSON},
 
     {"room=>A", ALL, 2, "", "...operator at offset 5: "},
-    {"room=A", "[1]\n", 65, "", "mosquitto_filter: line 1 is left out: this is not what mosquitto_sub -F %j prints\n"},
-    {"room=A", "{\"expr\":\"a=1\"}\n", 65, "", "...line 1 is left out: this is not what "},
+    {"room=A", ROOM_B "[1]\n", 65, "", "mosquitto_filter: line 2 is left out: this is not what mosquitto_sub -F %j prints\n"},
+    {"room=A", ROOM_B "{\"expr\":\"a=1\"}\n", 65, "", "...line 2 is left out: this is not what "},
 };
 
 /* A payload that is JSON, as it was sent. */
@@ -189,11 +189,11 @@ enum { MANY = 100000 };
 
 static void feed_text(FILE *to) {
     for (int i = 0; i < MANY; i++) {
-        fputs("a/b 21.5\n", to);
+        fputs("a/b;21.5\n", to);
     }
 }
 
-/* mosquitto_sub -v */
+/* CSV */
 static void test_another_format_is_refused_at_once(void) {
     struct cli_result result;
     REQUIRE(cli_run(&(struct cli_call){.arguments = {"grep", ".t>0"}, .feed = feed_text}, &result),

@@ -74,7 +74,7 @@ static const struct row {
     {"no expr", "{\"props\": []}\n", 65, "", "mosquitto_filter: line 1: expr must be a string\n"},
     {"expr of a wrong type", "{\"expr\": 5, \"props\": []}\n", 65, "", "mosquitto_filter: line 1: expr must be a string\n"},
     {"expr twice", "{\"expr\": \"a=1\", \"expr\": \"a=2\", \"props\": []}\n", 65, "", "...line 1: column "},
-    {"no props", "{\"expr\": \"a=1\"}\n", 65, "", "mosquitto_filter: line 1: props must be a list of pairs\n"},
+    {"no props", "{\"expr\": \".a=1\", \"payload\": {\"a\": 1}}\n", 0, "match\n"},
     {"props of a wrong type", "{\"expr\": \"a=1\", \"props\": {\"a\": \"1\"}}\n", 65, "",
      "mosquitto_filter: line 1: props must be a list of pairs\n"},
     {"a pair of three", "{\"expr\": \"a=1\", \"props\": [[\"a\", \"1\"], [\"a\", \"1\", \"2\"]]}\n", 65, "",

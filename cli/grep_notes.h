@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * What grep says on standard error if its result may not be the expected one. Each note comes once, for all files.
+ */
+#ifndef CLI_GREP_NOTES_H
+#define CLI_GREP_NOTES_H
+
+#include "cli/replay.h"
+
+/* Begin with zeros. */
+struct grep_notes {
+    bool told_length, told_binary, told_time, told_undecodable;
+    bool is_settled;     /* a message has matched, or the hint was given */
+    bool is_spelt_right; /* a message had the filter's only field */
+    unsigned n_examined;
+    char hint[512]; /* the field that was probably meant */
+};
+
+/* Look at the message that `replay` has just read. `is_recorded`: it is from a regular file. */
+void grep_notes_watch(struct grep_notes *notes, struct replay *replay, bool is_recorded);
+
+/* If nothing has matched so far, say what may be wrong with the filter. */
+void grep_notes_conclude(struct grep_notes *notes, const struct subject *subject);
+
+#endif

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#define _GNU_SOURCE /* memmem */
+
+#include "cli/log_edit.h"
+
+#include "filter/base/buffer.h"
+#include "filter/host.h"
+
+#include <stddef.h>
+#include <stdlib.h>
+
+/* A part of a line, and what stands there instead. */
+struct edit {
+    struct sf_text old;
+    struct sf_buffer new;
+};
+
+static int compare_places(const void *a, const void *b) {
+    const struct edit *first = a;
+    const struct edit *second = b;
+    return first->old.data < second->old.data ? -1 : first->old.data > second->old.data;
+}
+
+static void write_edited(const struct line *line, struct edit *edits, size_t n_edits,
+                         struct json_text *out) {
+    const char *from = line->text;
+    const char *end = from + line->bytes - (from[line->bytes - 1] == '\n');
+    qsort(edits, n_edits, sizeof *edits, compare_places);
+    for (size_t i = 0; i < n_edits; i++) {
+        out->failed |= edits[i].new.failed;
+        json_text_write(out, from, (size_t)(edits[i].old.data - from));
+        json_text_write(out, edits[i].new.data, edits[i].new.bytes);
+        from = edits[i].old.data + edits[i].old.bytes;
+    }
+    json_text_write(out, from, (size_t)(end - from));
+}
+
+static bool is_container(struct sf_text json) {
+    return json.data != NULL && (json.data[0] == '{' || json.data[0] == '[');
+}
+
+/* Go to the end of an array or object, to add something there. */
+static void go_to_end(struct edit *edit, struct sf_text container) {
+    const char *end = container.data + container.bytes - 1;
+    const char *last = end - 1;
+    while (sf_is_space(*last)) {
+        last--;
+    }
+    edit->old = (struct sf_text){end, 0};
+    sf_buffer_add_string(&edit->new, last == container.data ? "" : ",");
+}
+
+/* Add the User Property silent where mosquitto_sub prints it. */
+static void add_silence(struct edit *edit, const struct log_record *record, unsigned seconds) {
+    const struct sf_text list = record->values[LOG_USER_PROPERTIES].json;
+    const struct sf_text properties = record->values[LOG_PROPERTIES].json;
+    const struct sf_text topic = record->values[LOG_TOPIC].json;
+    if (is_container(list)) {
+        bool is_object = list.data[0] == '{'; /* mosquitto_sub 2.0 */
+        go_to_end(edit, list);
+        sf_buffer_print(&edit->new, is_object ? "\"silent\":\"%u\"" : "{\"silent\":\"%u\"}",
+                        seconds);
+    } else if (is_container(properties)) {
+        go_to_end(edit, properties);
+        sf_buffer_print(&edit->new, "\"user-properties\":[{\"silent\":\"%u\"}]", seconds);
+    } else {
+        edit->old = (struct sf_text){topic.data + topic.bytes, 0};
+        sf_buffer_print(&edit->new, ",\"properties\":{\"user-properties\":[{\"silent\":\"%u\"}]}",
+                        seconds);
+    }
+}
+
+/* ---- the value that get: delivers ------------------------------------------------------------------------------ */
+
+struct value {
+    struct sf_buffer *json; /* a string as mosquitto_sub prints it: bytes that are not UTF-8 stay */
+    size_t bytes;           /* of the value */
+};
+
+static void add_escaped(void *user, const char *text, size_t bytes) {
+    static const char letters[] = {['\b'] = 'b', ['\t'] = 't', ['\n'] = 'n', ['\f'] = 'f',
+                                   ['\r'] = 'r', ['"'] = '"',  ['\\'] = '\\'};
+    struct value *value = user;
+    for (size_t i = 0; i < bytes; i++) {
+        unsigned char c = (unsigned char)text[i];
+        if (c < sizeof letters && letters[c] != '\0') {
+            const char escape[] = {'\\', letters[c]};
+            sf_buffer_add(value->json, escape, sizeof escape);
+        } else if (c < ' ') {
+            sf_buffer_print(value->json, "\\u%04x", c);
+        } else {
+            sf_buffer_add_char(value->json, text[i]);
+        }
+    }
+    value->bytes += bytes;
+}
+
+static void add_plain(void *buffer, const char *text, size_t bytes) {
+    sf_buffer_add(buffer, text, bytes);
+}
+
+/* The member "payloadHex" with its name. Without data: there is none. */
+static struct sf_text find_hex(const struct log_message *message) {
+    static const char name[] = "\"payloadHex\"";
+    const struct sf_text value = message->record.values[LOG_PAYLOAD_HEX].json;
+    struct sf_text member = {0};
+    for (const char *at = message->line->text;
+         value.data && (at = memmem(at, (size_t)(value.data - at), name, sizeof name - 1)); at++) {
+        member = (struct sf_text){at, (size_t)(value.data - at) + value.bytes};
+    }
+    return member;
+}
+
+/* Begin the string that becomes the "payload" of a record. */
+static void open_payload(struct edit *edit, const struct log_message *message) {
+    const struct sf_text topic = message->record.values[LOG_TOPIC].json;
+    const struct sf_text hex = find_hex(message);
+    edit->old = message->record.values[LOG_PAYLOAD].json;
+    if (!edit->old.data) {
+        edit->old = hex.data ? hex : (struct sf_text){topic.data + topic.bytes, 0};
+        sf_buffer_add_string(&edit->new, hex.data ? "\"payload\":" : ",\"payload\":");
+    }
+    sf_buffer_add_char(&edit->new, '"');
+}
+
+/* Put the value of get: in the place of the payload. Returns the number of edits. */
+static size_t edit_payload(const struct log_message *message, const struct sf_filter *filter,
+                           struct sf_message *content, struct edit edits[2]) {
+    if (message->form != FORM_RECORD) {
+        edits[0].old = message->payload;
+        return sf_write_payload(filter, content, add_plain, &edits[0].new) == SF_CONTENT_TEXT;
+    }
+    struct value value = {.json = &edits[0].new};
+    open_payload(&edits[0], message);
+    if (sf_write_payload(filter, content, add_escaped, &value) != SF_CONTENT_TEXT) {
+        return 0;
+    }
+    sf_buffer_add_char(value.json, '"');
+    edits[1].old = message->record.values[LOG_PAYLOAD_BYTES].json;
+    sf_buffer_print(&edits[1].new, "%zu", value.bytes);
+    return edits[1].old.data ? 2 : 1;
+}
+
+void log_edit_write(const struct log_message *message, const struct sf_filter *filter,
+                    struct sf_message *content, bool is_deferred, struct json_text *out) {
+    const uint32_t silent_s = sf_filter_delivery(filter)->silent_s;
+    max_align_t first[32];
+    struct sf_arena arena;
+    sf_arena_init(&arena, first, sizeof first, SIZE_MAX);
+    struct edit edits[3] = {{.new.arena = &arena}, {.new.arena = &arena}, {.new.arena = &arena}};
+    size_t n_edits = 0;
+    if (is_deferred && silent_s > 0 && message->form == FORM_RECORD) {
+        add_silence(&edits[n_edits++], &message->record, silent_s);
+    }
+    n_edits += edit_payload(message, filter, content, edits + n_edits);
+    write_edited(message->line, edits, n_edits, out);
+    sf_arena_deinit(&arena);
+}

@@ -1,0 +1,236 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "cli/log_message.h"
+
+#include "util/hex.h"
+
+#include <stdlib.h>
+
+/* ---- mosquitto_sub -F %j ---- */
+
+/* Read the string at the start of *json, and remove it with the spaces behind it. NULL: it is not valid. */
+static json_t *take_string(struct sf_text *json) {
+    json_error_t end;
+    json_t *string =
+        json_loadb(json->data, json->bytes, JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK, &end);
+    if (string) {
+        *json = sf_text_trim(
+            (struct sf_text){json->data + end.position, json->bytes - (size_t)end.position});
+    }
+    return string;
+}
+
+static void skip_character(struct sf_text *json) {
+    *json = sf_text_trim((struct sf_text){json->data + 1, json->bytes - 1});
+}
+
+/* Version 2.1 prints [{"a":"1"},{"a":"2"}], and 2.0 {"a":"1","a":"2"}, of which jansson would keep one member. So collect
+ * the pairs of strings with a colon between them. */
+static bool read_properties(json_t *properties, struct sf_text json) {
+    bool good = true;
+    while (good && json.bytes > 0) {
+        if (json.data[0] != '"') {
+            skip_character(&json);
+            continue;
+        }
+        json_t *name = take_string(&json);
+        good = name != NULL;
+        if (good && sf_text_starts_with(json, ":")) {
+            skip_character(&json);
+        }
+        if (good && sf_text_starts_with(json, "\"")) {
+            good = json_array_append(properties, name) == 0 &&
+                   json_array_append_new(properties, take_string(&json)) == 0;
+        }
+        json_decref(name);
+    }
+    return good;
+}
+
+/* mosquitto_sub prints a payload up to its first NUL. Nothing is missed if that only ends a text. With -F %J, the
+ * length includes the quotes of a string. */
+static bool is_incomplete(const struct log_message *message) {
+    const struct log_record_value *printed = &message->record.values[LOG_PAYLOAD];
+    const struct sf_text text = message->payload;
+    bool is_json = text.bytes > 0 && (text.data[text.bytes - 1] == '}' ||
+                                      message->payload_bytes == printed->json.bytes);
+    return log_record_is_string(printed) && message->payload_bytes > text.bytes + 1 && !is_json;
+}
+
+static enum cli_exit read_hex(struct log_message *message, const struct log_record_value *hex) {
+    struct json_text *binary = &message->binary;
+    binary->used = 0;
+    json_text_write(binary, hex->json.data, hex->json.bytes); /* for the room */
+    if (binary->failed) {
+        return out_of_memory();
+    }
+    message->payload = (struct sf_text){binary->bytes, hex->text.bytes / 2};
+    message->payload_bytes = message->payload.bytes;
+    message->fault = "\"payloadHex\" is not a string with pairs of hexadecimal digits";
+    return log_record_is_string(hex) && hex_decode(hex->text, binary->bytes) ? CLI_OK : CLI_DATA;
+}
+
+static enum cli_exit read_record(struct log_message *message) {
+    const struct log_record_value *values = message->record.values;
+    const struct sf_text retain = values[LOG_RETAIN].text; /* version 2.0 prints 1 */
+    message->form = FORM_RECORD;
+    message->topic = values[LOG_TOPIC].text;
+    message->is_retained = sf_text_is_word(retain, "true") || sf_text_is_word(retain, "1");
+    if (!message->properties && !(message->properties = json_array())) {
+        return out_of_memory();
+    }
+    if (!read_properties(message->properties, values[LOG_USER_PROPERTIES].json)) {
+        message->fault = "a User Property is not a string of MQTT";
+        return CLI_DATA;
+    }
+    if (values[LOG_PAYLOAD_HEX].json.data) {
+        return read_hex(message, &values[LOG_PAYLOAD_HEX]);
+    }
+    message->payload = log_record_payload(&message->record);
+    message->payload_bytes = values[LOG_PAYLOAD_BYTES].json.data
+                                 ? log_record_number(&values[LOG_PAYLOAD_BYTES])
+                                 : message->payload.bytes;
+    message->is_incomplete = is_incomplete(message);
+    return CLI_OK;
+}
+
+/* A payload can have a member "topic" too, so the first record needs a second sign. */
+static bool is_record(const struct log_message *message) {
+    size_t n_members = 0;
+    for (size_t i = 0; i < LOG_MEMBERS; i++) {
+        n_members += message->record.values[i].json.data != NULL;
+    }
+    return log_record_is_string(&message->record.values[LOG_TOPIC]) &&
+           (n_members > 1 || message->form == FORM_RECORD);
+}
+
+/* ---- the other forms ---- */
+
+static enum cli_exit take_payload(struct log_message *message, enum log_form form,
+                                  struct sf_text payload) {
+    memset(message->record.values, 0, sizeof message->record.values);
+    message->form = form;
+    message->payload = payload;
+    message->payload_bytes = payload.bytes;
+    return CLI_OK;
+}
+
+/* Where the topic ends in a line of mosquitto_sub -v; 0: nowhere. Topics can have spaces, as in
+ * zigbee2mqtt/Living room {"t":21}, but that can only be told before a JSON object. */
+static size_t find_topic_end(struct sf_text text) {
+    const char *space = memchr(text.data, ' ', text.bytes);
+    const char *brace = memchr(text.data, '{', text.bytes);
+    if (!space || space == text.data) {
+        return 0;
+    }
+    bool is_object = brace && brace > space && brace[-1] == ' ' && text.data[text.bytes - 1] == '}';
+    return (size_t)((is_object ? brace - 1 : space) - text.data);
+}
+
+/* Whether a line is the rest of a record, or one of mosquitto_sub's own messages. Logs can begin with these. */
+static bool is_debris(struct sf_text text, struct sf_text topic) {
+    return sf_text_has(topic, '"') || sf_text_has(topic, '{') ||
+           sf_text_has(text, '}') != sf_text_has(text, '{') ||
+           sf_text_starts_with(text, "Error: ") || sf_text_starts_with(text, "Client ") ||
+           sf_text_starts_with(text, "Subscribed (");
+}
+
+static bool read_verbose(struct log_message *message, struct sf_text text) {
+    static const struct sf_text empty = {"(null)", 6};
+    const struct sf_text topic = {text.data, find_topic_end(text)};
+    if (topic.bytes == 0 || (message->form == FORM_UNKNOWN && is_debris(text, topic))) {
+        return false;
+    }
+    struct sf_text payload = {text.data + topic.bytes + 1, text.bytes - topic.bytes - 1};
+    if (sf_text_equal(payload, empty)) {
+        payload.bytes = 0;
+    }
+    message->topic = topic;
+    return take_payload(message, FORM_VERBOSE, payload) == CLI_OK;
+}
+
+/* ---- any line ---- */
+
+static enum cli_exit refuse(struct log_message *message, bool is_json) {
+    static const char *const faults[] = {
+        [FORM_UNKNOWN] = "this is neither JSON nor what mosquitto_sub -v prints; with --plain each "
+                         "line is a payload",
+        [FORM_RECORD] = "this is not what mosquitto_sub -F %j prints",
+        [FORM_VERBOSE] = "this is not a topic and a payload; for payloads of several lines use "
+                         "mosquitto_sub -F %j",
+        [FORM_JSON] = "this is not JSON; with --plain each line is a payload",
+    };
+    message->is_cut_off = !is_json && log_record_is_cut_off(&message->record);
+    message->fault = message->is_cut_off ? "the message is cut off" : faults[message->form];
+    return CLI_DATA;
+}
+
+enum cli_exit log_message_read(struct log_message *message, const struct line *line) {
+    const enum log_form form = message->form;
+    const struct sf_text text = line_content(line);
+    message->line = line;
+    message->topic = (struct sf_text){0};
+    message->is_retained = message->is_incomplete = message->is_cut_off = false;
+    json_array_clear(message->properties);
+    if (form == FORM_PLAIN) {
+        return take_payload(message, form, text);
+    }
+    enum cli_exit result = log_record_read(&message->record, line);
+    if (result == CLI_NOMEM) {
+        return result;
+    }
+    if (result == CLI_OK && is_record(message)) {
+        return read_record(message);
+    }
+    if (result == CLI_OK && (form == FORM_UNKNOWN || form == FORM_JSON)) {
+        message->topic = message->record.values[LOG_TOPIC].text;
+        return take_payload(message, FORM_JSON, text);
+    }
+    if ((form == FORM_UNKNOWN || form == FORM_VERBOSE) && read_verbose(message, text)) {
+        return CLI_OK;
+    }
+    return refuse(message, result == CLI_OK);
+}
+
+static void set_text(struct sf_message *content, const struct log_record_value *value,
+                     void (*set)(struct sf_message *message, const char *text, size_t bytes)) {
+    if (log_record_is_string(value)) {
+        set(content, value->text.data, value->text.bytes);
+    }
+}
+
+void log_message_bind(const struct log_message *message, struct sf_message *content) {
+    const struct log_record_value *values = message->record.values;
+    sf_message_set_payload_bytes(content, message->payload_bytes);
+    if (message->topic.data) {
+        sf_message_set_topic(content, message->topic.data, message->topic.bytes);
+    }
+    if (message->form != FORM_RECORD) {
+        return;
+    }
+    set_text(content, &values[LOG_CONTENT_TYPE], sf_message_set_content_type);
+    set_text(content, &values[LOG_RESPONSE_TOPIC], sf_message_set_response_topic);
+    sf_message_set_qos(content, (int)log_record_number(&values[LOG_QOS]));
+    sf_message_set_retain(content, message->is_retained);
+    for (size_t i = 0; i < json_array_size(message->properties); i += 2) {
+        const json_t *name = json_array_get(message->properties, i);
+        const json_t *value = json_array_get(message->properties, i + 1);
+        sf_message_add(content, json_string_value(name), json_string_length(name),
+                       json_string_value(value), json_string_length(value));
+    }
+}
+
+bool log_message_has_property(const void *message, const char *name) {
+    const json_t *properties = ((const struct log_message *)message)->properties;
+    for (size_t i = 0; i < json_array_size(properties); i += 2) {
+        if (strcmp(json_string_value(json_array_get(properties, i)), name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void log_message_deinit(struct log_message *message) {
+    log_record_deinit(&message->record);
+    json_decref(message->properties);
+    free(message->binary.bytes);
+}

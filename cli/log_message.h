@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The message in a line that grep reads. The lines of a file have one of these forms:
+ *
+ *     {"topic":"t","qos":0,"payload":"{\"v\":1}",…}     mosquitto_sub -F %j (log_record.h)
+ *     t {"v":1}                                         mosquitto_sub -v
+ *     {"v":1}                                           only the payload
+ */
+#ifndef CLI_LOG_MESSAGE_H
+#define CLI_LOG_MESSAGE_H
+
+#include "cli/log_record.h"
+#include "util/json_text.h"
+
+enum log_form {
+    FORM_UNKNOWN, /* the first line that can be read decides */
+    FORM_RECORD,
+    FORM_VERBOSE,
+    FORM_JSON,
+    FORM_PLAIN, /* --plain: a payload, whatever it looks like */
+};
+
+/* Begin with zeros and log_record_init. All texts are valid until the next line is read. */
+struct log_message {
+    enum log_form form;
+    const struct line *line;
+    struct log_record record; /* has values only in FORM_RECORD */
+    struct sf_text topic;     /* without data: there is none */
+    struct sf_text payload;
+    uint64_t payload_bytes; /* as it was published */
+    bool is_retained;
+    bool is_incomplete;      /* mosquitto_sub has cut the payload at a NUL */
+    json_t *properties;      /* names and values in turn */
+    struct json_text binary; /* the bytes of "payloadHex" */
+    const char *fault;       /* why the line cannot be read */
+    bool is_cut_off;         /* the line ends too early, as in a log that is being written */
+};
+
+/* Read a line (kept). CLI_OK; CLI_DATA: see `fault`; CLI_NOMEM, which was reported. */
+enum cli_exit log_message_read(struct log_message *message, const struct line *line);
+
+/* Give filters everything but the payload. */
+void log_message_bind(const struct log_message *message, struct sf_message *content);
+
+/* A has_property_fn for a log_message. */
+bool log_message_has_property(const void *message, const char *name);
+
+void log_message_deinit(struct log_message *message);
+
+#endif

@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * mosquitto_filter in a shell: files, flags, the forms of logs, live pipes and Sparkplug.
+ */
+#include "tests/cli/cli_runner.h"
+#include "tests/support/runner.h"
+#include "tests/support/test_paths.h"
+
+/* Each script runs in an empty folder. F is the tool, L prints lines, and R TIME TOPIC MEMBERS prints a record. */
+static const char prelude[] =
+    "d=$(mktemp -d) && cd \"$d\" || exit 99; trap 'rm -r \"$d\"' EXIT\n"
+    "F() { timeout 60 \"$0\" \"$@\"; }\n"
+    "L() { printf '%s\\n' \"$@\"; }\n"
+    "R() { printf '{\"tst\":\"2020-03-29T%s\",\"topic\":\"%s\",%s}\\n' \"$@\"; }\n"
+    "eval \"$1\"";
+
+/* `out` and `err` as cli_is_expected takes them. */
+struct row {
+    const char *script;
+    int exit_code;
+    const char *out;
+    const char *err;
+};
+
+static void check_rows(const struct row *row, size_t n_rows) {
+    for (; n_rows > 0; n_rows--, row++) {
+        const struct cli_call call = {.program = "/bin/sh",
+                                      .arguments = {"-c", prelude, TEST_CLI, row->script}};
+        struct cli_result result;
+        REQUIRE(cli_run(&call, &result), "%s", row->script);
+        CHECK(result.exit_code == row->exit_code && cli_is_expected(result.out, row->out) &&
+                  cli_is_expected(result.err, row->err),
+              "%s: exit code %d\n%s%s", row->script, result.exit_code, result.out, result.err);
+        cli_result_free(&result);
+    }
+}
+
+/* clang-format off */
+
+#define COLD "{\"t\":20}"
+#define WARM "{\"t\":30}"
+#define FILES "L '" COLD "' '" WARM "' >a; L '" COLD "' >b; "
+
+static void test_files_and_flags(void) {
+    static const struct row rows[] = {
+        {FILES "F grep '.t>25' a", 0, WARM "\n"},
+        {FILES "F grep '.t>25' a b", 0, "a:" WARM "\n"},
+        {FILES "F grep -h '.t>25' b a", 0, WARM "\n"},
+        {FILES "F grep -H '.t>25' - <a", 0, "(standard input):" WARM "\n"},
+        {FILES "F grep -c '.t>25' a b", 0, "a:1\nb:0\n"},
+        {FILES "F grep -c '.t>25' b", 1, "0\n"},
+        {FILES "F grep -v '.t>25' a", 0, COLD "\n"},
+        {FILES "F grep -vc '.t>5' a", 1, "0\n"},
+        {FILES "F grep -vc '.other=1' a", 0, "2\n"},
+        {FILES "F grep -c changed b b", 0, "b:1\nb:1\n"},
+        {FILES "F grep '.t>25' none a", 74, "a:" WARM "\n", "...none: No such file"},
+        {FILES "F grep '.t>25' .", 74, NULL, "....: line 1: Is a directory"},
+        {FILES "L oops >>b; F grep '.t>25' b a", 65, "a:" WARM "\n", "...b: line 2 is left out: this is not JSON"},
+        {"L 1 2 3 4 | F grep -v every:1h", 0, "2\n3\n"},
+        {"L 1 2 | F grep -v silent:1h", 0, "1\n2\n"},
+        {"F check -v a=1", 64, NULL, "...work with grep only"},
+    };
+    check_rows(rows, N_ROWS(rows));
+}
+
+static void test_settings_of_the_broker(void) {
+    static const struct row rows[] = {
+        {"printf '{\"t\":1%100000s}' '' | F grep -c --max-payload-bytes 200000 .t=1", 0, "1\n"},
+        {"L '" COLD "' | F grep --max-payload-bytes 5 .t=20", 1, NULL, "...above 5 bytes"},
+        {"F match --max-payload-bytes 5 .t=20 --payload '" COLD "'", 1, "...nomatch"},
+        {"L 'a " COLD "' 'b " COLD "' | F grep -c 'becomes&per:.t'", 0, "1\n"},
+        {"L 'a " COLD "' 'b " COLD "' | F grep -c --per-topic 'becomes&per:.t'", 0, "2\n"},
+    };
+    check_rows(rows, N_ROWS(rows));
+}
+
+static void test_forms_of_logs(void) {
+    static const struct row rows[] = {
+        {"L 'a/b " COLD "' 'a/c " WARM "' 'a/d ON' | F grep '.t>25'", 0, "a/c " WARM "\n"},
+        {"L 'z/Living room " WARM "' | F grep 'get:.t&$topic=z/Living room'", 0, "z/Living room 30\n"},
+        {"L 'a not ready' 'b (null)' | F grep -c \"sql:\\$payload IN ('not ready', '')\"", 0, "2\n"},
+        {"printf 'a ON\\r\\nb OFF\\r\\n' | F grep '$payload=ON'", 0, "a ON\r\n"},
+        {"L 'a 1' 'b 1' 'a 1' | F grep changed", 0, "a 1\nb 1\n"},
+        {"L 'a 1' 'b {' '  \"t\": 1' '}' | F grep .t=1", 65, NULL, "...for payloads of several lines"},
+        {"L '" COLD "' '{}' '{\"t\":\"\"}' | F grep get:.t", 0, "20\n\n"},
+        {"L '{\"topic\":\"a\",\"t\":1}' | F grep -c .t=1", 0, "1\n"},
+        {"L '{\"topic\":\"a\",\"payload\":1}' | F grep -c --plain .payload=1", 0, "1\n"},
+        {"L ON OFF | F grep --plain '$payload=ON'", 0, "ON\n"},
+        {"L ON | F grep '$payload=ON'", 65, NULL, "...--plain"},
+        {"{ L 'Error: no' 'of it\"}'; R 08:00:00 a '\"payload\":1'; } | F grep -c changed", 65, "1\n", "...line 2 is left out"},
+        {"L 1 2 3 >a; F grep every:1h a", 0, "1\n3\n", "...these lines have no time"},
+    };
+    check_rows(rows, N_ROWS(rows));
+}
+
+#define BINARY "'\"payloadlen\":2,\"payload\":\"\"'"
+
+static void test_what_mosquitto_sub_prints(void) {
+    static const struct row rows[] = {
+        /* version 2.0: summer time begins, and a repeated User Property */
+        {"R 01:59:30.000000Z+0100 a '\"payload\":1' 03:00:30.000000Z+0200 a '\"payload\":1' | F grep silent:15m", 1},
+        {"R 08:00:00 a '\"properties\":{\"user-properties\":{\"r\":\"A\", \"n\":1, \"r\" : \"B\\\"\"}}' | F grep -c 'r=A&r=B\"'", 0, "1\n"},
+        {"R 08:00:00 a " BINARY " 08:00:01 a " BINARY " | F grep -c changed", 0, "2\n", "...cut at its first NUL"},
+        {"for x in 0001 0002 0002; do R 08:00:00 a '\"payloadHex\":\"'$x'\"'; done | F grep -c changed", 0, "2\n"},
+        /* an empty retained message retires its topic */
+        {"R 08:00:00 a '\"payload\":1' 08:00:01 a '\"retain\":true' 09:00:00 b '\"payload\":1' | F grep silent:1m", 1},
+        {"R 08:00:00 a '\"payloadHex\":\"123\"' | F grep changed", 65, NULL, "...hexadecimal"},
+    };
+    check_rows(rows, N_ROWS(rows));
+}
+
+static void test_hints(void) {
+    static const struct row rows[] = {
+        {"L '{}' '" WARM "' '" WARM "' | F grep 't>25'", 1, NULL,
+         "mosquitto_filter: note: nothing has matched: the message has no User Property t; its payload has .t\n"},
+        {"L '{\"Temp\":30}' '{\"temp\":20}' | F grep '.temp>25'", 1},
+        {"L '{\"s\":\"ON\"}' | F grep '.s=\"ON\"'", 1, NULL, "...the quotes are part of the value"},
+        {"R 08:00:00 a '\"properties\":{\"user-properties\":[{\"r\":\"A\"}]}' | F grep .r=A", 1, NULL, "...without the dot"},
+        {"L 'h/a/c " WARM "' 'h/b/c " COLD "' 'other " WARM "' | F grep 'h/+/c?.t>25'", 0, "h/a/c " WARM "\n"},
+        {"L 'h/a " WARM "' 'other " WARM "' | F grep -c '$share/g?.t>25/h/#'", 0, "1\n"},
+        {"F check 'home/#?.t>25'", 1, NULL, "...ends the connection; write %23"},
+        {"F check '.colour=#fff'", 0, "valid\n", "...ends the connection; write %23"},
+        {"F check 'sql:.a + 1 > 2'", 0, "valid\n", "...ends the connection; write %2B"},
+        {"F match 'kv:a/b?c=1' 'a/b?c=1'", 0, "...match"},
+    };
+    check_rows(rows, N_ROWS(rows));
+}
+
+/* The input stays open until `n` lines have come out. */
+#define LIVE(input, command, n) "mkfifo end; { " input "; cat end; } | " command " | { head -n " #n "; : >end; }"
+
+static void test_timers_run_in_a_live_pipe(void) {
+    static const struct row rows[] = {
+        {LIVE("L 'a 1' 'a 2'", "F grep every:1s", 2), 0, "a 1\na 2\n"},
+        {LIVE("date '+{\"tst\":\"%FT%T%z\",\"topic\":\"a\"}'", "F grep silent:1s", 1), 0, "...{\"silent\":\"1\"}"},
+        {LIVE("L '" WARM "'", "F grep 't>25' 2>&1", 1), 0, "...its payload has .t"},
+    };
+    check_rows(rows, N_ROWS(rows));
+}
+
+/* The second line is written when a live timer of the same length has ended. */
+static void test_a_recorded_log_may_come_slowly(void) {
+    static const struct row row = {
+        "{ R 08:00:00 b '\"qos\":0' 08:00:00.9 a '\"qos\":0'; " LIVE("L 1", "F grep silent:1s", 1) " >/dev/null; "
+        "R 08:00:00.95 b '\"qos\":0'; } | F grep silent:1s", 1};
+    check_rows(&row, 1);
+}
+
+/* Temp is a float with the alias 1. */
+#define BIRTH_20 "120f0a0454656d7010012009650000a041"
+#define OTHER_BIRTH "120f0a04466c6f7710012009650000a041" /* now 1 is Flow */
+#define ALIAS_81 "12071001650000a242"
+#define HEX(type, digits) " 08:00:00 spBv1.0/g/" type "/n '\"payloadHex\":\"" digits "\"'"
+#define RULES "L '{\"formats\":[{\"topic\":\"spBv1.0/#\",\"format\":\"sparkplug\"}]," \
+    "\"rules\":[{\"name\":\"r\",\"topic\":\"spBv1.0/#\",\"write\":\".metrics.Temp < 50\"}]}' >f; " \
+    "F rules f --write --topic spBv1.0/g/NCMD/n --payload-hex "
+
+static void test_sparkplug(void) {
+    static const struct row rows[] = {
+        {"R" HEX("NBIRTH", BIRTH_20) HEX("NDATA", ALIAS_81) " | F grep --format sparkplug 'get:.metrics.Temp&.metrics.Temp>80'", 0,
+         "{\"tst\":\"2020-03-29T08:00:00\",\"topic\":\"spBv1.0/g/NDATA/n\",\"payload\":\"81\"}\n"},
+        {"R" HEX("NBIRTH", BIRTH_20) HEX("NDATA", "12071001650000a041") HEX("NDATA", ALIAS_81) HEX("NBIRTH", OTHER_BIRTH)
+         " | F grep --format sparkplug 'spBv1.0/g/NDATA/n?every:1m&get:.metrics'", 0, "...{\\\"Temp\\\":81}"},
+        {"R" HEX("NDATA", ALIAS_81) " | F grep --format sparkplug get:.metrics.Temp", 1, NULL, "...line 1 is the first that cannot be decoded"},
+        {"R" HEX("NBIRTH", BIRTH_20) " | F grep --format sparkplug .Temp=20", 1, NULL, "...it has .metrics.Temp"},
+        {"R" HEX("NBIRTH", BIRTH_20) " | F grep .metrics.Temp=20", 1, NULL, "...--format sparkplug"},
+        {"R 08:00:00 spBv1.0/g/NDATA/n " BINARY " | F grep --format sparkplug .a=1", 65, NULL, "...\"payloadHex\":\"%x\""},
+        {"L 'a " WARM "' | F grep -c --format sparkplug .t=30", 0, "1\n"},
+        {"F match --format sparkplug .metrics.Temp=20 --payload-hex ' " BIRTH_20 "\n'", 0, "...match"},
+        {"F match .a=1 --payload-hex 0x12", 64, NULL, "...hexadecimal"},
+        {"F grep --format cbor .a=1", 64, NULL, "...the only one is sparkplug"},
+        {RULES "120d0a0454656d702009650000a041", 0, "...allowed"},
+        {RULES "120d0a0454656d702009650000a242", 1, "...denied"},
+        {RULES "12", 1, "...denied"},
+    };
+    check_rows(rows, N_ROWS(rows));
+}
+
+/* clang-format on */
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_files_and_flags),
+        TEST(test_settings_of_the_broker),
+        TEST(test_forms_of_logs),
+        TEST(test_what_mosquitto_sub_prints),
+        TEST(test_hints),
+        TEST(test_timers_run_in_a_live_pipe),
+        TEST(test_a_recorded_log_may_come_slowly),
+        TEST(test_sparkplug),
+    };
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}
