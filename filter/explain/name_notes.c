@@ -41,11 +41,22 @@ size_t sf_notes_payload_prefix(struct sf_text name) {
     return 0;
 }
 
+/* Add what stands between two brackets: an index, or a selector such as n:temp. */
+static bool add_bracket(struct sf_buffer *path, struct sf_text text) {
+    const struct sf_text key = sf_option_name(text);
+    if (key.bytes == 0 || key.bytes + 1 >= text.bytes) {
+        return sf_path_add_index(path, text);
+    }
+    sf_path_add_selector(path, key,
+                         (struct sf_text){text.data + key.bytes + 1, text.bytes - key.bytes - 1});
+    return true;
+}
+
 /* Add indices such as [0][*]. False: the text is something else. */
 static bool add_indices(struct sf_buffer *path, struct sf_text text) {
     while (sf_text_starts_with(text, "[") && sf_text_has(text, ']')) {
         size_t end = (size_t)((const char *)memchr(text.data, ']', text.bytes) - text.data);
-        if (!sf_path_add_index(path, (struct sf_text){text.data + 1, end - 1})) {
+        if (!add_bracket(path, (struct sf_text){text.data + 1, end - 1})) {
             return false;
         }
         text.data += end + 1;

@@ -92,15 +92,16 @@ static void note_quotes(struct noter *noter, struct sf_text value) {
 
 /* .state=ON|OFF */
 static void note_alternatives(struct noter *noter, const struct sf_field *field,
-                              struct sf_text value) {
+                              struct sf_text value, bool is_negated) {
     struct sf_buffer list = {.arena = &noter->arena};
+    const char *opening = is_negated ? " NOT IN (" : " IN (";
     struct sf_text rest = value;
     while (rest.bytes > 0) {
         const char *end = memchr(rest.data, '|', rest.bytes);
         size_t bytes = end == NULL ? rest.bytes : (size_t)(end - rest.data);
         struct sf_text part = sf_text_trim((struct sf_text){rest.data, bytes});
         if (part.bytes > 0) {
-            sf_buffer_add_string(&list, list.bytes > 0 ? ", " : " IN (");
+            sf_buffer_add_string(&list, list.bytes > 0 ? ", " : opening);
             sf_buffer_add_quoted(&list, part, '\'');
         }
         rest.data += end == NULL ? bytes : bytes + 1;
@@ -108,24 +109,26 @@ static void note_alternatives(struct noter *noter, const struct sf_field *field,
     }
     if (list.bytes > 0 && !list.failed) {
         sf_buffer_add_char(&list, ')');
-        note_sql(noter, "the | is part of the value; for any of them", field,
-                 sf_buffer_text(&list));
+        note_sql(noter, "the | is part of the value; for a list", field, sf_buffer_text(&list));
     }
 }
 
 /* .on=True, .on=null: JSON has other words for them than Python. */
-static void note_word(struct noter *noter, const struct sf_field *field, struct sf_text value) {
+static void note_word(struct noter *noter, const struct sf_field *field, struct sf_text value,
+                      bool is_negated) {
     struct sf_text name = field_text(noter, field);
     bool is_kv = sf_filter_dialect(noter->filter) == SF_DIALECT_KV;
+    static const char *const operators[2][2] = {{" = ", " <> "}, {"=", "!="}};
     const char *word = sf_text_is_word(value, "true")    ? "true"
                        : sf_text_is_word(value, "false") ? "false"
                                                          : NULL;
     if (word != NULL && memcmp(value.data, word, value.bytes) != 0) {
         sf_note(&noter->notes, "%.*s is a text; the %s of JSON is %.*s%s%s", (int)value.bytes,
-                value.data, word, (int)name.bytes, name.data, is_kv ? "=" : " = ", word);
+                value.data, word, (int)name.bytes, name.data, operators[is_kv][is_negated], word);
     } else if (sf_text_is_word(value, "null") || sf_text_is_word(value, "none")) {
+        const char *test = is_negated ? " IS NOT NULL" : " IS NULL";
         note_sql(noter, "a field that is null counts as missing;", field,
-                 (struct sf_text){" IS NULL", 8});
+                 (struct sf_text){test, strlen(test)});
     }
 }
 
@@ -229,10 +232,10 @@ static void note_comparison(struct noter *noter, const struct sf_node *node) {
             note_quotes(noter, right->text);
         }
         if (is_kv && sf_text_has(right->text, '|')) {
-            note_alternatives(noter, &left->field, right->text);
+            note_alternatives(noter, &left->field, right->text, node->relation != SF_EQUAL);
         }
         if (sf_field_is_path(&left->field)) {
-            note_word(noter, &left->field, right->text);
+            note_word(noter, &left->field, right->text, node->relation != SF_EQUAL);
         }
     }
 }

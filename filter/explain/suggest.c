@@ -26,7 +26,8 @@ struct search {
     size_t bytes;
     size_t tries_left;
     bool is_for_option;
-    bool all; /* see sf_filter_write_missing */
+    bool is_optional; /* most messages rightly lack the field, as with unless: */
+    bool all;         /* see sf_filter_write_missing */
     struct sf_arena arena;
 };
 
@@ -168,9 +169,16 @@ static bool take_steps(struct search *search, struct sf_text path, struct steps 
     return path.bytes == 0;
 }
 
+/* Whether a name from the payload can be a step. It need not be UTF-8, and must not pass for brackets. */
+static bool is_name(struct sf_text name) {
+    return name.bytes > 0 && name.data[0] != SF_INDEX_MARK;
+}
+
 static void add_step(struct sf_buffer *path, struct sf_text step) {
     if (step.data[0] == SF_INDEX_MARK) {
-        (void)sf_path_add_index(path, (struct sf_text){step.data + 1, step.bytes - 1});
+        sf_buffer_add_char(path, '[');
+        sf_buffer_add(path, step.data + 1, step.bytes - 1);
+        sf_buffer_add_char(path, ']');
     } else {
         sf_path_add_name(path, step);
     }
@@ -242,7 +250,7 @@ static bool mend_step(struct search *search, const struct steps *steps, size_t w
         return false;
     }
     while (search->tries_left > 0 && next_name(json, &at, &mended.list[wrong])) {
-        if (mended.list[wrong].bytes > 0 && is_similar(mended.list[wrong], steps->list[wrong])) {
+        if (is_name(mended.list[wrong]) && is_similar(mended.list[wrong], steps->list[wrong])) {
             *path_out = path_of(search, &mended, steps->n);
             if (has_value(search, path_out)) {
                 return true;
@@ -302,7 +310,7 @@ static bool find_anywhere(struct search *search, const struct steps *steps,
             here.list[here.n++] = (struct sf_text){any, sizeof any};
         } else if ((c == '}' || c == ']') && here.n > 0) {
             here.n--;
-        } else if (c == ':' && here.n > 0 && string.bytes > 0) {
+        } else if (c == ':' && here.n > 0 && is_name(string)) {
             here.list[here.n - 1] = string;
             if (ends_with(&here, steps)) {
                 *path_out = path_of(search, &here, here.n);
@@ -318,7 +326,8 @@ static bool mend_path(struct search *search, struct sf_text path, struct sf_buff
     return take_steps(search, path, &steps) &&
            (mend_indices(search, &steps, path_out) || enter_list(search, &steps, path_out) ||
             mend_steps(search, &steps, path_out) ||
-            (search->all && may_try(search) && find_anywhere(search, &steps, path_out)));
+            (search->all && !search->is_optional && may_try(search) &&
+             find_anywhere(search, &steps, path_out)));
 }
 
 /* Find the path that a User Property was probably meant to be. */
@@ -411,7 +420,8 @@ static void note_slot(struct search *search, enum sf_dialect dialect, struct sf_
     size_t bytes;
     struct sf_field field = sf_fields_at(&search->filter->schema->fields, slot);
     bool can_be_meant =
-        field.source == SF_SOURCE_PROPERTY || (search->all && sf_field_is_path(&field));
+        field.source == SF_SOURCE_PROPERTY ||
+        (search->all && sf_field_is_path(&field) && !sf_text_is_word(field.name, SF_DOCUMENT));
     if (can_be_meant && sf_read_text(message, slot, &text, &bytes) == SF_CONTENT_MISSING) {
         _Alignas(max_align_t) char first[FIRST_BYTES];
         sf_arena_init(&search->arena, first, sizeof first, SIZE_MAX);
@@ -425,7 +435,7 @@ void sf_filter_write_missing(const struct sf_filter *filter, struct sf_message *
                              void *user) {
     const struct sf_notes notes = {write, user};
     const struct sf_delivery *options = sf_filter_delivery(filter);
-    const size_t n_of_options = options == NULL ? 0 : options->starts[SF_N_LISTS];
+    const size_t n_of_options = options == NULL ? 0 : options->starts[SF_LIST_EXCEPT];
     enum sf_dialect dialect = sf_filter_dialect(filter);
     bool reads_fields = dialect != SF_DIALECT_TAG && sf_eval(filter, message) != SF_TRUE;
     if (message->decode != NULL) {
@@ -443,9 +453,11 @@ void sf_filter_write_missing(const struct sf_filter *filter, struct sf_message *
                             .all = all};
     uint32_t slot;
     for (size_t i = 0; i < n_of_options && search.tries_left > 0; i++) {
+        search.is_optional =
+            i >= options->starts[SF_LIST_UNLESS] && i < options->starts[SF_LIST_PER];
         note_slot(&search, SF_DIALECT_KV, message, options->slots[i], &notes);
     }
-    search.is_for_option = false;
+    search.is_for_option = search.is_optional = false;
     for (size_t i = 0; reads_fields && search.tries_left > 0 &&
                        (slot = sf_filter_field(filter, i)) != SF_NO_FIELD;
          i++) {

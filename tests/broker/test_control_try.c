@@ -377,6 +377,24 @@ static void test_both_commands_agree_with_the_broker(void) {
     }
 }
 
+static void test_per_topic_and_the_retain_flag_count(void) {
+    struct client *admin = admin_open(start("plugin_opt_per_topic true\n"), "admin");
+    json_t *data = admin_data(
+        admin, "{'command':'testFilter','expression':'becomes&per:id','messages':["
+               "{'topic':'a','properties':{'id':'1'}},{'topic':'b','properties':{'id':'1'}}]}");
+    CHECK(json_object_get(json_array_get(json_object_get(data, "results"), 1), "arrives") != NULL,
+          "another topic");
+    data = admin_data(
+        admin,
+        "{'command':'testFilter','expression':'silent:1m','messages':["
+        "{'topic':'a','payload':'1'},{'topic':'a','payload':'','attributes':{'$retain':true}}]}");
+    for (size_t i = 0; i < 2; i++) {
+        const json_t *result = json_array_get(json_object_get(data, "results"), i);
+        CHECK(result != NULL && json_object_get(result, "arrives") == NULL,
+              "a retired topic raises no alarm");
+    }
+}
+
 /* Rules are tried before they are in force. */
 static void test_other_rules(void) {
     struct broker *broker = start("");
@@ -437,6 +455,7 @@ int main(int argc, char **argv) {
         TEST(test_payload_stands_beside_the_properties),
         TEST(test_delivery_is_what_the_client_gets),
         TEST(test_both_commands_agree_with_the_broker),
+        TEST(test_per_topic_and_the_retain_flag_count),
         TEST(test_other_rules),
         TEST(test_rules_say_from_whom_they_hide),
     };
