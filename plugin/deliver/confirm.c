@@ -126,8 +126,9 @@ static uintptr_t identify(const struct outboxes *outboxes, const char *topic, co
 static struct pending *find_leaving(const struct outbox *outbox, const struct mosquitto_evt_message *event) {
     uintptr_t identity = identify(outbox->outboxes, event->topic, event->payload, event->payloadlen);
     struct pending *found = map_get(&outbox->outboxes->by_identity, outbox, (const void *)identity);
-    for (struct pending *twin = found; twin != NULL; twin = twin->twin) {
-        if (twin->qos == event->qos && (twin->order == found->order || found->is_replay)) {
+    for (struct pending *twin = found; twin != NULL && (twin->order == found->order || found->is_replay);
+         twin = twin->twin) {
+        if (twin->qos == event->qos) {
             found = twin;
         }
     }
@@ -383,7 +384,7 @@ static void stand_in(struct pending *pending, const struct throttle_ticket *tick
     pending_set_message(pending, repeat);
     pending->is_incomplete = !is_covered(pending, ticket->fields);
     pending->fields |= ticket->fields;
-    if (pending->schedule->has_per) {
+    if (pending->schedule->joins_topics) {
         pending->n_left--; /* it may have been denied, so do not wait for the queue to move */
     }
     inquire(pending);

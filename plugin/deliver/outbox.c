@@ -65,7 +65,8 @@ static enum fitness fitness_of(const struct schedule *schedule, const struct sub
     }
     uint8_t max_qos = MQTT_SUB_OPT_GET_QOS(subscription->terms.options);
     bool is_qos0 = outbox_qos(schedule->outboxes, schedule->unsent->message->qos, max_qos) == 0;
-    return schedule->has_alarms || (schedule->group != NULL && is_qos0) ? UNFIT : OFFLINE;
+    bool waits = (schedule->has_alarms && !schedule->is_ending) || (schedule->group != NULL && is_qos0);
+    return waits ? UNFIT : OFFLINE;
 }
 
 static struct subscription *find_fittest(const struct schedule *schedule) {

@@ -88,6 +88,10 @@ void pending_hand_over(struct pending *pending, struct outbox *outbox, uintptr_t
     pending->outbox = outbox;
     pending->identity = identity;
     pending->twin = map_get(&outbox->outboxes->by_identity, pair.a, pair.b);
+    pending->later_twin = NULL;
+    if (pending->twin != NULL) {
+        pending->twin->later_twin = pending;
+    }
     set(&outbox->outboxes->by_identity, pair, pending);
     pending->n_left = outbox->n_left;
     outbox->n_in_window += pending->is_in_window;
@@ -95,17 +99,15 @@ void pending_hand_over(struct pending *pending, struct outbox *outbox, uintptr_t
 }
 
 static void unlink_identity(struct pending *pending) {
-    struct map *map = &pending->outbox->outboxes->by_identity;
-    const struct pair pair = {pending->outbox, (const void *)pending->identity};
-    struct pending *later = map_get(map, pair.a, pair.b);
-    if (later == pending) {
-        set(map, pair, pending->twin);
-        return;
+    if (pending->twin != NULL) {
+        pending->twin->later_twin = pending->later_twin;
     }
-    while (later->twin != pending) {
-        later = later->twin;
+    if (pending->later_twin != NULL) {
+        pending->later_twin->twin = pending->twin;
+    } else {
+        const struct pair pair = {pending->outbox, (const void *)pending->identity};
+        set(&pending->outbox->outboxes->by_identity, pair, pending->twin);
     }
-    later->twin = pending->twin;
 }
 
 void pending_take_back(struct pending *pending) {
@@ -125,12 +127,20 @@ void pending_take_back(struct pending *pending) {
 
 /* ---- the whole ---- */
 
+bool pending_reserve(struct outboxes *outboxes) {
+    if (outboxes->spare == NULL) {
+        outboxes->spare = malloc(sizeof *outboxes->spare);
+    }
+    return outboxes->spare != NULL && map_reserve(&outboxes->by_key);
+}
+
 struct pending *pending_new(struct schedule *schedule, const struct throttle_ticket *ticket) {
     struct outboxes *outboxes = schedule->outboxes;
-    struct pending *pending = map_reserve(&outboxes->by_key) ? malloc(sizeof *pending) : NULL;
-    if (pending == NULL) {
+    if (!pending_reserve(outboxes)) {
         return NULL;
     }
+    struct pending *pending = outboxes->spare;
+    outboxes->spare = NULL;
     *pending = (struct pending){
         .schedule = schedule,
         .older = pending_newest(schedule, ticket->key),

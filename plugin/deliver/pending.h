@@ -36,7 +36,7 @@ struct pending {
     struct outbox *outbox;                     /* NULL: it is unsent */
     struct pending *prev_handed, *next_handed; /* utlist: outbox->handed */
     struct pending *prev_probe, *next_probe;   /* utlist: outbox->to_probe; prev_probe NULL: not in it */
-    struct pending *twin;                      /* an earlier one with the same identity */
+    struct pending *twin, *later_twin;         /* an earlier and a later one with the same identity */
     uintptr_t identity;                        /* by which MESSAGE_OUT recognizes it */
     uint64_t order;                            /* original.number */
     uint32_t n_left;                           /* of the outbox at that time */
@@ -59,7 +59,7 @@ struct schedule {
     uint32_t turn;                     /* of its members */
     bool has_alarms;                   /* becomes or silent: */
     bool has_watchdogs;                /* becomes:<time> or silent: */
-    bool has_per;
+    bool joins_topics;                 /* with per: */
 
     struct pending *unsent; /* in their order */
     struct pending *handed;
@@ -75,7 +75,8 @@ struct schedule {
     struct schedule *prev, *next; /* utlist, in that list */
     uint64_t filed_ms;            /* no message is due earlier */
     uint64_t number;              /* unique */
-    uint64_t merged;              /* the number of the schedule whose keys it has copied last */
+    uint64_t merged;              /* the number of the schedule whose keys it has copied last … */
+    uint64_t merged_at;           /* … and scheduler.n_ticks then: other members bring the same */
     bool is_moving;               /* with the last member of its group */
     bool is_ending;               /* scheduler_end_every */
 };
@@ -111,6 +112,7 @@ struct outboxes {
     struct map by_key;        /* (schedule, key) -> the newest copy */
     struct map by_identity;   /* (outbox, identity) -> the copy that was handed over last */
     struct pending *last;     /* was handed over just now, and may leave at once; NULL: none */
+    struct pending *spare;    /* memory for the next one; NULL: none */
     struct outbox *active;    /* those that may have something to send, in turns */
     struct outbox *to_review; /* those with owed copies that did not leave at once */
     uint32_t n_in_turn;       /* what the first active one has sent */
@@ -130,6 +132,9 @@ static inline struct pair pending_pair(const struct schedule *schedule, uint64_t
     uintptr_t upper = (uintptr_t)(key >> 32);
     return (struct pair){(const void *)(((uintptr_t)schedule ^ upper) | 1), (const void *)(uintptr_t)key};
 }
+
+/* Make sure that the next pending_new succeeds. false: out of memory. */
+bool pending_reserve(struct outboxes *outboxes) __attribute__((warn_unused_result));
 
 /* Add an unsent copy, the newest of its key, without a message. NULL: out of memory. */
 struct pending *pending_new(struct schedule *schedule, const struct throttle_ticket *ticket)

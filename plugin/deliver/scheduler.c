@@ -69,8 +69,11 @@ static void open_slots(struct scheduler *scheduler, uint64_t now_ms) {
 /* Returns how many messages were due. */
 static size_t collect(struct schedule *schedule, uint64_t now_ms) {
     size_t n = 0;
-    struct deferred_message *message;
-    for (; n < COLLECT_IN_TURN && (message = throttle_due_or_repeat(schedule->throttle, now_ms)) != NULL; n++) {
+    for (; n < COLLECT_IN_TURN && pending_reserve(schedule->outboxes); n++) {
+        struct deferred_message *message = throttle_due_or_repeat(schedule->throttle, now_ms);
+        if (message == NULL) {
+            break;
+        }
         confirm_due(schedule, throttle_ticket(schedule->throttle), message);
     }
     return n;
@@ -79,7 +82,7 @@ static size_t collect(struct schedule *schedule, uint64_t now_ms) {
 bool scheduler_collect(struct scheduler *scheduler, uint64_t now_ms) {
     size_t n = 0;
     open_slots(scheduler, now_ms);
-    while (scheduler->due != NULL && n < COLLECT_AT_ONCE) {
+    while (scheduler->due != NULL && n < COLLECT_AT_ONCE && pending_reserve(&scheduler->outboxes)) {
         struct schedule *schedule = scheduler->due;
         n += collect(schedule, now_ms);
         unfile(schedule);
@@ -95,6 +98,7 @@ bool scheduler_collect(struct scheduler *scheduler, uint64_t now_ms) {
 bool scheduler_tick(struct scheduler *scheduler) {
     uint64_t now_ms = (uint64_t)clock_ms();
     original_clear(&scheduler->original);
+    scheduler->n_ticks++;
     limit_warning_tick(&scheduler->warning, now_ms);
     confirm_settle(&scheduler->outboxes);
     confirm_review(&scheduler->outboxes, now_ms);
@@ -143,7 +147,8 @@ static struct schedule *new_schedule(struct scheduler *scheduler, struct subscri
         .group = group,
         .has_alarms = delivery->has_becomes || delivery->silent_s > 0,
         .has_watchdogs = delivery->becomes_s > 0 || delivery->silent_s > 0,
-        .has_per = sf_delivery_n(delivery, SF_LIST_PER) > 0,
+        .joins_topics =
+            sf_delivery_n(delivery, SF_LIST_PER) > 0 && !delivery->is_per_topic && !scheduler->outboxes.host.per_topic,
         .scheduler = scheduler,
         .number = ++scheduler->n_made,
     };
@@ -230,10 +235,11 @@ static void copy_owed(struct schedule *schedule, const struct pending *list) {
 
 /* Rules decide about each copy, so it does no harm that a group learns keys that its members may not read. */
 static void merge(struct schedule *schedule, const struct schedule *from) {
-    if (schedule == NULL || schedule->merged == from->number) {
+    if (schedule == NULL || (schedule->merged == from->number && schedule->merged_at == from->scheduler->n_ticks)) {
         return;
     }
     schedule->merged = from->number;
+    schedule->merged_at = from->scheduler->n_ticks;
     throttle_merge(schedule->throttle, from->throttle, deferred_message_ref);
     copy_owed(schedule, from->handed);
     copy_owed(schedule, from->unsent);
@@ -289,6 +295,8 @@ void scheduler_deinit(struct scheduler *scheduler, const struct session *session
     }
     original_clear(&scheduler->original);
     INVARIANT(scheduler->outboxes.host.all.waiting_bytes == 0);
+    free(scheduler->outboxes.spare);
+    scheduler->outboxes.spare = NULL;
     map_deinit(&scheduler->outboxes.by_key);
     map_deinit(&scheduler->outboxes.by_identity);
 }
@@ -464,6 +472,15 @@ void scheduler_subscribed(struct subscription *subscription) {
     }
 }
 
+/* With a subscription of QoS 0, the broker keeps nothing for an offline client. */
+static bool waits_for_client(const struct schedule *schedule) {
+    const struct pending *pending = schedule->handed;
+    while (pending != NULL && (pending->message == NULL || pending->max_qos > 0)) {
+        pending = pending->next;
+    }
+    return pending != NULL;
+}
+
 bool scheduler_end_every(struct subscription *subscription, bool is_ending) {
     struct schedule *schedule = *place_of(subscription);
     if (schedule == NULL) {
@@ -472,7 +489,8 @@ bool scheduler_end_every(struct subscription *subscription, bool is_ending) {
     schedule->is_ending = is_ending;
     bool is_due = throttle_end_every(schedule->throttle, is_ending);
     refile(schedule);
-    return is_ending && (is_due || schedule->ready_in != NULL);
+    outbox_enlist(schedule);
+    return is_ending && (is_due || schedule->ready_in != NULL || waits_for_client(schedule));
 }
 
 /* The broker notices a dead connection after one and a half keepalives. What it has sent with QoS 0 since may be lost. */

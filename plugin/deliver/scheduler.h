@@ -36,6 +36,7 @@ struct scheduler {
     uint64_t slot;  /* the one that was looked at last */
     size_t n_filed; /* schedules in slots */
     uint64_t n_made;
+    uint64_t n_ticks;
 
     /* the message that was offered last, for its next subscriber */
     struct original original;
@@ -106,7 +107,7 @@ void scheduler_join_group(struct schedule *schedule, struct section *group);
 void scheduler_subscribed(struct subscription *subscription);
 
 /* The operator changes or takes away a filter (`is_ending` false: not after all). true: messages that have waited for
- * `every` are on their way, so call it again at the next TICK. */
+ * `every` are on their way, so call it again later. */
 bool scheduler_end_every(struct subscription *subscription, bool is_ending) __attribute__((warn_unused_result));
 
 /* The client has connected, or its connection has ended. `is_broken`: without DISCONNECT. */

@@ -5,6 +5,7 @@
 #include "plugin/broker/broker.h"
 #include "plugin/broker/log.h"
 #include "plugin/store/subscription_text.h"
+#include "util/clock.h"
 
 #include <string.h>
 
@@ -143,6 +144,7 @@ static void compare_all(struct defaults *defaults, bool only_ending) {
 }
 
 void defaults_compare(struct defaults *defaults) {
+    defaults->n_ticks = 0;
     compare_all(defaults, false);
 }
 
@@ -160,10 +162,15 @@ void defaults_connected(struct defaults *defaults, const struct mosquitto *clien
         }
     }
     defaults->is_unfinished |= changes.is_unfinished;
+    defaults->n_ticks = 0;
 }
 
 void defaults_tick(struct defaults *defaults) {
-    if (defaults->is_unfinished) {
+    /* Late copies take a few ticks, unless their client is slow or away. */
+    enum { QUICK_TICKS = 8, SLOW_MS = 100 };
+    if (defaults->is_unfinished &&
+        (defaults->n_ticks++ < QUICK_TICKS || clock_ms() >= defaults->compared_ms + SLOW_MS)) {
+        defaults->compared_ms = clock_ms();
         compare_all(defaults, true);
     }
 }

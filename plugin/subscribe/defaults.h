@@ -26,7 +26,9 @@ struct defaults {
     struct sf_schema *schema;
     uint64_t missing;   /* subscriptions that were made without their filter */
     bool is_unfinished; /* defaults_compare must come again */
-    bool is_told;       /* the log has the first of these since the last SIGHUP */
+    unsigned n_ticks;   /* since that began, or a client came back */
+    int64_t compared_ms;
+    bool is_told; /* the log has the first of these since the last SIGHUP */
 };
 
 /* Replace the list, which `defaults` owns from now on. Then call defaults_compare. */

@@ -31,6 +31,7 @@ broker_tests = [
     'notes',
     'notes_default',
     'options',
+    'options_faults',
     'options_memory',
     'options_random',
     'overlaps',
