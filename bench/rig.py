@@ -1,0 +1,200 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Processes and MQTT clients for shapes.py and compare.py. Everything listens on loopback."""
+import argparse
+import contextlib
+import json
+import os
+import resource
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Sequence
+from pathlib import Path
+
+from cluster import reserve_port, text
+
+ROOT = Path(__file__).resolve().parent.parent
+TIMEOUT_S = 120
+CONNECT, CONNACK, PUBLISH, SUBSCRIBE, SUBACK, UNSUBSCRIBE, UNSUBACK, PINGREQ, PINGRESP = 0x10, 0x20, 0x30, 0x82, 0x90, 0xA2, 0xB0, 0xC0, 0xD0
+
+Properties = Sequence[tuple[str, str]]
+
+
+def prepare(description: str, names: Sequence[str]) -> argparse.Namespace:
+    """Read the command line, and let this process have many connections."""
+    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("names", nargs="*", default=names, metavar="NAME", help="run only these: " + ", ".join(names))
+    parser.add_argument("--mosquitto", default=ROOT / ".deps/mosquitto/sbin/mosquitto")
+    parser.add_argument("--plugin", default=ROOT / "build/plugin/mosquitto_subscription_filter.so")
+    parser.add_argument("--smoke", action="store_true", help="a short run that checks the deliveries, but no times")
+    arguments = parser.parse_args()
+    for name in set(arguments.names) - set(names):
+        parser.error(f"{name} is not one of {', '.join(names)}")
+    most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (min(most, 20000), most))
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the brokers are stopped
+    return arguments
+
+
+def with_length(data: bytes) -> bytes:
+    length = bytearray()
+    left = len(data)
+    while left > 127:
+        length.append(left & 127 | 128)
+        left >>= 7
+    return bytes([*length, left]) + data
+
+
+def compact(value: object) -> bytes:
+    return json.dumps(value, separators=(",", ":")).encode()
+
+
+def message(topic: str, payload: object, properties: Properties = ()) -> bytes:
+    """A PUBLISH with QoS 0."""
+    pairs = b"".join(b"\x26" + text(name) + text(value) for name, value in properties)
+    return bytes([PUBLISH]) + with_length(text(topic) + with_length(pairs) + compact(payload))
+
+
+def reading(number: int, **fields: object) -> dict[str, object]:
+    """About 85 bytes of JSON."""
+    return {"id": "none", "temperature": 21.5, "humidity": 40, "battery": 90, "state": "ON", "seq": 100000 + number, **fields}
+
+
+class Connection:
+    def __init__(self, port: int) -> None:
+        self.socket = socket.create_connection(("127.0.0.1", port), TIMEOUT_S)
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.input = self.socket.makefile("rb")
+        self.received = 0
+
+    def sync(self) -> None:
+        """Wait until the broker has handled all that was sent, and count the messages that have arrived."""
+        raise NotImplementedError
+
+    def close(self) -> None:
+        self.input.close()
+        self.socket.close()
+
+
+class Client(Connection):
+    def __init__(self, port: int, name: str, persistent: bool) -> None:
+        super().__init__(port)
+        flags, expiry = (b"\x80", b"\x11\0\1\0\0") if persistent else (b"\x82", b"")
+        body = text("MQTT") + b"\5" + flags + b"\0\0" + with_length(expiry) + text(name) + text(name)
+        assert self.request(CONNECT, body, CONNACK)[1] == 0, "connection refused"
+
+    def request(self, kind: int, body: bytes, answer: int) -> bytes:
+        self.socket.sendall(bytes([kind]) + with_length(body))
+        while head := self.input.read(2):
+            length, last, shift = head[1] & 127, head[1], 7
+            while last > 127:
+                last = self.input.read(1)[0]
+                length |= (last & 127) << shift
+                shift += 7
+            body = self.input.read(length)
+            if head[0] == answer:
+                return body
+            self.received += head[0] == PUBLISH
+        raise SystemExit("the broker has closed a connection")
+
+    def subscribe(self, topics: Sequence[str]) -> None:
+        for i in range(0, len(topics), 100):
+            body = b"\0\1\0" + b"".join(text(topic) + b"\0" for topic in topics[i:i + 100])
+            assert not any(self.request(SUBSCRIBE, body, SUBACK)[3:]), f"refused: {topics[i]}"
+
+    def sync(self) -> None:
+        self.request(PINGREQ, b"", PINGRESP)
+
+
+class System:
+    """A broker, perhaps with other processes, and its clients. They end with `stack`."""
+    publisher: Connection
+
+    def __init__(self, stack: contextlib.ExitStack) -> None:
+        self.stack = stack
+        self.port, lock = reserve_port()
+        stack.enter_context(lock)
+        self.folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        self.processes: list[subprocess.Popen[bytes]] = []
+        self.subscribers: list[Connection] = []
+
+    def start(self, command: Sequence[object], ready: str = "") -> None:
+        """Start a process, and wait until it has printed `ready` and the broker listens."""
+        log = self.folder / f"{len(self.processes)}.log"
+        with log.open("wb") as out:
+            process = self.stack.enter_context(subprocess.Popen([str(word) for word in command], stdout=out, stderr=out))
+        self.stack.callback(process.kill)
+        self.processes.append(process)
+        end = time.monotonic() + TIMEOUT_S
+        while ready not in log.read_text(errors="replace") or not self.is_listening():
+            if process.poll() is not None or time.monotonic() > end:
+                raise SystemExit(f"{command[0]} does not start:\n{log.read_text()}")
+            time.sleep(0.01)
+
+    def is_listening(self) -> bool:
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", self.port)) == 0
+
+    def cpu_us(self) -> float:
+        """The clocks of the processes, as clock_getcpuclockid makes them."""
+        return sum(time.clock_gettime_ns((~process.pid << 3) | 2) for process in self.processes) / 1000
+
+    def memory_mb(self) -> float:
+        pages = sum(int(Path(f"/proc/{process.pid}/statm").read_text().split()[1]) for process in self.processes)
+        return pages * resource.getpagesize() / 2**20
+
+    def publish(self, messages: Sequence[bytes]) -> float:
+        """Returns the CPU time for each message."""
+        start = self.cpu_us()
+        self.publisher.socket.sendall(b"".join(messages))
+        self.publisher.sync()
+        return (self.cpu_us() - start) / len(messages)
+
+    def delivered(self) -> int:
+        """The copies that have arrived since the last call."""
+        total = 0
+        for subscriber in self.subscribers:
+            subscriber.sync()
+            total += subscriber.received
+            subscriber.received = 0
+        return total
+
+    def expect(self, least: int, most: int = 0) -> int:
+        """Wait for so many copies, and return how many have come."""
+        end = time.monotonic() + TIMEOUT_S
+        total = self.delivered()
+        while total < least and time.monotonic() < end:
+            time.sleep(0.05)
+            total += self.delivered()
+        assert least <= total <= max(least, most), f"{total} copies instead of {least}"
+        return total
+
+
+class Mosquitto(System):
+    """It has a subscriber for each list in `subscriptions`."""
+
+    def __init__(self, stack: contextlib.ExitStack, command: Sequence[object], plugin: str | None,
+                 subscriptions: Sequence[Sequence[str]] = (), config: object = None) -> None:
+        super().__init__(stack)
+        lines = ["connection_messages false", "sys_interval 0", "max_queued_messages 0", "set_tcp_nodelay true"]
+        if os.geteuid() == 0:
+            lines += ["user root"]
+        if plugin:
+            lines += [f"global_plugin {os.path.abspath(plugin)}", f"plugin_opt_state_file {self.folder}/state"]
+        if config:
+            (self.folder / "config.json").write_bytes(compact(config))
+            lines += [f"plugin_opt_config_file {self.folder}/config.json"]
+        lines += [f"listener {self.port} 127.0.0.1", "allow_anonymous true"]
+        (self.folder / "mosquitto.conf").write_text("\n".join(lines) + "\n")
+        self.start([*command, "-c", self.folder / "mosquitto.conf"])
+        self.publisher = self.connect("publisher")
+        self.subscribers = [self.connect(f"c{i}", topics) for i, topics in enumerate(subscriptions)]
+
+    def connect(self, name: str, topics: Sequence[str] = (), persistent: bool = False) -> Client:
+        client = Client(self.port, name, persistent)
+        self.stack.callback(client.close)
+        client.subscribe(topics)
+        return client
