@@ -191,12 +191,19 @@ void sections_close(struct sections *sections) {
 
 /* ---- members ---- */
 
+/* Whether a client may have a subscription without a filter. To find one, the broker searches all subscribers of its
+ * topic filter. */
+static bool may_have_plain(const struct sections *sections, const struct session *session) {
+    return session->unsure || sections->n_in_doubt > 0 ||
+           (uint32_t)mosquitto_client_sub_count(mosquitto_client(session->id)) != session->n_held;
+}
+
 static enum section_join join_topic(struct sections *sections, struct subscription *subscription) {
     struct section *section = subscription->section;
     /* If the client has a subscription without a filter before the marker, the broker would keep it in that place. So
      * we move it here. Removing it is not enough: the broker would take the new one for a first subscription, and send
      * all retained messages. */
-    bool was_there = broker_tree_remove(subscription->session->id, section->text);
+    bool was_there = may_have_plain(sections, subscription->session) && broker_tree_remove(subscription->session->id, section->text);
     open_section(sections, section);
     if (!was_there) {
         return JOIN_BROKER_ADDS;
