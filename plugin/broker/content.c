@@ -8,7 +8,7 @@ static const char *value_to_keep(const mosquitto_property *property, const char 
     if (name != NULL && !sf_schema_reads_property(schema, name, strlen(name))) {
         return NULL;
     }
-    const char *value = mosquitto_property_string_value(property);
+    const char *value = quirk_property.value(property);
     return value == NULL ? "" : value;
 }
 
@@ -19,7 +19,7 @@ static bool list_properties(struct content *content, const mosquitto_property *f
         if (content->n_properties == CONTENT_PROPERTIES) {
             return false;
         }
-        const char *name = mosquitto_property_string_name(p);
+        const char *name = quirk_property.name(p);
         content->properties[content->n_properties++] = (struct kept_property){
             .identifier = mosquitto_property_identifier(p),
             .name = name,
@@ -63,7 +63,7 @@ static const char *copy(char **end, const char *data, size_t bytes) {
 
 void content_keep(struct content *content, const struct mosquitto_evt_acl_check *check, const struct sf_schema *schema,
                   size_t max_payload_bytes) {
-    bool can_read = mosquitto_property_string_name != NULL && mosquitto_property_string_value != NULL;
+    bool can_read = quirk_property.name != NULL;
     content->is_kept = false;
     content->qos = check->qos;
     content->retain = check->retain;

@@ -7,7 +7,7 @@
 #define PLUGIN_CONTENT_H
 
 #include "filter/subfilter.h"
-#include "plugin/broker/broker.h"
+#include "plugin/broker/quirks.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -48,7 +48,7 @@ static inline bool content_is_text(const char *text, const char *kept) {
 }
 
 static inline bool content_is_property(const struct kept_property *kept, const mosquitto_property *property) {
-    const char *name = mosquitto_property_string_name(property);
+    const char *name = quirk_property.name(property);
     if (name == NULL || kept->name == NULL) {
         if (name != kept->name || mosquitto_property_identifier(property) != kept->identifier) {
             return false;
@@ -56,7 +56,7 @@ static inline bool content_is_property(const struct kept_property *kept, const m
     } else if (strcmp(name, kept->name) != 0) {
         return false;
     }
-    return kept->value == NULL || content_is_text(mosquitto_property_string_value(property), kept->value);
+    return kept->value == NULL || content_is_text(quirk_property.value(property), kept->value);
 }
 
 /* Whether rules see the same in the message of `check` as in the copy, apart from the topic. Inline, because it is

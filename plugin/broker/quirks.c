@@ -62,3 +62,73 @@ bool quirk_has_builtin_persistence(mosquitto_plugin_id_t *id) {
     }
     return WIFEXITED(status) && WEXITSTATUS(status) != 0;
 }
+
+/* ---- properties ---- */
+
+struct quirk_property quirk_property = {
+    .name = mosquitto_property_string_name,
+    .value = mosquitto_property_string_value,
+    .name_bytes = mosquitto_property_string_name_length,
+    .value_bytes = mosquitto_property_string_value_length,
+};
+
+/* How a mosquitto_property begins. */
+struct property_layout {
+    const void *next;
+    struct property_string {
+        const char *text;
+        uint16_t bytes;
+    } value, name;
+    int32_t identifier;
+};
+
+static const struct property_layout *layout_of(const mosquitto_property *property) {
+    return (const void *)property;
+}
+
+static struct property_string name_of(const mosquitto_property *property) {
+    const struct property_layout *layout = layout_of(property);
+    return layout->identifier == MQTT_PROP_USER_PROPERTY ? layout->name : (struct property_string){0};
+}
+
+static struct property_string value_of(const mosquitto_property *property) {
+    int32_t id = layout_of(property)->identifier;
+    bool is_string = id == MQTT_PROP_USER_PROPERTY || id == MQTT_PROP_CONTENT_TYPE || id == MQTT_PROP_RESPONSE_TOPIC;
+    return is_string ? layout_of(property)->value : (struct property_string){0};
+}
+
+static const char *read_name(const mosquitto_property *property) {
+    return name_of(property).text;
+}
+
+static const char *read_value(const mosquitto_property *property) {
+    return value_of(property).text;
+}
+
+static uint16_t read_name_bytes(const mosquitto_property *property) {
+    return name_of(property).bytes;
+}
+
+static uint16_t read_value_bytes(const mosquitto_property *property) {
+    return value_of(property).bytes;
+}
+
+/* No pointer is followed before the identifier and both lengths were found in their places. */
+static bool has_known_layout(void) {
+    static const char name[] = "layout", value[] = "of a property";
+    mosquitto_property *test = NULL;
+    bool is_known =
+        mosquitto_property_add_string_pair(&test, MQTT_PROP_USER_PROPERTY, name, value) == MOSQ_ERR_SUCCESS &&
+        read_name_bytes(test) == strlen(name) && read_value_bytes(test) == strlen(value) &&
+        strcmp(layout_of(test)->name.text, name) == 0 && strcmp(layout_of(test)->value.text, value) == 0;
+    mosquitto_property_free_all(&test);
+    return is_known;
+}
+
+void quirk_property_init(void) {
+    if (quirk_property.name == NULL || quirk_property.value == NULL || quirk_property.name_bytes == NULL ||
+        quirk_property.value_bytes == NULL) {
+        const struct quirk_property own = {read_name, read_value, read_name_bytes, read_value_bytes};
+        quirk_property = has_known_layout() ? own : (struct quirk_property){0};
+    }
+}

@@ -59,6 +59,18 @@ static inline bool quirk_time_size_differs(void) {
     return written != sizeof(time_t);
 }
 
+/* F23, F55: functions that read the strings of a property without copying them. They return NULL or 0 if it has no such
+ * string. Use them only if `name` is not NULL; otherwise this broker hands out only copies. */
+extern struct quirk_property {
+    const char *(*name)(const mosquitto_property *property);
+    const char *(*value)(const mosquitto_property *property);
+    uint16_t (*name_bytes)(const mosquitto_property *property);
+    uint16_t (*value_bytes)(const mosquitto_property *property);
+} quirk_property;
+
+/* F55: if the broker does not export these functions, use our own, provided that they read a test property correctly. */
+void quirk_property_init(void);
+
 /* F18: whether `persistence` is on. Call this only while the plugin is being loaded. */
 bool quirk_has_builtin_persistence(mosquitto_plugin_id_t *id);
 

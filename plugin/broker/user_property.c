@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/broker/user_property.h"
 
+#include "plugin/broker/quirks.h"
+
 #include <string.h>
 
 bool user_property_is_one_of(const char *name, const char *const *names, size_t n) {
@@ -13,8 +15,8 @@ bool user_property_is_one_of(const char *name, const char *const *names, size_t 
 }
 
 static bool has_name(const mosquitto_property *property, const char *const *names, size_t n) {
-    if (mosquitto_property_string_name != NULL) {
-        const char *name = mosquitto_property_string_name(property);
+    if (quirk_property.name != NULL) {
+        const char *name = quirk_property.name(property);
         return name != NULL && user_property_is_one_of(name, names, n);
     }
     char *name = NULL, *value = NULL;
