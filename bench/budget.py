@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A guard against slower code that is not a clock: instructions per decision, evaluation, payload and new filter, counted by callgrind.
 
-    budget.py BUILD DECISION ENGINE RECALL [--update]
+    budget.py BUILD DECISION ENGINE THROTTLE MOSQUITTO PLUGIN [--update]
 
 BUILD names compiler and optimisation, for instance "x86_64 gcc 12 -O2". budget.json has, for each such name, how many
 instructions each workload may take; for another name they are counted but not checked (exit status 77: skipped), for other
 code takes other numbers. More than SLACK above the budget is a failure. --update writes what was counted into budget.json.
 """
+import contextlib
 import json
 import pathlib
 import re
@@ -16,11 +17,37 @@ import sys
 import tempfile
 from typing import Iterator
 
+import rig
+import shapes
+
 SLACK = 0.03
 SKIPPED = 77
 BUDGET = pathlib.Path(__file__).with_name("budget.json")
 CASES = ("different", "equal", "matching", "three", "beside", "plain")
 OPTIONS = {"changed": "held back by changed:.temperature", "elements": "held back by .gateways[*].rssi>-50, 3 elements"}
+# Cliffs: a list is searched for each message; work is repeated for each subscriber; one topic makes another expensive.
+SHAPES = (shapes.rules_many, shapes.changed_object, shapes.rule_elsewhere)
+
+
+def total(out: pathlib.Path) -> int:
+    totals = re.search(r"^totals: (\d+)", out.read_text(), re.MULTILINE)
+    return int(totals[1]) if totals else 0
+
+
+def count_in_broker(load: shapes.Load, mosquitto: str, plugin: str) -> float:
+    """Instructions in the plugin's access checks, for each message. An UNSUBSCRIBE starts the count."""
+    load.subscriptions, load.messages = load.subscriptions[:100], load.messages[:50]
+    with contextlib.ExitStack() as stack:
+        out = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()), "callgrind.out")
+        broker = load.start(stack, ["valgrind", "--tool=callgrind", "--toggle-collect=on_acl_check", "--zero-before=on_unsubscribe",
+                                    f"--callgrind-out-file={out}", mosquitto], plugin)
+        broker.connect("start").request(rig.UNSUBSCRIBE, b"\0\1\0" + rig.text("start"), rig.UNSUBACK)
+        broker.publish(load.messages)
+        broker.expect(load.copies * len(load.messages))
+        broker.processes[0].terminate()
+        broker.processes[0].wait()
+        assert total(out) > 0, "no instruction was seen in on_acl_check"
+        return total(out) / len(load.messages)
 
 
 def count(function: str, command: list[str]) -> float:
@@ -33,8 +60,7 @@ def count(function: str, command: list[str]) -> float:
         if run.returncode != 0:
             sys.exit(f"{' '.join(command)}: exit status {run.returncode}\n{run.stdout}{run.stderr}")
         calls = int(run.stdout.split()[0])
-        totals = re.search(r"^totals: (\d+)", out.read_text(), re.MULTILINE)
-        instructions = int(totals[1]) if totals else 0
+        instructions = total(out)
     if instructions < calls:
         sys.exit(f"{' '.join(command)}: no instruction was seen in {function}")
     return instructions / calls
@@ -52,12 +78,14 @@ def workloads(decision: str, engine: str, throttle: str) -> Iterator[tuple[str, 
 
 
 def main(arguments: list[str], update: bool) -> int:
-    build, *programs = arguments
+    build, *programs, mosquitto, plugin = arguments
     budgets = json.loads(BUDGET.read_text())
     if shutil.which("valgrind") is None:
         print("skipped: no valgrind here")
         return SKIPPED
     counted = {name: round(count(function, command), 1) for name, function, command in workloads(*programs)}
+    for shape in SHAPES:
+        counted[f"shape/{shape.__name__}"] = round(count_in_broker(shape(True), mosquitto, plugin), 1)
     if update:
         budgets[build] = counted
         BUDGET.write_text(json.dumps(budgets, indent=4, sort_keys=True) + "\n")
@@ -81,6 +109,6 @@ def main(arguments: list[str], update: bool) -> int:
 
 if __name__ == "__main__":
     arguments = [argument for argument in sys.argv[1:] if argument != "--update"]
-    if len(arguments) != 4:
+    if len(arguments) != 6:
         sys.exit(__doc__)
     sys.exit(main(arguments, update="--update" in sys.argv))

@@ -62,11 +62,18 @@ if get_option('plugin')
 endif
 
 if get_option('plugin')
-    cluster_bench = [
-        files('cluster.py'),
-        '@0@/sbin/mosquitto'.format(broker_prefix == '' ? '/usr' : broker_prefix),
-        plugin_module,
-    ]
+    bench_broker = '@0@/sbin/mosquitto'.format(broker_prefix == '' ? '/usr' : broker_prefix)
+    foreach name, some : {
+        'compare': ['select_100'],
+        'shapes': ['get_elsewhere', 'lists_collide', 'reconnect_clean', 'backlog'],
+    }
+        command = [files(name + '.py'), '--mosquitto', bench_broker, '--plugin', plugin_module]
+        benchmark(name, import('python').find_installation('python3'), args: command, timeout: 1200)
+        test('bench-' + name + '-smoke', import('python').find_installation('python3'), args: command + ['--smoke'] + some,
+            suite: 'bench', timeout: 300)
+    endforeach
+
+    cluster_bench = [files('cluster.py'), bench_broker, plugin_module]
     benchmark('cluster', import('python').find_installation('python3'), args: cluster_bench, timeout: 1200)
     test(
         'bench-cluster-smoke',
@@ -101,7 +108,7 @@ if get_option('plugin')
             build_name += ' @0@=@1@'.format(name, get_option(name))
         endif
     endforeach
-    count_instructions = [files('budget.py'), build_name, decision_bench, engine_bench, throttle_bench]
+    count_instructions = [files('budget.py'), build_name, decision_bench, engine_bench, throttle_bench, bench_broker, plugin_module]
     test(
         'bench-instructions',
         import('python').find_installation('python3'),

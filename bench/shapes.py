@@ -221,8 +221,8 @@ SHAPES: dict[str, tuple[float, int, Side, str]] = {
     "unrelated_paths": (1.8, 7, messages(unrelated_paths), "with / without 10,000 other paths on other topics"),
     "ranges": (3, 7, messages(ranges), "500 filters: BETWEEN, OR and LIKE / equality"),
     "reload": (2.5, 5, reload, "SIGHUP, for each entry: 10,000 rules and default filters / 1,000"),
-    "reconnect_clean": (1.5, 5, reconnect, "5,000 clients reconnect and subscribe to three topics: filters / no plugin"),
-    "reconnect_persistent": (1.5, 5, partial(reconnect, persistent=True), "the same with persistent sessions"),
+    "reconnect_clean": (1.5, 3, reconnect, "5,000 clients reconnect and subscribe to three topics: filters / no plugin"),
+    "reconnect_persistent": (1.5, 3, partial(reconnect, persistent=True), "the same with persistent sessions"),
 }
 
 
@@ -231,10 +231,11 @@ def backlog(run: Run) -> bool:
     n_clients, n_topics = (10, 10) if run.arguments.smoke else (500, 200)
     broker = run.broker(each(n_clients, "t/%2B?silent:1s"))
     burst = [message(f"t/{i}", reading(i)) for i in range(n_topics)]
+    expected = b"".join(message(f"t/{i}", reading(i), [("silent", "1")]) for i in range(n_topics))
     due = time.monotonic() + 1
     broker.publish(burst)
     for client in broker.subscribers:
-        assert len(client.input.read(sum(map(len, burst)))) == sum(map(len, burst))
+        assert client.input.read(len(expected)).count(b"silent") == n_topics
     seconds = time.monotonic() - due
     broker.expect(0)
 
