@@ -121,3 +121,23 @@ metrics:
     help: Publishes that a rule denied.
     type: counter
     omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_decoded_total
+    mqtt_name: messages/decoded
+    help: Sparkplug messages that were decoded, with or without success.
+    type: counter
+    omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_undecodable_total
+    mqtt_name: messages/undecodable
+    help: Sparkplug messages that could not be decoded.
+    type: counter
+    omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_births
+    mqtt_name: births/count
+    help: Sparkplug births that are remembered.
+    type: gauge
+    omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_births_bytes
+    mqtt_name: births/bytes
+    help: Their memory, which max_birth_bytes limits.
+    type: gauge
+    omit_timestamp: true

@@ -9,6 +9,7 @@
 #include "plugin/admin/control_try.h"
 #include "plugin/admin/filter_list.h"
 #include "plugin/broker/broker.h"
+#include "plugin/broker/decoding.h"
 #include "plugin/broker/log.h"
 #include "util/clock.h"
 #include "util/json_text.h"
@@ -159,35 +160,49 @@ static json_t *test_rules(struct batch *batch, json_t *command, const char **err
 
 /* ---- getStats, resetStats, setEnabled, testFilter ---- */
 
-static json_t *count_messages(const struct delivery_counts *counts, const struct throttle_counts *throttle_counts) {
-    return json_pack("{sI, sI, sI, sI, sI, sI, sI, sI, sI, sI}", "passed", (json_int_t)counts->passed, "dropped",
-                     (json_int_t)counts->dropped, "unknown", (json_int_t)counts->unknown, "undecided",
-                     (json_int_t)counts->undecided, "payloadTooLong", (json_int_t)counts->too_long, "waiting",
-                     (json_int_t)throttle_counts->waiting, "late", (json_int_t)throttle_counts->late, "unchanged",
-                     (json_int_t)throttle_counts->unchanged, "beyondLimit", (json_int_t)throttle_counts->beyond_limit,
-                     "retainedHeldBack", (json_int_t)counts->retained_held_back);
+/* clang-format off */
+static json_t *count_messages(const struct status *status) {
+    return json_pack("{sI, sI, sI, sI, sI, sI, sI, sI, sI, sI, sI, sI}",
+        "passed", (json_int_t)status->counts->passed,
+        "dropped", (json_int_t)status->counts->dropped,
+        "unknown", (json_int_t)status->counts->unknown,
+        "undecided", (json_int_t)status->counts->undecided,
+        "payloadTooLong", (json_int_t)status->counts->too_long,
+        "waiting", (json_int_t)status->throttle_counts->waiting,
+        "late", (json_int_t)status->throttle_counts->late,
+        "unchanged", (json_int_t)status->throttle_counts->unchanged,
+        "beyondLimit", (json_int_t)status->throttle_counts->beyond_limit,
+        "retainedHeldBack", (json_int_t)status->counts->retained_held_back,
+        "decoded", (json_int_t)decoding_formats()->n_decoded,
+        "undecodable", (json_int_t)decoding_formats()->n_undecodable);
 }
 
 static json_t *get_stats(struct batch *batch, json_t *command, const char **error) {
     (void)command, (void)error;
     const struct status *status = &batch->control->status;
-    const struct subscriptions *subscriptions = &status->store->subscriptions;
-    enum filtering enabled = status->settings->live.enabled;
-    return json_pack(
-        "{sb, sb, sI, sI, sI, so, sI, sI, sI, sb, sb, sb, sb}", "enabled", enabled == FILTERING_ON, "deliver",
-        enabled == FILTERING_DELIVER, "sessions", (json_int_t)HASH_COUNT(subscriptions->sessions), "subscriptions",
-        (json_int_t)subscriptions->n_held, "filters", (json_int_t)sf_schema_filters(status->schema), "messages",
-        count_messages(status->counts, status->throttle_counts), "refused", (json_int_t)status->refusals->count,
-        "noted", (json_int_t)status->notes->count, "notGiven", (json_int_t)status->defaults->missing, "stateFileWell",
-        state_file_error(status->store->file) == 0, "configRejected", status->is_config_rejected, "selfCheckFailed",
-        status->self_check_failure != NULL, "controlUsers", status->settings->control_users != NULL);
+    return json_pack("{sb, sb, sI, sI, sI, so, sI, sI, sI, sb, sb, sb, sb}",
+        "enabled", status->settings->live.enabled == FILTERING_ON,
+        "deliver", status->settings->live.enabled == FILTERING_DELIVER,
+        "sessions", (json_int_t)HASH_COUNT(status->store->subscriptions.sessions),
+        "subscriptions", (json_int_t)status->store->subscriptions.n_held,
+        "filters", (json_int_t)sf_schema_filters(status->schema),
+        "messages", count_messages(status),
+        "refused", (json_int_t)status->refusals->count,
+        "noted", (json_int_t)status->notes->count,
+        "notGiven", (json_int_t)status->defaults->missing,
+        "stateFileWell", state_file_error(status->store->file) == 0,
+        "configRejected", status->is_config_rejected,
+        "selfCheckFailed", status->self_check_failure != NULL,
+        "controlUsers", status->settings->control_users != NULL);
 }
+/* clang-format on */
 
 static json_t *reset_stats(struct batch *batch, json_t *command, const char **error) {
     (void)command, (void)error;
     json_t *data = json_object();
     if (data != NULL) { /* an error means that nothing has been done, here and below */
         batch->control->reset_stats();
+        decoding_formats()->n_decoded = decoding_formats()->n_undecodable = 0;
     }
     return data;
 }

@@ -3,6 +3,7 @@
 
 #include "config/fingerprint.h"
 #include "plugin/broker/broker.h"
+#include "plugin/broker/decoding.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,6 +18,7 @@ static bool publish(const char *topic, uint64_t value) {
 }
 
 static void publish_counters(struct sys_topics *sys, const struct status *status) {
+    const struct formats *formats = decoding_formats();
     const struct {
         const char *topic;
         uint64_t value;
@@ -35,6 +37,10 @@ static void publish_counters(struct sys_topics *sys, const struct status *status
         {PREFIX "messages/unchanged", status->throttle_counts->unchanged},
         {PREFIX "messages/late", status->throttle_counts->late},
         {PREFIX "messages/beyondLimit", status->throttle_counts->beyond_limit},
+        {PREFIX "messages/decoded", formats->n_decoded},
+        {PREFIX "messages/undecodable", formats->n_undecodable},
+        {PREFIX "births/count", formats->births.count},
+        {PREFIX "births/bytes", formats->births.bytes},
         {PREFIX "refused/count", status->refusals->count},
         {PREFIX "notes/count", status->notes->count},
         {PREFIX "config/version",

@@ -223,6 +223,11 @@ static const char *const topics[] = {
     "messages/unchanged",
     "messages/late",
     "messages/beyondLimit",
+    /* only with formats */
+    "messages/decoded",
+    "messages/undecodable",
+    "births/count",
+    "births/bytes",
     /* troubles: see tests/web/test_monitoring.py */
     "messages/undecided",
     "messages/payloadTooLong",
