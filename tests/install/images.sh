@@ -59,7 +59,7 @@ make_official_addon() {
 build_image() {
     make_official_image
     copy_tree "$work/clone"
-    cp -r "$source" "$work/clone/local-source"
+    cp -r "$source/." "$work/clone/local-source"
     time buildah build --pull=never --build-arg MOSQUITTO_SOURCE=local-source -t image "$work/clone"
 }
 

@@ -9,11 +9,11 @@ build_small_broker() {
     local folder=$work/broker-$1 part
     use_target "$1"
     [ -d "$work/cjson" ] || { quietly debian_source cjson 1.7 "$work" && mv "$work"/cjson-*/ "$work/cjson"; }
-    cp -r "$("$root/scripts/broker" --source)" "$folder"
+    cp -r "$("$root/scripts/broker" --source)/." "$folder"
     "$compiler" -fPIC -c "$work/cjson/cJSON.c" -o "$folder/cjson.o"
     "${cross}ar" cr "$folder/libcjson.a" "$folder/cjson.o"
     for part in libcommon src; do
-        quietly make -C "$folder/$part" -j "$(nproc)" "CC=$compiler" "AR=${cross}ar" CFLAGS=-w "LDFLAGS=-L$folder" \
+        quietly make -s -C "$folder/$part" -j "$(nproc)" "CC=$compiler" "AR=${cross}ar" CFLAGS=-w "LDFLAGS=-L$folder" \
             "CPPFLAGS=-I$work -D_GNU_SOURCE -DHAVE_GETRANDOM -include sys/random.h" \
             WITH_TLS=no WITH_WEBSOCKETS=no WITH_HTTP_API=no WITH_EDITLINE=no
     done
