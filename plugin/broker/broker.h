@@ -29,9 +29,6 @@ extern BROKER_WEAK const char *mosquitto_persistence_location(void);
 extern BROKER_WEAK int mosquitto_persist_client_add(struct mosquitto_client *client);
 extern BROKER_WEAK int mosquitto_persist_client_delete(const char *clientid);
 
-/* not exported by every build */
-extern BROKER_WEAK void mosquitto_time_ns(time_t *s, long *ns);
-
 /* read a property without copying it: not exported by every build */
 extern BROKER_WEAK const char *mosquitto_property_string_name(const mosquitto_property *property);
 extern BROKER_WEAK uint16_t mosquitto_property_string_name_length(const mosquitto_property *property);

@@ -8,8 +8,6 @@
 #endif
 #include "plugin/broker/load_order.h"
 
-#include "plugin/broker/quirks.h"
-
 #include <dlfcn.h>
 #include <link.h>
 #include <stdio.h>
@@ -74,12 +72,6 @@ int load_order_check(bool is_loaded, char error[SETTINGS_ERROR_BYTES]) {
             error, SETTINGS_ERROR_BYTES,
             "this broker is older than Mosquitto 2.1, and does not show plugins the properties of messages. Install "
             "Mosquitto 2.1 or later");
-        return MOSQ_ERR_NOT_SUPPORTED;
-    }
-    if (quirk_time_size_differs()) {
-        snprintf(error, SETTINGS_ERROR_BYTES,
-                 "its time_t has %zu bytes, unlike the broker's. Build the plugin on the system that runs the broker",
-                 sizeof(time_t));
         return MOSQ_ERR_NOT_SUPPORTED;
     }
     if (is_loaded) {

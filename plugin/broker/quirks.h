@@ -43,22 +43,6 @@ bool quirk_add_hidden_session(const char *id, const char *username) __attribute_
  * event, so call it last. */
 void quirk_request_tick(struct mosquitto_evt_tick *tick, int ms);
 
-/* F47: whether the broker is known to have a time_t of another size than this module. It writes a time, and we
- * see how far. */
-static inline bool quirk_time_size_differs(void) {
-    if (mosquitto_time_ns == NULL) {
-        return false;
-    }
-    union {
-        uint32_t halves[2];
-        time_t seconds;
-    } now = {.halves = {UINT32_MAX, UINT32_MAX}};
-    long ns = 0;
-    mosquitto_time_ns(&now.seconds, &ns);
-    size_t written = now.halves[1] == UINT32_MAX ? sizeof now.halves[0] : sizeof now.halves;
-    return written != sizeof(time_t);
-}
-
 /* F23, F55: functions that read the strings of a property without copying them. They return NULL or 0 if it has no such
  * string. Use them only if `name` is not NULL; otherwise this broker hands out only copies. */
 extern struct quirk_property {

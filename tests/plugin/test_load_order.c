@@ -3,7 +3,6 @@
  * load_order: objects that export one of the version functions of a plugin are found, others are not. The executable
  * stands for the broker and for us at once, so it exports such a function itself, as our module does. */
 #include "plugin/broker/load_order.h"
-#include "plugin/broker/quirks.h"
 #include "tests/support/runner.h"
 
 #include <dlfcn.h>
@@ -74,26 +73,11 @@ static void test_load_order_looks_past_others(void) {
     CHECK(dlopen(FAKE_DIR "/fake_old.so", RTLD_NOW | RTLD_NOLOAD) == NULL, "it stays loaded");
 }
 
-static size_t broker_time_bytes;
-
-void mosquitto_time_ns(time_t *s, long *ns) {
-    memset(s, 1, broker_time_bytes);
-    *ns = 0;
-}
-
-static void test_another_size_of_time_is_noticed(void) {
-    for (broker_time_bytes = 4; broker_time_bytes <= 8; broker_time_bytes += 4) {
-        CHECK(quirk_time_size_differs() == (broker_time_bytes != sizeof(time_t)), "%zu bytes",
-              broker_time_bytes);
-    }
-}
-
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_load_order_alone),
         TEST(test_load_order_sees_plugins_only),
         TEST(test_load_order_looks_past_others),
-        TEST(test_another_size_of_time_is_noticed),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
