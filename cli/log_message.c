@@ -122,14 +122,15 @@ static size_t find_topic_end(struct sf_text text) {
     if (!space || space == text.data) {
         return 0;
     }
+    text = sf_text_trim(text);
     bool is_object = brace && brace > space && brace[-1] == ' ' && text.data[text.bytes - 1] == '}';
     return (size_t)((is_object ? brace - 1 : space) - text.data);
 }
 
-/* Whether a line is the rest of a record, or one of mosquitto_sub's own messages. Logs can begin with these. */
+/* Whether a line is the rest of a record, a comment, or one of mosquitto_sub's own messages. Logs can begin with these. */
 static bool is_debris(struct sf_text text, struct sf_text topic) {
-    return sf_text_has(topic, '"') || sf_text_has(topic, '{') ||
-           sf_text_has(text, '}') != sf_text_has(text, '{') ||
+    return sf_text_has(text, '\r') || sf_text_has(topic, '#') || sf_text_has(topic, '"') ||
+           sf_text_has(topic, '{') || sf_text_has(text, '}') != sf_text_has(text, '{') ||
            sf_text_starts_with(text, "Error: ") || sf_text_starts_with(text, "Client ") ||
            sf_text_starts_with(text, "Subscribed (");
 }
@@ -145,6 +146,7 @@ static bool read_verbose(struct log_message *message, struct sf_text text) {
         payload.bytes = 0;
     }
     message->topic = topic;
+    message->n_verbose++;
     return take_payload(message, FORM_VERBOSE, payload) == CLI_OK;
 }
 
@@ -161,6 +163,9 @@ static enum cli_exit refuse(struct log_message *message, bool is_json) {
     };
     message->is_cut_off = !is_json && log_record_is_cut_off(&message->record);
     message->fault = message->is_cut_off ? "the message is cut off" : faults[message->form];
+    if (sf_text_has(line_content(message->line), '\r')) {
+        message->fault = "lines end with a line feed, not with a carriage return alone";
+    }
     return CLI_DATA;
 }
 
@@ -181,7 +186,9 @@ enum cli_exit log_message_read(struct log_message *message, const struct line *l
     if (result == CLI_OK && is_record(message)) {
         return read_record(message);
     }
-    if (result == CLI_OK && (form == FORM_UNKNOWN || form == FORM_JSON)) {
+    /* a title above JSON lines looks like a topic and a payload */
+    bool follows_title = form == FORM_VERBOSE && text.data[0] == '{' && message->n_verbose == 1;
+    if (result == CLI_OK && (form == FORM_UNKNOWN || form == FORM_JSON || follows_title)) {
         message->topic = message->record.values[LOG_TOPIC].text;
         return take_payload(message, FORM_JSON, text);
     }

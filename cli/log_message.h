@@ -23,6 +23,7 @@ enum log_form {
 /* Begin with zeros and log_record_init. All texts are valid until the next line is read. */
 struct log_message {
     enum log_form form;
+    size_t n_verbose; /* lines in FORM_VERBOSE so far */
     const struct line *line;
     struct log_record record; /* has values only in FORM_RECORD */
     struct sf_text topic;     /* without data: there is none */

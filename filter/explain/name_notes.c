@@ -147,8 +147,8 @@ static void note_key(struct sf_text key, const struct sf_notes *notes) {
                          rest = {key.data + word.bytes, key.bytes - word.bytes};
     const int n = (int)key.bytes;
     if (sf_option_find(key) != NULL) {
-        sf_note(notes, "%.*s is a User Property; the option is written %.*s:", n, key.data, n,
-                key.data);
+        sf_note(notes, "%.*s is a User Property; the option is written %s%s", n, key.data,
+                sf_option_find(key), sf_text_is_word(key, "partial") ? ", without a value" : ":");
     } else if (is_of_other_dialect(key)) {
         sf_note(notes,
                 "this is key=value with the key \"%.*s\"; sql: in front makes it SQL, tag: a list "

@@ -256,6 +256,7 @@ static void test_natural_guesses(void) {
     } rows[] = {
         {".e[*].n=temp&.e[*].v>30", "can be in different elements"},
         {"sql:.e[*].n = 'temp' AND .x = 1 AND .e[*].v > 30", "can be in different elements"},
+        {"every:1m&partial=true", "written partial, without a value"},
         {".Zb.*.Power=1", "* after a dot is a name"},
         {"changed:!.snr", "!.snr is read as a User Property"},
         {"becomes&until:.m>22&.m<20", "there is no option until:"},
