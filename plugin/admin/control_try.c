@@ -253,17 +253,38 @@ bool control_try_hides(const struct rule *rule, const char *username, const char
 
 /* ---- delivery ---- */
 
-/* Whether the filter of one subscription lets the message of `command` through, and why. */
-static json_t *try_subscription(const struct settings *settings, const struct subscription *subscription,
-                                json_t *command, const char **error) {
-    struct sf_options options = settings_compile_options(settings);
+/* Compile the filter of a subscription again. false: out of memory. */
+static bool trial_copy(struct trial *trial, const struct subscription *subscription) {
+    struct sf_options options = settings_compile_options(trial->settings);
     options.dialects = SF_DIALECT_ALL; /* existing filters stay in force */
     options.max_expression_bytes = SIZE_MAX;
     size_t bytes = 0;
     const char *expression = sf_filter_text(subscription->terms.filter, &bytes);
+    return trial_compile(trial, &options, expression, bytes, NULL) == SF_OK;
+}
+
+static void discard(void *user, const char *text, size_t bytes) {
+    (void)user, (void)text, (void)bytes;
+}
+
+/* Whether the message lacks the value of the get: that holds for its topic. Then no subscription delivers it. */
+static bool lacks_value(const struct settings *settings, const struct subscription *holds, json_t *command) {
+    struct trial trial = {.settings = settings};
+    const char *error = NULL;
+    bool lacks = holds != NULL && trial_copy(&trial, holds) &&
+                 sample_message_bind(trial.message, command, true, &error) &&
+                 sf_write_payload(trial.filter, trial.message, discard, NULL) == SF_CONTENT_MISSING;
+    trial_deinit(&trial);
+    return lacks;
+}
+
+/* Whether the filter of one subscription lets the message of `command` through, and why. */
+static json_t *try_subscription(const struct settings *settings, const struct subscription *subscription,
+                                json_t *command, const char **error) {
+    const char *expression = sf_filter_text(subscription->terms.filter, NULL);
     struct trial trial = {.settings = settings};
     json_t *data = NULL;
-    if (trial_compile(&trial, &options, expression, bytes, NULL) == SF_OK) {
+    if (trial_copy(&trial, subscription)) {
         data = trial_run(&trial, command, true, error);
         note_missing(trial.filter, trial.message, command, data);
     }
@@ -302,12 +323,15 @@ static json_t *try_subscriptions(const struct settings *settings, const struct s
 }
 
 /* What happens to the message. `decision`: that of the rules; `unfiltered`: the number of subscriptions without a filter. */
-static const char *name_result(const json_t *decision, bool is_passed, const json_t *tried, int unfiltered) {
-    return json_is_false(json_object_get(decision, "allowed")) ? "denied"
-           : is_passed                                         ? "delivered"
-           : unfiltered > 0                                    ? "unknown"
-           : json_array_size(tried) > 0                        ? "held back"
-                                                               : "not subscribed";
+static const char *name_result(const json_t *decision, bool is_valueless, bool is_passed, const json_t *tried,
+                               int unfiltered) {
+    if (json_is_false(json_object_get(decision, "allowed"))) {
+        return "denied";
+    }
+    if (!is_valueless && (is_passed || unfiltered > 0)) {
+        return is_passed ? "delivered" : "unknown";
+    }
+    return json_array_size(tried) > 0 ? "held back" : "not subscribed";
 }
 
 json_t *control_try_delivery(const struct status *status, json_t *command, const char **error) {
@@ -321,21 +345,25 @@ json_t *control_try_delivery(const struct status *status, json_t *command, const
         *error = "the broker has no client with this identifier";
         return NULL;
     }
-    const struct session *session =
-        session_find(&status->store->subscriptions, clientid, mosquitto_client_id_hashv(client));
+    struct session *session = session_find(&status->store->subscriptions, clientid, mosquitto_client_id_hashv(client));
     int unfiltered = mosquitto_client_sub_count(client) - (session == NULL ? 0 : (int)session->n_held);
     bool is_passed = false;
     json_t *tried = try_subscriptions(status->settings, session, topic, command, &is_passed, error);
+    bool is_valueless = tried != NULL && lacks_value(status->settings, projection_find(session, topic), command);
     json_t *decision = tried == NULL ? NULL
                                      : decide(status->permissions->rules, command, mosquitto_client_username(client),
                                               clientid, false, error);
-    json_t *data = decision == NULL
-                       ? NULL
-                       : json_pack("{ss, sO, si}", "result", name_result(decision, is_passed, tried, unfiltered),
-                                   "subscriptions", tried, "unfiltered", unfiltered > 0 ? unfiltered : 0);
+    json_t *data = decision == NULL ? NULL
+                                    : json_pack("{ss, sO, si}", "result",
+                                                name_result(decision, is_valueless, is_passed, tried, unfiltered),
+                                                "subscriptions", tried, "unfiltered", unfiltered > 0 ? unfiltered : 0);
     if (data != NULL && json_is_false(json_object_get(decision, "allowed"))) {
         (void)json_object_set(data, "rule", json_object_get(decision, "rule"));
         (void)json_object_set(data, "reason", json_object_get(decision, "reason"));
+    } else if (data != NULL && is_valueless) {
+        static const char note[] =
+            "the message lacks the value of get:, which holds for all of the client's subscriptions to this topic";
+        control_note(data, note, sizeof note - 1);
     } else if (data != NULL && (is_passed || unfiltered > 0)) {
         static const char note[] = "only the broker can ask access control by topic, which may still deny the message";
         control_note(data, note, sizeof note - 1);

@@ -63,8 +63,7 @@ static void consider(void *user, void *value) {
     }
 }
 
-/* The subscription whose get: holds on this topic. NULL: there is none. */
-static struct subscription *find(struct session *session, const char *topic) {
+struct subscription *projection_find(struct session *session, const char *topic) {
     if (session == NULL || session->n_values == 0) {
         return NULL;
     }
@@ -141,7 +140,7 @@ bool projection_may_read(struct projection *projection, const struct mosquitto_e
                          const struct subscription *subscription) {
     struct session *session = subscription == NULL ? session_of(projection, check->client) : subscription->session;
     bool is_only_one = subscription != NULL && subscription->has_value && session->n_values == 1;
-    struct subscription *holds = is_only_one ? NULL : find(session, check->topic);
+    struct subscription *holds = is_only_one ? NULL : projection_find(session, check->topic);
     if (holds == NULL || holds == subscription) {
         return true; /* its filter has looked for the value */
     }
@@ -162,7 +161,7 @@ static bool is_bridge(const struct mosquitto *client) {
 }
 
 void projection_replace(struct projection *projection, struct mosquitto_evt_message *event) {
-    const struct subscription *holds = find(session_of(projection, event->client), event->topic);
+    const struct subscription *holds = projection_find(session_of(projection, event->client), event->topic);
     const struct mosquitto_evt_acl_check check = {
         .client = event->client,
         .topic = event->topic,

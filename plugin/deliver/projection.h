@@ -46,6 +46,9 @@ void projection_deinit(struct projection *projection);
 bool projection_has_value(struct projection *projection, const struct sf_filter *filter,
                           const struct mosquitto_evt_acl_check *check);
 
+/* The subscription whose get: holds on this topic. NULL: there is none, or no session. */
+struct subscription *projection_find(struct session *session, const char *topic);
+
 /* READ, after the filter of `subscription` has let the copy through (NULL: it has none). Whether the message has the value that
  * this client gets on this topic. */
 bool projection_may_read(struct projection *projection, const struct mosquitto_evt_acl_check *check,
