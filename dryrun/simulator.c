@@ -4,6 +4,14 @@
 #include "filter/base/hash.h"
 #include "filter/host.h"
 
+static void receive_early(void *user, const struct throttle_ticket *ticket, void *copy) {
+    const struct simulator *simulator = user;
+    if (!ticket->is_repeat) {
+        simulator->receiver.receive(simulator->receiver.user, copy, simulator->now_ms);
+    }
+    simulator->receiver.free(copy);
+}
+
 bool simulator_init(struct simulator *simulator, struct sf_filter *filter, struct simulator_settings settings,
                     struct simulator_receiver receiver) {
     const struct throttle_budget budget = {
@@ -21,6 +29,9 @@ bool simulator_init(struct simulator *simulator, struct sf_filter *filter, struc
     }
     sf_hash_make_key(simulator->host.key);
     simulator->throttle = throttle_new(filter, &simulator->host, &simulator->budget);
+    if (simulator->throttle != NULL) {
+        throttle_on_early(simulator->throttle, receive_early, simulator);
+    }
     return simulator->throttle != NULL;
 }
 

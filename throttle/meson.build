@@ -3,6 +3,7 @@
 #   throttle_dep   delivery options, for the plugin and the command line
 
 throttle_sources = files(
+    'pace.c',
     'records.c',
     'sample.c',
     'throttle.c',

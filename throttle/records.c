@@ -12,9 +12,14 @@ static struct throttle_budget *budget_of(const struct records *records, enum sco
     return scope == SCOPE_CLIENT ? records->budget : &records->host->all;
 }
 
+static size_t words_bytes(const struct records *records) {
+    return records->n_words * sizeof(uint64_t);
+}
+
 /* What a message that waits costs all clients together. */
 static size_t common_bytes(const struct records *records, size_t bytes) {
-    return records->host->shares_copies && bytes > 0 ? sizeof(struct waiting) : bytes;
+    return records->host->shares_copies && bytes > 0 ? sizeof(struct waiting) + words_bytes(records)
+                                                     : bytes;
 }
 
 static bool has_room(const struct throttle_budget *budget, size_t more, size_t less) {
@@ -311,10 +316,6 @@ void records_move(struct records *records, struct record *record, enum place pla
     }
 }
 
-static size_t words_bytes(const struct records *records) {
-    return records->n_words * sizeof(uint64_t);
-}
-
 /* A record that is not linked yet. NULL: a limit is reached. */
 static struct record *new_record(struct records *records) {
     if (!make_room(records, SCOPE_CLIENT) || !make_room(records, SCOPE_ALL) ||
@@ -410,65 +411,97 @@ static bool keep_copy(struct records *records, const struct throttle_message *me
     return true;
 }
 
-bool records_hold(struct records *records, struct record *record,
-                  const struct throttle_message *message, struct marks marks, const uint64_t *words,
+/* Move the message at `place` to the end of its list. */
+static void make_newest(struct waiting **place) {
+    struct waiting *waiting = *place;
+    *place = waiting->newer;
+    while (*place != NULL) {
+        place = &(*place)->newer;
+    }
+    waiting->newer = NULL;
+    *place = waiting;
+}
+
+bool records_hold(struct records *records, struct record *record, struct waiting **place,
+                  const struct throttle_message *message, uint64_t fields, const uint64_t *words,
                   uint64_t due_ms) {
-    bool is_new = record->waiting == NULL;
-    struct waiting *waiting = is_new ? new_waiting(records) : record->waiting;
+    bool is_new = *place == NULL;
+    struct waiting *waiting = is_new ? new_waiting(records) : *place;
     if (waiting == NULL || !keep_copy(records, message, waiting)) {
         free(is_new ? waiting : NULL);
         return false;
     }
     count_waiting(records, is_new ? 1 : 0, 0);
-    record->waiting = waiting;
-    waiting->marks = marks;
+    *place = waiting;
+    if (waiting->newer != NULL) {
+        make_newest(place);
+    }
+    waiting->fields = fields;
     memcpy(waiting->words, words, words_bytes(records));
-    waiting->due_ms = due_ms;
-    waiting->order = ++records->n_held;
+    record->waiting->due_ms = due_ms;
+    record->waiting->order = ++records->n_held;
     records_move(records, record, PLACE_TIMED);
     return true;
 }
 
 void *records_take(struct records *records, struct record *record) {
-    void *copy = record->waiting->copy;
-    use_bytes(records, 0, record->waiting->bytes);
+    struct waiting *oldest = record->waiting;
+    void *copy = oldest->copy;
+    use_bytes(records, 0, oldest->bytes);
     count_waiting(records, 0, 1);
-    records_move(records, record, PLACE_IDLE);
-    free(record->waiting);
-    record->waiting = NULL;
+    if (oldest->newer == NULL) {
+        records_move(records, record, PLACE_IDLE);
+    } else {
+        oldest->newer->due_ms = oldest->due_ms;
+        oldest->newer->order = oldest->order;
+    }
+    record->waiting = oldest->newer;
+    free(oldest);
     return copy;
 }
 
 void records_drop(struct records *records, struct record *record) {
-    if (record->waiting != NULL) {
+    while (record->waiting != NULL) {
         records->host->free(records_take(records, record));
     }
 }
 
+/* Give an idle record the same messages as a list has. False: a limit is reached. */
+static bool copy_waiting(struct records *records, struct record *record,
+                         const struct waiting *original, void *(*share)(void *copy)) {
+    for (struct waiting **end = &record->waiting; original != NULL; original = original->newer) {
+        struct waiting *waiting =
+            may_use_bytes(records, original->bytes, 0) ? new_waiting(records) : NULL;
+        if (waiting == NULL) {
+            return false;
+        }
+        memcpy(waiting, original, sizeof *waiting + words_bytes(records));
+        waiting->copy = share(waiting->copy);
+        waiting->newer = NULL;
+        *end = waiting;
+        end = &waiting->newer;
+        use_bytes(records, waiting->bytes, 0);
+        count_waiting(records, 1, 0);
+        records_move(records, record, PLACE_TIMED);
+    }
+    return true;
+}
+
 struct record *records_add_copy(struct records *records, struct record *original,
                                 void *(*share)(void *copy)) {
-    struct waiting *waiting = NULL;
-    if (original->waiting != NULL && (!may_use_bytes(records, original->waiting->bytes, 0) ||
-                                      (waiting = new_waiting(records)) == NULL)) {
-        return NULL;
-    }
     /* no eviction: it could hit the original */
     bool fits = records->budget->n_topics < records->budget->max_topics &&
                 records->host->all.n_topics < records->host->all.max_topics;
     struct record *record = fits ? new_record(records) : NULL;
     if (record == NULL) {
-        free(waiting);
         return NULL;
     }
     memcpy(record, original, sizeof *record + words_bytes(records));
-    record->waiting = waiting;
+    record->waiting = NULL;
     insert(records, record, topic_of(records, original));
-    if (waiting != NULL) {
-        memcpy(waiting, original->waiting, sizeof *waiting + words_bytes(records));
-        waiting->copy = share(waiting->copy);
-        use_bytes(records, waiting->bytes, 0);
-        count_waiting(records, 1, 0);
-        records_move(records, record, PLACE_TIMED);
+    if (!copy_waiting(records, record, original->waiting, share)) {
+        records_remove(records, record);
+        return NULL;
     }
     return record;
 }

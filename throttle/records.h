@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The records of a throttle: one for each key, in a hash table, each with at most one message that waits. This module alone
+ * The records of a throttle: one for each key, in a hash table, each with the messages that wait. This module alone
  * knows the limits: it counts what is used for the client and for all clients. Each record is in one of two places:
  *
  *     timed    its message is due at a time; the first is found at once (a heap)
@@ -10,30 +10,25 @@
 
 #include "throttle/throttle.h"
 
-/* Values of fields, one bit for each. */
-struct marks {
-    uint32_t present;
-    uint32_t numbers; /* the word is a double, not a hash */
-};
-
-/* A message that waits. */
+/* A message that waits. With `partial` a record has a list of them, which are all due with the first. */
 struct waiting {
+    struct waiting *newer;
     void *copy;
     size_t bytes;
     uint64_t due_ms;
     uint64_t order; /* of those that are due at the same time, the smallest comes first */
     bool is_qos0, is_retained, is_replay; /* as in struct throttle_message */
-    struct marks marks;
-    uint64_t words[]; /* of the message, as in struct record */
+    uint64_t fields;                      /* for its ticket */
+    uint64_t words[];                     /* of the message, as in struct record */
 };
 
-/* There may be a million of these. 72 bytes, 8 for each value, and 24 more with per:. */
+/* There may be a million of these. 64 bytes, 8 for each value, and 24 more with per:. */
 struct record {
     uint64_t key;
     struct record *next_in_slot;
     struct record *older; /* if it is idle */
     struct record *newer;
-    struct waiting *waiting; /* NULL: none */
+    struct waiting *waiting; /* the oldest; NULL: none */
     uint64_t until_ms;       /* every: the interval ends */
     uint64_t delivered_ms;   /* the last one */
     unsigned epoch : 28;     /* of the throttle at that time; 0: nothing was delivered */
@@ -42,8 +37,7 @@ struct record {
     bool has_retained : 1;   /* becomes: the retained message satisfies the expression … */
     bool has_ended : 1;      /* … but a newer message does not */
     uint32_t place;          /* PLACE_IDLE, or PLACE_TIMED + the index in the heap */
-    struct marks marks;      /* of what was delivered last */
-    uint64_t words[];
+    uint64_t words[];        /* of what was delivered last (sample.h) */
 };
 
 enum { MAX_EPOCH = (1 << 28) - 1 };
@@ -103,16 +97,16 @@ void records_set_budget(struct records *records, struct throttle_budget *budget)
 /* Forget a record, and free its message. */
 void records_remove(struct records *records, struct record *record);
 
-/* Let a message with these values wait until `due_ms`, instead of an older one. False: a limit is reached, and nothing has
- * changed. */
+/* Let a message with these values wait as the newest. `place` is a link of the record's list: the message there is
+ * replaced, or it is the end. All are due at `due_ms`. False: a limit is reached, and nothing has changed. */
 SF_MUST_CHECK bool records_hold(struct records *records, struct record *record,
-                                const struct throttle_message *message, struct marks marks,
-                                const uint64_t *words, uint64_t due_ms);
+                                struct waiting **place, const struct throttle_message *message,
+                                uint64_t fields, const uint64_t *words, uint64_t due_ms);
 
-/* Take out the message that waits. The record is idle then. */
+/* Take out the oldest message that waits. After the last one the record is idle. */
 SF_MUST_CHECK void *records_take(struct records *records, struct record *record);
 
-/* Free the message that waits, if there is one. */
+/* Free all messages that wait. */
 void records_drop(struct records *records, struct record *record);
 
 /* Move a record. PLACE_TIMED goes by waiting->due_ms; PLACE_IDLE: it was used just now. */

@@ -47,7 +47,7 @@ static uint64_t word_of(const struct throttle_host *host, struct throttle_messag
         return hash_value(host, message, 0, text);
     }
     memcpy(bytes, text.data, text.bytes);
-    bytes[sizeof bytes - 1] = (char)(is_null ? sizeof bytes : text.bytes);
+    bytes[sizeof bytes - 1] = (char)(1 + (is_null ? sizeof bytes : text.bytes));
     memcpy(&word, bytes, sizeof word);
     return word;
 }
@@ -93,6 +93,10 @@ bool sample_key(const struct sf_delivery *delivery, const struct throttle_host *
     return true;
 }
 
+uint64_t sample_own_key(const struct throttle_host *host, struct throttle_message *message) {
+    return sample_topic(host, message) + hash_payload(host, message);
+}
+
 /* ---- values ---------------------------------------------------------------------------------------------------- */
 
 size_t sample_n_changed(const struct sf_delivery *delivery) {
@@ -101,7 +105,8 @@ size_t sample_n_changed(const struct sf_delivery *delivery) {
 }
 
 size_t sample_n_words(const struct sf_delivery *delivery) {
-    return sample_n_changed(delivery) + sf_delivery_n(delivery, SF_LIST_UNLESS_CHANGED);
+    return sample_n_changed(delivery) + sf_delivery_n(delivery, SF_LIST_UNLESS_CHANGED) +
+           (sf_delivery_n(delivery, SF_LIST_ONLY) > 0 ? 1 : 0);
 }
 
 /* False: the text is not a number. */
@@ -112,23 +117,52 @@ static bool read_number(struct sf_text text, double *number_out) {
     return is_number;
 }
 
-/* Read value `i`. Numbers are only needed for by:. False: the payload cannot be read. */
-static bool read_word(const struct throttle_host *host, struct throttle_message *message,
-                      uint32_t slot, bool wants_number, size_t i, struct sample *sample) {
-    struct sf_text text;
+static bool has_by(const struct sf_delivery *delivery) {
+    return delivery->by > 0 || delivery->by_percent > 0;
+}
+
+/* With by:, a word is a double with all bits inverted. Other values are NaNs that contain their hash, and WORD_MISSING is
+ * a NaN too. */
+static uint64_t numeric_word(const struct throttle_host *host, struct throttle_message *message,
+                             bool is_null, struct sf_text text) {
+    enum { NAN_BITS = 13 }; /* the highest, which are all set */
     double number;
-    enum sf_content content = sf_read_text(message->content, slot, &text.data, &text.bytes);
-    if (content == SF_CONTENT_MISSING || content == SF_CONTENT_UNREADABLE) {
-        return content == SF_CONTENT_MISSING;
+    uint64_t bits;
+    if (!read_number(text, &number)) {
+        return hash_value(host, message, is_null, text) >> NAN_BITS;
     }
-    sample->marks.present |= 1u << i;
-    if (wants_number && content != SF_CONTENT_NULL && read_number(text, &number)) {
-        sample->marks.numbers |= 1u << i;
-        memcpy(&sample->words[i], &number, sizeof number);
-    } else {
-        sample->words[i] = word_of(host, message, content == SF_CONTENT_NULL, text);
+    memcpy(&bits, &number, sizeof bits);
+    return ~bits;
+}
+
+static double number_of_word(uint64_t word) {
+    const uint64_t bits = ~word;
+    double number;
+    memcpy(&number, &bits, sizeof number);
+    return number;
+}
+
+/* Read the fields of a list into `words`. Returns their end. NULL: the payload cannot be read. */
+static inline uint64_t *read_words(const struct sf_delivery *delivery,
+                                   const struct throttle_host *host,
+                                   struct throttle_message *message, enum sf_option_list list,
+                                   uint64_t *words) {
+    for (size_t i = delivery->starts[list]; i < delivery->starts[list + 1]; i++) {
+        struct sf_text text;
+        enum sf_content content =
+            sf_read_text(message->content, delivery->slots[i], &text.data, &text.bytes);
+        if (content == SF_CONTENT_UNREADABLE) {
+            return NULL;
+        }
+        if (content == SF_CONTENT_MISSING) {
+            *words++ = WORD_MISSING;
+        } else if (list == SF_LIST_CHANGED && has_by(delivery)) {
+            *words++ = numeric_word(host, message, content == SF_CONTENT_NULL, text);
+        } else {
+            *words++ = word_of(host, message, content == SF_CONTENT_NULL, text);
+        }
     }
-    return true;
+    return words;
 }
 
 /* Whether a text is a list or object without anything in it. */
@@ -184,58 +218,153 @@ static void read_payload(const struct sf_filter *filter, const struct throttle_h
             ? SF_CONTENT_UNREADABLE
             : sf_write_payload(filter, message->content, add_to_hash, &hasher);
     sample->words[0] = content == SF_CONTENT_TEXT ? hasher.hash : hash_payload(host, message);
-    sample->marks.present |= 1;
+}
+
+/* ---- except:, only: and partial ---------------------------------------------------------------------------------- */
+
+_Static_assert(SF_LIST_EXCEPT + 1 == SF_LIST_ONLY && SF_LIST_ONLY + 1 == SF_LIST_PARTIAL,
+               "their slots are in a row");
+
+static bool needs_digests(const struct sf_delivery *delivery) {
+    return delivery->starts[SF_LIST_EXCEPT] < delivery->starts[SF_LIST_PARTIAL + 1];
+}
+
+/* A field of except: is no event for only: either. Subscribers in a row with the same filter share the work. */
+static void make_digests(const struct sf_delivery *delivery, const struct throttle_host *host,
+                         struct throttle_message *message) {
+    const uint32_t *ignored = delivery->slots + delivery->starts[SF_LIST_EXCEPT];
+    size_t n_except = sf_delivery_n(delivery, SF_LIST_EXCEPT);
+    size_t n_only = sf_delivery_n(delivery, SF_LIST_ONLY);
+    struct sf_message *content = message->content;
+    if (message->has_digests_for != delivery) {
+        message->has_digests_for = delivery;
+        message->digests.except =
+            n_except == 0 ? 0 : sf_digest_values(content, host->key, ignored, n_except);
+        message->digests.only =
+            n_only == 0 ? 0 : sf_digest_values(content, host->key, ignored, n_except + n_only);
+        message->digests.shape = delivery->has_partial ? sf_digest_shape(content, host->key) : 0;
+    }
+}
+
+/* Fields for a ticket: 31 bits of a hash, and the same bits inverted. Messages with such fields all stay in order, and
+ * only one with the same hash makes another obsolete. */
+static uint64_t fields_of_shape(uint64_t shape) {
+    const uint64_t mask = INT32_MAX;
+    return FIELDS_REST | (~shape & mask) << 31 | (shape & mask);
+}
+
+/* False: the payload cannot be read. */
+static bool read_digests(const struct sf_delivery *delivery, const struct throttle_host *host,
+                         struct throttle_message *message, struct sample *sample) {
+    enum sf_content structure = sf_message_structure(message->content);
+    bool has_fields = structure == SF_CONTENT_TEXT;
+    if (structure == SF_CONTENT_UNREADABLE) {
+        return false;
+    }
+    if (has_fields) {
+        make_digests(delivery, host, message);
+    }
+    if (sf_delivery_n(delivery, SF_LIST_EXCEPT) > 0 && has_fields) {
+        sample->words[0] = message->digests.except;
+    }
+    if (sf_delivery_n(delivery, SF_LIST_ONLY) > 0) {
+        sample->words[sample_n_words(delivery) - 1] =
+            has_fields ? message->digests.only : hash_payload(host, message);
+        sample->fields |= FIELDS_REST;
+        sample->is_event |= !has_fields;
+    }
+    if (delivery->has_partial) {
+        sample->fields = fields_of_shape(has_fields ? message->digests.shape : 0);
+    }
+    return true;
+}
+
+/* ---- the whole sample -------------------------------------------------------------------------------------------- */
+
+/* A bit for each of `n` values that is there. If there are not enough bits, the set of these values is like a shape. */
+static uint64_t fields_of(const struct sf_delivery *delivery, const struct throttle_host *host,
+                          const uint64_t *words, size_t n) {
+    if (n > 63) {
+        bool is_there[MAX_WORDS];
+        for (size_t i = 0; i < n; i++) {
+            is_there[i] = words[i] != WORD_MISSING;
+        }
+        return fields_of_shape(hash(host, 0, is_there, n * sizeof is_there[0]));
+    }
+    uint64_t fields = 0;
+    for (size_t i = 0; i < n; i++) {
+        fields |= (uint64_t)(words[i] != WORD_MISSING) << i;
+    }
+    return delivery->has_changed && fields != 0 ? fields : fields | FIELDS_REST;
 }
 
 bool sample_values(const struct sf_filter *filter, const struct throttle_host *host,
                    struct throttle_message *message, struct sample *sample_out) {
     const struct sf_delivery *delivery = sf_filter_delivery(filter);
-    const uint16_t *starts = delivery->starts;
-    size_t n = 0;
-    sample_out->is_event = false;
-    sample_out->marks = (struct marks){0};
+    uint64_t *end = sample_out->words;
     if (delivery->has_changed && sf_delivery_n(delivery, SF_LIST_CHANGED) == 0) {
         read_payload(filter, host, message, sample_out);
-        n++;
+        end++;
     }
-    for (size_t i = starts[SF_LIST_CHANGED]; i < starts[SF_LIST_CHANGED + 1]; i++, n++) {
-        if (!read_word(host, message, delivery->slots[i], delivery->by > 0, n, sample_out)) {
-            return false;
-        }
+    end = read_words(delivery, host, message, SF_LIST_CHANGED, end);
+    end = end == NULL ? NULL : read_words(delivery, host, message, SF_LIST_UNLESS_CHANGED, end);
+    if (end == NULL) {
+        return false;
     }
-    for (size_t i = starts[SF_LIST_UNLESS_CHANGED]; i < starts[SF_LIST_UNLESS_CHANGED + 1];
-         i++, n++) {
-        if (!read_word(host, message, delivery->slots[i], false, n, sample_out)) {
-            return false;
-        }
-    }
-    return read_events(delivery, message->content, sample_out);
+    sample_out->is_event = false;
+    sample_out->fields =
+        fields_of(delivery, host, sample_out->words, (size_t)(end - sample_out->words));
+    return read_events(delivery, message->content, sample_out) &&
+           (!needs_digests(delivery) || read_digests(delivery, host, message, sample_out));
 }
 
-/* ---- comparing ------------------------------------------------------------------------------------------------- */
-
-/* Whether two doubles differ by at least `by`, which allows for their rounding: 12345678.1 and 12345678.2 differ by 0.1. */
-static bool differs_by(uint64_t word, uint64_t old_word, double by) {
-    double new_number;
-    double old_number;
-    memcpy(&new_number, &word, sizeof word);
-    memcpy(&old_number, &old_word, sizeof word);
-    double rounding = (fabs(new_number) + fabs(old_number)) * DBL_EPSILON;
-    return new_number != old_number && fabs(new_number - old_number) + rounding >= by;
+void sample_unreadable(const struct sf_delivery *delivery, const struct throttle_host *host,
+                       struct throttle_message *message, struct sample *sample_out) {
+    memset(sample_out->words, WORD_MISSING, sizeof sample_out->words);
+    sample_out->fields =
+        delivery->has_partial ? fields_of_shape(hash_payload(host, message)) : THROTTLE_ALL_FIELDS;
 }
 
-bool sample_differs(struct marks marks, const uint64_t *words, struct marks old_marks,
-                    const uint64_t *old_words, size_t first, size_t end, double by) {
-    for (size_t i = first; i < end; i++) {
-        uint32_t bit = 1u << i;
-        bool are_numbers = (marks.numbers & old_marks.numbers & bit) != 0;
-        if ((marks.present & bit) == 0) {
-            continue;
-        }
-        if ((old_marks.present & bit) == 0 || ((marks.numbers ^ old_marks.numbers) & bit) != 0 ||
-            (are_numbers ? differs_by(words[i], old_words[i], by) : words[i] != old_words[i])) {
+/* ---- comparing --------------------------------------------------------------------------------------------------- */
+
+/* How wrong the difference of two doubles can be. 12345678.1 and 12345678.2 must differ by 0.1. */
+static double rounding(double a, double b) {
+    return (fabs(a) + fabs(b)) * DBL_EPSILON;
+}
+
+/* Whether two words that are not equal differ by enough. */
+static bool differs_by(const struct sf_delivery *delivery, uint64_t word, uint64_t old_word) {
+    double number = number_of_word(word);
+    double old = number_of_word(old_word);
+    if (isnan(number) || isnan(old)) {
+        return true;
+    }
+    double distance = fabs(number - old) + rounding(number, old);
+    return number != old && distance >= delivery->by &&
+           distance >= fabs(old) * (delivery->by_percent / 100);
+}
+
+bool sample_has_changed(const struct sf_delivery *delivery, const uint64_t *words,
+                        const uint64_t *old_words) {
+    for (size_t i = 0, n = sample_n_changed(delivery); i < n; i++) {
+        if (sample_differs(&words[i], &old_words[i], 1) &&
+            (!has_by(delivery) || differs_by(delivery, words[i], old_words[i]))) {
             return true;
         }
     }
     return false;
+}
+
+bool sample_is_near_threshold(const struct sf_filter *filter, struct sf_message *message) {
+    const struct sf_delivery *delivery = sf_filter_delivery(filter);
+    struct sf_text text;
+    double number;
+    (void)sf_read_text(message, sf_filter_field(filter, 0), &text.data, &text.bytes);
+    if (!read_number(text, &number)) {
+        return false;
+    }
+    double distance = fabs(number - delivery->threshold);
+    double error = rounding(number, delivery->threshold);
+    return delivery->includes_threshold ? distance - error <= delivery->by
+                                        : distance + error < delivery->by;
 }

@@ -6,17 +6,19 @@
 #define THROTTLE_SAMPLE_H
 
 #include "filter/host.h"
-#include "throttle/records.h"
 #include "throttle/throttle.h"
 
-enum { MAX_WORDS = 32 };
-_Static_assert(MAX_WORDS <= 32, "struct marks has a bit for each");
+enum { MAX_WORDS = 2 * SF_MAX_OPTION_FIELDS + 1, WORD_MISSING = 0 };
 
-/* The values of `changed`, then those of unless:changed. `changed` without fields has one value: the whole payload. */
+/* The bit in throttle_ticket.fields for all of a message that has no bit of its own. */
+#define FIELDS_REST (UINT64_C(1) << 63)
+
+/* Each value is one word. First come those of `changed`; without fields it has one, for the whole payload. Then come
+ * those whose change is an event: the fields of unless:changed, and one for all that only: does not name. */
 struct sample {
     uint64_t key;
-    bool is_event; /* a field of unless: is there and says something */
-    struct marks marks;
+    uint64_t fields; /* for its ticket; with `partial` they are equal for messages of one shape */
+    bool is_event;   /* whatever was delivered before */
     uint64_t words[MAX_WORDS];
 };
 
@@ -31,13 +33,32 @@ uint64_t sample_topic(const struct throttle_host *host, struct throttle_message 
 bool sample_key(const struct sf_delivery *delivery, const struct throttle_host *host,
                 struct throttle_message *message, uint64_t *key_out);
 
+/* A key for a message without one. Only an equal message has the same. */
+uint64_t sample_own_key(const struct throttle_host *host, struct throttle_message *message);
+
 /* Read all values. False: the payload cannot be read. */
 bool sample_values(const struct sf_filter *filter, const struct throttle_host *host,
                    struct throttle_message *message, struct sample *sample_out);
 
-/* Whether a value from `first` to `end` - 1 is there and differs from the old one. `by`: how much numbers must differ; 0:
- * at all. */
-bool sample_differs(struct marks marks, const uint64_t *words, struct marks old_marks,
-                    const uint64_t *old_words, size_t first, size_t end, double by);
+/* Make the sample of a message that cannot be read. It keeps its key, and has a shape of its own. */
+void sample_unreadable(const struct sf_delivery *delivery, const struct throttle_host *host,
+                       struct throttle_message *message, struct sample *sample_out);
+
+/* Whether one of `n` values is there and differs from the old one. */
+static inline bool sample_differs(const uint64_t *words, const uint64_t *old_words, size_t n) {
+    for (size_t i = 0; i < n; i++) {
+        if (words[i] != old_words[i] && words[i] != WORD_MISSING) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The same for the values of `changed`, where numbers must differ by as much as by: says. */
+bool sample_has_changed(const struct sf_delivery *delivery, const uint64_t *words,
+                        const uint64_t *old_words);
+
+/* Hysteresis: whether a message for which the expression is false is still closer to its threshold than by: says. */
+bool sample_is_near_threshold(const struct sf_filter *filter, struct sf_message *message);
 
 #endif

@@ -1,270 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Decides what a subscriber gets. Each function that begins with take_ is one row of the table of options. */
+ * Decides what a subscriber gets. Alarms are here, `every` and `changed` in pace.c. */
 #include "throttle/throttle.h"
 
-#include "filter/host.h"
-#include "throttle/records.h"
-#include "throttle/sample.h"
+#include "throttle/pace.h"
+#include "throttle/state.h"
 
 #include <stdlib.h>
-
-enum { MS_PER_S = 1000 };
-
-struct throttle {
-    struct sf_filter *filter;
-    const struct sf_delivery *delivery;
-    struct records records;
-    struct throttle_ticket ticket;
-    /* To forget is to begin a new epoch. Values count only in their own, and intervals from `first_epoch` on. */
-    uint32_t epoch;
-    uint32_t first_epoch;
-    bool has_qos0;  /* something was delivered with QoS 0 since throttle_lost_since */
-    bool is_ending; /* throttle_end_every */
-};
-
-/* Add 1 to a member of throttle_counts, for the subscription, the client and all clients. */
-#define COUNT(throttle, member)                                                                    \
-    ((throttle)->records.counts.member++, (throttle)->records.budget->counts.member++,             \
-     (throttle)->records.host->all.counts.member++)
-
-/* ---- records --------------------------------------------------------------------------------------------------- */
-
-/* Whether it is still known what was delivered last. */
-static bool is_known(const struct throttle *throttle, const struct record *record) {
-    return record->is_delivered && record->epoch == throttle->epoch;
-}
-
-/* Whether an interval of `every` has begun, and is not forgotten. */
-static bool has_interval(const struct throttle *throttle, const struct record *record) {
-    return record->epoch >= throttle->first_epoch;
-}
-
-static bool is_running(const struct throttle *throttle, const struct record *record,
-                       uint64_t now_ms) {
-    return now_ms < record->until_ms && has_interval(throttle, record);
-}
-
-static bool is_alarm(const struct throttle *throttle) {
-    return throttle->delivery->has_becomes || throttle->delivery->silent_s > 0;
-}
-
-/* Whether the next message would be treated the same without this idle record. */
-static bool is_useless(const struct throttle *throttle, const struct record *record,
-                       uint64_t now_ms) {
-    const struct sf_delivery *delivery = throttle->delivery;
-    if (is_running(throttle, record, now_ms) || record->has_retained) {
-        return false;
-    }
-    if (!is_known(throttle, record)) {
-        return true;
-    }
-    uint64_t refresh_ms = (uint64_t)delivery->refresh_s * MS_PER_S;
-    /* With several fields, those that the next message lacks must be remembered. */
-    bool is_refreshed = refresh_ms > 0 && now_ms >= record->delivered_ms + refresh_ms &&
-                        sf_delivery_n(delivery, SF_LIST_CHANGED) <= 1;
-    return !is_alarm(throttle) && (!delivery->has_changed || is_refreshed) &&
-           sf_delivery_n(delivery, SF_LIST_UNLESS_CHANGED) == 0;
-}
-
-/* The record of a message. NULL: there is none. */
-static inline struct record *find_record(struct throttle *throttle,
-                                         struct throttle_message *message, uint64_t key) {
-    struct records *records = &throttle->records;
-    struct record *record = records_find(records, key);
-    if (records->has_topics && record != NULL && !message->is_replay) {
-        records_set_topic(records, record, sample_topic(records->host, message));
-    }
-    return record;
-}
-
-/* The same, but a missing one is added. It is idle, and knows nothing. NULL: a limit is reached. */
-static struct record *get_record(struct throttle *throttle, struct throttle_message *message,
-                                 uint64_t key, uint64_t now_ms) {
-    struct records *records = &throttle->records;
-    struct record *record = find_record(throttle, message, key);
-    if (record != NULL) {
-        return record;
-    }
-    /* Two go for each new one, so the table shrinks again when topics come and go. */
-    for (size_t i = 0; i < 2; i++) {
-        if (records->oldest != NULL && is_useless(throttle, records->oldest, now_ms)) {
-            records_remove(records, records->oldest);
-        }
-    }
-    return records_add(records, key, sample_topic(records->host, message));
-}
-
-static bool hold(struct throttle *throttle, struct record *record,
-                 const struct throttle_message *message, const struct sample *sample,
-                 uint64_t due_ms) {
-    return records_hold(&throttle->records, record, message, sample->marks, sample->words, due_ms);
-}
-
-/* ---- every and changed ----------------------------------------------------------------------------------------- */
-
-/* The bits of the fields that `changed` compares. */
-static uint32_t compared(const struct throttle *throttle) {
-    return (uint32_t)((UINT64_C(1) << sample_n_changed(throttle->delivery)) - 1);
-}
-
-/* For a ticket. One more bit stands for the rest of the message, unless only the fields count. */
-static uint64_t fields_of(const struct throttle *throttle, struct marks marks) {
-    bool has_rest = !throttle->delivery->has_changed || marks.present == 0;
-    return marks.present | (uint64_t)has_rest << MAX_WORDS;
-}
-
-/* The ticket of an alarm, or of a message that has waited. */
-static struct throttle_ticket due_ticket(const struct throttle *throttle, uint64_t key,
-                                         struct marks marks) {
-    return (struct throttle_ticket){.key = key,
-                                    .fields = fields_of(throttle, marks),
-                                    .is_event = is_alarm(throttle),
-                                    .is_owed = true};
-}
-
-/* Remember what is delivered now. Fields that the message lacks keep their old values. */
-static void remember(struct throttle *throttle, struct record *record, struct marks marks,
-                     const uint64_t *words, bool is_qos0, uint64_t now_ms) {
-    struct marks old = is_known(throttle, record) ? record->marks : (struct marks){0};
-    for (size_t i = 0; i < throttle->records.n_words; i++) {
-        record->words[i] = (marks.present >> i & 1) != 0 ? words[i] : record->words[i];
-    }
-    record->marks.present = old.present | marks.present;
-    record->marks.numbers = (old.numbers & ~marks.present) | marks.numbers;
-    if (!is_running(throttle, record, now_ms)) {
-        record->until_ms = now_ms + (uint64_t)throttle->delivery->every_s * MS_PER_S;
-    }
-    record->delivered_ms = now_ms;
-    record->epoch = throttle->epoch & MAX_EPOCH;
-    record->is_delivered = true;
-    record->is_qos0 = is_qos0;
-    throttle->has_qos0 |= is_qos0;
-    if (record->waiting == NULL) {
-        records_move(&throttle->records, record, PLACE_IDLE);
-    }
-}
-
-/* Whether `changed` lets a message through. */
-static bool has_changed(const struct throttle *throttle, const struct record *record,
-                        struct marks marks, const uint64_t *words, uint64_t now_ms) {
-    const struct sf_delivery *delivery = throttle->delivery;
-    uint64_t refresh_ms = (uint64_t)delivery->refresh_s * MS_PER_S;
-    return !delivery->has_changed || !is_known(throttle, record) ||
-           (refresh_ms > 0 && now_ms >= record->delivered_ms + refresh_ms) ||
-           sample_differs(marks, words, record->marks, record->words, 0, sample_n_changed(delivery),
-                          delivery->by);
-}
-
-/* Whether a message arrives at once, because of unless:. */
-static bool is_event(const struct throttle *throttle, const struct record *record,
-                     const struct sample *sample) {
-    static const struct marks nothing;
-    bool knows = record != NULL && is_known(throttle, record);
-    return sample->is_event ||
-           sample_differs(sample->marks, sample->words, knows ? record->marks : nothing,
-                          knows ? record->words : NULL, sample_n_changed(throttle->delivery),
-                          throttle->records.n_words, 0);
-}
-
-/* Whether a message says nothing about the fields of `changed` that wait, and contradicts no others. */
-static bool is_unrelated(const struct throttle *throttle, const struct waiting *waiting,
-                         const struct sample *sample) {
-    struct marks both = sample->marks;
-    both.present &= waiting->marks.present;
-    return throttle->delivery->has_changed && (both.present & compared(throttle)) == 0 &&
-           !sample_differs(both, sample->words, waiting->marks, waiting->words, 0,
-                           throttle->records.n_words, 0);
-}
-
-/* A message that is delivered now takes the place of the one that waits. */
-static void replace_waiting(struct throttle *throttle, struct record *record) {
-    throttle->ticket.is_owed |= record->waiting != NULL;
-    records_drop(&throttle->records, record);
-}
-
-static enum throttle_answer deliver(struct throttle *throttle, struct record *record,
-                                    const struct throttle_message *message,
-                                    const struct sample *sample, uint64_t now_ms) {
-    if (record->waiting != NULL && !is_unrelated(throttle, record->waiting, sample)) {
-        replace_waiting(throttle, record);
-    }
-    remember(throttle, record, sample->marks, sample->words, message->is_qos0, now_ms);
-    return THROTTLE_DELIVER;
-}
-
-/* Whether a message waits for the end of an interval. One without news does not push out the news of other fields. */
-static bool must_wait(const struct throttle *throttle, const struct record *record,
-                      const struct sample *sample, uint64_t now_ms) {
-    if (record->waiting == NULL) {
-        return is_running(throttle, record, now_ms) && !throttle->is_ending;
-    }
-    return has_interval(throttle, record) &&
-           (!is_unrelated(throttle, record->waiting, sample) ||
-            has_changed(throttle, record, sample->marks, sample->words, now_ms));
-}
-
-static enum throttle_answer pace(struct throttle *throttle, struct record *record,
-                                 const struct throttle_message *message,
-                                 const struct sample *sample, bool is_urgent, uint64_t now_ms) {
-    if (!is_urgent && must_wait(throttle, record, sample, now_ms)) {
-        if (hold(throttle, record, message, sample, record->until_ms)) {
-            return THROTTLE_WAIT;
-        }
-        COUNT(throttle, beyond_limit);
-        return deliver(throttle, record, message, sample, now_ms);
-    }
-    if (is_urgent || has_changed(throttle, record, sample->marks, sample->words, now_ms)) {
-        throttle->ticket.is_event = is_urgent;
-        return deliver(throttle, record, message, sample, now_ms);
-    }
-    COUNT(throttle, unchanged);
-    throttle->ticket.is_repeat = true;
-    if (throttle->records.is_evictable && record->waiting == NULL) {
-        records_move(&throttle->records, record, PLACE_IDLE); /* it was used just now */
-    }
-    return THROTTLE_DROP;
-}
-
-/* Whether a retained message that is replayed may be older than the one that waits. */
-static bool is_behind(const struct throttle *throttle, const struct record *record) {
-    const struct waiting *waiting = record == NULL ? NULL : record->waiting;
-    return waiting != NULL && !waiting->is_replay &&
-           (!waiting->is_retained || throttle->records.has_topics);
-}
-
-/* Nobody knows what the message says. It arrives, nothing older follows it, and the next one is news. */
-static enum throttle_answer take_unreadable(struct throttle *throttle, struct record *record) {
-    throttle->ticket.fields = THROTTLE_ALL_FIELDS;
-    if (record != NULL) {
-        replace_waiting(throttle, record);
-        record->is_delivered = false;
-    }
-    return THROTTLE_DELIVER;
-}
-
-static enum throttle_answer take_paced(struct throttle *throttle, struct throttle_message *message,
-                                       struct sample *sample, bool is_readable, uint64_t now_ms) {
-    struct record *record = find_record(throttle, message, sample->key);
-    if (message->is_replay && is_behind(throttle, record)) {
-        return THROTTLE_DROP;
-    }
-    if (!is_readable || !sample_values(throttle->filter, throttle->records.host, message, sample)) {
-        return take_unreadable(throttle, record);
-    }
-    bool is_urgent = is_event(throttle, record, sample);
-    if (throttle->delivery->has_changed && !is_urgent &&
-        (sample->marks.present & compared(throttle)) == 0) {
-        return THROTTLE_DROP;
-    }
-    throttle->ticket.fields = fields_of(throttle, sample->marks);
-    record = record == NULL ? get_record(throttle, message, sample->key, now_ms) : record;
-    if (record == NULL) {
-        COUNT(throttle, beyond_limit);
-        return THROTTLE_DELIVER;
-    }
-    return pace(throttle, record, message, sample, is_urgent, now_ms);
-}
 
 /* ---- becomes --------------------------------------------------------------------------------------------------- */
 
@@ -279,7 +21,7 @@ static enum throttle_answer take_becomes(struct throttle *throttle,
                                          const struct sample *sample, uint64_t now_ms) {
     struct record *record = get_record(throttle, message, sample->key, now_ms);
     bool has_time = throttle->delivery->becomes_s > 0;
-    throttle->ticket = due_ticket(throttle, sample->key, sample->marks);
+    throttle->ticket = due_ticket(throttle, sample->key, sample->fields);
     if (record == NULL) {
         COUNT(throttle, beyond_limit);
         return has_time ? THROTTLE_DROP : THROTTLE_DELIVER;
@@ -295,7 +37,8 @@ static enum throttle_answer take_becomes(struct throttle *throttle,
         return THROTTLE_DROP;
     }
     if (!has_time) {
-        return deliver(throttle, record, message, sample, now_ms);
+        remember(throttle, record, sample->words, message->is_qos0, now_ms);
+        return THROTTLE_DELIVER;
     }
     uint64_t due_ms = record->waiting != NULL
                           ? record->waiting->due_ms
@@ -317,7 +60,8 @@ static void take_false(struct throttle *throttle, struct throttle_message *messa
         return;
     }
     struct record *record = records_find(&throttle->records, throttle->ticket.key);
-    if (record == NULL) {
+    if (record == NULL || (throttle->delivery->by > 0 &&
+                           sample_is_near_threshold(throttle->filter, message->content))) {
         return;
     }
     if (record->has_retained && !message->is_retained) { /* its replay must not raise the alarm */
@@ -381,7 +125,7 @@ static enum throttle_answer take_true(struct throttle *throttle, struct throttle
                                       uint64_t now_ms) {
     const struct sf_delivery *delivery = throttle->delivery;
     struct sample sample;
-    sample.marks = (struct marks){0};
+    sample.fields = FIELDS_REST;
     enum sf_content content = find_values(throttle, message);
     if (content == SF_CONTENT_MISSING) {
         return THROTTLE_DROP;
@@ -391,7 +135,7 @@ static enum throttle_answer take_true(struct throttle *throttle, struct throttle
     }
     throttle->ticket.key = sample.key;
     if (delivery->every_s > 0 || delivery->has_changed) {
-        return take_paced(throttle, message, &sample, content == SF_CONTENT_TEXT, now_ms);
+        return pace_take(throttle, message, &sample, content == SF_CONTENT_TEXT, now_ms);
     }
     if (delivery->has_becomes) {
         return take_becomes(throttle, message, &sample, now_ms);
@@ -455,16 +199,12 @@ void *throttle_due_or_repeat(struct throttle *throttle, uint64_t now_ms) {
     if (record == NULL || throttle_next_ms(throttle) > now_ms) {
         return NULL;
     }
-    const struct waiting *waiting = record->waiting;
-    throttle->ticket = due_ticket(throttle, record->key, waiting->marks);
-    if (has_changed(throttle, record, waiting->marks, waiting->words, now_ms)) {
-        COUNT(throttle, late);
-        remember(throttle, record, waiting->marks, waiting->words, waiting->is_qos0, now_ms);
-    } else {
-        COUNT(throttle, unchanged);
-        throttle->ticket.is_repeat = true;
-    }
-    return records_take(&throttle->records, record);
+    return pace_take_due(throttle, record, &throttle->ticket, now_ms);
+}
+
+void throttle_on_early(struct throttle *throttle, throttle_early_fn *send, void *user) {
+    throttle->send_early = send;
+    throttle->user = user;
 }
 
 void *throttle_due(struct throttle *throttle, uint64_t now_ms) {
@@ -490,7 +230,9 @@ void throttle_sent(struct throttle *throttle, uint64_t key, uint64_t now_ms) {
     throttle->has_qos0 |= record->is_qos0;
     record->delivered_ms = now_ms;
     record->until_ms = now_ms + (uint64_t)throttle->delivery->every_s * MS_PER_S;
-    if (record->waiting != NULL && throttle->delivery->every_s > 0) {
+    /* with `partial`, the rest of those that were due together does not wait again */
+    if (record->waiting != NULL && throttle->delivery->every_s > 0 &&
+        !(throttle->delivery->has_partial && record->waiting->due_ms <= now_ms)) {
         record->waiting->due_ms = record->until_ms;
         records_move(&throttle->records, record, PLACE_TIMED);
     }
@@ -569,25 +311,26 @@ void throttle_save(const struct throttle *throttle, uint64_t now_ms, throttle_sa
     for (uint32_t i = 0; i < throttle->records.n_timed; i++) {
         const struct record *record = throttle->records.heap[i];
         uint64_t due_ms = record->waiting->due_ms;
-        save(user, record->key, record->waiting->copy, due_ms > now_ms ? due_ms - now_ms : 0);
+        for (const struct waiting *each = record->waiting; each != NULL; each = each->newer) {
+            save(user, record->key, each->copy, due_ms > now_ms ? due_ms - now_ms : 0);
+        }
     }
 }
 
-/* Read a message that was saved, and make its ticket. False: it has no key. */
+/* Read a message that was saved, and make its ticket. It may not be readable any more: a limit has changed, or its
+ * Sparkplug birth is forgotten. False: therefore it has a key of its own. */
 static bool read_saved(struct throttle *throttle, struct throttle_message *message,
                        struct sample *sample) {
-    if (!sample_key(throttle->delivery, throttle->records.host, message, &sample->key)) {
-        return false;
+    const struct throttle_host *host = throttle->records.host;
+    bool has_key = sample_key(throttle->delivery, host, message, &sample->key);
+    if (!has_key) {
+        sample->key = sample_own_key(host, message);
     }
-    /* it may have been readable before a limit was changed */
-    if (!sample_values(throttle->filter, throttle->records.host, message, sample)) {
-        sample->marks = (struct marks){0};
+    if (!sample_values(throttle->filter, host, message, sample)) {
+        sample_unreadable(throttle->delivery, host, message, sample);
     }
-    throttle->ticket = due_ticket(throttle, sample->key, sample->marks);
-    if (sample->marks.present == 0 && throttle->delivery->has_changed) {
-        throttle->ticket.fields = THROTTLE_ALL_FIELDS;
-    }
-    return true;
+    throttle->ticket = due_ticket(throttle, sample->key, sample->fields);
+    return has_key;
 }
 
 bool throttle_restore(struct throttle *throttle, struct throttle_message *message, uint64_t now_ms,
@@ -595,27 +338,29 @@ bool throttle_restore(struct throttle *throttle, struct throttle_message *messag
     const struct sf_delivery *delivery = throttle->delivery;
     uint32_t whole_s = delivery->becomes_s > 0 ? delivery->becomes_s : delivery->silent_s;
     struct sample sample;
-    if ((delivery->every_s == 0 && whole_s == 0) || !read_saved(throttle, message, &sample)) {
+    /* Without its key, nothing could stop an alarm, and a value must leave before a newer one comes. */
+    bool has_key = read_saved(throttle, message, &sample);
+    if (delivery->every_s == 0 && (whole_s == 0 || !has_key)) {
         return false;
     }
+    left_ms = has_key ? left_ms : 0;
     struct record *record = get_record(throttle, message, sample.key, now_ms);
     uint64_t due_ms = now_ms + (whole_s > 0 ? (uint64_t)whole_s * MS_PER_S : left_ms);
     return record != NULL && hold(throttle, record, message, &sample, due_ms);
 }
 
-bool throttle_restore_due(struct throttle *throttle, struct throttle_message *message,
+void throttle_restore_due(struct throttle *throttle, struct throttle_message *message,
                           uint64_t now_ms) {
     struct sample sample;
     if (!read_saved(throttle, message, &sample)) {
-        return false;
+        return;
     }
     /* Not for `becomes`: its condition may have ended since, and the next alarm must come. */
     struct record *record =
         throttle->delivery->silent_s > 0 ? get_record(throttle, message, sample.key, now_ms) : NULL;
     if (record != NULL) {
-        remember(throttle, record, sample.marks, sample.words, message->is_qos0, now_ms);
+        remember(throttle, record, sample.words, message->is_qos0, now_ms);
     }
-    return true;
 }
 
 /* ---- the whole ------------------------------------------------------------------------------------------------- */
@@ -634,6 +379,7 @@ struct throttle *throttle_new(struct sf_filter *filter, struct throttle_host *ho
             .has_topics = has_per,
             .is_evictable = has_per || throttle->delivery->silent_s > 0,
         };
+        throttle->n_changed = sample_n_changed(throttle->delivery);
         throttle->epoch = throttle->first_epoch = 1;
     }
     return throttle;

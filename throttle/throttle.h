@@ -9,7 +9,7 @@
  *     throttle_due       a message that has waited and is to be delivered now
  *
  * What is remembered belongs to a *key*: the topic of the message, or with per: the values of these fields. Each key
- * has one record, with at most one message that waits.
+ * has one record, with at most one message that waits, or with `partial` one of each shape.
  *
  * A message counts as delivered once the host has it. A host that can lose it afterwards reads its ticket, and either
  * sends it again or calls throttle_lost.
@@ -81,6 +81,10 @@ struct throttle_message {
     uint64_t topic_hash;
     uint64_t payload_hash;
     const struct sf_filter *has_values_for; /* of get: */
+    const struct sf_delivery *has_digests_for;
+    struct {
+        uint64_t except, only, shape;
+    } digests;
     size_t n_hashes;
     struct throttle_hash hashes[THROTTLE_N_HASHES];
 };
@@ -142,6 +146,12 @@ const struct throttle_ticket *throttle_ticket(const struct throttle *throttle);
 /* Like throttle_due, but also returns the messages that `changed` holds back. Their tickets say so. */
 SF_MUST_CHECK void *throttle_due_or_repeat(struct throttle *throttle, uint64_t now_ms);
 
+/* With `partial`, throttle_take can make older messages due, which must arrive before the new one. It passes them to this
+ * function, as throttle_due_or_repeat would return them. The function must not change the throttle. Set it before the
+ * first message. */
+typedef void throttle_early_fn(void *user, const struct throttle_ticket *ticket, void *copy);
+void throttle_on_early(struct throttle *throttle, throttle_early_fn *send, void *user);
+
 /* The host needed until now to send a message with this key, so its interval begins now. */
 void throttle_sent(struct throttle *throttle, uint64_t key, uint64_t now_ms);
 
@@ -184,7 +194,7 @@ const void *throttle_waiting(const struct throttle *throttle, uint64_t key);
 /* Receives a message that waits, and the time that is left until it is due. */
 typedef void throttle_save_fn(void *user, uint64_t key, const void *copy, uint64_t left_ms);
 
-/* Call `save` for all messages that wait, in no order. */
+/* Call `save` for all messages that wait. Those of one key come in their order. */
 void throttle_save(const struct throttle *throttle, uint64_t now_ms, throttle_save_fn *save,
                    void *user);
 
@@ -193,9 +203,9 @@ void throttle_save(const struct throttle *throttle, uint64_t now_ms, throttle_sa
 SF_MUST_CHECK bool throttle_restore(struct throttle *throttle, struct throttle_message *message,
                                     uint64_t now_ms, uint64_t left_ms);
 
-/* Make the ticket of a message that was due before the restart. False: it has no key. */
-SF_MUST_CHECK bool throttle_restore_due(struct throttle *throttle, struct throttle_message *message,
-                                        uint64_t now_ms);
+/* Make the ticket of a message that was due before the restart. */
+void throttle_restore_due(struct throttle *throttle, struct throttle_message *message,
+                          uint64_t now_ms);
 
 /* ---- for operators --------------------------------------------------------------------------------------------- */
 

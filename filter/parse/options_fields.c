@@ -69,9 +69,6 @@ static bool has_blank(struct sf_text text) {
 static bool add_field(struct sf_parse *parse, struct sf_options_read *read, struct sf_text sent,
                       enum sf_option_list list, const struct sf_field *field) {
     struct sf_option_fields *fields = &read->lists[list];
-    if (fields->n == 16 && (list == SF_LIST_CHANGED || list == SF_LIST_UNLESS_CHANGED)) {
-        return sf_option_refuse(parse, SF_E_LIMIT, sent, "changed: has at most 16 fields");
-    }
     if (fields->n == SF_MAX_OPTION_FIELDS) {
         return sf_option_refuse(parse, SF_E_LIMIT, sent, "an option has at most 64 fields");
     }

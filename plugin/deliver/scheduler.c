@@ -127,6 +127,10 @@ static struct schedule **place_of(struct subscription *subscription) {
     return subscription->section->shared == NULL ? &subscription->schedule : &subscription->section->schedule;
 }
 
+static void send_early(void *schedule, const struct throttle_ticket *ticket, void *message) {
+    confirm_due(schedule, ticket, message);
+}
+
 static struct schedule *new_schedule(struct scheduler *scheduler, struct subscription *subscription) {
     struct section *group = subscription->section->shared == NULL ? NULL : subscription->section;
     struct outbox *payer = outbox_get(&scheduler->outboxes, (group == NULL ? subscription : group->members)->session);
@@ -152,6 +156,7 @@ static struct schedule *new_schedule(struct scheduler *scheduler, struct subscri
         .scheduler = scheduler,
         .number = ++scheduler->n_made,
     };
+    throttle_on_early(throttle, send_early, schedule);
     return schedule;
 }
 
@@ -415,8 +420,8 @@ bool scheduler_restore(struct scheduler *scheduler, struct subscription *subscri
     const struct throttle_ticket *ticket = throttle_ticket(schedule->throttle);
     struct throttle_message *message = describe(scheduler, subscription, content, check, number);
     if (is_due) {
-        bool has_key = throttle_restore_due(schedule->throttle, message, scheduler->now_ms);
-        struct deferred_message *copy = has_key ? original_copy(&scheduler->original) : NULL;
+        throttle_restore_due(schedule->throttle, message, scheduler->now_ms);
+        struct deferred_message *copy = original_copy(&scheduler->original);
         if (copy != NULL) {
             confirm_due(schedule, ticket, copy);
         }

@@ -32,6 +32,7 @@ broker_tests = [
     'notes_default',
     'options',
     'options_faults',
+    'options_fields',
     'options_memory',
     'options_random',
     'overlaps',

@@ -46,6 +46,11 @@ static void free_copy(void *copy) {
     free(copy);
 }
 
+static void send_early(void *user, const struct throttle_ticket *ticket, void *copy) {
+    (void)user, (void)ticket;
+    free_copy(copy);
+}
+
 /* An sf_write_fn that only reads the text. */
 static void read_text(void *user, const char *text, size_t bytes) {
     for (size_t i = 0; i < bytes; i++) {
@@ -91,6 +96,7 @@ static bool open_filter(const char *text, size_t bytes) {
     run.throttle = throttle_new(run.filter, &run.host, &run.budget);
     run.now_ms = MS_PER_S;
     must(run.message != NULL && run.throttle != NULL, "out of memory");
+    throttle_on_early(run.throttle, send_early, NULL);
     return true;
 }
 

@@ -14,7 +14,7 @@ from typing import Any
 from model import Message, Options, Value, number_of, replay
 
 START = datetime(2026, 1, 1, tzinfo=timezone.utc)
-EXPRESSIONS = ['', '.t>20', '.s=on']
+EXPRESSIONS = ['', '.t>20', '.s=on', '.s!=on']
 # As they stand in the payload: devices write one number in several ways.
 VALUES = {
     '.t': ['0', '18', '19.5', '20', '20.5', '20.50', '2.05e1', '"20.5"', ' 21', '22.5', 'null', 'NaN', '9999999999999999999', '99999999999999999999'],
@@ -23,15 +23,20 @@ VALUES = {
     '.id': ['"p"', '"q"', 'null'],
 }
 PROPERTIES = {'room': ['1', '1.0', '', 'null', 'hall']}
-OTHER_PAYLOADS = ['ON', '', '21.5', '[1]']
+OTHER_PAYLOADS = ['ON', '', '21.5', '[1]', '[{"a":1}]', '[{"a":1},{"a":2}]']
 
 
 def choose_fields(choose: random.Random) -> tuple[str, ...]:
     return tuple(sorted(choose.sample(['.t', '.s', '.x', 'room'], choose.randint(1, 2))))
 
 
+def choose_paths(choose: random.Random) -> tuple[str, ...]:
+    """Mostly many, so that the other fields are often equal."""
+    return tuple(choose.sample(list(VALUES), choose.choice([0, 0, 0, 2, 3, 3])))
+
+
 def choose_per(choose: random.Random) -> tuple[str, ...]:
-    return choose.choice([(), (), ('.id',), ('.s', 'room')])
+    return choose.choice([(), (), ('.id',), ('$topic', '.id'), ('.s', 'room')])
 
 
 def choose_get(choose: random.Random) -> tuple[str, ...]:
@@ -41,7 +46,12 @@ def choose_get(choose: random.Random) -> tuple[str, ...]:
 def choose_paced(choose: random.Random) -> Options:
     has_every, has_changed = choose.choice([(True, False), (False, True), (True, True)])
     changed = choose.choice([(), choose_fields(choose)]) if has_changed else None
+    excepted = choose_paths(choose) if changed == () else ()
     return Options(
+        excepted=excepted,
+        only=choose_paths(choose) if has_every else (),
+        partial=has_every and choose.random() < 0.4,
+        percent=choose.choice([0, 0, 2.5, 10]) if changed else 0,
         every=choose.randint(1, 30) if has_every else 0,
         changed=changed,
         by=choose.choice([0, 0.5, 2]) if changed else 0,
@@ -49,18 +59,20 @@ def choose_paced(choose: random.Random) -> Options:
         unless=choose.choice([(), choose_fields(choose)]),
         unless_changed=choose.choice([(), choose_fields(choose)]),
         per=choose_per(choose),
-        get=choose_get(choose))
+        get=() if excepted else choose_get(choose))
 
 
 def choose_options(choose: random.Random) -> Options:
     kind = choose.randrange(5)
+    if kind == 0 and choose.random() < 0.3:
+        return Options(becomes=0, by=choose.choice([0.5, 2]), threshold=('.t', 20), per=choose_per(choose))
     if kind == 0:
         return Options(becomes=choose.choice([0, choose.randint(1, 20)]), per=choose_per(choose), get=choose_get(choose))
     return Options(silent=choose.randint(1, 30), per=choose_per(choose), get=choose_get(choose)) if kind == 1 else choose_paced(choose)
 
 
-def write_options(options: Options, choose: random.Random) -> str:
-    words = []
+def write_filter(options: Options, expression: str, choose: random.Random) -> str:
+    words = [expression] if expression else []
     if options.every:
         words.append(f'every:{options.every}s')
     if options.changed is not None:
@@ -73,14 +85,13 @@ def write_options(options: Options, choose: random.Random) -> str:
         words.append(f'by:{options.by}')
     if options.refresh:
         words.append(f'refresh:{options.refresh}s')
-    if options.unless:
-        words.append('unless:' + ','.join(options.unless))
-    if options.unless_changed:
-        words.append('unless:changed:' + ','.join(options.unless_changed))
-    if options.per:
-        words.append('per:' + ','.join(options.per))
-    if options.get:
-        words.append('get:' + ','.join(options.get))
+    if options.percent:
+        words.append(f'by:{options.percent}%')
+    if options.partial:
+        words.append('partial')
+    lists = {'unless': options.unless, 'unless:changed': options.unless_changed, 'per': options.per, 'get': options.get,
+             'except': options.excepted, 'only': options.only}
+    words += [f'{name}:' + ','.join(fields) for name, fields in lists.items() if fields]
     choose.shuffle(words)
     return '&'.join(words)
 
@@ -91,14 +102,15 @@ def read_value(text: str) -> Value:
 
 
 def choose_values(choose: random.Random, values: dict[str, list[str]]) -> dict[str, str]:
-    return {name: choose.choice(several) for name, several in values.items() if choose.random() < 0.7}
+    names = choose.sample(list(values), len(values))
+    return {name: choose.choice(values[name]) for name in names if choose.random() < 0.7}
 
 
 def judge(expression: str, fields: dict[str, Value]) -> bool | None:
     if expression == '':
         return True
-    if expression == '.s=on':
-        return fields['.s'] == 'on' if fields.get('.s') is not None else None
+    if expression in ('.s=on', '.s!=on'):
+        return (fields['.s'] == 'on') == (expression == '.s=on') if fields.get('.s') is not None else None
     number = number_of(fields.get('.t'))
     return None if number is None else number > 20
 
@@ -148,7 +160,8 @@ def main() -> None:
     for i in range(n):
         options = choose_options(choose)
         expression = choose.choice(EXPRESSIONS[1:] if options.becomes is not None and not options.per else EXPRESSIONS)
-        text = write_options(options, choose) + (f'&{expression}' if expression else '')
+        expression = '.t>20' if options.threshold[0] else expression
+        text = write_filter(options, expression, choose)
         messages, log = choose_log(choose, expression)
         run = subprocess.run([program, 'grep', text], input=log, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, check=False)
         got, expected = read_result(run.stdout), replay(options, messages)

@@ -3,6 +3,7 @@
 
 A subscriber with options reads a log of messages. `replay` returns what arrives, in order.
 """
+import json
 import re
 from dataclasses import dataclass, field
 
@@ -27,6 +28,11 @@ class Options:
     every: float = 0
     changed: tuple[str, ...] | None = None  # (): the whole payload
     by: float = 0
+    percent: float = 0
+    threshold: tuple[str, float] = ('', 0)  # becomes with by: the expression is that this field is above this number
+    excepted: tuple[str, ...] = ()
+    only: tuple[str, ...] = ()
+    partial: bool = False
     refresh: float = 0
     unless: tuple[str, ...] = ()
     unless_changed: tuple[str, ...] = ()
@@ -46,7 +52,8 @@ class Memory:
     arrived: dict[str, Value] = field(default_factory=dict)  # the last value of each field
     payload: object = MISSING
     arrived_at: float = float('-inf')
-    waiting: Message | None = None
+    rest: object = MISSING  # the last payload without the fields of `only`
+    waiting: list[Message] = field(default_factory=list)
     due: float = float('inf')
     is_true: bool = False
 
@@ -60,15 +67,29 @@ def says_something(value: Value) -> bool:
     return value not in (None, '', 'false', '[]', '{}') and number_of(value) != 0
 
 
-def differs(value: Value, before: Value, by: float) -> bool:
+def differs(value: Value, before: Value, by: float, percent: float) -> bool:
     a, b = number_of(value), number_of(before)
-    if by and a is not None and b is not None:
-        return a != b and abs(a - b) + 2.0 ** -52 * (abs(a) + abs(b)) >= by
+    if (by or percent) and a is not None and b is not None:
+        return a != b and abs(a - b) + 2.0 ** -52 * (abs(a) + abs(b)) >= max(by, abs(b) * percent / 100)
     return value != before
 
 
-def any_changed(fields: dict[str, Value], memory: Memory, names: tuple[str, ...], by: float = 0) -> bool:
-    return any(name in fields and (name not in memory.arrived or differs(fields[name], memory.arrived[name], by)) for name in names)
+def any_changed(fields: dict[str, Value], memory: Memory, names: tuple[str, ...], by: float = 0, percent: float = 0) -> bool:
+    return any(name in fields and (name not in memory.arrived or differs(fields[name], memory.arrived[name], by, percent)) for name in names)
+
+
+def without(payload: str, names: tuple[str, ...] = ()) -> object:
+    """The fields of a payload but for these, with values as strings. A payload without fields stays a string."""
+    if not payload.startswith(('{', '[')):
+        return payload
+    document = json.loads(payload, parse_int=str, parse_float=str, parse_constant=str)
+    return {name: value for name, value in document.items() if f'.{name}' not in names} if isinstance(document, dict) else document
+
+
+def paths(value: object) -> set[tuple[str, ...]]:
+    if isinstance(value, dict):
+        return {(name, *rest) for name, member in value.items() for rest in {(), *paths(member)}}
+    return {path for element in value for path in paths(element)} if isinstance(value, list) else set()
 
 
 class Subscriber:
@@ -78,17 +99,32 @@ class Subscriber:
         self.got: list[tuple[int, bool]] = []  # number of the message; whether it came for `silent`
 
     def memory_of(self, topic: str, fields: dict[str, Value]) -> Memory:
-        values = tuple(fields.get(name, MISSING) for name in self.options.per)
+        values = tuple(topic if name == '$topic' else fields.get(name, MISSING) for name in self.options.per)
         is_whole = len(values) > 0 and MISSING not in values
         return self.memories.setdefault((values, None if is_whole else topic), Memory())
 
     def content(self, message: Message) -> object:
         """What the subscriber reads."""
+        if self.options.excepted:
+            return without(message.payload, self.options.excepted)
         return [message.fields.get(name) for name in self.options.get] or message.payload
+
+    def rest(self, message: Message) -> object:
+        return without(message.payload, self.options.only + self.options.excepted) if self.options.only else MISSING
+
+    def not_replaced(self, message: Message, memory: Memory) -> list[Message]:
+        if not self.options.partial:
+            return []
+        return [each for each in memory.waiting if not message.is_readable or paths(without(each.payload)) != paths(without(message.payload))]
+
+    def deliver_news(self, messages: list[Message], memory: Memory, at: float) -> None:
+        for message in messages:
+            if self.is_news(message, memory, at):
+                self.deliver(message, memory, at)
 
     def deliver(self, message: Message, memory: Memory, at: float) -> None:
         memory.arrived |= message.fields
-        memory.payload = self.content(message)
+        memory.payload, memory.rest = self.content(message), self.rest(message)
         memory.arrived_at = at
         self.got.append((message.number, False))
 
@@ -99,7 +135,7 @@ class Subscriber:
             return True
         if not options.changed:
             return self.content(message) != memory.payload
-        return any_changed(message.fields, memory, options.changed, options.by)
+        return any_changed(message.fields, memory, options.changed, options.by, options.percent)
 
     def take(self, message: Message) -> None:
         options = self.options
@@ -111,30 +147,36 @@ class Subscriber:
                 self.got.append((message.number, False))
             return
         memory = self.memory_of(message.topic, message.fields)
+        compared = options.changed, options.unless, options.unless_changed, options.excepted, options.only
         if options.becomes is not None:
             self.take_becoming(message, memory)
         elif message.verdict is not True:
             pass
         elif options.silent:
-            memory.waiting, memory.due = message, message.at + options.silent
-        elif is_unknown or (not message.is_readable and read_payload(options.changed, options.unless, options.unless_changed)):
-            memory.waiting, memory.arrived, memory.payload = None, {}, MISSING
+            memory.waiting, memory.due = [message], message.at + options.silent
+        elif is_unknown or (not message.is_readable and (options.partial or read_payload(*compared))):
+            self.deliver_news(self.not_replaced(message, memory), memory, message.at)
+            memory.waiting, memory.arrived, memory.payload, memory.rest = [], {}, MISSING, MISSING
             self.got.append((message.number, False))
         else:
             self.take_paced(message, memory)
 
     def take_becoming(self, message: Message, memory: Memory) -> None:
         assert self.options.becomes is not None
+        name, threshold = self.options.threshold
+        number = number_of(message.fields.get(name))
+        if number is not None and threshold - self.options.by < number <= threshold:
+            return
         if message.verdict is False:
-            memory.is_true, memory.waiting, memory.due = False, None, float('inf')
+            memory.is_true, memory.waiting, memory.due = False, [], float('inf')
         elif message.verdict is True and not memory.is_true:
             memory.is_true = True
             if self.options.becomes == 0:
                 self.deliver(message, memory, message.at)
             else:
-                memory.waiting, memory.due = message, message.at + self.options.becomes
-        elif message.verdict is True and memory.waiting is not None:
-            memory.waiting = message
+                memory.waiting, memory.due = [message], message.at + self.options.becomes
+        elif message.verdict is True and memory.waiting:
+            memory.waiting = [message]
 
     def is_unrelated(self, fields: dict[str, Value], waiting: dict[str, Value]) -> bool:
         """A message says nothing about the fields of `changed` that wait, and contradicts no others."""
@@ -145,14 +187,19 @@ class Subscriber:
         options, fields = self.options, message.fields
         is_urgent = any(says_something(fields.get(name)) for name in options.unless) or any_changed(fields, memory, options.unless_changed)
         is_running = memory.due != float('inf')
-        is_unrelated = memory.waiting is not None and self.is_unrelated(fields, memory.waiting.fields)
+        is_urgent = is_urgent or self.rest(message) != memory.rest or isinstance(self.rest(message), str)
+        is_unrelated = not options.partial and any(
+            self.is_unrelated(fields, each.fields) and self.rest(each) == self.rest(message) for each in memory.waiting)
         if is_urgent:
-            memory.waiting = memory.waiting if is_unrelated else None
+            self.deliver_news(self.not_replaced(message, memory), memory, message.at)
+            memory.waiting = memory.waiting if is_unrelated else []
         elif options.changed and not any(name in fields for name in options.changed):
             return
         elif is_running:
             if not is_unrelated or self.is_news(message, memory, message.at):
-                memory.waiting = message
+                waiting = [*self.not_replaced(message, memory), message]
+                self.deliver_news(waiting[:-16], memory, message.at)
+                memory.waiting = waiting[-16:]
             return
         elif not self.is_news(message, memory, message.at):
             return
@@ -162,16 +209,13 @@ class Subscriber:
 
     def wake(self, memory: Memory) -> None:
         """The time of `memory` is over."""
-        at, message = memory.due, memory.waiting
-        memory.due, memory.waiting = float('inf'), None
-        if message is None:
-            return
+        at, messages = memory.due, memory.waiting
+        memory.due, memory.waiting = float('inf'), []
         if self.options.silent:
-            self.got.append((message.number, True))
-        elif self.options.becomes is not None:
-            self.deliver(message, memory, at)
-        elif self.is_news(message, memory, at):
-            self.deliver(message, memory, at)
+            self.got += [(message.number, True) for message in messages]
+            return
+        self.deliver_news(messages, memory, at)
+        if self.options.every and memory.arrived_at == at:
             memory.due = at + self.options.every
 
     def wake_until(self, now: float) -> None:

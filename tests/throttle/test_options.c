@@ -4,6 +4,7 @@
 #include "filter/subfilter.h"
 #include "tests/support/runner.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* clang-format off */
@@ -218,9 +219,13 @@ static void test_fields_count(void) {
     CHECK(sf_filter_searches(filter) == 1, "%zu", sf_filter_searches(filter));
     CHECK(sf_schema_names(schema) == 5, "%zu", sf_schema_names(schema));
     sf_filter_unref(filter);
-    filter = compile(schema, "changed:a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q", &error);
-    CHECK(filter == NULL && error.code == SF_E_LIMIT && error.offset == 40, "at %zu: %s",
-          error.offset, error.text);
+    char text[256] = "changed:00";
+    for (int i = 1; i <= 64; i++) {
+        sprintf(text + strlen(text), ",%02d", i);
+    }
+    filter = compile(schema, text, &error);
+    CHECK(filter == NULL && error.code == SF_E_LIMIT && error.offset == strlen(text) - 2,
+          "at %zu: %s", error.offset, error.text);
     sf_schema_free(schema);
 }
 

@@ -4,6 +4,7 @@
 #include "tests/support/runner.h"
 #include "tests/throttle/world.h"
 
+#include <stdio.h>
 #include <string.h>
 
 /* clang-format off */
@@ -141,6 +142,87 @@ static const struct row {
     {"every:1m", "0 +a 1; 1 +a 2; 2 +a -; 99", "0 a 1; 2 a -"},
     {"changed:.t&get:.t", "0 +a 1; 1 +a -; 2 +a 1", "0 a 1; 1 a -; 2 a 1"},
     {"every:1m&.t>0", "0 +a 1; 1 +a 2; 2 +a -; 99", "0 a 1"},
+
+    /* an element by name */
+    {"changed:[n:temp].v&by:1",
+     "0 a [{\"n\":\"temp\",\"v\":20},{\"n\":\"light\",\"v\":1}]; 1 a [{\"n\":\"light\",\"v\":9},{\"n\":\"temp\",\"v\":20.5}]; 2 a [{\"n\":\"light\",\"v\":3}]; 3 a [{\"n\":\"temp\",\"v\":21}]; 99",
+     "0 a [{\"n\":\"temp\",\"v\":20},{\"n\":\"light\",\"v\":1}]; 3 a [{\"n\":\"temp\",\"v\":21}]"},
+    /* one action has finished */
+    {"becomes&.a[id:a1].s=FINISHED",
+     "0 a {\"a\":[{\"id\":\"a0\",\"s\":\"FINISHED\"},{\"id\":\"a1\",\"s\":\"RUNNING\"}]}; 1 a {\"a\":[{\"id\":\"a0\",\"s\":\"FINISHED\"},{\"id\":\"a1\",\"s\":\"FINISHED\"}]}; 2 a {\"a\":[{\"id\":\"a0\",\"s\":\"FINISHED\"},{\"id\":\"a1\",\"s\":\"FINISHED\"}]}; 99",
+     "1 a {\"a\":[{\"id\":\"a0\",\"s\":\"FINISHED\"},{\"id\":\"a1\",\"s\":\"FINISHED\"}]}"},
+    /* in order of publication; order of members is no shape */
+    {"every:1m&partial",
+     "0 a {\"a\":0}; 1 a {\"a\":1,\"b\":1}; 2 a {\"a\":2}; 3 a {\"b\":3,\"a\":3}; 99",
+     "0 a {\"a\":0}; 60 a {\"a\":2}; 60 a {\"b\":3,\"a\":3}"},
+    /* names inside lists count */
+    {"every:1m&partial",
+     "0 a [{\"run\":1}]; 1 a [{\"run\":0}]; 2 a [{\"cycle\":4}]; 99",
+     "0 a [{\"run\":1}]; 60 a [{\"run\":0}]; 60 a [{\"cycle\":4}]"},
+    /* an event sends what waits first */
+    {"every:1m&partial&unless:.action",
+     "0 a {\"t\":20}; 1 a {\"t\":25}; 2 a {\"action\":\"single\"}; 99",
+     "0 a {\"t\":20}; 2 a {\"t\":25}; 2 a {\"action\":\"single\"}"},
+    /* an excepted field may come and go */
+    {"changed&except:.time,.snr",
+     "0 a {\"time\":1,\"snr\":9,\"t\":4}; 1 a {\"time\":2,\"t\":4}; 2 a {\"time\":3,\"snr\":7,\"t\":5}; 99",
+     "0 a {\"time\":1,\"snr\":9,\"t\":4}; 2 a {\"time\":3,\"snr\":7,\"t\":5}"},
+    /* other fields count when they come or go; values are texts */
+    {"changed&except:.time",
+     "0 a {\"a\":1}; 1 a {\"a\":1,\"b\":null}; 2 a {\"a\":1}; 3 a {\"a\":1.0}; 99",
+     "0 a {\"a\":1}; 1 a {\"a\":1,\"b\":null}; 2 a {\"a\":1}; 3 a {\"a\":1.0}"},
+    /* no fields: bytes; unreadable: arrives */
+    {"changed&except:.time",
+     "0 a ON; 1 a ON; 2 a {\"a\":; 3 a {\"a\":; 99",
+     "0 a ON; 2 a {\"a\":; 3 a {\"a\":"},
+    /* of the magnitude of what arrived last; from 0 any change */
+    {"changed:.p&by:10%",
+     "0 a {\"p\":-200}; 1 a {\"p\":-219}; 2 a {\"p\":-220}; 3 a {\"p\":0}; 4 a {\"p\":0}; 5 a {\"p\":0.1}; 99",
+     "0 a {\"p\":-200}; 2 a {\"p\":-220}; 3 a {\"p\":0}; 5 a {\"p\":0.1}"},
+    /* both must be reached */
+    {"changed:.p&by:10%&by:5",
+     "0 a {\"p\":0}; 1 a {\"p\":2}; 2 a {\"p\":40}; 3 a {\"p\":2000}; 4 a {\"p\":2010}; 5 a {\"p\":2300}; 99",
+     "0 a {\"p\":0}; 2 a {\"p\":40}; 3 a {\"p\":2000}; 5 a {\"p\":2300}"},
+    /* ready again below 28 */
+    {"becomes&by:2&.p>=30",
+     "0 a {\"p\":30}; 1 a {\"p\":28}; 2 a {\"p\":30}; 3 a {\"p\":27.9}; 4 a {\"p\":30}; 99",
+     "0 a {\"p\":30}; 4 a {\"p\":30}"},
+    /* hysteresis allows for rounding */
+    {"becomes&by:0.2&.t<20.1",
+     "0 a 20; 1 a 20.2; 2 a 20; 3 a 20.3; 4 a 20",
+     "0 a 20; 4 a 20"},
+    /* the threshold can come first */
+    {"becomes&by:2&sql:-5 > .t",
+     "0 a -6; 1 a -4; 2 a -6; 3 a -3; 4 a -6",
+     "0 a -6; 4 a -6"},
+    /* order counts in lists and for members of one name */
+    {"changed&except:.x",
+     "0 a [1,2]; 1 a [2,1]; 2 a {\"a\":1,\"a\":2}; 3 a {\"a\":2,\"a\":1}",
+     "0 a [1,2]; 1 a [2,1]; 2 a {\"a\":1,\"a\":2}; 3 a {\"a\":2,\"a\":1}"},
+    /* an excepted element may come and go */
+    {"changed&except:[n:t]",
+     "0 a [{\"n\":\"t\"},1]; 1 a [1]; 2 a [1,{\"n\":\"t\",\"v\":2}]",
+     "0 a [{\"n\":\"t\"},1]"},
+    /* only: equal button presses all arrive */
+    {"every:1m&only:.t",
+     "0 a single; 1 a single; 2 a double; 99",
+     "0 a single; 1 a single; 2 a double"},
+    /* the 17th shape sends the oldest */
+    {"every:1m&partial",
+     "0 a {\"a\":1}; 1 a {\"b\":1}; 2 a {\"c\":1}; 3 a {\"d\":1}; 4 a {\"e\":1}; 5 a {\"f\":1}; 6 a {\"g\":1}; 7 a {\"h\":1}; 8 a {\"i\":1}; 9 a {\"j\":1}; 10 a {\"k\":1}; 11 a {\"l\":1}; 12 a {\"m\":1}; 13 a {\"n\":1}; 14 a {\"o\":1}; 15 a {\"p\":1}; 16 a {\"q\":1}; 17 a {\"r\":1}",
+     "0 a {\"a\":1}; 17 a {\"b\":1}"},
+    /* a replayed retained message is older than the newest shape */
+    {"every:1m&partial",
+     "0 a 1; 1 +a 2; 2 a {\"t\":3,\"u\":1}; 3 !forget; 3 *a 2; 99",
+     "0 a 1; 60 a 2; 60 a {\"t\":3,\"u\":1}"},
+    /* one button press that two gateways hear */
+    {"changed:.t&per:.t&refresh:2s",
+     "0 a 7; 0 b 7; 5 b 7; 5 a 7",
+     "0 a 7; 5 b 7"},
+    /* a dead band on a bare number */
+    {"changed:$payload&by:10",
+     "0 a 1e2; 1 a 1.09e2; 2 a 1.1e2",
+     "0 a 1e2; 2 a 1.1e2"},
 };
 
 /* clang-format on */
@@ -159,9 +241,27 @@ static void test_messages_due_together_come_in_order(void) {
     CHECK(strcmp(got, "0 a 1; 0 b 1; 0 c 1; 10 a 2; 10 b 2; 10 c 3") == 0, "%s", got);
 }
 
+static void test_each_of_64_fields_counts(void) {
+    char filter[1024] = "";
+    for (int i = 0; i < 128; i++) {
+        const char *option = i == 0 ? "changed:" : "&unless:changed:";
+        sprintf(filter + strlen(filter), "%s.f%d", i % 64 == 0 ? option : ",", i);
+    }
+    struct world *world = world_open(filter);
+    for (int round = 0; round < 3; round++) {
+        for (int i = 0; i < 128; i++) {
+            char payload[64];
+            snprintf(payload, sizeof payload, "{\"f%d\":%d}", i, round / 2);
+            CHECK((world_send(world, "a", payload) == THROTTLE_DROP) == (round == 1),
+                  "%s in round %d", payload, round);
+        }
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_what_a_subscriber_gets),
+        TEST(test_each_of_64_fields_counts),
         TEST(test_messages_due_together_come_in_order),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));

@@ -76,8 +76,23 @@ static void test_an_unreadable_message_is_not_lost(void) {
     CHECK(strcmp(got, "20 a {\"t\":") == 0, "%s", got);
 }
 
+static void test_values_that_cannot_be_read_any_more_still_arrive(void) {
+    static const char *const cases[][2] = {
+        {"every:1m&per:.id", "0 a {1; 0 a {2"},
+        {"every:1m&partial&changed:.t", "5 a {1; 5 a {2"},
+    };
+    for (size_t i = 0; i < N_ROWS(cases); i++) {
+        struct world *world = world_open(cases[i][0]);
+        CHECK(world_restore(world, "a", "{1", 5000) && world_restore(world, "a", "{2", 5000), "%s",
+              cases[i][0]);
+        const char *got = world_run(world, "60");
+        CHECK(strcmp(got, cases[i][1]) == 0, "%s: %s", cases[i][0], got);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
+        TEST(test_values_that_cannot_be_read_any_more_still_arrive),
         TEST(test_restart),
         TEST(test_an_unreadable_message_is_not_lost),
     };

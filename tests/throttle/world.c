@@ -35,6 +35,21 @@ static void free_message(void *copy) {
     free(copy);
 }
 
+/* Write down a message, which is "topic payload". */
+static void write_down(const char *text) {
+    size_t n = strlen(world.got);
+    snprintf(world.got + n, sizeof world.got - n, "%s%llu %s", n == 0 ? "" : "; ",
+             (unsigned long long)(world.now_ms / 1000), text);
+}
+
+static void send_early(void *user, const struct throttle_ticket *ticket, void *copy) {
+    (void)user;
+    if (!ticket->is_repeat) {
+        write_down(copy);
+    }
+    free_message(copy);
+}
+
 struct world *world_open(const char *filter) {
     struct sf_error error;
     if (world.schema != NULL) {
@@ -53,14 +68,8 @@ struct world *world_open(const char *filter) {
     sf_hash_make_key(world.host.key);
     world.throttle = throttle_new(world.filter, &world.host, &world.budget);
     REQUIRE(world.message != NULL && world.throttle != NULL, "out of memory");
+    throttle_on_early(world.throttle, send_early, NULL);
     return &world;
-}
-
-/* Write down a message, which is "topic payload". */
-static void write_down(const char *text) {
-    size_t n = strlen(world.got);
-    snprintf(world.got + n, sizeof world.got - n, "%s%llu %s", n == 0 ? "" : "; ",
-             (unsigned long long)(world.now_ms / 1000), text);
 }
 
 void world_wait(struct world *w, uint64_t now_ms) {

@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "throttle/pace.h"
+
+enum { MAX_SHAPES = 16 }; /* that wait for one key with `partial` */
+
+/* ---- comparing --------------------------------------------------------------------------------------------------- */
+
+static bool has_any(const uint64_t *words, size_t n) {
+    static const uint64_t nothing[MAX_WORDS];
+    return sample_differs(words, nothing, n);
+}
+
+/* Whether `changed` lets a message through. */
+static bool has_changed(const struct throttle *throttle, const struct record *record,
+                        const uint64_t *words, uint64_t now_ms) {
+    const struct sf_delivery *delivery = throttle->delivery;
+    uint64_t refresh_ms = (uint64_t)delivery->refresh_s * MS_PER_S;
+    return !delivery->has_changed || !is_known(throttle, record) ||
+           (refresh_ms > 0 && now_ms >= record->delivered_ms + refresh_ms) ||
+           sample_has_changed(delivery, words, record->words);
+}
+
+/* Whether a message arrives at once, because of unless: or only:. */
+static bool is_event(const struct throttle *throttle, const struct record *record,
+                     const struct sample *sample) {
+    const size_t first = throttle->n_changed;
+    const size_t n = throttle->records.n_words - first;
+    if (sample->is_event || n == 0) {
+        return sample->is_event;
+    }
+    return record != NULL && is_known(throttle, record)
+               ? sample_differs(sample->words + first, record->words + first, n)
+               : has_any(sample->words + first, n);
+}
+
+/* Whether a message says nothing about the fields of `changed` that wait, and contradicts no others. */
+static bool is_unrelated(const struct throttle *throttle, const struct waiting *waiting,
+                         const struct sample *sample) {
+    if (!throttle->delivery->has_changed || throttle->delivery->has_partial) {
+        return false;
+    }
+    for (size_t i = 0; i < throttle->records.n_words; i++) {
+        bool is_in_both = sample->words[i] != WORD_MISSING && waiting->words[i] != WORD_MISSING;
+        if (is_in_both && (i < throttle->n_changed || sample->words[i] != waiting->words[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- messages that wait ------------------------------------------------------------------------------------------ */
+
+void *pace_take_due(struct throttle *throttle, struct record *record,
+                    struct throttle_ticket *ticket_out, uint64_t now_ms) {
+    const struct waiting *waiting = record->waiting;
+    *ticket_out = due_ticket(throttle, record->key, waiting->fields);
+    /* it has no values if it could not be read after a restart */
+    if (has_changed(throttle, record, waiting->words, now_ms) ||
+        !has_any(waiting->words, throttle->n_changed)) {
+        COUNT(throttle, late);
+        remember(throttle, record, waiting->words, waiting->is_qos0, now_ms);
+    } else {
+        COUNT(throttle, unchanged);
+        ticket_out->is_repeat = true;
+    }
+    return records_take(&throttle->records, record);
+}
+
+static void send_oldest(struct throttle *throttle, struct record *record, uint64_t now_ms) {
+    struct throttle_ticket ticket;
+    void *copy = pace_take_due(throttle, record, &ticket, now_ms);
+    throttle->send_early(throttle->user, &ticket, copy);
+}
+
+/* A message that is delivered now takes the place of one that waits. Those of other shapes arrive before it. */
+static void replace_waiting(struct throttle *throttle, struct record *record,
+                            const struct sample *sample, uint64_t now_ms) {
+    while (record->waiting != NULL) {
+        if (place_for(throttle, record, sample) == &record->waiting) {
+            throttle->ticket.is_owed = true;
+            throttle->records.host->free(records_take(&throttle->records, record));
+        } else {
+            send_oldest(throttle, record, now_ms);
+        }
+    }
+}
+
+static size_t count_waiting(const struct record *record) {
+    size_t n = 0;
+    for (const struct waiting *each = record->waiting; each != NULL; each = each->newer) {
+        n++;
+    }
+    return n;
+}
+
+/* Let a message wait for the end of the interval. False: a limit is reached. */
+static bool defer(struct throttle *throttle, struct record *record,
+                  const struct throttle_message *message, const struct sample *sample,
+                  uint64_t now_ms) {
+    bool joins_others = throttle->delivery->has_partial && record->waiting != NULL;
+    if (!hold(throttle, record, message, sample,
+              joins_others ? record->waiting->due_ms : record->until_ms)) {
+        return false;
+    }
+    if (joins_others && count_waiting(record) > MAX_SHAPES) {
+        send_oldest(throttle, record, now_ms);
+    }
+    return true;
+}
+
+/* ---- a new message ----------------------------------------------------------------------------------------------- */
+
+static enum throttle_answer deliver(struct throttle *throttle, struct record *record,
+                                    const struct throttle_message *message,
+                                    const struct sample *sample, uint64_t now_ms) {
+    if (record->waiting != NULL && !is_unrelated(throttle, record->waiting, sample)) {
+        replace_waiting(throttle, record, sample, now_ms);
+    }
+    remember(throttle, record, sample->words, message->is_qos0, now_ms);
+    return THROTTLE_DELIVER;
+}
+
+/* Whether a message waits for the end of an interval. One without news does not push out the news of other fields. */
+static bool must_wait(const struct throttle *throttle, const struct record *record,
+                      const struct sample *sample, uint64_t now_ms) {
+    if (record->waiting == NULL) {
+        return is_running(throttle, record, now_ms) && !throttle->is_ending;
+    }
+    return has_interval(throttle, record) && (!is_unrelated(throttle, record->waiting, sample) ||
+                                              has_changed(throttle, record, sample->words, now_ms));
+}
+
+static enum throttle_answer pace(struct throttle *throttle, struct record *record,
+                                 const struct throttle_message *message,
+                                 const struct sample *sample, bool is_urgent, uint64_t now_ms) {
+    if (!is_urgent && must_wait(throttle, record, sample, now_ms)) {
+        if (defer(throttle, record, message, sample, now_ms)) {
+            return THROTTLE_WAIT;
+        }
+        COUNT(throttle, beyond_limit);
+        return deliver(throttle, record, message, sample, now_ms);
+    }
+    if (is_urgent || has_changed(throttle, record, sample->words, now_ms)) {
+        throttle->ticket.is_event = is_urgent;
+        return deliver(throttle, record, message, sample, now_ms);
+    }
+    COUNT(throttle, unchanged);
+    throttle->ticket.is_repeat = true;
+    if (throttle->records.is_evictable && record->waiting == NULL) {
+        records_move(&throttle->records, record, PLACE_IDLE); /* it was used just now */
+    }
+    return THROTTLE_DROP;
+}
+
+/* Whether a retained message that is replayed may be older than the one that waits. */
+static bool is_behind(const struct throttle *throttle, const struct record *record) {
+    const struct waiting *waiting = record == NULL ? NULL : record->waiting;
+    while (waiting != NULL && waiting->newer != NULL) {
+        waiting = waiting->newer;
+    }
+    return waiting != NULL && !waiting->is_replay &&
+           (!waiting->is_retained || throttle->records.has_topics);
+}
+
+/* Nobody knows what the message says. It arrives, nothing older follows it, and the next one is news. */
+static enum throttle_answer take_unreadable(struct throttle *throttle, struct record *record,
+                                            struct throttle_message *message, struct sample *sample,
+                                            uint64_t now_ms) {
+    sample_unreadable(throttle->delivery, throttle->records.host, message, sample);
+    throttle->ticket.fields = sample->fields;
+    throttle->ticket.is_event = throttle->delivery->has_partial;
+    if (record != NULL) {
+        replace_waiting(throttle, record, sample, now_ms);
+        record->is_delivered = false;
+    }
+    return THROTTLE_DELIVER;
+}
+
+enum throttle_answer pace_take(struct throttle *throttle, struct throttle_message *message,
+                               struct sample *sample, bool is_readable, uint64_t now_ms) {
+    struct record *record = find_record(throttle, message, sample->key);
+    if (message->is_replay && is_behind(throttle, record)) {
+        return THROTTLE_DROP;
+    }
+    if (!is_readable || !sample_values(throttle->filter, throttle->records.host, message, sample)) {
+        return take_unreadable(throttle, record, message, sample, now_ms);
+    }
+    bool is_urgent = is_event(throttle, record, sample);
+    if (throttle->delivery->has_changed && !is_urgent &&
+        !has_any(sample->words, throttle->n_changed)) {
+        return THROTTLE_DROP;
+    }
+    throttle->ticket.fields = sample->fields;
+    record = record == NULL ? get_record(throttle, message, sample->key, now_ms) : record;
+    if (record == NULL) {
+        COUNT(throttle, beyond_limit);
+        return THROTTLE_DELIVER;
+    }
+    return pace(throttle, record, message, sample, is_urgent, now_ms);
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The delivery options `every` and `changed`, with those that refine them. Only for throttle.c. */
+#ifndef THROTTLE_PACE_H
+#define THROTTLE_PACE_H
+
+#include "throttle/state.h"
+
+/* Decide about a message that satisfies the expression. `sample` has its key. `is_readable`: for get:. */
+enum throttle_answer pace_take(struct throttle *throttle, struct throttle_message *message,
+                               struct sample *sample, bool is_readable, uint64_t now_ms);
+
+/* Take out the oldest message of a record. It counts as delivered, unless `changed` makes it a repeat. */
+void *pace_take_due(struct throttle *throttle, struct record *record,
+                    struct throttle_ticket *ticket_out, uint64_t now_ms);
+
+#endif

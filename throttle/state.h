@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The inside of a throttle, and what all delivery options do with its records. Only for this folder. */
+#ifndef THROTTLE_STATE_H
+#define THROTTLE_STATE_H
+
+#include "throttle/records.h"
+#include "throttle/sample.h"
+
+enum { MS_PER_S = 1000 };
+
+struct throttle {
+    struct sf_filter *filter;
+    const struct sf_delivery *delivery;
+    struct records records;
+    struct throttle_ticket ticket;
+    size_t n_changed; /* how many of the words are those of `changed` */
+    throttle_early_fn *send_early;
+    void *user;
+    /* To forget is to begin a new epoch. Values count only in their own, and intervals from `first_epoch` on. */
+    uint32_t epoch;
+    uint32_t first_epoch;
+    bool has_qos0;  /* something was delivered with QoS 0 since throttle_lost_since */
+    bool is_ending; /* throttle_end_every */
+};
+
+/* Add 1 to a member of throttle_counts, for the subscription, the client and all clients. */
+#define COUNT(throttle, member)                                                                    \
+    ((throttle)->records.counts.member++, (throttle)->records.budget->counts.member++,             \
+     (throttle)->records.host->all.counts.member++)
+
+/* ---- records --------------------------------------------------------------------------------------------------- */
+
+/* Whether it is still known what was delivered last. */
+static inline bool is_known(const struct throttle *throttle, const struct record *record) {
+    return record->is_delivered && record->epoch == throttle->epoch;
+}
+
+/* Whether an interval of `every` has begun, and is not forgotten. */
+static inline bool has_interval(const struct throttle *throttle, const struct record *record) {
+    return record->epoch >= throttle->first_epoch;
+}
+
+static inline bool is_running(const struct throttle *throttle, const struct record *record,
+                              uint64_t now_ms) {
+    return now_ms < record->until_ms && has_interval(throttle, record);
+}
+
+static inline bool is_alarm(const struct throttle *throttle) {
+    return throttle->delivery->has_becomes || throttle->delivery->silent_s > 0;
+}
+
+/* Whether the next message would be treated the same without this idle record. */
+static inline bool is_useless(const struct throttle *throttle, const struct record *record,
+                              uint64_t now_ms) {
+    const struct sf_delivery *delivery = throttle->delivery;
+    if (is_running(throttle, record, now_ms) || record->has_retained) {
+        return false;
+    }
+    if (!is_known(throttle, record)) {
+        return true;
+    }
+    uint64_t refresh_ms = (uint64_t)delivery->refresh_s * MS_PER_S;
+    /* With several fields, those that the next message lacks must be remembered. */
+    bool is_refreshed = refresh_ms > 0 && now_ms >= record->delivered_ms + refresh_ms &&
+                        sf_delivery_n(delivery, SF_LIST_CHANGED) <= 1;
+    return !is_alarm(throttle) && (!delivery->has_changed || is_refreshed) &&
+           throttle->records.n_words == throttle->n_changed;
+}
+
+/* The record of a message. NULL: there is none. */
+static inline struct record *find_record(struct throttle *throttle,
+                                         struct throttle_message *message, uint64_t key) {
+    struct records *records = &throttle->records;
+    struct record *record = records_find(records, key);
+    if (records->has_topics && record != NULL && !message->is_replay) {
+        records_set_topic(records, record, sample_topic(records->host, message));
+    }
+    return record;
+}
+
+/* The same, but a missing one is added. It is idle, and knows nothing. NULL: a limit is reached. */
+static inline struct record *get_record(struct throttle *throttle, struct throttle_message *message,
+                                        uint64_t key, uint64_t now_ms) {
+    struct records *records = &throttle->records;
+    struct record *record = find_record(throttle, message, key);
+    if (record != NULL) {
+        return record;
+    }
+    /* Two go for each new one, so the table shrinks again when topics come and go. */
+    for (size_t i = 0; i < 2; i++) {
+        if (records->oldest != NULL && is_useless(throttle, records->oldest, now_ms)) {
+            records_remove(records, records->oldest);
+        }
+    }
+    return records_add(records, key, sample_topic(records->host, message));
+}
+
+/* The link to the waiting message that a new one would replace. It leads to NULL if there is none. */
+static inline struct waiting **place_for(const struct throttle *throttle, struct record *record,
+                                         const struct sample *sample) {
+    struct waiting **place = &record->waiting;
+    while (throttle->delivery->has_partial && *place != NULL &&
+           (*place)->fields != sample->fields) {
+        place = &(*place)->newer;
+    }
+    return place;
+}
+
+static inline bool hold(struct throttle *throttle, struct record *record,
+                        const struct throttle_message *message, const struct sample *sample,
+                        uint64_t due_ms) {
+    return records_hold(&throttle->records, record, place_for(throttle, record, sample), message,
+                        sample->fields, sample->words, due_ms);
+}
+
+/* The ticket of an alarm, or of a message that has waited. */
+static inline struct throttle_ticket due_ticket(const struct throttle *throttle, uint64_t key,
+                                                uint64_t fields) {
+    return (struct throttle_ticket){
+        .key = key, .fields = fields, .is_event = is_alarm(throttle), .is_owed = true};
+}
+
+/* Remember what is delivered now. Fields that the message lacks keep their old values. */
+static inline void remember(struct throttle *throttle, struct record *record, const uint64_t *words,
+                            bool is_qos0, uint64_t now_ms) {
+    bool keeps_old = is_known(throttle, record);
+    for (size_t i = 0; i < throttle->records.n_words; i++) {
+        if (words[i] != WORD_MISSING || !keeps_old) {
+            record->words[i] = words[i];
+        }
+    }
+    if (!is_running(throttle, record, now_ms)) {
+        record->until_ms = now_ms + (uint64_t)throttle->delivery->every_s * MS_PER_S;
+    }
+    record->delivered_ms = now_ms;
+    record->epoch = throttle->epoch & MAX_EPOCH;
+    record->is_delivered = true;
+    record->is_qos0 = is_qos0;
+    throttle->has_qos0 |= is_qos0;
+    if (record->waiting == NULL) {
+        records_move(&throttle->records, record, PLACE_IDLE);
+    }
+}
+
+#endif
