@@ -47,8 +47,11 @@ uint8_t outbox_qos(const struct outboxes *outboxes, uint8_t qos, uint8_t max_qos
 
 /* ---- receivers ---- */
 
+/* The copy that was handed over last does not count yet. Usually it leaves at once, and the client's turn goes on. */
 static bool is_open(const struct outbox *outbox) {
-    return outbox->session->is_offline || (!outbox->is_congested && outbox->n_in_window < outbox->window);
+    const struct pending *last = outbox->outboxes->last;
+    uint32_t n_queued = outbox->n_in_window - (last != NULL && last->outbox == outbox && last->is_in_window);
+    return outbox->session->is_offline || (!outbox->is_congested && n_queued < outbox->window);
 }
 
 /* How well a subscription can take the next copy. Higher is better. */
