@@ -10,6 +10,7 @@ from jobs import Job, Message
 SECRET = 'd/secret'  # no subscriber may ever read it
 REVOCABLE = 'd/0'
 SMALL_QUEUE = 16
+MOMENT = 300  # random histories wait multiples of it: a timer of 10 s may be 0.2 s late, and still ends in the same step
 
 Step = tuple[Any, ...]  # a method of World, and its arguments
 
@@ -40,6 +41,9 @@ class History:
         return replace(self, subscribers=[s for s in self.subscribers if s.name == name],
                        steps=[('wait', 0) if step[-1] in others else step for step in self.steps])
 
+    def on_topics(self, topics: set[str]) -> 'History':
+        return replace(self, steps=[tuple(x for x in step if not isinstance(x, Message) or x.topic in topics) for step in self.steps])
+
     def without_bursts(self) -> 'History':
         steps: list[Step] = []
         for step in self.steps:
@@ -49,13 +53,14 @@ class History:
 
 # How often each step is taken.
 CALM = {'publish': 40, 'wait': 25, 'step_clock': 2, 'new_session': 2}
-CLIENTS = {'leave': 5, 'stall': 5, 'cut': 3, 'take_over': 2, 'come_back': 12, 'subscribe': 5, 'recover': 1}
-QUEUES = {'noise': 5}
+CLIENTS = {'leave': 5, 'stall': 5, 'cut': 3, 'take_over': 2, 'come_back': 12, 'subscribe': 5, 'recover': 3}
+RACES = {'race': 15}  # their results vary, so they do not go with comparing two runs
+QUEUES = {'noise': 2}
 ACCESS = {'secret': 15, 'deny': 1, 'allow': 2, 'reload': 1}
-RESTARTS = {'reload': 1, 'restart': 1, 'failed_start': 1, 'kill': 1, 'subscribe': 5, 'recover': 1}
+RESTARTS = {'reload': 1, 'restart': 1, 'failed_start': 1, 'kill': 1, 'subscribe': 5, 'recover': 2}
 MIXES = {
-    'calm': CALM,
-    'clients': CALM | CLIENTS,
+    'calm': CALM | RACES,
+    'clients': CALM | RACES | CLIENTS,
     'queues': CALM | CLIENTS | QUEUES,
     'access': CALM | ACCESS,
     'restarts': CALM | RESTARTS,
@@ -116,13 +121,17 @@ def random_steps(random: Random, weights: dict[str, int], clients: list[str]) ->
     devices = Devices(random)
     for name in random.choices(list(weights), list(weights.values()), k=250):
         if name == 'publish':
-            yield name, *devices.burst()
+            burst = devices.burst()
+            at_once = SMALL_QUEUE // 2 if 'noise' in weights and devices.chance(80) else len(burst)
+            yield from ((name, *burst[first:first + at_once]) for first in range(0, len(burst), at_once))
+        elif name == 'race':
+            yield name, *devices.burst()[:8]
         elif name == 'secret':
             yield 'publish', replace(random.choice(devices.states), topic=SECRET, v=random.choice([20, 40]))
         elif name == 'noise':
             yield 'publish', *[Message('noise')] * 60
         elif name == 'wait':
-            yield name, random.choice([100, 500, 1000, 3000, 3000, 7000, 14_000])
+            yield name, MOMENT * random.choice([1, 2, 3, 10, 10, 24, 32, 45])
         elif name == 'step_clock':
             yield name, random.choice([-3_600_000, -8000, 8000, 3_600_000])
         elif name in ('leave', 'stall', 'cut', 'take_over', 'come_back', 'subscribe', 'new_session'):

@@ -9,8 +9,9 @@ import argparse
 import os
 import random
 import sys
+import textwrap
 from dataclasses import replace
-from itertools import count
+from itertools import count, groupby
 from typing import Iterator
 
 from history import MIXES, SECRET, History, fixed_histories, random_history
@@ -22,21 +23,27 @@ from world import World
 TWIN_RULE = 0
 
 
-def judge(history: History, plugin: str) -> tuple[Record, list[Breach]]:
+def judge(history: History, plugin: str, promise: int | None = None) -> tuple[Record, list[Breach]]:
+    """With `promise`, leave out the runs that only other promises need."""
     record = World(history, plugin).play()
     breaches = list(check(record))
-    if any(offer.message.topic == SECRET for s in record.subscriptions for offer in s.offers):
+    if promise in (None, 5) and any(offer.message.topic == SECRET for s in record.subscriptions for offer in s.offers):
         breaches += compare(record, World(history, plugin, with_secrets=False).play(), 5, 'hidden messages change')
     plain = history.only('plain')
-    if plain.subscribers:
+    if promise in (None, TWIN_RULE) and plain.subscribers:
         breaches += compare(record, World(plain, None).play(), TWIN_RULE, 'the plugin changes')
     return record, breaches
 
 
-def shrink(history: History, plugin: str, breach: Breach) -> History:
+def describe_shrunk(history: History, plugin: str, record: Record, breach: Breach) -> Iterator[str]:
     """Leave out subscribers, steps and messages as long as the same kind of breach remains."""
+    last_failure = [(record, breach)]
+
     def fails(candidate: History) -> bool:
-        return any(b[:2] == breach[:2] for b in judge(candidate, plugin)[1])
+        record, breaches = judge(candidate, plugin, breach.promise)
+        same = [(record, b) for b in breaches if b[:2] == breach[:2]]
+        last_failure[:] = same[:1] or last_failure
+        return bool(same)
 
     def with_fewer_steps(best: History) -> History:
         for power in reversed(range(len(best.steps).bit_length())):
@@ -48,8 +55,13 @@ def shrink(history: History, plugin: str, breach: Breach) -> History:
 
     if breach.stream and fails(alone := history.only(breach.stream.subscription.name)):
         history = alone
+    if breach.stream and fails(narrow := history.on_topics({SECRET, 'noise', *(o.message.topic for o in breach.stream.offers)})):
+        history = narrow
     history = with_fewer_steps(history)
-    return with_fewer_steps(history.without_bursts()) if fails(history.without_bursts()) else history
+    if fails(history.without_bursts()):
+        history = with_fewer_steps(history.without_bursts())
+    yield from describe(*last_failure[0])
+    yield '  steps: ' + '; '.join(textwrap.shorten(' '.join(map(str, step)), 80) for step, _ in groupby(history.steps))
 
 
 def describe(record: Record, breach: Breach) -> Iterator[str]:
@@ -109,12 +121,9 @@ def main() -> int:
         delivered += sum(len(s.copies) for s in record.subscriptions)
         failed += bool(breaches)
         print(f'{"not ok" if breaches else "ok"} {played} - {name}')
-        if breaches and arguments.shrink:
-            history = shrink(history, arguments.plugin, breaches[0])
-            print('# steps:', '; '.join(' '.join(map(str, step)) for step in history.steps))
-            record, breaches = judge(history, arguments.plugin)
-        for breach in {b[:2]: b for b in breaches}.values():
-            print('\n'.join('# ' + line for line in describe(record, breach)))
+        for breach in {b[:2]: b for b in reversed(breaches)}.values():
+            for line in describe_shrunk(history, arguments.plugin, record, breach) if arguments.shrink else describe(record, breach):
+                print('#', line)
         if arguments.messages and published >= arguments.messages:
             break
     print(f'# {published} messages published, {delivered} copies delivered, {failed} of {played} histories failed\n1..{played}')

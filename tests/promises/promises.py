@@ -11,6 +11,7 @@ from record import NEVER, Copy, Fault, Offer, Record, Subscription, Trouble
 
 SLACK = 2000  # a timer may be this late, because the clocks move in strides
 RECOVERY = 70_000  # after a fault that has held up copies, a repeat may take this long
+DOUBT = 5000  # a message may wait this long behind one that is either queued or lost
 SAVE = 3000  # a kill may lose what has changed in this time
 HOLD_UPS = (Fault.AWAY, Fault.SLOW, Fault.FULL, Fault.DENIED)
 STARTS = (Fault.RESTART, Fault.KILL)
@@ -42,6 +43,9 @@ class Stream:
 
     def has_qos_0(self, offer: Offer) -> bool:
         return min(self.subscription.qos, offer.message.qos) == 0
+
+    def is_retired(self, offer: Offer, until: int) -> bool:
+        return until > offer.time and any(o.message.is_empty and offer.number < o.number and o.time <= until for o in self.offers)
 
     def excuse_repeat(self, start: int, end: int) -> bool:
         """Each fault excuses one copy too many. One that holds up copies excuses one more whenever its duration doubles,
@@ -87,7 +91,7 @@ def streams(subscription: Subscription) -> dict[Hashable, Stream]:
 
 def check_copies(stream: Stream) -> Iterator[Breach]:
     denials = stream.during(0, NEVER, Fault.DENIED)
-    newest: Counter[str] = Counter()
+    newest: Counter[Hashable] = Counter()
     for copy in stream.copies:
         m = copy.offer.message
         if m.topic == SECRET or any(t.start < copy.time < t.end for t in denials):
@@ -96,9 +100,10 @@ def check_copies(stream: Stream) -> Iterator[Breach]:
             yield Breach(4, 'a message arrives that the filter excludes', stream, copy.offer)
         if (copy.topic, copy.payload) != (m.topic, stream.job.payload(m)):
             yield Breach(1, 'a message is altered', stream, copy.offer)
-        if copy.offer.number < newest[copy.client] and not copy.offer.is_replay:
+        series = copy.client, stream.job.counts(m)  # an event without a value may overtake one
+        if copy.offer.number < newest[series] and not copy.offer.is_replay:
             yield Breach(1, 'an older message follows a newer one', stream, copy.offer)
-        newest[copy.client] = max(newest[copy.client], copy.offer.number)
+        newest[series] = max(newest[series], copy.offer.number)
 
 
 # ---- values ----
@@ -110,7 +115,7 @@ def may_lose_value(stream: Stream, offer: Offer, deadline: int) -> bool:
         faults += [Fault.AWAY, Fault.BROKEN]
     if stream.subscription.role == 'group':
         faults += [Fault.RESTART]
-    return bool(stream.during(offer.time, deadline, *faults))
+    return bool(stream.during(offer.time, deadline, *faults)) or stream.is_retired(offer, deadline)
 
 
 def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], what: str) -> Iterator[Breach]:
@@ -124,11 +129,10 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
         old = copies[before - 1] if before else None
         is_urgent = old and offer.message.is_readable and job.urgent(old.offer.message, offer.message)
         duration = job.time + SLACK if job.time and not is_urgent else 0
+        if stream.during(old.offer.time if old else 0, offer.time, *HOLD_UPS):
+            duration += DOUBT
         deadline = stream.deadline(offer.time, duration)
-        if deadline == offer.time:
-            newer_at = NEVER  # nothing may take its place
-        else:
-            newer_at = known_at
+        newer_at = known_at if deadline > offer.time else NEVER  # nothing replaces a message that may not wait
         own_at = arrivals.get(offer.number, NEVER)
         if old and not is_urgent and job.same(old.offer.message, offer.message):
             own_at = min(own_at, max(old.time, offer.time))
@@ -208,8 +212,7 @@ def may_lose_alarm(stream: Stream, offer: Offer, deadline: int) -> bool:
         faults += STARTS
     is_unsaved = stream.during(offer.time, offer.time + SAVE, Fault.KILL)
     is_unread = stream.has_qos_0(offer) and any(t.start < t.end for t in stream.during(offer.time, deadline, Fault.BROKEN))
-    is_retired = any(o.message.is_empty and offer.number < o.number and o.time <= deadline for o in stream.offers)
-    return bool(is_unsaved or is_unread or is_retired or stream.during(offer.time, deadline, *faults))
+    return bool(is_unsaved or is_unread or stream.is_retired(offer, deadline) or stream.during(offer.time, deadline, *faults))
 
 
 def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
@@ -270,7 +273,7 @@ def compare(record: Record, twin: Record, promise: int, what: str) -> Iterator[B
         yield Breach(promise, f'{what} the notes: {set(record.notes) ^ set(twin.notes)}')
     for ours, theirs in zip((s for s in record.subscriptions if s.name in names), twin.subscriptions):
         got, expected = (Counter((c.time, c.offer.number, c.retain) for c in s.copies) for s in (ours, theirs))
-        if got != expected:
+        if got != expected and ours.role != 'group':  # a denied message uses up a member's turn (docs/broker.md, F20)
             _, number, _ = min((got - expected) + (expected - got))
             offer = next(o for o in ours.offers if o.number == number)
             yield Breach(promise, f'{what} whether or when a message arrives', streams(ours)[ours.job.key(offer.message)], offer)

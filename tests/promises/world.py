@@ -5,13 +5,13 @@ import signal
 from dataclasses import dataclass, field
 
 from connection import NO_LOCAL, RETAIN_AS_PUBLISHED, Connection, Received, publish_packets
-from history import REVOCABLE, SECRET, History, Subscriber
+from history import MOMENT, REVOCABLE, SECRET, History, Subscriber
 from jobs import MAX_PAYLOAD_BYTES, Message
 from process import STORES, Broker
 from record import NEVER, Copy, Fault, Offer, Record, Subscription, Trouble
 
-STRIDE = 1000  # the clocks move at most this far at a time
-REST = 100_000  # longer than a recovery may take
+STRIDE = 3 * MOMENT  # the clocks move at most this far at a time
+REST = 108_000  # longer than a recovery may take
 NOTES = '$SYS/broker/subscription-filter/notes/'
 OTHER = 1  # the Subscription Identifier for notes and noise
 
@@ -58,7 +58,7 @@ class World:
             for client in self.clients.values():
                 self.begin_session(client)
             for name, *arguments in [*self.history.steps, ('recover',)]:
-                self.wait(1)
+                self.now += 1  # only in the record, to order the steps
                 getattr(self, name)(*arguments)
                 self.settle()
             self.stop()
@@ -148,6 +148,13 @@ class World:
             self.now += stride
             self.broker.pass_time(stride)
             self.settle()
+
+    def race(self, *messages: Message) -> None:
+        """Publish while deferred messages become due and are on their way."""
+        self.now += STRIDE
+        self.broker.pass_time(STRIDE)
+        for message in messages:
+            self.publish(message)
 
     def step_clock(self, ms: int) -> None:
         self.record.events.append((self.now, f'the wall clock is moved by {ms // 1000} s'))
@@ -316,7 +323,8 @@ class World:
     def start_again(self, fault: Fault) -> None:
         connected = [name for name, client in self.clients.items() if client.connection]
         for name in connected:
-            self.cut(name)
+            self.lose_unread(self.clients[name])
+            self.close(self.clients[name])
         self.trouble_all(Trouble(fault, self.now, self.now))
         self.start()
         for name, client in self.clients.items():
