@@ -12,7 +12,6 @@ from record import NEVER, Copy, Fault, Offer, Record, Subscription, Trouble
 SLACK = 2000  # a timer may be this late, because the clocks move in strides
 RECOVERY = 70_000  # after a fault that has held up copies, a repeat may take this long
 DOUBT = 5000  # a message may wait this long behind one that is either queued or lost
-SAVE = 3000  # a kill may lose what has changed in this time
 HOLD_UPS = (Fault.AWAY, Fault.SLOW, Fault.FULL, Fault.DENIED)
 STARTS = (Fault.RESTART, Fault.KILL)
 
@@ -110,11 +109,9 @@ def check_copies(stream: Stream) -> Iterator[Breach]:
 
 def may_lose_value(stream: Stream, offer: Offer, deadline: int) -> bool:
     """The promise then begins with the device's next report."""
-    faults = [Fault.FULL, Fault.DENIED, Fault.KILL]
+    faults = [Fault.FULL, Fault.DENIED, Fault.KILL, Fault.DISSOLVED]
     if stream.has_qos_0(offer):
         faults += [Fault.AWAY, Fault.BROKEN]
-    if stream.subscription.role == 'group':
-        faults += [Fault.RESTART]
     return bool(stream.during(offer.time, deadline, *faults)) or stream.is_retired(offer, deadline)
 
 
@@ -179,6 +176,9 @@ class Episode:
     end: int = NEVER
     copies: list[Copy] = field(default_factory=list)
 
+    def has_lasted(self, duration: int, now: int) -> bool:
+        return self.offers[0].time + duration <= min(now, self.end)
+
 
 def episodes(stream: Stream) -> list[Episode]:
     found: list[Episode] = []
@@ -207,12 +207,8 @@ def due_time(stream: Stream, episode: Episode) -> int:
 
 
 def may_lose_alarm(stream: Stream, offer: Offer, deadline: int) -> bool:
-    faults = [Fault.DENIED]
-    if stream.subscription.role == 'group':
-        faults += STARTS
-    is_unsaved = stream.during(offer.time, offer.time + SAVE, Fault.KILL)
     is_unread = stream.has_qos_0(offer) and any(t.start < t.end for t in stream.during(offer.time, deadline, Fault.BROKEN))
-    return bool(is_unsaved or is_unread or stream.is_retired(offer, deadline) or stream.during(offer.time, deadline, *faults))
+    return is_unread or stream.is_retired(offer, deadline) or bool(stream.during(offer.time, deadline, Fault.DENIED, Fault.DISSOLVED))
 
 
 def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
@@ -235,9 +231,8 @@ def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
 def check_alarm_is_true(stream: Stream, episode: Episode) -> Iterator[Breach]:
     start = episode.offers[0].time
     for i, copy in enumerate(episode.copies):
-        if min(copy.time, episode.end) < start + stream.job.time:
-            if not stream.during(start, copy.time, Fault.KILL):
-                yield Breach(2, 'a false alarm', stream, copy.offer)
+        if not episode.has_lasted(stream.job.time, copy.time):
+            yield Breach(2, 'a false alarm', stream, copy.offer)
         elif i > 0 and not stream.excuse_repeat(start, copy.time):
             yield Breach(2, 'an alarm is repeated without cause', stream, copy.offer)
 
@@ -247,7 +242,11 @@ def check_alarms(stream: Stream) -> Iterator[Breach]:
     by_number = {offer.number: episode for episode in found for offer in episode.offers}
     for copy in stream.copies:
         if copy.offer.number in by_number:
-            by_number[copy.offer.number].copies.append(copy)
+            episode = by_number[copy.offer.number]
+            if stream.job.kind == 'silent' and stream.during(copy.offer.time, copy.time, Fault.KILL):
+                # The alarm has the message that armed the watchdog: later ones were not written to disk.
+                episode = next((e for e in reversed(found) if e.has_lasted(stream.job.time, copy.time) and e.end >= episode.end), episode)
+            episode.copies.append(copy)
         elif stream.job.truth(copy.offer.message):
             yield Breach(2, 'an alarm for a retired topic', stream, copy.offer)
     for episode in found:

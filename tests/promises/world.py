@@ -328,7 +328,10 @@ class World:
         self.trouble_all(Trouble(fault, self.now, self.now))
         self.start()
         for name, client in self.clients.items():
-            if name in connected or client.subscriber.role == 'group':
+            is_dissolved = client.subscriber.role == 'group' and self.history.store == 'mosquitto.db'
+            if is_dissolved:
+                client.troubles.append(Trouble(Fault.DISSOLVED, self.now, self.now))
+            if name in connected or is_dissolved:
                 self.come_back(name)
 
     def restart(self) -> None:
