@@ -13,27 +13,30 @@ STORES = {
     'mosquitto.db': 'persistence true\nautosave_interval 0\n',
     'sqlite': 'plugin {plugins}/mosquitto_persist_sqlite.so\nplugin_opt_flush_period 0\n',
 }
+# Each makes a start fail when the plugin is loaded. If a listener fails, Mosquitto 2.1.2 itself empties mosquitto.db.
+MISTAKES = {'mosquitto.db': 'password_file missing\n', 'sqlite': 'listener 0 missing/socket\n'}
 CONFIGURATION = '''
 user {user}
 log_dest stdout
 log_dest file {folder}/log
 log_timestamp false
-connection_messages false
 allow_anonymous true
 acl_file {folder}/acl
 persistence_location {folder}/
 listener 0 {folder}/socket
 '''
 UPTIME_MS = 30_000
+DOWNTIME_MS = 60_003  # no wall time may come twice: the broker numbers its messages by it
 MONOTONIC, WALL_AHEAD = range(2)
 
 
 class Broker:
-    def __init__(self, lines: str):
+    def __init__(self, lines: str, store: str):
+        self.store = store
         self.temporary = tempfile.TemporaryDirectory(prefix='subfilter-promises-')
         self.folder = Path(self.temporary.name)
         self.address = str(self.folder / 'socket')
-        self.configuration = (CONFIGURATION + lines).format(
+        self.configuration = (CONFIGURATION + lines + STORES[store]).format(
             user=pwd.getpwuid(os.getuid()).pw_name, folder=self.folder, plugins=os.environ['MOSQUITTO_PLUGINS'])
         with open(self.folder / 'clocks', 'w+b') as file:
             file.truncate(16)
@@ -52,7 +55,7 @@ class Broker:
 
     def try_start(self, more_lines: str = '') -> bool:
         """As after a reboot: the monotonic clock begins anew."""
-        self.step_wall_clock(self.clocks[MONOTONIC] - UPTIME_MS)
+        self.step_wall_clock(self.clocks[MONOTONIC] - UPTIME_MS + DOWNTIME_MS)
         self.clocks[MONOTONIC] = UPTIME_MS
         self.write('mosquitto.conf', self.configuration + more_lines)
         with open(self.folder / 'log', 'a') as log:
@@ -69,9 +72,8 @@ class Broker:
             raise ChildProcessError('the broker does not start')
 
     def fail_to_start(self) -> None:
-        """The broker loads its plugins, and then cannot open a listener."""
-        if self.try_start(f'listener 0 {self.folder}/missing/socket\n'):
-            raise ChildProcessError('the broker starts without its listener')
+        if self.try_start(MISTAKES[self.store]):
+            raise ChildProcessError('the broker starts with a wrong configuration')
         self.process.wait(PATIENCE_S)
 
     def await_exit(self) -> None:

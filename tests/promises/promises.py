@@ -51,7 +51,7 @@ class Stream:
         and one a minute. More is a flood."""
         for t in self.troubles:
             seconds = (min(t.end, end) - t.start) // 1000 if t.fault in HOLD_UPS else 0
-            if t.start <= end and start <= t.end and self.excused[t] < 1 + seconds.bit_length() + seconds // 60:
+            if t.start <= end and start <= t.end + (DOUBT if t.fault in HOLD_UPS else 0) and self.excused[t] < 1 + seconds.bit_length() + seconds // 60:
                 self.excused[t] += 1
                 return True
         return False
@@ -243,8 +243,9 @@ def check_alarms(stream: Stream) -> Iterator[Breach]:
     for copy in stream.copies:
         if copy.offer.number in by_number:
             episode = by_number[copy.offer.number]
-            if stream.job.kind == 'silent' and stream.during(copy.offer.time, copy.time, Fault.KILL):
-                # The alarm has the message that armed the watchdog: later ones were not written to disk.
+            # After a start, the watchdog may know only the retained message, or after a kill the one that armed it.
+            forgetting = STARTS if copy.offer.message.retain else (Fault.KILL,)
+            if stream.job.kind == 'silent' and stream.during(episode.offers[0].time, copy.time, *forgetting):
                 episode = next((e for e in reversed(found) if e.has_lasted(stream.job.time, copy.time) and e.end >= episode.end), episode)
             episode.copies.append(copy)
         elif stream.job.truth(copy.offer.message):

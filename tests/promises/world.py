@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from connection import NO_LOCAL, RETAIN_AS_PUBLISHED, Connection, Received, publish_packets
 from history import MOMENT, REVOCABLE, SECRET, History, Subscriber
 from jobs import MAX_PAYLOAD_BYTES, Message
-from process import STORES, Broker
+from process import Broker
 from record import NEVER, Copy, Fault, Offer, Record, Subscription, Trouble
 
 STRIDE = 3 * MOMENT  # the clocks move at most this far at a time
@@ -49,7 +49,7 @@ class World:
         if plugin:
             lines += f'global_plugin {plugin}\nplugin_opt_retained filter\nplugin_opt_max_payload_bytes {MAX_PAYLOAD_BYTES}\n'
             lines += 'plugin_opt_per_topic true\n' * history.per_topic
-        self.broker = Broker(lines + STORES[history.store])
+        self.broker = Broker(lines, history.store)
 
     def play(self) -> Record:
         try:
