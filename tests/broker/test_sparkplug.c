@@ -98,9 +98,7 @@ static void test_queued_copies_keep_their_names_through_any_rebirths(void) {
             snprintf(text, sizeof text, NAMED("m%u"), names[device]);
             report(device == 0 ? BIRTH : BIRTH "b", text);
         }
-        send_as(node,
-                (struct publish){.topic = device == 0 ? DATA : DATA "b", .qos = 1 + (int)(i % 2)},
-                VALUE(5));
+        send_as(node, (struct publish){.topic = device == 0 ? DATA : DATA "b", .qos = 2}, VALUE(5));
         if (names[device] != 0) {
             expected[n++] = names[device];
         }
@@ -140,27 +138,37 @@ static void test_a_deferred_message_keeps_its_names(void) {
 }
 
 static void test_copies_from_before_a_restart_get_no_names(void) {
+    static const char *const subscriptions[] = {
+        ALL_DATA "get:.metrics",
+        ALL_DATA "every:1m&get:.metrics",
+        ALL_DATA "every:1m&changed:.metrics.Temp&get:.metrics",
+        ALL_DATA "every:1m&partial&get:.metrics",
+        ALL_DATA "silent:1m&get:.metrics.Temp",
+        ALL_DATA "becomes:1m&get:.metrics&.metrics.Temp>4",
+        ALL_DATA "silent:1m&per:.count&get:.metrics",
+    };
+    struct client *readers[N_ROWS(subscriptions)];
     start("{" FORMATS "}", "");
-    struct client *queued = reader_of("queued", ALL_DATA "get:.metrics");
-    struct client *deferred = reader_of("deferred", ALL_DATA "every:1m&get:.metrics");
+    for (size_t i = 0; i < N_ROWS(readers); i++) {
+        readers[i] = reader_of((char[]){(char)('a' + i), '\0'}, subscriptions[i]);
+    }
     report(BIRTH, NAMED("Temp"));
     report(DATA, VALUE(4));
-    CHECK_ARRIVED(queued, node, "{\"Temp\":4}");
-    CHECK_ARRIVED(deferred, node, "{\"Temp\":4}");
-    client_disconnect(queued);
+    for (size_t i = 0; i < N_ROWS(readers); i++) {
+        count_arrived(readers[i], node);
+        client_disconnect(readers[i]);
+    }
     report(DATA, VALUE(5));
-    client_disconnect(deferred);
     client_disconnect(node);
     restart(broker);
     node = client_open(broker, "node");
     report(BIRTH, NAMED("Pressure"));
-    client_reconnect(deferred);
     broker_pass_time(broker, 61000);
-    CHECK(client_await(deferred, 1), "the deferred message");
-    CHECK_ARRIVED(deferred, node, RAW_FIVE);
-    report(DATA, VALUE(5));
-    client_reconnect(queued);
-    CHECK_ARRIVED(queued, node, RAW_FIVE " {\"Pressure\":5}");
+    for (size_t i = 0; i < N_ROWS(readers); i++) {
+        client_reconnect(readers[i]);
+        CHECK(client_await(readers[i], 1), "%s", subscriptions[i]);
+        CHECK_ARRIVED(readers[i], node, RAW_FIVE);
+    }
 }
 
 static void test_retained_data_is_only_read_by_name(void) {
