@@ -12,8 +12,9 @@ enum { NUMBER_BYTES = 40 };
 
 /* ---- strings ---- */
 
+/* Whether it is ASCII and needs no escape. */
 static bool is_plain(char c) {
-    return sf_is_ascii(c) && c >= ' ' && c != '"' && c != '\\';
+    return (signed char)c >= ' ' && c != '"' && c != '\\';
 }
 
 static void add_escape(struct json_writer *out, char c) {

@@ -8,7 +8,6 @@ formats_sources = files(
     'fault.c',
     'formats.c',
     'json_writer.c',
-    'protobuf.c',
     'sparkplug.c',
     'sparkplug_json.c',
     'sparkplug_value.c',

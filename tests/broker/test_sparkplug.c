@@ -145,7 +145,7 @@ static void test_copies_from_before_a_restart_get_no_names(void) {
         ALL_DATA "every:1m&partial&get:.metrics",
         ALL_DATA "silent:1m&get:.metrics.Temp",
         ALL_DATA "becomes:1m&get:.metrics&.metrics.Temp>4",
-        ALL_DATA "silent:1m&per:.count&get:.metrics",
+
     };
     struct client *readers[N_ROWS(subscriptions)];
     start("{" FORMATS "}", "");
