@@ -45,6 +45,11 @@ void formats_init(struct formats *formats, size_t max_payload_bytes, size_t max_
 /* A zeroed struct is allowed. */
 void formats_deinit(struct formats *formats);
 
+/* A quick test that rules out most other topics: those of Sparkplug have "spBv1.0". */
+static inline bool formats_may_cover(const char *topic) {
+    return strchr(topic, 'B') != NULL;
+}
+
 /* Whether the message has a format. If not, it is read as JSON or text. */
 bool formats_cover(const struct format_input *input);
 

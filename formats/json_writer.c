@@ -14,7 +14,7 @@ enum { NUMBER_BYTES = 40 };
 
 /* Whether it is ASCII and needs no escape. */
 static bool is_plain(char c) {
-    return (signed char)c >= ' ' && c != '"' && c != '\\';
+    return sf_is_ascii(c) && c >= ' ' && c != '"' && c != '\\';
 }
 
 static void add_escape(struct json_writer *out, char c) {

@@ -30,9 +30,6 @@ bool sparkplug_read_topic(const char *topic, struct sparkplug_topic *topic_out) 
     const size_t skipped = strlen(SPARKPLUG_CERTIFICATES);
     topic_out->is_certificate = topic[0] == '$' && strncmp(topic, SPARKPLUG_CERTIFICATES, skipped) == 0;
     const char *start = topic_out->is_certificate ? topic + skipped : topic;
-    if (strchr(start, 'B') == NULL) {
-        return false; /* the quick way out for most other topics */
-    }
     for (const char *level = start, *slash; (slash = strchr(level, '/')) != NULL; level = slash + 1) {
         if (sf_text_equal(TEXT("spBv1.0"), (struct sf_text){level, (size_t)(slash - level)}) &&
             read_levels(start, slash + 1, topic_out)) {

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/broker/decoding.h"
 
-#include "filter/base/hash.h"
 #include "plugin/broker/log.h"
 #include "util/map.h"
 
@@ -69,14 +68,27 @@ static void note_arrival(struct arrival noted) {
     }
 }
 
+static uint64_t mix(uint64_t hash, uint64_t word) {
+    hash = (hash ^ word) * UINT64_C(0x9E3779B97F4A7C15);
+    return hash ^ hash >> 29;
+}
+
+static uint64_t mix_text(uint64_t hash, struct sf_text text) {
+    size_t at = 0;
+    for (; at + sizeof hash <= text.bytes; at += sizeof hash) {
+        hash = mix(hash, sf_text_word(text.data + at, sizeof hash));
+    }
+    return mix(mix(hash, sf_text_word(text.data + at, text.bytes - at)), text.bytes);
+}
+
+/* It only guards against chance, so it need not cost as much as SipHash. */
 static uint64_t hash_of(const struct format_input *input) {
-    const uint64_t *secret = state.formats.births.devices.key;
-    const uint64_t key[2] = {secret[0], sf_hash(secret, (struct sf_text){input->topic, strlen(input->topic)})};
-    return sf_hash(key, input->payload);
+    const struct sf_text topic = {input->topic, strlen(input->topic)};
+    return mix_text(mix_text(state.formats.births.devices.key[0], topic), input->payload);
 }
 
 void decoding_message_in(const struct mosquitto_evt_message *message) {
-    if (decoding_version == 0) {
+    if (decoding_version == 0 || !formats_may_cover(message->topic)) {
         return;
     }
     const struct format_input input = {
@@ -115,10 +127,10 @@ static uint64_t arrival_number(const struct mosquitto_evt_acl_check *check) {
     return arrival == NULL ? 0 : arrival->number;
 }
 
-void decoding_bind(struct decoding *decoding, struct sf_message *message, const struct mosquitto_evt_acl_check *check) {
+void decoding_attach(struct decoding *decoding, struct sf_message *message,
+                     const struct mosquitto_evt_acl_check *check) {
     decoding->input =
         (struct format_input){&state.formats, check->topic, {check->payload, check->payloadlen}, check->retain};
-    decoding->version = decoding_version;
     decoding->has_format = formats_cover(&decoding->input);
     if (decoding->has_format) {
         decoding->is_arriving = check->access == MOSQ_ACL_WRITE;

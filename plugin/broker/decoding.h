@@ -47,8 +47,19 @@ void decoding_note_copy(const void *from, const void *to);
 /* Log births that were lost. */
 void decoding_tick(time_t now_s);
 
+/* The slow part of decoding_bind. */
+void decoding_attach(struct decoding *decoding, struct sf_message *message,
+                     const struct mosquitto_evt_acl_check *check);
+
 /* Give `message` a decoder, if `check` has a format. The decoder reads decoding->input: keep that up to date. */
-void decoding_bind(struct decoding *decoding, struct sf_message *message, const struct mosquitto_evt_acl_check *check);
+static inline void decoding_bind(struct decoding *decoding, struct sf_message *message,
+                                 const struct mosquitto_evt_acl_check *check) {
+    decoding->version = decoding_version;
+    decoding->has_format = false;
+    if (formats_may_cover(check->topic)) {
+        decoding_attach(decoding, message, check);
+    }
+}
 
 /* Whether `check`, which has the payload of the message that was bound on `topic`, also has its meaning. */
 bool decoding_is_same(const struct decoding *decoding, struct sf_text topic,
