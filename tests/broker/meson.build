@@ -50,6 +50,7 @@ broker_tests = [
     'settings',
     'share',
     'share_restart',
+    'sparkplug',
     'spelling',
     'state_file',
     'sys',
@@ -88,7 +89,7 @@ broker_test_depends += [test_plugins, stopped_clocks]
 # Some tests run again with other builds of the broker, as broker-<name>-make and broker-<name>-jemalloc.
 other_builds = {
     'make': ['builds', 'expressions', 'get', 'publisher', 'rules'],
-    'jemalloc': ['builds', 'kicks', 'spelling'],
+    'jemalloc': ['builds', 'kicks', 'sparkplug', 'spelling'],
 }
 other_build = find_program('other_build.sh')
 

@@ -42,12 +42,18 @@ if get_option('fuzz')
         error('option fuzz needs clang: CC=clang meson setup ...')
     endif
     fuzz_flags = ['-fsanitize=fuzzer,address,undefined', '-fno-sanitize-recover=undefined']
+    # The product is compiled again, with what tells the fuzzer where it has been.
+    instrumented = static_library('instrumented',
+        subfilter_sources, throttle_sources, util_sources, formats_sources, dryrun_sources, reference_sources,
+        c_args: fuzz_flags + ['-DSF_VERSION="fuzz"'],
+        include_directories: root_inc,
+        dependencies: jansson_dep,
+    )
     foreach name, parts : fuzz_targets
-        # The engine is compiled again, with what tells the fuzzer where it has been.
-        executable('fuzz_' + name, parts[0], subfilter_sources, throttle_sources, util_sources, formats_sources,
-            dryrun_sources, reference_sources,
-            c_args: fuzz_flags + ['-DSF_VERSION="fuzz"'],
+        executable('fuzz_' + name, parts[0],
+            c_args: fuzz_flags,
             link_args: fuzz_flags + parts[1],
+            link_with: instrumented,
             include_directories: root_inc,
             dependencies: [jansson_dep, m_dep, threads_dep],
         )
