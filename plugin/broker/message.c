@@ -5,7 +5,7 @@
  */
 #include "plugin/broker/message.h"
 
-#include "plugin/broker/broker.h"
+#include "plugin/broker/quirks.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -26,13 +26,12 @@ struct text_property {
 static bool read_text(const mosquitto_property *property, int identifier, struct text_property *text) {
     *text = (struct text_property){.value = ""};
     bool pair = identifier == MQTT_PROP_USER_PROPERTY;
-    if (mosquitto_property_string_value != NULL && mosquitto_property_string_value_length != NULL &&
-        mosquitto_property_string_name != NULL && mosquitto_property_string_name_length != NULL) {
-        text->value = mosquitto_property_string_value(property);
-        text->value_bytes = text->value == NULL ? 0 : mosquitto_property_string_value_length(property);
+    if (quirk_property.name != NULL) {
+        text->value = quirk_property.value(property);
+        text->value_bytes = text->value == NULL ? 0 : quirk_property.value_bytes(property);
         if (pair) {
-            text->name = mosquitto_property_string_name(property);
-            text->name_bytes = text->name == NULL ? 0 : mosquitto_property_string_name_length(property);
+            text->name = quirk_property.name(property);
+            text->name_bytes = text->name == NULL ? 0 : quirk_property.name_bytes(property);
         }
     } else {
         const mosquitto_property *read =
