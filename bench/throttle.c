@@ -55,6 +55,7 @@ static void *copy(const void *own) {
 static struct throttle_host host = {.copy = copy, .free = free};
 
 static bool open_row(struct row *row) {
+    row->payload_bytes = strlen(row->payload);
     row->schema = sf_schema_new();
     if (row->schema == NULL ||
         sf_compile_delivery(row->schema, NULL, row->filter, strlen(row->filter), &row->compiled,
