@@ -57,16 +57,11 @@ void delivery_expect_retained(struct delivery *delivery, const struct mosquitto 
 /* An enum sf_truth, or UNDECIDED: memory has run out. If the filter remembers (scheduler.h), REMEMBERS is added. */
 enum { UNDECIDED = SF_UNKNOWN + 1, REMEMBERS = 4, ANSWER_BITS = 3 };
 
-/* Delivery options must hear of a deletion, whatever guards and get: say. */
-static inline bool is_deletion(const struct mosquitto_evt_acl_check *check) {
-    return check->retain && check->payloadlen == 0;
-}
-
 /* The answer of a filter with options. */
 __attribute__((noinline)) static unsigned add_options(const struct delivery *delivery,
                                                       const struct mosquitto_evt_acl_check *check,
                                                       const struct subscription *subscription, unsigned truth) {
-    if (subscription->has_value && truth == SF_TRUE && !is_deletion(check) &&
+    if (subscription->has_value && truth == SF_TRUE &&
         !projection_has_value(delivery->projection, subscription->terms.filter, check)) {
         truth = SF_UNKNOWN;
     }

@@ -133,7 +133,7 @@ static enum sf_content make(struct projection *projection, const struct sf_filte
 
 bool projection_has_value(struct projection *projection, const struct sf_filter *filter,
                           const struct mosquitto_evt_acl_check *check) {
-    return make(projection, filter, check) != SF_CONTENT_MISSING;
+    return is_deletion(check) || make(projection, filter, check) != SF_CONTENT_MISSING;
 }
 
 bool projection_may_read(struct projection *projection, const struct mosquitto_evt_acl_check *check,

@@ -41,7 +41,12 @@ bool projection_init(struct projection *projection, const struct subscriptions *
 /* Free everything. A zeroed struct is allowed. */
 void projection_deinit(struct projection *projection);
 
-/* Whether the message has something that the option get: of `filter` delivers, or cannot be read: then it is delivered as it
+/* Delivery options must hear of a deletion, whatever guards and get: say. */
+static inline bool is_deletion(const struct mosquitto_evt_acl_check *check) {
+    return check->retain && check->payloadlen == 0;
+}
+
+/* Whether the message has something that the option get: of `filter` delivers, or is a deletion, or cannot be read: then it is delivered as it
  * is. */
 bool projection_has_value(struct projection *projection, const struct sf_filter *filter,
                           const struct mosquitto_evt_acl_check *check);

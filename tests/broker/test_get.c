@@ -66,6 +66,18 @@ static void test_many_subscriptions_that_come_and_go(void) {
     }
 }
 
+static void test_a_deletion_reaches_overlapping_subscriptions(void) {
+    struct broker *broker = start_plugin("");
+    struct client *writer = client_open(broker, "writer");
+    struct client *reader = client_open(broker, "reader");
+    subscribe(reader, "d/1?get:.t&.n=2", 1);
+    subscribe(reader, "d/+", 1);
+    retain(writer, "d/1", WHOLE("1"));
+    retain(writer, "d/1", "");
+    retain(writer, "d/1", WHOLE("2"));
+    CHECK_ARRIVED(reader, writer, "1  2");
+}
+
 /* The second message has the same content as the first, which is gone. */
 static void test_a_new_reader_of_an_equal_message(void) {
     struct broker *broker = start_plugin("");
@@ -630,6 +642,7 @@ int main(int argc, char **argv) {
         TEST(test_offline_queues_and_restarts),
         TEST(test_share_groups),
         TEST(test_many_subscriptions_that_come_and_go),
+        TEST(test_a_deletion_reaches_overlapping_subscriptions),
         TEST(test_overlaps),
         TEST(test_the_most_specific_topic_filter_holds),
         TEST(test_overlaps_are_noted),
