@@ -87,6 +87,10 @@ def changed_object(hard: bool) -> Load:
     return Load(each(500, "t?changed:.data" if hard else "t?changed:.humidity"), readings(50, 5000))
 
 
+def except_mixed(hard: bool) -> Load:
+    return Load([[f"t?changed&except:.seq,.f{i % 4}&.seq>{i}"] for i in range(500)], readings(50, 5000 if hard else 0))
+
+
 def rule_elsewhere(hard: bool) -> Load:
     rules = [{"name": "a", "topic": "t", "read": "tenant = $username"}] + [{"name": "b", "topic": "o", "write": ".a < 1"}] * hard
     return Load(each(500, "t"), readings(60, 30000, [("tenant", "x")]), {"rules": rules})
@@ -214,6 +218,7 @@ SHAPES: dict[str, tuple[float, int, Side, str]] = {
     "every_limit": (1, 1, every_limit, "300 x every: on 1 MB of messages: copies that arrive / should"),
     "every_late": (2.5, 1, every_late, "a deferred copy, two clients: 10,000 subscriptions each / 1"),
     "changed_object": (1.6, 7, messages(changed_object), "500 x changed:, an object of 5 KB / a number"),
+    "except_mixed": (1.6, 7, messages(except_mixed), "500 different filters with four lists of except:, 5 KB / 85 bytes"),
     "rule_elsewhere": (1.6, 7, messages(rule_elsewhere), "500 readers of 30 KB: with / without a payload rule on another topic"),
     "rules_many": (3, 7, messages(rules_many), "one rule applies: 1,000 rules / 10"),
     "rules_wildcards": (3, 7, messages(partial(rules_many, n=10000, first="+")), "the same with 10,000 that begin with +"),

@@ -21,19 +21,17 @@ static uint64_t hash(const struct throttle_host *host, uint64_t kind, const void
 static uint64_t hash_value(const struct throttle_host *host, struct throttle_message *message,
                            uint64_t kind, struct sf_text text) {
     enum { LONG_BYTES = 64 };
-    if (text.bytes < LONG_BYTES) {
-        return hash(host, kind, text.data, text.bytes);
-    }
-    for (size_t i = 0; i < message->n_hashes; i++) {
-        const struct throttle_hash *known = &message->hashes[i];
-        if (known->text == text.data && known->bytes == text.bytes && known->kind == kind) {
+    struct sample_cache *cache = text.bytes < LONG_BYTES ? NULL : message->cache;
+    for (size_t i = 0; cache != NULL && i < cache->n_hashes; i++) {
+        const struct cached_hash *known = &cache->hashes[i];
+        if (known->text.data == text.data && known->text.bytes == text.bytes &&
+            known->kind == kind) {
             return known->hash;
         }
     }
     uint64_t result = hash(host, kind, text.data, text.bytes);
-    if (message->n_hashes < THROTTLE_N_HASHES) {
-        message->hashes[message->n_hashes++] =
-            (struct throttle_hash){text.data, text.bytes, kind, result};
+    if (cache != NULL && cache->n_hashes < N_CACHED) {
+        cache->hashes[cache->n_hashes++] = (struct cached_hash){text, kind, result};
     }
     return result;
 }
@@ -229,21 +227,32 @@ static bool needs_digests(const struct sf_delivery *delivery) {
     return delivery->starts[SF_LIST_EXCEPT] < delivery->starts[SF_LIST_PARTIAL + 1];
 }
 
-/* A field of except: is no event for only: either. Subscribers in a row with the same filter share the work. */
-static void make_digests(const struct sf_delivery *delivery, const struct throttle_host *host,
-                         struct throttle_message *message) {
+/* The digest of all values but those of the lists from except: to `last`. */
+static uint64_t digest_without(const struct sf_delivery *delivery, const struct throttle_host *host,
+                               struct throttle_message *message, enum sf_option_list last) {
     const uint32_t *ignored = delivery->slots + delivery->starts[SF_LIST_EXCEPT];
-    size_t n_except = sf_delivery_n(delivery, SF_LIST_EXCEPT);
-    size_t n_only = sf_delivery_n(delivery, SF_LIST_ONLY);
-    struct sf_message *content = message->content;
-    if (message->has_digests_for != delivery) {
-        message->has_digests_for = delivery;
-        message->digests.except =
-            n_except == 0 ? 0 : sf_digest_values(content, host->key, ignored, n_except);
-        message->digests.only =
-            n_only == 0 ? 0 : sf_digest_values(content, host->key, ignored, n_except + n_only);
-        message->digests.shape = delivery->has_partial ? sf_digest_shape(content, host->key) : 0;
+    size_t n = (size_t)(delivery->starts[last + 1] - delivery->starts[SF_LIST_EXCEPT]);
+    struct sample_cache *cache = message->cache;
+    for (size_t i = 0; cache != NULL && i < cache->n_digests; i++) {
+        const struct cached_digest *known = &cache->digests[i];
+        if (known->n_ignored == n && memcmp(known->ignored, ignored, n * sizeof *ignored) == 0) {
+            return known->digest;
+        }
     }
+    uint64_t digest = sf_digest_values(message->content, host->key, ignored, n);
+    if (cache != NULL && cache->n_digests < N_CACHED) {
+        cache->digests[cache->n_digests++] = (struct cached_digest){ignored, n, digest};
+    }
+    return digest;
+}
+
+static uint64_t shape_of(const struct throttle_host *host, struct throttle_message *message) {
+    uint64_t uncached = 0;
+    uint64_t *shape = message->cache == NULL ? &uncached : &message->cache->shape;
+    if (*shape == 0) {
+        *shape = sf_digest_shape(message->content, host->key);
+    }
+    return *shape;
 }
 
 /* Fields for a ticket: 31 bits of a hash, and the same bits inverted. Messages with such fields all stay in order, and
@@ -261,20 +270,18 @@ static bool read_digests(const struct sf_delivery *delivery, const struct thrott
     if (structure == SF_CONTENT_UNREADABLE) {
         return false;
     }
-    if (has_fields) {
-        make_digests(delivery, host, message);
-    }
     if (sf_delivery_n(delivery, SF_LIST_EXCEPT) > 0 && has_fields) {
-        sample->words[0] = message->digests.except;
+        sample->words[0] = digest_without(delivery, host, message, SF_LIST_EXCEPT);
     }
-    if (sf_delivery_n(delivery, SF_LIST_ONLY) > 0) {
+    if (sf_delivery_n(delivery, SF_LIST_ONLY) > 0) { /* a field of except: is no event either */
         sample->words[sample_n_words(delivery) - 1] =
-            has_fields ? message->digests.only : hash_payload(host, message);
+            has_fields ? digest_without(delivery, host, message, SF_LIST_ONLY)
+                       : hash_payload(host, message);
         sample->fields |= FIELDS_REST;
         sample->is_event |= !has_fields;
     }
     if (delivery->has_partial) {
-        sample->fields = fields_of_shape(has_fields ? message->digests.shape : 0);
+        sample->fields = fields_of_shape(has_fields ? shape_of(host, message) : 0);
     }
     return true;
 }
@@ -298,8 +305,8 @@ static uint64_t fields_of(const struct sf_delivery *delivery, const struct throt
     return delivery->has_changed && fields != 0 ? fields : fields | FIELDS_REST;
 }
 
-bool sample_values(const struct sf_filter *filter, const struct throttle_host *host,
-                   struct throttle_message *message, struct sample *sample_out) {
+static bool read_values(const struct sf_filter *filter, const struct throttle_host *host,
+                        struct throttle_message *message, struct sample *sample_out) {
     const struct sf_delivery *delivery = sf_filter_delivery(filter);
     uint64_t *end = sample_out->words;
     if (delivery->has_changed && sf_delivery_n(delivery, SF_LIST_CHANGED) == 0) {
@@ -316,6 +323,32 @@ bool sample_values(const struct sf_filter *filter, const struct throttle_host *h
         fields_of(delivery, host, sample_out->words, (size_t)(end - sample_out->words));
     return read_events(delivery, message->content, sample_out) &&
            (!needs_digests(delivery) || read_digests(delivery, host, message, sample_out));
+}
+
+static void copy_values(struct sample *to, const struct sample *from, size_t n_words) {
+    to->fields = from->fields;
+    to->is_event = from->is_event;
+    for (size_t i = 0; i < n_words; i++) {
+        to->words[i] = from->words[i];
+    }
+}
+
+bool sample_values(const struct sf_filter *filter, const struct throttle_host *host,
+                   struct throttle_message *message, struct sample *sample_out) {
+    struct sample_cache *cache = message->cache;
+    if (cache != NULL && cache->filter == filter) {
+        copy_values(sample_out, &cache->last, cache->n_words);
+        return true;
+    }
+    if (!read_values(filter, host, message, sample_out)) {
+        return false;
+    }
+    if (cache != NULL) {
+        cache->filter = filter;
+        cache->n_words = sample_n_words(sf_filter_delivery(filter));
+        copy_values(&cache->last, sample_out, cache->n_words);
+    }
+    return true;
 }
 
 void sample_unreadable(const struct sf_delivery *delivery, const struct throttle_host *host,

@@ -22,6 +22,37 @@ struct sample {
     uint64_t words[MAX_WORDS];
 };
 
+enum { N_CACHED = 16 };
+
+/* What subscriptions have calculated from one message, for the next ones. */
+struct sample_cache {
+    const struct sf_filter *filter; /* whose values are in `last`; NULL: nobody's */
+    uint64_t shape;                 /* sf_digest_shape; 0: not needed yet */
+    size_t n_hashes;
+    size_t n_digests;
+    struct cached_hash { /* of a long value, which is known by its address */
+        struct sf_text text;
+        uint64_t kind;
+        uint64_t hash;
+    } hashes[N_CACHED];
+    struct cached_digest { /* sf_digest_values */
+        const uint32_t *ignored;
+        size_t n_ignored;
+        uint64_t digest;
+    } digests[N_CACHED];
+    size_t n_words; /* of `last` */
+    struct sample last;
+};
+
+/* Call this for each message, and when a filter was freed. Returns `cache`. */
+static inline struct sample_cache *sample_cache_clear(struct sample_cache *cache) {
+    cache->filter = NULL;
+    cache->shape = 0;
+    cache->n_hashes = 0;
+    cache->n_digests = 0;
+    return cache;
+}
+
 /* The number of values of `changed`, and of all. */
 size_t sample_n_changed(const struct sf_delivery *delivery);
 size_t sample_n_words(const struct sf_delivery *delivery);

@@ -55,15 +55,7 @@ struct throttle_host {
 
 /* ---- messages -------------------------------------------------------------------------------------------------- */
 
-enum { THROTTLE_N_HASHES = 16 };
-
-/* The hash of a long value, which is known by its place in the message. */
-struct throttle_hash {
-    const char *text;
-    size_t bytes;
-    uint64_t kind;
-    uint64_t hash;
-};
+struct sample_cache;
 
 /* A message, for all subscriptions that it is offered to. */
 struct throttle_message {
@@ -77,16 +69,11 @@ struct throttle_message {
     bool is_qos0;               /* a connection that breaks can take it along */
     bool is_retained;           /* it was published with the retain flag */
     bool is_replay;             /* it is retained, and comes because of a SUBSCRIBE */
+    struct sample_cache *cache; /* cleared for this message (sample.h); NULL: no work is shared */
     /* Calculated for the first subscription that needs them. The host sets them to 0. */
     uint64_t topic_hash;
     uint64_t payload_hash;
     const struct sf_filter *has_values_for; /* of get: */
-    const struct sf_delivery *has_digests_for;
-    struct {
-        uint64_t except, only, shape;
-    } digests;
-    size_t n_hashes;
-    struct throttle_hash hashes[THROTTLE_N_HASHES];
 };
 
 /* An empty retained message retires its topic: nothing of it is remembered or watched any more. */

@@ -326,6 +326,7 @@ static struct throttle_message *describe(struct scheduler *scheduler, const stru
             .copy_bytes = scheduler->original.bytes,
             .is_retained = check->retain,
             .is_replay = scheduler->is_replay,
+            .cache = sample_cache_clear(&scheduler->cache),
         };
     }
     scheduler->original.check = check;

@@ -11,6 +11,7 @@
 
 #include "plugin/deliver/limit_warning.h"
 #include "plugin/deliver/pending.h"
+#include "throttle/sample.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -40,6 +41,7 @@ struct scheduler {
 
     /* the message that was offered last, for its next subscriber */
     struct original original;
+    struct sample_cache cache; /* of `message` */
     struct throttle_message message;
     uint64_t now_ms;
     bool is_replay; /* set while READ is about a retained message for a SUBSCRIBE */

@@ -313,8 +313,38 @@ static void test_limits_and_counters(void) {
           count_of(admin, "unchanged"));
 }
 
+/* Subscriptions share what they calculate from a message. */
+static void test_neighbours_compare_their_own_fields(void) {
+    static const struct {
+        const char *topic;
+        const char *arrived;
+    } rows[] = {
+        {"t?changed:.a&get:.n", "0 1"},          {"t?changed:.a&get:.n", "0 1"},
+        {"t?changed:.b&get:.n", "0 2"},          {"t?every:1h&only:.a,.n&get:.n", "0 2"},
+        {"t?every:1h&only:.b,.n&get:.n", "0 1"}, {"t?every:2h&only:.a,.n&get:.n", "0 2"},
+        {"t?every:1h&per:.b&get:.n", "0 2"},
+    };
+    struct broker *broker = start_plugin("");
+    struct client *writer = client_open(broker, "writer");
+    struct client *readers[N_ROWS(rows)];
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        readers[i] = client_open(broker, (char[]){(char)('a' + i), '\0'});
+        subscribe(readers[i], rows[i].topic, 1);
+    }
+    for (int n = 0; n < 4; n++) {
+        char payload[256];
+        snprintf(payload, sizeof payload, "{\"a\":\"%80d\",\"b\":\"%80d\",\"n\":%d}", n > 0, n > 1,
+                 n);
+        publish(writer, "t", payload, 1, NULL);
+    }
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        CHECK_ARRIVED(readers[i], writer, rows[i].arrived);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
+        TEST(test_neighbours_compare_their_own_fields),
         TEST(test_the_newest_message_arrives_at_the_end),
         TEST(test_a_late_copy_is_whole),
         TEST(test_nobody_else_gets_a_late_copy),
