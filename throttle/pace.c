@@ -12,10 +12,11 @@ static bool has_any(const uint64_t *words, size_t n) {
 
 /* Whether `changed` lets a message through. */
 static bool has_changed(const struct throttle *throttle, const struct record *record,
-                        const uint64_t *words, uint64_t now_ms) {
+                        const uint64_t *words, bool is_mirrored, uint64_t now_ms) {
     const struct sf_delivery *delivery = throttle->delivery;
     uint64_t refresh_ms = (uint64_t)delivery->refresh_s * MS_PER_S;
     return !delivery->has_changed || !is_known(throttle, record) ||
+           (is_mirrored && !record->is_mirrored) ||
            (refresh_ms > 0 && now_ms >= record->delivered_ms + refresh_ms) ||
            sample_has_changed(delivery, words, record->words);
 }
@@ -36,7 +37,8 @@ static bool is_event(const struct throttle *throttle, const struct record *recor
 /* Whether a message says nothing about the fields of `changed` that wait, and contradicts no others. */
 static bool is_unrelated(const struct throttle *throttle, const struct waiting *waiting,
                          const struct sample *sample) {
-    if (!throttle->delivery->has_changed || throttle->delivery->has_partial) {
+    if (!throttle->delivery->has_changed || throttle->delivery->has_partial ||
+        waiting->newer != NULL) {
         return false;
     }
     for (size_t i = 0; i < throttle->records.n_words; i++) {
@@ -54,11 +56,13 @@ void *pace_take_due(struct throttle *throttle, struct record *record,
                     struct throttle_ticket *ticket_out, uint64_t now_ms) {
     const struct waiting *waiting = record->waiting;
     *ticket_out = due_ticket(throttle, record->key, waiting->fields);
+    ticket_out->is_mirrored = waiting->is_mirrored;
     /* it has no values if it could not be read after a restart */
-    if (has_changed(throttle, record, waiting->words, now_ms) ||
+    if (has_changed(throttle, record, waiting->words, waiting->is_mirrored, now_ms) ||
         !has_any(waiting->words, throttle->n_changed)) {
         COUNT(throttle, late);
         remember(throttle, record, waiting->words, waiting->is_qos0, now_ms);
+        record->is_mirrored = waiting->is_mirrored;
     } else {
         COUNT(throttle, unchanged);
         ticket_out->is_repeat = true;
@@ -74,9 +78,10 @@ static void send_oldest(struct throttle *throttle, struct record *record, uint64
 
 /* A message that is delivered now takes the place of one that waits. Those of other shapes arrive before it. */
 static void replace_waiting(struct throttle *throttle, struct record *record,
-                            const struct sample *sample, uint64_t now_ms) {
+                            const struct throttle_message *message, const struct sample *sample,
+                            uint64_t now_ms) {
     while (record->waiting != NULL) {
-        if (place_for(throttle, record, sample) == &record->waiting) {
+        if (place_for(throttle, record, message, sample) == &record->waiting) {
             throttle->ticket.is_owed = true;
             throttle->records.host->free(records_take(&throttle->records, record));
         } else {
@@ -114,33 +119,36 @@ static enum throttle_answer deliver(struct throttle *throttle, struct record *re
                                     const struct throttle_message *message,
                                     const struct sample *sample, uint64_t now_ms) {
     if (record->waiting != NULL && !is_unrelated(throttle, record->waiting, sample)) {
-        replace_waiting(throttle, record, sample, now_ms);
+        replace_waiting(throttle, record, message, sample, now_ms);
     }
     remember(throttle, record, sample->words, message->is_qos0, now_ms);
+    record->is_mirrored = message->is_mirrored;
     return THROTTLE_DELIVER;
 }
 
 /* Whether a message waits for the end of an interval. One without news does not push out the news of other fields. */
 static bool must_wait(const struct throttle *throttle, const struct record *record,
-                      const struct sample *sample, uint64_t now_ms) {
+                      const struct throttle_message *message, const struct sample *sample,
+                      uint64_t now_ms) {
     if (record->waiting == NULL) {
         return is_running(throttle, record, now_ms) && !throttle->is_ending;
     }
-    return has_interval(throttle, record) && (!is_unrelated(throttle, record->waiting, sample) ||
-                                              has_changed(throttle, record, sample->words, now_ms));
+    return has_interval(throttle, record) &&
+           (!is_unrelated(throttle, record->waiting, sample) ||
+            has_changed(throttle, record, sample->words, message->is_mirrored, now_ms));
 }
 
 static enum throttle_answer pace(struct throttle *throttle, struct record *record,
                                  const struct throttle_message *message,
                                  const struct sample *sample, bool is_urgent, uint64_t now_ms) {
-    if (!is_urgent && must_wait(throttle, record, sample, now_ms)) {
+    if (!is_urgent && must_wait(throttle, record, message, sample, now_ms)) {
         if (defer(throttle, record, message, sample, now_ms)) {
             return THROTTLE_WAIT;
         }
         COUNT(throttle, beyond_limit);
         return deliver(throttle, record, message, sample, now_ms);
     }
-    if (is_urgent || has_changed(throttle, record, sample->words, now_ms)) {
+    if (is_urgent || has_changed(throttle, record, sample->words, message->is_mirrored, now_ms)) {
         throttle->ticket.is_event = is_urgent;
         return deliver(throttle, record, message, sample, now_ms);
     }
@@ -170,7 +178,7 @@ static enum throttle_answer take_unreadable(struct throttle *throttle, struct re
     throttle->ticket.fields = sample->fields;
     throttle->ticket.is_event = throttle->delivery->has_partial;
     if (record != NULL) {
-        replace_waiting(throttle, record, sample, now_ms);
+        replace_waiting(throttle, record, message, sample, now_ms);
         record->is_delivered = false;
     }
     return THROTTLE_DELIVER;

@@ -407,6 +407,7 @@ static bool keep_copy(struct records *records, const struct throttle_message *me
     waiting->bytes = message->copy_bytes;
     waiting->is_qos0 = message->is_qos0;
     waiting->is_retained = message->is_retained;
+    waiting->is_mirrored = message->is_mirrored;
     waiting->is_replay = message->is_replay;
     return true;
 }

@@ -10,16 +10,16 @@
 
 #include "throttle/throttle.h"
 
-/* A message that waits. With `partial` a record has a list of them, which are all due with the first. */
+/* A message that waits. A record has one for each shape (`partial`), mirrored or not. All are due with the first. */
 struct waiting {
     struct waiting *newer;
     void *copy;
     size_t bytes;
     uint64_t due_ms;
     uint64_t order; /* of those that are due at the same time, the smallest comes first */
-    bool is_qos0, is_retained, is_replay; /* as in struct throttle_message */
-    uint64_t fields;                      /* for its ticket */
-    uint64_t words[];                     /* of the message, as in struct record */
+    bool is_qos0, is_retained, is_mirrored, is_replay; /* as in struct throttle_message */
+    uint64_t fields;                                   /* for its ticket */
+    uint64_t words[];                                  /* of the message, as in struct record */
 };
 
 /* There may be a million of these. 64 bytes, 8 for each value, and 24 more with per:. */
@@ -31,16 +31,17 @@ struct record {
     struct waiting *waiting; /* the oldest; NULL: none */
     uint64_t until_ms;       /* every: the interval ends */
     uint64_t delivered_ms;   /* the last one */
-    unsigned epoch : 28;     /* of the throttle at that time; 0: nothing was delivered */
+    unsigned epoch : 27;     /* of the throttle at that time; 0: nothing was delivered */
     bool is_delivered : 1;   /* and not lost since */
     bool is_qos0 : 1;        /* what was delivered last */
+    bool is_mirrored : 1;    /* the same */
     bool has_retained : 1;   /* becomes: the retained message satisfies the expression … */
     bool has_ended : 1;      /* … but a newer message does not */
     uint32_t place;          /* PLACE_IDLE, or PLACE_TIMED + the index in the heap */
     uint64_t words[];        /* of what was delivered last (sample.h) */
 };
 
-enum { MAX_EPOCH = (1 << 28) - 1 };
+enum { MAX_EPOCH = (1 << 27) - 1 };
 
 enum place { PLACE_IDLE, PLACE_TIMED };
 

@@ -98,10 +98,12 @@ static inline struct record *get_record(struct throttle *throttle, struct thrott
 
 /* The link to the waiting message that a new one would replace. It leads to NULL if there is none. */
 static inline struct waiting **place_for(const struct throttle *throttle, struct record *record,
+                                         const struct throttle_message *message,
                                          const struct sample *sample) {
     struct waiting **place = &record->waiting;
-    while (throttle->delivery->has_partial && *place != NULL &&
-           (*place)->fields != sample->fields) {
+    while (*place != NULL &&
+           ((*place)->is_mirrored != message->is_mirrored ||
+            (throttle->delivery->has_partial && (*place)->fields != sample->fields))) {
         place = &(*place)->newer;
     }
     return place;
@@ -110,8 +112,8 @@ static inline struct waiting **place_for(const struct throttle *throttle, struct
 static inline bool hold(struct throttle *throttle, struct record *record,
                         const struct throttle_message *message, const struct sample *sample,
                         uint64_t due_ms) {
-    return records_hold(&throttle->records, record, place_for(throttle, record, sample), message,
-                        sample->fields, sample->words, due_ms);
+    return records_hold(&throttle->records, record, place_for(throttle, record, message, sample),
+                        message, sample->fields, sample->words, due_ms);
 }
 
 /* The ticket of an alarm, or of a message that has waited. */

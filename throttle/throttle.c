@@ -171,7 +171,7 @@ static enum throttle_answer take_deletion(struct throttle *throttle,
 
 enum throttle_answer throttle_take(struct throttle *throttle, struct throttle_message *message,
                                    enum sf_truth truth, uint64_t now_ms) {
-    throttle->ticket = (struct throttle_ticket){0};
+    throttle->ticket = (struct throttle_ticket){.is_mirrored = message->is_mirrored};
     if (throttle_retires(message)) {
         return take_deletion(throttle, message, truth);
     }
@@ -281,13 +281,21 @@ void throttle_set_budget(struct throttle *throttle, struct throttle_budget *budg
     records_set_budget(&throttle->records, budget);
 }
 
+static uint64_t last_event_ms(const struct record *record) {
+    return record->waiting == NULL ? record->delivered_ms : record->waiting->due_ms;
+}
+
 void throttle_merge(struct throttle *throttle, const struct throttle *from,
                     void *(*share)(void *copy)) {
     throttle->has_qos0 |= from->has_qos0;
     struct record *original = NULL;
     while ((original = records_next(&from->records, original)) != NULL) {
-        if (records_find(&throttle->records, original->key) != NULL) {
+        struct record *own = records_find(&throttle->records, original->key);
+        if (own != NULL && last_event_ms(own) >= last_event_ms(original)) {
             continue;
+        }
+        if (own != NULL) {
+            records_remove(&throttle->records, own);
         }
         struct record *record = records_add_copy(&throttle->records, original, share);
         if (record == NULL) {
@@ -330,6 +338,7 @@ static bool read_saved(struct throttle *throttle, struct throttle_message *messa
         sample_unreadable(throttle->delivery, host, message, sample);
     }
     throttle->ticket = due_ticket(throttle, sample->key, sample->fields);
+    throttle->ticket.is_mirrored = message->is_mirrored;
     return has_key;
 }
 

@@ -68,6 +68,8 @@ struct throttle_message {
     size_t copy_bytes;          /* the memory that a copy takes */
     bool is_qos0;               /* a connection that breaks can take it along */
     bool is_retained;           /* it was published with the retain flag */
+    bool
+        is_mirrored; /* the subscriber retains it too, as a bridge does: only another such message replaces it */
     bool is_replay;             /* it is retained, and comes because of a SUBSCRIBE */
     struct sample_cache *cache; /* cleared for this message (sample.h); NULL: no work is shared */
     /* Calculated for the first subscription that needs them. The host sets them to 0. */
@@ -122,9 +124,10 @@ struct throttle_ticket {
     /* A bit for each thing that it tells. A newer message of the key with all these bits makes it obsolete. Messages with
      * a bit in common must stay in order. 0: it has no key. */
     uint64_t fields;
-    bool is_event;  /* it counts by itself, as an alarm does: a newer one should not replace it */
-    bool is_owed;   /* send it again if it is lost: no later message may make up for it */
-    bool is_repeat; /* it is held back only because an earlier one counts as delivered */
+    bool is_event;    /* it counts by itself, as an alarm does: a newer one should not replace it */
+    bool is_mirrored; /* as in struct throttle_message */
+    bool is_owed;     /* send it again if it is lost: no later message may make up for it */
+    bool is_repeat;   /* it is held back only because an earlier one counts as delivered */
 };
 
 /* The ticket of the message that the last call was about. */
@@ -168,7 +171,7 @@ bool throttle_end_every(struct throttle *throttle, bool is_ending);
 /* Charge everything to another client, even beyond its limits. */
 void throttle_set_budget(struct throttle *throttle, struct throttle_budget *budget);
 
-/* Copy the keys that only `from` has, as far as the limits allow. Both have the same filter and host. `share` returns
+/* Copy the keys of which `from` knows more, as far as the limits allow. Both have the same filter and host. `share` returns
  * another reference to a copy. */
 void throttle_merge(struct throttle *throttle, const struct throttle *from,
                     void *(*share)(void *copy));

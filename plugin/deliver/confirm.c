@@ -12,7 +12,6 @@
 
 enum {
     MAX_WINDOW = 100,
-    MAX_OF_KEY = 128,   /* older copies that a new one is compared with */
     PATIENCE_MS = 2000, /* with a queue that has moved and stands still. It doubles with each try … */
     MAX_DOUBLINGS = 5,
     STALLED_FACTOR = 30, /* … and is longer if it has not moved: a copy is lost there only if all before it expire */
@@ -21,11 +20,25 @@ enum {
 
 /* ---- outcomes ---- */
 
-static void give_up(struct pending *pending) {
+/* Others may have waited for this copy, or for its place in the window. */
+static void finish(struct pending *pending) {
+    struct schedule *schedule = pending->schedule;
+    if (pending->outbox != NULL) {
+        outbox_wake(pending->outbox);
+    }
+    pending_free(pending);
+    outbox_enlist(schedule);
+}
+
+static void forget(const struct pending *pending) {
     if (pending->fields != 0) { /* otherwise newer copies have said it all */
         throttle_lost(pending->schedule->throttle, pending->key);
     }
-    pending_free(pending);
+}
+
+static void give_up(struct pending *pending) {
+    forget(pending);
+    finish(pending);
 }
 
 /* Lose the newest first: then they are sent again in their order. */
@@ -36,7 +49,7 @@ static void lose(struct pending *pending) {
         return;
     }
     if (pending->is_incomplete) {
-        throttle_lost(pending->schedule->throttle, pending->key);
+        forget(pending);
     }
     pending_take_back(pending);
     outbox_enlist(pending->schedule);
@@ -99,7 +112,6 @@ void confirm_probed(struct pending *pending, enum probe_result result, uint64_t 
         inquire(pending);
     } else if (result == PROBE_DENIED) {
         give_up(pending);
-        outbox_wake(outbox);
     } else if (pending->qos == 0 && !pending->was_offline) {
         lose(pending); /* it would have left before the probe */
     } else {
@@ -163,8 +175,7 @@ void confirm_left(struct outbox *outbox, struct mosquitto_evt_message *event) {
     if (pending == outbox->outboxes->last && event->qos > 0) {
         outbox->n_doublings = 0;
     }
-    pending_free(pending);
-    outbox_wake(outbox);
+    finish(pending);
 }
 
 /* ---- queues that stand still ---- */
@@ -240,10 +251,6 @@ static bool overlap(const struct pending *older, uint64_t fields) {
     return (older->fields & fields) != 0;
 }
 
-static bool is_covered(const struct pending *older, uint64_t fields) {
-    return (older->fields & ~fields) == 0;
-}
-
 /* Free the unsent copies that a new one makes obsolete. Returns whether it must wait behind one that stays. */
 static bool replace_unsent(struct pending *pending) {
     bool has_room = pending_may_use(pending->schedule, 0), must_wait = false;
@@ -251,7 +258,7 @@ static bool replace_unsent(struct pending *pending) {
     for (size_t i = 0; older != NULL && i < MAX_OF_KEY; i++) {
         struct pending *next = older->older;
         if (older->outbox == NULL && overlap(older, pending->fields)) {
-            if (is_covered(older, pending->fields) && !(older->is_event && has_room)) {
+            if (pending_covers(pending, older) && !(older->is_event && has_room)) {
                 pending_free(older);
             } else {
                 must_wait = true;
@@ -267,7 +274,7 @@ static void replace_older(struct pending *pending) {
     struct pending *older = pending->older;
     for (size_t i = 0; older != NULL; i++) {
         struct pending *next = older->older;
-        if (is_covered(older, pending->fields) && !(older->outbox != NULL && older->is_in_window)) {
+        if (pending_covers(pending, older) && !(older->outbox != NULL && older->is_in_window)) {
             pending_free(older);
         } else if (i >= MAX_OF_KEY || (older->outbox == NULL && overlap(older, pending->fields))) {
             give_up(older);
@@ -292,7 +299,7 @@ static struct pending *find_related(const struct schedule *schedule, const struc
 
 void confirm_cancel(struct schedule *schedule, uint64_t key) {
     for (struct pending *pending; (pending = pending_newest(schedule, key)) != NULL;) {
-        pending_free(pending);
+        finish(pending);
     }
 }
 
@@ -307,16 +314,14 @@ static void hand_over(struct pending *pending, const struct subscription *receiv
     pending->qos = outbox_qos(outbox->outboxes, check->qos, pending->max_qos);
     pending_hand_over(pending, outbox, identify(outbox->outboxes, check->topic, check->payload, check->payloadlen));
     replace_older(pending);
-}
-
-static bool keeps_retain(const struct subscription *subscription) {
-    return MQTT_SUB_OPT_GET_RETAIN_AS_PUBLISHED(subscription->terms.options);
+    outbox_enlist(pending->schedule);
 }
 
 void confirm_late(struct pending *pending, const struct subscription *receiver,
                   const struct mosquitto_evt_acl_check *check, uint64_t order) {
     bool is_silence = sf_filter_delivery(pending->schedule->filter)->silent_s > 0; /* not a state to retain */
-    pending->needs_retain = pending->message->retain && keeps_retain(receiver) && !is_silence;
+    pending->needs_retain =
+        pending->message->retain && MQTT_SUB_OPT_GET_RETAIN_AS_PUBLISHED(receiver->terms.options) && !is_silence;
     pending->is_in_window = !receiver->session->is_offline;
     pending->is_replay = false;
     hand_over(pending, receiver, check, order);
@@ -343,7 +348,7 @@ bool confirm_live(struct schedule *schedule, struct subscription *subscription, 
         throttle_lost(schedule->throttle, ticket->key);
         return false;
     }
-    bool is_owed = ticket->is_owed || owed != NULL || (check->retain && keeps_retain(subscription));
+    bool is_owed = ticket->is_owed || owed != NULL || ticket->is_mirrored;
     bool is_ready =
         outbox_get(schedule->outboxes, subscription->session) != NULL && map_reserve(&schedule->outboxes->by_identity);
     struct pending *pending = is_ready ? pending_new(schedule, ticket) : NULL;
@@ -352,7 +357,8 @@ bool confirm_live(struct schedule *schedule, struct subscription *subscription, 
         throttle_lost(schedule->throttle, ticket->key);
         return true;
     }
-    bool must_wait = replace_unsent(pending) || needs_other_time_or_member(schedule, subscription, check->qos);
+    bool must_wait = replace_unsent(pending) || pending_is_blocked(pending) ||
+                     needs_other_time_or_member(schedule, subscription, check->qos);
     if ((is_owed || must_wait) && pending_may_use(schedule, original->bytes)) {
         pending_set_message(pending, original_copy(original));
         pending_report(schedule, ticket->key);
@@ -382,7 +388,7 @@ static struct pending *find_repeated(const struct schedule *schedule, const stru
 static void stand_in(struct pending *pending, const struct throttle_ticket *ticket, struct deferred_message *repeat) {
     pending_set_message(pending, NULL);
     pending_set_message(pending, repeat);
-    pending->is_incomplete = !is_covered(pending, ticket->fields);
+    pending->is_incomplete = (pending->fields & ~ticket->fields) != 0;
     pending->fields |= ticket->fields;
     if (pending->schedule->joins_topics) {
         pending->n_left--; /* it may have been denied, so do not wait for the queue to move */

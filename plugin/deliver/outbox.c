@@ -60,7 +60,7 @@ enum fitness { UNFIT, OFFLINE, BUSY, READY };
 /* Alarms wait here for an offline client, where no queue overflows. So does QoS 0 for a group: any member may return. */
 static enum fitness fitness_of(const struct schedule *schedule, const struct subscription *subscription) {
     const struct outbox *outbox = outbox_get(schedule->outboxes, subscription->session);
-    if (outbox == NULL) {
+    if (outbox == NULL || (!schedule->is_ending && pending_is_blocked(schedule->unsent))) {
         return UNFIT;
     }
     if (!outbox->session->is_offline) {

@@ -52,6 +52,32 @@ static void unlink_key(struct pending *pending) {
     }
 }
 
+bool pending_covers(const struct pending *newer, const struct pending *older) {
+    return (older->fields & ~newer->fields) == 0 && (newer->is_mirrored || !older->is_mirrored);
+}
+
+static bool blocks(const struct pending *older, const struct pending *newer) {
+    const struct schedule *schedule = older->schedule;
+    if (older->outbox == NULL || older->message == NULL) {
+        return false;
+    }
+    return schedule->has_alarms || (older->is_mirrored && !newer->is_mirrored) ||
+           (schedule->has_partial && !pending_covers(newer, older));
+}
+
+bool pending_is_blocked(const struct pending *pending) {
+    if (pending->schedule->group != NULL) {
+        return false; /* one member must not stop the others */
+    }
+    const struct pending *older = pending->older;
+    for (size_t i = 0; older != NULL && i < MAX_OF_KEY; i++, older = older->older) {
+        if (blocks(older, pending)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void pending_report(struct schedule *schedule, uint64_t key) {
     const struct alarm_observer *observer = &schedule->outboxes->observer;
     if (schedule->has_alarms && observer->on_change != NULL) {
@@ -147,6 +173,7 @@ struct pending *pending_new(struct schedule *schedule, const struct throttle_tic
         .key = ticket->key,
         .fields = ticket->fields,
         .is_event = ticket->is_event,
+        .is_mirrored = ticket->is_mirrored,
     };
     if (pending->older != NULL) {
         pending->older->newer = pending;

@@ -21,13 +21,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
+enum { MAX_OF_KEY = 128 }; /* older copies that a new one is compared with */
+
 struct pending {
     struct schedule *schedule;
     struct pending *prev, *next;   /* utlist: schedule->unsent or schedule->handed */
     struct pending *older, *newer; /* with the same key */
-    uint64_t key;                  /* these three are from its ticket (throttle.h) */
+    uint64_t key;                  /* these four are from its ticket (throttle.h) */
     uint64_t fields;
     bool is_event;
+    bool is_mirrored;
     bool is_incomplete;               /* its message is a repeat that lacks some of these fields */
     struct deferred_message *message; /* a reference; NULL: it is not owed */
     struct pending **publication;     /* where deferred_send.c refers to it; NULL: nowhere */
@@ -59,7 +62,8 @@ struct schedule {
     uint32_t turn;                     /* of its members */
     bool has_alarms;                   /* becomes or silent: */
     bool has_watchdogs;                /* becomes:<time> or silent: */
-    bool joins_topics;                 /* with per: */
+    bool has_partial;
+    bool joins_topics; /* with per: */
 
     struct pending *unsent; /* in their order */
     struct pending *handed;
@@ -143,6 +147,13 @@ void pending_free(struct pending *pending);
 
 /* The newest copy with this key. NULL: there is none. */
 struct pending *pending_newest(const struct schedule *schedule, uint64_t key);
+
+/* Whether a copy tells all that an older one of its key does. */
+bool pending_covers(const struct pending *newer, const struct pending *older);
+
+/* Whether an unsent copy must wait until an older one has left. That one could not be sent again after it, and no later
+ * message would make up for it: it is an alarm, a partial update or retained state. */
+bool pending_is_blocked(const struct pending *pending);
 
 /* Replace the message (NULL: it is not owed any more). The copy takes over the reference. */
 void pending_set_message(struct pending *pending, struct deferred_message *message);

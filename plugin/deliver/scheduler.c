@@ -151,6 +151,7 @@ static struct schedule *new_schedule(struct scheduler *scheduler, struct subscri
         .group = group,
         .has_alarms = delivery->has_becomes || delivery->silent_s > 0,
         .has_watchdogs = delivery->becomes_s > 0 || delivery->silent_s > 0,
+        .has_partial = delivery->has_partial,
         .joins_topics =
             sf_delivery_n(delivery, SF_LIST_PER) > 0 && !delivery->is_per_topic && !scheduler->outboxes.host.per_topic,
         .scheduler = scheduler,
@@ -308,6 +309,12 @@ void scheduler_deinit(struct scheduler *scheduler, const struct session *session
 
 /* ---- READ ---- */
 
+/* Whether a subscriber keeps the retained state, as a bridge does. Alarms and a member's share are not that state. */
+static bool is_mirror(const struct subscription *subscription) {
+    return MQTT_SUB_OPT_GET_RETAIN_AS_PUBLISHED(subscription->terms.options) && subscription->schedule != NULL &&
+           !subscription->schedule->has_alarms;
+}
+
 /* The message as throttle/ needs it. What it has calculated for the last subscriber is still there for this one. */
 static struct throttle_message *describe(struct scheduler *scheduler, const struct subscription *subscription,
                                          struct sf_message *content, const struct mosquitto_evt_acl_check *check,
@@ -330,6 +337,7 @@ static struct throttle_message *describe(struct scheduler *scheduler, const stru
         };
     }
     scheduler->original.check = check;
+    message->is_mirrored = check->retain && is_mirror(subscription);
     message->is_qos0 = check->qos == 0 || MQTT_SUB_OPT_GET_QOS(subscription->terms.options) == 0;
     return message;
 }

@@ -140,6 +140,16 @@ static void test_a_slow_client_gets_one_copy_whether_it_was_queued_or_dropped(vo
     }
 }
 
+static void test_each_alarm_of_a_topic_survives_a_full_queue(void) {
+    begin(NO_STATE SMALL_QUEUE);
+    struct raw *raw = stalled("a?becomes&$payload=1", 1, 10);
+    for (int i = 0; i < 6; i++) {
+        report("a", i % 2 == 0 ? "1" : "0");
+    }
+    size_t n = drain(raw).n;
+    CHECK(n == 3, "%zu alarms", n);
+}
+
 static void test_repeats_stay_back_after_a_replay_and_while_offline(void) {
     begin(NO_STATE);
     report_many("d", 50, "on", true);
@@ -422,18 +432,21 @@ static void test_a_late_copy_keeps_its_retain_flag_in_a_queue(void) {
 
 static void test_a_bridge_ends_with_the_retained_state(void) {
     begin(NO_STATE);
-    struct broker *edge = edge_new(broker, MQTT_5 "topic s/%23?every:1s in 1\n" END_TOPIC);
+    struct broker *edge = edge_new(broker, MQTT_5 "topic s/%23?every:1s&changed in 1\n" END_TOPIC);
     edge_run(edge, broker);
     struct client *live = collector(edge);
     retain("s/door", "open");
     retain("s/door", "closed");
+    report("s/door", "knock");
+    report("s/same", "closed");
+    retain("s/same", "closed");
     retain("s/old", "x");
     retain("s/old", "");
     pass(2);
     (void)crossed(live, writer);
     struct client *later = client_open(edge, "later");
     subscribe(later, "s/#", 1);
-    CHECK_ARRIVED(later, later, "closed");
+    CHECK_ARRIVED(later, later, "closed closed");
 }
 
 /* ---- limits ---- */
@@ -494,6 +507,7 @@ int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_states_that_a_replay_drops_arrive_with_the_next_report),
         TEST(test_a_slow_client_gets_one_copy_whether_it_was_queued_or_dropped),
+        TEST(test_each_alarm_of_a_topic_survives_a_full_queue),
         TEST(test_repeats_stay_back_after_a_replay_and_while_offline),
         TEST(test_a_burst_of_alarms_fits_the_smallest_queue),
         TEST(test_all_alarms_arrive_after_a_restart),

@@ -119,6 +119,22 @@ static void test_events_follow_the_partial_updates_before_them(void) {
     }
 }
 
+static void test_partial_updates_reach_an_absent_client_with_a_short_queue(void) {
+    for (int qos = 0; qos < 2; qos++) {
+        begin(NO_STATE "max_inflight_messages 1\nmax_queued_messages 2\n");
+        subscribe(reader, "t?every:1m&partial", qos);
+        subscribe(writer, "t?every:1m", 0);
+        publish_all("t", "{'a':0} {'a':1} {'b':2} {'c':3} {'d':4} {'e':5}");
+        expect("{'a':0}");
+        client_disconnect(reader);
+        broker_pass_time(broker, MINUTE_AND_MORE_MS);
+        REQUIRE(client_await(writer, 2), "the end of the interval");
+        reader = keep(broker, "reader");
+        broker_pass_time(broker, MINUTE_AND_MORE_MS);
+        expect("{'a':1} {'b':2} {'c':3} {'d':4} {'e':5}");
+    }
+}
+
 static void test_per_keeps_topics_apart_if_the_client_or_the_operator_says_so(void) {
     static const char *const rows[][3] = {
         {NO_STATE, "t/%2B?becomes&per:$payload", "1 2"},
@@ -161,6 +177,7 @@ int main(int argc, char **argv) {
         TEST(test_filters_hold_before_and_after_a_restart),
         TEST(test_partial_updates_keep_their_order_through_a_restart),
         TEST(test_events_follow_the_partial_updates_before_them),
+        TEST(test_partial_updates_reach_an_absent_client_with_a_short_queue),
         TEST(test_per_keeps_topics_apart_if_the_client_or_the_operator_says_so),
         TEST(test_a_write_rule_denies_an_ambiguous_element),
     };
