@@ -46,22 +46,43 @@ static uint64_t timestamp_of(const struct sparkplug_message *message) {
     return sparkplug_read_header(message->payload, &ignored).timestamp.bits;
 }
 
-struct birth *births_find(const struct births *births, const struct sparkplug_message *message) {
-    const bool is_data = message->topic.verb == SPARKPLUG_DATA;
-    if (message->topic.verb == SPARKPLUG_BIRTH || (is_data && message->retain)) {
-        return NULL;
-    }
-    struct birth *birth = last_birth(births, &message->topic);
-    if (birth == NULL || birth->is_disputed) {
-        return NULL;
-    }
-    const bool may_be_older = is_data && birth->was_stored && timestamp_of(message) <= birth->timestamp;
-    return may_be_older ? NULL : birth;
+static bool is_from_rival(const struct birth *birth, const struct sparkplug_message *message) {
+    return birth->rival != 0 && birth->rival == message->publisher && message->topic.verb == SPARKPLUG_DATA;
 }
 
-void births_touch(struct births *births, struct birth *birth) {
+static bool applies(const struct birth *birth, const struct sparkplug_message *message) {
+    if (birth->is_disputed || is_from_rival(birth, message) || message->topic.verb == SPARKPLUG_BIRTH) {
+        return false;
+    }
+    return message->topic.verb != SPARKPLUG_DATA ||
+           (!message->retain && (!birth->was_stored || timestamp_of(message) > birth->timestamp));
+}
+
+struct birth *births_find(const struct births *births, const struct sparkplug_message *message) {
+    struct birth *birth = last_birth(births, &message->topic);
+    return birth != NULL && applies(birth, message) ? birth : NULL;
+}
+
+static void touch(struct births *births, struct birth *birth) {
     DL_DELETE(births->by_use, birth);
     DL_APPEND(births->by_use, birth);
+}
+
+struct birth *births_use(struct births *births, const struct sparkplug_message *message) {
+    struct birth *birth = last_birth(births, &message->topic);
+    if (birth == NULL) {
+        return NULL;
+    }
+    birth->is_disputed |= is_from_rival(birth, message);
+    touch(births, birth);
+    return applies(birth, message) ? birth : NULL;
+}
+
+void births_announce(struct births *births, const struct sparkplug_message *message) {
+    struct birth *birth = last_birth(births, &message->topic);
+    if (birth != NULL && message->publisher != 0) {
+        birth->rival = message->publisher;
+    }
 }
 
 /* ---- forgetting ---- */
@@ -163,9 +184,10 @@ static void confirm(struct births *births, struct birth *birth, const struct bir
     birth->was_stored &= learned->was_stored;
     if (!learned->was_stored || learned->timestamp >= birth->timestamp) {
         birth->is_disputed = false;
+        birth->rival = 0;
         birth->timestamp = learned->timestamp;
     }
-    births_touch(births, birth);
+    touch(births, birth);
 }
 
 /* Takes learned.table. Returns NULL, or the reason why the device's aliases are unknown now. */
@@ -175,7 +197,7 @@ static const char *replace(struct births *births, const struct sparkplug_topic *
     if (last != NULL && alias_table_equal(last->table, learned.table)) {
         confirm(births, last, &learned);
     } else if (last != NULL && learned.was_stored && learned.timestamp <= last->timestamp) {
-        last->is_disputed = true;
+        last->is_disputed = true; /* it is outdated, or the node's clock has gone back */
         reason = "a retained birth or certificate differs from the last birth, but is not newer";
     } else {
         births_forget(births, topic);

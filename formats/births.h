@@ -20,7 +20,8 @@ struct birth {
     uint64_t number;           /* no other birth has it */
     uint64_t timestamp;
     bool was_stored;  /* it is only known from a certificate or retained message */
-    bool is_disputed; /* such a message differs and seems older, but the node's clock may have gone back */
+    bool is_disputed; /* the node may be using another birth */
+    uint32_t rival;   /* the publisher of a later birth that was not accepted; 0: none */
     uint32_t device;  /* its id in births.devices; SF_NO_ID: it is not the device's last birth */
     size_t n_holders;
     size_t bytes;
@@ -43,6 +44,10 @@ void births_init(struct births *births, size_t max_bytes);
 /* Release all births first. A zeroed struct is allowed. */
 void births_deinit(struct births *births);
 
+/* A birth was sent, and may yet be denied. Anybody can send one, so a denied birth changes nothing. But if DATA of the same
+ * publisher is accepted afterwards, that was the node, and its aliases are in doubt. */
+void births_announce(struct births *births, const struct sparkplug_message *message);
+
 /* A birth has arrived. If it cannot be read or kept, its device has none from now on. */
 void births_learn(struct births *births, const struct sparkplug_message *message);
 
@@ -52,8 +57,8 @@ void births_forget(struct births *births, const struct sparkplug_topic *topic);
 /* The birth that a message belongs to if it arrives now. NULL: none, or it is in doubt. */
 struct birth *births_find(const struct births *births, const struct sparkplug_message *message);
 
-/* Make it the last one to be dropped. Only for a result of births_find. */
-void births_touch(struct births *births, struct birth *birth);
+/* The same for a message that does arrive. Its birth becomes the last one to be dropped. */
+struct birth *births_use(struct births *births, const struct sparkplug_message *message);
 
 /* Keep a birth beyond the next one of its device. It can still lose its table. */
 static inline void births_hold(struct birth *birth) {

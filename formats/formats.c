@@ -45,6 +45,7 @@ bool format_topics_overlap(const struct format_topics *topics, const char *topic
 /* false: it is not a Sparkplug message. */
 static bool read_message(const struct format_input *input, struct sparkplug_message *message_out) {
     message_out->payload = input->payload;
+    message_out->publisher = input->publisher;
     message_out->retain = input->retain;
     return input->payload.bytes > 0 && sparkplug_read_topic(input->topic, &message_out->topic);
 }
@@ -54,9 +55,15 @@ bool formats_cover(const struct format_input *input) {
     return read_message(input, &message) && format_topics_overlap(input->formats->topics, input->topic);
 }
 
-/* The birth of a message that arrives now. One that is too long to be decoded needs none. */
-static struct birth *find_birth(const struct formats *formats, const struct sparkplug_message *message) {
-    return message->payload.bytes > formats->max_payload_bytes ? NULL : births_find(&formats->births, message);
+static bool is_too_long(const struct format_input *input) {
+    return input->payload.bytes > input->formats->max_payload_bytes;
+}
+
+void formats_announce(const struct format_input *input) {
+    struct sparkplug_message message;
+    if (read_message(input, &message) && message.topic.verb == SPARKPLUG_BIRTH && !message.topic.is_certificate) {
+        births_announce(&input->formats->births, &message);
+    }
 }
 
 struct birth *formats_learn(const struct format_input *input) {
@@ -66,11 +73,7 @@ struct birth *formats_learn(const struct format_input *input) {
         return NULL;
     }
     if (message.topic.verb != SPARKPLUG_BIRTH) {
-        struct birth *birth = find_birth(input->formats, &message);
-        if (birth != NULL) {
-            births_touch(births, birth);
-        }
-        return birth;
+        return is_too_long(input) ? NULL : births_use(births, &message);
     }
     if (format_topics_overlap(input->formats->topics, input->topic)) {
         births_learn(births, &message);
@@ -125,7 +128,7 @@ static bool allocate_last(struct formats *formats) {
 const char *formats_decode_with(const struct format_input *input, const struct birth *birth, struct sf_text *json_out) {
     struct formats *formats = input->formats;
     *json_out = (struct sf_text){"", 0};
-    if (input->payload.bytes > formats->max_payload_bytes) {
+    if (is_too_long(input)) {
         return "the payload is too long for filters";
     }
     if (formats->last == NULL && !allocate_last(formats)) {
@@ -146,8 +149,8 @@ const char *formats_decode_with(const struct format_input *input, const struct b
 
 const char *formats_decode(const struct format_input *input, struct sf_text *json_out) {
     struct sparkplug_message message;
-    return formats_decode_with(input, read_message(input, &message) ? find_birth(input->formats, &message) : NULL,
-                               json_out);
+    const bool needs_birth = !is_too_long(input) && read_message(input, &message);
+    return formats_decode_with(input, needs_birth ? births_find(&input->formats->births, &message) : NULL, json_out);
 }
 
 static const char *decode_for_engine(void *input, struct sf_text *json_out) {

@@ -37,6 +37,7 @@ struct format_input {
     const char *topic;
     struct sf_text payload;
     bool retain;
+    uint32_t publisher; /* a hash of its client identifier; 0: not known */
 };
 
 /* Allocates nothing. `max_birth_bytes` can be 0: no limit. */
@@ -53,8 +54,11 @@ static inline bool formats_may_cover(const char *topic) {
 /* Whether the message has a format. If not, it is read as JSON or text. */
 bool formats_cover(const struct format_input *input);
 
+/* Call this for a message that may not be accepted (births_announce). */
+void formats_announce(const struct format_input *input);
+
 /* Call this for every accepted message, in the order of arrival. It learns births, and returns the birth that any other
- * message belongs to, or NULL. No other function changes what aliases mean. */
+ * message belongs to, or NULL. Decoding never changes births. */
 struct birth *formats_learn(const struct format_input *input);
 
 /* Decode a covered message as if it arrived now. Returns NULL and the JSON, or the reason why there is none. Both are

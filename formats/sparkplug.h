@@ -27,6 +27,7 @@ struct sparkplug_message {
     struct sparkplug_topic topic;
     struct sf_text payload;
     bool retain;
+    uint32_t publisher;
 };
 
 /* false: messages on this topic have no Sparkplug payload. */

@@ -87,12 +87,22 @@ static uint64_t hash_of(const struct format_input *input) {
     return mix_text(mix_text(state.formats.births.devices.key[0], topic), input->payload);
 }
 
+void decoding_announce(const struct mosquitto *client, const char *topic, const void *payload, size_t bytes) {
+    if (decoding_version != 0 && formats_may_cover(topic)) {
+        formats_announce(&(struct format_input){
+            &state.formats, topic, {payload, bytes}, .publisher = mosquitto_client_id_hashv(client)});
+    }
+}
+
 void decoding_message_in(const struct mosquitto_evt_message *message) {
     if (decoding_version == 0 || !formats_may_cover(message->topic)) {
         return;
     }
-    const struct format_input input = {
-        &state.formats, message->topic, {message->payload, message->payloadlen}, message->retain};
+    const struct format_input input = {&state.formats,
+                                       message->topic,
+                                       {message->payload, message->payloadlen},
+                                       message->retain,
+                                       mosquitto_client_id_hashv(message->client)};
     struct birth *birth = formats_learn(&input);
     if (birth == NULL) {
         forget_arrival(find_arrival(message->payload));
@@ -134,6 +144,7 @@ void decoding_attach(struct decoding *decoding, struct sf_message *message,
     decoding->has_format = formats_cover(&decoding->input);
     if (decoding->has_format) {
         decoding->is_arriving = check->access == MOSQ_ACL_WRITE;
+        decoding->input.publisher = decoding->is_arriving ? mosquitto_client_id_hashv(check->client) : 0;
         decoding->arrival = arrival_number(check);
         sf_message_set_decoder(message, decode, decoding);
     }

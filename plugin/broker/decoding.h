@@ -38,6 +38,9 @@ struct formats *decoding_formats(void);
 /* `topics` must live until the next call. Births are kept. */
 void decoding_set_topics(const struct format_topics *topics);
 
+/* A client has sent a message that may not be accepted. */
+void decoding_announce(const struct mosquitto *client, const char *topic, const void *payload, size_t bytes);
+
 /* MESSAGE_IN, when the message is accepted. */
 void decoding_message_in(const struct mosquitto_evt_message *message);
 

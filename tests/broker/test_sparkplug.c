@@ -238,13 +238,20 @@ static void test_a_rule_allows_rebirth_requests_and_a_set_point(void) {
 }
 
 static void test_a_denied_birth_defines_nothing(void) {
-    start("{" FORMATS RULE("spBv1.0/+/DBIRTH/#", "write", "$clientid = 'node'") "}", "");
+    start("{" FORMATS RULE("spBv1.0/+/DBIRTH/#", "write",
+                           "$clientid = 'node' AND .metrics.Secret IS NULL") "}",
+          "");
     struct client *reader = reader_of("reader", ALL_DATA "get:.metrics");
     report(BIRTH, NAMED("Temp"));
     send_as(client_open(broker, "stranger"), (struct publish){.topic = BIRTH, .qos = 1},
             NAMED("Pressure"));
     report(DATA, VALUE(5));
     CHECK_ARRIVED(reader, node, "{\"Temp\":5}");
+    CHECK(report(BIRTH, NAMED("Secret")) == REFUSED, "the node itself goes on with these aliases");
+    report(DATA, VALUE(6));
+    report(BIRTH, NAMED("Temp"));
+    report(DATA, VALUE(7));
+    CHECK_ARRIVED(reader, node, "{\"Temp\":7}");
 }
 
 static void test_a_reload_keeps_births_but_no_outdated_ones(void) {
