@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A broker with the plugin that serves the page, and the clients of Mosquitto."""
+import contextlib
 import os
 import pwd
 import random
 import shutil
+import socket
 import subprocess
 import tempfile
 import threading
+import uuid
 
 LISTENERS = '''
 listener {port} 127.0.0.1
@@ -29,11 +32,11 @@ ANONYMOUS = 'allow_anonymous true\n'
 
 
 class Broker:
-    """`options` stand before the lines of the plugin, `plugin_options` after them. {folder} is the broker's own folder."""
+    """`options` stand before the lines of the plugin, `plugin_options` after them; `text` replaces it all. {folder} is the broker's own folder."""
 
-    def __init__(self, options=ANONYMOUS + WEBSOCKETS, plugin_options=CONTROL, listeners=LISTENERS, files=()):
+    def __init__(self, options=ANONYMOUS + WEBSOCKETS, plugin_options=CONTROL, listeners=LISTENERS, files=(), text=None):
         self.folder = tempfile.mkdtemp(prefix='subfilter-page-')
-        self.text = options + listeners + REST + plugin_options
+        self.text = 'user {user}\n' + text if text else options + listeners + REST + plugin_options
         for name, text in files:
             with open(os.path.join(self.folder, name), 'w', encoding='utf-8') as file:
                 file.write(text)
@@ -51,7 +54,7 @@ class Broker:
                 port=self.port, websockets=self.port + 1, http=self.port + 2, folder=self.folder, page=os.path.join(os.environ['TEST_SOURCE_DIR'], 'web'),
                 user=pwd.getpwuid(os.getuid()).pw_name, plugin=os.environ['TEST_PLUGIN']))
         self.process = subprocess.Popen([os.environ['MOSQUITTO'], '-c', 'mosquitto.conf'], cwd=self.folder, text=True,
-                                        stderr=subprocess.PIPE)
+                                        stderr=subprocess.PIPE, restore_signals=False)  # it survives a limit on file sizes
         for line in self.process.stderr:
             self.log.append(line)
             if line.endswith(' running\n'):
@@ -95,3 +98,46 @@ class Broker:
             file.write(payload if isinstance(payload, bytes) else payload.encode())
         options = [word for pair in properties.items() for word in ('-D', 'publish', 'user-property', *pair)]
         self.run('mosquitto_pub', '-q', '1', '-t', topic, *(['-f', path] if payload else ['-n']), *options)
+
+
+def packet(first: int, body: bytes) -> bytes:
+    head, left = [first], len(body)
+    while left >= 128:
+        head.append(left % 128 + 128)
+        left //= 128
+    return bytes([*head, left]) + body
+
+
+def string(text: str) -> bytes:
+    return len(text.encode()).to_bytes(2, 'big') + text.encode()
+
+
+class Client:
+    """An anonymous client of MQTT 5 for thousands of messages. Each call returns when the broker has dealt with it."""
+
+    def __init__(self, broker: Broker, persistent: bool = False) -> None:
+        self.socket = socket.create_connection(('127.0.0.1', broker.port), timeout=60)
+        self.file = self.socket.makefile('rb')
+        self.n_retained = self.n_live = 0  # messages received
+        self.send(packet(0x10, string('MQTT') + bytes([5, 0, 0, 0, 5, 0x11, 0, 0, persistent, 0]) + string(uuid.uuid4().hex)))
+
+    def send(self, packets: bytes = b'') -> None:
+        """Send them and a PINGREQ, and read up to the PINGRESP or the end of the connection."""
+        self.socket.sendall(packets + packet(0xc0, b''))
+        first = b''
+        with contextlib.suppress(ConnectionResetError):
+            while first != b'\xd0' and (first := self.file.read(1)):
+                length = shift = 0
+                while (byte := self.file.read(1)[0]) >= 128:
+                    length, shift = length + (byte - 128 << shift), shift + 7
+                self.file.read(length + (byte << shift))
+                self.n_live += first == b'\x30'
+                self.n_retained += first == b'\x31'
+
+    def subscribe(self, subscription: str) -> None:
+        self.send(packet(0x82, b'\0\1\0' + string(subscription) + b'\0'))
+
+    def publish(self, messages: list[tuple[str, str]], retain: bool = False, qos: int = 0) -> None:
+        for start in range(0, len(messages), 500):
+            self.send(b''.join(packet(0x30 | qos << 1 | retain, string(topic) + i.to_bytes(2, 'big') * qos + b'\0' + payload.encode())
+                               for i, (topic, payload) in enumerate(messages[start:start + 500], 1)))

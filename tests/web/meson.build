@@ -4,21 +4,33 @@
 # of a sanitizer build needs more than the broker has.
 
 if get_option('b_sanitize') == 'none'
+    web_env = {
+        'MOSQUITTO': broker_path,
+        'MOSQUITTO_BIN': broker_bin,
+        'DEMO_BUILD': meson.project_build_root(),
+        'TEST_PLUGIN': plugin_module.full_path(),
+        'TEST_SOURCE_DIR': meson.project_source_root(),
+        'TEST_PICTURES': meson.current_build_dir(),
+        'PYTHONDONTWRITEBYTECODE': '1',
+    }
     test('web-page',
         import('python').find_installation('python3'),
         args: files('test_page.py'),
-        env: {
-            'MOSQUITTO': broker_path,
-            'MOSQUITTO_BIN': broker_bin,
-            'DEMO_BUILD': meson.project_build_root(),
-            'TEST_PLUGIN': plugin_module.full_path(),
-            'TEST_SOURCE_DIR': meson.project_source_root(),
-            'TEST_PICTURES': meson.current_build_dir(),
-            'PYTHONDONTWRITEBYTECODE': '1',
-        },
+        env: web_env,
         suite: 'broker',
         protocol: 'tap',
         depends: plugin_module,
+        priority: 2,
+        timeout: 300,
+    )
+    test('web-monitoring',
+        import('python').find_installation('python3'),
+        args: files('test_monitoring.py'),
+        env: web_env + {'TEST_CHANGED_BROKER': changed_broker.full_path()},
+        suite: 'broker',
+        protocol: 'tap',
+        depends: [plugin_module, changed_broker],
+        priority: 2,
         timeout: 300,
     )
 endif

@@ -1,0 +1,65 @@
+# Alert rules for Prometheus. README.md says how to use them.
+groups:
+  - name: mosquitto-subscription-filter
+    rules:
+      - alert: SubscriptionFilterNoMetrics
+        expr: mqtt2prometheus_connected == 0 or absent(mosquitto_subscription_filter_enabled)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: The exporter is down, cannot reach the broker, or may not read the plugin's $SYS topics.
+      - alert: SubscriptionFilterSelfCheckFailed
+        expr: mosquitto_subscription_filter_self_check_failed == 1
+        labels: {severity: critical}
+        annotations:
+          summary: New filters are refused, because this broker does not behave as the plugin expects. See its log.
+      - alert: SubscriptionFilterStateFileFailed
+        expr: mosquitto_subscription_filter_state_file_failed == 1
+        labels: {severity: critical}
+        annotations:
+          summary: New filters are refused, because the state file cannot be written. See the broker's log.
+      - alert: SubscriptionFilterOutOfMemory
+        expr: increase(mosquitto_subscription_filter_undecided_total[10m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: Messages were held back, because the broker ran out of memory.
+      - alert: SubscriptionFilterConfigRejected
+        expr: mosquitto_subscription_filter_config_rejected == 1
+        labels: {severity: warning}
+        annotations:
+          summary: The config_file was rejected. The old settings apply, and the broker would not start again. See its log.
+      - alert: SubscriptionFilterPayloadTooLong
+        expr: increase(mosquitto_subscription_filter_payload_too_long_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Filters did not read some payloads. Raise plugin_opt_max_payload_bytes.
+      - alert: SubscriptionFilterRetainedHeldBack
+        expr: increase(mosquitto_subscription_filter_retained_held_back_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A new subscription missed retained messages. Raise plugin_opt_max_retained_bytes.
+      - alert: SubscriptionFilterLimitReached
+        expr: increase(mosquitto_subscription_filter_beyond_limit_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Delivery options have reached a limit. The broker's log names the client and the setting.
+      - alert: SubscriptionFilterDefaultFilterMissing
+        expr: increase(mosquitto_subscription_filter_not_given_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A client gets every message, because its default filter could not be set. See the broker's log.
+      - alert: SubscriptionFilterSubscriptionsRefused
+        expr: increase(mosquitto_subscription_filter_refused_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A filter was invalid, or its client has reached a limit. See the broker's log.
+      - alert: SubscriptionFilterPublishesDenied
+        expr: increase(mosquitto_subscription_filter_rule_denied_writes_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Rule {{ $labels.rule }} has denied publishes.
+      - alert: SubscriptionFilterUndecodable
+        expr: increase(mosquitto_subscription_filter_undecodable_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Sparkplug messages could not be decoded, perhaps for lack of a birth. The web console shows why.

@@ -1,0 +1,144 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""examples/prometheus: a real broker, the real exporter, and the alert rules in promtool. Prints TAP."""
+import contextlib
+import json
+import os
+import re
+import resource
+import shutil
+import signal
+import subprocess
+import sys
+import time
+import urllib.request
+from collections.abc import Callable
+from pathlib import Path
+
+from broker import ANONYMOUS, CONTROL, Broker, Client
+from cases import check, run_cases, to_close
+
+SOURCE = Path(os.environ['TEST_SOURCE_DIR'])
+EXAMPLE = SOURCE / 'examples/prometheus'
+PREFIX = 'mosquitto_subscription_filter_'
+RULES = [{'name': 'plausible values', 'topic': 'meters/#', 'write': '.value < 400'},
+         {'name': 'tenants', 'topic': 'sensors/#', 'read': '.tenant = $username'}]
+SETTINGS = json.dumps({'rules': RULES, 'formats': [{'topic': 'spBv1.0/#', 'format': 'sparkplug'}]})
+os.environ['PATH'] += f':{SOURCE}/.deps/prometheus/usr/bin'
+
+
+def by_topic(text: str) -> dict[str, float]:
+    lines = [line for line in text.splitlines() if line.startswith((PREFIX, 'topic='))]
+    return {line.split('"')[-2]: float(line.split()[-1]) for line in lines}
+
+
+class Monitored:
+    """A broker and its exporter."""
+
+    def __init__(self, settings: str = '', plugin: str = os.environ['TEST_PLUGIN']) -> None:
+        settings += CONTROL + 'plugin_opt_sys_interval 1\nplugin_opt_config_file {folder}/settings\n'
+        self.broker = Broker(text=f'{ANONYMOUS}listener {{port}} 127.0.0.1\npersistence true\npersistence_location {{folder}}/\n'
+                                  f'global_plugin {plugin}\n{settings}', files=[('settings', SETTINGS)])
+        to_close.append(self.broker.close)
+        self.folder = Path(self.broker.folder)
+        (self.folder / 'exporter').write_text((EXAMPLE / 'mqtt-exporter.yaml').read_text().replace(':1883', f':{self.broker.port}'))
+        exporter = subprocess.Popen(['prometheus-mqtt-exporter', '-config', self.folder / 'exporter',
+                                     '-listen-address', '127.0.0.1', '-listen-port', str(self.broker.port + 2)])
+        to_close.extend([exporter.wait, exporter.kill])
+        self.client = Client(self.broker)
+        self.n_denied = 0
+        self.samples = self.scrape()
+
+    def scrape(self) -> dict[str, str]:
+        """The metrics after all that has happened. A denied read marks them."""
+        self.client.subscribe('sensors/1')
+        self.client.publish([('sensors/1', '{"tenant":"acme"}')])
+        self.n_denied += 1
+        mark = f'rules/tenants/denied"}} {self.n_denied}\n'
+        n_series = len(re.findall('mqtt_name', (EXAMPLE / 'mqtt-exporter.yaml').read_text())) + 2 * (len(RULES) - 1)
+        self.scrape_until(lambda text: mark in text)
+        lines = self.broker.run('mosquitto_sub', '-t', '$SYS/broker/subscription-filter/#', '-F', 'topic="%t"} %p', '-C', str(n_series))
+        return self.scrape_until(lambda text: by_topic(text) == by_topic(lines))
+
+    def scrape_until(self, is_ready: Callable[[str], bool]) -> dict[str, str]:
+        text = ''
+        deadline = time.monotonic() + 60
+        while not is_ready(text):  # the exporter has no events
+            check(time.monotonic() < deadline, text)
+            time.sleep(0.05)
+            with contextlib.suppress(OSError), urllib.request.urlopen(f'http://127.0.0.1:{self.broker.port + 2}/metrics') as answer:
+                text = answer.read().decode()
+        return dict(re.findall(r'^((?:mosquitto|mqtt2prometheus_connected).*) (\S+)$', text, re.MULTILINE))
+
+    def check_alerts(self, *names: str, now: dict[str, str] | None = None) -> None:
+        """Exactly these alerts fire three minutes after the metrics have changed from the last scrape to this one."""
+        before, self.samples = self.samples, now or self.scrape()
+        (self.folder / 'test').write_text(json.dumps({'rule_files': [str(EXAMPLE / 'alerts.yaml')], 'tests': [{
+            'interval': '1m',
+            'input_series': [{'series': name, 'values': ' '.join([before[name]] * 5 + [value] * 5)} for name, value in self.samples.items()],
+            'promql_expr_test': [{
+                'expr': 'count by (alertname) (ALERTS{alertstate="firing"})', 'eval_time': '8m',
+                'exp_samples': [{'labels': f'{{alertname="SubscriptionFilter{name}"}}', 'value': 1} for name in names]}]}]}))
+        result = subprocess.run(['promtool', 'test', 'rules', self.folder / 'test'], capture_output=True, text=True)
+        check(result.returncode == 0, result.stdout + result.stderr + ''.join(line for line in self.broker.log if 'filter:' in line))
+
+    def reload(self, settings: str) -> None:
+        (self.folder / 'settings').write_text(settings)
+        self.broker.process.send_signal(signal.SIGHUP)
+
+
+def test_quiet_for_the_recipes_of_the_manual() -> None:
+    """Each recipe gets the example messages of all of them."""
+    readme, filters, options, defaults = ((SOURCE / name).read_text() for name in (
+        'README.md', 'docs/filters.md', 'docs/options.md', 'docs/subscriptions.md'))
+    recipes = [re.findall(r'^    [\w/+%.]+\?(.+?)  ', readme, re.MULTILINE),
+               re.findall(r'^\| [^|]+ \| `[^`?]+\?([^`]+)`', filters.split('## Recipes')[1], re.MULTILINE),
+               re.findall(r"^\$ mosquitto_filter grep '([^']+)'", options, re.MULTILINE),
+               re.findall(r'^\| [^|]+ \| `[^`]*/[^`]*` \| `([^`]+)`', defaults, re.MULTILINE)]
+    check(all(len(found) >= 5 for found in recipes), recipes)
+    payloads = re.findall(r'"payload":({.*})}$', options, re.MULTILINE) + re.findall(r'\| ({.*}) ->', filters) + ['ON', '26', '']
+    monitored = Monitored()
+    for i, recipe in enumerate(sum(recipes, [])):
+        monitored.client.subscribe(f't/{i}/%2B?{recipe}')
+        monitored.client.publish([(f't/{i}/{k % 3}', payload) for k, payload in enumerate(payloads)])
+    monitored.check_alerts()
+    check(any('unknown_total' in name and value != '0' for name, value in monitored.samples.items()), 'fields were missing')
+
+
+def test_troubles() -> None:
+    monitored = Monitored('plugin_opt_max_payload_bytes 10000\nplugin_opt_max_topics_per_client 1\n'
+                          'plugin_opt_retained filter\nplugin_opt_max_retained_bytes 1024\n')
+    client = monitored.client
+    monitored.reload('{')
+    client.subscribe('long?.v>1')
+    client.publish([('long', json.dumps({'v': 2, 'text': 'x' * 10000})), ('meters/1', '{"value":400}')])
+    monitored.check_alerts('ConfigRejected', 'PayloadTooLong', 'PublishesDenied')
+
+    monitored.reload(SETTINGS)
+    client.subscribe('many/%2B?every:1h')
+    client.subscribe('spBv1.0/%23?.metrics.Temp>80')
+    client.publish([('many/1', '1'), ('many/2', '2'), ('spBv1.0/g/NDATA/n', 'damaged')])
+    monitored.broker.subscribe('mistaken', 't?v=>5')
+    monitored.check_alerts('LimitReached', 'Undecodable', 'SubscriptionsRefused')
+
+    client.publish([(f'kept/{i}', json.dumps({'text': 'x' * 9000})) for i in range(9)], retain=True)
+    client.subscribe('kept/%2B?.v>1')
+    resource.prlimit(monitored.broker.process.pid, resource.RLIMIT_FSIZE, (1, resource.RLIM_INFINITY))
+    Client(monitored.broker, persistent=True).subscribe('t?v>5')
+    monitored.check_alerts('RetainedHeldBack', 'StateFileFailed')
+
+    # Only the rules are tested for these two counters.
+    monitored.check_alerts('StateFileFailed', 'OutOfMemory', 'DefaultFilterMissing', now={
+        name: '1' if re.search('undecided|not_given', name) else value for name, value in monitored.samples.items()})
+
+
+def test_failed_self_check_and_lost_broker() -> None:
+    os.environ['FALSE_FACT'] = 'F25'  # see tests/broker/changed_broker.c
+    monitored = Monitored(plugin=os.environ['TEST_CHANGED_BROKER'])
+    monitored.broker.subscribe('first', 't?v>5')
+    monitored.check_alerts('SelfCheckFailed', 'SubscriptionsRefused')
+    monitored.broker.stop()
+    monitored.check_alerts('SelfCheckFailed', 'NoMetrics', now=monitored.scrape_until(lambda text: '\nmqtt2prometheus_connected 0' in text))
+
+
+if __name__ == '__main__':
+    sys.exit(run_cases(globals(), [name for name in ('promtool', 'prometheus-mqtt-exporter') if not shutil.which(name)]))
