@@ -76,6 +76,7 @@ enum throttle_answer simulator_publish(struct simulator *simulator, const struct
         .content = message->content,
         .own = message->own,
         .is_retained = message->is_retained && !message->is_incomplete,
+        .is_replay = message->is_replay,
         .payload_hash = message->is_incomplete ? ++simulator->n_incomplete : 0,
     };
     return throttle_take(simulator->throttle, &offered, truth, simulator->now_ms);

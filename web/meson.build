@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# The page, and beside it the manual, to which it links.
+# The web console, and beside it the manual and the examples, to which it links.
 
 page_dir = get_option('datadir') / 'mosquitto-subscription-filter' / 'web'
-install_data('index.html', 'manual.html', install_dir: page_dir)
+install_data('index.html', 'manual.html', 'console.css', '../mosquitto.conf.example', install_dir: page_dir)
+install_subdir('js', install_dir: page_dir, exclude_files: 'control.d.ts')
+foreach example : ['beside', 'bridge', 'cluster', 'console', 'prometheus']
+    install_subdir('../examples' / example, install_dir: page_dir / 'examples')
+endforeach
 install_subdir('../docs',
     install_dir: page_dir,
     exclude_files: [

@@ -65,6 +65,7 @@ enum throttle_answer trial_publish(struct simulator *simulator, struct sf_messag
         .payload = text_of(payload),
         .is_incomplete = payload == NULL && !is_whole,
         .is_retained = json_is_true(json_object_get(json_object_get(described, "attributes"), "$retain")),
+        .is_replay = json_is_true(json_object_get(described, "onSubscribe")),
         .content = message,
         .own = own,
     };

@@ -5,6 +5,9 @@
 
 saves pictures of the page into build/tests/web. docs/page-light.png and docs/page-dark.png are copies of them.
 """
+import contextlib
+import http.server
+import json
 import os
 import re
 import shutil
@@ -12,19 +15,22 @@ import signal
 import subprocess
 import sys
 import tempfile
-import traceback
+import threading
+import time
+from pathlib import Path
+from random import Random
 
-from broker import ANONYMOUS, CONTROL, LISTENERS, WEBSOCKETS, Broker
+from broker import ANONYMOUS, CONTROL, LISTENERS, WEBSOCKETS, Broker, Client
+from cases import check, run_cases, to_close
 from webdriver import ENTER, Browser, missing
 
 SOURCE = os.environ['TEST_SOURCE_DIR']
-READY = "document.getElementById('summary').textContent"  # the plugin has answered, so messages come too
+READY = "document.querySelector('#summary:not(:empty), #shown:not(:empty), #rules tr') != null"  # the plugin has answered, so messages come too
 HOSTILE = '''<img src=x onerror="hacked=1"><script>hacked=1</script>'"&amp;'''
 
 PROGRAMS = {'PATH': os.environ['MOSQUITTO_BIN'] + ':' + os.environ['PATH'], 'NODE_PATH': os.path.join(SOURCE, '.deps/mqttjs/node_modules')}
 
-browser = None
-to_close = []
+browser: Browser
 
 
 def start(*arguments, **options):
@@ -43,9 +49,19 @@ def says(selector, text):
     browser.wait(f'document.querySelector({selector!r})?.innerText.replace(/\\s+/g, " ").includes({text!r})')
 
 
-def check(value, what):
-    if not value:
-        raise AssertionError(what)
+def prepare():
+    browser.send('POST', '/url', {'url': 'about:blank'})  # the last page would try to reconnect
+    browser.errors()
+    browser.look(1280, 800)
+    browser.command('Input.dispatchMouseEvent', type='mouseMoved', x=0, y=0)  # a list under the pointer stands still
+
+
+def texts(selector):
+    return browser.run('return [...document.querySelectorAll(arguments[0])].map(element => element.textContent)', selector)
+
+
+def try_filter(topic, filter):
+    browser.run('location.hash = new URLSearchParams({topic: arguments[0], filter: arguments[1]})', topic, filter)
 
 
 def check_errors():
@@ -126,13 +142,17 @@ def test_pasted_subscription_with_the_filter_in_its_share_name():
 def test_suggested_filters_deliver_the_message():
     broker = start()
     open_page(broker.address + '#topic=t&filter=')
-    broker.publish('t', '{"serial":"0x1F","zones":["porch"],"error":null,"id":18446744073709551615,"on":true,"v":2.5}')
+    broker.publish('t', '{"serial":"0x1F","zones":["porch"],"error":null,"id":18446744073709551615,"on":true,"v":2.5,'
+                        '"a":{"toString":1},"x.y [z]":"a&b=5% ","e":[{"n":"oil temp","v":-3}]}')
     says('#summary', 'Try .serial')
     filters = browser.run('return [...document.querySelectorAll("#summary a")].map(a => a.textContent)')
-    check(filters == ['.serial=0x1F', '.on=true', '.v>=2.5'], filters)
-    for filter in filters:
-        browser.type('#filter', filter)
-        says('#reason', filter + ' is true')
+    check(filters == ['.serial=0x1F', '.zones[0]=porch', '.id>=18446744073709551615'], filters)
+    check(len(texts('#fields a')) == 8, texts('#fields a'))
+    for filter in texts('#fields a'):
+        browser.run('[...document.querySelectorAll("#fields a")].find(a => a.text == arguments[0]).click()', filter)
+        says('#underlined', filter)
+        browser.wait(f'document.querySelector("#fields a").text == {filter!r}')  # the field that it reads
+        says('#reason', ' is true')
 
 
 def test_message_that_the_topic_filter_is_not_for():
@@ -152,9 +172,9 @@ def test_links_to_the_manual():
     links = browser.run('return [...document.querySelectorAll("[target=manual]")].map(link => link.getAttribute("href"))')
     check(len(links) > 3, links)
     for link in links:
-        check(os.path.exists(os.path.join(SOURCE, 'docs', link.removeprefix('manual.html#'))), link)
+        check(os.path.exists(os.path.join(SOURCE, 'docs', link.split('#')[1])), link)
     browser.open(address + links[0])  # the broker does not serve what a symbolic link leads to
-    says('main', 'This broker does not have the manual.')
+    says('main', 'This broker does not have this page.')
 
 
 def test_manual():
@@ -180,6 +200,10 @@ def test_manual():
         check(not lost, f'{name}: {lost}')
     browser.run('location.hash = "language.md#limits"')
     browser.wait('scrollY > 1000')
+    browser.run('location.hash = "monitoring"')
+    browser.click('main a[href*=prometheus]')
+    browser.click('main a[href$="alerts.yaml"]')
+    says('main pre', 'SubscriptionFilterConfigRejected')
     check_errors()
 
 
@@ -194,12 +218,12 @@ def test_does_a_client_get_this_message():
     browser.click('#filters a')
     browser.wait('["heating", "display", "dotless"].includes(document.querySelector("#client").value)')
     browser.type('#message-topic', 'home/bath/climate')
-    for client, properties, verdict in (('heating', 'room=bath', 'delivered'), ('heating', 'room=attic', 'held back'),
-                                        ('display', '', 'unknown'), ('paced', '', 'delivered'), ('nobody', '', '')):
+    for client, properties, verdict in (('heating', 'room=bath', 'passes'), ('heating', 'room=attic', 'held back'),
+                                        ('display', '', 'unknown'), ('paced', '', 'passes'), ('nobody', '', '')):
         browser.type('#client', client)
         browser.type('#message-properties', properties)
         says('#client-verdict', verdict)
-        if verdict == 'delivered':
+        if verdict == 'passes':
             says('#client-reason', 'access control')
         if client == 'paced':
             says('#tried', 'Its options decide too')
@@ -239,7 +263,6 @@ def test_why_on_a_phone():
     browser.click('#messages li:nth-child(2) button')
     browser.run("""new IntersectionObserver(([entry]) => { document.body.dataset.seen = entry.isIntersecting; }).observe(document.querySelector('#reason'))""")
     browser.wait("document.body.dataset.seen == 'true'")
-    browser.look(1280, 800)
 
 
 def test_what_arrives_when_and_how():
@@ -253,12 +276,12 @@ def test_what_arrives_when_and_how():
     rows = [re.sub(r'\d\d:\d\d:\d\d', 'TIME', row).split('\n')
             for row in browser.run('return [...document.querySelectorAll("#messages button")].map(b => b.innerText)')]
     check([(row[0], row[-1]) for row in rows] == [
-        ('…', 'arrives at TIME 3'), ('–', 'v: 2'), ('–', 'v: 0'), ('✓', '1.50')], rows)
+        ('…', '3 (arrives at TIME)'), ('–', 'v: 2'), ('–', 'v: 0'), ('✓', '1.50')], rows)
     check(all('TIME' in row for row in rows), rows)
     browser.click('#messages li:nth-child(4) button')
     says('#value', 'The client gets 1.50')
     browser.click('#messages li:nth-child(2) button')
-    says('#reason', 'The options before the expression hold it back.')
+    says('#reason', 'The delivery options hold it back.')
 
 
 def test_message_of_another_topic():
@@ -281,13 +304,17 @@ def test_subscription_works_as_copied():
     open_page(browser.run('return location.href'))  # sent to a colleague
     check(browser.run('return document.querySelector("#filter").value').endswith("note = 'it''s #1'"), 'in the address')
     says('#uses', 'mosquitto_sub -V 5')
+    check_programs(broker)
+
+
+def check_programs(broker, **environment):
     for row, interpreter, library in (
             (2, ['sh', '-c'], 'true'),
             (3, ['node', '-e'], 'require("mqtt")'),
             (4, ['python3', '-uc'], 'import paho.mqtt.client'),
             (4, ['/usr/bin/python3', '-uc'], 'import paho.mqtt.client')):  # Debian's, which has Debian's library
         if works([*interpreter, library]):
-            check_program([*interpreter, browser.text(f'#uses div:nth-child({row}) pre')], broker)
+            check_program([*interpreter, browser.text(f'#uses div:nth-child({row}) pre')], broker, environment)
         else:
             print('# not installed:', interpreter[0], library)
 
@@ -296,10 +323,10 @@ def works(command):
     return shutil.which(command[0]) and subprocess.run(command, stderr=subprocess.DEVNULL, env=PROGRAMS).returncode == 0
 
 
-def check_program(command, broker):
+def check_program(command, broker, environment):
     """It subscribes with the filter, and prints the topics and payloads of messages."""
     says('nav', 'Filters 0')
-    with subprocess.Popen(command, stdout=subprocess.PIPE, env=PROGRAMS, start_new_session=True) as program:
+    with subprocess.Popen(command, stdout=subprocess.PIPE, env=PROGRAMS | environment, start_new_session=True) as program:
         try:
             says('nav', 'Filters 1')
             broker.publish('t/1', '{"n":1}', note="it's #1")
@@ -308,6 +335,143 @@ def check_program(command, broker):
             check(line == b't/1 {"n":2}\n', line)
         finally:
             os.killpg(program.pid, signal.SIGKILL)
+
+
+def test_entry_works_as_copied():
+    open_page(start().address + '#topic=t/%2B&filter=')
+    browser.type('#filter', """sql:."n" + 1 > 2""")
+    browser.type('#snippet-user', "o'brien")
+    says('#uses div:last-child', "o''brien")
+    settings = '{"subscriptions": [%s]}' % browser.text('#uses div:last-child pre')
+    broker = start(plugin_options='plugin_opt_retained filter\nplugin_opt_config_file {folder}/given\n', files=[('given', settings)])
+    Client(broker).publish([('t/1', '{"n":1}'), ('t/2', '{"n":2}')], retain=True)
+    check(broker.run('mosquitto_sub', '-u', "o'brien", '-t', 't/1', '-t', 't/2', '-C', '1') == '{"n":2}\n', settings)
+
+
+def test_examples_are_valid():
+    open_page(start().address + '#topic=t&filter=')
+    answers = browser.run('return Promise.all(arguments[0].map(expression => ask("testFilter", {expression})))', texts('#examples button'))
+    check(len(answers) > 10 and all(answer['valid'] for answer in answers), [answer.get('text') for answer in answers])
+
+
+def test_tree_and_plot():
+    broker = start()
+    open_page(broker.address + '#topic=%23&filter=changed:.t%26by:1')
+    Client(broker).publish([('home/bath', '{"battery":90,"t":%s}' % t) for t in (20, 20.5, 21, 21.5, 23)]
+                           + [('home/door', 'open')] + [(f'plant/{i}', str(i)) for i in range(60)])
+    says('#delivered', 'Of 66 messages')
+    dots = browser.wait('document.querySelector("#plot circle") && [...document.querySelectorAll("#plot circle")].map(c => [c.dataset.state, c.cy.baseVal.value])')
+    check([state == 'delivered' for state, _ in dots] == [True, False, True, False, True], dots)
+    check(all(a[1] > b[1] for a, b in zip(dots, dots[1:])), 'the temperature rises')
+    browser.click('#as-tree')
+    check(texts('#messages .name') == ['▾ home/', 'bath', 'door', '▸ plant/'], texts('#messages .name'))
+    check(texts('#messages .content') == ['t: 23, battery: 90', 'open'], 'the last values; first the field that the filter reads')
+    browser.click('#messages [aria-expanded=false]')
+    browser.click('#messages li:last-child button')  # more
+    check(texts('#messages .name')[4:] == [str(i) for i in range(60)], texts('#messages .name'))
+    browser.click('#delivered-only')
+    check(texts('#messages .name') == ['home/bath'], texts('#messages .name'))
+
+
+def test_sparkplug_keeps_its_names():
+    formats = '{"formats": [{"topic": "spBv1.0/#", "format": "sparkplug"}]}'
+    broker = start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/formats\n', files=[('formats', formats)])
+
+    def birth(name):  # a Float with alias 1 and the value 72
+        broker.publish('spBv1.0/g/NBIRTH/n', b'\x12\x0f\x0a\x04%b\x10\x01\x20\x09\x65\x00\x00\x90\x42' % name)
+
+    def data():  # alias 1 is 84
+        broker.publish('spBv1.0/g/NDATA/n', b'\x12\x07\x10\x01\x65\x00\x00\xa8\x42')
+
+    birth(b'Temp')
+    open_page(broker.address + '#topic=spBv1.0/%23&filter=')
+    data()
+    says('#fields', '.metrics.Temp>=84')
+    try_filter('spBv1.0/#', 'v=>5')  # nothing is decoded meanwhile
+    says('#summary', 'a second operator')
+    data()
+    birth(b'Flow')
+    data()
+    try_filter('spBv1.0/#', '.metrics.Flow>80')
+    says('#caveats', 'Counted as unreadable: 1 message')
+    says('#delivered', ', 1 would be delivered')
+    rows = [re.split(',|: a new', row)[0] for row in texts('#messages .content')]
+    check(rows == ['metrics.Flow: 84', 'metrics.Flow: 72', 'not decoded', 'metrics.Temp: 84'], rows)
+    browser.type('#message-payload', '{"metrics":{"Flow":81}}')
+    says('#verdict', 'delivered')
+
+
+# ---- at real size ----
+
+def readings(random, numbers):
+    return [(f'zz/{i}', json.dumps({'battery': random.randrange(100), 'id': i % 7, 'linkquality': 87, 'room': 'Küche'}, ensure_ascii=False))
+            for i in numbers]
+
+
+def says_counts(retained, live, subscriber):
+    subscriber.send()
+    says('#delivered p:first-child', f'Of {retained:,} retained messages, {subscriber.n_retained:,} would be delivered')
+    says('#delivered p:last-child', f'Of {live:,} messages')
+    says('#delivered p:last-child', f', {subscriber.n_live:,} would be delivered')
+
+
+def test_counts_equal_those_of_subscribers():
+    """5,000 retained topics, 1,000 messages a second, small packets. With TEST_LONG, more than the console keeps."""
+    is_long = 'TEST_LONG' in os.environ
+    seconds = 60 if is_long else 3
+    random = Random(36)
+    broker = start(ANONYMOUS + WEBSOCKETS + 'max_packet_size 10000\n', CONTROL + 'plugin_opt_retained filter\n')
+    publisher = Client(broker)
+    publisher.publish(readings(random, range(5000)), retain=True, qos=1)
+    subscribers = {filter: Client(broker) for filter in ('becomes&.battery<20', '.battery<20', 'becomes&per:.id&.battery<50')}
+    for filter, subscriber in subscribers.items():
+        subscriber.subscribe('zz/%2B?' + filter)
+    open_page(broker.address + '#topic=zz/%2B&filter=becomes%26.battery<20')
+    says('#delivered', 'Of 5,000 retained')
+    began = time.monotonic()
+    for tenth in range(10 * seconds):
+        time.sleep(max(0, began + tenth / 10 - time.monotonic()))  # the rate
+        publisher.publish(readings(random, random.choices(range(5000), k=100)), retain=True, qos=tenth % 2)
+    for filter, subscriber in list(subscribers.items())[:1 if is_long else None]:
+        try_filter('zz/+', filter)
+        says_counts(5000, 1000 * seconds, subscriber)
+        check(subscriber.n_live > 100 and texts('#caveats p') == [], texts('#caveats p'))
+    check(not any('oversize' in line for line in broker.log), broker.log)
+    check_errors()
+
+
+def test_counts_with_other_settings():
+    """Retained messages are not filtered, everybody has a default filter, and the broker does not announce its limit."""
+    given = '{"subscriptions": [{"name": "few", "topic": "zz/+", "filter": "every:1h&.battery>90"}]}'
+    broker = start(ANONYMOUS + WEBSOCKETS + 'message_size_limit 4000\n', CONTROL + 'plugin_opt_config_file {folder}/given\n', files=[('given', given)])
+    client = Client(broker)
+    client.publish([(f'zz/{i}', '{"battery":%d}' % i) for i in range(10, 110)], retain=True)
+    client.subscribe('zz/%2B?.battery<20')
+    open_page(broker.address + '#topic=zz/%2B&filter=.battery<20')
+    client.publish([('zz/1', '{"battery":%d}' % i) for i in range(19, 119)] + [('zz/2', 'x' * 3999)])
+    says_counts(100, 100, client)
+    says('#caveats', 'With "plugin_opt_retained filter", 10 would be delivered. Not counted: 1 message too large')
+    browser.click('#delivered-only')
+    says('#messages li', 'zz/1 battery: 19')
+
+
+def test_deferred_messages_arrive():
+    broker = start()
+    open_page(broker.address + '#topic=t/%2B&filter=silent:1s')
+    Client(broker).publish([(f't/{i}', '1') for i in range(300)])
+    says('#delivered', ', 300 would be delivered.')
+    says('#messages li', 'delivered at')
+
+
+def test_says_that_it_samples():
+    broker = start(ANONYMOUS + WEBSOCKETS + 'sys_interval 1\nmax_queued_messages 100\n')
+    open_page(broker.address + '#topic=t&filter=.v>1')
+    browser.run('const now = performance.now(); performance.now = () => now')  # all comes at once, also on a slow machine
+    Client(broker).publish([('t', 'x' * 1000000)] * 31)
+    says('#caveats', 'This is a sample')
+    broker.subscribe('absent', 'full')
+    Client(broker).publish([('full', '')] * 101, qos=1)
+    says('#caveats', 'the broker has dropped messages')
 
 
 # ---- the lists ----
@@ -322,7 +486,7 @@ def test_filters_are_sorted_and_searched():
     says('#shown', 'The first 100 of 303')
     says('#filters tr', 'never matched')
     check(browser.text('#filters td') == 'c0', 'held back most')
-    browser.click('[data-order=passed]')
+    browser.click('[data-order=passed] button')
     says('#filters td', 'c1')
     browser.type('#search', 'T/2/7')
     says('#shown', '11 filters')
@@ -409,6 +573,9 @@ def test_nothing_that_clients_send_is_more_than_text():
     says('#messages', HOSTILE)
     browser.click('#messages button')
     browser.wait(f'document.querySelector("#message-payload").value == {HOSTILE!r}')
+    broker.publish('a\u202eb', json.dumps({HOSTILE: 1, '__proto__': {'toString': 1}}))
+    browser.click('#as-tree')
+    says('#messages', f'a\\u202eb {HOSTILE}: 1, __proto__.toString: 1')
     check(browser.run('return window.hacked === undefined && document.querySelector("img") === null'), 'a script ran')
     check_errors()
 
@@ -430,7 +597,7 @@ topic readwrite $CONTROL/subscription-filter/#
 HASH = ('$7$1000$ZGWHIsHfZPvprjTM6RpjgdOLjtuefBsNJeP9BEWrBA2L+q7tyisJcP4AIlGlQRtiC8zhFR19uGWg1DPn5/3ygA==$'
         'FmB1qydv9/e/6E9ZufIxGxkld1l+etzGUomuJwNvAfFyzyvyvsS4qiKghKeeAWa9US5OkuGTw00j6ILW285e9g==')
 
-USERS = ''.join(f'{user}:{HASH}\n' for user in ('reader', 'writer', 'admin'))
+USERS = ''.join(f'{user}:{HASH}\n' for user in ('reader', 'writer', 'admin', 'dev'))
 
 
 def log_in(user, password):
@@ -463,8 +630,8 @@ def test_users_and_rights():
 
 
 def test_configuration_in_the_documentation():
-    with open(os.path.join(SOURCE, 'docs/operations.md'), encoding='utf-8') as file:
-        section = file.read().split('\n## The page\n')[1].split('\n## ')[0]
+    with open(os.path.join(SOURCE, 'docs/console.md'), encoding='utf-8') as file:
+        section = file.read()
     listeners, acl = (re.sub('^    ', '', block, flags=re.MULTILINE) for block in re.findall('(?:^    .*\n)+', section, re.MULTILINE))
     for number, name in (('1883', '{port}'), ('9001', '{websockets}'), ('8080', '{http}')):
         listeners = listeners.replace(f'listener {number}', f'listener {name} 127.0.0.1')
@@ -479,6 +646,74 @@ def test_configuration_in_the_documentation():
     browser.wait(READY)
     broker.publish('t', 'for everybody')
     says('#messages', 'for everybody')
+
+
+def test_another_user_learns_nothing():
+    rule = json.dumps({'rules': [{'name': 'tenants', 'topic': 'sensors/#', 'read': ".tenant = $username OR $username = 'admin'"}]})
+    broker = start('allow_anonymous false\npassword_file {folder}/users\nqueue_qos0_messages true\n' + WEBSOCKETS,
+                   CONTROL + 'plugin_opt_config_file {folder}/rules\n', files=[('users', USERS), ('rules', rule)])
+    broker.login = ['-u', 'dev', '-P', 'secret']
+    broker.subscribe('dev', '#', '$CONTROL/#')
+    browser.open(broker.address.replace('//', '//admin:secret@'))
+    open_page(broker.address + '#topic=sensors/%2B&filter=.price>1', '!document.getElementById("login").hidden')
+    log_in('admin', 'secret')
+    browser.wait(READY)
+    broker.publish('sensors/1', '{"tenant":"acme","price":4711}')
+    says('#reason', "'4711'")
+    check('Set plugin_opt_control_users' in browser.text('#open-to-all'), 'the warning')
+    broker.publish('end', 'nothing before this')
+    first = broker.run('mosquitto_sub', '-i', 'dev', '-c', '-t', 'end', '-C', '1')
+    check(first == 'nothing before this\n', first)
+
+
+def test_example_with_tls_and_logins():
+    example = Path(SOURCE, 'examples/console')
+    with tempfile.TemporaryDirectory() as folder:
+        command = re.search('openssl req .*', (example / 'README.md').read_text())[0].replace('broker.example', 'localhost')
+        subprocess.run(command.split(), cwd=folder, check=True, capture_output=True)
+        files = [(path.name, path.read_text()) for path in (*Path(folder).iterdir(), example / 'acl')]
+    text = (example / 'mosquitto.conf').read_text()
+    for old, new in (('/etc/mosquitto|/var/lib/mosquitto', '{folder}'), (r'/usr/\S+\.so', '{plugin}'), (r'/usr/\S+/web', '{page}'),
+                     ('8883', '{port} 127.0.0.1'), ('9001', '{websockets} 127.0.0.1'), ('8443', '{http} 127.0.0.1')):
+        text = re.sub(old, new, text)
+    broker = start(text=text, files=[*files, ('passwords', USERS)])
+    certificate = os.path.join(broker.folder, 'cert.pem')
+    broker.login = ['-u', 'admin', '-P', 'secret', '--cafile', certificate]
+    browser.open(broker.address.replace('http://', 'https://admin:secret@'))
+    open_page(broker.address.replace('http:', 'https:') + '#topic=t/%23&filter=.n>1', '!document.getElementById("login").hidden')
+    log_in('dev', 'secret')
+    says('#problem', 'This user may not use the control API')
+    browser.click('#stay')
+    log_in('admin', 'secret')
+    browser.wait(READY)
+    browser.send('POST', '/refresh')
+    says('#uses', "-u 'admin'")
+    check('secret' not in browser.text('#uses') and browser.text('#open-to-all') == '', browser.text('main'))
+    check_programs(broker, MQTT_PASSWORD='secret', SSL_CERT_FILE=certificate, NODE_EXTRA_CA_CERTS=certificate)
+    browser.click('#log-out')
+    says('#problem', 'This broker asks for a user name')
+
+
+class QuietHandler(http.server.SimpleHTTPRequestHandler):
+    def log_message(self, *_):
+        pass
+
+
+def test_behind_a_path_prefix():
+    broker = start()
+    with tempfile.TemporaryDirectory() as root:
+        folder = Path(shutil.copytree(Path(SOURCE, 'web'), Path(root, 'ingress/T')), 'api/v1')
+        folder.mkdir(parents=True)
+        server = http.server.ThreadingHTTPServer(('127.0.0.1', 0), lambda *request: QuietHandler(*request, directory=root))
+        threading.Thread(target=server.serve_forever).start()
+        to_close.extend([server.server_close, server.shutdown])
+        address = f'127.0.0.1:{server.server_port}/ingress/T/'
+        for url, selector, text in (('mqtt', '#problem', f'Nothing answers at ws://{address}mqtt'),
+                                    (f'//127.0.0.1:{broker.port + 1}/', '#summary', 'Without a filter')):
+            (folder / 'listeners').write_text(json.dumps({'listeners': [{'protocol': 'websockets', 'url': url}]}))
+            browser.command('Network.clearBrowserCache')
+            browser.open('http://' + address)
+            says(selector, text)
 
 
 def test_broker_restarts():
@@ -503,11 +738,13 @@ def test_demo():
     browser.wait('/Of [2-9]\\d messages/.test(document.querySelector("#delivered").innerText)')
     folder = os.environ['TEST_PICTURES']
     for theme in ('light', 'dark'):
-        browser.look(1240, 706, theme)
+        browser.look(1240, 860, theme)
+        browser.wait('document.querySelector("#plot line")?.x2.baseVal.value < document.querySelector("#plot").clientWidth')
         browser.save_picture(f'{folder}/page-{theme}.png')
-    for width in (1240, 390):
+    for width in (1240, 375):
         browser.look(width, 940)
         check(browser.run('return document.documentElement.scrollWidth <= innerWidth'), f'too wide for {width}')
+        check(browser.run('return document.querySelector("nav").scrollWidth <= innerWidth - 24'), 'all tabs are in view')
         for view in ('filters', 'refused', 'rules'):
             browser.click(f'[data-view={view}]')
             browser.wait(f'document.querySelector("#{view} td")')
@@ -522,38 +759,8 @@ def test_demo():
     check_errors()
 
 
-def run(case):
-    browser.errors()  # those of the last case
-    try:
-        case()
-        return True
-    except Exception:  # whatever it is, the next case can run
-        print(re.sub('^', '# ', traceback.format_exc(), flags=re.MULTILINE))
-        return False
-    finally:
-        while to_close:
-            to_close.pop()()
-
-
-def main():
-    global browser
-    chosen = sys.argv[1:]
-    cases = {name: case for name, case in globals().items() if name.startswith('test_') and (not chosen or any(part in name for part in chosen))}
-    if missing():
-        print(f'1..0 # SKIP not installed: {", ".join(missing())}')
-        return 0
-    browser = Browser()
-    failed = 0
-    print(f'1..{len(cases)}')
-    try:
-        for number, (name, case) in enumerate(cases.items(), 1):
-            good = run(case)
-            failed += not good
-            print('ok' if good else 'not ok', number, '-', name, flush=True)
-    finally:
-        browser.close()
-    return failed != 0
-
-
 if __name__ == '__main__':
-    sys.exit(main())
+    if missing():
+        sys.exit(run_cases({}, missing()))
+    with contextlib.closing(Browser()) as browser:
+        sys.exit(run_cases(globals(), [], prepare))

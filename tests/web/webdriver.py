@@ -35,6 +35,7 @@ class Browser:
         arguments = ARGUMENTS + ['--user-data-dir=' + self.profile.name] + ['--no-sandbox'] * (os.geteuid() == 0)
         options = {'binary': shutil.which('chromium'), 'args': arguments}
         session = self.send('POST', '/session', {'capabilities': {'alwaysMatch': {
+            'acceptInsecureCerts': True,  # the self-signed one of a test's own broker
             'goog:chromeOptions': options, 'goog:loggingPrefs': {'browser': 'ALL'},
             'timeouts': {'script': DEADLINE_S * 1000}}}})
         self.url += '/session/' + session['sessionId']

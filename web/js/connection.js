@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The connection to the broker: finding it, logging in, and asking the control API (docs/control.md).
+ */
+'use strict';
+
+const API = '$CONTROL/subscription-filter/v1';
+const ANSWERS = API + '/response';
+const ANSWER_MS = 10000;
+const MAX_REQUEST_BYTES = 1 << 20;
+const ENVELOPE_BYTES = 200; /* of a request, without the text of a filter and messages */
+
+const LOST = 'The connection to the broker is lost. Trying again …';
+const TOO_LARGE = 'The broker takes no request of this size. Raise its max_packet_size or message_size_limit.';
+const FORBIDDEN =
+    `This user may not use the control API: it needs the right to publish to ${API} and to read ${ANSWERS}. ` +
+    'If plugin_opt_control_users is set, it must name the user.';
+const API_OFF =
+    'The control API is off. Write "plugin_opt_control true" below the line of mosquitto.conf that loads the plugin, ' +
+    'and restart the broker.';
+
+/** @type {Mqtt | undefined} undefined: not connected */
+let mqtt;
+
+/** @type {{protocol: string, port?: number, tls?: boolean, url?: string}[]} of the broker that serves the console */
+let listeners = [];
+
+/** @type {Map<string, {resolve: (data: never) => void, fail: (text: string) => void}>} by correlation data */
+const questions = new Map();
+let nQuestions = 0;
+
+/** How many bytes of JSON a command may have. */
+const requestRoom = () => Math.min(mqtt?.maxPacketBytes ?? Infinity, MAX_REQUEST_BYTES) - ENVELOPE_BYTES;
+
+/** @param {unknown} value */
+const jsonBytes = value => bytesOf(JSON.stringify(value)).length;
+
+/**
+ * Send one command. Only this connection gets the answer. Rejects with an Error that says what is wrong.
+ * @template {keyof Answers} Command
+ * @param {Command} command
+ * @param {object} [details]
+ * @returns {Promise<Answers[Command]>}
+ */
+async function ask(command, details) {
+    const connection = mqtt;
+    const correlationData = String(++nQuestions);
+    const payload = bytesOf(JSON.stringify({private: true, commands: [{command, correlationData, ...details}]}));
+    if (!connection) throw Error(LOST);
+    if (payload.length + API.length + 10 > requestRoom() + ENVELOPE_BYTES) throw Error(TOO_LARGE);
+    let timer = 0;
+    return new Promise((resolve, reject) => {
+        const fail = (/** @type {string} */ text) => reject(Error(text));
+        questions.set(correlationData, {resolve, fail});
+        timer = setTimeout(fail, ANSWER_MS, `The plugin does not answer. May this user read ${ANSWERS}?`);
+        connection.publish(API, payload).then(code => {
+            if (code == 0x95) {
+                /* The broker does not announce its message_size_limit. */
+                connection.maxPacketBytes = Math.min(connection.maxPacketBytes, payload.length / 2 + ENVELOPE_BYTES);
+                fail(TOO_LARGE);
+            } else if (code >= 128) fail(FORBIDDEN);
+        });
+    }).finally(() => {
+        clearTimeout(timer);
+        questions.delete(correlationData);
+    });
+}
+
+/** @param {Publish} message */
+function takeAnswer({payload, properties}) {
+    const {responses, error} = JSON.parse(decoder.decode(payload));
+    if (error) return questions.forEach(question => question.fail(API_OFF)); /* the broker itself has answered */
+    if (properties.user.length == 0) return; /* not private: another program has asked */
+    for (const {correlationData, data, error} of responses) {
+        const question = questions.get(correlationData);
+        if (error) question?.fail(error);
+        else question?.resolve(/** @type {never} */ (data));
+    }
+}
+
+/**
+ * Log in. Throws an Error that says what is missing.
+ * @param {string} address @param {string} user @param {string} password
+ * @param {{onmessage: (message: Publish) => void, onclose: () => void}} events
+ */
+async function connect(address, user, password, {onmessage, onclose}) {
+    const connection = new Mqtt();
+    connection.onmessage = message => (message.topic == ANSWERS ? takeAnswer(message) : onmessage(message));
+    const code = await connection.connect(address, user, password);
+    if (code === undefined)
+        throw Error(
+            `Nothing answers at ${address}. The broker needs a listener for WebSockets there` +
+                (address.startsWith('wss:') ? ', with a certificate that this browser trusts' : '') +
+                ':\n\nlistener 9001\nprotocol websockets',
+        );
+    if (code == 0x86 || code == 0x87)
+        throw Error(user ? 'The user name or the password is wrong.' : 'This broker asks for a user name and a password.');
+    if (code) throw Error(`The broker refuses the connection (reason code 0x${code.toString(16)}).`);
+    mqtt = connection;
+    connection.subscribe(ANSWERS, 0).then(code => code >= 128 && questions.forEach(question => question.fail(FORBIDDEN)));
+    try {
+        await ask('getStats');
+    } catch (error) {
+        connection.close();
+        mqtt = undefined;
+        throw error;
+    }
+    connection.onclose = () => {
+        mqtt = undefined;
+        questions.forEach(question => question.fail(LOST));
+        onclose();
+    };
+}
+
+/** The address for WebSockets. A proxy can give a listener a `url`, relative to the console. */
+async function findBroker() {
+    const isSecure = location.protocol == 'https:';
+    try {
+        if (location.protocol != 'file:') listeners = [...(await (await fetch('api/v1/listeners')).json()).listeners];
+    } catch {
+        /* another server */
+    }
+    const {url, port = 9001, tls = isSecure} = findListener('websockets', isSecure) ?? {};
+    if (url !== undefined) return new URL(url, location.href).href.replace(/^http/, 'ws');
+    return `${tls ? 'wss' : 'ws'}://${location.hostname || 'localhost'}:${port}/`;
+}
+
+/** @param {string} protocol @param {boolean} prefersTls */
+function findListener(protocol, prefersTls) {
+    const found = listeners.filter(listener => listener.protocol == protocol && (listener.port || listener.url));
+    return found.find(({tls = false}) => tls == prefersTls) ?? found.at(0);
+}

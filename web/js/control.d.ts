@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: BSD-3-Clause
+//
+// The answers of the control API (docs/control.md), as far as the console reads them. Only for the type checker.
+
+type Counters<Name extends string> = Record<Name, number>;
+type Spot = Counters<'offset' | 'length'>;
+
+interface Verdict {
+    match?: boolean;
+    reason?: string;
+    remembers?: boolean;
+    arrives?: number;
+    payload?: string;
+    notes?: string[];
+}
+
+interface ReplayResult {
+    index: number;
+    state: 'delivered' | 'held back' | 'waits';
+    arrives?: number;
+    payload?: string;
+    decoded?: string;
+    undecodable?: string;
+}
+
+interface ListedFilter extends Counters<'passed' | 'dropped'>, Partial<Counters<'waiting' | 'late' | 'unchanged' | 'beyondLimit'>> {
+    clientid: string;
+    topic: string;
+    expression: string;
+    given?: string;
+}
+
+interface Problem extends Partial<Spot> {
+    time: number;
+    client: string;
+    subscription: string;
+    text: string;
+}
+
+interface Rule extends Counters<'deniedReads' | 'deniedWrites'> {
+    name: string;
+    topic: string;
+    read?: string;
+    write?: string;
+    hides?: boolean;
+    notes?: string[];
+}
+
+interface Answers {
+    getStats: Counters<'subscriptions' | 'refused' | 'noted'> &
+        Record<'enabled' | 'deliver' | 'stateFileWell' | 'configRejected' | 'selfCheckFailed' | 'controlUsers', boolean> & {
+            messages: Counters<'passed' | 'dropped' | 'waiting'>;
+        };
+    listFilters: {totalCount: number; filters: ListedFilter[]};
+    listRefused: {refused: Problem[]};
+    listNotes: {noted: Problem[]};
+    listRules: {rules: Rule[]};
+    replayFilter: {results: ReplayResult[]; filtersRetained: boolean};
+    testFilter: ({valid: true} & Verdict) | ({valid: false; text: string} & Spot);
+    testRules: {allowed: boolean; rule?: string; reason?: string; notes?: string[]};
+    testDelivery: {
+        result: 'delivered' | 'held back' | 'not subscribed' | 'denied' | 'unknown';
+        rule?: string;
+        reason?: string;
+        unfiltered: number;
+        subscriptions: (Verdict & {topic: string; expression: string})[];
+        notes?: string[];
+    };
+}

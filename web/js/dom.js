@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Builds and updates elements. Strings become text, never markup.
+ */
+'use strict';
+
+/** @typedef {Node | string} Child */
+/** @typedef {Record<string, string | number | boolean>} Attributes */
+
+/** @param {string} id */
+const $ = id => /** @type {HTMLElement} */ (document.getElementById(id));
+
+/** @param {string} id of a form control */
+const input = id => /** @type {HTMLInputElement} */ ($(id));
+
+/** @param {string} selector */
+const all = selector => /** @type {HTMLElement[]} */ ([...document.querySelectorAll(selector)]);
+
+/** Spell out characters that are invisible or reverse the text around them. @param {Child} child */
+function nodeOf(child) {
+    if (typeof child != 'string') return child;
+    const hidden = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u061c\u200b\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
+    return new Text(child.replace(hidden, c => '\\u' + c.charCodeAt(0).toString(16).padStart(4, '0')));
+}
+
+/**
+ * A new element: make('td.number', {title: 'x'}, child, …), or make('svg:circle').
+ * @param {string} name
+ * @param {...(Child | Attributes)} parts
+ */
+function make(name, ...parts) {
+    const [tag, ...classes] = name.split('.');
+    const element = tag.startsWith('svg:')
+        ? document.createElementNS('http://www.w3.org/2000/svg', tag.slice(4))
+        : document.createElement(tag);
+    if (classes.length) element.classList.add(...classes);
+    for (const part of parts) {
+        if (typeof part == 'string' || part instanceof Node) element.append(nodeOf(part));
+        else for (const [key, value] of Object.entries(part)) element.setAttribute(key, String(value));
+    }
+    return element;
+}
+
+/** @param {() => void} action @param {HTMLElement | SVGElement} element */
+function clickable(action, element) {
+    element.onclick = action;
+    return element;
+}
+
+/**
+ * Give an element these children. Existing elements are changed, not replaced, so that focus and selection stay.
+ * @param {Element} parent
+ * @param {...Child} children
+ */
+function show(parent, ...children) {
+    const before = [...parent.childNodes];
+    children.map(nodeOf).forEach((now, i) => {
+        const old = before[i];
+        if (!old) parent.append(now);
+        else if (old.nodeName != now.nodeName) old.replaceWith(now);
+        else if (old instanceof Element) update(/** @type {HTMLElement} */ (old), /** @type {HTMLElement} */ (now));
+        else if (old.nodeValue != now.nodeValue) old.nodeValue = now.nodeValue;
+    });
+    before.slice(children.length).forEach(old => old.remove());
+}
+
+/** @param {HTMLElement} old @param {HTMLElement} now */
+function update(old, now) {
+    for (const {name} of [...old.attributes]) if (!now.hasAttribute(name)) old.removeAttribute(name);
+    for (const {name, value} of now.attributes) if (old.getAttribute(name) != value) old.setAttribute(name, value);
+    old.onclick = now.onclick;
+    show(old, ...now.childNodes);
+}
+
+/** Show the sentences that apply, or hide the element. @param {string} id @param {unknown[]} sentences */
+function showSentences(id, sentences) {
+    const shown = sentences.filter(Boolean);
+    $(id).hidden = shown.length == 0;
+    show($(id), ...shown.map(sentence => make('p', String(sentence))));
+}
+
+/** Show a table, or the text that stands for an empty one. @param {string} id @param {Element[]} rows */
+function showRows(id, rows) {
+    $('no-' + id).hidden = rows.length > 0;
+    $(id + '-table').hidden = rows.length == 0;
+    show($(id), ...rows);
+}
+
+/** @param {string} id @param {boolean} isGood @param {string} text */
+const showVerdict = (id, isGood, text) => show($(id), make(isGood ? 'span.yes' : 'span.no', text));
+
+/** Offer values for a text field. @param {string} id of a datalist @param {Iterable<string>} values */
+const suggest = (id, values) => show($(id), ...[...values].sort().slice(0, 100).map(value => make('option', {value})));
+
+/** Whether the user points at a list, or is there with the keyboard: rows should not move. @param {Element} list */
+const isInUse = list =>
+    (list.matches(':hover') && !matchMedia('(pointer: coarse)').matches) || list.querySelector(':focus-visible') != null;
+
+/** A function that calls `action` after `ms`, once for all calls until then. @param {number} ms @param {() => void} action */
+function soon(ms, action) {
+    let timer = 0;
+    return () => {
+        timer ||= setTimeout(() => {
+            timer = 0;
+            action();
+        }, ms);
+    };
+}
+
+/** @param {number} ms */
+const sleep = ms => new Promise(resolve => setTimeout(resolve, ms));
+
+/** @param {unknown} error */
+const textOf = error => (error instanceof Error ? error.message : String(error));
+
+const count = new Intl.NumberFormat('en').format;
+const clockOf = new Intl.DateTimeFormat('en-GB', {timeStyle: 'medium'}).format;
+
+/** "1 topic", "2,000 topics". @param {number} n @param {string} noun */
+const counted = (n, noun) => `${count(n)} ${noun}${n == 1 ? '' : 's'}`;
+
+/** @param {number} share from 0 to 1 */
+const shareBar = share => make('span.share', make('i', {style: `width: ${100 * share}%`}));

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * All messages of one topic filter, from a subscription without a filter, in bounded memory. Beyond a rate the feed
+ * unsubscribes for a while, to spare the broker and the browser.
+ */
+'use strict';
+
+const MEGABYTE = 1 << 20;
+
+/* A token bucket. A message costs one token, or one for each TOKEN_BYTES. */
+const BURST = 20000;
+const TOKENS_A_SECOND = 2000;
+const TOKEN_BYTES = 1500;
+const PAUSE_MS = 5000;
+
+const BROKER_DROPS = '$SYS/broker/publish/messages/dropped';
+const DROPS_MS = 10000;
+const DEFAULT_MAX_QUEUED = 1000;
+
+/**
+ * A map of messages that forgets the oldest ones.
+ * @template Key
+ * @extends {Map<Key, Message>}
+ */
+class Recent extends Map {
+    hasForgotten = false;
+    #weight = 0;
+
+    /** @param {number} maxSize @param {number} maxWeight @param {(message: Message) => void} [onforget] */
+    constructor(maxSize, maxWeight, onforget) {
+        super();
+        this.maxSize = maxSize;
+        this.maxWeight = maxWeight;
+        this.onforget = onforget;
+    }
+
+    get #load() {
+        return Math.max(this.size / this.maxSize, this.#weight / this.maxWeight);
+    }
+
+    /** @param {Key} key @param {Message} message */
+    set(key, message) {
+        this.delete(key);
+        super.set(key, message);
+        this.#weight += weightOf(message);
+        if (this.#load <= 1) return this;
+        this.hasForgotten = true;
+        for (const [oldKey, old] of this) {
+            if (this.#load <= 0.95) break; /* many at once: finding the oldest one takes time */
+            this.delete(oldKey);
+            this.onforget?.(old);
+        }
+        return this;
+    }
+
+    /** @param {Key} key */
+    delete(key) {
+        const message = this.get(key);
+        if (message) this.#weight -= weightOf(message);
+        return super.delete(key);
+    }
+}
+
+/** A client that had subscribed at the time `since` would have got `retained`, and then `log`. */
+class Feed {
+    static #lastId = 0;
+    since = Date.now();
+    /** @type {Recent<string>} by topic */
+    retained = new Recent(BURST, 32 * MEGABYTE);
+    /** @type {Recent<number>} by number, from `first` to below `end` */
+    log = new Recent(30000, 48 * MEGABYTE, message => this.#age(message));
+    end = 0;
+    /** @type {Recent<string>} the last message of each topic */
+    latest = new Recent(BURST, 32 * MEGABYTE);
+    hasPaused = false;
+    isRefused = false;
+    brokerHasDropped = false;
+
+    /* Subscription Identifiers: this one for the retained messages, the next one for all later ones. */
+    #id = (Feed.#lastId += 2);
+    #subscription = '';
+    #tokens = BURST;
+    #filledAt = performance.now();
+    #pause = 0;
+    #isClosed = false;
+    #brokerDrops = Infinity;
+    #dropsTimer = 0;
+
+    /** @param {string} topic a valid topic filter */
+    constructor(topic) {
+        this.topic = topic;
+    }
+
+    get first() {
+        return this.end - this.log.size;
+    }
+
+    /** Whether the broker may have dropped messages without the feed noticing. */
+    get isUnverified() {
+        return this.#brokerDrops == Infinity && this.end >= DEFAULT_MAX_QUEUED;
+    }
+
+    async open() {
+        /* sql:TRUE opts out of a default filter. It is not used without need, because it counts in the statistics. */
+        const optedOut = subscriptionOf(this.topic, '').text;
+        this.#subscription = this.topic.includes('?') ? optedOut : this.topic;
+        mqtt?.subscribe(BROKER_DROPS, 0);
+        /* A full queue also loses the update of that counter. */
+        if (this.topic != BROKER_DROPS) this.#dropsTimer = setInterval(() => mqtt?.subscribe(BROKER_DROPS, 0), DROPS_MS);
+        mqtt?.subscribe(this.#subscription, WITHOUT_RETAINED).then(code => (this.isRefused = code >= 128));
+        const {filters} = await ask('listFilters', {clientid: mqtt?.id});
+        if (this.#isClosed) return;
+        if (filters.some(({given}) => given)) this.#subscription = optedOut;
+        mqtt?.subscribe(this.#subscription, QOS_2, this.#id);
+        this.#resume();
+    }
+
+    close() {
+        this.#isClosed = true;
+        clearTimeout(this.#pause);
+        clearInterval(this.#dropsTimer);
+        if (this.#subscription) mqtt?.unsubscribe(this.#subscription);
+    }
+
+    /** Filters must see QoS and retain flag as they were published. */
+    #resume() {
+        this.#pause = 0;
+        mqtt?.subscribe(this.#subscription, QOS_2 | RETAIN_AS_PUBLISHED | WITHOUT_RETAINED, this.#id + 1);
+    }
+
+    /** @param {Publish} publish */
+    receive(publish) {
+        if (publish.topic == BROKER_DROPS) {
+            const drops = Number(decoder.decode(publish.payload));
+            this.brokerHasDropped ||= drops > this.#brokerDrops;
+            this.#brokerDrops = drops;
+        }
+        const id = publish.properties.subscriptionId;
+        if (this.#pause || (id != this.#id && id != this.#id + 1)) return;
+        const message = messageOf(publish, id == this.#id && publish.retain);
+        message.number = this.end++;
+        this.log.set(message.number, message);
+        this.latest.set(message.topic, message);
+        this.#pay(Math.max(1, message.bytes / TOKEN_BYTES));
+    }
+
+    /** Whether Sparkplug data was followed by a birth, after which its aliases may mean other metrics. @param {Message} message */
+    isBeforeBirth({topic, number = 0}) {
+        const [, group, type, device] = /^(.*spBv1\.0\/[^/]*\/)([ND])(?:DATA|CMD)(\/.*)$/.exec(topic) ?? [];
+        const birth = group ? this.latest.get(`${group}${type}BIRTH${device}`) : undefined;
+        return birth?.number !== undefined && !birth.isStored && birth.number > number;
+    }
+
+    /** @param {number} tokens */
+    #pay(tokens) {
+        const now = performance.now();
+        this.#tokens = Math.min(BURST, this.#tokens + ((now - this.#filledAt) / 1000) * TOKENS_A_SECOND) - tokens;
+        this.#filledAt = now;
+        if (this.#tokens >= 0) return;
+        this.hasPaused = true;
+        this.#pause = setTimeout(() => this.#resume(), PAUSE_MS);
+        mqtt?.unsubscribe(this.#subscription);
+    }
+
+    /** A message leaves the log. @param {Message} message */
+    #age(message) {
+        this.since = message.time;
+        if (!message.attributes.$retain) return;
+        if (message.bytes == 0) this.retained.delete(message.topic);
+        else this.retained.set(message.topic, message);
+    }
+}

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The messages of the feed, as a list with the newest first, or as a tree of topics with their last values.
+ */
+'use strict';
+
+const PAGE_ROWS = 50;
+const OPEN_TOPICS = 12; /* a branch with no more than these is open at first */
+const byName = new Intl.Collator('en', {numeric: true}).compare;
+
+let nRows = PAGE_ROWS;
+/** @type {Message[]} */
+let listed = [];
+/** @type {Map<string, number>} how many children a branch shows, where the user has chosen that; 0: it is closed */
+const branchRows = new Map();
+
+function resetList() {
+    nRows = PAGE_ROWS;
+    showList(true);
+}
+
+/** @param {boolean} [mayMove] also if the user is reading the list */
+function showList(mayMove) {
+    const isTree = input('as-tree').checked;
+    const isPaused = !isTree && listed.length > 0 && (isInUse($('messages')) || $('messages').scrollTop > 0);
+    if (!isTree && (mayMove || !isPaused)) listed = candidates().slice(-nRows - 1).reverse();
+    const rows = isTree ? treeRows() : listRows();
+    const none = feed.end > 0 ? 'No message would be delivered.' : 'No message has arrived yet.';
+    show($('messages'), ...(rows.length ? rows : [make('li.soft.none', none)]));
+    show($('list-hint'), isPaused ? 'Paused while you read' : 'Click one to see why');
+}
+
+/** The oldest first. */
+function candidates() {
+    if (input('delivered-only').checked) return [...(replay?.delivered.values() ?? [])];
+    return [...feed.retained.values(), ...feed.log.values()];
+}
+
+function listRows() {
+    const rows = listed.slice(0, nRows).map(message => messageRow(message, message.topic, 0));
+    return listed.length > nRows ? [...rows, actionRow(() => (nRows *= 2), {}, 'Show more', '', 0)] : rows;
+}
+
+function treeRows() {
+    if (input('delivered-only').checked)
+        return branchOf(new Map(candidates().map(message => [message.topic, message])).values(), '', 0);
+    const rows = branchOf(feed.latest.values(), '', 0);
+    return feed.latest.hasForgotten ? [make('li.no.none', 'Only the most recent topics are shown.'), ...rows] : rows;
+}
+
+/**
+ * @param {Iterable<Message>} messages one for each topic that begins with `prefix`
+ * @param {string} prefix @param {number} depth
+ * @returns {Element[]}
+ */
+function branchOf(messages, prefix, depth) {
+    /** @type {Map<string, Message[]>} by the next level, which ends with '/' if more follow */
+    const children = new Map();
+    for (const message of messages) {
+        const name = message.topic.slice(prefix.length, message.topic.indexOf('/', prefix.length) + 1 || undefined);
+        if (!children.get(name)?.push(message)) children.set(name, [message]);
+    }
+    const limit = branchRows.get(prefix) ?? PAGE_ROWS;
+    const sorted = [...children].sort(([a], [b]) => byName(a, b));
+    const rows = sorted.slice(0, limit).flatMap(([name, below]) => {
+        if (below.length == 1) return [messageRow(below[0], below[0].topic.slice(prefix.length), depth)];
+        const path = prefix + name;
+        const isOpen = Boolean(branchRows.get(path) ?? (children.size == 1 || Math.max(children.size, below.length) <= OPEN_TOPICS));
+        const toggle = () => branchRows.set(path, isOpen ? 0 : PAGE_ROWS);
+        const row = actionRow(toggle, {'aria-expanded': isOpen}, (isOpen ? '▾ ' : '▸ ') + name, counted(below.length, 'topic'), depth);
+        return isOpen ? [row, ...branchOf(below, path, depth + 1)] : [row];
+    });
+    if (sorted.length > limit) rows.push(actionRow(() => branchRows.set(prefix, 2 * limit), {}, 'Show more', '', depth));
+    return rows;
+}
+
+/** @param {number} depth @param {Element} button */
+const rowOf = (depth, button) => make('li', {style: `--indent: ${Math.min(depth, 8) * 16}px`}, button);
+
+/** @param {string} name */
+const nameCell = name => make('span.code.name', name.slice(0, 200));
+
+/**
+ * A row that changes what the list shows.
+ * @param {() => void} action @param {Attributes} attributes
+ * @param {string} name @param {string} detail @param {number} depth
+ */
+function actionRow(action, attributes, name, detail, depth) {
+    const button = make('button.branch', {type: 'button', ...attributes}, nameCell(name), make('span.code.soft.time', detail));
+    return rowOf(depth, clickable(() => (action(), showList(true)), button));
+}
+
+/** @param {Message} message @param {string} name @param {number} depth */
+function messageRow(message, name, depth) {
+    const fate = replay?.fates.get(message);
+    const {sign, text, isLate} = wordsFor(fate, message);
+    const value = fate?.state == 'held back' ? undefined : fate?.payload;
+    const content = value === undefined ? summaryOf(message, input('filter').value) : [value.slice(0, 200)];
+    if (isLate) content.splice(1, 0, ' ', make('span.late', `(${text})`));
+    const button = make(
+        fate?.state == 'delivered' ? 'button' : 'button.dropped',
+        {type: 'button', 'aria-pressed': message == chosen},
+        make('span.sign', make('span', {'aria-hidden': true}, sign), make('span.only-heard', text)),
+        make('span.code.soft.time', message.isStored ? 'retained' : clockOf(message.time)),
+        nameCell(name),
+        make('span.code.content', ...content),
+    );
+    return rowOf(depth, clickable(() => inspect(message), button));
+}
+
+$('list-options').onchange = () => {
+    $('messages').scrollTop = 0;
+    resetList();
+};

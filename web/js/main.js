@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Starts the console: the login form, the tabs, and a refresh each second.
+ */
+'use strict';
+
+/** @type {Record<string, () => Promise<void>>} */
+const VIEWS = {try: showTry, filters: showFilters, refused: showProblems, rules: showRules};
+const viewNow = () => (Object.hasOwn(VIEWS, location.hash.slice(1)) ? location.hash.slice(1) : 'try');
+
+function readAddress() {
+    const given = new URLSearchParams(location.hash.slice(1));
+    const topic = given.get('topic');
+    if (topic !== null) {
+        input('topic').value = topic;
+        input('filter').value = given.get('filter') ?? '';
+    }
+    input('client').value = given.get('client') ?? input('client').value;
+    for (const element of all('main > [data-view]')) element.hidden = element.dataset.view != viewNow();
+    for (const link of all('nav a')) link.ariaCurrent = link.dataset.view == viewNow() ? 'page' : null;
+    /* The message is the same for filters and for rules. */
+    document.querySelector(`main > [data-view=${viewNow()}] > .columns`)?.append($('message-card'));
+    if (topic !== null) $(given.has('client') ? 'client-card' : 'filter').scrollIntoView({block: 'nearest'});
+    adaptExample(input('topic').value);
+    $('try-link').setAttribute('href', tryAddress());
+    refresh();
+}
+
+/** @param {Answers['getStats']} stats */
+function showStats(stats) {
+    const {passed, dropped, waiting} = stats.messages;
+    show($('n-filters'), count(stats.subscriptions));
+    show($('n-refused'), stats.refused + stats.noted ? count(stats.refused + stats.noted) : '');
+    show($('passed'), count(passed));
+    show($('dropped'), count(dropped));
+    show($('waiting'), waiting ? `, ${count(waiting)} waiting` : '');
+    $('open-to-all').hidden = stats.controlUsers;
+    showSentences('notice', [
+        stats.selfCheckFailed && "New filters are refused, because the plugin's self-check has failed. The broker's log says why.",
+        !stats.stateFileWell && "New filters are refused, because the plugin's state file cannot be written. The broker's log says why.",
+        stats.configRejected && "The config_file was rejected, so the earlier settings and rules still apply. The broker's log says why.",
+        stats.deliver && 'Filters are switched off: new subscriptions are made without their filter, and get every message.',
+        !stats.enabled &&
+            !stats.deliver &&
+            'Filters are switched off: in new subscriptions "?" is an ordinary character, and clients that send a filter get nothing.',
+    ]);
+}
+
+let isRefreshing = false;
+const refreshSoon = soon(100, refresh);
+
+/** Ask for everything that is in view. One refresh at a time, so that no answer overtakes a newer one. */
+async function refresh() {
+    if (!mqtt || $('app').hidden) return;
+    if (isRefreshing) return refreshSoon();
+    isRefreshing = true;
+    try {
+        const [stats] = await Promise.all([ask('getStats'), VIEWS[viewNow()]()]);
+        showStats(stats);
+    } catch (error) {
+        showSentences('notice', [textOf(error)]);
+    }
+    isRefreshing = false;
+}
+
+/* ---- logging in ---- */
+
+const LOGIN_FIELDS = ['address', 'user', 'password'].map(input);
+const LOGIN_KEY = 'login ' + location.pathname;
+
+/** Undefined if the browser forbids it. */
+function tabStorage() {
+    try {
+        return sessionStorage;
+    } catch {
+        return undefined;
+    }
+}
+
+async function start() {
+    const [address, user, password] = LOGIN_FIELDS;
+    if (!address.value.includes('://')) address.value = `${location.protocol == 'https:' ? 'wss' : 'ws'}://${address.value}`;
+    await connect(address.value, user.value, password.value, {onmessage: receiveMessage, onclose: reconnect});
+    $('login').hidden = true;
+    $('app').hidden = false;
+    readAddress();
+}
+
+/** The broker may be restarting. */
+async function reconnect() {
+    stopWatching();
+    showSentences('notice', [LOST]);
+    while (!mqtt) {
+        await sleep(2000);
+        await start().catch(() => {});
+    }
+}
+
+/** @param {Event} [event] missing at the first try, which needs no click */
+async function logIn(event) {
+    event?.preventDefault();
+    show($('problem'));
+    input('connect').disabled = true;
+    input('snippet-user').value = input('user').value;
+    try {
+        await start();
+        if (input('stay').checked) tabStorage()?.setItem(LOGIN_KEY, JSON.stringify(LOGIN_FIELDS.map(({value}) => value)));
+        $('log-out').hidden = input('user').value == '';
+    } catch (error) {
+        $('login').hidden = false;
+        show($('problem'), make(event ? 'span.bad' : 'span.soft', textOf(error)));
+    }
+    input('connect').disabled = false;
+}
+
+$('login').onsubmit = logIn;
+$('log-out').onclick = () => {
+    tabStorage()?.removeItem(LOGIN_KEY);
+    location.reload();
+};
+onhashchange = readAddress;
+setInterval(() => document.hidden || refresh(), 1000);
+findBroker().then(address => {
+    const values = JSON.parse(tabStorage()?.getItem(LOGIN_KEY) ?? 'null') ?? [address, '', ''];
+    LOGIN_FIELDS.forEach((field, i) => (field.value = values[i]));
+    logIn();
+});

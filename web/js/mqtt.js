@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * MQTT 5 over WebSockets, as much of it as the console needs.
+ */
+'use strict';
+
+/**
+ * @typedef {object} Properties
+ * @property {[string, string][]} user
+ * @property {string} [contentType]
+ * @property {string} [responseTopic]
+ * @property {number} [subscriptionId]
+ * @property {number} [maxPacketBytes]
+ * @property {number} [keepAlive]
+ */
+/** @typedef {{topic: string, qos: number, retain: boolean, properties: Properties, payload: Uint8Array}} Publish */
+/** @typedef {ArrayLike<number>} Bytes */
+
+const [CONNECT, CONNACK, PUBLISH, PUBACK, PUBREC, PUBREL, PUBCOMP] = [1, 2, 3, 4, 5, 6, 7];
+const [SUBSCRIBE, SUBACK, UNSUBSCRIBE, UNSUBACK, PINGREQ] = [8, 9, 10, 11, 12];
+
+/* Subscription options. */
+const [QOS_2, RETAIN_AS_PUBLISHED, WITHOUT_RETAINED] = [0x02, 0x08, 0x20];
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder('utf-8', {fatal: true, ignoreBOM: true});
+
+/** @param {string} text */
+const bytesOf = text => encoder.encode(text);
+
+/** @param {Bytes[]} parts */
+function join(parts) {
+    const joined = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
+    parts.reduce((at, part) => (joined.set(part, at), at + part.length), 0);
+    return joined;
+}
+
+/** @param {number} number */
+const number16 = number => [number >> 8, number & 255];
+
+/** @param {string} text */
+const string = text => join([number16(bytesOf(text).length), bytesOf(text)]);
+
+/** @param {number} number @returns {number[]} */
+const variable = number => (number < 128 ? [number] : [(number % 128) + 128, ...variable(Math.floor(number / 128))]);
+
+/** Reads a packet from its beginning to its end. */
+class Reader {
+    at = 0;
+
+    /** @param {Uint8Array} bytes */
+    constructor(bytes) {
+        this.bytes = bytes;
+    }
+    get left() {
+        return this.bytes.length - this.at;
+    }
+    byte() {
+        return this.bytes[this.at++];
+    }
+    number16() {
+        return (this.byte() << 8) | this.byte();
+    }
+    /** @returns {number} */
+    variable() {
+        const byte = this.byte();
+        return byte >= 128 ? byte - 128 + 128 * this.variable() : byte;
+    }
+    /** @param {number} length */
+    take(length) {
+        return this.bytes.subarray(this.at, (this.at += length));
+    }
+    string() {
+        return decoder.decode(this.take(this.number16()));
+    }
+
+    properties() {
+        const end = this.variable() + this.at;
+        /** @type {Properties} */
+        const found = {user: []};
+        while (this.at < end) {
+            const id = this.byte();
+            if (id == 0x26) found.user.push([this.string(), this.string()]);
+            else if (id == 0x03) found.contentType = this.string();
+            else if (id == 0x08) found.responseTopic = this.string();
+            else if (id == 0x0b) found.subscriptionId = this.variable();
+            else if (id == 0x13) found.keepAlive = this.number16();
+            else if (id == 0x27) found.maxPacketBytes = this.number16() * 65536 + this.number16();
+            else if ([0x01, 0x24, 0x25, 0x28, 0x29, 0x2a].includes(id)) this.take(1);
+            else if ([0x21, 0x22, 0x23].includes(id)) this.take(2);
+            else if ([0x02, 0x11].includes(id)) this.take(4);
+            else this.take(this.number16());
+        }
+        return found;
+    }
+}
+
+class Mqtt {
+    id = 'filters-page-' + crypto.getRandomValues(new BigUint64Array(1))[0].toString(36);
+    maxPacketBytes = Infinity;
+    /** @type {(message: Publish) => void} its payload is borrowed */
+    onmessage = () => {};
+    onclose = () => {};
+    /** @type {WebSocket | undefined} */
+    #socket;
+    /** @type {Uint8Array} the beginning of a packet */
+    #received = new Uint8Array();
+    /** @type {Map<number, (code: number) => void>} by packet identifier; 0 is for CONNACK */
+    #waiting = new Map();
+    #lastId = 0;
+    #pings = 0;
+
+    /**
+     * @param {string} address @param {string} user @param {string} password
+     * @returns {Promise<number | undefined>} the broker's reason code; undefined: there is no connection
+     */
+    connect(address, user, password) {
+        const flags = 2 | (user ? 0x80 : 0) | (password ? 0x40 : 0);
+        const properties = [3, 0x21, 255, 255]; /* Receive Maximum, for many retained messages (docs/broker.md, F48) */
+        const names = [this.id, user, password].filter(Boolean).map(string);
+        return new Promise(resolve => {
+            try {
+                this.#socket = new WebSocket(address, 'mqtt');
+            } catch {
+                return resolve(undefined);
+            }
+            this.#waiting.set(0, resolve);
+            this.#socket.binaryType = 'arraybuffer';
+            this.#socket.onopen = () => this.#send(CONNECT << 4, string('MQTT'), [5, flags, 0, 60], properties, ...names);
+            this.#socket.onmessage = event => this.#receive(new Uint8Array(event.data));
+            this.#socket.onclose = () => {
+                clearInterval(this.#pings);
+                resolve(undefined);
+                this.onclose();
+            };
+        });
+    }
+
+    close() {
+        this.#socket?.close();
+    }
+
+    /** @param {string} topic @param {number} options @param {number} [id] Subscription Identifier */
+    subscribe(topic, options, id) {
+        const properties = id ? [0x0b, ...variable(id)] : [];
+        return this.#request(SUBSCRIBE, [], [properties.length], properties, string(topic), [options]);
+    }
+    /** @param {string} topic */
+    unsubscribe(topic) {
+        return this.#request(UNSUBSCRIBE, [], [0], string(topic));
+    }
+    /** @param {string} topic @param {Bytes} payload */
+    publish(topic, payload) {
+        return this.#request(PUBLISH, string(topic), [0], payload);
+    }
+
+    /** @param {number} first @param {...Bytes} parts */
+    #send(first, ...parts) {
+        const body = join(parts);
+        if (this.#socket?.readyState == WebSocket.OPEN) this.#socket.send(join([[first], variable(body.length), body]));
+    }
+
+    /**
+     * Send a packet that has an identifier after `head`.
+     * @param {number} type @param {Bytes} head @param {...Bytes} parts
+     * @returns {Promise<number>} the reason code
+     */
+    #request(type, head, ...parts) {
+        const id = (this.#lastId = (this.#lastId % 65535) + 1);
+        this.#send((type << 4) | 2, head, number16(id), ...parts);
+        return new Promise(resolve => this.#waiting.set(id, resolve));
+    }
+
+    /** @param {Uint8Array} bytes */
+    #receive(bytes) {
+        this.#received = this.#received.length ? join([this.#received, bytes]) : bytes;
+        for (;;) {
+            const reader = new Reader(this.#received);
+            const first = reader.byte();
+            const length = reader.variable();
+            if (!(reader.left >= length)) return; /* a part of a packet; NaN if its length is not complete */
+            this.#received = this.#received.subarray(reader.at + length);
+            this.#handle(first, new Reader(reader.take(length)));
+        }
+    }
+
+    /** @param {number} first @param {Reader} packet */
+    #handle(first, packet) {
+        const type = first >> 4;
+        if (type == PUBLISH) {
+            const topic = packet.string();
+            const qos = (first >> 1) & 3;
+            if (qos) this.#send((qos == 1 ? PUBACK : PUBREC) << 4, packet.take(2));
+            const properties = packet.properties();
+            this.onmessage({topic, qos, retain: Boolean(first & 1), properties, payload: packet.take(packet.left)});
+        } else if (type == CONNACK) {
+            const [, code] = packet.take(2);
+            const {maxPacketBytes = Infinity, keepAlive} = packet.properties();
+            this.maxPacketBytes = maxPacketBytes;
+            this.#pings = setInterval(() => this.#send(PINGREQ << 4), (keepAlive || 60) * 500);
+            this.#waiting.get(0)?.(code);
+        } else if (type == PUBREL) {
+            this.#send(PUBCOMP << 4, packet.take(2));
+        } else if (type == PUBACK || type == SUBACK || type == UNSUBACK) {
+            const id = packet.number16();
+            if (type != PUBACK) packet.properties();
+            this.#waiting.get(id)?.(packet.left ? packet.byte() : 0);
+            this.#waiting.delete(id);
+        }
+    }
+}

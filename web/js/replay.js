@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * What one filter does with the messages of a feed. Each message goes once to the command replayFilter, which keeps
+ * the state of delivery options between requests.
+ */
+'use strict';
+
+/**
+ * @typedef {object} Fate
+ * @property {ReplayResult['state']} state
+ * @property {number} [arrives] in seconds since 1970
+ * @property {string} [payload] what get: delivers
+ */
+/** @typedef {{message: Message, isStored: boolean}} Entry */
+
+/* One request keeps the broker busy for a few milliseconds at most. If packets are small, several are sent at once. */
+const BATCH_MESSAGES = 200;
+const BATCH_BYTES = 50000;
+const MAX_BATCHES = 8;
+
+const OUTDATED = 'a new birth came before the console could ask';
+
+class Replay {
+    /** @type {WeakMap<Message, Fate>} */
+    fates = new WeakMap();
+    /** @type {Recent<number>} by index: a rare match outlives the feed's log */
+    delivered = new Recent(BURST, 16 * MEGABYTE);
+    stored = {all: 0, delivered: 0, waits: 0, 'held back': 0};
+    live = {...this.stored};
+    nUnfiltered = 0; /* retained messages that arrive although they do not match */
+    nTooLarge = 0;
+    nOutdated = 0;
+    isStopped = false;
+
+    /** @type {Map<number, boolean>} by index: whether a message that waits is a stored one */
+    #waiting = new Map();
+    /** @type {Recent<number>} those messages */
+    #waitingMessages = new Recent(BURST, 32 * MEGABYTE);
+    #retained; /* yet to be sent, the next one last */
+    #next; /* in the feed's log */
+    #offset = 0; /* messages sent */
+    #isBusy = false;
+
+    /** @param {Feed} feed @param {string} expression a valid one */
+    constructor(feed, expression) {
+        this.feed = feed;
+        this.expression = expression;
+        this.since = feed.since;
+        this.hasSkipped = feed.retained.hasForgotten;
+        this.#retained = [...feed.retained.values()].reverse();
+        this.#next = feed.first;
+    }
+
+    get backlog() {
+        return this.#retained.length + this.feed.end - this.#next;
+    }
+
+    /** Catch up with the feed. After an error the replay is stopped. @param {() => void} onprogress */
+    async advance(onprogress) {
+        if (this.#isBusy || this.isStopped) return;
+        this.#isBusy = true;
+        try {
+            for (let isBehind = true; isBehind && !this.isStopped; ) {
+                const nBatches = Math.min(MAX_BATCHES, Math.ceil((2 * BATCH_BYTES) / Math.min(BATCH_BYTES, requestRoom())));
+                const requests = [this.#send()];
+                while (this.backlog > 0 && requests.length < nBatches) requests.push(this.#send());
+                isBehind = this.backlog > 0;
+                await Promise.all(requests);
+                onprogress();
+            }
+        } catch (error) {
+            this.isStopped = true;
+            throw error;
+        }
+        this.#isBusy = false;
+    }
+
+    /** @returns {Entry | undefined} */
+    #peek() {
+        this.hasSkipped ||= this.#next < this.feed.first;
+        this.#next = Math.max(this.#next, this.feed.first);
+        const message = this.#retained.at(-1) ?? this.feed.log.get(this.#next);
+        return message && {message, isStored: this.#retained.length > 0 || message.isStored == true};
+    }
+
+    /** Times are those of this machine: the broker's clock may differ. @param {Entry} entry */
+    #describe({message, isStored}) {
+        return {...described(message), onSubscribe: isStored || undefined, time: Math.max(message.time, this.since) / 1000};
+    }
+
+    /** The next messages, as many as fit into one request. */
+    #takeBatch() {
+        const room = requestRoom() - jsonBytes(this.expression);
+        const batch = [];
+        let used = 0;
+        for (let entry; batch.length < BATCH_MESSAGES && used < BATCH_BYTES && (entry = this.#peek()); ) {
+            const bytes = jsonBytes(this.#describe(entry)) + 1;
+            if (bytes > room || !isWhole(entry.message)) this.nTooLarge++;
+            else if ((used += bytes) <= room) batch.push(entry);
+            else break;
+            if (!this.#retained.pop()) this.#next++;
+        }
+        return batch;
+    }
+
+    async #send() {
+        const batch = this.#takeBatch();
+        const offset = this.#offset;
+        this.#offset += batch.length;
+        const {results, filtersRetained} = await ask('replayFilter', {
+            expression: this.expression,
+            offset,
+            messages: batch.map(entry => this.#describe(entry)),
+            until: this.backlog == 0 ? Date.now() / 1000 : undefined,
+        });
+        for (const result of results) {
+            const wasStored = this.#waiting.get(result.index);
+            if (wasStored === undefined) this.#add(result, batch[result.index - offset], filtersRetained);
+            else this.#change(result, wasStored);
+        }
+    }
+
+    /** @param {ReplayResult} result @param {Entry} entry @param {boolean} filtersRetained */
+    #add(result, {message, isStored}, filtersRetained) {
+        const {decoded, undecodable} = result;
+        if ((decoded ?? undecodable) && !(message.decoded ?? message.undecodable)) {
+            /* The broker decodes with the newest birth, so only the first answer counts, and only if it came in time. */
+            const isTooLate = this.feed.isBeforeBirth(message);
+            Object.assign(message, isTooLate ? {undecodable: OUTDATED} : {decoded, undecodable});
+            this.isStopped ||= isTooLate; /* count again */
+        }
+        if (message.undecodable == OUTDATED) this.nOutdated++;
+        if (isStored && !filtersRetained && result.state != 'delivered') {
+            this.nUnfiltered++;
+            result.state = 'delivered';
+        }
+        (isStored ? this.stored : this.live).all++;
+        this.#record(result, message, isStored);
+    }
+
+    /** There is news of a message that waits. @param {ReplayResult} result @param {boolean} isStored */
+    #change(result, isStored) {
+        const message = this.#waitingMessages.get(result.index);
+        this.#waiting.delete(result.index);
+        this.#waitingMessages.delete(result.index);
+        (isStored ? this.stored : this.live).waits--;
+        this.#record({payload: message && this.fates.get(message)?.payload, ...result}, message, isStored);
+    }
+
+    /** @param {ReplayResult} result @param {Message | undefined} message @param {boolean} isStored */
+    #record({index, state, arrives, payload}, message, isStored) {
+        (isStored ? this.stored : this.live)[state]++;
+        if (state == 'waits') this.#waiting.set(index, isStored);
+        if (!message) return;
+        this.fates.set(message, {state, arrives, payload});
+        if (state == 'waits') this.#waitingMessages.set(index, message);
+        if (state == 'delivered') this.delivered.set(index, message);
+    }
+}
+
+/** A fate as a sign and in words. @param {Fate | undefined} fate @param {Message} message */
+function wordsFor(fate, message) {
+    if (!fate) return {sign: '', text: ''};
+    if (fate.state == 'held back') return {sign: '–', text: fate.state};
+    const at = fate.arrives && fate.arrives * 1000;
+    if (fate.state == 'waits') return {sign: '…', text: at ? `arrives at ${clockOf(at)}` : 'waits', isLate: true};
+    if (at && at >= message.time + 1000) return {sign: '✓', text: `delivered at ${clockOf(at)}`, isLate: true};
+    return {sign: '✓', text: fate.state};
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The tab "Rules": what they have denied, and whether they allow the chosen message.
+ */
+'use strict';
+
+/** @param {string} name @param {string | undefined} condition @param {number} denied */
+const conditionCells = (name, condition, denied) => [
+    make(condition ? 'td.code' : 'td.soft', {'data-name': name}, condition ?? 'always'),
+    make('td.number', {'data-name': 'denied'}, condition ? count(denied) : ''),
+];
+
+/** @param {Rule} rule */
+const ruleRow = ({name, topic, read, write, deniedReads, deniedWrites, notes = []}) =>
+    make(
+        'tr',
+        make('td', name, ...notes.map(note => make('p.no', note))),
+        make('td.code', topic),
+        ...conditionCells('read if', read, deniedReads),
+        ...conditionCells('publish if', write, deniedWrites),
+    );
+
+async function showRules() {
+    const [{rules}] = await Promise.all([ask('listRules'), showAccess()]);
+    showRows('rules', rules.map(ruleRow));
+}
+
+async function showAccess() {
+    const [access, username, clientid, condition] = ['access', 'access-user', 'access-client', 'access-rule'].map(id => input(id).value);
+    try {
+        const {allowed, rule, reason, notes = []} = await ask('testRules', {
+            access,
+            clientid,
+            username: username || undefined,
+            rules: condition ? [{name: 'new', topic: chosen.topic, [access]: condition}] : undefined,
+            ...describeChosen(),
+        });
+        showVerdict('access-verdict', allowed, allowed ? '✓ allowed' : '– denied');
+        showSentences('access-reason', [!allowed && (condition ? reason : `Rule ${rule}: ${reason}`), ...notes]);
+    } catch (error) {
+        showVerdict('access-verdict', false, '');
+        showSentences('access-reason', [textOf(error)]);
+    }
+}
+
+$('access-card').oninput = () => refreshSoon();

@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The tab "Try a filter": the editor of the subscription, and how many messages it would deliver.
+ */
+'use strict';
+
+const TYPING_MS = 600; /* until a topic filter counts as complete */
+
+let feed = new Feed('');
+/** @type {Replay | undefined} undefined: the filter is not valid */
+let replay;
+let topicTypedAt = -Infinity;
+
+/** Subscribe to another topic filter. @param {string} topic */
+async function watchTopic(topic) {
+    if (topic == feed.topic || topic == ANSWERS || !isTopicFilter(topic)) return;
+    if (performance.now() - topicTypedAt < TYPING_MS) return;
+    feed.close();
+    feed = new Feed(topic);
+    if (chosenAs == 'received') chosenAs = 'placeholder';
+    try {
+        await feed.open();
+    } catch (error) {
+        stopWatching();
+        throw error;
+    }
+}
+
+/** The next refresh subscribes again. */
+function stopWatching() {
+    feed.close();
+    feed = new Feed('');
+}
+
+/** @param {string | undefined} expression undefined: it is not valid */
+function replayWith(expression) {
+    if (replay && !replay.isStopped && replay.feed == feed && replay.expression == expression) return;
+    if (replay) replay.isStopped = true;
+    replay = expression === undefined ? undefined : new Replay(feed, expression);
+    listed = [];
+}
+
+async function advanceReplay() {
+    try {
+        await replay?.advance(showMessagesSoon);
+        showSentences('replay-error', []);
+    } catch (error) {
+        showSentences('replay-error', [mqtt && `Counting begins again: ${textOf(error)}`]);
+    }
+}
+
+const advanceSoon = soon(100, advanceReplay);
+const showMessagesSoon = soon(200, () => document.hidden || viewNow() != 'try' || showMessages());
+
+/** @param {Publish} publish */
+function receiveMessage(publish) {
+    feed.receive(publish);
+    advanceSoon();
+}
+
+async function showTry() {
+    const subscription = subscriptionOf(input('topic').value, input('filter').value);
+    await watchTopic(withoutGroup(subscription.topic)); /* as a member, the console would take messages from the group */
+    const message = chosen;
+    const question = {subscription: subscription.text, ...described(message), time: Date.now() / 1000};
+    const fits = isWhole(message) && jsonBytes(question) <= requestRoom();
+    const [answer] = await Promise.all([
+        ask('testFilter', fits ? question : {subscription: subscription.text}),
+        showDelivery(),
+        showHiding(),
+    ]);
+    if (subscription.filter != input('filter').value) return; /* the next refresh is due */
+    verdict = answer.valid && message == chosen ? answer : undefined;
+    if (verdict && !fits) verdict = {reason: 'This message is too large to try.'};
+    replayWith(answer.valid ? subscription.expression : undefined);
+    advanceReplay();
+    showValidity(answer, subscription);
+    showMessages();
+}
+
+/** Say which rules hide messages from the user of the console. */
+async function showHiding() {
+    const {rules} = await ask('listRules', {topic: feed.topic || '#', clientid: mqtt?.id, username: input('user').value || undefined});
+    showSentences('hidden-messages', [
+        feed.isRefused && `This user may not subscribe to ${feed.topic}.`,
+        ...rules.map(({hides, name, read}) => hides && `Rule ${name} shows you only messages with ${read}.`),
+    ]);
+}
+
+/** What is probably wrong with the topic field. @param {string} topic */
+function topicNotes(topic) {
+    if (/\?|%3F/i.test(topic)) return ['the ? is a part of the topic; a filter belongs into the other field'];
+    return /%(23|2B)/i.test(topic) ? ['this field takes # and + as they are, without %23 and %2B'] : [];
+}
+
+/** @param {Answers['testFilter']} answer @param {Subscription} subscription */
+function showValidity(answer, subscription) {
+    const {topic, filter, isPlain, pieces} = subscription;
+    const [from, to] = answer.valid ? [] : spotOf(pieces, answer).map(i => i - [...topic].length - 1);
+    $('topic').ariaInvalid = String(from < 0);
+    $('filter').ariaInvalid = String(from >= 0);
+    $('uses-card').hidden = !answer.valid;
+    show($('underlined'), ...(from >= 0 ? underline([...filter], [from, to]) : [filter]), '\n');
+    if (!answer.valid) return show($('summary'), make('span.bad', answer.text));
+    const notes = [...topicNotes(topic), ...(answer.notes ?? [])].join(' · ');
+    const offers = fieldLinks(3).flatMap((link, i) => [i ? ' or ' : 'Try ', link]);
+    if (isPlain && !notes) show($('summary'), 'Without a filter everything is delivered. ', ...offers);
+    else show($('summary'), make('span.only-heard', 'This filter is valid. '), make('span.no', notes));
+    showSnippets(subscription);
+}
+
+function showMessages() {
+    if (chosenAs == 'placeholder') {
+        const first = [...feed.log.values()].find(message => !replay || replay.fates.has(message));
+        if (first) choose(first);
+    }
+    showCounts();
+    showList();
+    showPlot();
+    showChosen();
+}
+
+/** A time in words, rounded up. @param {number} ms */
+function howLong(ms) {
+    if (ms <= 50000) return `${Math.ceil(ms / 10000) * 10 || 10} seconds`;
+    return ms <= 60000 ? 'minute' : `${Math.ceil(ms / 60000)} minutes`;
+}
+
+/** @param {string} what @param {Replay['live']} tally */
+function countLine(what, {all, delivered, waits}) {
+    const rest = ` would be delivered${waits ? `, and ${count(waits)} would wait` : ''}.\u2003`;
+    return make('p', `Of ${what}, `, make('b.yes', count(delivered)), rest, shareBar(delivered / all));
+}
+
+function showCounts() {
+    $('counts').hidden = !replay;
+    if (!replay) return;
+    const {stored, live, since, backlog, nUnfiltered, nTooLarge, nOutdated, hasSkipped} = replay;
+    const isPlain = input('filter').value.trim() == '';
+    const lines = [];
+    if (stored.all) lines.push(countLine(counted(stored.all, 'retained message'), stored));
+    if (live.all) lines.push(countLine(`${counted(live.all, 'message')} in the last ${howLong(Date.now() - since)}`, live));
+    if (lines.length && backlog > TOKENS_A_SECOND) lines[0].append(make('span.soft', ` still counting, ${count(backlog)} to go`));
+    $('delivered').hidden = isPlain;
+    show($('delivered'), ...(lines.length ? lines : ['This filter is valid.']));
+    showSentences('caveats', [
+        nUnfiltered &&
+            `This broker does not filter retained messages. With "plugin_opt_retained filter", ${count(stored.delivered - nUnfiltered)} would be delivered.`,
+        (feed.hasPaused || hasSkipped) &&
+            'This is a sample: there are more messages than the console can follow. For exact counts, choose a narrower topic filter.',
+        feed.brokerHasDropped &&
+            'This may be a sample: the broker has dropped messages for a client with a full queue, perhaps for the console. ' +
+                'Raise max_queued_messages, or choose a narrower topic filter.',
+        feed.isUnverified && `This may be a sample: the console cannot read ${BROKER_DROPS}.`,
+        nTooLarge && `Not counted: ${counted(nTooLarge, 'message')} too large to try.`,
+        nOutdated && `Counted as unreadable: ${counted(nOutdated, 'message')}, because ${OUTDATED}.`,
+    ]);
+}
+
+/* ---- the editor ---- */
+
+/** While $share/?filter/topic is being typed, nobody knows where it ends. @param {string} text @param {Event} event */
+const splitTyped = (text, event) => splitSubscription(isPasted(event) ? withFilterAtEnd(text) : text);
+
+/** @param {Event} event */
+const isPasted = event => event instanceof InputEvent && event.inputType == 'insertFromPaste';
+
+const tryAddress = () => addressOf(input('topic').value, input('filter').value, input('client').value);
+
+function changeSubscription() {
+    adaptExample(input('topic').value);
+    $('try-link').setAttribute('href', tryAddress());
+    history.replaceState(null, '', tryAddress());
+    show($('underlined'), input('filter').value, '\n');
+    refreshSoon();
+}
+
+/* A whole subscription string in one of the two fields is for both. */
+$('topic').oninput = event => {
+    const parts = splitTyped(input('topic').value, event);
+    if (parts && (input('filter').value == '' || isPasted(event))) {
+        [input('topic').value, input('filter').value] = parts;
+        $('filter').focus();
+    }
+    topicTypedAt = performance.now();
+    setTimeout(refreshSoon, TYPING_MS);
+    changeSubscription();
+};
+
+$('filter').oninput = event => {
+    const parts = splitTyped(input('filter').value, event);
+    if (parts?.[0] == '') [, input('filter').value] = parts;
+    else if (parts && isTopicFilter(withoutGroup(parts[0])) && !/[=<>!&|:'"\s]/.test(parts[0]))
+        [input('topic').value, input('filter').value] = parts;
+    changeSubscription();
+};
+
+$('topic').onfocus = () => suggest('topics', feed.latest.keys());
+$('client').oninput = $('snippet-user').oninput = changeSubscription;
+$('examples').onclick = ({target}) => {
+    if (!(target instanceof HTMLButtonElement)) return;
+    input('filter').value = target.textContent ?? '';
+    changeSubscription();
+};
