@@ -237,8 +237,12 @@ static void unlist(struct records *records, struct record *record) {
 /* ---- the heap -------------------------------------------------------------------------------------------------- */
 
 static bool is_before(const struct record *a, const struct record *b) {
-    return a->waiting->due_ms != b->waiting->due_ms ? a->waiting->due_ms < b->waiting->due_ms
-                                                    : a->waiting->order < b->waiting->order;
+    return a->heap_ms != b->heap_ms ? a->heap_ms < b->heap_ms : a->heap_order < b->heap_order;
+}
+
+static void set_heap_key(struct record *record) {
+    record->heap_ms = record->waiting->due_ms;
+    record->heap_order = record->waiting->order;
 }
 
 static void put(struct records *records, uint32_t at, struct record *record) {
@@ -268,6 +272,15 @@ static void sink(struct records *records, uint32_t at, struct record *record) {
         put(records, at, records->heap[child]);
     }
     put(records, at, record);
+}
+
+/* Most messages replace one that is due at the same time. The heap learns their order only here. */
+struct record *records_first(struct records *records) {
+    while (records->heap[0]->heap_order != records->heap[0]->waiting->order) {
+        set_heap_key(records->heap[0]);
+        sink(records, 0, records->heap[0]);
+    }
+    return records->heap[0];
 }
 
 static void untime(struct records *records, uint32_t at) {
@@ -309,8 +322,10 @@ void records_move(struct records *records, struct record *record, enum place pla
         append(records, record);
     } else if (record->place == PLACE_IDLE) {
         unlist(records, record);
+        set_heap_key(record);
         rise(records, records->n_timed++, record);
-    } else {
+    } else if (record->heap_ms != record->waiting->due_ms) {
+        set_heap_key(record);
         rise(records, record->place - PLACE_TIMED, record);
         sink(records, record->place - PLACE_TIMED, record);
     }

@@ -26,8 +26,16 @@ struct waiting {
 struct record {
     uint64_t key;
     struct record *next_in_slot;
-    struct record *older; /* if it is idle */
-    struct record *newer;
+    union {
+        struct { /* if it is idle */
+            struct record *older;
+            struct record *newer;
+        };
+        struct {                 /* if it is timed: what the heap is sorted by */
+            uint64_t heap_ms;    /* waiting->due_ms */
+            uint64_t heap_order; /* waiting->order, or an earlier value of it (records_first) */
+        };
+    };
     struct waiting *waiting; /* the oldest; NULL: none */
     uint64_t until_ms;       /* every: the interval ends */
     uint64_t delivered_ms;   /* the last one */
@@ -113,9 +121,12 @@ void records_drop(struct records *records, struct record *record);
 /* Move a record. PLACE_TIMED goes by waiting->due_ms; PLACE_IDLE: it was used just now. */
 void records_move(struct records *records, struct record *record, enum place place);
 
-/* The record that is due first. NULL: none is timed. */
-static inline struct record *records_first(const struct records *records) {
-    return records->n_timed == 0 ? NULL : records->heap[0];
+/* When the first record is due. One must be timed. */
+static inline uint64_t records_first_ms(const struct records *records) {
+    return records->heap[0]->heap_ms;
 }
+
+/* The record that is due first. One must be timed. */
+struct record *records_first(struct records *records);
 
 #endif

@@ -187,19 +187,17 @@ enum throttle_answer throttle_take(struct throttle *throttle, struct throttle_me
 /* ---- messages that have waited --------------------------------------------------------------------------------- */
 
 uint64_t throttle_next_ms(const struct throttle *throttle) {
-    const struct record *first = records_first(&throttle->records);
-    if (first == NULL) {
+    if (throttle->records.n_timed == 0) {
         return THROTTLE_NEVER;
     }
-    return throttle->is_ending ? 0 : first->waiting->due_ms;
+    return throttle->is_ending ? 0 : records_first_ms(&throttle->records);
 }
 
 void *throttle_due_or_repeat(struct throttle *throttle, uint64_t now_ms) {
-    struct record *record = records_first(&throttle->records);
-    if (record == NULL || throttle_next_ms(throttle) > now_ms) {
+    if (throttle->records.n_timed == 0 || throttle_next_ms(throttle) > now_ms) {
         return NULL;
     }
-    return pace_take_due(throttle, record, &throttle->ticket, now_ms);
+    return pace_take_due(throttle, records_first(&throttle->records), &throttle->ticket, now_ms);
 }
 
 void throttle_on_early(struct throttle *throttle, throttle_early_fn *send, void *user) {
