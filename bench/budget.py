@@ -15,7 +15,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from typing import Iterator
+from typing import Callable, Iterator
 
 import rig
 import shapes
@@ -26,7 +26,7 @@ BUDGET = pathlib.Path(__file__).with_name("budget.json")
 CASES = ("different", "equal", "matching", "three", "beside", "plain")
 OPTIONS = {"changed": "held back by changed:.temperature", "elements": "held back by .gateways[*].rssi>-50, 3 elements"}
 # Cliffs: a list is searched for each message; work is repeated for each subscriber; one topic makes another expensive.
-SHAPES = (shapes.rules_many, shapes.changed_object, shapes.rule_elsewhere)
+SHAPES: list[Callable[[bool], shapes.Load]] = [shapes.rules_many, shapes.changed_object, shapes.rule_elsewhere]
 
 
 def total(out: pathlib.Path) -> int:
@@ -46,8 +46,9 @@ def count_in_broker(load: shapes.Load, mosquitto: str, plugin: str) -> float:
         broker.expect(load.copies * len(load.messages))
         broker.processes[0].terminate()
         broker.processes[0].wait()
-        assert total(out) > 0, "no instruction was seen in on_acl_check"
-        return total(out) / len(load.messages)
+        instructions = total(out)
+    assert instructions > 0, "no instruction was seen in on_acl_check"
+    return instructions / len(load.messages)
 
 
 def count(function: str, command: list[str]) -> float:
