@@ -376,8 +376,7 @@ static bool means_plain_number(const struct search *search, const struct sf_fiel
     bool is_compared = field->source == SF_SOURCE_PROPERTY && !search->is_for_option &&
                        sf_filter_field(search->filter, 1) == SF_NO_FIELD &&
                        strpbrk(sf_filter_text(search->filter, NULL), "<>") != NULL;
-    return (is_compared || sf_text_is_word(field->name, "value") ||
-            sf_text_is_word(field->name, ".value")) &&
+    return (is_compared || sf_text_is_word(field->name, "value")) &&
            sf_number_parse(payload).kind != SF_NUMBER_NONE;
 }
 
@@ -388,10 +387,10 @@ static void note_field(struct search *search, enum sf_dialect dialect, const str
     struct sf_buffer meant = {.arena = &search->arena};
     bool is_property = field->source == SF_SOURCE_PROPERTY;
     if (search->all && means_plain_number(search, field)) {
-        sf_note(
-            notes,
-            "the message has no %s%.*s; its payload is a plain number, which is read with $payload",
-            is_property ? "User Property " : "", (int)field->name.bytes, field->name.data);
+        sf_note(notes,
+                "the message has no User Property %.*s; its payload is a plain number, "
+                "which is read with $payload",
+                (int)field->name.bytes, field->name.data);
         return;
     }
     if (is_property ? !find_for_property(search, field->name, &path)
