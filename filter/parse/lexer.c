@@ -9,6 +9,7 @@
 #include "filter/base/utf8.h"
 #include "filter/base/visible.h"
 #include "filter/model/operator.h"
+#include "filter/parse/options.h"
 
 static char char_at(const struct sf_lexer *lexer, size_t at) {
     return at < lexer->text.bytes ? lexer->text.data[at] : '\0';
@@ -521,6 +522,14 @@ static bool read_doubled(struct sf_lexer *lexer, struct sf_token *token, const c
     return finish(lexer, token, SF_TOKEN_OPERATOR, 2);
 }
 
+/* Whoever writes && changed means the delivery option, not a User Property. */
+static bool read_and(struct sf_lexer *lexer, struct sf_token *token) {
+    size_t end = 0;
+    bool is_option = lexer->parse->has_options &&
+                     sf_option_is_clause(sf_option_clause(lexer->text, token->start + 2, &end));
+    return is_option ? refuse_character(lexer, token) : read_doubled(lexer, token, "AND");
+}
+
 static bool read_symbol(struct sf_lexer *lexer, struct sf_token *token) {
     char next = char_at(lexer, token->start + 1);
     switch (lexer->text.data[token->start]) {
@@ -535,7 +544,7 @@ static bool read_symbol(struct sf_lexer *lexer, struct sf_token *token) {
     case '/':
         return read_operator(lexer, token, 1);
     case '&':
-        return next == '&' ? read_doubled(lexer, token, "AND") : refuse_character(lexer, token);
+        return next == '&' ? read_and(lexer, token) : refuse_character(lexer, token);
     case '=':
         if (next == '=') {
             return read_doubled(lexer, token, "=");

@@ -59,12 +59,11 @@ static const struct row {
              .needs = MEMORIES,
              .missing = "per: refines every:, changed, becomes and silent: write every:1m&per:.id"},
     [GET] = {.name = "get", .value = FIELDS},
-    [EXCEPT] =
-        {.name = "except",
-         .value = FIELDS,
-         .needs = BIT(CHANGED),
-         .missing =
-             "except: refines changed without fields and without get: write changed&except:.time"},
+    [EXCEPT] = {.name = "except",
+                .value = FIELDS,
+                .needs = BIT(CHANGED),
+                .missing = "except: refines changed without fields and without get: write "
+                           "changed&except:.time; to let fields pass every:, write unless:"},
     [ONLY] = {.name = "only",
               .value = FIELDS,
               .needs = BIT(EVERY),
@@ -402,7 +401,6 @@ static bool take_later_options(struct reader *reader, struct sf_text expression)
         }
         if (is_option) {
             reader->read->has_expression = true;
-            reader->parse->has_options = true;
         }
     }
     return true;
@@ -411,6 +409,7 @@ static bool take_later_options(struct reader *reader, struct sf_text expression)
 enum sf_status sf_options_read(struct sf_parse *parse, struct sf_options_read **read_out) {
     struct reader reader = {.parse = parse};
     *read_out = NULL;
+    parse->has_options = true;
     if (!take_options(&reader)) {
         return parse->status;
     }

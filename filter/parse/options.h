@@ -29,6 +29,11 @@ struct sf_text sf_option_name(struct sf_text clause);
 /* Where the first operator is. The length of the clause: it has none. */
 size_t sf_option_operator(struct sf_text clause);
 
+/* Whether the first operator of a clause that has one is between brackets, as in .e[n=temp], and what to write then. */
+bool sf_operator_is_in_brackets(struct sf_text clause);
+#define SF_SELECTOR_HINT                                                                           \
+    "[key:value] to choose an element, as in .e[n:temp].v, and %3D for a = in the value"
+
 /* The seconds of a unit of time: d, h, m or s. 0: it is something else. */
 uint32_t sf_option_unit(char letter);
 

@@ -93,9 +93,8 @@ static struct sf_text value_of(struct sf_text clause, size_t operator_at) {
     return (struct sf_text){clause.data + at, clause.bytes - at};
 }
 
-/* Whether the operator is between brackets, as in .e[n=temp]. */
-static bool is_in_brackets(struct sf_text clause, size_t operator_at) {
-    size_t at = operator_at;
+bool sf_operator_is_in_brackets(struct sf_text clause) {
+    size_t at = sf_option_operator(clause);
     while (at > 0 && clause.data[at] != '[' && clause.data[at] != ']') {
         at--;
     }
@@ -115,11 +114,8 @@ bool sf_option_hint(struct sf_text clause, char hint_out[SF_OPTION_HINT_BYTES]) 
                  "a & stands between options and the expression, as in every:1m&.temperature>25");
         return true;
     }
-    if (is_in_brackets(clause, operator_at)) {
-        snprintf(hint_out, SF_OPTION_HINT_BYTES,
-                 "%s [key:value] to choose an element, as in .e[n:temp].v, and %%3D for a = in the "
-                 "value",
-                 start);
+    if (sf_operator_is_in_brackets(clause)) {
+        snprintf(hint_out, SF_OPTION_HINT_BYTES, "%s %s", start, SF_SELECTOR_HINT);
         return true;
     }
     struct sf_quoted field;
@@ -147,12 +143,7 @@ void sf_options_explain_error(struct sf_text sent, size_t start, struct sf_error
     if (at >= sent.bytes || at < start) {
         return;
     }
-    at += sent.data[at] == '&' ? 1 : 0;
-    size_t word = at; /* sql reads the name of an option after &&, and stops at its colon */
-    while (word > start && (sf_is_letter(sent.data[word - 1]) || sent.data[word - 1] == ' ')) {
-        word--;
-    }
-    at = word > start && sent.data[word - 1] == '&' ? word : at;
+    at = sent.data[at] == '&' ? sf_option_next_clause(sent, at) : at;
     size_t end = 0;
     struct sf_text clause = sf_option_clause(sent, at, &end);
     struct sf_text name = sf_option_name(clause);

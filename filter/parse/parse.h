@@ -21,7 +21,7 @@ struct sf_parse {
     size_t max_payload_bytes; /* 0: filters cannot read the payload */
     bool is_plain;            /* sql: there are no escapes in it */
     bool has_client;          /* $username and $clientid can be read */
-    bool has_options;         /* kv: clauses that are delivery options were read already */
+    bool has_options;         /* there may be delivery options; sf_options_read has read them */
     size_t n_operators;
     size_t n_searches;
 };

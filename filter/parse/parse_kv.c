@@ -86,9 +86,6 @@ static const char *likely_meaning(struct sf_text body, const struct clause *clau
     if (second == value && sf_relation_is_equality(clause->relation)) {
         return clause->relation == SF_EQUAL ? " =, or" : " !=, or";
     }
-    if (memchr(body.data + value, ']', second - value) != NULL) {
-        return " [key:value] to choose an element, or";
-    }
     bool has_separator = memchr(body.data + value, ',', second - value) != NULL ||
                          memchr(body.data + value, ';', second - value) != NULL;
     return has_separator ? " & between two conditions, or" : "";
@@ -119,6 +116,11 @@ static bool find_relation(struct sf_parse *parse, struct sf_text body, struct cl
     }
     read_operator(body, at, clause);
     size_t second = find_operator(body, clause->operator_start + clause->operator_bytes, end);
+    if (second < end && sf_operator_is_in_brackets(text)) {
+        sf_parse_refuse(parse, SF_E_OPERATOR, at, 1, "an operator between brackets; write %s",
+                        SF_SELECTOR_HINT);
+        return false;
+    }
     if (second < end) {
         sf_parse_refuse(
             parse, SF_E_OPERATOR, second, 1,

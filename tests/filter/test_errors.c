@@ -571,6 +571,7 @@ static void test_errors_say_what_is_wrong(void) {
         {"sql:.e[n='temp'].v > 1", {"[id:7]"}},
         {".e[n=temp].v>1", {"[key:value]"}},
         {".e[n:'temp'].v>1", {"no quotes"}},
+        {".e[id:ns=2;s=T].v>1", {"%3D for a = in the value"}},
         {".e[0:2]=1", {"not a range"}},
         {".state=ON,.contact=false", {"write & between"}},
         {">100", {"$payload"}},

@@ -118,6 +118,7 @@ static const struct {
     {"every:1m&.a=1&[every:10s]", "syntax", "twice"},
     {"sql:.a > 1&[every:10s]", "syntax", "before the expression"},
     {"sql:.a > 1&&[every:10s]", "syntax", "before the expression"},
+    {"sql:.a > 1 && [changed]", "syntax", "before the expression"},
     /* what people write first */
     {"every:1m&[becomes:.battery<20]", "operator", "write becomes&.battery<20"},
     {"every:1m&[changed:.t>0.5]", "operator", "write changed:.t&by:0.5"},
