@@ -73,6 +73,9 @@ if get_option('plugin')
             suite: 'bench', timeout: 300)
     endforeach
 
+    benchmark('sparkplug', import('python').find_installation('python3'), timeout: 1200,
+        args: [files('sparkplug.py'), '--mosquitto', bench_broker, '--plugin', plugin_module])
+
     cluster_bench = [files('cluster.py'), bench_broker, plugin_module]
     benchmark('cluster', import('python').find_installation('python3'), args: cluster_bench, timeout: 1200)
     test(

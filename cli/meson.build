@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 
-cli_exe = executable('mosquitto_filter',
-    'mosquitto_filter.c',
+cli_sources = files(
     'commands.c',
     'grep.c',
     'grep_notes.c',
@@ -15,6 +14,8 @@ cli_exe = executable('mosquitto_filter',
     'rules.c',
     'subject.c',
     'text.c',
+)
+cli_exe = executable('mosquitto_filter', 'mosquitto_filter.c', cli_sources,
     dependencies: [config_dep, dryrun_dep],
     install: true,
 )

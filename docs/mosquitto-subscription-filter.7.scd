@@ -57,6 +57,9 @@ NOT are true if they are true for all.
 *[*_key_*:*_value_*]* chooses the element, or the member of an object, whose member _key_ equals _value_: *.e[n:temp].v>30*, in *sql*
 *.e[n:'temp'].v > 30*. Of several, the last one counts. *$.temp* is the same as *.temp*.
 
+On topics that the *config_file* lists under *formats*, Sparkplug B is read as JSON: *.metrics.Temp>80*, or *get:.* for all of it. If it
+cannot be decoded, its fields are unknown. Never filter a Sparkplug host.
+
 # KEY-VALUE
 
 Clauses joined by *&* or *&&*, which must all hold. If several properties have the same name, any of them may satisfy a clause.

@@ -17,18 +17,16 @@ fuzz_targets = {
     'rule': [files('fuzz.c', 'fuzz_rule.c'), []],
     'throttle': [files('fuzz.c', 'fuzz_throttle.c'), []],
     'sparkplug': [files('fuzz.c', 'fuzz_sparkplug.c'), []],
-    'jsonl': [
-        files('fuzz.c', 'fuzz_jsonl.c', '../../cli/jsonl.c', '../../cli/lines.c', '../../cli/log_record.c',
-            '../../cli/replay.c', '../../cli/text.c'),
-        [fuzz_wrap],
-    ],
 }
+if get_option('cli')
+    fuzz_targets += {'jsonl': [files('fuzz.c', 'fuzz_jsonl.c') + cli_sources, [fuzz_wrap]]}
+endif
 
 foreach name, parts : fuzz_targets
     test('fuzz-' + name,
         executable('corpus_' + name, parts[0], 'corpus.c',
             link_args: parts[1],
-            dependencies: [test_support_dep, reference_dep, dryrun_dep],
+            dependencies: [test_support_dep, reference_dep, config_dep, dryrun_dep],
         ),
         args: meson.current_source_dir() / 'seeds' / name + '.txt',
         suite: 'fuzz',
@@ -44,7 +42,8 @@ if get_option('fuzz')
     fuzz_flags = ['-fsanitize=fuzzer,address,undefined', '-fno-sanitize-recover=undefined']
     # The product is compiled again, with what tells the fuzzer where it has been.
     instrumented = static_library('instrumented',
-        subfilter_sources, throttle_sources, util_sources, formats_sources, dryrun_sources, reference_sources,
+        subfilter_sources, throttle_sources, util_sources, formats_sources, config_sources, dryrun_sources,
+        reference_sources,
         c_args: fuzz_flags + ['-DSF_VERSION="fuzz"'],
         include_directories: root_inc,
         dependencies: jansson_dep,
