@@ -9,9 +9,10 @@ fetch_musl() {
     local package
     [ ! -x "$sysroot/cc" ] || return 0
     quietly debian_binaries "$arch" "$work/musl" musl musl-dev
-    mkdir -p "$sysroot"
+    mkdir -p "$sysroot/usr/lib"
+    ln -sfn usr/lib "$sysroot/lib" # Debian 12 has libc.so there. Without it, the linker silently takes libc.a.
     for package in "$work"/musl/*_"$arch".deb; do
-        dpkg-deb -x "$package" "$sysroot"
+        dpkg-deb --fsys-tarfile "$package" | tar -C "$sysroot" --keep-directory-symlink -x
     done
     sed -E 's|/usr/[^ }]*|%:getenv(MUSL_ROOT &)|g' "$sysroot/usr/lib/$cpu-linux-musl/musl-gcc.specs" > "$sysroot/specs"
     printf '#!/bin/sh\nMUSL_ROOT=${0%%/*} exec %s "$@" -specs "${0%%/*}/specs"\n' "${cross}gcc" > "$sysroot/cc"

@@ -12,18 +12,17 @@ other=arm64
 
 # Try the module for libc $1.
 try_module() {
-    local module command
+    local module
     module=$root/$("$root/scripts/portable" "$1-$other")
+    readelf -d "$module" | grep -F '[libc.so'
     build_small_broker "$1-$other" mosquitto
-    command=("qemu-$cpu" -L "$sysroot")
-    [ "$1" != musl ] || command+=("$sysroot/usr/lib/$cpu-linux-musl/libc.so")
     printf '%s\n' "global_plugin $module" 'plugin_opt_mqtt3 filter' 'persistence true' "persistence_location $PWD" \
         "user $(id -un)" 'listener 0 socket' 'allow_anonymous true' > mosquitto.conf
 
-    start "${command[@]}" ./mosquitto -c mosquitto.conf
+    start "qemu-$cpu" -L "$sysroot" ./mosquitto -c mosquitto.conf
     add_filter
     stop
-    start "${command[@]}" ./mosquitto -c mosquitto.conf
+    start "qemu-$cpu" -L "$sysroot" ./mosquitto -c mosquitto.conf
     check_filter
 
     subscribe -c -i watch -t 'door?silent:1s&get:.state' -E
