@@ -97,10 +97,9 @@ void confirm_settle(struct outboxes *outboxes) {
         return;
     }
     outboxes->last = NULL;
-    bool may_be_queued = pending->qos > 0 || pending->is_replay || pending->outbox->session->is_offline;
     if (pending->message != NULL) {
         inquire(pending);
-    } else if (!may_be_queued || !pending_may_use(pending->schedule, 0)) {
+    } else if (!(pending->may_be_queued || pending->is_replay) || !pending_may_use(pending->schedule, 0)) {
         give_up(pending);
     }
 }
@@ -112,7 +111,7 @@ void confirm_probed(struct pending *pending, enum probe_result result, uint64_t 
         inquire(pending);
     } else if (result == PROBE_DENIED) {
         give_up(pending);
-    } else if (pending->qos == 0 && !pending->was_offline) {
+    } else if (!pending->may_be_queued) {
         lose(pending); /* it would have left before the probe */
     } else {
         pending_set_probe(pending, false);
@@ -163,7 +162,10 @@ void confirm_left(struct outbox *outbox, struct mosquitto_evt_message *event) {
         return;
     }
     event->retain |= pending->needs_retain;
-    outbox->outboxes->upgrades_qos |= pending->qos == 0 && pending->max_qos > 0 && event->qos > 0;
+    if (pending->qos == 0 && pending->max_qos > 0) {
+        outbox->outboxes->knows_qos = true;
+        outbox->outboxes->upgrades_qos |= event->qos > 0;
+    }
     /* QoS 0 overtakes the queue, and a retained message can be in it more than once */
     if (event->qos > 0 && !pending->is_replay) {
         lose_those_before(pending);
@@ -309,9 +311,10 @@ static void hand_over(struct pending *pending, const struct subscription *receiv
                       const struct mosquitto_evt_acl_check *check, uint64_t order) {
     struct outbox *outbox = receiver->session->outbox;
     pending->order = order;
-    pending->was_offline = receiver->session->is_offline;
     pending->max_qos = MQTT_SUB_OPT_GET_QOS(receiver->terms.options);
     pending->qos = outbox_qos(outbox->outboxes, check->qos, pending->max_qos);
+    pending->may_be_queued =
+        pending->qos > 0 || receiver->session->is_offline || (pending->max_qos > 0 && !outbox->outboxes->knows_qos);
     pending_hand_over(pending, outbox, identify(outbox->outboxes, check->topic, check->payload, check->payloadlen));
     replace_older(pending);
     outbox_enlist(pending->schedule);

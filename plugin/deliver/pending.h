@@ -46,7 +46,7 @@ struct pending {
     uint8_t qos;                               /* with which it will leave */
     uint8_t max_qos;                           /* of the subscription */
     bool is_replay;                            /* a retained message for a SUBSCRIBE */
-    bool was_offline;
+    bool may_be_queued;                        /* otherwise it leaves at once or never */
     bool is_in_window;
     bool needs_retain; /* set the flag when it leaves */
 };
@@ -73,9 +73,9 @@ struct schedule {
 
     struct journal_entry *journal_entries; /* for alarm_journal.c */
 
-    /* for scheduler.c */
+    /* for scheduler.c and calendar.c */
     struct scheduler *scheduler;
-    struct schedule **list;       /* a slot, or scheduler.due; NULL: no message is due at a time */
+    struct schedule **list;       /* a slot, or calendar.due; NULL: no message is due at a time */
     struct schedule *prev, *next; /* utlist, in that list */
     uint64_t filed_ms;            /* no message is due earlier */
     uint64_t number;              /* unique */
@@ -121,7 +121,8 @@ struct outboxes {
     struct outbox *to_review; /* those with owed copies that did not leave at once */
     uint32_t n_in_turn;       /* what the first active one has sent */
     uint64_t reviewed_ms;
-    bool upgrades_qos; /* the broker has shown that upgrade_outgoing_qos is set */
+    bool knows_qos;    /* a copy has shown whether … */
+    bool upgrades_qos; /* … upgrade_outgoing_qos is set */
     struct throttle_host host;
     struct throttle_budget client_limits;
     struct alarm_observer observer;

@@ -1,8 +1,4 @@
-/* SPDX-License-Identifier: BSD-3-Clause
- *
- * READ and TICK must not take longer with many schedules. So schedules are filed by the time at which their next message is
- * due, as in a calendar: each TICK looks only at the slots that have passed since the last one.
- */
+/* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/deliver/scheduler.h"
 
 #include "filter/base/hash.h"
@@ -17,53 +13,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <utlist.h>
-
 enum { COLLECT_AT_ONCE = 8192, COLLECT_IN_TURN = 256 }; /* messages of all schedules, and of one */
 
-/* ---- the calendar ---- */
+/* ---- messages that are due ---- */
 
-static void unfile(struct schedule *schedule) {
-    if (schedule->list != NULL) {
-        DL_DELETE(*schedule->list, schedule);
-        schedule->scheduler->n_filed--;
-        schedule->list = NULL;
-    }
-}
-
-static void file(struct schedule *schedule, struct schedule **list, uint64_t due_ms) {
-    unfile(schedule);
-    DL_APPEND(*list, schedule);
-    schedule->scheduler->n_filed++;
-    schedule->list = list;
-    schedule->filed_ms = due_ms;
-}
-
-/* The next message of a schedule may be due at another time. Looking too early does no harm. */
 static void refile(struct schedule *schedule) {
-    struct scheduler *scheduler = schedule->scheduler;
-    uint64_t due_ms = throttle_next_ms(schedule->throttle);
-    if (due_ms == THROTTLE_NEVER || (schedule->list != NULL && schedule->filed_ms <= due_ms)) {
-        return;
-    }
-    uint64_t slot = due_ms / SCHEDULER_SLOT_MS + 1;
-    slot = slot <= scheduler->slot ? scheduler->slot + 1 : slot;
-    slot = slot > scheduler->slot + N_SCHEDULER_SLOTS ? scheduler->slot + N_SCHEDULER_SLOTS : slot;
-    file(schedule, &scheduler->slots[slot % N_SCHEDULER_SLOTS], due_ms);
-}
-
-/* Open the slots whose time has come. */
-static void open_slots(struct scheduler *scheduler, uint64_t now_ms) {
-    uint64_t last = now_ms / SCHEDULER_SLOT_MS;
-    if (last > scheduler->slot + N_SCHEDULER_SLOTS) {
-        scheduler->slot = last - N_SCHEDULER_SLOTS;
-    }
-    while (scheduler->slot < last) {
-        struct schedule **slot = &scheduler->slots[++scheduler->slot % N_SCHEDULER_SLOTS];
-        while (*slot != NULL) {
-            file(*slot, &scheduler->due, 0);
-        }
-    }
+    calendar_file(&schedule->scheduler->calendar, schedule, throttle_next_ms(schedule->throttle));
 }
 
 /* Returns how many messages were due. */
@@ -81,13 +36,13 @@ static size_t collect(struct schedule *schedule, uint64_t now_ms) {
 
 bool scheduler_collect(struct scheduler *scheduler, uint64_t now_ms) {
     size_t n = 0;
-    open_slots(scheduler, now_ms);
-    while (scheduler->due != NULL && n < COLLECT_AT_ONCE && pending_reserve(&scheduler->outboxes)) {
-        struct schedule *schedule = scheduler->due;
+    calendar_advance(&scheduler->calendar, now_ms);
+    while (scheduler->calendar.due != NULL && n < COLLECT_AT_ONCE && pending_reserve(&scheduler->outboxes)) {
+        struct schedule *schedule = scheduler->calendar.due;
         n += collect(schedule, now_ms);
-        unfile(schedule);
+        calendar_remove(&scheduler->calendar, schedule);
         if (throttle_next_ms(schedule->throttle) <= now_ms) {
-            file(schedule, &scheduler->due, 0); /* behind the others */
+            calendar_set_due(&scheduler->calendar, schedule);
         } else {
             refile(schedule);
         }
@@ -102,23 +57,18 @@ bool scheduler_tick(struct scheduler *scheduler) {
     limit_warning_tick(&scheduler->warning, now_ms);
     confirm_settle(&scheduler->outboxes);
     confirm_review(&scheduler->outboxes, now_ms);
-    open_slots(scheduler, now_ms);
-    return scheduler->due != NULL || scheduler->outboxes.active != NULL;
+    calendar_advance(&scheduler->calendar, now_ms);
+    return scheduler->calendar.due != NULL || scheduler->outboxes.active != NULL;
 }
 
 int scheduler_next_ms(const struct scheduler *scheduler) {
-    if (scheduler->due != NULL || scheduler->outboxes.active != NULL) {
+    if (scheduler->calendar.due != NULL || scheduler->outboxes.active != NULL) {
         return 1;
     }
-    if (scheduler->n_filed == 0) {
+    if (scheduler->calendar.n_filed == 0) {
         return scheduler->outboxes.to_review == NULL ? -1 : CONFIRM_REVIEW_MS;
     }
-    int slots = 1;
-    while (slots < CONFIRM_REVIEW_MS / SCHEDULER_SLOT_MS &&
-           scheduler->slots[(scheduler->slot + (uint64_t)slots) % N_SCHEDULER_SLOTS] == NULL) {
-        slots++;
-    }
-    return slots * SCHEDULER_SLOT_MS;
+    return calendar_next_ms(&scheduler->calendar, CONFIRM_REVIEW_MS);
 }
 
 /* ---- schedules ---- */
@@ -194,7 +144,7 @@ static void end_schedule(struct schedule *schedule) {
         pending_free(schedule->unsent);
     }
     outbox_delist(schedule);
-    unfile(schedule);
+    calendar_remove(&schedule->scheduler->calendar, schedule);
     throttle_free(schedule->throttle);
     sf_filter_unref(schedule->filter);
     free(schedule);
@@ -286,7 +236,7 @@ void scheduler_init(struct scheduler *scheduler, struct subscriptions *subscript
     sf_hash_make_key(host->key);
     scheduler->original.budget = &host->all;
     scheduler_limit(scheduler, (struct scheduler_limits){0}, (struct scheduler_limits){0});
-    scheduler->slot = (uint64_t)clock_ms() / SCHEDULER_SLOT_MS;
+    calendar_advance(&scheduler->calendar, (uint64_t)clock_ms());
     subscriptions->end_schedule = end_schedule;
     subscriptions->member_left = member_left;
     subscriptions->end_outbox = confirm_end;

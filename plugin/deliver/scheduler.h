@@ -9,6 +9,7 @@
 #ifndef PLUGIN_SCHEDULER_H
 #define PLUGIN_SCHEDULER_H
 
+#include "plugin/deliver/calendar.h"
 #include "plugin/deliver/limit_warning.h"
 #include "plugin/deliver/pending.h"
 #include "throttle/sample.h"
@@ -24,18 +25,10 @@ struct session;
 struct subscription;
 struct subscriptions;
 
-enum {
-    SCHEDULER_SLOT_MS = 10,
-    N_SCHEDULER_SLOTS = 2048, /* what is due later than they reach comes round again */
-};
-
 struct scheduler {
     struct outboxes outboxes;
     struct throttle_budget spare; /* for a share group, if there is no memory for that of a member */
-    struct schedule *due;         /* a message may be due now; in turns */
-    struct schedule *slots[N_SCHEDULER_SLOTS];
-    uint64_t slot;  /* the one that was looked at last */
-    size_t n_filed; /* schedules in slots */
+    struct calendar calendar;
     uint64_t n_made;
     uint64_t n_ticks;
 

@@ -150,6 +150,16 @@ static void test_each_alarm_of_a_topic_survives_a_full_queue(void) {
     CHECK(n == 3, "%zu alarms", n);
 }
 
+/* The broker queues what looks like QoS 0 to the plugin. */
+static void test_upgrade_outgoing_qos_floods_no_slow_client(void) {
+    begin(NO_STATE "upgrade_outgoing_qos true\n");
+    struct raw *raw = stalled("a?silent:1s", 1, 0);
+    publish(writer, "a", "cold", 0, NULL);
+    pass(5);
+    size_t n = drain(raw).n;
+    CHECK(n == 1, "%zu alarms", n);
+}
+
 static void test_repeats_stay_back_after_a_replay_and_while_offline(void) {
     begin(NO_STATE);
     report_many("d", 50, "on", true);
@@ -242,6 +252,19 @@ static void test_an_urgent_message_replaces_what_waits_for_the_client(void) {
     client_reconnect(reader);
     pass(3);
     CHECK_ARRIVED(reader, writer, "1");
+}
+
+static void test_a_value_that_expires_in_the_queue_is_not_sent_again(void) {
+    begin(NO_STATE);
+    struct client *reader = reader_of("reader", "t?changed", 1);
+    client_disconnect(reader);
+    client_publish(writer,
+                   &(struct publish){.topic = "t", .payload = "1", .qos = 1, .expiry_s = 2});
+    pass(5);
+    client_reconnect(reader);
+    check_count(reader, 0);
+    report("t", "1");
+    check_count(reader, 1);
 }
 
 static void test_queue_qos0_messages(void) {
@@ -508,12 +531,14 @@ int main(int argc, char **argv) {
         TEST(test_states_that_a_replay_drops_arrive_with_the_next_report),
         TEST(test_a_slow_client_gets_one_copy_whether_it_was_queued_or_dropped),
         TEST(test_each_alarm_of_a_topic_survives_a_full_queue),
+        TEST(test_upgrade_outgoing_qos_floods_no_slow_client),
         TEST(test_repeats_stay_back_after_a_replay_and_while_offline),
         TEST(test_a_burst_of_alarms_fits_the_smallest_queue),
         TEST(test_all_alarms_arrive_after_a_restart),
         TEST(test_alarms_wait_for_a_client_that_does_not_read),
         TEST(test_what_a_client_gets_on_its_return),
         TEST(test_an_urgent_message_replaces_what_waits_for_the_client),
+        TEST(test_a_value_that_expires_in_the_queue_is_not_sent_again),
         TEST(test_queue_qos0_messages),
         TEST(test_an_alarm_with_qos_0_is_repeated_after_a_dead_connection),
         TEST(test_a_default_filter_ends_while_its_client_is_away),

@@ -185,10 +185,22 @@ static void test_a_share_group(void) {
     run("$share/g/a/+?every:1s");
 }
 
+static void test_no_limit_is_blamed_when_memory_runs_out(void) {
+    world_load(NULL, NULL);
+    (void)broker_subscribe(broker_connect("reader", 5, 0), "a/+?silent:1h", 1, 0);
+    publish_next(0);
+    memory_arm(0);
+    publish_next(1);
+    (void)memory_disarm();
+    broker_tick(++world.now_s);
+    CHECK(strstr(broker.log, "because the broker is out of memory") != NULL, "%s", broker.log);
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_subscription),
         TEST(test_a_share_group),
+        TEST(test_no_limit_is_blamed_when_memory_runs_out),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

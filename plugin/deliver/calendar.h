@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * calendar: schedules by the time at which their next message is due (a timing wheel). A TICK looks only at the slots that
+ * have passed since the last one, however many schedules there are.
+ */
+#ifndef PLUGIN_CALENDAR_H
+#define PLUGIN_CALENDAR_H
+
+#include "plugin/deliver/pending.h"
+
+enum {
+    CALENDAR_SLOT_MS = 10,
+    N_CALENDAR_SLOTS = 2048, /* what is due later than they reach comes round again */
+};
+
+struct calendar {
+    struct schedule *due; /* a message may be due now; in turns */
+    struct schedule *slots[N_CALENDAR_SLOTS];
+    uint64_t slot;  /* the one that was looked at last */
+    size_t n_filed; /* schedules in all these lists */
+};
+
+/* Look at a schedule at this time. If it is filed for an earlier one, it stays there. */
+void calendar_file(struct calendar *calendar, struct schedule *schedule, uint64_t due_ms);
+
+/* Put a schedule at the end of `due`. */
+void calendar_set_due(struct calendar *calendar, struct schedule *schedule);
+
+void calendar_remove(struct calendar *calendar, struct schedule *schedule);
+
+/* Move the schedules whose time has come to `due`. */
+void calendar_advance(struct calendar *calendar, uint64_t now_ms);
+
+/* The time until the next slot with a schedule, or `max_ms` if that is less. */
+int calendar_next_ms(const struct calendar *calendar, int max_ms);
+
+#endif
