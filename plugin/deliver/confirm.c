@@ -48,7 +48,7 @@ static void lose(struct pending *pending) {
         give_up(pending);
         return;
     }
-    if (pending->is_incomplete) {
+    if (pending->is_inexact) {
         forget(pending);
     }
     pending_take_back(pending);
@@ -115,7 +115,8 @@ void confirm_probed(struct pending *pending, enum probe_result result, uint64_t 
         lose(pending); /* it would have left before the probe */
     } else {
         pending_set_probe(pending, false);
-        outbox->quiet_since_ms = now_ms;
+        outbox->quiet_since_ms = pending->was_probed ? outbox->quiet_since_ms : now_ms;
+        pending->was_probed = true;
     }
 }
 
@@ -311,6 +312,7 @@ static void hand_over(struct pending *pending, const struct subscription *receiv
                       const struct mosquitto_evt_acl_check *check, uint64_t order) {
     struct outbox *outbox = receiver->session->outbox;
     pending->order = order;
+    pending->was_probed = false;
     pending->max_qos = MQTT_SUB_OPT_GET_QOS(receiver->terms.options);
     pending->qos = outbox_qos(outbox->outboxes, check->qos, pending->max_qos);
     pending->may_be_queued =
@@ -377,7 +379,7 @@ bool confirm_live(struct schedule *schedule, struct subscription *subscription, 
 
 /* ---- repeats ---- */
 
-/* The copy that a repeat should stand in for. NULL: none. An alarm keeps its own message, unless per: joins it with
+/* The copy that a repeat should stand in for. NULL: none. One that is owed keeps its own message, unless per: joins it with
  * another topic: access control may deny the one and allow the other. */
 static struct pending *find_repeated(const struct schedule *schedule, const struct throttle_ticket *ticket,
                                      const char *topic) {
@@ -385,18 +387,25 @@ static struct pending *find_repeated(const struct schedule *schedule, const stru
     if (pending == NULL || pending->outbox == NULL || !outbox_is_anybody_online(schedule)) {
         return NULL;
     }
-    return pending->message == NULL || strcmp(pending->message->text, topic) != 0 ? pending : NULL;
+    return pending->message == NULL || pending->has_stand_in || strcmp(pending->message->text, topic) != 0 ? pending
+                                                                                                           : NULL;
 }
 
 static void stand_in(struct pending *pending, const struct throttle_ticket *ticket, struct deferred_message *repeat) {
-    pending_set_message(pending, NULL);
+    bool is_same_topic = pending->message != NULL && strcmp(pending->message->text, repeat->text) == 0;
+    bool needs_probe = !is_same_topic || pending->prev_probe != NULL;
+    pending_set_message(pending, NULL); /* withdraws a probe of the old one */
     pending_set_message(pending, repeat);
-    pending->is_incomplete = (pending->fields & ~ticket->fields) != 0;
+    pending->has_stand_in = true;
+    pending->is_inexact =
+        (pending->fields & ~ticket->fields) != 0 || sf_filter_delivery(pending->schedule->filter)->by > 0;
     pending->fields |= ticket->fields;
     if (pending->schedule->joins_topics) {
         pending->n_left--; /* it may have been denied, so do not wait for the queue to move */
     }
-    inquire(pending);
+    if (needs_probe) {
+        inquire(pending);
+    }
 }
 
 void confirm_repeat(struct schedule *schedule, struct original *original) {

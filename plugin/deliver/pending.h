@@ -31,7 +31,8 @@ struct pending {
     uint64_t fields;
     bool is_event;
     bool is_mirrored;
-    bool is_incomplete;               /* its message is a repeat that lacks some of these fields */
+    bool has_stand_in;                /* its message is a repeat … */
+    bool is_inexact;                  /* … that may differ from what the throttle remembers */
     struct deferred_message *message; /* a reference; NULL: it is not owed */
     struct pending **publication;     /* where deferred_send.c refers to it; NULL: nowhere */
 
@@ -47,6 +48,7 @@ struct pending {
     uint8_t max_qos;                           /* of the subscription */
     bool is_replay;                            /* a retained message for a SUBSCRIBE */
     bool may_be_queued;                        /* otherwise it leaves at once or never */
+    bool was_probed;
     bool is_in_window;
     bool needs_retain; /* set the flag when it leaves */
 };

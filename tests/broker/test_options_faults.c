@@ -267,6 +267,21 @@ static void test_a_value_that_expires_in_the_queue_is_not_sent_again(void) {
     check_count(reader, 1);
 }
 
+static void test_the_newest_repeat_stands_in_for_a_lost_value(void) {
+    begin(NO_STATE SMALL_QUEUE);
+    struct client *reader = reader_of("reader", "t?changed:$payload&by:5", 1);
+    subscribe(reader, "fill/#", 1);
+    client_disconnect(reader);
+    report_many("fill", 3, "x", false);
+    report("t", "20");
+    client_reconnect(reader);
+    report("t", "21");
+    report("t", "24");
+    pass(4);
+    report("t", "19");
+    CHECK_ARRIVED(reader, writer, "x x x 24 19");
+}
+
 static void test_queue_qos0_messages(void) {
     begin(NO_STATE "queue_qos0_messages true\n");
     struct client *reader = reader_of("reader", "t?every:1s", 0);
@@ -539,6 +554,7 @@ int main(int argc, char **argv) {
         TEST(test_what_a_client_gets_on_its_return),
         TEST(test_an_urgent_message_replaces_what_waits_for_the_client),
         TEST(test_a_value_that_expires_in_the_queue_is_not_sent_again),
+        TEST(test_the_newest_repeat_stands_in_for_a_lost_value),
         TEST(test_queue_qos0_messages),
         TEST(test_an_alarm_with_qos_0_is_repeated_after_a_dead_connection),
         TEST(test_a_default_filter_ends_while_its_client_is_away),

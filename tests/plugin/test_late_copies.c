@@ -187,6 +187,7 @@ static void test_a_share_group(void) {
 
 static void test_no_limit_is_blamed_when_memory_runs_out(void) {
     world_load(NULL, NULL);
+    broker.after_read = NULL;
     (void)broker_subscribe(broker_connect("reader", 5, 0), "a/+?silent:1h", 1, 0);
     publish_next(0);
     memory_arm(0);
