@@ -132,7 +132,7 @@ VALUES = FOR_BRIDGES + [
     replace(EVERY, filter='every:10s&.v>30', truth=is_hot),
     replace(EVERY, filter='every:10s&unless:.action', urgent=lambda old, new: new.action),
     replace(EVERY, filter='every:10s&unless:changed:.state', urgent=differ_in('state')),
-    replace(EVERY, filter='every:10s&only:.v,.e,.rssi', urgent=lambda old, new: new.action or differ_in('id', 'state', 'action')(old, new)),
+    replace(EVERY, filter='every:10s&only:.v,.e,.rssi', urgent=differ_in('id', 'state', 'action')),
     replace(EVERY, filter='every:10s&partial', shape=lambda m: m.is_readable and (m.v is None, m.action)),
     replace(EVERY, filter='every:10s&per:.id', key=device),
     replace(CHANGED, filter='changed&except:.rssi,.e', same=same_fields('id', 'v', 'state', 'action')),

@@ -138,6 +138,11 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
         known_at = min(known_at, own_at)
 
 
+def follows_lost_change(stream: Stream, old: Copy, new: Copy) -> bool:
+    return any(old.offer.number < o.number < new.offer.number and not stream.job.same(old.offer.message, o.message)
+               and may_lose_value(stream, o, new.time) for o in stream.offers)
+
+
 def check_needless_values(stream: Stream, copies: list[Copy]) -> Iterator[Breach]:
     job = stream.job
     for old, new in zip(copies, copies[1:]):
@@ -147,7 +152,7 @@ def check_needless_values(stream: Stream, copies: list[Copy]) -> Iterator[Breach
         is_repeat = old.offer.number == new.offer.number
         if not is_repeat and (job.urgent(a, b) or stream.subscription.role == 'bridge' and a.retain != b.retain):
             continue
-        if (is_repeat or job.same(a, b)) and not stream.excuse_repeat(old.offer.time, new.time):
+        if (is_repeat or job.same(a, b)) and not follows_lost_change(stream, old, new) and not stream.excuse_repeat(old.offer.time, new.time):
             yield Breach(2, 'a value is repeated without cause', stream, new.offer)
 
 
@@ -219,8 +224,8 @@ def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
         deadline = stream.deadline(offer.time, due - offer.time)
         if due > episode.end or deadline >= stream.subscription.end:
             return
-        # One alarm can wait for each topic. While copies are held up, it stands for the others.
-        copies = episode.copies if deadline == due else stream.copies
+        may_merge = stream.subscription.role == 'group' or stream.during(0, deadline, *STARTS)
+        copies = stream.copies if deadline > due and may_merge else episode.copies
         if any(first.time + stream.job.time <= copy.time <= deadline for copy in copies):
             return
         if not may_lose_alarm(stream, offer, deadline):
