@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Histories: who subscribes to what, and what happens then. A history with any of its steps left out is valid too."""
 from dataclasses import dataclass, replace
+from itertools import groupby
 from random import Random
 from typing import Any, Iterator
 
@@ -41,13 +42,15 @@ class History:
         return replace(self, subscribers=[s for s in self.subscribers if s.name == name],
                        steps=[('wait', 0) if step[-1] in others else step for step in self.steps])
 
-    def on_topics(self, topics: set[str]) -> 'History':
-        return replace(self, steps=[tuple(x for x in step if not isinstance(x, Message) or x.topic in topics) for step in self.steps])
+    def parts(self) -> list[tuple[int, int]]:
+        """All that can be left out: the places of the steps, and of each message in them."""
+        return [(i, j) for i, step in enumerate(self.steps) for j, x in enumerate(step) if isinstance(x, Message) or j == len(step) - 1]
 
-    def without_bursts(self) -> 'History':
-        steps: list[Step] = []
-        for step in self.steps:
-            steps += [('publish', m) for m in step[1:]] if step[0] == 'publish' else [step]
+    def with_parts(self, parts: list[tuple[int, int]]) -> 'History':
+        steps = []
+        for i, places in groupby(parts, key=lambda place: place[0]):
+            step = self.steps[i]
+            steps.append((step[0], *(step[j] for _, j in places)) if isinstance(step[-1], Message) else step)
         return replace(self, steps=steps)
 
 

@@ -9,7 +9,6 @@ import argparse
 import os
 import random
 import sys
-import textwrap
 from dataclasses import replace
 from itertools import count, groupby
 from typing import Iterator
@@ -45,23 +44,18 @@ def describe_shrunk(history: History, plugin: str, record: Record, breach: Breac
         last_failure[:] = same[:1] or last_failure
         return bool(same)
 
-    def with_fewer_steps(best: History) -> History:
-        for power in reversed(range(len(best.steps).bit_length())):
-            for at in reversed(range(0, len(best.steps), 1 << power)):
-                candidate = replace(best, steps=best.steps[:at] + best.steps[at + (1 << power):])
-                if fails(candidate):
-                    best = candidate
-        return best
-
     if breach.stream and fails(alone := history.only(breach.stream.subscription.name)):
         history = alone
-    if breach.stream and fails(narrow := history.on_topics({SECRET, 'noise', *(o.message.topic for o in breach.stream.offers)})):
-        history = narrow
-    history = with_fewer_steps(history)
-    if fails(history.without_bursts()):
-        history = with_fewer_steps(history.without_bursts())
+    parts = history.parts()
+    for power in [*reversed(range(len(parts).bit_length())), 0]:
+        for at in reversed(range(0, len(parts), 1 << power)):
+            fewer = parts[:at] + parts[at + (1 << power):]
+            if fails(history.with_parts(fewer)):
+                parts = fewer
     yield from describe(*last_failure[0])
-    yield '  steps: ' + '; '.join(textwrap.shorten(' '.join(map(str, step)), 80) for step, _ in groupby(history.steps))
+    for name, *arguments in history.with_parts(parts).steps:
+        runs = [(argument, len(list(run))) for argument, run in groupby(arguments)]
+        yield f'  step: {name} ' + '; '.join(f'{n} times ' * (n > 1) + str(argument) for argument, n in runs)
 
 
 def describe(record: Record, breach: Breach) -> Iterator[str]:

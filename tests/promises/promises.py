@@ -44,14 +44,14 @@ class Stream:
         return min(self.subscription.qos, offer.message.qos) == 0
 
     def is_retired(self, offer: Offer, until: int) -> bool:
-        return until > offer.time and any(o.message.is_empty and offer.number < o.number and o.time <= until for o in self.offers)
+        return any(o.message.is_empty and offer.number < o.number and o.time <= until for o in self.offers)
 
     def excuse_repeat(self, start: int, end: int) -> bool:
         """Each fault excuses one copy too many. One that holds up copies excuses one more whenever its duration doubles,
         and one a minute. More is a flood."""
         for t in self.troubles:
             seconds = (min(t.end, end) - t.start) // 1000 if t.fault in HOLD_UPS else 0
-            if t.start <= end and start <= t.end + (DOUBT if t.fault in HOLD_UPS else 0) and self.excused[t] < 1 + seconds.bit_length() + seconds // 60:
+            if t.start <= end and start <= t.end and self.excused[t] < 1 + seconds.bit_length() + seconds // 60:
                 self.excused[t] += 1
                 return True
         return False
@@ -112,7 +112,7 @@ def may_lose_value(stream: Stream, offer: Offer, deadline: int) -> bool:
     faults = [Fault.FULL, Fault.DENIED, Fault.KILL, Fault.DISSOLVED]
     if stream.has_qos_0(offer):
         faults += [Fault.AWAY, Fault.BROKEN]
-    return bool(stream.during(offer.time, deadline, *faults)) or stream.is_retired(offer, deadline)
+    return bool(stream.during(offer.time, deadline, *faults)) or deadline > offer.time and stream.is_retired(offer, deadline)
 
 
 def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], what: str) -> Iterator[Breach]:
@@ -145,14 +145,15 @@ def follows_lost_change(stream: Stream, old: Copy, new: Copy) -> bool:
 
 def check_needless_values(stream: Stream, copies: list[Copy]) -> Iterator[Breach]:
     job = stream.job
-    for old, new in zip(copies, copies[1:]):
+    for i, (old, new) in enumerate(zip(copies, copies[1:])):
         a, b = old.offer.message, new.offer.message
         if new.offer.is_replay or not a.is_readable or not b.is_readable:
             continue
         is_repeat = old.offer.number == new.offer.number
         if not is_repeat and (job.urgent(a, b) or stream.subscription.role == 'bridge' and a.retain != b.retain):
             continue
-        if (is_repeat or job.same(a, b)) and not follows_lost_change(stream, old, new) and not stream.excuse_repeat(old.offer.time, new.time):
+        since = copies[i - 1].offer.time if i else 0  # `old` may stand in for a lost copy
+        if (is_repeat or job.same(a, b)) and not follows_lost_change(stream, old, new) and not stream.excuse_repeat(since, new.time):
             yield Breach(2, 'a value is repeated without cause', stream, new.offer)
 
 
