@@ -64,7 +64,8 @@ class Load:
             broker.expect(self.readers)
             broker.processes[0].terminate()
             broker.processes[0].wait()
-            return int(re.findall(r"^totals: (\d+)", counts.read(), re.MULTILINE)[0])
+            report = counts.read()
+        return int(re.findall(r"^totals: (\d+)", report, re.MULTILINE)[0])
 
 
 LOADS = {

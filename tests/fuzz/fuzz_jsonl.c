@@ -105,7 +105,7 @@ static bool read_message(const json_t *line, struct ref_property *properties,
     json_t *attrs = json_object_get(line, "attrs");
     *message_out =
         (struct ref_message){.properties = properties, .n_properties = json_array_size(list)};
-    bool fine = json_is_array(list) && (attrs == NULL || json_is_object(attrs));
+    bool fine = (list == NULL || json_is_array(list)) && (attrs == NULL || json_is_object(attrs));
     for (size_t i = 0; i < message_out->n_properties; i++) {
         /* properties beyond the limit are only checked: the message matches nothing anyway */
         fine = read_property(json_array_get(list, i),
@@ -212,7 +212,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         abort();
     }
     memcpy(copy, data, size);
-    struct cli cli = {.options = SF_OPTIONS_INIT, .jsonl = true};
+    struct cli cli = {.options = SF_OPTIONS_INIT, .jsonl = true, .max_payload_bytes = };
     enum cli_exit result = match_lines(&cli, in);
     fclose(in);
     free(copy);
