@@ -90,26 +90,43 @@ static void note_quotes(struct noter *noter, struct sf_text value) {
     }
 }
 
-/* .state=ON|OFF */
+/* Where the first | or OR of a value is, with its length. value.bytes: there is none. */
+static size_t find_or(struct sf_text value, size_t *length_out) {
+    for (size_t at = 0; at < value.bytes; at++) {
+        bool is_word =
+            sf_text_starts_with((struct sf_text){value.data + at, value.bytes - at}, " OR ");
+        if (is_word || value.data[at] == '|') {
+            *length_out = is_word ? strlen(" OR ") : 1;
+            return at;
+        }
+    }
+    *length_out = 0;
+    return value.bytes;
+}
+
+/* .state=ON|OFF, .state=ON OR OFF */
 static void note_alternatives(struct noter *noter, const struct sf_field *field,
                               struct sf_text value, bool is_negated) {
     struct sf_buffer list = {.arena = &noter->arena};
     const char *opening = is_negated ? " NOT IN (" : " IN (";
     struct sf_text rest = value;
+    size_t length;
+    if (find_or(value, &length) == value.bytes) {
+        return;
+    }
     while (rest.bytes > 0) {
-        const char *end = memchr(rest.data, '|', rest.bytes);
-        size_t bytes = end == NULL ? rest.bytes : (size_t)(end - rest.data);
+        size_t bytes = find_or(rest, &length);
         struct sf_text part = sf_text_trim((struct sf_text){rest.data, bytes});
         if (part.bytes > 0) {
             sf_buffer_add_string(&list, list.bytes > 0 ? ", " : opening);
             sf_buffer_add_quoted(&list, part, '\'');
         }
-        rest.data += end == NULL ? bytes : bytes + 1;
-        rest.bytes -= end == NULL ? bytes : bytes + 1;
+        rest.data += bytes + length;
+        rest.bytes -= bytes + length;
     }
     if (list.bytes > 0 && !list.failed) {
         sf_buffer_add_char(&list, ')');
-        note_sql(noter, "the | is part of the value; for a list", field, sf_buffer_text(&list));
+        note_sql(noter, "| and OR are part of the value; for a list", field, sf_buffer_text(&list));
     }
 }
 
@@ -230,8 +247,6 @@ static void note_comparison(struct noter *noter, const struct sf_node *node) {
     } else if (right->type == SF_NODE_STRING && right->text.bytes > 0) {
         if (is_kv) {
             note_quotes(noter, right->text);
-        }
-        if (is_kv && sf_text_has(right->text, '|')) {
             note_alternatives(noter, &left->field, right->text, node->relation != SF_EQUAL);
         }
         if (sf_field_is_path(&left->field)) {
@@ -362,7 +377,7 @@ static void note_option(struct noter *noter) {
         "options stand before the expression; this one is part of a tag";
     bool is_tag = sf_filter_dialect(noter->filter) == SF_DIALECT_TAG;
     bool is_meant = false;
-    size_t end = noter->filter->delivery == NULL ? 0 : noter->text.bytes;
+    size_t end = is_tag && noter->filter->delivery != NULL ? noter->text.bytes : 0;
     for (size_t at = end; at < noter->text.bytes && !is_meant; at = end + 1) {
         struct sf_text clause = sf_option_clause(noter->text, at, &end);
         is_meant = is_tag ? at > 0 && sf_option_find(sf_option_name(clause)) != NULL

@@ -189,6 +189,8 @@ static void test_spellings(void) {
         {".on=True", "of JSON is ", NULL, "%s", "{\"on\":true}", NULL},
         {"sql:.\"is on\" = 'False'", "of JSON is ", NULL, "sql:%s", "{\"is on\":false}", NULL},
         {".state!=ON|OFF", "write ", NULL, "%s", "{\"state\":\"idle\"}", NULL},
+        {".state=ON OR OFF", "write ", NULL, "%s", "{\"state\":\"OFF\"}", NULL},
+        {"every:1m&only:.t>5", "write ", NULL, "every:1m&%s", "{\"t\":6}", NULL},
         {".on!=True", "of JSON is ", NULL, "%s", "{\"on\":false}", NULL},
         {"sql:.on <> 'True'", "of JSON is ", NULL, "sql:%s", "{\"on\":false}", NULL},
         {".on!=null", "write ", NULL, "%s", "{\"on\":1}", NULL},
