@@ -13,9 +13,9 @@
  * different ones. A block ends when the broker has answered a PINGREQ after the last message.
  *
  * `--json` prints a list of objects, `--smoke` runs everything shortly, `--scale FILE` writes the figures of the scale part
- * as a table for gnuplot (docs/performance.gp), `--filters N` measures only what N filters cost, and a rule
+ * as a table for gnuplot, `--filters N` measures only what N filters cost, and a rule
  * and get: for N readers (0: what the plugin costs where there is neither, and what plugin_opt_publisher costs). `--filter PATH`
- * measures another build of the plugin, and `--released` leaves out what version 1.0.0 does not have.
+ * measures another build of the plugin.
  */
 #include "bench/wire.h"
 
@@ -45,11 +45,9 @@ static struct {
     const char *deny;
     bool json;
     bool smoke;
-    bool released;
     FILE *scale;
     size_t only; /* so many filters */
-} options = {BENCH_BROKER, BENCH_FILTER, BENCH_PASS, BENCH_DENY, false,
-             false,        false,        NULL,       ALL_PARTS};
+} options = {BENCH_BROKER, BENCH_FILTER, BENCH_PASS, BENCH_DENY, false, false, NULL, ALL_PARTS};
 
 static bool printed;
 
@@ -498,21 +496,16 @@ static void bench_own_topics(void) {
 
 static void print_help(void) {
     printf("Usage: broker [--json] [--smoke] [--scale FILE] [--filters N] [--broker PATH] "
-           "[--filter PATH] [--released]\n"
+           "[--filter PATH]\n"
            "Measures what the plugin costs the broker, beside plugins that do nothing.\n");
 }
 
 static bool read_arguments(int argc, char **argv) {
     static const struct option known[] = {
-        {"json", no_argument, NULL, 'j'},
-        {"smoke", no_argument, NULL, 's'},
-        {"scale", required_argument, NULL, 'f'},
-        {"filters", required_argument, NULL, 'n'},
-        {"broker", required_argument, NULL, 'b'},
-        {"filter", required_argument, NULL, 'p'},
-        {"released", no_argument, NULL, 'r'},
-        {"help", no_argument, NULL, 'h'},
-        {NULL, 0, NULL, 0},
+        {"json", no_argument, NULL, 'j'},         {"smoke", no_argument, NULL, 's'},
+        {"scale", required_argument, NULL, 'f'},  {"filters", required_argument, NULL, 'n'},
+        {"broker", required_argument, NULL, 'b'}, {"filter", required_argument, NULL, 'p'},
+        {"help", no_argument, NULL, 'h'},         {NULL, 0, NULL, 0},
     };
     for (int c; (c = getopt_long(argc, argv, "", known, NULL)) != -1;) {
         switch (c) {
@@ -521,9 +514,6 @@ static bool read_arguments(int argc, char **argv) {
             break;
         case 's':
             options.smoke = true;
-            break;
-        case 'r':
-            options.released = true;
             break;
         case 'f':
             options.scale = fopen(optarg, "w");
@@ -603,9 +593,7 @@ int main(int argc, char **argv) {
         bench_rule(n, 1, false);
         bench_rule(n, 5, false);
         bench_rule(n, 5, true);
-        if (!options.released) {
-            bench_value(n);
-        }
+        bench_value(n);
     }
     if (options.only == ALL_PARTS) {
         bench_scale();
@@ -614,7 +602,7 @@ int main(int argc, char **argv) {
     } else if (options.only > 0) {
         bench_filters(options.only);
     }
-    if ((options.only == ALL_PARTS || options.only == 0) && !options.released) {
+    if (options.only == ALL_PARTS || options.only == 0) {
         bench_publisher(0);
         bench_publisher(5);
     }

@@ -4,8 +4,7 @@
  * state file. Each step ends when the broker has answered a PINGREQ, and its length is the CPU time that the broker's process
  * has used, so that other processes do not count. Shown are the least, the median and the longest of the steps.
  *
- * `--json` prints a list of objects, `--smoke` runs everything shortly, `--filter PATH` measures another build of the plugin, and
- * `--released` leaves out what version 1.0.0 does not have.
+ * `--json` prints a list of objects, `--smoke` runs everything shortly, `--filter PATH` measures another build of the plugin.
  */
 #include "bench/wire.h"
 
@@ -458,12 +457,10 @@ static void bench_crowd(const struct crowd *crowd, const char *name, const char 
 
 int main(int argc, char **argv) {
     const char *plugin = BENCH_FILTER;
-    bool released = false;
     struct rlimit files;
     for (int i = 1; i < argc; i++) {
         smoke |= strcmp(argv[i], "--smoke") == 0;
         json |= strcmp(argv[i], "--json") == 0;
-        released |= strcmp(argv[i], "--released") == 0;
         plugin = strcmp(argv[i - 1], "--filter") == 0 ? argv[i] : plugin;
     }
     if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
@@ -488,9 +485,7 @@ int main(int argc, char **argv) {
     bench_sessions("no plugin", NULL);
     bench_sessions("filters", plugin);
     bench_reload(plugin);
-    if (!released) {
-        bench_late(plugin);
-    }
+    bench_late(plugin);
     if (json) {
         printf("]\n");
     }
