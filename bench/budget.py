@@ -21,6 +21,7 @@ import rig
 import shapes
 
 SLACK = 0.03
+SHAPE_SLACK = 0.1  # in a real broker, the same build varies by some percent with the addresses of strings
 SKIPPED = 77
 BUDGET = pathlib.Path(__file__).with_name("budget.json")
 CASES = ("different", "equal", "matching", "three", "beside", "plain")
@@ -98,11 +99,12 @@ def main(arguments: list[str], update: bool) -> int:
     failed = False
     for name, instructions in counted.items():
         budget = budgets[build].get(name, 0)
+        slack = SHAPE_SLACK if name.startswith("shape/") else SLACK
         remark = ""
-        if instructions > budget * (1 + SLACK):
+        if instructions > budget * (1 + slack):
             remark = "too many"
             failed = True
-        elif instructions < budget * (1 - SLACK):
+        elif instructions < budget * (1 - slack):
             remark = "fewer: --update lowers the budget"
         print(f"{name:20} {instructions:8.1f} instructions, budget {budget:8.1f}  {remark}".rstrip())
     return 1 if failed else 0
