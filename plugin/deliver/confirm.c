@@ -392,13 +392,13 @@ static struct pending *find_repeated(const struct schedule *schedule, const stru
 }
 
 static void stand_in(struct pending *pending, const struct throttle_ticket *ticket, struct deferred_message *repeat) {
+    const struct sf_delivery *delivery = sf_filter_delivery(pending->schedule->filter);
     bool is_same_topic = pending->message != NULL && strcmp(pending->message->text, repeat->text) == 0;
     bool needs_probe = !is_same_topic || pending->prev_probe != NULL;
     pending_set_message(pending, NULL); /* withdraws a probe of the old one */
     pending_set_message(pending, repeat);
     pending->has_stand_in = true;
-    pending->is_inexact =
-        (pending->fields & ~ticket->fields) != 0 || sf_filter_delivery(pending->schedule->filter)->by > 0;
+    pending->is_inexact = (pending->fields & ~ticket->fields) != 0 || delivery->by > 0 || delivery->by_percent > 0;
     pending->fields |= ticket->fields;
     if (pending->schedule->joins_topics) {
         pending->n_left--; /* it may have been denied, so do not wait for the queue to move */
