@@ -212,7 +212,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         abort();
     }
     memcpy(copy, data, size);
-    struct cli cli = {.options = SF_OPTIONS_INIT, .jsonl = true, .max_payload_bytes = };
+    struct cli cli = {
+        .options = SF_OPTIONS_INIT, .jsonl = true, .max_payload_bytes = SF_MAX_PAYLOAD_BYTES};
     enum cli_exit result = match_lines(&cli, in);
     fclose(in);
     free(copy);
