@@ -99,7 +99,8 @@ class Subscriber:
         self.got: list[tuple[int, bool]] = []  # number of the message; whether it came for `silent`
 
     def memory_of(self, topic: str, fields: dict[str, Value]) -> Memory:
-        values = tuple({**fields, '$topic': topic}.get(name, MISSING) for name in self.options.per)
+        known: dict[str, Value] = fields | {'$topic': topic}
+        values = tuple(known.get(name, MISSING) for name in self.options.per)
         is_whole = len(values) > 0 and MISSING not in values
         return self.memories.setdefault((values, None if is_whole else topic), Memory())
 
