@@ -625,6 +625,8 @@ def test_users_and_rights():
             ('admin', 'wrong', 'The user name or the password is wrong.'),
             ('reader', 'secret', 'it needs the right to publish to $CONTROL/subscription-filter/v1'),
             ('writer', 'secret', 'May this user read $CONTROL/subscription-filter/v1/response?')):
+        if user == 'writer':  # no answer comes, however long the page waits
+            browser.run('const real = setTimeout; setTimeout = (action, ms, ...rest) => real(action, ms / 10, ...rest)')
         log_in(user, password)
         says('#problem', text)
 
@@ -736,6 +738,9 @@ def test_demo():
     address = next(match[0] for match in (re.search(r'http://\S+', line) for line in demo.stdout) if match)
     open_page(address)
     browser.wait('/Of [2-9]\\d messages/.test(document.querySelector("#delivered").innerText)')
+    browser.wait('document.querySelector("#messages").innerText.includes("office")')
+    browser.run('[...document.querySelectorAll("#messages button")].find(row => row.innerText.includes("office")).click()')
+    says('#reason', '.temperature is')
     folder = os.environ['TEST_PICTURES']
     for theme in ('light', 'dark'):
         browser.look(1240, 860, theme)

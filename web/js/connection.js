@@ -6,7 +6,8 @@
 
 const API = '$CONTROL/subscription-filter/v1';
 const ANSWERS = API + '/response';
-const ANSWER_MS = 10000;
+const FIRST_ANSWER_MS = 10000;
+const ANSWER_MS = 30000; /* it may be queued behind thousands of messages */
 const MAX_REQUEST_BYTES = 1 << 20;
 const ENVELOPE_BYTES = 200; /* of a request, without the text of a filter and messages */
 
@@ -40,9 +41,10 @@ const jsonBytes = value => bytesOf(JSON.stringify(value)).length;
  * @template {keyof Answers} Command
  * @param {Command} command
  * @param {object} [details]
+ * @param {number} [patienceMs]
  * @returns {Promise<Answers[Command]>}
  */
-async function ask(command, details) {
+async function ask(command, details, patienceMs = ANSWER_MS) {
     const connection = mqtt;
     const correlationData = String(++nQuestions);
     const payload = bytesOf(JSON.stringify({private: true, commands: [{command, correlationData, ...details}]}));
@@ -52,7 +54,7 @@ async function ask(command, details) {
     return new Promise((resolve, reject) => {
         const fail = (/** @type {string} */ text) => reject(Error(text));
         questions.set(correlationData, {resolve, fail});
-        timer = setTimeout(fail, ANSWER_MS, `The plugin does not answer. May this user read ${ANSWERS}?`);
+        timer = setTimeout(fail, patienceMs, `The plugin does not answer. May this user read ${ANSWERS}?`);
         connection.publish(API, payload).then(code => {
             if (code == 0x95) {
                 /* The broker does not announce its message_size_limit. */
@@ -99,7 +101,7 @@ async function connect(address, user, password, {onmessage, onclose}) {
     mqtt = connection;
     connection.subscribe(ANSWERS, 0).then(code => code >= 128 && questions.forEach(question => question.fail(FORBIDDEN)));
     try {
-        await ask('getStats');
+        await ask('getStats', {}, FIRST_ANSWER_MS);
     } catch (error) {
         connection.close();
         mqtt = undefined;

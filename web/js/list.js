@@ -25,7 +25,8 @@ function showList(mayMove) {
     const isPaused = !isTree && listed.length > 0 && (isInUse($('messages')) || $('messages').scrollTop > 0);
     if (!isTree && (mayMove || !isPaused)) listed = candidates().slice(-nRows - 1).reverse();
     const rows = isTree ? treeRows() : listRows();
-    const none = feed.end > 0 ? 'No message would be delivered.' : 'No message has arrived yet.';
+    let none = feed.end > 0 ? 'No message would be delivered.' : 'No message has arrived yet.';
+    if (feed.end > 0 && replay?.end == 0) none = 'Counting …';
     show($('messages'), ...(rows.length ? rows : [make('li.soft.none', none)]));
     show($('list-hint'), isPaused ? 'Paused while you read' : 'Click one to see why');
 }
@@ -33,7 +34,8 @@ function showList(mayMove) {
 /** The oldest first. */
 function candidates() {
     if (input('delivered-only').checked) return [...(replay?.delivered.values() ?? [])];
-    return [...feed.retained.values(), ...feed.log.values()];
+    const nAnswered = Math.max(0, (replay ?? feed).end - feed.first); /* on a busy broker, the others would fill the list */
+    return [...feed.retained.values()].concat([...feed.log.values()].slice(0, nAnswered));
 }
 
 function listRows() {
@@ -44,7 +46,7 @@ function listRows() {
 function treeRows() {
     if (input('delivered-only').checked)
         return branchOf(new Map(candidates().map(message => [message.topic, message])).values(), '', 0);
-    const rows = branchOf(feed.latest.values(), '', 0);
+    const rows = branchOf([...feed.latest].map(([topic, message]) => replay?.latest.get(topic) ?? message), '', 0);
     return feed.latest.hasForgotten ? [make('li.no.none', 'Only the most recent topics are shown.'), ...rows] : rows;
 }
 

@@ -109,6 +109,8 @@ class Mqtt {
     #waiting = new Map();
     #lastId = 0;
     #pings = 0;
+    /** @type {number[]} acknowledgements: a frame for each would cost more than its message */
+    #acks = [];
 
     /**
      * @param {string} address @param {string} user @param {string} password
@@ -157,7 +159,18 @@ class Mqtt {
     /** @param {number} first @param {...Bytes} parts */
     #send(first, ...parts) {
         const body = join(parts);
-        if (this.#socket?.readyState == WebSocket.OPEN) this.#socket.send(join([[first], variable(body.length), body]));
+        this.#write([[first], variable(body.length), body]);
+    }
+
+    /** @param {Bytes[]} parts */
+    #write(parts) {
+        if (this.#socket?.readyState == WebSocket.OPEN) this.#socket.send(join(parts));
+    }
+
+    /** @param {number} type @param {Reader} packet at its identifier */
+    #acknowledge(type, packet) {
+        if (this.#acks.length == 0) setTimeout(() => this.#write([this.#acks.splice(0)]), 100);
+        this.#acks.push(type << 4, 2, packet.byte(), packet.byte());
     }
 
     /**
@@ -190,7 +203,7 @@ class Mqtt {
         if (type == PUBLISH) {
             const topic = packet.string();
             const qos = (first >> 1) & 3;
-            if (qos) this.#send((qos == 1 ? PUBACK : PUBREC) << 4, packet.take(2));
+            if (qos) this.#acknowledge(qos == 1 ? PUBACK : PUBREC, packet);
             const properties = packet.properties();
             this.onmessage({topic, qos, retain: Boolean(first & 1), properties, payload: packet.take(packet.left)});
         } else if (type == CONNACK) {
@@ -200,7 +213,7 @@ class Mqtt {
             this.#pings = setInterval(() => this.#send(PINGREQ << 4), (keepAlive || 60) * 500);
             this.#waiting.get(0)?.(code);
         } else if (type == PUBREL) {
-            this.#send(PUBCOMP << 4, packet.take(2));
+            this.#acknowledge(PUBCOMP, packet);
         } else if (type == PUBACK || type == SUBACK || type == UNSUBACK) {
             const id = packet.number16();
             if (type != PUBACK) packet.properties();

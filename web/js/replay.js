@@ -25,6 +25,9 @@ class Replay {
     fates = new WeakMap();
     /** @type {Recent<number>} by index: a rare match outlives the feed's log */
     delivered = new Recent(BURST, 16 * MEGABYTE);
+    /** @type {Recent<string>} the last message of each topic that has a fate */
+    latest = new Recent(BURST, 16 * MEGABYTE);
+    end = 0; /* the plugin has answered for the feed's messages below this number */
     stored = {all: 0, delivered: 0, waits: 0, 'held back': 0};
     live = {...this.stored};
     nUnfiltered = 0; /* retained messages that arrive although they do not match */
@@ -105,7 +108,7 @@ class Replay {
 
     async #send() {
         const batch = this.#takeBatch();
-        const offset = this.#offset;
+        const [offset, end] = [this.#offset, this.#next];
         this.#offset += batch.length;
         const {results, filtersRetained} = await ask('replayFilter', {
             expression: this.expression,
@@ -118,6 +121,7 @@ class Replay {
             if (wasStored === undefined) this.#add(result, batch[result.index - offset], filtersRetained);
             else this.#change(result, wasStored);
         }
+        this.end = end;
     }
 
     /** @param {ReplayResult} result @param {Entry} entry @param {boolean} filtersRetained */
@@ -135,6 +139,7 @@ class Replay {
             result.state = 'delivered';
         }
         (isStored ? this.stored : this.live).all++;
+        this.latest.set(message.topic, message);
         this.#record(result, message, isStored);
     }
 

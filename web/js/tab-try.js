@@ -50,7 +50,9 @@ async function advanceReplay() {
 }
 
 const advanceSoon = soon(100, advanceReplay);
-const showMessagesSoon = soon(200, () => document.hidden || viewNow() != 'try' || showMessages());
+const showMessagesSoon = soon(300, () => {
+    if (!document.hidden && viewNow() == 'try') showMessages();
+});
 
 /** @param {Publish} publish */
 function receiveMessage(publish) {
