@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Arrivals are noted by the address of their payload. Here the test chooses the addresses, which a real broker does not allow. */
+#include "plugin/broker/message.h"
+#include "tests/support/protobuf_text.h"
+#include "tests/support/runner.h"
+#include "tests/support/small_broker.h"
+
+enum { MAX_ARRIVALS = 250000, BYTES = 6 };
+
+static char birth_topic[] = "spBv1.0/g/NBIRTH/n", data_topic[] = "spBv1.0/g/NDATA/n";
+static char places[MAX_ARRIVALS + 1][BYTES];
+static struct mosquitto node;
+static struct sf_schema *schema;
+static struct sf_filter *filter;
+static struct message message;
+
+static void end(void *unused) {
+    (void)unused;
+    message_deinit(&message);
+    sf_filter_unref(filter);
+    sf_schema_free(schema);
+    decoding_deinit();
+}
+
+static void arrive(char *topic, char *place, struct sf_text payload) {
+    decoding_message_in(
+        &(struct mosquitto_evt_message){.client = &node,
+                                        .topic = topic,
+                                        .payload = memcpy(place, payload.data, payload.bytes),
+                                        .payloadlen = (uint32_t)payload.bytes});
+}
+
+/* A birth, and DATA at the first `n` places. */
+static void begin(size_t n) {
+    static const char expression[] = ".metrics.Temp>0";
+    char birth[32];
+    schema = sf_schema_new();
+    REQUIRE(sf_compile(schema, NULL, expression, strlen(expression), &filter, NULL) == SF_OK &&
+                message_init(&message, schema),
+            "memory");
+    decoding_init(SF_MAX_PAYLOAD_BYTES, 0);
+    decoding_set_topics(&format_all_topics);
+    test_defer(end, NULL);
+    arrive(birth_topic, birth, protobuf("2{1:'Temp' 2:1 4:3}"));
+    const struct sf_text data = protobuf("2{2:1 10:5}");
+    for (size_t i = 0; i < n; i++) {
+        arrive(data_topic, places[i], data);
+    }
+}
+
+static enum sf_truth read_at(const char *topic, size_t place) {
+    const struct mosquitto_evt_acl_check check = {
+        .access = MOSQ_ACL_READ, .topic = topic, .payload = places[place], .payloadlen = BYTES};
+    REQUIRE(message_bind(&message, &check), "memory");
+    message_set_payload(&message, &check);
+    return sf_eval(filter, message.bound);
+}
+
+static void test_a_message_does_not_inherit_a_birth_with_an_address(void) {
+    begin(2);
+    CHECK(read_at(data_topic, 0) == SF_TRUE, "the message that arrived");
+    CHECK(read_at("spBv1.0/g/NDATA/m", 0) == SF_UNKNOWN, "another topic");
+    places[0][BYTES - 1]++;
+    CHECK(read_at(data_topic, 0) == SF_UNKNOWN, "another payload");
+    decoding_note_copy(places[2], places[1]);
+    CHECK(read_at(data_topic, 1) == SF_UNKNOWN, "an equal copy of a message without a birth");
+}
+
+static void test_beyond_the_limit_the_oldest_message_loses_its_birth(void) {
+    begin(MAX_ARRIVALS + 1);
+    CHECK(read_at(data_topic, 0) == SF_UNKNOWN, "the oldest");
+    CHECK(read_at(data_topic, 1) == SF_TRUE && read_at(data_topic, MAX_ARRIVALS) == SF_TRUE,
+          "the others");
+}
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_a_message_does_not_inherit_a_birth_with_an_address),
+        TEST(test_beyond_the_limit_the_oldest_message_loses_its_birth),
+    };
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}
