@@ -259,8 +259,6 @@ enum sf_status sf_elements_reserve(struct sf_message *message) {
 }
 
 void sf_elements_forget(struct sf_message *message) {
-    if (message->elements != NULL) {
-        message->elements->epoch++;
-        message->elements->n_values = 0;
-    }
+    message->elements->epoch++;
+    message->elements->n_values = 0;
 }

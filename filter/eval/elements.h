@@ -27,7 +27,7 @@ struct sf_elements {
 /* Make room, if any filter needs it. SF_OK or SF_E_NOMEM. */
 SF_MUST_CHECK enum sf_status sf_elements_reserve(struct sf_message *message);
 
-/* The payload has changed. */
+/* The payload has changed. message->elements must not be NULL. */
 void sf_elements_forget(struct sf_message *message);
 
 /* The values of a field with [*]. Valid until another such field is read. */

@@ -31,8 +31,8 @@ uint8_t sf_payload_parts(struct sf_text payload) {
     return c == '{' ? SF_PART_MEMBERS : c == '[' ? SF_PART_ELEMENTS : 0;
 }
 
-static void set_payload_text(struct sf_message *message, uint32_t slot, struct sf_text text,
-                             unsigned kind) {
+static inline void set_payload_text(struct sf_message *message, uint32_t slot, struct sf_text text,
+                                    unsigned kind) {
     sf_value_set_text(&message->values[slot], text, kind);
     message->texts[slot] = text.data;
     message->touched[message->n_touched++] = slot;
@@ -75,11 +75,13 @@ __attribute__((noinline)) static void decode_payload(struct sf_message *message)
     }
 }
 
-static void read_payload(struct sf_message *message) {
+__attribute__((always_inline)) static inline void read_payload(struct sf_message *message) {
     const struct sf_fields *fields = &message->schema->fields;
     message->has_unread_payload = false;
     message->has_read_payload = true;
-    sf_elements_forget(message);
+    if (message->elements != NULL) {
+        sf_elements_forget(message);
+    }
     if (message->decode != NULL) {
         decode_payload(message);
         return;

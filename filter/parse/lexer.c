@@ -38,8 +38,9 @@ static const struct {
 
 /* SF_TOKEN_FIELD: `word` is not a keyword. */
 static enum sf_token_type keyword(struct sf_text word) {
+    const char first = word.bytes == 0 ? '\0' : sf_to_upper(word.data[0]);
     for (size_t i = 0; i < sizeof keywords / sizeof keywords[0]; i++) {
-        if (sf_text_is_word(word, keywords[i].word)) {
+        if (keywords[i].word[0] == first && sf_text_is_word(word, keywords[i].word)) {
             return keywords[i].type;
         }
     }

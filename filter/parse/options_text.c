@@ -39,7 +39,7 @@ struct sf_text sf_option_clause(struct sf_text text, size_t at, size_t *end_out)
 
 size_t sf_option_operator(struct sf_text clause) {
     size_t at = 0;
-    while (at < clause.bytes && memchr("=<>", clause.data[at], 3) == NULL) {
+    while (at < clause.bytes && !sf_is_kv_operator(clause.data[at])) {
         at++;
     }
     return at;

@@ -84,6 +84,10 @@ bool sf_parse_path(struct sf_parse *parse, size_t start, size_t bytes, const str
 bool sf_parse_key(struct sf_parse *parse, struct sf_text key, size_t start,
                   struct sf_field *field_out);
 
+static inline bool sf_is_kv_operator(char c) {
+    return c == '=' || c == '<' || c == '>';
+}
+
 /* How kv writes a relation. */
 const char *sf_kv_operator(enum sf_relation relation);
 

@@ -22,13 +22,9 @@ const char *sf_kv_operator(enum sf_relation relation) {
     return relation == (SF_LESS | SF_GREATER) ? "!=" : sf_relation_name(relation);
 }
 
-static bool is_operator(char c) {
-    return c == '=' || c == '<' || c == '>';
-}
-
 /* The first operator character from `at` on; `end`: there is none. */
 static size_t find_operator(struct sf_text body, size_t at, size_t end) {
-    while (at < end && !is_operator(body.data[at])) {
+    while (at < end && !sf_is_kv_operator(body.data[at])) {
         at++;
     }
     return at;
