@@ -455,6 +455,22 @@ def test_counts_with_other_settings():
     says('#messages li', 'zz/1 battery: 19')
 
 
+def test_new_filter_after_old_messages_are_forgotten():
+    """The counts are those of a client that subscribed just before the oldest message that is left."""
+    broker = start()
+    open_page(broker.address + '#topic=t/%2B&filter=changed')
+    browser.run('feed.log.maxSize = 20')
+    publisher, subscriber = Client(broker), Client(broker)
+    publisher.publish([('t/a', '1'), ('t/b', '1'), ('t/c', '1'), ('t/c', ''), ('t/a', '9')], retain=True)
+    publisher.publish([('t/b', '9')])
+    says('#delivered', 'Of 6 messages')
+    subscriber.subscribe('t/%2B?becomes&$payload>5')
+    publisher.publish([('t/a', '9'), ('t/b', '9')] * 10)
+    says('#delivered', 'Of 26 messages')
+    try_filter('t/+', 'becomes&$payload>5')
+    says_counts(2, 20, subscriber)
+
+
 def test_deferred_messages_arrive():
     broker = start()
     open_page(broker.address + '#topic=t/%2B&filter=silent:1s')

@@ -20,6 +20,9 @@ const MAX_BATCHES = 8;
 
 const OUTDATED = 'a new birth came before the console could ask';
 
+/** @param {Message} message of a feed's log @returns {Entry} */
+const entryOf = message => ({message, isStored: message.isStored == true});
+
 class Replay {
     /** @type {WeakMap<Message, Fate>} */
     fates = new WeakMap();
@@ -39,8 +42,8 @@ class Replay {
     #waiting = new Map();
     /** @type {Recent<number>} those messages */
     #waitingMessages = new Recent(BURST, 32 * MEGABYTE);
-    #retained; /* yet to be sent, the next one last */
-    #next; /* in the feed's log */
+    #earlier; /* what the feed had at the start, and may forget before it is sent; the next one last */
+    #next; /* in the feed's log, after those */
     #offset = 0; /* messages sent */
     #isBusy = false;
 
@@ -50,12 +53,13 @@ class Replay {
         this.expression = expression;
         this.since = feed.since;
         this.hasSkipped = feed.retained.hasForgotten;
-        this.#retained = [...feed.retained.values()].reverse();
-        this.#next = feed.first;
+        const retained = [...feed.retained.values()].map(message => ({message, isStored: true}));
+        this.#earlier = retained.concat([...feed.log.values()].map(entryOf)).reverse();
+        this.#next = feed.end;
     }
 
     get backlog() {
-        return this.#retained.length + this.feed.end - this.#next;
+        return this.#earlier.length + this.feed.end - this.#next;
     }
 
     /** Catch up with the feed. After an error the replay is stopped. @param {() => void} onprogress */
@@ -82,8 +86,8 @@ class Replay {
     #peek() {
         this.hasSkipped ||= this.#next < this.feed.first;
         this.#next = Math.max(this.#next, this.feed.first);
-        const message = this.#retained.at(-1) ?? this.feed.log.get(this.#next);
-        return message && {message, isStored: this.#retained.length > 0 || message.isStored == true};
+        const message = this.feed.log.get(this.#next);
+        return this.#earlier.at(-1) ?? (message && entryOf(message));
     }
 
     /** Times are those of this machine: the broker's clock may differ. @param {Entry} entry */
@@ -101,14 +105,14 @@ class Replay {
             if (bytes > room || !isWhole(entry.message)) this.nTooLarge++;
             else if ((used += bytes) <= room) batch.push(entry);
             else break;
-            if (!this.#retained.pop()) this.#next++;
+            if (!this.#earlier.pop()) this.#next++;
         }
         return batch;
     }
 
     async #send() {
         const batch = this.#takeBatch();
-        const [offset, end] = [this.#offset, this.#next];
+        const [offset, end] = [this.#offset, this.#next - this.#earlier.length];
         this.#offset += batch.length;
         const {results, filtersRetained} = await ask('replayFilter', {
             expression: this.expression,
