@@ -14,15 +14,22 @@ bool hex_decode(struct sf_text digits, char *out) {
     return digits.bytes % 2 == 0;
 }
 
-json_t *hex_encode(const void *data, size_t n) {
+void hex_write(const void *data, size_t n, char *out) {
     static const char digits[] = "0123456789abcdef";
     const unsigned char *bytes = data;
-    char *text = malloc(2 * n + 1);
-    for (size_t i = 0; text != NULL && i < n; i++) {
-        text[2 * i] = digits[bytes[i] >> 4];
-        text[2 * i + 1] = digits[bytes[i] & 15];
+    for (size_t i = 0; i < n; i++) {
+        out[2 * i] = digits[bytes[i] >> 4];
+        out[2 * i + 1] = digits[bytes[i] & 15];
     }
-    json_t *value = text == NULL ? NULL : json_stringn_nocheck(text, 2 * n);
+}
+
+json_t *hex_encode(const void *data, size_t n) {
+    char *text = malloc(2 * n + 1);
+    if (text == NULL) {
+        return NULL;
+    }
+    hex_write(data, n, text);
+    json_t *value = json_stringn_nocheck(text, 2 * n);
     free(text);
     return value;
 }

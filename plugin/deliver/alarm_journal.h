@@ -4,7 +4,8 @@
  * written when it is armed, due or disarmed, but not when a new message replaces the armed one. So healthy sensors cause
  * no writes, and after a crash an alarm has an older payload.
  *
- * A change only marks its key. The next TICK writes the key's messages under a new number, and forgets the old number.
+ * Each watchdog and each alarm is a line with a number. A TICK writes it, and forgets the number when it has ended. Every
+ * file gets the lines in the order of their numbers, so alarms come back in their order.
  */
 #ifndef PLUGIN_ALARM_JOURNAL_H
 #define PLUGIN_ALARM_JOURNAL_H
@@ -14,12 +15,13 @@
 
 struct alarm_journal {
     struct state_source source;    /* first: its functions get this address */
-    struct map by_key;             /* (schedule, key) -> entry */
+    struct map by_pair;            /* (schedule, key) or (alarm, NULL) -> entry */
     struct journal_entry *entries; /* utlist, by number */
     struct journal_entry *changed; /* utlist, the oldest change first */
     uint64_t last_number;
-    struct journal_entry *next_to_copy; /* while the file is rewritten … */
-    uint64_t last_to_copy;              /* … up to this number. Later ones go to the new file as changes */
+    bool is_copying;                    /* to a new file, which lacks … */
+    struct journal_entry *next_to_copy; /* … the entries from here on … */
+    struct json_text forgotten;         /* … and these lines */
 };
 
 /* Follow the schedules of `outboxes` from now on. `journal` must be zeroed. */

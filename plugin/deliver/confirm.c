@@ -366,7 +366,6 @@ bool confirm_live(struct schedule *schedule, struct subscription *subscription, 
                      needs_other_time_or_member(schedule, subscription, check->qos);
     if ((is_owed || must_wait) && pending_may_use(schedule, original->bytes)) {
         pending_set_message(pending, original_copy(original));
-        pending_report(schedule, ticket->key);
     }
     if (must_wait && pending->message != NULL) {
         outbox_enlist(schedule);
@@ -434,7 +433,7 @@ void confirm_due(struct schedule *schedule, const struct throttle_ticket *ticket
         (void)replace_unsent(pending);
         outbox_enlist(schedule);
     }
-    pending_report(schedule, ticket->key);
+    pending_report(schedule, ticket->key, NULL);
 }
 
 /* ---- connections ---- */

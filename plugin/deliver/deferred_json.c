@@ -90,10 +90,16 @@ static bool add_string(struct json_text *text, const char *before, const char *s
 }
 
 static bool add_payload(struct json_text *text, const struct deferred_message *message) {
-    json_t *hex = hex_encode(message->text + message->topic_bytes + 1, message->payload_bytes);
-    bool done = hex != NULL && add_string(text, ",\"payload\":", json_string_value(hex));
-    json_decref(hex);
-    return done;
+    enum { PIECE_BYTES = 1024 };
+    char digits[2 * PIECE_BYTES];
+    const char *payload = message->text + message->topic_bytes + 1;
+    bool done = json_text_add_characters(text, ",\"payload\":\"");
+    for (size_t at = 0; at < message->payload_bytes; at += PIECE_BYTES) {
+        size_t n = message->payload_bytes - at < PIECE_BYTES ? message->payload_bytes - at : PIECE_BYTES;
+        hex_write(payload + at, n, digits);
+        json_text_write(text, digits, 2 * n);
+    }
+    return done && json_text_add_characters(text, "\"");
 }
 
 static bool add_properties(struct json_text *text, const mosquitto_property *first) {
@@ -119,14 +125,15 @@ void deferred_json_write(struct deferred_lines *lines, const struct schedule *sc
     if (!sf_utf8_is_valid((struct sf_text){saved->message->text, saved->message->topic_bytes})) {
         return; /* only a plugin can publish such a topic */
     }
-    bool done = state_file_begin_line(text, group == NULL ? schedule->subscription : group->members) &&
-                (number == 0 || add_number(text, ",\"number\":", number)) &&
-                add_number(text, ",\"waiting\":{\"filter\":", hash_of(schedule->filter)) &&
-                (group == NULL || add_string(text, ",\"group\":", group->text)) &&
-                (saved->left_ms == 0 || add_number(text, ",\"left_ms\":", saved->left_ms)) &&
-                (!saved->is_due || json_text_add_characters(text, ",\"due\":true")) &&
-                (saved->message == lines->last || add_message(text, saved->message)) &&
-                json_text_add_characters(text, "}}\n");
+    bool done =
+        state_file_begin_line(text, group == NULL ? schedule->subscription : group->members) &&
+        (number == 0 || add_number(text, ",\"number\":", number)) &&
+        add_number(text, ",\"waiting\":{\"filter\":", hash_of(schedule->filter)) &&
+        (group == NULL ||
+         (add_string(text, ",\"group\":", group->text) && add_number(text, ",\"members\":", group->n_members))) &&
+        (saved->left_ms == 0 || add_number(text, ",\"left_ms\":", saved->left_ms)) &&
+        (saved->pending == NULL || json_text_add_characters(text, ",\"due\":true")) &&
+        (saved->message == lines->last || add_message(text, saved->message)) && json_text_add_characters(text, "}}\n");
     text->failed |= !done;
     lines->last = saved->message;
 }

@@ -9,6 +9,7 @@
  *     due          it was on its way to the client
  *     filter       a hash of the filter that deferred it
  *     group        the share group in the broker's form; "client" is one of its members
+ *     members      how many it had
  *
  * Without "topic" it is the message of the previous such line, for another subscriber.
  */

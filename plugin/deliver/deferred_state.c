@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/deliver/deferred_state.h"
 
+#include "filter/host.h"
 #include "plugin/deliver/deferred_json.h"
 #include "plugin/store/subscription_text.h"
 
@@ -86,37 +87,33 @@ void deferred_state_save(struct store *store) {
 struct restoring {
     struct store *store;
     struct delivery *delivery;
+    struct permissions *permissions;
     struct mosquitto_evt_acl_check message; /* the last one in the file */
     uint64_t number;                        /* of that message; 0: it could not be read */
+    const struct section *split;            /* the first of the groups that have got it by restore_split; NULL: none */
     size_t n_lost;
 };
 
-/* A member of the share group that had this name in the broker. NULL: it has not come back. */
-static struct subscription *find_member(const struct store *store, const char *name) {
+/* The share groups on the topic filter of this one. */
+static const struct section *groups_beside(const struct store *store, const char *name) {
     const struct shared_topic *shared = shared_topic_find(&store->sections, name + share_topic_offset(name));
-    for (const struct section *group = shared == NULL ? NULL : shared->groups; group != NULL; group = group->next) {
-        if (group->members != NULL && share_has_same_filter(group->text, name)) {
-            return group->members;
-        }
-    }
-    return NULL;
+    return shared == NULL ? NULL : shared->groups;
 }
 
-/* Whose message it is. If rules have changed the name of a share group, it follows the member. NULL: nobody's. */
-static struct subscription *find_subscriber(const struct store *store, const struct state_deferred *line) {
-    const char *group = json_string_value(json_object_get(line->waiting, "group"));
-    const struct mosquitto *client = mosquitto_client(line->client);
-    struct subscription *found = group != NULL && share_has_filter(group) ? find_member(store, group) : NULL;
-    if (found == NULL && client != NULL) {
-        found = store_find(store, client, line->topic);
+/* The share group that had this name in the broker. NULL: it has not come back. */
+static const struct section *find_group(const struct store *store, const char *name) {
+    const struct section *group = name != NULL && share_has_filter(name) ? groups_beside(store, name) : NULL;
+    while (group != NULL && (group->members == NULL || !share_has_same_filter(group->text, name))) {
+        group = group->next;
     }
-    return found != NULL && deferred_json_has_filter(line->waiting, found->terms.filter) ? found : NULL;
+    return group;
 }
 
 static void read_message(struct restoring *restoring, const json_t *waiting) {
     struct tracker *tracker = &restoring->delivery->tracker;
     deferred_json_free(&restoring->message);
     restoring->number = 0;
+    restoring->split = NULL;
     if (deferred_json_read(waiting, &restoring->message) &&
         message_bind(&tracker->alone.message, &restoring->message)) {
         message_set_payload(&tracker->alone.message, &restoring->message);
@@ -124,16 +121,12 @@ static void read_message(struct restoring *restoring, const json_t *waiting) {
     }
 }
 
-static void restore_line(void *user, const struct state_deferred *line) {
-    struct restoring *restoring = user;
+/* `subscription` may be NULL, or have another filter by now. */
+static void restore_for(struct restoring *restoring, struct subscription *subscription, const json_t *waiting) {
     struct delivery *delivery = restoring->delivery;
-    if (json_object_get(line->waiting, "topic") != NULL) {
-        read_message(restoring, line->waiting);
-    }
-    struct subscription *subscription = line->is_forgotten ? NULL : find_subscriber(restoring->store, line);
-    uint32_t left_ms = (uint32_t)json_integer_value(json_object_get(line->waiting, "left_ms"));
-    bool is_due = json_is_true(json_object_get(line->waiting, "due"));
-    if (subscription != NULL) {
+    uint32_t left_ms = (uint32_t)json_integer_value(json_object_get(waiting, "left_ms"));
+    bool is_due = json_is_true(json_object_get(waiting, "due"));
+    if (subscription != NULL && deferred_json_has_filter(waiting, subscription->terms.filter)) {
         restoring->n_lost +=
             restoring->number == 0 ||
             !scheduler_restore(&delivery->scheduler, subscription, delivery->tracker.alone.message.bound,
@@ -141,8 +134,59 @@ static void restore_line(void *user, const struct state_deferred *line) {
     }
 }
 
-void deferred_state_restore(struct store *store, struct delivery *delivery) {
-    struct restoring restoring = {.store = store, .delivery = delivery};
+static bool is_alarm_of(const struct section *group, const struct state_deferred *line) {
+    const struct sf_delivery *options =
+        group->members == NULL ? NULL : sf_filter_delivery(group->members->terms.filter);
+    return options != NULL && (options->has_becomes || options->silent_s > 0) &&
+           share_is_same(group->text, line->topic) &&
+           deferred_json_has_filter(line->waiting, group->members->terms.filter);
+}
+
+/* New rules may have split a share group. Give an alarm to each part that may read it, once. false: it is no alarm. */
+static bool restore_split(struct restoring *restoring, const struct state_deferred *line) {
+    const struct section *group = groups_beside(restoring->store, line->topic);
+    while (group != NULL && !is_alarm_of(group, line)) {
+        group = group->next;
+    }
+    if (group == NULL || group == restoring->split) {
+        return group != NULL;
+    }
+    for (restoring->split = group; group != NULL; group = group->next) {
+        struct mosquitto_evt_acl_check check = restoring->message;
+        check.client = is_alarm_of(group, line) ? mosquitto_client(group->members->session->id) : NULL;
+        if (check.client != NULL && permissions_may_read(restoring->permissions, &check)) {
+            restore_for(restoring, group->members, line->waiting);
+        }
+    }
+    permissions_event(restoring->permissions);
+    return true;
+}
+
+static void restore_line(void *user, const struct state_deferred *line) {
+    struct restoring *restoring = user;
+    if (json_object_get(line->waiting, "topic") != NULL) {
+        read_message(restoring, line->waiting);
+    }
+    if (line->is_forgotten) {
+        return;
+    }
+    const struct section *group =
+        find_group(restoring->store, json_string_value(json_object_get(line->waiting, "group")));
+    bool lacks_members =
+        (group == NULL ? 0 : group->n_members) < json_integer_value(json_object_get(line->waiting, "members"));
+    if (lacks_members && restoring->number != 0 && restore_split(restoring, line)) {
+        return;
+    }
+    const struct mosquitto *client = mosquitto_client(line->client);
+    if (group != NULL) {
+        restore_for(restoring, group->members, line->waiting);
+    } else if (client != NULL) {
+        restore_for(restoring, store_find(restoring->store, client, line->topic), line->waiting);
+    }
+}
+
+void deferred_state_restore(struct store *store, struct delivery *delivery, struct permissions *permissions) {
+    struct restoring restoring = {.store = store, .delivery = delivery, .permissions = permissions};
     char error[STATE_FILE_ERROR_BYTES];
     if (store->path != NULL && !state_file_read_deferred(store->path, restore_line, &restoring, error)) {
         log_error("some deferred messages and watchdogs were not restored: %s.", error);
@@ -152,8 +196,7 @@ void deferred_state_restore(struct store *store, struct delivery *delivery) {
         log_warning(
             "%zu deferred messages and watchdogs were not restored: memory or the limits plugin_opt_max_topics and "
             "plugin_opt_max_waiting_bytes are too small, or their per: fields cannot be read. Their topics are watched "
-            "again "
-            "from their next message.",
+            "again from their next message.",
             restoring.n_lost);
     }
 }

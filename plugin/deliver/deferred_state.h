@@ -6,6 +6,7 @@
 #ifndef PLUGIN_DEFERRED_STATE_H
 #define PLUGIN_DEFERRED_STATE_H
 
+#include "plugin/access/permissions.h"
 #include "plugin/deliver/delivery.h"
 #include "plugin/store/store.h"
 
@@ -13,6 +14,6 @@
 void deferred_state_save(struct store *store);
 
 /* The subscriptions have their filters back: give them their deferred messages. The log counts those that are lost. */
-void deferred_state_restore(struct store *store, struct delivery *delivery);
+void deferred_state_restore(struct store *store, struct delivery *delivery, struct permissions *permissions);
 
 #endif

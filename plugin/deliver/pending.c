@@ -78,10 +78,10 @@ bool pending_is_blocked(const struct pending *pending) {
     return false;
 }
 
-void pending_report(struct schedule *schedule, uint64_t key) {
+void pending_report(struct schedule *schedule, uint64_t key, const struct pending *alarm) {
     const struct alarm_observer *observer = &schedule->outboxes->observer;
     if (schedule->has_alarms && observer->on_change != NULL) {
-        observer->on_change(observer->user, schedule, key);
+        observer->on_change(observer->user, schedule, key, alarm);
     }
 }
 
@@ -185,8 +185,8 @@ struct pending *pending_new(struct schedule *schedule, const struct throttle_tic
     return pending;
 }
 
-static size_t bytes_of(const struct deferred_message *message) {
-    return message == NULL ? 0 : message->bytes;
+static size_t bytes_of(const struct pending *pending, const struct deferred_message *message) {
+    return message == NULL ? 0 : message->bytes + pending->schedule->name_bytes;
 }
 
 void pending_set_message(struct pending *pending, struct deferred_message *message) {
@@ -194,9 +194,10 @@ void pending_set_message(struct pending *pending, struct deferred_message *messa
         withdraw(pending);
         pending_set_probe(pending, false);
     }
-    charge(pending->schedule, bytes_of(message), bytes_of(pending->message));
+    charge(pending->schedule, bytes_of(pending, message), bytes_of(pending, pending->message));
     deferred_message_unref(pending->message);
     pending->message = message;
+    pending_report(pending->schedule, pending->key, pending);
 }
 
 void pending_free(struct pending *pending) {
@@ -209,6 +210,5 @@ void pending_free(struct pending *pending) {
     unlink_key(pending);
     charge(schedule, 0, sizeof *pending);
     schedule->outboxes->host.all.waiting_bytes -= sizeof *pending;
-    pending_report(schedule, pending->key);
     free(pending);
 }

@@ -70,7 +70,8 @@ struct schedule {
     struct pending *unsent; /* in their order */
     struct pending *handed;
     size_t pending_bytes;
-    struct outbox *ready_in;                  /* NULL: it is not waiting for a turn to send */
+    size_t name_bytes;       /* that count with each message: the state file repeats the names of its subscriber */
+    struct outbox *ready_in; /* NULL: it is not waiting for a turn to send */
     struct schedule *prev_ready, *next_ready; /* utlist: ready_in->ready */
 
     struct journal_entry *journal_entries; /* for alarm_journal.c */
@@ -108,8 +109,8 @@ struct outbox {
 
 /* Follows the schedules with alarms, also during a delivery. Zeroed: nobody does. */
 struct alarm_observer {
-    /* A key was armed or disarmed, or its pending alarms have changed. Not called when a message replaces the armed one. */
-    void (*on_change)(void *user, struct schedule *schedule, uint64_t key);
+    /* An alarm has got or lost its message. NULL: the key was armed or disarmed; replacing its message does not count. */
+    void (*on_change)(void *user, struct schedule *schedule, uint64_t key, const struct pending *alarm);
     void (*on_end)(void *user, struct schedule *schedule);
     void *user;
 };
@@ -173,7 +174,7 @@ void pending_set_probe(struct pending *pending, bool needs_probe);
 /* Whether pending copies may use so much more memory. They leave a quarter of each limit to messages that must wait. */
 bool pending_may_use(const struct schedule *schedule, size_t bytes);
 
-/* Tell the observer that a key has changed. */
-void pending_report(struct schedule *schedule, uint64_t key);
+/* Tell the observer of a change. */
+void pending_report(struct schedule *schedule, uint64_t key, const struct pending *alarm);
 
 #endif

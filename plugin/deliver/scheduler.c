@@ -81,6 +81,13 @@ static void send_early(void *schedule, const struct throttle_ticket *ticket, voi
     confirm_due(schedule, ticket, message);
 }
 
+/* Very long names count against the limits. Otherwise one client could fill the disk with them. */
+static size_t name_bytes(const struct subscription *subscription) {
+    enum { FREE_BYTES = 512 };
+    size_t bytes = strlen(subscription->session->id) + subscription->section->text_bytes;
+    return bytes <= FREE_BYTES ? 0 : bytes - FREE_BYTES;
+}
+
 static struct schedule *new_schedule(struct scheduler *scheduler, struct subscription *subscription) {
     struct section *group = subscription->section->shared == NULL ? NULL : subscription->section;
     struct outbox *payer = outbox_get(&scheduler->outboxes, (group == NULL ? subscription : group->members)->session);
@@ -104,6 +111,7 @@ static struct schedule *new_schedule(struct scheduler *scheduler, struct subscri
         .has_partial = delivery->has_partial,
         .joins_topics =
             sf_delivery_n(delivery, SF_LIST_PER) > 0 && !delivery->is_per_topic && !scheduler->outboxes.host.per_topic,
+        .name_bytes = name_bytes(group == NULL ? subscription : group->members),
         .scheduler = scheduler,
         .number = ++scheduler->n_made,
     };
@@ -121,7 +129,7 @@ static struct schedule *get_schedule(struct scheduler *scheduler, struct subscri
 }
 
 static void report_state(void *schedule, const struct saved_message *saved) {
-    pending_report(schedule, saved->key);
+    pending_report(schedule, saved->key, saved->pending);
 }
 
 static void report_all(struct schedule *schedule) {
@@ -266,9 +274,10 @@ static bool is_mirror(const struct subscription *subscription) {
 }
 
 /* The message as throttle/ needs it. What it has calculated for the last subscriber is still there for this one. */
-static struct throttle_message *describe(struct scheduler *scheduler, const struct subscription *subscription,
+static struct throttle_message *describe(const struct schedule *schedule, const struct subscription *subscription,
                                          struct sf_message *content, const struct mosquitto_evt_acl_check *check,
                                          uint64_t number) {
+    struct scheduler *scheduler = schedule->scheduler;
     struct throttle_message *message = &scheduler->message;
     if (scheduler->original.number != number) {
         original_set(&scheduler->original, check, number);
@@ -280,13 +289,13 @@ static struct throttle_message *describe(struct scheduler *scheduler, const stru
             .payload_bytes = check->payloadlen,
             .content = content,
             .own = &scheduler->original,
-            .copy_bytes = scheduler->original.bytes,
             .is_retained = check->retain,
             .is_replay = scheduler->is_replay,
             .cache = sample_cache_clear(&scheduler->cache),
         };
     }
     scheduler->original.check = check;
+    message->copy_bytes = scheduler->original.bytes + schedule->name_bytes;
     message->is_mirrored = check->retain && is_mirror(subscription);
     message->is_qos0 = check->qos == 0 || MQTT_SUB_OPT_GET_QOS(subscription->terms.options) == 0;
     return message;
@@ -295,7 +304,7 @@ static struct throttle_message *describe(struct scheduler *scheduler, const stru
 static void retire(struct schedule *schedule, struct throttle_message *message) {
     for (uint64_t key; throttle_retire_key(schedule->throttle, message, &key);) {
         confirm_cancel(schedule, key);
-        pending_report(schedule, key);
+        pending_report(schedule, key, NULL);
     }
     confirm_cancel(schedule, message->topic_hash); /* an alarm can outlive its record */
 }
@@ -308,7 +317,7 @@ static enum throttle_answer ask(struct schedule *schedule, const struct subscrip
     const struct throttle_counts before = all->counts;
     enum throttle_answer answer = throttle_take(schedule->throttle, message, truth, scheduler->now_ms);
     if (all->counts.waiting != before.waiting) {
-        pending_report(schedule, throttle_ticket(schedule->throttle)->key);
+        pending_report(schedule, throttle_ticket(schedule->throttle)->key, NULL);
     }
     if (all->counts.beyond_limit != before.beyond_limit) {
         const struct subscription *payer = schedule->group == NULL ? subscription : schedule->group->members;
@@ -324,7 +333,7 @@ bool scheduler_take(struct scheduler *scheduler, struct subscription *subscripti
         return truth == SF_TRUE;
     }
     confirm_settle(&scheduler->outboxes);
-    struct throttle_message *message = describe(scheduler, subscription, content, check, number);
+    struct throttle_message *message = describe(schedule, subscription, content, check, number);
     if (throttle_retires(message)) {
         retire(schedule, message);
     } else if (schedule->has_watchdogs && schedule->filed_ms <= scheduler->now_ms) {
@@ -358,7 +367,7 @@ static void save_waiting(void *user, uint64_t key, const void *copy, uint64_t le
 static void save_pending(const struct pending *list, const struct saving *saving) {
     for (const struct pending *p = list; p != NULL; p = p->next) {
         if (p->message != NULL && (p->outbox == NULL || p->qos == 0 || p->needs_retain || p->schedule->has_alarms)) {
-            saving->save(saving->user, &(struct saved_message){.message = p->message, .key = p->key, .is_due = true});
+            saving->save(saving->user, &(struct saved_message){.message = p->message, .key = p->key, .pending = p});
         }
     }
 }
@@ -377,7 +386,7 @@ bool scheduler_restore(struct scheduler *scheduler, struct subscription *subscri
         return false;
     }
     const struct throttle_ticket *ticket = throttle_ticket(schedule->throttle);
-    struct throttle_message *message = describe(scheduler, subscription, content, check, number);
+    struct throttle_message *message = describe(schedule, subscription, content, check, number);
     if (is_due) {
         throttle_restore_due(schedule->throttle, message, scheduler->now_ms);
         struct deferred_message *copy = original_copy(&scheduler->original);
@@ -389,7 +398,7 @@ bool scheduler_restore(struct scheduler *scheduler, struct subscription *subscri
     if (!throttle_restore(schedule->throttle, message, scheduler->now_ms, left_ms)) {
         return false;
     }
-    pending_report(schedule, ticket->key);
+    pending_report(schedule, ticket->key, NULL);
     refile(schedule);
     return true;
 }

@@ -69,7 +69,7 @@ struct saved_message {
     const struct deferred_message *message;
     uint64_t key;
     uint64_t left_ms;
-    bool is_due; /* it is on its way. A key can have several of these, the oldest first, and then one that waits */
+    const struct pending *pending; /* NULL: it is not due yet. Those that are come first, the oldest first */
 };
 typedef void schedule_save_fn(void *user, const struct saved_message *saved);
 void schedule_save(const struct schedule *schedule, schedule_save_fn *save, void *user);

@@ -337,8 +337,8 @@ static void go_on(struct state_file *file) {
 
 /* ---- appending ---- */
 
-/* Write the lines to the file, and to the new one. `made`: false if memory ran out and a line is missing. */
-static bool write_changes(struct state_file *file, bool made) {
+/* Write the lines to the file, and with `to_both` to the new one. `made`: false if memory ran out and a line is missing. */
+static bool append_lines(struct state_file *file, bool made, bool to_both) {
     if (!file->is_started) {
         clear_lines(file);
         return true;
@@ -349,12 +349,21 @@ static bool write_changes(struct state_file *file, bool made) {
         if (file->new_fd >= 0) {
             file->new_error = error; /* begin again, because the caller may undo the change */
         }
-    } else if (file->new_fd >= 0) {
+    } else if (file->new_fd >= 0 && to_both) {
         write_new(file);
     }
     file->bytes += file->error == 0 ? file->lines.used : 0;
     clear_lines(file);
     return file->error == 0;
+}
+
+static bool write_changes(struct state_file *file, bool made) {
+    return append_lines(file, made, true);
+}
+
+/* Whether changes of the source wait for a new file. If none can be made, they go on until that is reported. */
+static bool must_source_wait(const struct state_file *file) {
+    return file->error == 0 && is_urgent(file) && (file->new_error == 0 || state_file_error(file) != 0);
 }
 
 /* Publishers cause these changes, at any rate. They wait rather than hold up the broker or get filters refused. */
@@ -365,11 +374,11 @@ static void write_source_changes(struct state_file *file) {
         file->source_bytes = 0;
     }
     bool is_left = true;
-    while (is_left && file->source_bytes < SOURCE_BYTES && (file->error != 0 || !is_urgent(file))) {
+    while (is_left && file->source_bytes < SOURCE_BYTES && !must_source_wait(file)) {
         is_left = add_from_source(file, file->source->add_changes) && clock_ms() < start_ms + MAX_COPY_MS / 2;
         file->source_bytes += file->lines.used;
         if (file->lines.used > 0 || file->lines.failed) {
-            (void)write_changes(file, !file->lines.failed);
+            (void)append_lines(file, !file->lines.failed, !file->is_source_left);
         }
     }
 }

@@ -16,7 +16,8 @@
  *     {"client":"c1","topic":"a/+","number":5,"waiting":{"topic":"a/b", … }}
  *     {"forget":5}                                                the lines with this number do not count
  *
- * "waiting": a deferred message (deferred_json.h); a subscription can have many.
+ * "waiting": a deferred message (deferred_json.h); a subscription can have many. A line whose number is not the highest
+ * so far is a repetition, and does not count.
  * "given": it is a default filter (defaults.h).
  * The first line has the lowest format that the file needs, so that older versions read it if they can: 2 (version 1.1.0)
  * with default filters, 3 with deferred messages. Format 2 had those too, without numbers.
@@ -82,7 +83,8 @@ bool state_file_read_deferred(const char *path, state_deferred_fn *take, void *u
 /* Provides the lines with deferred messages. Each call adds about one part, and returns whether more are left. */
 struct state_source {
     bool (*add_changes)(struct state_source *source, struct json_text *lines);
-    void (*begin_copy)(struct state_source *source); /* for a new file, which also gets the changes from now on */
+    void (*begin_copy)(
+        struct state_source *source); /* for a new file, which gets the changes once the copy has ended */
     bool (*add_copy)(struct state_source *source, struct json_text *lines);
     size_t live_bytes; /* of its lines that still count */
 };

@@ -30,6 +30,7 @@ struct reader {
     /* for state_file_read_deferred */
     json_int_t *forgotten; /* numbers */
     size_t n_forgotten, forgotten_capacity;
+    json_int_t highest_number;
     state_deferred_fn *take;
     void *user;
 };
@@ -285,6 +286,8 @@ static bool read_deferred(struct reader *reader, json_t *line) {
                     "waiting", &deferred.waiting) == 0) {
         deferred.is_forgotten = reader->n_forgotten > 0 && bsearch(&number, reader->forgotten, reader->n_forgotten,
                                                                    sizeof number, compare_numbers) != NULL;
+        deferred.is_forgotten |= number != 0 && number <= reader->highest_number;
+        reader->highest_number = number > reader->highest_number ? number : reader->highest_number;
         reader->take(reader->user, &deferred);
     }
     return true;

@@ -90,7 +90,7 @@ static void restore_now(struct restore *restore) {
         return;
     }
     share_groups_regroup_all(requests->store, requests->permissions);
-    deferred_state_restore(requests->store, requests->delivery);
+    deferred_state_restore(requests->store, requests->delivery, requests->permissions);
     defaults_compare(requests->defaults);
     size_t n = requests->store->subscriptions.n_held;
     if (n > 0) {

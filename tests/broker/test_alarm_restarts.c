@@ -5,6 +5,8 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 enum { MINUTE_MS = 60 * 1000 };
 
@@ -65,6 +67,23 @@ static void publish_many(size_t n, int bytes, const char *x) {
     REQUIRE(client_flush(writer), "published");
 }
 
+struct path {
+    char text[512];
+};
+
+static struct path path_of(const char *name) {
+    struct path path;
+    snprintf(path.text, sizeof path.text, "%s/%s", broker_dir(broker), name);
+    return path;
+}
+
+static size_t state_bytes(void) {
+    struct stat status;
+    REQUIRE(stat(path_of(STATE_FILE).text, &status) == 0, "the state file");
+    return (size_t)status.st_size;
+}
+
+/* Mosquitto replaces mosquitto.db by one without subscriptions then, unless it crashes first. So the test keeps a backup. */
 static void test_a_failed_start_changes_nothing(void) {
     const struct broker *other = broker_start(" ");
     for (size_t i = 0; i < N_ROWS(stores); i++) {
@@ -76,11 +95,14 @@ static void test_a_failed_start_changes_nothing(void) {
         client_disconnect(writer);
         broker_stop(broker);
         const char *before = read_file(broker, STATE_FILE);
+        bool has_backup = link(path_of("mosquitto.db").text, path_of("backup").text) == 0;
         broker_expect_failure(broker);
         broker_configure(broker, PLUGIN "%slistener %d 127.0.0.1\n", stores[i],
                          broker_port(other, 1));
         CHECK(!broker_try_run(broker), "the port is taken");
         CHECK(strcmp(before, read_file(broker, STATE_FILE)) == 0, "the state file is as it was");
+        REQUIRE(!has_backup || rename(path_of("backup").text, path_of("mosquitto.db").text) == 0,
+                "restored");
         broker_configure(broker, PLUGIN "%s", stores[i]);
         broker_run(broker);
         writer = client_open(broker, "writer");
@@ -248,6 +270,128 @@ static void test_a_start_needs_little_more_memory(void) {
     }
 }
 
+static void raise_alarm(int number, int bytes) {
+    static char payload[10000];
+    snprintf(payload, sizeof payload, "%*d", bytes, number);
+    client_publish_later(
+        writer, &(struct publish){.topic = "d", .payload = payload, .user = USER("x", "1")});
+    publish(writer, "d", "", 1, "0");
+}
+
+static void test_a_further_alarm_is_one_more_line(void) {
+    begin(PERSISTENT);
+    leave("away", "d?becomes&x=1");
+    for (int i = 0; i < 20; i++) {
+        raise_alarm(i, 1);
+        pass(0);
+    }
+    size_t n = count_lines(broker, STATE_FILE, "\"waiting\"");
+    CHECK(n == 20, "%zu lines", n);
+}
+
+/* Doors that open and close cause the rewriting. The crash comes during it, or after it. */
+static void test_alarms_keep_their_order_while_the_file_is_rewritten(void) {
+    begin(PERSISTENT);
+    leave("away", "d?becomes&x=1");
+    leave("doors", "t/%2B?becomes:1d&x=1");
+    int n = 0;
+    while (n < 80) {
+        raise_alarm(n++, 9000);
+    }
+    for (int waits_for_end = 0; waits_for_end < 2; waits_for_end++) {
+        while (access(path_of(STATE_FILE ".new").text, F_OK) != 0) {
+            REQUIRE(n < 1000, "the file is rewritten");
+            publish_many(10, n % 2 == 0 ? 9000 : 1, n % 2 == 0 ? "1" : "0");
+            raise_alarm(n++, 1);
+            broker_pass_time(broker, 1000);
+        }
+        do {
+            raise_alarm(n++, 1);
+        } while (waits_for_end && n < 1000 && access(path_of(STATE_FILE ".new").text, F_OK) == 0);
+        start_again(crash);
+    }
+    struct client *away = keep(broker, "away");
+    REQUIRE(client_await(away, (size_t)n) && client_fence(away, writer) == (size_t)n, "%zu of %d",
+            client_count(away), n);
+    for (int i = 0; i < n; i++) {
+        REQUIRE(atoi(client_message(away, (size_t)i)->payload) == i, "alarm %d", i);
+    }
+}
+
+static void test_the_log_says_when_watchdogs_cannot_be_saved(void) {
+    begin(PERSISTENT);
+    leave("doors", "t/%2B?becomes:1m&x=1");
+    REQUIRE(mkdir(path_of(STATE_FILE ".new").text, 0700) == 0, "no new file can be made");
+    static char payload[100000];
+    memset(payload, 'x', sizeof payload - 1);
+    for (int round = 0; round < 50; round++) {
+        publish(writer, "t/1", payload, 1, "1");
+        pass(1000);
+        publish(writer, "t/1", "closed", 1, "0");
+    }
+    CHECK(broker_log_count(broker, "cannot be written") == 1, "one error");
+    REQUIRE(rmdir(path_of(STATE_FILE ".new").text) == 0, "the operator helps");
+    publish(writer, "t/1", "open", 1, "1");
+    pass(1000);
+    REQUIRE(broker_await_line(broker, "can be written again", "state file"), "it recovers");
+    start_again(crash);
+    pass(2 * MINUTE_MS);
+    check_gets("doors", 1, "open");
+}
+
+static void test_a_long_client_identifier_does_not_fill_the_disk(void) {
+    static char id[20000];
+    memset(id, 'c', sizeof id - 1);
+    begin("plugin_opt_max_waiting_bytes_per_client 200000\n" PERSISTENT);
+    subscribe(keep(broker, id), "t/%2B?silent:1h", 1);
+    publish_many(200, 1, NULL);
+    pass(1000);
+    CHECK(state_bytes() < 400000, "%zu bytes", state_bytes());
+}
+
+static void test_rules_split_a_group_while_the_broker_is_down(void) {
+    static const char *const rows[][2] = {
+        {"{\"rules\":[{\"name\":\"r\",\"topic\":\"f/#\",\"read\":\"x = $clientid\"}]}", "a"},
+        {"{\"rules\":[{\"name\":\"r\",\"topic\":\"f/#\",\"read\":\"$clientid = 'a' OR x = "
+         "$clientid\"}]}",
+         "a b"},
+    };
+    for (size_t i = 0; i < 2 * N_ROWS(rows); i++) {
+        begin(SQLITE);
+        leave("a", "$share/g/f/%2B?silent:1m");
+        leave("b", "$share/g/f/%2B?silent:1m");
+        publish(writer, "f/a", "a", 1, "a");
+        publish(writer, "f/b", "b", 1, "b");
+        broker_write_file(broker, "config.json", rows[i / 2][0]);
+        broker_configure(broker, PLUGIN "plugin_opt_config_file @DIR@/config.json\n" SQLITE);
+        start_again(i % 2 == 0 ? restart : crash);
+        pass(2 * MINUTE_MS);
+        check_gets("a", 0, rows[i / 2][1]);
+        check_gets("b", 0, "b");
+    }
+}
+
+static void test_a_default_watchdog_behind_a_mount_point(void) {
+    for (size_t i = 0; i < N_ROWS(stores); i++) {
+        broker = broker_new(LISTENER("1") "mount_point m/\n" PLUGIN
+                                          "plugin_opt_config_file @DIR@/config.json\n%s",
+                            stores[i]);
+        broker_write_file(
+            broker, "config.json",
+            "{\"subscriptions\":[{\"name\":\"n\",\"topic\":\"m/t\",\"filter\":\"silent:1m\"}]}");
+        broker_stop_clocks(broker);
+        broker_run(broker);
+        writer = client_open(broker, "writer");
+        leave("watcher", "t");
+        publish(writer, "t", "dead", 1, NULL);
+        start_again(crash);
+        check_gets("watcher", 0, "");
+        start_again(restart);
+        pass(2 * MINUTE_MS);
+        check_gets("watcher", 1, "dead");
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_failed_start_changes_nothing),
@@ -259,6 +403,12 @@ int main(int argc, char **argv) {
         TEST(test_healthy_sensors_cause_no_writes),
         TEST(test_changes_while_the_file_is_rewritten),
         TEST(test_a_start_needs_little_more_memory),
+        TEST(test_a_further_alarm_is_one_more_line),
+        TEST(test_alarms_keep_their_order_while_the_file_is_rewritten),
+        TEST(test_the_log_says_when_watchdogs_cannot_be_saved),
+        TEST(test_a_long_client_identifier_does_not_fill_the_disk),
+        TEST(test_rules_split_a_group_while_the_broker_is_down),
+        TEST(test_a_default_watchdog_behind_a_mount_point),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
