@@ -541,6 +541,48 @@ static void test_subscribers_share_a_message_that_waits(void) {
     check_count(last, 1);
 }
 
+static void test_nothing_older_follows_a_payload_that_is_too_long(void) {
+    static const char *const rows[][3] = {
+        {"t?every:1s&unless:.action&get:.v", NULL, "1 {\"v\":3,\"pad\":0}"},
+        {"t?changed:.v&get:.v", "{\"v\":2}", "1 2 {\"v\":3,\"pad\":0} 2"},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(NO_STATE "plugin_opt_max_payload_bytes 10\n");
+        struct client *reader = reader_of("reader", rows[i][0], 1);
+        report("t", "{\"v\":1}");
+        report("t", "{\"v\":2}");
+        report("t", "{\"v\":3,\"pad\":0}");
+        if (rows[i][1] != NULL) {
+            report("t", rows[i][1]);
+        }
+        pass(2);
+        CHECK_ARRIVED(reader, writer, rows[i][2]);
+    }
+}
+
+/* A limit of the broker, which docs/options.md states. */
+static void test_a_message_that_waits_outlives_its_expiry(void) {
+    begin(NO_STATE);
+    struct client *reader = reader_of("reader", "t?every:4s", 1);
+    report("t", "1");
+    client_publish(writer,
+                   &(struct publish){.topic = "t", .payload = "2", .qos = 1, .expiry_s = 1});
+    pass(5);
+    CHECK_ARRIVED(reader, writer, "1 2");
+}
+
+static void test_equal_messages_in_one_turn_arrive_once(void) {
+    begin(NO_STATE);
+    struct client *reader = reader_of("reader", "t?changed", 1);
+    freeze(broker);
+    for (int i = 0; i < 200; i++) {
+        client_publish_later(writer, &(struct publish){.topic = "t", .payload = "on"});
+    }
+    unfreeze(broker);
+    REQUIRE(client_flush(writer), "published");
+    check_count(reader, 1);
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_states_that_a_replay_drops_arrive_with_the_next_report),
@@ -572,6 +614,9 @@ int main(int argc, char **argv) {
         TEST(test_the_recipe_for_lorawan_survives_a_rejoin),
         TEST(test_share_groups_count_against_their_member),
         TEST(test_subscribers_share_a_message_that_waits),
+        TEST(test_nothing_older_follows_a_payload_that_is_too_long),
+        TEST(test_a_message_that_waits_outlives_its_expiry),
+        TEST(test_equal_messages_in_one_turn_arrive_once),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -286,6 +286,24 @@ static void test_an_identifier_with_the_hash_0_forges_nothing(void) {
     CHECK(client_publish(client_open(start_plugin(ON), id), &forged) == REFUSED, "denied");
 }
 
+/* persist-sqlite asks nobody before it publishes them (docs/rules.md). */
+static void test_read_rules_hold_for_restored_wills(void) {
+    struct broker *broker = broker_new(PLUGIN ON RULES_LINE SQLITE);
+    broker_write_file(broker, "rules.json",
+                      "{\"rules\":[{\"name\":\"r\",\"topic\":\"w/#\",\"read\":\"x = 1\"}]}");
+    broker_run(broker);
+    for (char topic[] = "w/1"; topic[2] <= '2'; topic[2]++) {
+        const struct publish will = {
+            .topic = topic, .payload = topic, .retain = true, .user = USER("x", topic + 2)};
+        save(broker, client_connect(broker, &(struct client_options){
+                                                .id = topic, .will = &will, .expiry_s = 3600}));
+    }
+    crash(broker);
+    struct client *reader = client_open(broker, "reader");
+    subscribe(reader, "w/#", 1);
+    CHECK_ARRIVED(reader, reader, "w/1");
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_live_and_retained_messages),
@@ -299,6 +317,7 @@ int main(int argc, char **argv) {
         TEST(test_write_rules_cannot_read_it),
         TEST(test_it_is_for_all_listeners),
         TEST(test_an_identifier_with_the_hash_0_forges_nothing),
+        TEST(test_read_rules_hold_for_restored_wills),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

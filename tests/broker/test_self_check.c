@@ -63,12 +63,38 @@ static void test_the_check_takes_no_client_its_place(void) {
     CHECK_ARRIVED(only, only, "");
 }
 
+/* Deferred messages are sent only after the check has passed. */
+static void test_healthy_brokers_pass(void) {
+    static const char *const configurations[] = {
+        "per_listener_settings true\n" PLUGIN PERSISTENT LISTENER("1"),
+        PLUGIN DYNSEC SQLITE,
+        PLUGIN PERSISTENT "persistent_client_expiration 1h\nlog_dest topic\n",
+    };
+    for (size_t i = 0; i < N_ROWS(configurations); i++) {
+        struct broker *broker = broker_new("%s", configurations[i]);
+        write_dynsec(broker, "");
+        broker_stop_clocks(broker);
+        broker_run(broker);
+        struct client *watcher = keep(broker, "watcher");
+        subscribe(watcher, "w?silent:1h", 1);
+        client_disconnect(watcher);
+        restart(broker);
+        watcher = keep(broker, "watcher");
+        publish(watcher, "w", "alive", 1, NULL);
+        broker_reload(broker);
+        broker_pass_time(broker, 2 * 3600 * 1000);
+        CHECK(client_ping(watcher) && client_await(watcher, 1), "row %zu: the alarm", i);
+        subscribe(watcher, "t?x=1", 1);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_even_the_first_filter_is_refused),
         TEST(test_hidden_sessions_that_expire),
         TEST(test_a_subscription_that_cannot_be_shortened),
         TEST(test_the_check_takes_no_client_its_place),
+        TEST(test_healthy_brokers_pass),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

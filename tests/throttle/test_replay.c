@@ -33,6 +33,9 @@ static const struct {
     {"every:1m&changed", A0 "\n" A1 "\n" AT("00:30+0000", "a", "\"0\""), 0, A0 "\n", NULL},
     {"silent:1h", A0 "\n" A1 "\n", 1, NULL, NULL},
     {"becomes:1h&$payload<5", A0 "\n" A1 "\n", 1, NULL, NULL},
+    /* a message at the deadline is in time, as for testFilter */
+    {"every:20s", A0 "\n" A1 "\n" A2 "\n", 0, A0 "\n" A2 "\n", NULL},
+    {"silent:10s", A0 "\n" A1 "\n" A2 "\n", 1, NULL, NULL},
     /* other time zones, and clocks that go back */
     {"changed&refresh:1m", A0 "\n" "{\"tst\":\"2026-12-17T09:01:00+0100\",\"topic\":\"a\",\"payload\":\"0\"}\n", 0,
      A0 "\n" "{\"tst\":\"2026-12-17T09:01:00+0100\",\"topic\":\"a\",\"payload\":\"0\"}\n", NULL},
