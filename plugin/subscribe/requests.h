@@ -31,7 +31,7 @@ struct requests {
     struct refusals *refusals;
     struct slips *slips;
     const struct settings *settings;
-    const struct permissions *permissions;
+    struct permissions *permissions;
     struct self_check *self_check;
     struct defaults *defaults;
     struct sf_schema *schema;
