@@ -30,7 +30,7 @@ expressions without a broker.
 # SUBSCRIPTION STRINGS
 
 The string is split at its first *?*. An expression that begins with *sql:*, *tag:* or *kv:*, in any case, is in that
-dialect; any other is key-value. Clients that speak MQTT 3 can use filters if the option *mqtt3* is *filter*; otherwise *?* is an ordinary
+dialect; any other is key-value. MQTT 3 clients can use filters if *plugin_opt_mqtt3* is *filter*; otherwise *?* is an ordinary
 character for them.
 
 MQTT allows *#* and *+* only as whole levels of a topic. In an expression, and directly before the *?*, write *%23* for # and *%2B* for +.
@@ -49,7 +49,7 @@ subscription as _topic-filter_*?*_expression_, and *$share/*_group_*?*_expressio
 A name that begins with a dot is a field of a JSON payload: *.AM2301.Temperature*, *.list[0].name*. *$payload* is the whole payload as
 text. In *sql*, names with other characters than letters (of any language), digits, \_ and $ need double quotes: *."device-type"*; in *kv* they need
 none, but *. [ ]* in them are written *%HH*. A field that is *null* counts as missing. If a payload begins like JSON but is not, or is
-longer than the option *max_payload_bytes*, its fields are unknown, and *IS NULL* is unknown too.
+longer than *plugin_opt_max_payload_bytes*, its fields are unknown, and *IS NULL* is unknown too.
 
 *[\*]* stands for any element of a list: *.zones[\*]=porch*. A comparison is true if it is true for one of them. *<>*, *!=* and comparisons with
 NOT are true if they are true for all.
@@ -72,11 +72,11 @@ _key_>_n_, _key_<_n_, _key_>=_n_, _key_<=_n_
 	The property is a decimal number, such as 5, -0.5 or 1e3, and compares so.
 
 A key is the name of a User Property, a field of the payload, or a system attribute. If it is missing, the clause does not hold.
-Escape *& = < >*, blanks at the ends, *!* at the end of a key, and *$ . [ {* at the start of a property's name.
+Escape *& = < >*, spaces at the ends, *!* at the end of a key, and *$ . [ {* at the start of a property's name.
 
 # TAG
 
-Tags joined by *||*: the property TAGS (or what the option *tag_key* names) equals one of them. The tag *\** matches every
+Tags joined by *||*: the property TAGS (or what *plugin_opt_tag_key* names) equals one of them. The tag *\** matches every
 message.
 
 # SQL
@@ -90,7 +90,7 @@ From loosest to tightest:
 *NOT*
 	it is false
 *=* *==* *<>* *!=*
-	texts, numbers or booleans are equal, or differ
+	strings, numbers or booleans are equal, or differ
 *IS NULL*, *IS NOT NULL*
 	a property is missing, or a condition unknown; or not
 *<* *<=* *>* *>=*
@@ -106,15 +106,15 @@ From loosest to tightest:
 *+* *-* *\** */*
 	arithmetic
 
-BETWEEN, IN, LIKE and the text operators may have NOT before them.
+BETWEEN, IN, LIKE and the string operators may have NOT before them.
 
 Operands are strings in single quotes, numbers, TRUE, FALSE, NULL and names. A name is a User Property; if there are several, the last one
 counts. Names with other characters than letters (of any language), digits, \_ . $ need double quotes. /\* \*/ is a comment.
 
-What is compared depends on the two sides: a name and a string, or two names, as texts; a name and a number as numbers; a
+What is compared depends on the two sides: a name and a string, or two names, as strings; a name and a number as numbers; a
 name and a condition as booleans. Other pairs are refused. A name alone is true or false by its text *true* or *false*.
 
-A comparison with a missing property, or of a number with a text that is not a number, is *unknown*, and so is
+A comparison with a missing property, or of a number with a string that is not a number, is *unknown*, and so is
 its NOT; unknown OR true is true, unknown AND false is false. A message is delivered only if the expression is true:
 
 ```
@@ -126,10 +126,10 @@ unit <> 'celsius' OR unit IS NULL
 System attributes: *$topic*, *$content_type*, *$response_topic* (names), *$qos*, *$payload_bytes* (numbers), *$retain* (a
 condition).
 
-# OPTIONS
+# DELIVERY OPTIONS
 
-Options say which of the messages that satisfy the expression arrive, and when. They come before it, also before *sql:* and *tag:*, and
-*&* joins them. They can also follow a key-value expression. Without an expression they hold for every message. These are for each topic:
+Delivery options say which of the matching messages arrive, and when. They come before the expression, also before *sql:* and *tag:*, and
+*&* joins them. They can also follow a key-value expression. Without an expression they hold for every message. Each topic has its own state.
 
 *every:*_time_
 	The first message at once; of those that follow in this time, the newest at its end.
@@ -145,7 +145,7 @@ Options say which of the messages that satisfy the expression arrive, and when. 
 *every* and *changed* can be combined, and *get:* goes with everything. These refine them:
 
 *by:*_number_, *by:*_number_*%*
-	With *changed:*, numbers must differ by at least this much. With *becomes*, hysteresis: *becomes&by:2&.battery<20* is ready again at 22.
+	With *changed:*, numbers must differ by at least this much. With *becomes*, hysteresis: *becomes&by:2&.battery<20* resets at 22.
 *except:*_fields_
 	With *changed*, the payload is compared without these fields.
 *only:*_fields_
@@ -155,18 +155,19 @@ Options say which of the messages that satisfy the expression arrive, and when. 
 *refresh:*_time_
 	With *changed*, an unchanged message arrives if the last one arrived at least this long ago.
 *unless:*_fields_, *unless:changed:*_fields_
-	With *every* and *changed*, a message arrives at once if one of these fields says something, or has changed.
+	With *every* and *changed*, a message arrives at once if one of these fields is set (not empty, *false*, *0* or *null*). With
+	*unless:changed:*, it arrives at once if one of them has changed.
 *per:*_fields_
-	For each value of these fields instead of for each topic. With *$topic* among them, for each topic and value.
+	Keep state for each value of these fields instead of for each topic. With *$topic* among them, for each topic and value.
 
-A time is a number and a unit: *90s*, *5m*, *2h*, *7d*, *1min*. Commas separate fields, which are written as in key-value expressions. Recipes are
-in _/usr/share/doc/mosquitto-subscription-filter/docs/options.md_.
+A time is a number and a unit: *90s*, *5m*, *2h*, *7d*, *1min*. Commas separate fields, which are written as in key-value expressions. Recipes and
+guarantees are in _/usr/share/doc/mosquitto-subscription-filter/docs/options.md_.
 
 # LIMITS
 
 4096 bytes of expression, unless configured otherwise; 512 operators, clauses or tags; 200 levels of parentheses, NOT and
 signs; 256 literals in an IN; 64 characters between two % of a pattern with \_; 16 searches (LIKE, CONTAINS, functions, *[\*]*, *[*_key_*:*_value_*]*, *=* between
-two names); 64 fields in an option. A message with more than 256 User
+two names, *only:*, *partial*, *changed* without fields); 64 fields in a delivery option. A message with more than 256 User
 Properties matches no filter.
 
 # ERRORS

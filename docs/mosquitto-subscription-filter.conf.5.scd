@@ -2,14 +2,14 @@ mosquitto-subscription-filter.conf(5)
 
 # NAME
 
-mosquitto-subscription-filter.conf - options of the subscription filter plugin of mosquitto
+mosquitto-subscription-filter.conf - settings of the subscription filter plugin of mosquitto
 
 # SYNOPSIS
 
-In *mosquitto.conf*(5), before every other plugin:
+In *mosquitto.conf*(5), above all other plugins, but below *per_listener_settings*:
 
 	global_plugin /usr/lib/<arch>/mosquitto/mosquitto_subscription_filter.so++
-plugin_opt\_\<option\> \<value\>
+plugin_opt\_\<setting\> \<value\>
 
 # DESCRIPTION
 
@@ -17,11 +17,11 @@ The plugin lets clients filter what they subscribe to: see *mosquitto-subscripti
 of the configuration, because it removes the expression from a subscription before other plugins authorize it. Use *global_plugin* also with
 *per_listener_settings*.
 
-If an option is unknown, given twice or out of range, the broker does not start, and the log says why.
+If a setting is unknown, given twice or out of range, the broker does not start, and the log says why.
 
-The defaults hold for options that are not given. The configuration of a new installation sets *mqtt3* and *retained* to *filter*.
+The configuration of a new installation sets *mqtt3* and *retained* to *filter*.
 
-# OPTIONS
+# SETTINGS
 
 *plugin_opt_enabled* true | false | deliver
 	With *deliver* new subscriptions are made without their filter, so their clients get every message. With *false* a *?* is an ordinary
@@ -34,11 +34,12 @@ The defaults hold for options that are not given. The configuration of a new ins
 	The dialects that clients may use, separated by commas. Default: kv,sql,tag.
 
 *plugin_opt_retained* deliver | filter
-	Whether a new subscription gets all retained messages, or only those that satisfy its filter. Default: deliver.
+	Whether a new subscription gets all retained messages, or only those that satisfy its filter. Filters with delivery options
+	always apply to them. Default: deliver.
 
 *plugin_opt_bridge_retained* always | once
-	With *once*, a bridge that returns to its kept session does not get the retained messages of a filter again, if it had this filter with
-	QoS 1 or 2: changes have waited for it. This holds for all clients that subscribe as bridges do, over MQTT 5 with no-local and
+	With *once*, a bridge that resumes its session does not get the retained messages of a filter again, if it had this filter with
+	QoS 1 or 2: the changes were queued. This applies to all clients that subscribe as bridges do, over MQTT 5 with no-local and
 	retain-as-published. A bridge whose own broker does not save its retained messages needs *always*. Default: always.
 
 *plugin_opt_tag_key* _name_
@@ -58,31 +59,32 @@ The defaults hold for options that are not given. The configuration of a new ins
 	How many filters a client may have; 0: no limit. Default: 1000.
 
 *plugin_opt_max_searches_per_client* _number_
-	How many searches all different filters of a client may have together: LIKE, CONTAINS, comparisons of two names, functions, and paths with *[\*]*. 0:
-	no limit. Default: 64.
+	How many searches all different filters of a client may have together: LIKE, CONTAINS, comparisons of two names, functions,
+	*[\*]*, *[*_key_*:*_value_*]*, *only:*, *partial*, and *changed* without fields. 0: no limit. Default: 64.
 
 *plugin_opt_max_operators_per_client* _number_
 	The same for operators. Default: 10000.
 
 *plugin_opt_max_topics_per_client* _number_
-	How many topics, or values of *per:*, the filters of a client may remember for options such as *every:1m*. Beyond that, messages arrive at
+	How many topics, or values of *per:*, the filters of a client may remember for delivery options such as *every:1m*. Beyond that, messages arrive at
 	once, and *silent:* and *becomes:*_time_ watch no further topics. 0: no limit, here and below. Default: 100000.
 
 *plugin_opt_max_topics* _number_
 	The same for all clients together. Default: 1000000.
 
 *plugin_opt_max_waiting_bytes_per_client* _number_
-	How much memory messages may take that wait for a client because of such options. Beyond that, messages arrive at once. Default: 16777216.
+	How much memory a client's deferred messages may take. Beyond that, messages arrive at once. Default: 16777216.
 
 *plugin_opt_max_waiting_bytes* _number_
 	The same for all clients together. Default: 268435456.
 
 *plugin_opt_max_retained_bytes* _number_
-	How many bytes of retained messages the filters of one client may read at a time. Each search reads them again, and 8000 for each
-	message are free. Further retained messages are held back, counted and logged. Default: 134217728.
+	How many bytes of retained messages the filters of one client may read at a time. A message counts once more for each search, and
+	its first 8000 bytes are free. Messages beyond the limit are held back, counted and logged. Default: 134217728.
 
 *plugin_opt_max_birth_bytes* _number_
-	The memory for the metric names of Sparkplug devices. Beyond it, the device unused for longest is forgotten. Default: 67108864.
+	The memory for the metric names of Sparkplug devices: 48 bytes plus the name for each metric. Beyond it, the least recently used birth
+	is dropped and logged. Default: 67108864.
 
 *plugin_opt_per_topic* true | false
 	With *true*, *per:.id* keeps topics apart, like *per:$topic,.id*. Set this if an ACL hides topics from subscribers: otherwise a hidden
@@ -93,15 +95,16 @@ The defaults hold for options that are not given. The configuration of a new ins
 	which can reveal what an ACL hides. The log and the control API get both kinds. Default: filters.
 
 *plugin_opt_state_file* _path_ | none
-	The file that keeps filters over a restart of the broker. Default: _subscription-filter.jsonl_ in the broker's *persistence_location*. If
+	The file that keeps filters, watchdogs and deferred messages, with their payloads, over a restart.
+	Default: _subscription-filter.jsonl_ in the broker's *persistence_location*. If
 	that is not set, filters do not survive, and a warning says so. With *none* there is no warning.
 
 *plugin_opt_config_file* _path_
-	A JSON file that SIGHUP reads again. It can contain the settings *enabled*, *mqtt3*, *dialects*, *retained*, *bridge_retained*,
+	A JSON file that SIGHUP reloads. It can contain the settings *enabled*, *mqtt3*, *dialects*, *retained*, *bridge_retained*,
 	*max_expression_bytes*, *max_filters_per_client*, *max_searches_per_client* and *max_operators_per_client*; they override
-	*mosquitto.conf*. It can also contain *rules* that say which messages clients may read and write, and *subscriptions*, the filters of
-	clients that cannot write one: see _rules.md_ and _subscriptions.md_ in _/usr/share/doc/mosquitto-subscription-filter/docs_. If something
-	in it is wrong, nothing changes. Default: none.
+	*mosquitto.conf*. It can also contain up to 10000 *rules*, 10000 default filters (*subscriptions*) and 100 *formats*, in 10 MB: see
+	_rules.md_, _subscriptions.md_ and _sparkplug.md_ in _/usr/share/doc/mosquitto-subscription-filter/docs_. If it has a mistake, a running
+	broker changes nothing, and a stopped one does not start. Default: none.
 
 *plugin_opt_cluster* _name_
 	The name of this broker in a cluster: see _/usr/share/doc/mosquitto-subscription-filter/docs/cluster.md_. Default: none.
@@ -115,7 +118,8 @@ The defaults hold for options that are not given. The configuration of a new ins
 	Whether the plugin answers on _$CONTROL/subscription-filter/v1_. Restrict that topic to administrators. Default: false.
 
 *plugin_opt_control_users* _list_
-	The users who may send commands and read the answers, separated by commas. Default: everybody whom access control allows.
+	The users who may send commands and read the answers, separated by commas. User names protect nothing unless the broker checks
+	passwords. Default: everybody whom access control allows.
 
 *plugin_opt_sys_interval* _seconds_
 	How often the counters in _$SYS/broker/subscription-filter/_ are updated. With 0 nothing is published there, not even refusals and notes for clients.

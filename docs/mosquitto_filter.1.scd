@@ -27,7 +27,7 @@ recognized by a slash or wildcard before its question mark, or a dot or dollar s
 
 *check*
 	Say whether the expression is valid. If it is not, print the error, and the expression with a caret under the mistake. If it is valid
-	but probably not what you mean (a text in double quotes in SQL, an invisible character, …), a line with *note:* on standard error says
+	but probably not what you mean (a string in double quotes in SQL, an invisible character, …), a line with *note:* on standard error says
 	so.
 
 *explain*
@@ -42,7 +42,7 @@ recognized by a slash or wildcard before its question mark, or a dot or dollar s
 	Print the lines of the files, or of standard input, whose message a subscriber would get. See *GREP* below.
 
 *split*
-	Print the parts of a whole subscription string: the topic filter as the broker will see it, the share group if
+	Print the parts of a whole subscription string: the topic filter as the broker will see it, the share name if
 	there is one, the dialect, the expression as written, and its canonical spelling. Two spellings that mean the same
 	have the same canonical one. The expression may also be in the share name, as in *$share/?x=1/topic*: see
 	*mosquitto-subscription-filter*(7).
@@ -50,8 +50,8 @@ recognized by a slash or wildcard before its question mark, or a dot or dollar s
 *rules*
 	Check a *config_file* of the plugin, its settings and its rules, as the broker does: see
 	_/usr/share/doc/mosquitto-subscription-filter/docs/rules.md_. With *--topic* say whether the rules let a client read a message with this
-	topic, payload and these User Properties, *allowed* or *denied*, and which rule decides. With *--subscribe* say which filter the
-	*subscriptions* of the file give to a client: see _/usr/share/doc/mosquitto-subscription-filter/docs/subscriptions.md_.
+	topic, payload and these User Properties, *allowed* or *denied*, and which rule decides. With *--subscribe* say which default filter
+	a client gets: see _/usr/share/doc/mosquitto-subscription-filter/docs/subscriptions.md_.
 
 # OPTIONS
 
@@ -105,7 +105,7 @@ The first six should have the same values as in the broker's configuration.
 
 *--attr* _name_=_value_
 	For *match* and *rules*: a system attribute of the message, as in *--attr qos=1*. The names are *topic*, *content_type* and
-	*response_topic* (texts), *qos* (0, 1 or 2), *payload_bytes* (a number), *retain* (*true* or *false*); a dollar sign before
+	*response_topic* (strings), *qos* (0, 1 or 2), *payload_bytes* (a number), *retain* (*true* or *false*); a dollar sign before
 	them is allowed. Attributes that are not given are missing.
 
 *--jsonl*
@@ -147,13 +147,13 @@ If a line is not such an object, the program ends with exit status 65 and a mess
 
 # GREP
 
-*grep* needs no plugin, so it works with any broker, and with recorded messages. Without options it prints each line unchanged, as soon as it arrives.
+*grep* needs no plugin, so it works with any broker, and with recorded messages. Without delivery options it prints each line unchanged, as soon as it arrives.
 
-Each file is a log of its own; join files with *cat* to read them as one. *-* is standard input. The first line that can be read tells the form:
+Each file is a log of its own; join files with *cat* to read them as one. *-* is standard input. The first readable line decides the format:
 
 *mosquitto_sub -V 5 -F %j*
 	Has everything: time, topic, payload and User Properties. *$qos* and *$retain* are those of the message as it was received; to see what
-	the publisher sent, subscribe with *-q 2 --retain-as-published*. A line in this form always counts as such, and sets the form of the rest.
+	the publisher sent, subscribe with *-q 2 --retain-as-published*. Such a line is recognized anywhere, and sets the format of the rest.
 
 *mosquitto_sub -v*
 	The topic, a space, and a payload of one line. The topic may contain spaces only before a JSON object.
@@ -161,9 +161,9 @@ Each file is a log of its own; join files with *cat* to read them as one. *-* is
 JSON lines
 	Each line is a payload.
 
-A subscription that is recognized as one also selects by its topic filter. With *--subscription*, only the expression is looked at.
+Given a whole subscription, *grep* also selects by its topic filter. With *--subscription*, it ignores the topic filter.
 
-Delivery options take the time from *tst*, so a day passes in a moment. A message that comes just when a timer ends is in time. At the end, what still
+Delivery options take the time from *tst*, so a day passes in a moment. A message at the very end of a timer counts as before it. At the end, what still
 waits for *every:* is printed. With *get:*, the lines have the value as their payload.
 
 In a live pipe, timers also run between lines, so *silent:* is a watchdog for any broker. A pipe is live while its last line had no *tst*, or one

@@ -1,17 +1,18 @@
 #!/usr/bin/env python3
 """Every link in the manual leads to a file, and to a heading if it names one, also in the Debian package. Pages that code,
-settings or messages mention exist, and so do the options of the plugin."""
+settings or messages mention exist, and so do the plugin's settings. The manual stays below MAX_WORDS."""
 import re
 import sys
 from functools import cache
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
+MAX_WORDS = 25_000
 
 
 @cache
 def anchors(page: Path) -> set[str]:
-    """The names that GitHub gives to headings: lower case, no punctuation, dashes for blanks. And those of <a id="…">."""
+    """The names that GitHub gives to headings: lower case, no punctuation, dashes for spaces. And those of <a id="…">."""
     text = re.sub(r'^```.*?^```', '', page.read_text(encoding='utf-8'), flags=re.MULTILINE | re.DOTALL)
     headings = re.findall(r'^#+ (.*)$', text, flags=re.MULTILINE)
     names = {re.sub(r'[^\w -]', '', heading.lower()).replace(' ', '-') for heading in headings}
@@ -53,6 +54,11 @@ def plugin_options() -> set[str]:
     return {'flush_period', 'sync'} | set(re.findall(r'^    {"(\w+)", "', (ROOT / 'config/settings.c').read_text(encoding='utf-8'), flags=re.MULTILINE))
 
 
+def manual_words() -> int:
+    """As wc -w counts them."""
+    return sum(len(page.read_text(encoding='utf-8').split()) for page in [ROOT / 'README.md', *ROOT.glob('docs/*.md')])
+
+
 def main() -> int:
     folders = [folder for folder in ROOT.iterdir() if not folder.name.startswith(('.', 'build', 'obj-'))]
     files = [file for folder in folders for file in ([folder] if folder.is_file() else folder.rglob('*.*')) if file.is_file()]
@@ -67,7 +73,10 @@ def main() -> int:
             for name in re.findall(r'\bdocs/[a-z_]+\.md', file.read_text(encoding='utf-8')):
                 if not (ROOT / name).exists():
                     broken.append(f'{file.relative_to(ROOT)}: {name}')
-    print('\n'.join(broken) or f'{len(files)} files: every link leads somewhere')
+    words = manual_words()
+    if words >= MAX_WORDS:
+        broken.append(f'README.md and docs/*.md have {words} words, but must stay below {MAX_WORDS}: remove repetition')
+    print('\n'.join(broken) or f'{len(files)} files: every link leads somewhere; the manual has {words} words')
     return 1 if broken else 0
 
 
