@@ -332,11 +332,14 @@ void confirm_late(struct pending *pending, const struct subscription *receiver,
     hand_over(pending, receiver, check, order);
 }
 
+static bool is_qos0(const struct schedule *schedule, const struct subscription *subscription, uint8_t qos) {
+    return outbox_qos(schedule->outboxes, qos, MQTT_SUB_OPT_GET_QOS(subscription->terms.options)) == 0;
+}
+
 /* Whether the broker would drop a copy for an offline client, although it or another member should get it. */
 static bool needs_other_time_or_member(const struct schedule *schedule, const struct subscription *subscription,
                                        uint8_t qos) {
-    return subscription->session->is_offline &&
-           outbox_qos(schedule->outboxes, qos, MQTT_SUB_OPT_GET_QOS(subscription->terms.options)) == 0 &&
+    return subscription->session->is_offline && is_qos0(schedule, subscription, qos) &&
            (schedule->has_alarms || schedule->group != NULL);
 }
 
@@ -349,7 +352,8 @@ bool confirm_live(struct schedule *schedule, struct subscription *subscription, 
     }
     const struct pending *related = find_related(schedule, ticket);
     const struct deferred_message *owed = related == NULL ? NULL : related->message;
-    if (is_replay && owed != NULL && !owed->retain) { /* a newer message is on its way */
+    bool replaces_waiting = ticket->is_owed && !schedule->has_alarms;
+    if (is_replay && !replaces_waiting && owed != NULL && !owed->retain) { /* a newer message is on its way */
         throttle_lost(schedule->throttle, ticket->key);
         return false;
     }
@@ -368,6 +372,8 @@ bool confirm_live(struct schedule *schedule, struct subscription *subscription, 
         pending_set_message(pending, original_copy(original));
     }
     if (must_wait && pending->message != NULL) {
+        /* the broker would have delivered it, so no newer one replaces it */
+        pending->is_event |= !subscription->session->is_offline || !is_qos0(schedule, subscription, check->qos);
         outbox_enlist(schedule);
         return false;
     }

@@ -301,7 +301,11 @@ static struct throttle_message *describe(const struct schedule *schedule, const 
     return message;
 }
 
+/* Values that are on their way arrive before the deletion, unless per: gives them other keys and so no order. */
 static void retire(struct schedule *schedule, struct throttle_message *message) {
+    if (!schedule->has_alarms && sf_delivery_n(sf_filter_delivery(schedule->filter), SF_LIST_PER) == 0) {
+        return;
+    }
     for (uint64_t key; throttle_retire_key(schedule->throttle, message, &key);) {
         confirm_cancel(schedule, key);
         pending_report(schedule, key, NULL);

@@ -13,6 +13,8 @@
 #define HIDING      "topic write #\ntopic read open/#\ntopic read fence/#\n"
 #define DROPPING    "Outgoing messages are being dropped"
 
+enum { RETAIN_AS_PUBLISHED = 8 };
+
 static struct broker *broker;
 static struct client *writer;
 
@@ -456,7 +458,6 @@ static void test_an_empty_retained_message_retires_its_topic(void) {
 }
 
 static void test_a_late_copy_keeps_its_retain_flag_in_a_queue(void) {
-    enum { RETAIN_AS_PUBLISHED = 8 };
     for (unsigned keeps = 0; keeps < 2; keeps++) {
         begin(NO_STATE);
         struct raw *raw = stalled("t?every:1s", 1 | keeps * RETAIN_AS_PUBLISHED, 0);
@@ -466,6 +467,30 @@ static void test_a_late_copy_keeps_its_retain_flag_in_a_queue(void) {
         struct drained got = drain(raw);
         CHECK(got.n == 2 && got.n_retained == 2 * keeps, "%zu of %zu", got.n_retained, got.n);
     }
+}
+
+static void test_changes_wait_behind_retained_state_without_loss(void) {
+    begin(NO_STATE);
+    struct raw *raw = stalled("t?changed", 1 | RETAIN_AS_PUBLISHED, 0);
+    retain("t", "1");
+    report("t", "2");
+    retain("t", "3");
+    retain("t", "");
+    struct drained got = drain(raw);
+    CHECK(got.n == 4 && got.n_retained == 3, "%zu of %zu", got.n_retained, got.n);
+}
+
+static void test_a_replay_of_the_newest_message_replaces_all_that_wait(void) {
+    const struct subscribe request = {.topic = "t?every:9s", .qos = 1, .retain_as_published = true};
+    begin(NO_STATE);
+    struct client *reader = keep(broker, "reader");
+    client_subscribe_with(reader, &request);
+    report("t", "1");
+    report("t", "2");
+    retain("t", "3");
+    client_subscribe_with(reader, &request);
+    pass(10);
+    CHECK_ARRIVED(reader, writer, "1 3");
 }
 
 static void test_a_bridge_ends_with_the_retained_state(void) {
@@ -609,6 +634,8 @@ int main(int argc, char **argv) {
         TEST(test_a_replay_is_no_sign_of_life),
         TEST(test_an_empty_retained_message_retires_its_topic),
         TEST(test_a_late_copy_keeps_its_retain_flag_in_a_queue),
+        TEST(test_changes_wait_behind_retained_state_without_loss),
+        TEST(test_a_replay_of_the_newest_message_replaces_all_that_wait),
         TEST(test_a_bridge_ends_with_the_retained_state),
         TEST(test_old_values_of_per_make_room_for_a_watchdog),
         TEST(test_the_recipe_for_lorawan_survives_a_rejoin),
