@@ -321,7 +321,7 @@ static void test_the_interval_can_be_long_or_none(void) {
     CHECK(client_fence(watcher, watcher) == N_ROWS(topics), "the first ones come at once: %zu",
           client_count(watcher));
     client_clear(watcher);
-    subscribe(watcher, "t?x=1", 1);
+    subscribe(watcher, "t?.x=1", 1);
     CHECK(client_fence(watcher, watcher) == 0, "the next ones tomorrow");
     CHECK(client_subscribe(watcher, "t?x", 1) == REFUSED, "refused");
     CHECK(client_fence(watcher, watcher) == 1, "refusals do not wait");
