@@ -23,7 +23,7 @@ PREFIX = 'mosquitto_subscription_filter_'
 RULES = [{'name': 'plausible values', 'topic': 'meters/#', 'write': '.value < 400'},
          {'name': 'tenants', 'topic': 'sensors/#', 'read': '.tenant = $username'}]
 SETTINGS = json.dumps({'rules': RULES, 'formats': [{'topic': 'spBv1.0/#', 'format': 'sparkplug'}]})
-os.environ['PATH'] += f':{SOURCE}/.deps/prometheus/usr/bin'
+os.environ['PATH'] = f'{SOURCE}/.deps/prometheus/usr/bin:' + os.environ['PATH']
 
 
 def by_topic(text: str) -> dict[str, float]:
@@ -53,9 +53,8 @@ class Monitored:
         self.client.subscribe('sensors/1')
         self.client.publish([('sensors/1', '{"tenant":"acme"}')])
         self.n_denied += 1
-        mark = f'rules/tenants/denied"}} {self.n_denied}\n'
         n_series = len(re.findall('mqtt_name', (EXAMPLE / 'mqtt-exporter.yaml').read_text())) + 2 * (len(RULES) - 1)
-        self.scrape_until(lambda text: mark in text)
+        self.scrape_until(lambda text: by_topic(text).get('$SYS/broker/subscription-filter/rules/tenants/denied') == self.n_denied)
         lines = self.broker.run('mosquitto_sub', '-t', '$SYS/broker/subscription-filter/#', '-F', 'topic="%t"} %p', '-C', str(n_series))
         return self.scrape_until(lambda text: by_topic(text) == by_topic(lines))
 
