@@ -75,11 +75,12 @@ class Devices:
     """Four have topics of their own, and two are heard by two gateways. Each keeps its QoS: MQTT orders nothing else."""
     SOMETIMES_RETAINED = 'd/3'
 
-    def __init__(self, random: Random):
+    def __init__(self, random: Random, burst: int):
         self.random = random
         self.states = [Message(f'd/{i}', i, random.choice([0, 1, 1, 2]), random.random() < 0.6) for i in range(4)]
         self.states += [Message(topic, i) for topic in ('d/4', 'd/5') for i in (7, 8)]
         self.active = [0]
+        self.burst_sizes = [1, 1, 2, 3, 5, 8, 8, burst]
 
     def chance(self, percent: float) -> bool:
         return self.random.random() * 100 < percent
@@ -104,7 +105,7 @@ class Devices:
     def burst(self) -> list[Message]:
         if self.chance(15):
             self.active = self.random.sample(range(len(self.states)), self.random.randint(1, len(self.states)))
-        return [self.report(self.random.choice(self.active)) for _ in range(self.random.choice([1, 1, 2, 3, 5, 8, 8, 60]))]
+        return [self.report(self.random.choice(self.active)) for _ in range(self.random.choice(self.burst_sizes))]
 
 
 def random_subscribers(random: Random, values: list[Job], alarms: list[Job]) -> Iterator[Subscriber]:
@@ -120,12 +121,12 @@ def random_subscribers(random: Random, values: list[Job], alarms: list[Job]) -> 
     yield subscriber('plain', jobs.PLAIN)
 
 
-def random_steps(random: Random, weights: dict[str, int], clients: list[str]) -> Iterator[Step]:
-    devices = Devices(random)
+def random_steps(random: Random, weights: dict[str, int], clients: list[str], largest_burst: int) -> Iterator[Step]:
+    devices = Devices(random, largest_burst)
     for name in random.choices(list(weights), list(weights.values()), k=250):
         if name == 'publish':
             burst = devices.burst()
-            at_once = SMALL_QUEUE // 2 if 'noise' in weights and devices.chance(80) else len(burst)
+            at_once = SMALL_QUEUE // 2 if 'noise' in weights and devices.chance(80) else 80
             yield from ((name, *burst[first:first + at_once]) for first in range(0, len(burst), at_once))
         elif name == 'race':
             yield name, *devices.burst()[:8]
@@ -143,7 +144,7 @@ def random_steps(random: Random, weights: dict[str, int], clients: list[str]) ->
             yield name,
 
 
-def random_history(mix: str, seed: int, store: str, left_out: list[str]) -> History:
+def random_history(mix: str, seed: int, store: str, left_out: list[str], largest_burst: int) -> History:
     random = Random(f'{mix} {seed}')
     weights = MIXES[mix]
     has_secrets = 'secret' in weights
@@ -155,7 +156,7 @@ def random_history(mix: str, seed: int, store: str, left_out: list[str]) -> Hist
     subscribers = list(random_subscribers(random, usable(jobs.VALUES), usable(jobs.ALARMS)))
     if has_secrets:
         subscribers.append(Subscriber('curious', (Job('.vv>30', truth=lambda m: None, topics=SECRET),)))
-    steps = list(random_steps(random, weights, [name for s in subscribers for name in s.clients()]))
+    steps = list(random_steps(random, weights, [name for s in subscribers for name in s.clients()], largest_burst))
     per_topic = has_secrets and any('per:.id' in job.filter for s in subscribers for job in s.jobs)
     return History(store, subscribers, steps, SMALL_QUEUE if 'noise' in weights else 1000, per_topic)
 

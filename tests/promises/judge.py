@@ -3,7 +3,7 @@
 
     scripts/test promises
     scripts/test promises 'queues --seed 7 --rounds 1 --shrink'
-    scripts/test promises '--messages 1000000'
+    scripts/test promises '--messages 1000000 --burst 600'
 """
 import argparse
 import os
@@ -85,7 +85,7 @@ def histories(arguments: argparse.Namespace) -> Iterator[tuple[str, History]]:
         fixed = fixed_histories(store) if turn < len(STORES) else {}
         for name in [*fixed, *MIXES]:
             if name in arguments.names or not arguments.names:
-                yield f'{name} --seed {seed} ({store})', fixed.get(name) or random_history(name, seed, store, arguments.without)
+                yield f'{name} --seed {seed} ({store})', fixed.get(name) or random_history(name, seed, store, arguments.without, arguments.burst)
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -95,6 +95,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument('--seed', type=int, default=os.environ.get('TEST_SEED', random.randrange(10**9) if is_long else 1))
     parser.add_argument('--rounds', type=int, default=50 if is_long else 2, help='how many seeds')
     parser.add_argument('--messages', type=int, help='go on until so many have been published')
+    parser.add_argument('--burst', type=int, default=60, help='the most messages at one time')
     parser.add_argument('--shrink', action='store_true', help='reduce a failing history to the steps that matter')
     parser.add_argument('--plugin', default=os.environ['TEST_PLUGIN'], help='another module')
     parser.add_argument('--without', nargs='+', default=[], metavar='TEXT', help='no filters that contain this, for older modules')

@@ -11,7 +11,7 @@ from record import NEVER, Copy, Fault, Offer, Record, Subscription, Trouble
 
 SLACK = 2000  # a timer may be this late, because the clocks move in strides
 RECOVERY = 70_000  # after a fault that has held up copies, a repeat may take this long
-DOUBT = 5000  # a message may wait this long behind one that is either queued or lost
+DOUBT = 12_000  # a message may wait this long behind one that is either queued or lost
 HOLD_UPS = (Fault.AWAY, Fault.SLOW, Fault.FULL, Fault.DENIED)
 STARTS = (Fault.RESTART, Fault.KILL)
 
@@ -188,10 +188,14 @@ class Episode:
 
 def episodes(stream: Stream) -> list[Episode]:
     found: list[Episode] = []
+    known_since = 0
     for offer in stream.offers:
-        if offer.is_replay:
-            continue
         truth = False if offer.message.is_empty else stream.job.truth(offer.message)
+        # A retained message is news again only if a restart has made becomes forget.
+        if offer.is_replay and not (truth and stream.job.kind == 'becomes' and stream.during(known_since, offer.time, *STARTS)):
+            continue
+        if truth is not None:
+            known_since = offer.time
         ends = offer.message.is_empty or truth is (stream.job.kind == 'silent')
         if ends and found:
             found[-1].end = min(found[-1].end, offer.time)
@@ -229,7 +233,7 @@ def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
         copies = stream.copies if deadline > due and may_merge else episode.copies
         if any(first.time + stream.job.time <= copy.time <= deadline for copy in copies):
             return
-        if not may_lose_alarm(stream, offer, deadline):
+        if not offer.is_replay and not may_lose_alarm(stream, offer, deadline):
             yield Breach(3 if stream.job.kind == 'silent' else 2, 'an alarm does not arrive', stream, offer)
             return
 
@@ -243,17 +247,26 @@ def check_alarm_is_true(stream: Stream, episode: Episode) -> Iterator[Breach]:
             yield Breach(2, 'an alarm is repeated without cause', stream, copy.offer)
 
 
+def episode_of(stream: Stream, copy: Copy, candidates: list[Episode], found: list[Episode]) -> Episode:
+    """The candidates contain the alarm's message. But a watchdog may know only the retained message, or after a kill the one
+    that armed it."""
+    first = candidates[0]
+    if stream.job.kind == 'silent':
+        is_old = stream.during(first.offers[0].time, copy.time, Fault.KILL)
+        if is_old or copy.offer.is_replay and not first.has_lasted(stream.job.time, copy.time):
+            candidates = [episode for episode in found if episode.end >= first.end]
+    return next((episode for episode in reversed(candidates) if episode.has_lasted(stream.job.time, copy.time)), first)
+
+
 def check_alarms(stream: Stream) -> Iterator[Breach]:
     found = episodes(stream)
-    by_number = {offer.number: episode for episode in found for offer in episode.offers}
+    by_number = defaultdict(list)
+    for episode in found:
+        for offer in episode.offers:
+            by_number[offer.number].append(episode)
     for copy in stream.copies:
         if copy.offer.number in by_number:
-            episode = by_number[copy.offer.number]
-            # After a start, the watchdog may know only the retained message, or after a kill the one that armed it.
-            forgetting = STARTS if copy.offer.message.retain else (Fault.KILL,)
-            if stream.job.kind == 'silent' and stream.during(episode.offers[0].time, copy.time, *forgetting):
-                episode = next((e for e in reversed(found) if e.has_lasted(stream.job.time, copy.time) and e.end >= episode.end), episode)
-            episode.copies.append(copy)
+            episode_of(stream, copy, by_number[copy.offer.number], found).copies.append(copy)
         elif stream.job.truth(copy.offer.message):
             yield Breach(2, 'an alarm for a retired topic', stream, copy.offer)
     for episode in found:

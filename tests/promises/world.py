@@ -6,11 +6,11 @@ from dataclasses import dataclass, field
 
 from connection import NO_LOCAL, RETAIN_AS_PUBLISHED, Connection, Received, publish_packets
 from history import MOMENT, REVOCABLE, SECRET, History, Subscriber
-from jobs import MAX_PAYLOAD_BYTES, Message
+from jobs import MAX_PAYLOAD_BYTES, TIME, Message
 from process import Broker
 from record import NEVER, Copy, Fault, Offer, Record, Subscription, Trouble
 
-STRIDE = 3 * MOMENT  # the clocks move at most this far at a time
+STRIDE = 3 * MOMENT  # the clocks move this far at a time
 REST = 108_000  # longer than a recovery may take
 NOTES = '$SYS/broker/subscription-filter/notes/'
 OTHER = 1  # the Subscription Identifier for notes and noise
@@ -30,6 +30,7 @@ class Client:
 class World:
     def __init__(self, history: History, plugin: str | None, with_secrets: bool = True):
         self.history = history
+        self.has_plugin = plugin is not None
         self.with_secrets = with_secrets
         self.record = Record()
         self.now = 0
@@ -143,8 +144,10 @@ class World:
                                      for _, number, m, _ in offers if self.with_secrets or m.topic != SECRET))
 
     def wait(self, ms: int) -> None:
-        for passed in range(0, ms, STRIDE):
-            stride = min(STRIDE, ms - passed)
+        start = self.now
+        while (left := start + ms - self.now) > 0:
+            stride = STRIDE if self.now - start < 1.5 * TIME else 5 * STRIDE  # by then, only repeats are left
+            stride = min(stride, left) if self.has_plugin else left
             self.now += stride
             self.broker.pass_time(stride)
             self.settle()
