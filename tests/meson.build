@@ -42,6 +42,7 @@ if get_option('plugin')
     subdir('plugin')
     subdir('broker')
     subdir('twin')
+    subdir('promises')
     subdir('web')
     subdir('install')
 endif

@@ -169,5 +169,6 @@ if get_option('b_sanitize') == 'none'
         suite: 'broker',
         protocol: 'tap',
         timeout: 900,
+        priority: 2,
     )
 endif

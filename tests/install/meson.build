@@ -11,6 +11,7 @@ if get_option('b_sanitize') == 'none'
             depends: plugin_module,
             is_parallel: name not in ['images', 'processors'], # they share build/portable
             timeout: 600,
+            priority: 1,
         )
     endforeach
 endif
