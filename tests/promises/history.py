@@ -22,7 +22,7 @@ class Subscriber:
     jobs: tuple[Job, ...]
     qos: int = 1
     window: int = 20
-    role: str = 'client'  # or bridge, or group: two clients with a shared subscription
+    role: str = 'client'  # or group: two clients with a shared subscription; or bridge: subscribes as Mosquitto's bridges do
 
     def clients(self) -> list[str]:
         return [self.name + 'a', self.name + 'b'] if self.role == 'group' else [self.name]

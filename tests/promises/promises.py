@@ -277,7 +277,7 @@ def check_alarms(stream: Stream) -> Iterator[Breach]:
 # ---- whole records ----
 
 def check(record: Record) -> Iterator[Breach]:
-    if record.needless_writes:
+    if record.has_needless_writes:
         yield Breach(3, 'healthy sensors cause disk writes')
     for subscription in record.subscriptions:
         for stream in streams(subscription).values():
@@ -291,7 +291,9 @@ def compare(record: Record, twin: Record, promise: int, what: str) -> Iterator[B
     if sorted(note for note in record.notes if note[0].startswith(tuple(names))) != sorted(twin.notes):
         yield Breach(promise, f'{what} the notes: {set(record.notes) ^ set(twin.notes)}')
     for ours, theirs in zip((s for s in record.subscriptions if s.name in names), twin.subscriptions):
-        got, expected = (Counter((c.time, c.offer.number, c.retain) for c in s.copies) for s in (ours, theirs))
+        # The broker does not tell a denied copy from a queued one. So where copies queue, hidden ones can delay others.
+        until = min((t.start for t in ours.troubles if ours.job.filter and t.fault in (Fault.AWAY, Fault.SLOW, Fault.FULL)), default=NEVER)
+        got, expected = (Counter((c.time, c.offer.number, c.retain) for c in s.copies if c.time < until) for s in (ours, theirs))
         if got != expected and ours.role != 'group':  # a denied message uses up a member's turn (docs/broker.md, F20)
             _, number, _ = min((got - expected) + (expected - got))
             offer = next(o for o in ours.offers if o.number == number)

@@ -65,5 +65,5 @@ class Record:
     subscriptions: list[Subscription] = field(default_factory=list)
     notes: list[tuple[str, bytes]] = field(default_factory=list)
     events: list[tuple[int, str]] = field(default_factory=list)  # for the reader of a failure
-    needless_writes: list[int] = field(default_factory=list)  # their times
+    has_needless_writes: bool = False
     published: int = 0

@@ -184,8 +184,7 @@ class World:
             self.wait(3000 + turn % 4 * 1000)
             if turn == 20:
                 files = self.broker.state_files()
-        if self.broker.state_files() - files:
-            self.record.needless_writes.append(self.now)
+        self.record.has_needless_writes = bool(self.broker.state_files() - files)
 
     # ---- steps of clients ----
 
