@@ -116,7 +116,7 @@ static void clear_payload(struct sf_message *message) {
 
 enum sf_status sf_message_reset(struct sf_message *message) {
     for (uint32_t i = 0; i < message->n_touched; i++) {
-        message->values[message->touched[i]] = sf_value_absent();
+        memcpy(&message->values[message->touched[i]], absent_attributes, sizeof(struct sf_value));
     }
     memcpy(message->values, absent_attributes, sizeof absent_attributes);
     message->n_touched = 0;
@@ -178,15 +178,16 @@ bool sf_message_set_payload(struct sf_message *message, const char *payload, siz
     message->payload = (struct sf_text){payload, bytes};
     message->payload_fault = NULL;
     message->too_long_parts = 0;
-    message->has_unread_payload =
-        sf_message_is_bound(message) && sf_fields_have_payload(&schema->fields);
     if (bytes > schema->max_payload_bytes) {
         message->has_unread_payload = false;
         message->payload_fault = "the payload is too long for filters";
         message->too_long_parts =
             SF_PART_ALL |
             (message->decode == NULL ? sf_payload_parts(message->payload) : SF_DECODED_PARTS);
+        return false;
     }
+    message->has_unread_payload =
+        sf_message_is_bound(message) && sf_fields_have_payload(&schema->fields);
     return message->has_unread_payload;
 }
 

@@ -22,9 +22,10 @@ struct sf_message {
     uint32_t n_properties; /* how many there are; SF_MAX_PROPERTIES + 1 if there are too many */
     uint32_t n_touched;
     uint32_t n_earlier;
-    uint32_t *touched;       /* the slots that have a value, without attributes */
-    struct sf_text payload;  /* the host keeps it until it is read */
-    bool has_unread_payload; /* a filter reads the payload, but it was not needed yet */
+    size_t kept_folded_bytes; /* in `folded` */
+    uint32_t *touched;        /* the slots that have a value, without attributes */
+    struct sf_text payload;   /* the host keeps it until it is read */
+    bool has_unread_payload;  /* a filter reads the payload, but it was not needed yet */
     bool has_read_payload;
     const char *payload_fault; /* why paths have no values, for people; NULL: they may have */
     uint8_t too_long_parts;    /* fields that a payload above the limit may have: enum sf_part */
@@ -32,7 +33,6 @@ struct sf_message {
     /* Strings in another case, in four parts of sf_max_folded_bytes(schema). The first two keep strings for all
      * filters. If they are full, the other two take turns, for the two sides of a comparison. */
     char *folded;
-    size_t kept_folded_bytes;
     unsigned n_folded;
     struct sf_element_cache *elements; /* of lists that filters have read; NULL: none does */
     sf_decode_fn *decode;              /* NULL: the payload is read as it is */

@@ -161,7 +161,7 @@ static inline uint32_t sf_fields_n_slots(const struct sf_fields *fields) {
 
 /* Whether any living filter reads the payload. */
 static inline bool sf_fields_have_payload(const struct sf_fields *fields) {
-    return fields->payload_slot != 0 || fields->paths.steps.n_living > 0;
+    return fields->paths.steps.n_living > 0 || fields->payload_slot != 0;
 }
 
 static inline enum sf_source sf_fields_source(const struct sf_fields *fields, uint32_t slot) {
