@@ -52,10 +52,10 @@ def compact(value: object) -> bytes:
     return json.dumps(value, separators=(",", ":")).encode()
 
 
-def message(topic: str, payload: object, properties: Properties = ()) -> bytes:
+def message(topic: str, payload: object, properties: Properties = (), retain: bool = False) -> bytes:
     """A PUBLISH with QoS 0."""
     pairs = b"".join(b"\x26" + text(name) + text(value) for name, value in properties)
-    return bytes([PUBLISH]) + with_length(text(topic) + with_length(pairs) + compact(payload))
+    return bytes([PUBLISH | retain]) + with_length(text(topic) + with_length(pairs) + compact(payload))
 
 
 def reading(number: int, **fields: object) -> dict[str, object]:
@@ -97,7 +97,7 @@ class Client(Connection):
             body = self.input.read(length)
             if head[0] == answer:
                 return body
-            self.received += head[0] == PUBLISH
+            self.received += head[0] & 0xF0 == PUBLISH
         raise SystemExit("the broker has closed a connection")
 
     def subscribe(self, topics: Sequence[str]) -> None:

@@ -188,7 +188,7 @@ def reload(run: Run, hard: bool) -> Callable[[], float]:
     return measure
 
 
-def reconnect(run: Run, hard: bool, persistent: bool = False) -> Callable[[], float]:
+def reconnect(run: Run, hard: bool, persistent: bool = False, with_status: bool = False) -> Callable[[], float]:
     n = 50 if run.arguments.smoke else 5000
     broker = run.broker(plugin=hard)
 
@@ -196,7 +196,12 @@ def reconnect(run: Run, hard: bool, persistent: bool = False) -> Callable[[], fl
         start = broker.cpu_us()
         for client in broker.subscribers:
             client.close()
-        broker.subscribers = [broker.connect(f"c{i}", [f"{topic}?.id=d{i}" if hard else topic for topic in "abc"], persistent) for i in range(n)]
+        broker.subscribers = []
+        for i in range(n):
+            client = broker.connect(f"c{i}", [f"{topic}?.id=d{i}" if hard else topic for topic in "abc"], persistent)
+            broker.subscribers.append(client)
+            if with_status:
+                client.socket.sendall(message(f"status/{i}", "online", retain=True))
         cost = (broker.cpu_us() - start) / n
         broker.publish([message("b", reading(0, id="d7"))])
         broker.expect(1 if hard else n)
@@ -227,6 +232,7 @@ SHAPES: dict[str, tuple[float, int, Side, str]] = {
     "ranges": (3, 7, messages(ranges), "500 filters: BETWEEN, OR and LIKE / equality"),
     "reload": (2.5, 5, reload, "SIGHUP, for each entry: 10,000 rules and default filters / 1,000"),
     "reconnect_clean": (1.5, 3, reconnect, "5,000 clients reconnect and subscribe to three topics: filters / no plugin"),
+    "reconnect_status": (1.5, 3, partial(reconnect, with_status=True), "the same, and each publishes a retained status"),
     "reconnect_persistent": (1.5, 3, partial(reconnect, persistent=True), "the same with persistent sessions"),
 }
 
@@ -256,6 +262,27 @@ def backlog(run: Run) -> bool:
     return rate >= 50000 and longest <= 0.05
 
 
+def retained(run: Run) -> None:
+    """The pause for one SUBSCRIBE whose filter reads 100 MB of retained messages, or as much as its budget allows."""
+    broker = run.broker(config={"retained": "filter"})
+    n = 10 if run.arguments.smoke else 1700
+    for description, payload, expression in [
+        ("an equality, one long string", reading(0, text="x" * 60000), ".id=d7"),
+        ("an equality, 700 readings", {"id": "none", "all": [reading(i) for i in range(700)]}, ".id=d7"),
+        ("an equality, 6,000 names", {f"f{i}": 1 for i in range(6000)}, ".id=d7"),
+        ("16 x LIKE", {"text": "a" * 60000}, "sql:" + " OR ".join(f".text LIKE '%25{'a_' * 20}{i}%25'" for i in range(16))),
+        ("16 paths with [*]", {"all": [1] * 30000}, "sql:" + " OR ".join(f".all[*].f{i} = 1" for i in range(16))),
+        ("only:, 30,000 numbers", {"all": [1] * 30000}, "every:1h&only:.id&partial&get:.all[0]"),
+    ]:
+        broker.publish([message(f"t/{i}", payload, retain=True) for i in range(n)])
+        client = broker.connect("reader")
+        start = broker.cpu_us()
+        client.subscribe(["t/%23?" + expression])
+        client.sync()
+        print(f"{'retained':20} {(broker.cpu_us() - start) / 1000:5.0f} ms, {client.received} copies: {description}", flush=True)
+        client.close()
+
+
 def check(run: Run, name: str) -> bool:
     limit, rounds, side, description = SHAPES[name]
     measure_hard, measure_easy = side(run, True), side(run, False)
@@ -268,12 +295,14 @@ def check(run: Run, name: str) -> bool:
 
 
 def main() -> None:
-    arguments = prepare(__doc__, [*SHAPES, "backlog"])
+    arguments = prepare(__doc__, [*SHAPES, "backlog", "retained"])
     failed = []
     for name in arguments.names:
         with ExitStack() as stack:
             run = Run(stack, arguments)
-            if not (backlog(run) if name == "backlog" else check(run, name)):
+            if name == "retained":
+                retained(run)
+            elif not (backlog(run) if name == "backlog" else check(run, name)):
                 failed.append(name)
     if failed and not arguments.smoke:
         sys.exit("beyond the limit: " + ", ".join(failed))
