@@ -9,7 +9,6 @@ import argparse
 import os
 import random
 import sys
-from dataclasses import replace
 from itertools import count, groupby
 from typing import Iterator
 

@@ -131,8 +131,10 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
         deadline = stream.deadline(offer.time, duration)
         newer_at = known_at if deadline > offer.time else NEVER  # nothing replaces a message that may not wait
         own_at = arrivals.get(offer.number, NEVER)
-        if old and not is_urgent and job.same(old.offer.message, offer.message):
-            own_at = min(own_at, max(old.time, offer.time))
+        replay = next((copy for copy in copies[before:before + 1] if copy.offer.is_replay), None)
+        for equal in old, replay:
+            if equal and not is_urgent and job.same(equal.offer.message, offer.message):
+                own_at = min(own_at, max(equal.time, offer.time))
         if min(own_at, newer_at) > deadline and deadline < stream.subscription.end and not may_lose_value(stream, offer, deadline):
             yield Breach(1, what, stream, offer)
         known_at = min(known_at, own_at)
