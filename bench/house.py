@@ -28,7 +28,8 @@ from model import Memory, Message, Options, Subscriber, Value  # noqa: E402
 DAY_S = 86400
 START = datetime(2026, 1, 1, tzinfo=timezone.utc)
 FILTER = 'every:1m&unless:.action&unless:changed:.state,.brightness,.contact,.occupancy'
-OPTIONS = Options(every=60, unless=('.action',), unless_changed=('.state', '.brightness', '.contact', '.occupancy'))
+# The model counts whole milliseconds here, so that rounding does not decide about a message at the very end of an interval.
+OPTIONS = Options(every=60000, unless=('.action',), unless_changed=('.state', '.brightness', '.contact', '.occupancy'))
 AT_ONCE = {'action', 'state', 'brightness', 'contact', 'occupancy'}
 
 State = dict[str, str | float]
@@ -138,7 +139,7 @@ class Clock(Subscriber):
 
     def deliver(self, message: Message, memory: Memory, at: float) -> None:
         super().deliver(message, memory, at)
-        self.arrivals[message.number] = at
+        self.arrivals[message.number] = at / 1000
 
 
 def judge(events: list[Event], arrivals: dict[int, float]) -> tuple[float, float]:
@@ -171,7 +172,7 @@ def main() -> None:
     clock = Clock(OPTIONS)
     for number, (at, topic, state) in enumerate(events):
         fields: dict[str, Value] = {f'.{key}': str(value) for key, value in state.items()}
-        message = Message(number, round(at, 3), topic, json.dumps(state), is_readable=True, fields=fields, verdict=True)
+        message = Message(number, round(round(at, 3) * 1000), topic, json.dumps(state), is_readable=True, fields=fields, verdict=True)
         clock.wake_until(message.at)
         clock.take(message)
     clock.end()

@@ -47,6 +47,7 @@ struct live {
     struct mosquitto_evt_acl_check message;
     struct ref_message model;
     int topic;
+    char too_long[SF_MAX_PAYLOAD_BYTES + 1]; /* the reference knows only this limit */
 };
 
 static struct {
@@ -217,7 +218,9 @@ static void replace(struct live *live, struct generated_message *generated) {
     live->message = make_packet(model, live->topic);
     live->model = *model;
     if (model->payload.bytes > MAX_PAYLOAD) {
-        live->model.payload.text = NULL;
+        memset(live->too_long, 'x', sizeof live->too_long);
+        memcpy(live->too_long, model->payload.text, model->payload.bytes);
+        live->model.payload = (struct ref_text){live->too_long, sizeof live->too_long};
     }
 }
 

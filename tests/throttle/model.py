@@ -220,7 +220,8 @@ class Subscriber:
             memory.due = at + self.options.every
 
     def wake_until(self, now: float) -> None:
-        while (memory := min(self.memories.values(), key=lambda each: each.due, default=None)) and memory.due <= now:
+        """A message at the very end of a time still comes within it."""
+        while (memory := min(self.memories.values(), key=lambda each: each.due, default=None)) and memory.due < now:
             self.wake(memory)
 
     def end(self) -> None:
