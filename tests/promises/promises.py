@@ -140,6 +140,12 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
         known_at = min(known_at, own_at)
 
 
+def renews_retained(stream: Stream, old: Copy, new: Copy) -> bool:
+    """For a bridge, a change of the retain flag is news."""
+    flags = (o.message.retain for o in stream.offers if old.offer.number <= o.number <= new.offer.number)
+    return stream.subscription.role == 'bridge' and len(set(flags)) > 1
+
+
 def follows_lost_change(stream: Stream, old: Copy, new: Copy) -> bool:
     return any(old.offer.number < o.number < new.offer.number and not stream.job.same(old.offer.message, o.message)
                and may_lose_value(stream, o, new.time) for o in stream.offers)
@@ -151,11 +157,11 @@ def check_needless_values(stream: Stream, copies: list[Copy]) -> Iterator[Breach
         a, b = old.offer.message, new.offer.message
         if new.offer.is_replay or not a.is_readable or not b.is_readable:
             continue
-        is_repeat = old.offer.number == new.offer.number
-        if not is_repeat and (job.urgent(a, b) or stream.subscription.role == 'bridge' and a.retain != b.retain):
+        is_news = old.offer.number != new.offer.number and (job.urgent(a, b) or not job.same(a, b))
+        if is_news or renews_retained(stream, old, new) or follows_lost_change(stream, old, new):
             continue
         since = copies[i - 1].offer.time if i else 0  # `old` may stand in for a lost copy
-        if (is_repeat or job.same(a, b)) and not follows_lost_change(stream, old, new) and not stream.excuse_repeat(since, new.time):
+        if not stream.excuse_repeat(since, new.time):
             yield Breach(2, 'a value is repeated without cause', stream, new.offer)
 
 
