@@ -11,6 +11,7 @@ other=arm64
 [ "$(uname -m)" != aarch64 ] || other=amd64
 
 # Try the module for libc $1.
+# shellcheck disable=SC2154 # build_small_broker sets cpu and sysroot
 try_module() {
     local module
     module=$root/$("$root/scripts/portable" "$1-$other")
