@@ -241,6 +241,10 @@ def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
         copies = stream.copies if deadline > due and may_merge else episode.copies
         if any(first.time + stream.job.time <= copy.time <= deadline for copy in copies):
             return
+        # The broker does not say for which subscription a copy has left (docs/broker.md, F39).
+        elsewhere = offer.number in stream.subscription.received and not episode.copies
+        if elsewhere and not stream.job.time and stream.during(offer.time, offer.time, Fault.FULL):
+            return
         if not offer.is_replay and not may_lose_alarm(stream, offer, deadline):
             yield Breach(3 if stream.job.kind == 'silent' else 2, 'an alarm does not arrive', stream, offer)
             return

@@ -55,6 +55,7 @@ class Subscription:
     qos: int
     role: str
     troubles: list[Trouble]
+    received: set[int]  # the numbers of the messages that have come through any subscription of the subscriber
     end: int = NEVER
     offers: list[Offer] = field(default_factory=list)
     copies: list[Copy] = field(default_factory=list)

@@ -97,6 +97,7 @@ class World:
             subscription, replays = self.identifiers[received.subscription_id]
             number = int(received.properties[b'n'])
             offer = replays.get(number) or self.published[number]
+            subscription.received.add(number)
             subscription.copies.append(Copy(self.now, offer, client.name, received.topic, received.payload, received.retain))
 
     def one_of_each(self) -> list[Client]:
@@ -198,7 +199,8 @@ class World:
         connection.subscribe(NOTES + client.name, 0, OTHER)
         if not client.subscriptions:
             s = client.subscriber
-            client.subscriptions += [Subscription(s.name, job, s.qos, s.role, client.troubles) for job in s.jobs]
+            received: set[int] = set()
+            client.subscriptions += [Subscription(s.name, job, s.qos, s.role, client.troubles, received) for job in s.jobs]
             self.record.subscriptions += client.subscriptions
         self.send_subscriptions(client, is_replay=False)
         self.settle()
