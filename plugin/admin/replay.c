@@ -13,6 +13,7 @@
 enum {
     MAX_REPLAYS = 16,
     MAX_MESSAGES = 1000, /* in one command */
+    MAX_RESULTS = 2000,  /* an answer with so many takes no more news of earlier messages */
     MAX_TOPICS = 100000, /* whatever the settings allow */
     N_FORECAST = 200,    /* of the newest messages, those that wait are told when they will arrive */
     IDLE_MS = 3 * 60 * 1000,
@@ -25,15 +26,17 @@ struct filter_replay {
     struct trial trial;
     struct simulator simulator;
     json_int_t n_messages;
-    json_t *results; /* of the running command; NULL between commands */
-    bool failed;     /* out of memory */
+    json_t *results;           /* of the running command; NULL between commands */
+    struct ticket *unreported; /* their wait has ended, but the answer was full */
+    bool failed;               /* out of memory */
 };
 
 /* Stands for a deferred message. The client has the message itself. */
 struct ticket {
     struct filter_replay *replay;
     json_int_t index;
-    bool has_arrived;
+    uint64_t arrived_ms;        /* THROTTLE_NEVER: it has not arrived */
+    struct ticket *prev, *next; /* in replay->unreported */
 };
 
 /* ---- results ---- */
@@ -61,17 +64,28 @@ static void *copy_ticket(const void *own) {
 static void arrive(void *user, void *copy, uint64_t at_ms) {
     (void)user;
     struct ticket *ticket = copy;
-    ticket->has_arrived = true;
-    report(ticket, THROTTLE_DELIVER, at_ms);
+    ticket->arrived_ms = at_ms;
+}
+
+static void report_ended(struct filter_replay *replay) {
+    while (replay->unreported != NULL && json_array_size(replay->results) < MAX_RESULTS) {
+        struct ticket *ticket = replay->unreported;
+        report(ticket, ticket->arrived_ms == THROTTLE_NEVER ? THROTTLE_DROP : THROTTLE_DELIVER, ticket->arrived_ms);
+        DL_DELETE(replay->unreported, ticket);
+        free(ticket);
+    }
 }
 
 /* The message that is being published does not wait yet: take reports it. */
 static void free_ticket(void *copy) {
     struct ticket *ticket = copy;
-    if (!ticket->has_arrived && ticket->replay->results != NULL && ticket->index < ticket->replay->n_messages) {
-        report(ticket, THROTTLE_DROP, THROTTLE_NEVER);
+    struct filter_replay *replay = ticket->replay;
+    if (replay->results != NULL && ticket->index < replay->n_messages) {
+        DL_APPEND(replay->unreported, ticket);
+        report_ended(replay);
+    } else {
+        free(ticket);
     }
-    free(ticket);
 }
 
 static void forecast(void *user, uint64_t key, const void *copy, uint64_t left_ms) {
@@ -87,6 +101,10 @@ static void forecast(void *user, uint64_t key, const void *copy, uint64_t left_m
 
 static void free_replay(struct filter_replay *replay) {
     if (replay != NULL) {
+        struct ticket *ticket, *next;
+        DL_FOREACH_SAFE(replay->unreported, ticket, next) {
+            free(ticket);
+        }
         simulator_deinit(&replay->simulator);
         trial_deinit(&replay->trial);
         json_decref(replay->owner);
@@ -128,7 +146,7 @@ static bool take(struct filter_replay *replay, json_t *described, const char **e
         !trial_advance(&replay->simulator, json_object_get(described, "time"), error)) {
         return false;
     }
-    const struct ticket ticket = {.replay = replay, .index = replay->n_messages};
+    const struct ticket ticket = {.replay = replay, .index = replay->n_messages, .arrived_ms = THROTTLE_NEVER};
     enum throttle_answer state = trial_publish(&replay->simulator, message, described, true, &ticket);
     json_t *result = report(&ticket, state, THROTTLE_NEVER);
     sample_message_add_decoded(described, result);
@@ -152,6 +170,7 @@ static json_t *run(struct filter_replay *replay, json_t *command, const char **e
         return NULL;
     }
     replay->results = json_array();
+    report_ended(replay);
     bool done = true;
     for (size_t i = 0; done && i < json_array_size(messages); i++) {
         done = take(replay, json_array_get(messages, i), error);
@@ -159,7 +178,10 @@ static json_t *run(struct filter_replay *replay, json_t *command, const char **e
     done = done && (until == NULL || pass_time(replay, until, error)) && !replay->failed;
     bool filters_retained =
         replay->trial.settings->live.filter_retained || sf_filter_delivery(replay->trial.filter) != NULL;
-    json_t *data = done ? json_pack("{sO, sb}", "results", replay->results, "filtersRetained", filters_retained) : NULL;
+    json_t *more = replay->unreported == NULL ? NULL : json_true();
+    json_t *data =
+        done ? json_pack("{sO, sb, so*}", "results", replay->results, "filtersRetained", filters_retained, "more", more)
+             : NULL;
     json_decref(replay->results);
     replay->results = NULL;
     return data;

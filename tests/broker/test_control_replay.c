@@ -42,6 +42,39 @@ static void test_state_lasts_between_commands(void) {
                  "0 delivered 0 5;1 held back 0 ;");
 }
 
+static void test_many_due_messages_are_reported_in_parts(void) {
+    enum { N = 5000, BATCH = 50, MAX_RESULTS = 2000 };
+    struct client *admin = admin_open(start_plugin(CONTROL), "admin");
+    for (int offset = 0; offset < N; offset += BATCH) {
+        char text[2000];
+        size_t used = (size_t)snprintf(
+            text, sizeof text,
+            "{'command':'replayFilter','expression':'silent:1m','offset':%d,'messages':[", offset);
+        for (int i = 1; i <= BATCH; i++) {
+            used += (size_t)snprintf(text + used, sizeof text - used, "{'topic':'%d','time':1}%s",
+                                     offset + i, i < BATCH ? "," : "]}");
+        }
+        admin_data(admin, text);
+    }
+    bool is_reported[N] = {false};
+    size_t n = 0, i;
+    for (bool has_more = true; has_more;) {
+        const json_t *data =
+            admin_data(admin, "{'command':'replayFilter','offset':5000,'messages':[],'until':99}");
+        const json_t *result;
+        json_array_foreach(json_object_get(data, "results"), i, result) {
+            long index = number_in(result, "index");
+            REQUIRE(strcmp(text_in(result, "state"), "delivered") == 0 && !is_reported[index],
+                    "message %ld", index);
+            is_reported[index] = true;
+        }
+        REQUIRE(i > 0 && i <= MAX_RESULTS, "%zu results in one answer", i);
+        n += i;
+        has_more = json_is_true(json_object_get(data, "more"));
+    }
+    CHECK(n == N, "%zu were reported", n);
+}
+
 static void test_a_mistake_ends_the_replay(void) {
     static const char *const rows[][2] = {
         {"'offset':1,'messages':[]", ENDED},
@@ -82,6 +115,7 @@ static void test_replays_are_separate_and_limited(void) {
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_state_lasts_between_commands),
+        TEST(test_many_due_messages_are_reported_in_parts),
         TEST(test_a_mistake_ends_the_replay),
         TEST(test_replays_are_separate_and_limited),
     };

@@ -55,7 +55,7 @@ interface Answers {
     listRefused: {refused: Problem[]};
     listNotes: {noted: Problem[]};
     listRules: {rules: Rule[]};
-    replayFilter: {results: ReplayResult[]; filtersRetained: boolean};
+    replayFilter: {results: ReplayResult[]; filtersRetained: boolean; more?: true};
     testFilter: ({valid: true} & Verdict) | ({valid: false; text: string} & Spot);
     testRules: {allowed: boolean; rule?: string; reason?: string; notes?: string[]};
     testDelivery: {

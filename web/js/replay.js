@@ -72,7 +72,7 @@ class Replay {
                 const requests = [this.#send()];
                 while (this.backlog > 0 && requests.length < nBatches) requests.push(this.#send());
                 isBehind = this.backlog > 0;
-                await Promise.all(requests);
+                if ((await Promise.all(requests)).at(-1)) isBehind = true;
                 onprogress();
             }
         } catch (error) {
@@ -110,11 +110,12 @@ class Replay {
         return batch;
     }
 
+    /** Resolves to whether the plugin has more results than fit into its answer. */
     async #send() {
         const batch = this.#takeBatch();
         const [offset, end] = [this.#offset, this.#next - this.#earlier.length];
         this.#offset += batch.length;
-        const {results, filtersRetained} = await ask('replayFilter', {
+        const {results, filtersRetained, more} = await ask('replayFilter', {
             expression: this.expression,
             offset,
             messages: batch.map(entry => this.#describe(entry)),
@@ -126,6 +127,7 @@ class Replay {
             else this.#change(result, wasStored);
         }
         this.end = end;
+        return more;
     }
 
     /** @param {ReplayResult} result @param {Entry} entry @param {boolean} filtersRetained */
