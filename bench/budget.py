@@ -19,6 +19,7 @@ from typing import Callable, Iterator
 
 import rig
 import shapes
+import sparkplug
 
 SLACK = 0.03
 SHAPE_SLACK = 0.1  # in a real broker, the same build varies by some percent with the addresses of strings
@@ -88,6 +89,8 @@ def main(arguments: list[str], update: bool) -> int:
     counted = {name: round(count(function, command), 1) for name, function, command in workloads(*programs)}
     for shape in SHAPES:
         counted[f"shape/{shape.__name__}"] = round(count_in_broker(shape(True), mosquitto, plugin), 1)
+    binary, text = (sparkplug.LOADS[name].cost(mosquitto, plugin, 2000) for name in ("sparkplug", "json"))
+    counted["sparkplug/100 json"] = round(100 * binary / text, 1)  # for each 100 instructions of the same message as JSON
     if update:
         budgets[build] = counted
         BUDGET.write_text(json.dumps(budgets, indent=4, sort_keys=True) + "\n")

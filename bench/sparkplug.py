@@ -67,6 +67,10 @@ class Load:
             report = counts.read()
         return int(re.findall(r"^totals: (\d+)", report, re.MULTILINE)[0])
 
+    def cost(self, mosquitto: str, plugin: str, n: int) -> float:
+        """Instructions for each of n messages."""
+        return (self.run(mosquitto, plugin, 10 + n) - self.run(mosquitto, plugin, 10)) / n
+
 
 LOADS = {
     "json": Load(False),
@@ -84,8 +88,7 @@ def main() -> int:
     n = 500 if arguments.smoke else 4000
     costs = {}
     for name in arguments.names:
-        short, long = (LOADS[name].run(arguments.mosquitto, arguments.plugin, length) for length in (10, 10 + n))
-        costs[name] = (long - short) / n
+        costs[name] = LOADS[name].cost(arguments.mosquitto, arguments.plugin, n)
         print(f"{name:22} {costs[name]:8.0f} instructions", flush=True)
     if "json" not in costs or "sparkplug" not in costs:
         return 0
