@@ -17,7 +17,8 @@ struct arrival {
     const void *payload; /* may have been freed */
     uint64_t number;
     uint64_t hash;
-    struct birth *birth; /* held */
+    struct birth *birth; /* held; NULL: the message is from before a restart … */
+    json_t *saved;       /* … and this string has its JSON */
     struct arrival *prev, *next;
 };
 
@@ -37,11 +38,27 @@ static struct arrival *find_arrival(const void *payload) {
     return payload == NULL ? NULL : map_get(&state.by_address, payload, NULL);
 }
 
+static void hold_meaning(const struct arrival *arrival) {
+    if (arrival->birth != NULL) {
+        births_hold(arrival->birth);
+    } else {
+        json_incref(arrival->saved);
+    }
+}
+
+static void release_meaning(const struct arrival *arrival) {
+    if (arrival->birth != NULL) {
+        births_release(&state.formats.births, arrival->birth);
+    } else {
+        json_decref(arrival->saved);
+    }
+}
+
 static void forget_arrival(struct arrival *arrival) {
     if (arrival != NULL) {
         map_remove(&state.by_address, arrival->payload, NULL);
         DL_DELETE(state.by_age, arrival);
-        births_release(&state.formats.births, arrival->birth);
+        release_meaning(arrival);
         free(arrival);
     }
 }
@@ -49,14 +66,14 @@ static void forget_arrival(struct arrival *arrival) {
 /* Without memory nothing is noted, so the message has no birth. */
 static void note_arrival(struct arrival noted) {
     struct arrival *arrival = find_arrival(noted.payload);
-    births_hold(noted.birth);
+    hold_meaning(&noted);
     if (arrival != NULL) {
         DL_DELETE(state.by_age, arrival);
-        births_release(&state.formats.births, arrival->birth);
+        release_meaning(arrival);
     } else {
         arrival = malloc(sizeof *arrival);
         if (arrival == NULL || !map_put(&state.by_address, noted.payload, NULL, arrival)) {
-            births_release(&state.formats.births, noted.birth);
+            release_meaning(&noted);
             free(arrival);
             return;
         }
@@ -88,16 +105,11 @@ static uint64_t hash_of(const struct format_input *input) {
 }
 
 void decoding_announce(const struct mosquitto *client, const char *topic, const void *payload, size_t bytes) {
-    if (decoding_version != 0 && formats_may_cover(topic)) {
-        formats_announce(&(struct format_input){
-            &state.formats, topic, {payload, bytes}, .publisher = mosquitto_client_id_hashv(client)});
-    }
+    formats_announce(&(struct format_input){
+        &state.formats, topic, {payload, bytes}, .publisher = mosquitto_client_id_hashv(client)});
 }
 
 void decoding_message_in(const struct mosquitto_evt_message *message) {
-    if (decoding_version == 0 || !formats_may_cover(message->topic)) {
-        return;
-    }
     const struct format_input input = {&state.formats,
                                        message->topic,
                                        {message->payload, message->payloadlen},
@@ -116,7 +128,40 @@ void decoding_note_copy(const void *from, const void *to) {
     if (original == NULL || to == NULL) {
         forget_arrival(find_arrival(to));
     } else {
-        note_arrival((struct arrival){to, original->number, original->hash, original->birth});
+        note_arrival((struct arrival){to, original->number, original->hash, original->birth, original->saved});
+    }
+}
+
+/* NULL: none was noted, or it was that of another message at this address. */
+static const struct arrival *arrival_of(const struct format_input *input) {
+    const struct arrival *arrival = find_arrival(input->payload.data);
+    return arrival != NULL && arrival->hash == hash_of(input) ? arrival : NULL;
+}
+
+static const char *decode_as(const struct arrival *arrival, const struct format_input *input,
+                             struct sf_text *json_out) {
+    if (arrival == NULL || arrival->saved == NULL) {
+        return formats_decode_with(input, arrival == NULL ? NULL : arrival->birth, json_out);
+    }
+    *json_out = (struct sf_text){json_string_value(arrival->saved), json_string_length(arrival->saved)};
+    return NULL;
+}
+
+/* ---- restarts ---- */
+
+json_t *decoding_save(const char *topic, struct sf_text payload) {
+    const struct format_input input = {&state.formats, topic, payload};
+    const struct arrival *arrival = arrival_of(&input);
+    struct sf_text json;
+    return arrival != NULL && decode_as(arrival, &input, &json) == NULL ? json_stringn(json.data, json.bytes) : NULL;
+}
+
+void decoding_restore(const char *topic, struct sf_text payload, json_t *saved) {
+    const struct format_input input = {&state.formats, topic, payload};
+    if (json_is_string(saved)) {
+        note_arrival((struct arrival){payload.data, ++state.last_number, hash_of(&input), .saved = saved});
+    } else {
+        forget_arrival(find_arrival(payload.data));
     }
 }
 
@@ -127,9 +172,7 @@ static const char *decode(void *user, struct sf_text *json_out) {
     if (decoding->is_arriving) {
         return formats_decode(&decoding->input, json_out);
     }
-    const struct arrival *arrival = find_arrival(decoding->input.payload.data);
-    const bool is_known = arrival != NULL && arrival->hash == hash_of(&decoding->input);
-    return formats_decode_with(&decoding->input, is_known ? arrival->birth : NULL, json_out);
+    return decode_as(arrival_of(&decoding->input), &decoding->input, json_out);
 }
 
 static uint64_t arrival_number(const struct mosquitto_evt_acl_check *check) {

@@ -6,7 +6,7 @@
  * belongs to, because clocks can stand still or go back. But the broker keeps a payload at one address from MESSAGE_IN
  * until its last copy is sent (docs/broker.md, F51). So each arrival is noted by address, with its birth. A hash of topic
  * and payload guards against a message that got the address without MESSAGE_IN. Such a message has no birth, like those
- * from before a restart.
+ * from before a restart. Deferred messages are therefore saved with their JSON.
  *
  * Every module that reads payloads needs this state, so it is not passed around. */
 #ifndef PLUGIN_DECODING_H
@@ -16,6 +16,8 @@
 #include "plugin/broker/broker.h"
 
 #include <time.h>
+
+#include <jansson.h>
 
 /* Counts the changes of "formats". 0: there have never been any, and nothing is decoded. */
 extern uint64_t decoding_version __attribute__((visibility("hidden")));
@@ -38,6 +40,11 @@ struct formats *decoding_formats(void);
 /* `topics` must live until the next call. Births are kept. */
 void decoding_set_topics(const struct format_topics *topics);
 
+/* false: the next two functions would do nothing. This is faster than calling them. */
+static inline bool decoding_may_apply(const char *topic) {
+    return decoding_version != 0 && formats_may_cover(topic);
+}
+
 /* A client has sent a message that may not be accepted. */
 void decoding_announce(const struct mosquitto *client, const char *topic, const void *payload, size_t bytes);
 
@@ -46,6 +53,12 @@ void decoding_message_in(const struct mosquitto_evt_message *message);
 
 /* The payload at `from` was copied to `to`. The copy keeps its birth. */
 void decoding_note_copy(const void *from, const void *to);
+
+/* The JSON of a message that depends on a birth, to save with it. New. NULL: there is none, or out of memory. */
+json_t *decoding_save(const char *topic, struct sf_text payload) __attribute__((warn_unused_result));
+
+/* A saved message was read. `saved` is from decoding_save, or NULL; a reference is kept. */
+void decoding_restore(const char *topic, struct sf_text payload, json_t *saved);
 
 /* Log births that were lost. */
 void decoding_tick(time_t now_s);

@@ -2,6 +2,7 @@
 #include "plugin/deliver/deferred_json.h"
 
 #include "filter/base/utf8.h"
+#include "plugin/broker/decoding.h"
 #include "plugin/store/state_file.h"
 #include "util/hex.h"
 #include "util/text_hash.h"
@@ -102,6 +103,14 @@ static bool add_payload(struct json_text *text, const struct deferred_message *m
     return done && json_text_add_characters(text, "\"");
 }
 
+static bool add_decoded(struct json_text *text, const struct deferred_message *message) {
+    const struct sf_text payload = {message->text + message->topic_bytes + 1, message->payload_bytes};
+    json_t *decoded = decoding_save(message->text, payload);
+    bool done = decoded == NULL || add_string(text, ",\"decoded\":", json_string_value(decoded));
+    json_decref(decoded);
+    return done;
+}
+
 static bool add_properties(struct json_text *text, const mosquitto_property *first) {
     json_t *properties = json_array();
     for (const mosquitto_property *p = first; p != NULL; p = mosquitto_property_next(p)) {
@@ -115,7 +124,7 @@ static bool add_properties(struct json_text *text, const mosquitto_property *fir
 static bool add_message(struct json_text *text, const struct deferred_message *message) {
     return add_string(text, ",\"topic\":", message->text) && add_number(text, ",\"qos\":", message->qos) &&
            (!message->retain || json_text_add_characters(text, ",\"retain\":true")) && add_payload(text, message) &&
-           (message->properties == NULL || add_properties(text, message->properties));
+           add_decoded(text, message) && (message->properties == NULL || add_properties(text, message->properties));
 }
 
 void deferred_json_write(struct deferred_lines *lines, const struct schedule *schedule,
@@ -159,7 +168,12 @@ bool deferred_json_read(const json_t *waiting, struct mosquitto_evt_acl_check *c
     json_array_foreach(json_object_get(waiting, "properties"), i, property) {
         read_property(property, &check->properties);
     }
-    return check->topic != NULL && check->payload != NULL && check->qos <= 2;
+    if (check->topic == NULL || check->payload == NULL || check->qos > 2) {
+        return false;
+    }
+    decoding_restore(check->topic, (struct sf_text){check->payload, payload_bytes},
+                     json_object_get(waiting, "decoded"));
+    return true;
 }
 
 void deferred_json_free(struct mosquitto_evt_acl_check *check) {

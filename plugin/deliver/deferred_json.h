@@ -4,6 +4,7 @@
  *
  *     topic, qos, retain
  *     payload      hexadecimal digits
+ *     decoded      the JSON of a Sparkplug message, as a string, because births are not saved
  *     properties   an array for each: its number in MQTT and its value, or the name and value of a User Property
  *     left_ms      until it is due
  *     due          it was on its way to the client
