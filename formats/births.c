@@ -80,7 +80,8 @@ struct birth *births_use(struct births *births, const struct sparkplug_message *
 
 void births_announce(struct births *births, const struct sparkplug_message *message) {
     struct birth *birth = last_birth(births, &message->topic);
-    if (birth != NULL && message->publisher != 0) {
+    /* a stranger must not make us forget that the node's own birth was denied */
+    if (birth != NULL && message->publisher != 0 && (birth->rival == 0 || birth->rival != birth->publisher)) {
         birth->rival = message->publisher;
     }
 }
@@ -184,6 +185,7 @@ static void confirm(struct births *births, struct birth *birth, const struct bir
     birth->was_stored &= learned->was_stored;
     if (!learned->was_stored || learned->timestamp >= birth->timestamp) {
         birth->is_disputed = false;
+        birth->publisher = learned->publisher;
         birth->rival = 0;
         birth->timestamp = learned->timestamp;
     }
@@ -216,6 +218,7 @@ void births_learn(struct births *births, const struct sparkplug_message *message
     struct birth learned = {
         .table = alias_table_new(message->payload, births->devices.key, &fault),
         .was_stored = message->retain || message->topic.is_certificate,
+        .publisher = message->publisher,
     };
     const char *reason = fault.reason;
     if (learned.table == NULL) {

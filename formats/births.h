@@ -21,8 +21,9 @@ struct birth {
     uint64_t timestamp;
     bool was_stored;  /* it is only known from a certificate or retained message */
     bool is_disputed; /* the node may be using another birth */
-    uint32_t rival;   /* the publisher of a later birth that was not accepted; 0: none */
-    uint32_t device;  /* its id in births.devices; SF_NO_ID: it is not the device's last birth */
+    uint32_t publisher;
+    uint32_t rival;  /* the publisher of a later birth that was not accepted; 0: none */
+    uint32_t device; /* its id in births.devices; SF_NO_ID: it is not the device's last birth */
     size_t n_holders;
     size_t bytes;
     struct birth *prev, *next; /* in births.by_use, while it has a table */

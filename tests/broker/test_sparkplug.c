@@ -137,15 +137,14 @@ static void test_a_deferred_message_keeps_its_names(void) {
           "names");
 }
 
-static void test_copies_from_before_a_restart_get_no_names(void) {
+static void test_only_deferred_messages_keep_their_names_over_a_restart(void) {
     static const char *const subscriptions[] = {
         ALL_DATA "get:.metrics",
         ALL_DATA "every:1m&get:.metrics",
         ALL_DATA "every:1m&changed:.metrics.Temp&get:.metrics",
         ALL_DATA "every:1m&partial&get:.metrics",
-        ALL_DATA "silent:1m&get:.metrics.Temp",
+        ALL_DATA "silent:1m&get:.metrics",
         ALL_DATA "becomes:1m&get:.metrics&.metrics.Temp>4",
-
     };
     struct client *readers[N_ROWS(subscriptions)];
     start("{" FORMATS "}", "");
@@ -167,7 +166,32 @@ static void test_copies_from_before_a_restart_get_no_names(void) {
     for (size_t i = 0; i < N_ROWS(readers); i++) {
         client_reconnect(readers[i]);
         CHECK(client_await(readers[i], 1), "%s", subscriptions[i]);
-        CHECK_ARRIVED(readers[i], node, RAW_FIVE);
+        CHECK_ARRIVED(readers[i], node, i == 0 ? RAW_FIVE : "{\"Temp\":5}");
+    }
+}
+
+static void test_watchdogs_per_metric_survive_restarts(void) {
+    start("{" FORMATS RULE("spBv1.0/+/DDATA/#", "read", ".metrics.Secret IS NULL") "}", "");
+    struct client *readers[] = {
+        reader_of("silent", ALL_DATA "silent:1m&per:.metrics.Tool&get:.metrics"),
+        reader_of("becomes", ALL_DATA "becomes:1m&per:.metrics.Tool&get:.metrics&.count=1")};
+    report(BIRTH, NAMED("Tool"));
+    report(DATA, VALUE(4));
+    report(DATA, VALUE(5));
+    client_disconnect(readers[0]);
+    client_disconnect(readers[1]);
+    client_disconnect(node);
+    restart(broker);
+    restart(broker);
+    node = client_open(broker, "node");
+    broker_pass_time(broker, 30000);
+    report(BIRTH, "2{1:'Other' 2:1 4:3} 2{1:'Tool' 2:2 4:3}");
+    report(DATA, "2{2:2 10:4} 2{2:1 10:0}"); /* tool 4 is alive, and its condition ends */
+    broker_pass_time(broker, 31000);
+    for (size_t i = 0; i < N_ROWS(readers); i++) {
+        client_reconnect(readers[i]);
+        CHECK(client_await(readers[i], 1), "reader %zu", i);
+        CHECK_ARRIVED(readers[i], node, "{\"Tool\":5}");
     }
 }
 
@@ -243,8 +267,8 @@ static void test_a_denied_birth_defines_nothing(void) {
           "");
     struct client *reader = reader_of("reader", ALL_DATA "get:.metrics");
     report(BIRTH, NAMED("Temp"));
-    send_as(client_open(broker, "stranger"), (struct publish){.topic = BIRTH, .qos = 1},
-            NAMED("Pressure"));
+    struct client *stranger = client_open(broker, "stranger");
+    send_as(stranger, (struct publish){.topic = BIRTH, .qos = 1}, NAMED("Pressure"));
     report(DATA, VALUE(5));
     CHECK_ARRIVED(reader, node, "{\"Temp\":5}");
     CHECK(report(BIRTH, NAMED("Secret")) == REFUSED, "the node itself goes on with these aliases");
@@ -252,6 +276,10 @@ static void test_a_denied_birth_defines_nothing(void) {
     report(BIRTH, NAMED("Temp"));
     report(DATA, VALUE(7));
     CHECK_ARRIVED(reader, node, "{\"Temp\":7}");
+    report(BIRTH, NAMED("Secret"));
+    send_as(stranger, (struct publish){.topic = BIRTH, .qos = 1}, NAMED("Pressure"));
+    report(DATA, VALUE(8));
+    CHECK_ARRIVED(reader, node, "");
 }
 
 static void test_a_reload_keeps_births_but_no_outdated_ones(void) {
@@ -376,7 +404,8 @@ int main(int argc, char **argv) {
         TEST(test_subscribers_read_metrics_by_name),
         TEST(test_queued_copies_keep_their_names_through_any_rebirths),
         TEST(test_a_deferred_message_keeps_its_names),
-        TEST(test_copies_from_before_a_restart_get_no_names),
+        TEST(test_only_deferred_messages_keep_their_names_over_a_restart),
+        TEST(test_watchdogs_per_metric_survive_restarts),
         TEST(test_retained_data_is_only_read_by_name),
         TEST(test_a_hub_learns_births_that_it_missed_from_certificates),
         TEST(test_rules_deny_what_cannot_be_read),
