@@ -2,24 +2,31 @@
 #
 # Draws performance.svg from what the benchmark measures:
 #
-#     build/bench/broker --scale scale.dat
-#     gnuplot -e "data='scale.dat'; out='docs/performance.svg'" docs/performance.gp
+#     bench/compare.py > compare.dat
+#     gnuplot -e "data='compare.dat'; out='docs/performance.svg'" docs/performance.gp
 
-set terminal svg size 820,520 font "sans-serif,13" background rgb "white"
+set encoding utf8
+set terminal svg size 860,460 font "sans-serif,13" background rgb "white"
 set output out
-set logscale xy
-set format x "%.0f"
-set format y "%.0f"
-set xlabel "filtered subscriptions that match the topic"
-set ylabel "CPU time of the broker per message, µs"
-set xrange [0.8:12500]
-set key top left reverse Left
-set grid xtics ytics lc rgb "#dddddd"
-set datafile missing "-"
-set style data linespoints
+set datafile separator tab
+set style fill solid noborder
+set border 2
+set lmargin 15
+set ytics scale 0 nomirror
+unset xtics
+unset key
 
-plot data using 1:($3/1000) title "everything delivered (a callback that does nothing)" lw 2 pt 7 lc rgb "#888888", \
-     data using 1:($5/1000) title "all filters match" lw 2 pt 5 lc rgb "#d55e00", \
-     data using 1:(strcol(6) eq "-" ? NaN : $6/1000) title "1 % match" lw 2 pt 9 lc rgb "#0072b2", \
-     data using 1:($4/1000) title "no filter matches" lw 2 pt 11 lc rgb "#009e73", \
-     data using 1:($2/1000) title "floor: a callback that denies at once" lw 2 dt 2 pt 6 lc rgb "#000000"
+array tasks = ["select_100", "select_1000", "throttle_1000", "throttle_shared_1000"]
+array titles = ["1 % of 100 subscribers want a message", "1 % of 1,000 want it", \
+    "1,000 throttle one of 100 topics each", "1,000 throttle the same ten topics"]
+
+set multiplot layout 2,2 title "CPU time for each published message, in µs (shorter is better)"
+do for [i = 1:|tasks|] {
+    rows = sprintf("< grep -w %s %s | grep -v 'clients filter'", tasks[i], data) # that bar would dwarf all others
+    stats [*:*][*:*] rows using 3 nooutput
+    set title titles[i]
+    plot [0:1.2 * STATS_max][STATS_records - 0.5:-0.5] \
+        rows using ($3 / 2):0:($3 / 2):(0.08 * STATS_records):($0 == 0 ? 0x0072b2 : 0xaaaaaa):ytic(trim(strcol(2))) with boxxyerror lc rgb variable, \
+        rows using 3:0:(sprintf("%.0f", $3)) with labels left offset 0.5,0
+}
+unset multiplot
