@@ -28,7 +28,7 @@ struct simulator_message {
     struct sf_text payload;
     bool is_incomplete; /* the payload is not fully known, so it differs from every other one */
     bool is_retained;
-    bool is_replay; /* it is retained, and comes because of a SUBSCRIBE */
+    bool is_replay;             /* it is retained, and comes because of a SUBSCRIBE */
     struct sf_message *content; /* everything that filters can read */
     const void *own;
 };

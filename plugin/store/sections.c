@@ -203,7 +203,8 @@ static enum section_join join_topic(struct sections *sections, struct subscripti
     /* If the client has a subscription without a filter before the marker, the broker would keep it in that place. So
      * we move it here. Removing it is not enough: the broker would take the new one for a first subscription, and send
      * all retained messages. */
-    bool was_there = may_have_plain(sections, subscription->session) && broker_tree_remove(subscription->session->id, section->text);
+    bool was_there =
+        may_have_plain(sections, subscription->session) && broker_tree_remove(subscription->session->id, section->text);
     open_section(sections, section);
     if (!was_there) {
         return JOIN_BROKER_ADDS;
