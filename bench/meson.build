@@ -64,7 +64,7 @@ endif
 if get_option('plugin')
     bench_broker = '@0@/sbin/mosquitto'.format(broker_prefix == '' ? '/usr' : broker_prefix)
     foreach name, some : {
-        'compare': ['select_100'],
+        'alternatives': ['select_100'],
         'shapes': ['get_elsewhere', 'lists_collide', 'reconnect_clean', 'backlog'],
     }
         command = [files(name + '.py'), '--mosquitto', bench_broker, '--plugin', plugin_module]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What one would write without the plugin, for compare.py: a client that reads in/# and publishes to out/.
+"""What one would write without the plugin, for alternatives.py: a client that reads in/# and publishes to out/.
 
     republisher.py PORT route       each message goes to out/<its id>
     republisher.py PORT throttle    as every:1s&get:.temperature

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Processes and MQTT clients for shapes.py and compare.py. Everything listens on loopback."""
+"""Processes and MQTT clients for shapes.py and alternatives.py. Everything listens on loopback."""
 import argparse
 import contextlib
 import json
