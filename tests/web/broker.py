@@ -3,7 +3,6 @@
 import contextlib
 import os
 import pwd
-import random
 import shutil
 import socket
 import subprocess
@@ -31,6 +30,14 @@ CONTROL = 'plugin_opt_control true\n'
 ANONYMOUS = 'allow_anonymous true\n'
 
 
+def reserve_port() -> socket.socket:
+    """While the socket is open, Linux gives its port to nobody else. A server with SO_REUSEADDR can still listen there."""
+    reserved = socket.socket()
+    reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reserved.bind(('127.0.0.1', 0))
+    return reserved
+
+
 class Broker:
     """`options` stand before the lines of the plugin, `plugin_options` after them; `text` replaces it all. {folder} is the broker's own folder."""
 
@@ -42,16 +49,14 @@ class Broker:
                 file.write(text)
         self.log = []
         self.login = []  # arguments of the clients
-        for _ in range(10):  # somebody else may have one of the ports
-            self.port = random.randrange(10240, 32000, 3)  # below the ports of outgoing connections
-            if self.start():
-                return
-        raise AssertionError('the broker does not start:\n' + ''.join(self.log))
+        self.reserved = [reserve_port() for _ in range(3)]
+        self.port, self.websockets, self.http = (reserved.getsockname()[1] for reserved in self.reserved)
+        self.start()
 
     def start(self):
         with open(os.path.join(self.folder, 'mosquitto.conf'), 'w', encoding='utf-8') as file:
             file.write(self.text.format(
-                port=self.port, websockets=self.port + 1, http=self.port + 2, folder=self.folder, page=os.path.join(os.environ['TEST_SOURCE_DIR'], 'web'),
+                port=self.port, websockets=self.websockets, http=self.http, folder=self.folder, page=os.path.join(os.environ['TEST_SOURCE_DIR'], 'web'),
                 user=pwd.getpwuid(os.getuid()).pw_name, plugin=os.environ['TEST_PLUGIN']))
         self.process = subprocess.Popen([os.environ['MOSQUITTO'], '-c', 'mosquitto.conf'], cwd=self.folder, text=True,
                                         stderr=subprocess.PIPE, restore_signals=False)  # it survives a limit on file sizes
@@ -60,9 +65,9 @@ class Broker:
             if line.endswith(' running\n'):
                 self.reader = threading.Thread(target=self.read_log)
                 self.reader.start()
-                return True
+                return
         self.process.wait()
-        return False
+        raise AssertionError('the broker does not start:\n' + ''.join(self.log))
 
     def read_log(self):
         for line in self.process.stderr:
@@ -77,10 +82,12 @@ class Broker:
     def close(self):
         self.stop()
         shutil.rmtree(self.folder)
+        for reserved in self.reserved:
+            reserved.close()
 
     @property
     def address(self):
-        return f'http://localhost:{self.port + 2}/'
+        return f'http://localhost:{self.http}/'
 
     def run(self, program, *arguments):
         """Run a client until it has finished, and return what it prints."""

@@ -42,7 +42,7 @@ class Monitored:
         self.folder = Path(self.broker.folder)
         (self.folder / 'exporter').write_text((EXAMPLE / 'mqtt-exporter.yaml').read_text().replace(':1883', f':{self.broker.port}'))
         exporter = subprocess.Popen(['prometheus-mqtt-exporter', '-config', self.folder / 'exporter',
-                                     '-listen-address', '127.0.0.1', '-listen-port', str(self.broker.port + 2)])
+                                     '-listen-address', '127.0.0.1', '-listen-port', str(self.broker.http)])
         to_close.extend([exporter.wait, exporter.kill])
         self.client = Client(self.broker)
         self.n_denied = 0
@@ -64,7 +64,7 @@ class Monitored:
         while not is_ready(text):  # the exporter has no events
             check(time.monotonic() < deadline, text)
             time.sleep(0.05)
-            with contextlib.suppress(OSError), urllib.request.urlopen(f'http://127.0.0.1:{self.broker.port + 2}/metrics') as answer:
+            with contextlib.suppress(OSError), urllib.request.urlopen(f'http://127.0.0.1:{self.broker.http}/metrics') as answer:
                 text = answer.read().decode()
         return dict(re.findall(r'^((?:mosquitto|mqtt2prometheus_connected).*) (\S+)$', text, re.MULTILINE))
 

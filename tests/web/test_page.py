@@ -64,6 +64,12 @@ def try_filter(topic, filter):
     browser.run('location.hash = new URLSearchParams({topic: arguments[0], filter: arguments[1]})', topic, filter)
 
 
+def shows_manual(name):
+    """Wait until a page of the manual is shown."""
+    title = Path(SOURCE, 'docs', name).read_text().splitlines()[0].removeprefix('# ').replace('`', '')
+    browser.wait(f'document.querySelector("h1")?.textContent == {title!r}')
+
+
 def check_errors():
     errors = browser.errors()
     check(not errors, errors)
@@ -151,7 +157,7 @@ def test_suggested_filters_deliver_the_message():
     for filter in texts('#fields a'):
         browser.run('[...document.querySelectorAll("#fields a")].find(a => a.text == arguments[0]).click()', filter)
         says('#underlined', filter)
-        browser.wait(f'document.querySelector("#fields a").text == {filter!r}')  # the field that it reads
+        browser.wait(f'document.querySelector("#fields a")?.text == {filter!r}')  # the field that it reads
         says('#reason', ' is true')
 
 
@@ -186,10 +192,8 @@ def test_manual():
     address = start(listeners=LISTENERS.replace('{page}', served)).address
     browser.open(address + 'manual.html#filters.md')
     for name in sorted(name for name in os.listdir(os.path.join(SOURCE, 'docs')) if name.endswith('.md')):
-        with open(os.path.join(SOURCE, 'docs', name), encoding='utf-8') as file:
-            title = file.readline().removeprefix('# ').strip().replace('`', '')
         browser.run('location.hash = arguments[0]', name)
-        browser.wait(f'document.querySelector("h1")?.textContent == {title!r}')
+        shows_manual(name)
         check(browser.run('return document.documentElement.scrollWidth <= innerWidth'), f'{name} is too wide')
         left = browser.run('''const main = document.querySelector('main').cloneNode(true);
             main.querySelectorAll('pre, code').forEach(element => element.remove());
@@ -201,6 +205,7 @@ def test_manual():
     browser.run('location.hash = "language.md#limits"')
     browser.wait('scrollY > 1000')
     browser.run('location.hash = "monitoring"')
+    shows_manual('monitoring.md')
     browser.click('main a[href*=prometheus]')
     browser.click('main a[href$="alerts.yaml"]')
     says('main pre', 'SubscriptionFilterConfigRejected')
@@ -635,7 +640,7 @@ def test_users_and_rights():
     broker = start('allow_anonymous false\npassword_file {folder}/users\nacl_file {folder}/acl\n' + WEBSOCKETS,
                    files=[('acl', ACL), ('users', USERS)])
     open_page('file://' + os.path.join(SOURCE, 'web/index.html'), '!document.getElementById("login").hidden')
-    browser.type('[name=address]', f'localhost:{broker.port + 1}')  # without ws://
+    browser.type('[name=address]', f'localhost:{broker.websockets}')  # without ws://
     for user, password, text in (
             ('', '', 'This broker asks for a user name and a password.'),
             ('admin', 'wrong', 'The user name or the password is wrong.'),
@@ -659,7 +664,7 @@ def test_configuration_in_the_documentation():
     broker.login = ['-u', 'admin', '-P', 'secret']
     browser.open(broker.address.replace('//', '//admin:secret@'))  # the browser remembers what it would ask for
     open_page(broker.address, '!document.getElementById("login").hidden')
-    check(browser.run('return document.querySelector("[name=address]").value') == f'ws://localhost:{broker.port + 1}/', 'found')
+    check(browser.run('return document.querySelector("[name=address]").value') == f'ws://localhost:{broker.websockets}/', 'found')
     log_in('admin', 'secret')
     browser.wait(READY)
     broker.publish('t', 'for everybody')
@@ -727,7 +732,7 @@ def test_behind_a_path_prefix():
         to_close.extend([server.server_close, server.shutdown])
         address = f'127.0.0.1:{server.server_port}/ingress/T/'
         for url, selector, text in (('mqtt', '#problem', f'Nothing answers at ws://{address}mqtt'),
-                                    (f'//127.0.0.1:{broker.port + 1}/', '#summary', 'Without a filter')):
+                                    (f'//127.0.0.1:{broker.websockets}/', '#summary', 'Without a filter')):
             (folder / 'listeners').write_text(json.dumps({'listeners': [{'protocol': 'websockets', 'url': url}]}))
             browser.command('Network.clearBrowserCache')
             browser.open('http://' + address)
@@ -739,7 +744,7 @@ def test_broker_restarts():
     open_page(broker.address)
     broker.stop()
     says('#notice', 'The connection to the broker is lost.')
-    check(broker.start(), broker.log)
+    broker.start()
     browser.wait('document.getElementById("notice").hidden')
     broker.publish('t', 'after the restart')
     says('#messages', 'after the restart')
@@ -750,12 +755,11 @@ def test_broker_restarts():
 def test_demo():
     """What scripts/demo --web shows, which is also in the README."""
     demo = subprocess.Popen([os.path.join(SOURCE, 'scripts/demo'), '--web'], stdout=subprocess.PIPE, text=True, start_new_session=True)
-    to_close.append(lambda: (os.killpg(demo.pid, signal.SIGINT), demo.wait(), demo.stdout.close()))
+    to_close.append(lambda: (os.killpg(demo.pid, signal.SIGTERM), demo.wait(), demo.stdout.close()))  # background jobs ignore SIGINT
     address = next(match[0] for match in (re.search(r'http://\S+', line) for line in demo.stdout) if match)
     open_page(address)
-    browser.wait('/Of [2-9]\\d messages/.test(document.querySelector("#delivered").innerText)')
-    browser.wait('document.querySelector("#messages").innerText.includes("office")')
-    browser.run('[...document.querySelectorAll("#messages button")].find(row => row.innerText.includes("office")).click()')
+    browser.wait('document.querySelectorAll("#messages button").length >= 30')
+    browser.wait('[...document.querySelectorAll("#messages button")].some(row => row.innerText.includes("office") && (row.click(), true))')
     says('#reason', '.temperature is')
     folder = os.environ['TEST_PICTURES']
     for theme in ('light', 'dark'):
@@ -776,7 +780,7 @@ def test_demo():
     says('#filters', 'never matched')
     browser.save_picture(f'{folder}/filters.png')
     browser.open(address.split('#')[0] + 'manual.html')
-    says('h1', 'Write filters')
+    shows_manual('filters.md')
     check_errors()
 
 

@@ -13,7 +13,8 @@ DEADLINE_S = 30  # only a failure waits for it
 
 # Without the background services, which look for hosts on the internet, and without /dev/shm, which is small in containers.
 ARGUMENTS = ['--headless', '--disable-gpu', '--disable-dev-shm-usage', '--disable-quic', '--no-first-run',
-             '--disable-background-networking', '--disable-component-update', '--disable-sync', '--hide-scrollbars']
+             '--disable-background-networking', '--disable-component-update', '--disable-sync', '--hide-scrollbars',
+             '--host-resolver-rules=MAP *:9001 ~NOTFOUND']  # the console's default port may belong to another broker
 
 ENTER = '\ue007'
 
@@ -65,10 +66,10 @@ class Browser:
         return self.send('POST', '/execute/sync', {'script': script, 'args': arguments})
 
     def wait(self, condition):
-        """Wait until a JavaScript expression is true, and return its value. It is looked at whenever the page changes."""
-        script = '''const done = arguments[0], look = () => { const value = (%s); if (value) { observer.disconnect(); done(value); } };
-            const observer = new MutationObserver(look);
-            observer.observe(document, {subtree: true, childList: true, attributes: true, characterData: true}); look();'''
+        """Wait until a JavaScript expression is true, and return its value. It is looked at in each frame, because values of
+        fields, sizes and scroll positions change without an event."""
+        script = '''const done = arguments[0], look = () => { const value = (%s); value ? done(value) : requestAnimationFrame(look); };
+            look();'''
         try:
             return self.send('POST', '/execute/async', {'script': script % condition, 'args': []})
         except AssertionError as error:
@@ -76,8 +77,7 @@ class Browser:
 
     def find(self, selector):
         """The first element that matches, as soon as the page has one."""
-        self.wait(f'document.querySelector({json.dumps(selector)}) != null')
-        return list(self.send('POST', '/element', {'using': 'css selector', 'value': selector}).values())[0]
+        return list(self.wait(f'document.querySelector({json.dumps(selector)})').values())[0]
 
     def click(self, selector):
         self.send('POST', f'/element/{self.find(selector)}/click')
