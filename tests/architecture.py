@@ -52,6 +52,7 @@ WRONG_INCLUDES = [
     ('plugin/plugin.c', '"filter/eval/message.h"'),
     ('filter/parse/parse.c', '"filter/eval/elements.h"'),
     ('filter/base/hash.c', '"util/map.h"'),
+    ('filter/json/json.c', '<jansson.h>'),
     ('throttle/throttle.c', '"config/settings.h"'),
     ('unlisted/file.c', '"filter/subfilter.h"'),
 ]
@@ -65,6 +66,8 @@ def may_include(file: str, header: str) -> bool:
     """`header` has its quotes or angle brackets."""
     if header.startswith(('<mosquitto', '<mqtt_protocol')):
         return may_use(file, MOSQUITTO)
+    if header.startswith(('<jansson', '<cjson/')):
+        return not file.startswith('filter/')  # the library has no dependencies
     if header.startswith('<'):
         return not (ROOT / header[1:-1]).exists()
     return may_use(file, dirname(header[1:-1]))
