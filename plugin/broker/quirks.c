@@ -2,10 +2,16 @@
 #include "plugin/broker/quirks.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
 #include <string.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+enum { MAX_FILES = 1024 }; /* the broker opens fewer before it accepts clients */
 
 bool quirk_is_http_client(const struct mosquitto *client) {
     const char *id = mosquitto_client_id(client);
@@ -32,6 +38,29 @@ void quirk_request_tick(struct mosquitto_evt_tick *tick, int ms) {
     }
 }
 
+/* Libraries open their epoll instances with close-on-exec; the broker does not. To remove a new file from an instance changes
+ * nothing, and fails with ENOENT. */
+int quirk_find_epoll(void) {
+    int found = -1, n_found = 0;
+    int new_file = eventfd(0, EFD_CLOEXEC);
+    if (new_file < 0) {
+        return -1;
+    }
+    for (int fd = 0; fd < MAX_FILES; fd++) {
+        if (fcntl(fd, F_GETFD) == 0 && epoll_ctl(fd, EPOLL_CTL_DEL, new_file, NULL) != 0 && errno == ENOENT) {
+            found = fd;
+            n_found++;
+        }
+    }
+    (void)close(new_file);
+    return n_found == 1 ? found : -1;
+}
+
+bool quirk_would_sleep(int epoll_fd) {
+    struct pollfd events = {.fd = epoll_fd, .events = POLLIN};
+    return epoll_fd >= 0 && poll(&events, 1, 0) == 0;
+}
+
 static int ignore_event(int event, void *event_data, void *user) {
     (void)event, (void)event_data, (void)user;
     return MOSQ_ERR_SUCCESS;
@@ -39,7 +68,6 @@ static int ignore_event(int event, void *event_data, void *user) {
 
 /* Close all files, and allow no new ones. */
 static void be_silent(void) {
-    enum { MAX_FILES = 1024 };
     const struct rlimit none = {0};
     (void)setrlimit(RLIMIT_NOFILE, &none);
     for (int fd = 0; fd < MAX_FILES; fd++) {

@@ -43,6 +43,12 @@ bool quirk_add_hidden_session(const char *id, const char *username) __attribute_
  * event, so call it last. */
 void quirk_request_tick(struct mosquitto_evt_tick *tick, int ms);
 
+/* F56: the epoll instance with which the broker waits for its sockets. -1: it is not known. */
+int quirk_find_epoll(void);
+
+/* F32, F56: whether no socket needs the broker now. This only looks, and takes no event away. false if `epoll_fd` is -1. */
+bool quirk_would_sleep(int epoll_fd);
+
 /* F23, F55: functions that read the strings of a property without copying them. They return NULL or 0 if it has no such
  * string. Use them only if `name` is not NULL; otherwise this broker hands out only copies. */
 extern struct quirk_property {

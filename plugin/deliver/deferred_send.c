@@ -18,7 +18,8 @@
 enum {
     PLACE_AT = sizeof DEFERRED_TOPICS - 1, /* in the topic */
     TOPIC_AT = PLACE_AT + 2,
-    RUN_MS = 40,        /* other clients wait so long. A quiet broker then sleeps for 100 ms (F32) */
+    RUN_MS = 30,        /* other clients wait this long */
+    QUIET_RUN_MS = 500, /* if none waits. Timers and signals do, and then the broker sleeps for 100 ms (F32) */
     RUN_STEPS = 100000, /* even if the clock stands still */
 };
 
@@ -144,9 +145,21 @@ static void end_run(struct deferred_sender *sender) {
     sender->n_steps = RUN_STEPS;
 }
 
+/* A run goes on while the broker has nothing else to do. That is checked once a millisecond. */
+static bool is_run_over(struct deferred_sender *sender) {
+    uint64_t run_ms = sender->now_ms - sender->began_ms;
+    if (run_ms >= RUN_MS && sender->checked_ms != sender->now_ms) {
+        sender->checked_ms = sender->now_ms;
+        if (run_ms >= QUIET_RUN_MS || !quirk_would_sleep(sender->epoll_fd)) {
+            end_run(sender);
+        }
+    }
+    return sender->n_steps >= RUN_STEPS;
+}
+
 /* Fill the place that has become free. `was_used`: the outcome of its copy may bring more work. */
 static void go_on(struct deferred_sender *sender, size_t place, bool was_used) {
-    if (sender->n_published == 0 || sender->n_steps >= RUN_STEPS || sender->now_ms >= sender->began_ms + RUN_MS) {
+    if (sender->n_published == 0 || is_run_over(sender)) {
         return;
     }
     struct pending *next = outbox_next(&sender->scheduler->outboxes);
@@ -294,6 +307,7 @@ void deferred_send_tick(struct deferred_sender *sender, struct mosquitto_evt_tic
     if (scheduler_tick(sender->scheduler) && sender->n_published == 0) {
         if (sender->dispatcher == NULL) {
             sender->dispatcher = marker_add(sender->markers, MARKER_BEGIN, ROUTE, 0, NULL);
+            sender->epoll_fd = quirk_find_epoll();
         }
         if (sender->dispatcher != NULL) {
             begin_run(sender);

@@ -39,6 +39,8 @@ struct deferred_sender {
     unsigned n_ticks;                  /* since the run was begun */
     uint64_t began_ms;
     uint64_t now_ms;
+    uint64_t checked_ms;     /* when it last looked whether clients wait */
+    int epoll_fd;            /* the broker's, found with the dispatcher */
     struct pending *probed;  /* NULL: no probe is under way */
     const char *probe_topic; /* the broker's text, only compared; NULL: the same */
     bool is_writable;        /* the message before the probe has reached MESSAGE_OUT */

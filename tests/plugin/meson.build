@@ -71,6 +71,7 @@ small_broker_tests = {
     'markers': [],
     'message': [],
     'message_copied': ['-DMESSAGE_COPIES'],
+    'quirks': [],
     'refusals': [],
     'tracker': [],
 }
