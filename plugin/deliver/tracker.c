@@ -212,7 +212,7 @@ static struct fan_out *enter(struct tracker *tracker, const struct mosquitto_evt
 
 static void at_begin(struct tracker *tracker, const struct mosquitto_evt_acl_check *check, const char *topic_filter) {
     struct section *section = section_find(tracker->sections, topic_filter);
-    if (section != NULL && section->end == NULL) { /* out of memory */
+    if (section != NULL && !section_close(tracker->sections, section)) {
         section_doubt(tracker->sections, section);
     } else if (section != NULL && !section->is_in_doubt) {
         (void)enter(tracker, check, section);
@@ -247,19 +247,17 @@ static void at_group(struct tracker *tracker, const struct mosquitto_evt_acl_che
 }
 
 static void read_marker(struct tracker *tracker, const struct mosquitto_evt_acl_check *check, const char *id) {
-    struct sections *sections = tracker->sections;
     struct marker_id marker;
     if (!marker_read_id(id, &marker)) {
         return;
     }
-    sections_close(sections);
     if (is_inside(tracker, check)) { /* its end, or it has none */
         leave_checked(tracker);
     }
     if (marker.kind == MARKER_END) {
         return;
     }
-    char *topic_filter = sections->markers.text;
+    char *topic_filter = tracker->sections->markers.text;
     marker_topic_filter(marker.pattern, check->topic, topic_filter);
     if (marker.kind == MARKER_BEGIN) {
         at_begin(tracker, check, topic_filter);

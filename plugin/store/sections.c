@@ -168,7 +168,7 @@ static void remove_end(struct sections *sections, struct section *section) {
     }
 }
 
-/* Remove the end marker, until sections_close. */
+/* Remove the end marker, until section_close. */
 static void open_section(struct sections *sections, struct section *section) {
     remove_end(sections, section);
     if (!section->open) {
@@ -177,15 +177,19 @@ static void open_section(struct sections *sections, struct section *section) {
     }
 }
 
-void sections_close(struct sections *sections) {
-    while (sections->open != NULL) {
-        struct section *section = sections->open;
+bool section_close(struct sections *sections, struct section *section) {
+    if (section->open) {
         section->end = marker_add(&sections->markers, MARKER_END, section->text, 0, NULL);
-        if (section->end == NULL) {
-            return;
+        if (section->end != NULL) {
+            section->open = false;
+            DL_DELETE2(sections->open, section, prev_open, next_open);
         }
-        section->open = false;
-        DL_DELETE2(sections->open, section, prev_open, next_open);
+    }
+    return section->end != NULL;
+}
+
+void sections_close(struct sections *sections) {
+    while (sections->open != NULL && section_close(sections, sections->open)) {
     }
 }
 

@@ -79,8 +79,11 @@ enum section_join {
 enum section_join section_join(struct sections *sections, struct subscription *subscription)
     __attribute__((warn_unused_result));
 
-/* Place the end markers that are missing after new subscriptions. Call this before a message is delivered. If memory runs
- * out, the tracker notices that one is missing, and the next call tries again. */
+/* A new member removes the end marker of its section. Place it again when a message comes there. This is not done at once,
+ * because the broker searches all subscribers of the topic filter each time. false: it has none, for lack of memory. */
+bool section_close(struct sections *sections, struct section *section) __attribute__((warn_unused_result));
+
+/* The same for all sections. Call this once a second, so that few need memory during a delivery. */
 void sections_close(struct sections *sections);
 
 /* Call this when a new round of the broker's loop begins. */

@@ -465,6 +465,7 @@ void store_tick(struct store *store, time_t now_s) {
         store->swept_at_s = now_s;
         sweep(store);
         forget_past(store);
+        sections_close(&store->sections);
     }
     store->lingering -= store->lingering > 0;
     store_check_sessions(store);
