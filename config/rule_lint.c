@@ -37,7 +37,7 @@ static void note_topic(const struct notes *notes, const char *why, const char *b
 static void note_unseen(const struct notes *notes) {
     if (strcmp(notes->sent, notes->topic) != 0) {
         note_topic(notes,
-                   "its topic has blanks at the ends or characters that cannot be seen, and is read without them",
+                   "its topic has spaces at the ends or characters that cannot be seen, and is read without them",
                    notes->topic);
     }
 }
