@@ -34,12 +34,54 @@ static struct sf_text device_name(const struct sparkplug_topic *topic, char out[
     return (struct sf_text){out, bytes};
 }
 
-static struct birth *last_birth(const struct births *births, const struct sparkplug_topic *topic) {
-    char name[MAX_TOPIC_BYTES + 1];
-    const uint32_t device = sf_intern_find_in(&births->devices, 0, device_name(topic, name));
+static struct birth *birth_named(const struct births *births, struct sf_text name) {
+    const uint32_t device = sf_intern_find_in(&births->devices, 0, name);
     return device == SF_NO_ID ? NULL : sf_intern_at(&births->devices, device)->owner;
 }
 
+static struct birth *last_birth(const struct births *births, const struct sparkplug_topic *topic) {
+    char name[MAX_TOPIC_BYTES + 1];
+    return birth_named(births, device_name(topic, name));
+}
+
+/* The last birth of a device's node. NULL: it has none, or the topic is that of a node. */
+static struct birth *node_birth(const struct births *births, const struct sparkplug_topic *topic) {
+    char buffer[MAX_TOPIC_BYTES + 1];
+    struct sf_text name = device_name(topic, buffer);
+    const char *device = strchr(topic->tail + 1, '/');
+    if (name.bytes == 0 || device == NULL || buffer[topic->head.bytes - 1] != 'D') {
+        return NULL;
+    }
+    buffer[topic->head.bytes - 1] = 'N';
+    name.bytes -= strlen(device);
+    return birth_named(births, name);
+}
+
+static void leave_node(struct birth *birth) {
+    if (birth->node != NULL) {
+        DL_DELETE2(birth->node->followers, birth, prev_follower, next_follower);
+        birth->node = NULL;
+    }
+}
+
+static void follow_node(struct birth *birth, struct birth *node) {
+    leave_node(birth);
+    if (node != NULL) {
+        DL_APPEND2(node->followers, birth, prev_follower, next_follower);
+        birth->node = node;
+    }
+}
+
+static void dispute_followers(struct birth *node) {
+    while (node->followers != NULL) {
+        node->followers->is_disputed = true;
+        leave_node(node->followers);
+    }
+}
+
+/* ---- the birth of a message ---- */
+
+/* 0: it has none. */
 static uint64_t timestamp_of(const struct sparkplug_message *message) {
     struct fault ignored; /* whoever decodes the message finds it again */
     fault_init(&ignored, message->payload);
@@ -47,15 +89,34 @@ static uint64_t timestamp_of(const struct sparkplug_message *message) {
 }
 
 static bool is_from_rival(const struct birth *birth, const struct sparkplug_message *message) {
-    return birth->rival != 0 && birth->rival == message->publisher && message->topic.verb == SPARKPLUG_DATA;
+    const struct rivals *rivals = &birth->rivals;
+    if (message->publisher == 0 || message->topic.verb != SPARKPLUG_DATA) {
+        return false;
+    }
+    return message->publisher == birth->publisher ? rivals->has_publisher
+                                                  : rivals->has_several || rivals->other == message->publisher;
+}
+
+/* Where the order is certain, timestamps do not matter: a node's clock can go back. */
+static bool was_overtaken(const struct birth *birth, const struct sparkplug_message *message) {
+    if (message->publisher == 0 || (message->publisher == birth->publisher && message->qos <= birth->qos)) {
+        return false;
+    }
+    const uint64_t timestamp = timestamp_of(message);
+    return timestamp != 0 && timestamp < birth->since;
 }
 
 static bool applies(const struct birth *birth, const struct sparkplug_message *message) {
     if (birth->is_disputed || is_from_rival(birth, message) || message->topic.verb == SPARKPLUG_BIRTH) {
         return false;
     }
-    return message->topic.verb != SPARKPLUG_DATA ||
-           (!message->retain && (!birth->was_stored || timestamp_of(message) > birth->timestamp));
+    if (message->topic.verb != SPARKPLUG_DATA) {
+        return true;
+    }
+    if (message->retain) {
+        return false;
+    }
+    return birth->was_stored ? timestamp_of(message) > birth->timestamp : !was_overtaken(birth, message);
 }
 
 struct birth *births_find(const struct births *births, const struct sparkplug_message *message) {
@@ -80,9 +141,15 @@ struct birth *births_use(struct births *births, const struct sparkplug_message *
 
 void births_announce(struct births *births, const struct sparkplug_message *message) {
     struct birth *birth = last_birth(births, &message->topic);
-    /* a stranger must not make us forget that the node's own birth was denied */
-    if (birth != NULL && message->publisher != 0 && (birth->rival == 0 || birth->rival != birth->publisher)) {
-        birth->rival = message->publisher;
+    if (birth == NULL || message->publisher == 0) {
+        return;
+    }
+    struct rivals *rivals = &birth->rivals;
+    if (message->publisher == birth->publisher) {
+        rivals->has_publisher = true;
+    } else {
+        rivals->has_several |= rivals->other != 0 && rivals->other != message->publisher;
+        rivals->other = message->publisher;
     }
 }
 
@@ -106,6 +173,10 @@ void births_release(struct births *births, struct birth *birth) {
 
 /* Take a birth from its device. If others hold it, it is the first to make room. */
 static void retire(struct births *births, struct birth *birth) {
+    leave_node(birth);
+    while (birth->followers != NULL) {
+        leave_node(birth->followers);
+    }
     (void)sf_intern_release(&births->devices, birth->device);
     birth->device = SF_NO_ID;
     births->count--;
@@ -176,18 +247,23 @@ static const char *add(struct births *births, const struct sparkplug_topic *topi
     DL_APPEND(births->by_use, birth);
     births->count++;
     births->bytes += birth->bytes;
+    follow_node(birth, node_birth(births, topic));
     keep_limit(births);
     return NULL;
 }
 
 /* An equal birth has arrived. */
-static void confirm(struct births *births, struct birth *birth, const struct birth *learned) {
+static void confirm(struct births *births, const struct sparkplug_topic *topic, struct birth *birth,
+                    const struct birth *learned) {
     birth->was_stored &= learned->was_stored;
     if (!learned->was_stored || learned->timestamp >= birth->timestamp) {
         birth->is_disputed = false;
         birth->publisher = learned->publisher;
-        birth->rival = 0;
+        birth->qos = learned->qos;
+        birth->rivals = (struct rivals){0};
         birth->timestamp = learned->timestamp;
+        birth->since = learned->since < birth->since ? learned->since : birth->since;
+        follow_node(birth, node_birth(births, topic));
     }
     touch(births, birth);
 }
@@ -197,7 +273,7 @@ static const char *replace(struct births *births, const struct sparkplug_topic *
     struct birth *last = last_birth(births, topic);
     const char *reason = NULL;
     if (last != NULL && alias_table_equal(last->table, learned.table)) {
-        confirm(births, last, &learned);
+        confirm(births, topic, last, &learned);
     } else if (last != NULL && learned.was_stored && learned.timestamp <= last->timestamp) {
         last->is_disputed = true; /* it is outdated, or the node's clock has gone back */
         reason = "a retained birth or certificate differs from the last birth, but is not newer";
@@ -218,13 +294,18 @@ void births_learn(struct births *births, const struct sparkplug_message *message
     struct birth learned = {
         .table = alias_table_new(message->payload, births->devices.key, &fault),
         .was_stored = message->retain || message->topic.is_certificate,
+        .qos = message->qos,
         .publisher = message->publisher,
     };
+    struct birth *last = last_birth(births, &message->topic);
+    if (last != NULL && !learned.was_stored) {
+        dispute_followers(last);
+    }
     const char *reason = fault.reason;
     if (learned.table == NULL) {
         births_forget(births, &message->topic);
     } else {
-        learned.timestamp = timestamp_of(message);
+        learned.timestamp = learned.since = timestamp_of(message);
         reason = replace(births, &message->topic, learned);
     }
     if (reason != NULL) {

@@ -2,9 +2,12 @@
  *
  * births: the last birth of each node and device, and earlier ones that somebody still holds.
  *
- * A message belongs to the birth that arrived last before it. Only messages that another broker has stored can break that
- * order, because its bridge sends them again at each connect (docs/broker.md, F36). So retained DATA belongs to no birth,
- * and a certificate or retained birth only counts for DATA with a later timestamp. */
+ * A message belongs to the birth that arrived last before it, unless there is a sign that the order was broken:
+ *
+ * - A bridge sends retained messages again at each connect (docs/broker.md, F36). So retained DATA belongs to no birth, and
+ *   a certificate or retained birth only counts for DATA with a later timestamp.
+ * - A birth can overtake DATA that has a higher QoS or takes another way. It does not count for such DATA if that is older.
+ * - After a node's birth, its devices must be born again. Otherwise their births were lost. */
 #ifndef FORMATS_BIRTHS_H
 #define FORMATS_BIRTHS_H
 
@@ -15,18 +18,30 @@
 struct sparkplug_message;
 struct sparkplug_topic;
 
+/* The publishers of later births that were not accepted. */
+struct rivals {
+    bool has_publisher; /* that of the accepted birth */
+    bool has_several;   /* others than `other` too */
+    uint32_t other;     /* 0: none */
+};
+
 struct birth {
     struct alias_table *table; /* NULL: dropped to make room */
     uint64_t number;           /* no other birth has it */
     uint64_t timestamp;
+    uint64_t since;   /* the earliest timestamp of the equal births in a row */
     bool was_stored;  /* it is only known from a certificate or retained message */
     bool is_disputed; /* the node may be using another birth */
+    uint8_t qos;
     uint32_t publisher;
-    uint32_t rival;  /* the publisher of a later birth that was not accepted; 0: none */
+    struct rivals rivals;
     uint32_t device; /* its id in births.devices; SF_NO_ID: it is not the device's last birth */
     size_t n_holders;
     size_t bytes;
     struct birth *prev, *next; /* in births.by_use, while it has a table */
+    struct birth *node;        /* of a device, the birth that it followed; NULL: not known */
+    struct birth *followers;   /* of a node, the births that have it as their `node` */
+    struct birth *prev_follower, *next_follower;
 };
 
 struct births {

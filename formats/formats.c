@@ -47,6 +47,7 @@ static bool read_message(const struct format_input *input, struct sparkplug_mess
     message_out->payload = input->payload;
     message_out->publisher = input->publisher;
     message_out->retain = input->retain;
+    message_out->qos = input->qos;
     return input->payload.bytes > 0 && sparkplug_read_topic(input->topic, &message_out->topic);
 }
 

@@ -38,6 +38,7 @@ struct format_input {
     struct sf_text payload;
     bool retain;
     uint32_t publisher; /* a hash of its client identifier; 0: not known */
+    uint8_t qos;        /* as published */
 };
 
 /* Allocates nothing. `max_birth_bytes` can be 0: no limit. */

@@ -28,6 +28,7 @@ struct sparkplug_message {
     struct sf_text payload;
     bool retain;
     uint32_t publisher;
+    uint8_t qos;
 };
 
 /* false: messages on this topic have no Sparkplug payload. */

@@ -114,7 +114,8 @@ void decoding_message_in(const struct mosquitto_evt_message *message) {
                                        message->topic,
                                        {message->payload, message->payloadlen},
                                        message->retain,
-                                       mosquitto_client_id_hashv(message->client)};
+                                       mosquitto_client_id_hashv(message->client),
+                                       message->qos};
     struct birth *birth = formats_learn(&input);
     if (birth == NULL) {
         forget_arrival(find_arrival(message->payload));
@@ -188,6 +189,7 @@ void decoding_attach(struct decoding *decoding, struct sf_message *message,
     if (decoding->has_format) {
         decoding->is_arriving = check->access == MOSQ_ACL_WRITE;
         decoding->input.publisher = decoding->is_arriving ? mosquitto_client_id_hashv(check->client) : 0;
+        decoding->input.qos = check->qos;
         decoding->arrival = arrival_number(check);
         sf_message_set_decoder(message, decode, decoding);
     }

@@ -226,6 +226,32 @@ static void test_a_hub_learns_births_that_it_missed_from_certificates(void) {
     CHECK_ARRIVED(reader, node, "{\"Temp\":5}");
 }
 
+/* In a bridge with a backlog, a birth with QoS 0 overtakes DATA with QoS 1. */
+static void test_overtaken_data_gets_no_new_names(void) {
+    start("{" FORMATS RULE("spBv1.0/+/DDATA/#", "write", ".metrics.Other IS NULL") "}", "");
+    struct client *reader = reader_of("reader", ALL_DATA "get:.metrics");
+    send_as(node, (struct publish){.topic = BIRTH}, NAMED("Temp"));
+    report(DATA, VALUE(5));
+    send_as(node, (struct publish){.topic = BIRTH}, NAMED("Pressure") " 1:9");
+    CHECK(report(DATA, VALUE(6) " 1:8") == REFUSED, "rules do not guess");
+    reload("{" FORMATS "}");
+    report(DATA, VALUE(6) " 1:8");
+    report(DATA, VALUE(7) " 1:9");
+    CHECK_ARRIVED(reader, node, "{\"Temp\":5} {\"Pressure\":7}");
+}
+
+static void test_a_device_birth_that_the_broker_dropped_leaves_no_old_names(void) {
+    start("{" FORMATS "}", "message_size_limit 40\n");
+    struct client *reader = reader_of("reader", ALL_DATA "get:.metrics");
+    report("spBv1.0/plant/NBIRTH/gw1", NAMED("Uptime"));
+    report(BIRTH, NAMED("Temp"));
+    report(DATA, VALUE(5));
+    report("spBv1.0/plant/NBIRTH/gw1", NAMED("Uptime"));
+    send_as(node, (struct publish){.topic = BIRTH}, NAMED("Pressure of the hydraulic oil"));
+    report(DATA, VALUE(6));
+    CHECK_ARRIVED(reader, node, "{\"Temp\":5}");
+}
+
 static void test_rules_deny_what_cannot_be_read(void) {
     start("{" FORMATS RULE("spBv1.0/+/DDATA/#", "read", ".metrics.Recipe IS NULL") "}",
           "plugin_opt_max_payload_bytes 64\n");
@@ -408,6 +434,8 @@ int main(int argc, char **argv) {
         TEST(test_watchdogs_per_metric_survive_restarts),
         TEST(test_retained_data_is_only_read_by_name),
         TEST(test_a_hub_learns_births_that_it_missed_from_certificates),
+        TEST(test_overtaken_data_gets_no_new_names),
+        TEST(test_a_device_birth_that_the_broker_dropped_leaves_no_old_names),
         TEST(test_rules_deny_what_cannot_be_read),
         TEST(test_a_rule_allows_rebirth_requests_and_a_set_point),
         TEST(test_a_denied_birth_defines_nothing),

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 
 #define BIRTH       "spBv1.0/plant/DBIRTH/gw1/press1"
+#define NODE_BIRTH  "spBv1.0/plant/NBIRTH/gw1"
 #define DATA        "spBv1.0/plant/DDATA/gw1/press1"
 #define COMMAND     "spBv1.0/plant/DCMD/gw1/press1"
 #define CERTIFICATE "$sparkplug/certificates/" BIRTH
@@ -38,6 +39,10 @@ static void begin(size_t max_birth_bytes) {
 
 static struct birth *learn(const char *topic, const char *payload) {
     return formats_learn(&(struct format_input){&formats, topic, protobuf(payload)});
+}
+
+static struct birth *learn_from(uint32_t publisher, uint8_t qos, const char *topic, const char *payload) {
+    return formats_learn(&(struct format_input){&formats, topic, protobuf(payload), false, publisher, qos});
 }
 
 /* The JSON or the reason must contain `expected`. */
@@ -224,6 +229,63 @@ static void test_stored_messages_may_be_out_of_order(void) {
     check(DATA, "1:304 " FIVE, "Pressure");
 }
 
+static void test_a_birth_can_overtake_data(void) {
+    static const struct {
+        uint32_t publisher;
+        uint8_t qos;
+        const char *payload;
+        const char *expected;
+    } rows[] = {
+        {1, 1, "1:199 " FIVE, NO_BIRTH},   {2, 0, "1:199 " FIVE, NO_BIRTH},   {1, 0, "1:199 " FIVE, "Pressure"},
+        {1, 1, "1:200 " FIVE, "Pressure"}, {2, 1, "1:250 " FIVE, "Pressure"}, {2, 1, FIVE, "Pressure"},
+    };
+    begin(0);
+    learn_from(1, 0, BIRTH, "1:100 " IS_TEMP);
+    learn_from(1, 0, BIRTH, "1:200 " IS_PRESSURE);
+    learn_from(1, 0, BIRTH, "1:300 " IS_PRESSURE); /* the same names: nothing more is in doubt */
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        check_with(learn_from(rows[i].publisher, rows[i].qos, DATA, rows[i].payload), DATA, rows[i].payload,
+                   rows[i].expected);
+    }
+}
+
+static void test_no_stranger_hides_a_denied_birth(void) {
+    static const uint32_t denied[][3] = {{1, 2, 3}, {2, 3, 4}, {2, 1, 3}}; /* the first is the node */
+    begin(0);
+    for (size_t i = 0; i < N_ROWS(denied); i++) {
+        learn_from(1, 0, BIRTH, IS_TEMP);
+        for (size_t k = 0; k < N_ROWS(denied[i]); k++) {
+            formats_announce(&(struct format_input){&formats, BIRTH, {"x", 1}, .publisher = denied[i][k]});
+        }
+        check_with(learn_from(denied[i][0], 0, DATA, FIVE), DATA, FIVE, NO_BIRTH);
+    }
+    learn_from(1, 0, BIRTH, IS_TEMP);
+    for (uint32_t stranger = 2; stranger < 9; stranger++) {
+        formats_announce(&(struct format_input){&formats, BIRTH, {"x", 1}, .publisher = stranger});
+    }
+    check_with(learn_from(1, 0, DATA, FIVE), DATA, FIVE, "Temp");
+}
+
+static void test_devices_are_born_again_after_their_node(void) {
+    static const char *const node_births[] = {IS_TEMP, IS_PRESSURE, "!12"};
+    static const char *const devices[][2] = {
+        {BIRTH, DATA}, {BIRTH "b", DATA "b"}, {"spBv1.0/plant/DBIRTH/gw10/press1", "spBv1.0/plant/DDATA/gw10/press1"}};
+    begin(0);
+    for (size_t i = 0; i < N_ROWS(node_births); i++) {
+        learn(NODE_BIRTH, IS_TEMP);
+        for (size_t k = 0; k < N_ROWS(devices); k++) {
+            learn(devices[k][0], IS_TEMP);
+        }
+        learn("$sparkplug/certificates/" NODE_BIRTH, IS_TEMP); /* these come in any order */
+        check(DATA, FIVE, "Temp");
+        learn(NODE_BIRTH, node_births[i]);
+        learn(BIRTH "b", IS_TEMP);
+        for (size_t k = 0; k < N_ROWS(devices); k++) {
+            check(devices[k][1], FIVE, k == 0 ? NO_BIRTH : "Temp");
+        }
+    }
+}
+
 static void test_replaced_and_then_unused_births_make_room(void) {
     begin(0);
     learn(BIRTH "a", IS_TEMP);
@@ -266,6 +328,9 @@ int main(int argc, char **argv) {
         TEST(test_a_birth_that_cannot_be_read_ends_the_last_one),
         TEST(test_what_a_birth_defines),
         TEST(test_stored_messages_may_be_out_of_order),
+        TEST(test_a_birth_can_overtake_data),
+        TEST(test_no_stranger_hides_a_denied_birth),
+        TEST(test_devices_are_born_again_after_their_node),
         TEST(test_replaced_and_then_unused_births_make_room),
         TEST(test_a_rebirth_without_memory_leaves_no_old_names),
     };

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Fuzz target: Sparkplug B messages, separated by "~~". The first byte of each chooses its topic and retain flag. What is
- * decoded must be JSON for jansson, and an earlier message must keep its meaning or lose it, whatever births follow. */
+ * Fuzz target: Sparkplug B messages, separated by "~~". The first byte of each chooses its topic, flags and publisher.
+ * What is decoded must be JSON for jansson, and an earlier message must keep its meaning or lose it, whatever births
+ * follow. */
 #include "filter/base/utf8.h"
 #include "formats/formats.h"
 #include "formats/protobuf.h"
@@ -10,7 +11,10 @@
 #include <jansson.h>
 #include <stdlib.h>
 
-enum { MAX_PAYLOAD_BYTES = 2048, MAX_BIRTH_BYTES = 4096, MAX_MESSAGES = 8, RETAIN = 8 };
+enum { MAX_PAYLOAD_BYTES = 2048, MAX_BIRTH_BYTES = 4096, MAX_MESSAGES = 8 };
+
+/* The bits of the first byte, above those of the topic. The last two are the publisher. */
+enum { RETAIN = 8, QOS_0 = 16, ACCEPTED = 32, PUBLISHER = 64 };
 
 static const char *const topics[RETAIN] = {
     "spBv1.0/g/DBIRTH/n/d", "spBv1.0/g/DDATA/n/d",
@@ -46,9 +50,14 @@ static void arrive(struct formats *formats, struct sf_text text, struct arrived 
         abort();
     }
     memcpy(message->payload, text.data, text.bytes);
-    message->input = (struct format_input){
-        formats, message->topic, {message->payload, text.bytes}, (choice & RETAIN) != 0};
-    message->birth = formats_learn(&message->input);
+    message->input = (struct format_input){formats,
+                                           message->topic,
+                                           {message->payload, text.bytes},
+                                           .retain = (choice & RETAIN) != 0,
+                                           .publisher = 1u + choice / PUBLISHER,
+                                           .qos = (choice & QOS_0) == 0};
+    formats_announce(&message->input);
+    message->birth = (choice & ACCEPTED) != 0 ? formats_learn(&message->input) : NULL;
     if (message->birth != NULL) {
         births_hold(message->birth);
     }
