@@ -11,6 +11,12 @@
 
 enum { FIRST_BYTES = 1024 };
 
+struct name {
+    struct sf_field field;
+    enum sf_dialect dialect; /* in which it was written */
+    bool is_of_option;
+};
+
 static bool begins_with(struct sf_text text, const char *word) {
     text.bytes = text.bytes > strlen(word) ? strlen(word) : text.bytes;
     return sf_text_is_word(text, word);
@@ -97,8 +103,8 @@ static bool is_payload(struct sf_text name) {
 }
 
 /* Say how the same name is written if it is not a User Property. */
-static void note_property(struct sf_text name, enum sf_dialect dialect,
-                          const struct sf_notes *notes) {
+static void note_property(const struct name *property, const struct sf_notes *notes) {
+    const struct sf_text name = property->field.name;
     char attribute[32] = "$payload";
     struct sf_field field;
     if (!is_payload(name)) {
@@ -117,7 +123,11 @@ static void note_property(struct sf_text name, enum sf_dialect dialect,
     sf_notes_add_nested(&path, name);
     if (!path.failed) {
         field = sf_field_of_payload(sf_buffer_text(&path));
-        sf_notes_write_field(&meant, dialect, &field);
+        if (property->is_of_option) {
+            sf_notes_write_option_field(&meant, &field);
+        } else {
+            sf_notes_write_field(&meant, property->dialect, &field);
+        }
     }
     if (!path.failed && !meant.failed) {
         sf_note(notes, "%.*s is a User Property; the same in a JSON payload is %.*s%s",
@@ -172,12 +182,6 @@ static bool is_negated_path(struct sf_text name) {
 
 /* ---- the names of a filter ---- */
 
-struct name {
-    struct sf_field field;
-    enum sf_dialect dialect; /* in which it was written */
-    bool is_of_option;
-};
-
 /* First those of the expression, then those of delivery options. False: there are no more. */
 static bool name_at(const struct sf_filter *filter, size_t index, struct name *name_out) {
     const struct sf_delivery *options = sf_filter_delivery(filter);
@@ -213,7 +217,7 @@ static void note_name(const struct name *name, const struct sf_notes *notes) {
     const struct sf_text text = name->field.name;
     const int n = (int)text.bytes;
     if (is_payload(text) || sf_notes_payload_prefix(text) > 0) {
-        note_property(text, name->dialect, notes);
+        note_property(name, notes);
     } else if (is_negated_path(text)) {
         sf_note(notes, "%.*s is read as a User Property%s", n, text.data,
                 name->is_of_option ? "; fields are ignored as in changed&except:.time" : "");
@@ -256,7 +260,7 @@ void sf_filter_write_dot_tip(const struct sf_filter *filter, sf_write_fn *write,
     struct name name;
     for (size_t i = 0; name_at(filter, i, &name); i++) {
         if (is_property(&name) && (name.is_of_option || !knows_dots) && !is_odd(name.field.name)) {
-            note_property(name.field.name, name.dialect, &(struct sf_notes){write, user});
+            note_property(&name, &(struct sf_notes){write, user});
             return;
         }
     }

@@ -56,6 +56,19 @@ void sf_notes_write_field(struct sf_buffer *text, enum sf_dialect dialect,
     }
 }
 
+void sf_notes_write_option_field(struct sf_buffer *text, const struct sf_field *field) {
+    struct sf_buffer key = {.arena = text->arena};
+    sf_canonical_write_key(&key, field);
+    text->failed |= key.failed;
+    for (size_t i = 0; !key.failed && i < key.bytes; i++) {
+        if (key.data[i] == ' ' || key.data[i] == ',') {
+            sf_buffer_add_string(text, key.data[i] == ' ' ? "%20" : "%2C");
+        } else {
+            sf_buffer_add_char(text, key.data[i]);
+        }
+    }
+}
+
 /* A field in the dialect of the filter. */
 static struct sf_text field_text(struct noter *noter, const struct sf_field *field) {
     struct sf_buffer text = {.arena = &noter->arena};

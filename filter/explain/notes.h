@@ -21,6 +21,9 @@ void sf_note(const struct sf_notes *notes, const char *format, ...)
 void sf_notes_write_field(struct sf_buffer *text, enum sf_dialect dialect,
                           const struct sf_field *field);
 
+/* The same for a delivery option, where spaces and commas must be escaped too. */
+void sf_notes_write_option_field(struct sf_buffer *text, const struct sf_field *field);
+
 /* ---- name_notes.c ---- */
 
 /* Write notes about the names that a filter reads, in its expression and its delivery options. */

@@ -403,7 +403,11 @@ static void note_field(struct search *search, enum sf_dialect dialect, const str
     const struct sf_field found = sf_field_of_payload(sf_buffer_text(&path));
     sf_canonical_write_plain(&shown, dialect,
                              &(struct sf_node){.type = SF_NODE_FIELD, .field = *field});
-    sf_notes_write_field(&meant, dialect, &found);
+    if (search->is_for_option) {
+        sf_notes_write_option_field(&meant, &found);
+    } else {
+        sf_notes_write_field(&meant, dialect, &found);
+    }
     if (!shown.failed && !meant.failed) {
         sf_note(notes,
                 is_property ? "the message has no User Property %.*s; its payload has %.*s"

@@ -105,15 +105,17 @@ static void test_fields_that_were_meant(void) {
     }
 }
 
-/* Options take one value, so [*] would be refused. */
+/* Options take one value, so [*] would be refused. So would a space, and a comma begins another field. */
 static void test_fields_of_options(void) {
     static const struct {
         const char *option, *field;
     } rows[] = {
-        {"get:", "humidity"},  {"changed:", ".humidty"},    {"get:", ".rxInfo.rssi"},
-        {"get:", ".rxInfo.*"}, {"changed:", "rxInfo.rssi"}, {"get:", "rxInfo[*].rssi"},
+        {"get:", "humidity"},    {"changed:", ".humidty"},    {"get:", ".rxInfo.rssi"},
+        {"get:", ".rxInfo.*"},   {"changed:", "rxInfo.rssi"}, {"get:", "rxInfo[*].rssi"},
+        {"get:", ".Oil%20Temp"}, {"changed:", "Oil%20Temp"},  {"get:", ".x%2Cy"},
     };
-    const char *payload = "{\"humidity\":85,\"rxInfo\":[{\"rssi\":-90}]}";
+    const char *payload =
+        "{\"humidity\":85,\"rxInfo\":[{\"rssi\":-90}],\"metrics\":{\"Oil Temp\":1,\"x,y\":2}}";
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         char filter[TEXT], output[TEXT], advice[TEXT], better[2 * TEXT];
         snprintf(filter, sizeof filter, "%s%s", rows[i].option, rows[i].field);
@@ -174,6 +176,8 @@ static void test_spellings(void) {
         {"a[1]b>20", "JSON payload is ", NULL, "%s>20", "{\"a[1]b\":21}", NULL},
         {"value_json.battery>20", "JSON payload is ", NULL, "%s>20", "{\"battery\":21}", NULL},
         {"get:power", "JSON payload is ", NULL, "get:%s", "{\"power\":21}", NULL},
+        {"get:Oil%20Temp", "JSON payload is ", NULL, "get:%s", "{\"Oil Temp\":21}", NULL},
+        {"get:x%2Cy", "JSON payload is ", NULL, "get:%s", "{\"x,y\":21}", NULL},
         {"value>20", "plain payload is ", NULL, "%s>20", "21", NULL},
         {"sql:LENGTH(.errors) > 0", "write ", NULL, "%s", "{\"errors\":[1]}", NULL},
         {"payload>20", "itself is ", NULL, "%s>20", "21", NULL},
