@@ -7,7 +7,7 @@
 #   tests/fuzz/seeds.py unpack tests/fuzz/seeds/subscription.txt build-fuzz/corpus
 #   build-fuzz/tests/fuzz/fuzz_subscription -max_total_time=300 -dict=tests/fuzz/filter.dict build-fuzz/corpus
 #
-# filter.dict is for subscriptions, options, rules and messages, json.dict for JSON. What a fuzzer finds goes into the corpus once it is mended.
+# filter.dict is for subscriptions, options, rules, messages and logs, json.dict for JSON. What a fuzzer finds goes into the corpus once it is mended.
 
 fuzz_wrap = '-Wl,--wrap=puts' # the answers of match --jsonl go to the target
 
@@ -19,7 +19,10 @@ fuzz_targets = {
     'sparkplug': [files('fuzz.c', 'fuzz_sparkplug.c'), []],
 }
 if get_option('cli')
-    fuzz_targets += {'jsonl': [files('fuzz.c', 'fuzz_jsonl.c') + cli_sources, [fuzz_wrap]]}
+    fuzz_targets += {
+        'jsonl': [files('fuzz.c', 'fuzz_jsonl.c') + cli_sources, [fuzz_wrap]],
+        'grep': [files('fuzz.c', 'fuzz_grep.c') + cli_sources, []],
+    }
 endif
 
 foreach name, parts : fuzz_targets
