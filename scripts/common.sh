@@ -18,8 +18,14 @@ project_version() { sed -n "s/^    version: '\([0-9].*\)',$/\1/p" "$(dirname "${
 
 # Print the address of the mirror; nothing if apt does not know one. Of the index targets only main's name it this way.
 debian_mirror() {
-    apt-get indextargets --format '$(ORIGIN)|$(LABEL)|$(COMPONENT)|$(REPO_URI)' 'Created-By: Packages' |
-        sed -n 's/^Debian|Debian|main|//p' | head -n 1
+    local address
+    address=$(apt-get indextargets --format '$(ORIGIN)|$(LABEL)|$(COMPONENT)|$(REPO_URI)' 'Created-By: Packages' |
+        sed -n 's/^Debian|Debian|main|//p' | head -n 1)
+    if [[ $address = mirror+file:* ]]; then # a list of mirrors, as in Debian's cloud images; mmdebstrap needs one mirror
+        address=${address#mirror+file:}
+        address=$(awk '/^[a-z]/ { print $1; exit }' "${address%/}")
+    fi
+    printf '%s' "$address"
 }
 
 # End the calling script, through its function die, unless this machine uses Debian's own archive.

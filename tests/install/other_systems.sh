@@ -10,7 +10,8 @@ mkdir "$work/bin"
 PATH=$work/bin:$PATH
 cat > "$work/bin/apt-get" << 'SH'
 #!/bin/sh
-[ "$1" = indextargets ] && [ -n "$ORIGIN" ] && echo "$3" | sed "s/.(ORIGIN)/$ORIGIN/; s/.(LABEL)/$ORIGIN/; s/.(COMPONENT)/main/"
+[ "$1" = indextargets ] && [ -n "$ORIGIN" ] && echo "$3" |
+    sed "s/.(ORIGIN)/$ORIGIN/; s/.(LABEL)/$ORIGIN/; s/.(COMPONENT)/main/; s,.(REPO_URI),$URI,"
 SH
 printf '#!/bin/sh\necho 0.61.2\n' > "$work/bin/meson"
 chmod +x "$work"/bin/*
@@ -23,6 +24,16 @@ test_scripts_that_need_debian_stop_at_once() {
         done
         ORIGIN='' refused 'apt-get update' "$work/scripts/$script"
     done
+    ORIGIN=Ubuntu refused 'Build the add-on on Debian' "$work/scripts/addon"
+}
+
+test_package_explains_its_argument() {
+    refused 'such as trixie' "$work/scripts/package" --help
+}
+
+test_a_cloud_image_names_its_mirror_in_a_file() {
+    printf '# nearest first\nhttps://one.invalid/debian\tpriority:1\nhttps://two.invalid/debian\n' > debian.list
+    expect "$(ORIGIN=Debian URI=mirror+file:$PWD/debian.list/ debian_mirror)" https://one.invalid/debian
 }
 
 test_an_old_meson_is_named() {
