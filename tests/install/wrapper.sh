@@ -52,6 +52,31 @@ test_another_plugin_on_the_first_line_still_works() {
     publish -V 5 -t secret -n 2>&1 | grep 'Not authorized'
 }
 
+test_a_plugin_of_one_listener_still_works() {
+    printf 'topic room\ntopic loop\n' > acl
+    configure "plugin_load acl ${broker%/*/*}/lib/mosquitto_acl_file.so" 'plugin_opt_acl_file acl'
+    echo 'plugin_use acl' >> 'my broker.conf'
+    run
+    filters
+    publish -V 5 -t secret -n 2>&1 | grep 'Not authorized'
+}
+
+test_password_file_and_acl_file_still_work() {
+    local line
+    printf 'user anna\ntopic room\ntopic loop\n' > acl
+    "$MOSQUITTO_BIN/mosquitto_passwd" -b -c passwords anna secret
+    connect+=(-u anna -P secret)
+    for line in 'per_listener_settings '{true,false}; do
+        configure "$line"
+        printf '%s\n' 'password_file passwords' 'acl_file acl' >> 'my broker.conf'
+        run
+        filters
+        refused 'not authorised' publish -P wrong -t room -n
+        publish -V 5 -t secret -n 2>&1 | grep 'Not authorized'
+        stop
+    done
+}
+
 test_the_user_loads_the_plugin_with_other_settings() {
     configure 'per_listener_settings true' "global_plugin $TEST_PLUGIN" 'plugin_opt_mqtt3 literal'
     run
@@ -79,7 +104,27 @@ test_a_filter_survives_a_restart() {
     check_filter
 }
 
+# The paths are those of the official image. The bridge is left to the test broker-beside.
+test_the_docker_command_of_examples_beside() {
+    mkdir -p docker/config
+    ln -s "$root/examples" .
+    grep '^    sed ' examples/beside/README.md | sh
+    sed "s| /usr/lib/mosquitto_subscription_filter.so| $TEST_PLUGIN|; s| /usr/lib/mosquitto_| ${broker%/*/*}/lib/mosquitto_|
+        s| /mosquitto/data| $PWD|; s/^listener 1883/user $(id -un)\nlistener 0 socket/; /^connection /,\$d" \
+        docker/config/mosquitto.conf > 'my broker.conf'
+    run
+    filters
+    [ -e mosquitto.sqlite3 ]
+}
+
+test_compose_publishes_each_listener_on_loopback_only() {
+    expect "$(sed -n '/^ *ports:/,/^ *volumes:/s/^ *- //p' "$root/compose.yaml" | sort)" \
+        "$(sed -n 's/^listener \(.*\)/"127.0.0.1:\1:\1"/p' "$root/docker/config/mosquitto.conf" | sort)"
+}
+
 test_the_broker_reports_mistakes() {
+    configure "persistence_location $PWD/missing"
+    refused 'missing/subscription-filter.jsonl' "$wrapper" -c 'my broker.conf'
     configure '' 'nonsense 1'
     refused 'my broker.conf:2' "$wrapper" -c 'my broker.conf'
     refused 'missing.conf' "$wrapper" -c missing.conf
