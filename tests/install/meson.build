@@ -1,17 +1,26 @@
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# The routes of docs/install.md. images and processors run only in long runs; scripts/release checks the Debian packages.
+# The routes of docs/install.md. images, processors and ubuntu run only in long runs; scripts/release checks the
+# Debian packages.
 
 if get_option('b_sanitize') == 'none'
-    foreach name : ['images', 'other_systems', 'processors', 'subproject', 'wrapper']
+    foreach name : ['images', 'other_systems', 'processors', 'subproject', 'ubuntu', 'wrapper']
         test('install-' + name, find_program(name + '.sh'),
             env: {'MOSQUITTO_BIN': broker_bin, 'TEST_PLUGIN': plugin_module.full_path()},
             suite: 'broker',
             protocol: 'tap',
             depends: plugin_module,
             is_parallel: name not in ['images', 'processors'], # they share build/portable
-            timeout: 600,
+            timeout: name in ['images', 'processors', 'ubuntu'] ? 3600 : 600,
             priority: 1,
         )
     endforeach
+
+    test('install-make_broker', find_program('make_broker.py'),
+        env: {'PYTHONPATH': meson.project_source_root() / 'bench', 'PYTHONDONTWRITEBYTECODE': '1', 'TEST_PLUGIN': plugin_module.full_path()},
+        suite: 'broker',
+        protocol: 'tap',
+        depends: plugin_module,
+        timeout: 300,
+    )
 endif

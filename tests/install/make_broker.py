@@ -1,0 +1,38 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The official images build Mosquitto with make, which exports fewer functions. A read rule costs at most twice as much there."""
+import os
+import shutil
+import subprocess
+
+from budget import count_in_broker
+from rig import ROOT, Properties, message, reading
+from shapes import Load, each
+
+FIELDS = {f"field{i}": i for i in range(40)}
+CASES: list[tuple[str, Properties]] = [
+    (".tenant = $username", []),
+    (".tenant = $username", [("tenant", "c0")]),
+    ("tenant = $username", [("tenant", "c0")]),
+]
+
+
+def broker(*arguments: str) -> str:
+    return subprocess.check_output([ROOT / "scripts/broker", *arguments], text=True).strip()
+
+
+def main() -> None:
+    if shutil.which("valgrind") is None or not (ROOT / ".deps/mosquitto-make").exists():
+        print("1..0 # SKIP it needs valgrind, and scripts/broker --make")
+        return
+    brokers = [broker("--make"), broker()]
+    for number, (rule, properties) in enumerate(CASES, 1):
+        load = Load(each(100, "t"), [message("t", reading(i, **FIELDS, tenant="c0"), properties) for i in range(20)],
+                    {"rules": [{"name": "own", "topic": "t", "read": rule}]}, copies=1)
+        make, cmake = (count_in_broker(load, program, os.environ["TEST_PLUGIN"]) for program in brokers)
+        print(f"# instructions for each copy: {make / 100:.0f} with make, {cmake / 100:.0f} with CMake")
+        print(f"{'ok' if make <= 2 * cmake else 'not ok'} {number} - {rule}, User Properties: {len(properties)}")
+    print(f"1..{len(CASES)}")
+
+
+main()
