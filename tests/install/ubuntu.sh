@@ -16,7 +16,7 @@ archive=$work/mosquitto_$pinned.orig.tar.gz
 
 system=$work/system
 clone=$system/home/user/clone
-as_user=(unshare "--mount-proc=$system/proc" "--root=$system" --wd=/home/user/clone --setuid=1000 --setgid=1000
+as_user=(unshare --mount-proc "--root=$system" --wd=/home/user/clone --setuid=1000 --setgid=1000
     env -i HOME=/home/user PATH=/usr/local/bin:/usr/bin MOSQUITTO_URL=file:///mosquitto.tar.gz bash -e -c)
 
 make_system() {
