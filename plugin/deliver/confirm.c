@@ -156,10 +156,26 @@ static void lose_those_before(const struct pending *left) {
     }
 }
 
+/* A copy without a `pending` has left the queue. A busy client's queue may never stand still, so do not wait for that. */
+static void lose_overtaken(struct outbox *outbox, const char *topic) {
+    uint64_t order = landmarks_find(&outbox->outboxes->landmarks, topic);
+    struct pending *newest = NULL;
+    for (struct pending *each = outbox->handed; each != NULL && each->order <= order; each = each->next_handed) {
+        newest = each;
+    }
+    for (struct pending *pending = newest, *before; pending != NULL; pending = before) {
+        before = handed_before(pending);
+        lose(pending);
+    }
+}
+
 void confirm_left(struct outbox *outbox, struct mosquitto_evt_message *event) {
     struct pending *pending = outbox->handed == NULL ? NULL : find_leaving(outbox, event);
     outbox->n_left += event->qos > 0;
     if (pending == NULL) {
+        if (event->qos > 0) {
+            lose_overtaken(outbox, event->topic);
+        }
         return;
     }
     event->retain |= pending->needs_retain;

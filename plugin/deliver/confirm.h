@@ -6,7 +6,8 @@
  * MESSAGE_OUT confirms a copy. If it does not come at once, the copy is queued, dropped or denied, and the broker does
  * not say which (docs/broker.md, F42). Three things tell them apart:
  *
- * - The queue is in order. When a copy leaves it, those that were handed over earlier and have not left are lost.
+ * - The queue is in order. When a copy leaves it, those that were handed over earlier and have not left are lost. A copy
+ *   for another subscription of the client shows that too (landmarks.h).
  * - A probe (deferred_send.h) shows whether access control denies a message.
  * - If a queue has moved and then stands still, it is probably empty. One copy is sent again to find out.
  */
@@ -42,6 +43,20 @@ void confirm_late(struct pending *pending, const struct subscription *receiver,
 
 /* The copy that was handed over last has had its chance to leave at once. */
 void confirm_settle(struct outboxes *outboxes);
+
+/* MESSAGE_IN. `order` is the highest so far. */
+static inline void confirm_published(struct outboxes *outboxes, const char *topic, uint64_t order) {
+    if (outboxes->to_review != NULL) {
+        *landmarks_place(&outboxes->landmarks, topic) = (struct landmark){topic, order};
+    }
+}
+
+/* The same at READ, for a subscription without a filter. */
+static inline void confirm_plain_read(struct outboxes *outboxes, const char *topic, uint64_t order) {
+    if (outboxes->to_review != NULL) {
+        outboxes->landmarks.last_read = (struct landmark){topic, order};
+    }
+}
 
 /* MESSAGE_OUT, before get: changes the payload. */
 void confirm_left(struct outbox *outbox, struct mosquitto_evt_message *event);

@@ -14,6 +14,7 @@
 #define PLUGIN_PENDING_H
 
 #include "plugin/deliver/deferred_message.h"
+#include "plugin/deliver/landmarks.h"
 #include "throttle/throttle.h"
 #include "util/map.h"
 
@@ -129,6 +130,7 @@ struct outboxes {
     struct throttle_host host;
     struct throttle_budget client_limits;
     struct alarm_observer observer;
+    struct landmarks landmarks; /* noted only while an outbox is to be reviewed */
 };
 
 /* The pair that stands for a key in a map. Where pointers have 32 bits, the first takes the key's upper half. */

@@ -81,12 +81,17 @@ static void check_count(struct client *reader, size_t n) {
 
 /* ---- a client that acknowledges only when told ---- */
 
-/* Its window of one is full, and `n_queued` more messages have come. */
-static struct raw *stalled(const char *subscription, unsigned options, int n_queued) {
+static struct raw *slow_reader_of(const char *subscription, unsigned options) {
     struct raw *raw =
         raw_connect(broker, &(struct raw_options){.id = "slow", .receive_maximum = 1});
     raw_subscribe_granted(raw, subscription, options);
     raw_subscribe_granted(raw, "fill/#", 1);
+    return raw;
+}
+
+/* Its window of one is full, and `n_queued` more messages have come. */
+static struct raw *stalled(const char *subscription, unsigned options, int n_queued) {
+    struct raw *raw = slow_reader_of(subscription, options);
     report_many("fill", 1 + n_queued, "x", false);
     return raw;
 }
@@ -150,6 +155,60 @@ static void test_each_alarm_of_a_topic_survives_a_full_queue(void) {
     }
     size_t n = drain(raw).n;
     CHECK(n == 3, "%zu alarms", n);
+}
+
+/* Acknowledge all that has come. Returns how many messages had this topic. */
+static size_t acknowledge(struct raw *raw, const char *topic) {
+    size_t n = 0;
+    for (struct raw_packet packet; raw_ping(raw, &packet, 1) > 0; turns()) {
+        n += strcmp(packet.topic, topic) == 0;
+        raw_ack(raw, RAW_PUBACK, packet.mid);
+    }
+    return n;
+}
+
+static void test_a_dropped_copy_arrives_although_the_client_is_never_idle(void) {
+    static const char *const subscriptions[] = {"a?changed", "a?becomes&.t>0", "a?silent:1s"};
+    static const char *const others[][2] = {
+        {"fill/#", "fill/a"}, {"b?$payload=x", "b"}, {"$SYS/broker/uptime", NULL}};
+    for (size_t i = 0; i < N_ROWS(subscriptions) * N_ROWS(others); i++) {
+        const char *subscription = subscriptions[i / N_ROWS(others)];
+        const char *const *other = others[i % N_ROWS(others)];
+        begin(NO_STATE SMALL_QUEUE "sys_interval 1\n");
+        struct raw *raw = slow_reader_of(subscription, 1);
+        raw_subscribe_granted(raw, other[0], 1);
+        report_many("fill", 10, "x", false);
+        report("a", "{\"t\":5}");
+        report("a", "{\"t\":5}");
+        pass(2);
+        size_t n = 0;
+        for (int second = 0; second < 8; second++) {
+            n += acknowledge(raw, "a");
+            if (other[1] != NULL) {
+                report(other[1], "x");
+            }
+            pass(1);
+        }
+        CHECK(n == 1, "%s beside %s: %zu copies", subscription, other[0], n);
+    }
+}
+
+/* It reads as fast as messages come, so its queue is never empty. */
+static void test_a_client_that_stays_behind_gets_one_alarm(void) {
+    for (int is_dropped = 0; is_dropped < 2; is_dropped++) {
+        begin(NO_STATE "max_queued_messages 10\n");
+        struct raw *raw = stalled("a?becomes&.t>0", 1, is_dropped ? 20 : 9);
+        report("a", "{\"t\":5}");
+        size_t n = 0;
+        for (int second = 0; second < 40; second++) {
+            const struct raw_packet *packet = raw_expect(raw, RAW_PUBLISH);
+            n += strcmp(packet->topic, "a") == 0;
+            raw_ack(raw, RAW_PUBACK, packet->mid);
+            pass(1);
+            report("fill/a", "x");
+        }
+        CHECK(n == 1, "%zu alarms", n);
+    }
 }
 
 /* The broker queues what looks like QoS 0 to the plugin. */
@@ -613,6 +672,8 @@ int main(int argc, char **argv) {
         TEST(test_states_that_a_replay_drops_arrive_with_the_next_report),
         TEST(test_a_slow_client_gets_one_copy_whether_it_was_queued_or_dropped),
         TEST(test_each_alarm_of_a_topic_survives_a_full_queue),
+        TEST(test_a_dropped_copy_arrives_although_the_client_is_never_idle),
+        TEST(test_a_client_that_stays_behind_gets_one_alarm),
         TEST(test_upgrade_outgoing_qos_floods_no_slow_client),
         TEST(test_repeats_stay_back_after_a_replay_and_while_offline),
         TEST(test_a_burst_of_alarms_fits_the_smallest_queue),

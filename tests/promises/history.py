@@ -35,6 +35,7 @@ class History:
     steps: list[Step]
     queue: int = 1000
     per_topic: bool = False
+    is_busy: bool = False  # clients get other messages all the time
 
     def only(self, name: str) -> 'History':
         """Without the other subscribers, but at the same times."""
@@ -65,6 +66,7 @@ MIXES = {
     'calm': CALM | RACES,
     'clients': CALM | RACES | CLIENTS,
     'queues': CALM | CLIENTS | QUEUES,
+    'busy': CALM | CLIENTS | QUEUES,
     'access': CALM | ACCESS,
     'restarts': CALM | RESTARTS,
     'everything': CALM | CLIENTS | QUEUES | ACCESS | RESTARTS,
@@ -158,7 +160,7 @@ def random_history(mix: str, seed: int, store: str, left_out: list[str], largest
         subscribers.append(Subscriber('curious', (Job('.vv>30', truth=lambda m: None, topics=SECRET),)))
     steps = list(random_steps(random, weights, [name for s in subscribers for name in s.clients()], largest_burst))
     per_topic = has_secrets and any('per:.id' in job.filter for s in subscribers for job in s.jobs)
-    return History(store, subscribers, steps, SMALL_QUEUE if 'noise' in weights else 1000, per_topic)
+    return History(store, subscribers, steps, SMALL_QUEUE if 'noise' in weights else 1000, per_topic, mix == 'busy')
 
 
 def fixed_histories(store: str) -> dict[str, History]:

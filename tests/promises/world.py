@@ -147,8 +147,11 @@ class World:
     def wait(self, ms: int) -> None:
         start = self.now
         while (left := start + ms - self.now) > 0:
-            stride = STRIDE if self.now - start < 1.5 * TIME else 5 * STRIDE  # by then, only repeats are left
-            stride = min(stride, left) if self.has_plugin else left
+            is_exact = self.now - start < 1.5 * TIME or self.history.is_busy  # by then, only repeats are left
+            stride = min(STRIDE if is_exact else 5 * STRIDE, left) if self.has_plugin or self.history.is_busy else left
+            if self.history.is_busy:
+                self.publish(Message('noise'))
+                self.settle()
             self.now += stride
             self.broker.pass_time(stride)
             self.settle()
