@@ -76,6 +76,20 @@ static void send_oldest(struct throttle *throttle, struct record *record, uint64
     throttle->send_early(throttle->user, &ticket, copy);
 }
 
+void pace_release_topic(struct throttle *throttle, uint64_t topic, uint64_t now_ms) {
+    struct records *records = &throttle->records;
+    for (struct record *record = records_find_topic(records, topic); record != NULL;
+         record = records_next_of_topic(records, record)) {
+        if (record->waiting != NULL) {
+            record->waiting->due_ms = 0; /* the heap puts them in their order */
+            records_move(records, record, PLACE_TIMED);
+        }
+    }
+    while (records->n_timed > 0 && records_first_ms(records) == 0) {
+        send_oldest(throttle, records_first(records), now_ms);
+    }
+}
+
 /* A message that is delivered now takes the place of one that waits. Those of other shapes arrive before it. */
 static void replace_waiting(struct throttle *throttle, struct record *record,
                             const struct throttle_message *message, const struct sample *sample,

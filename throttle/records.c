@@ -95,12 +95,21 @@ void records_set_topic(struct records *records, struct record *record, uint64_t 
     }
 }
 
-struct record *records_find_topic(const struct records *records, uint64_t topic) {
-    struct record *record = records->n_slots == 0 ? NULL : *topic_slot(records, topic);
+static struct record *skip_to_topic(const struct records *records, struct record *record,
+                                    uint64_t topic) {
     while (record != NULL && topic_of(records, record) != topic) {
         record = topic_link(records, record)->next;
     }
     return record;
+}
+
+struct record *records_find_topic(const struct records *records, uint64_t topic) {
+    return records->n_slots == 0 ? NULL
+                                 : skip_to_topic(records, *topic_slot(records, topic), topic);
+}
+
+struct record *records_next_of_topic(const struct records *records, struct record *record) {
+    return skip_to_topic(records, topic_link(records, record)->next, topic_of(records, record));
 }
 
 /* ---- the table ------------------------------------------------------------------------------------------------- */

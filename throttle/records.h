@@ -87,6 +87,9 @@ struct record *records_find(const struct records *records, uint64_t key);
 /* A record of the topic with this hash, if `has_topics`. NULL: there is none. */
 struct record *records_find_topic(const struct records *records, uint64_t topic);
 
+/* The next one of the same topic. */
+struct record *records_next_of_topic(const struct records *records, struct record *record);
+
 /* The record after `record` (NULL: the first), in no order. NULL: there is none. */
 struct record *records_next(const struct records *records, const struct record *record);
 

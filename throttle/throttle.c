@@ -121,6 +121,28 @@ static enum sf_content find_values(const struct throttle *throttle,
     return content;
 }
 
+static void forget_topic(struct throttle *throttle, struct throttle_message *message) {
+    for (uint64_t key; throttle_retire_key(throttle, message, &key);) {
+    }
+}
+
+static uint64_t topic_key(const struct throttle *throttle, struct throttle_message *message) {
+    bool has_one = throttle->records.has_topics && !is_alarm(throttle);
+    return has_one ? ~sample_topic(throttle->records.host, message) : 0;
+}
+
+/* The message cannot be read, so it may be the newest value of any key on its topic. */
+static void take_keyless(struct throttle *throttle, struct throttle_message *message,
+                         uint64_t now_ms) {
+    if (throttle->ticket.topic_key == 0 || message->is_replay) {
+        return;
+    }
+    pace_release_topic(throttle, sample_topic(throttle->records.host, message), now_ms);
+    forget_topic(throttle, message);
+    throttle->ticket.key = throttle->ticket.topic_key;
+    throttle->ticket.fields = THROTTLE_ALL_FIELDS;
+}
+
 static enum throttle_answer take_true(struct throttle *throttle, struct throttle_message *message,
                                       uint64_t now_ms) {
     const struct sf_delivery *delivery = throttle->delivery;
@@ -130,7 +152,9 @@ static enum throttle_answer take_true(struct throttle *throttle, struct throttle
     if (content == SF_CONTENT_MISSING) {
         return THROTTLE_DROP;
     }
+    throttle->ticket.topic_key = topic_key(throttle, message);
     if (!sample_key(delivery, throttle->records.host, message, &sample.key)) {
+        take_keyless(throttle, message, now_ms);
         return THROTTLE_DELIVER;
     }
     throttle->ticket.key = sample.key;
@@ -161,11 +185,12 @@ bool throttle_retire_key(struct throttle *throttle, struct throttle_message *mes
 /* Whoever keeps values must hear of a deletion. It is never an alarm. */
 static enum throttle_answer take_deletion(struct throttle *throttle,
                                           struct throttle_message *message, enum sf_truth truth) {
-    for (uint64_t key; throttle_retire_key(throttle, message, &key);) {
-    }
-    throttle->ticket.key = sample_topic(throttle->records.host, message);
-    /* with per: the next message of the topic has another key, and could not replace this one */
-    throttle->ticket.fields = throttle->records.has_topics ? 0 : THROTTLE_ALL_FIELDS;
+    struct throttle_ticket *ticket = &throttle->ticket;
+    forget_topic(throttle, message);
+    ticket->topic_key = topic_key(throttle, message);
+    ticket->key =
+        ticket->topic_key != 0 ? ticket->topic_key : sample_topic(throttle->records.host, message);
+    ticket->fields = THROTTLE_ALL_FIELDS;
     return truth == SF_TRUE && !is_alarm(throttle) ? THROTTLE_DELIVER : THROTTLE_DROP;
 }
 
@@ -359,7 +384,10 @@ bool throttle_restore(struct throttle *throttle, struct throttle_message *messag
 void throttle_restore_due(struct throttle *throttle, struct throttle_message *message,
                           uint64_t now_ms) {
     struct sample sample;
-    if (!read_saved(throttle, message, &sample)) {
+    if (!read_saved(throttle, message, &sample) || throttle_retires(message)) {
+        struct throttle_ticket *ticket = &throttle->ticket;
+        ticket->topic_key = topic_key(throttle, message);
+        ticket->key = ticket->topic_key != 0 ? ticket->topic_key : ticket->key;
         return;
     }
     /* Not for `becomes`: its condition may have ended since, and the next alarm must come. */

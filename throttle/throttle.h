@@ -124,11 +124,18 @@ struct throttle_ticket {
     /* A bit for each thing that it tells. A newer message of the key with all these bits makes it obsolete. Messages with
      * a bit in common must stay in order. 0: it has no key. */
     uint64_t fields;
+    /* With per:, a deletion or an unreadable message may be about any key of its topic, and must stay in order with all
+     * of them. Such messages have this key. 0: there are none. */
+    uint64_t topic_key;
     bool is_event;    /* it counts by itself, as an alarm does: a newer one should not replace it */
     bool is_mirrored; /* as in struct throttle_message */
     bool is_owed;     /* send it again if it is lost: no later message may make up for it */
     bool is_repeat;   /* it is held back only because an earlier one counts as delivered */
 };
+
+static inline bool throttle_is_keyless(const struct throttle_ticket *ticket) {
+    return ticket->topic_key != 0 && ticket->key == ticket->topic_key;
+}
 
 /* The ticket of the message that the last call was about. */
 const struct throttle_ticket *throttle_ticket(const struct throttle *throttle);
@@ -136,9 +143,9 @@ const struct throttle_ticket *throttle_ticket(const struct throttle *throttle);
 /* Like throttle_due, but also returns the messages that `changed` holds back. Their tickets say so. */
 SF_MUST_CHECK void *throttle_due_or_repeat(struct throttle *throttle, uint64_t now_ms);
 
-/* With `partial`, throttle_take can make older messages due, which must arrive before the new one. It passes them to this
- * function, as throttle_due_or_repeat would return them. The function must not change the throttle. Set it before the
- * first message. */
+/* With `partial` or per:, throttle_take can make older messages due, which must arrive before the new one. It passes
+ * them to this function, as throttle_due_or_repeat would return them. The function must not change the throttle. Set it
+ * before the first message. */
 typedef void throttle_early_fn(void *user, const struct throttle_ticket *ticket, void *copy);
 void throttle_on_early(struct throttle *throttle, throttle_early_fn *send, void *user);
 

@@ -298,7 +298,8 @@ static void replace_older(struct pending *pending) {
         } else if (i >= MAX_OF_KEY || (older->outbox == NULL && overlap(older, pending->fields))) {
             give_up(older);
         } else if (overlap(older, pending->fields)) {
-            older->fields &= ~pending->fields;
+            /* the throttle remembers nothing of a deletion or an unreadable message */
+            older->fields = older->fields == THROTTLE_ALL_FIELDS ? 0 : older->fields & ~pending->fields;
             pending_set_message(older, NULL);
         }
         older = next;
@@ -322,6 +323,32 @@ void confirm_cancel(struct schedule *schedule, uint64_t key) {
     }
 }
 
+/* ---- messages that may be about any key of their topic (throttle_ticket.topic_key) ---- */
+
+static bool is_qos0(const struct schedule *schedule, const struct subscription *subscription, uint8_t qos) {
+    return outbox_qos(schedule->outboxes, qos, MQTT_SUB_OPT_GET_QOS(subscription->terms.options)) == 0;
+}
+
+/* The broker gets such a message, so no older one of its topic may be sent again after it. */
+static void stop_owing(struct schedule *schedule, const struct subscription *receiver,
+                       const struct mosquitto_evt_acl_check *check) {
+    if (schedule->handed == NULL || (receiver->session->is_offline && is_qos0(schedule, receiver, check->qos))) {
+        return;
+    }
+    struct pending *pending = schedule->handed;
+    for (size_t i = 0; i == 0 || (i < MAX_OF_KEY && pending != schedule->handed); i++) {
+        pending = pending->prev;
+        if (pending->message != NULL && strcmp(pending->message->text, check->topic) == 0) {
+            pending_set_message(pending, NULL);
+        }
+    }
+}
+
+static bool is_behind_keyless(const struct schedule *schedule, const struct throttle_ticket *ticket) {
+    const struct pending *keyless = ticket->topic_key == 0 ? NULL : pending_newest(schedule, ticket->topic_key);
+    return keyless != NULL && keyless->outbox == NULL;
+}
+
 /* ---- handing over ---- */
 
 static void hand_over(struct pending *pending, const struct subscription *receiver,
@@ -335,6 +362,10 @@ static void hand_over(struct pending *pending, const struct subscription *receiv
         pending->qos > 0 || receiver->session->is_offline || (pending->max_qos > 0 && !outbox->outboxes->knows_qos);
     pending_hand_over(pending, outbox, identify(outbox->outboxes, check->topic, check->payload, check->payloadlen));
     replace_older(pending);
+    if (pending->is_keyless) {
+        pending_set_message(pending, NULL); /* no newer one could replace it */
+        stop_owing(pending->schedule, receiver, check);
+    }
     outbox_enlist(pending->schedule);
 }
 
@@ -346,10 +377,6 @@ void confirm_late(struct pending *pending, const struct subscription *receiver,
     pending->is_in_window = !receiver->session->is_offline;
     pending->is_replay = false;
     hand_over(pending, receiver, check, order);
-}
-
-static bool is_qos0(const struct schedule *schedule, const struct subscription *subscription, uint8_t qos) {
-    return outbox_qos(schedule->outboxes, qos, MQTT_SUB_OPT_GET_QOS(subscription->terms.options)) == 0;
 }
 
 /* Whether the broker would drop a copy for an offline client, although it or another member should get it. */
@@ -374,6 +401,7 @@ bool confirm_live(struct schedule *schedule, struct subscription *subscription, 
         return false;
     }
     bool is_owed = ticket->is_owed || owed != NULL || ticket->is_mirrored;
+    bool is_behind = throttle_is_keyless(ticket) ? schedule->unsent != NULL : is_behind_keyless(schedule, ticket);
     bool is_ready =
         outbox_get(schedule->outboxes, subscription->session) != NULL && map_reserve(&schedule->outboxes->by_identity);
     struct pending *pending = is_ready ? pending_new(schedule, ticket) : NULL;
@@ -382,7 +410,7 @@ bool confirm_live(struct schedule *schedule, struct subscription *subscription, 
         throttle_lost(schedule->throttle, ticket->key);
         return true;
     }
-    bool must_wait = replace_unsent(pending) || pending_is_blocked(pending) ||
+    bool must_wait = replace_unsent(pending) || is_behind || pending_is_blocked(pending) ||
                      needs_other_time_or_member(schedule, subscription, check->qos);
     if ((is_owed || must_wait) && pending_may_use(schedule, original->bytes)) {
         pending_set_message(pending, original_copy(original));

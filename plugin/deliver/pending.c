@@ -174,6 +174,7 @@ struct pending *pending_new(struct schedule *schedule, const struct throttle_tic
         .fields = ticket->fields,
         .is_event = ticket->is_event,
         .is_mirrored = ticket->is_mirrored,
+        .is_keyless = throttle_is_keyless(ticket),
     };
     if (pending->older != NULL) {
         pending->older->newer = pending;

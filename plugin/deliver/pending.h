@@ -32,6 +32,7 @@ struct pending {
     uint64_t fields;
     bool is_event;
     bool is_mirrored;
+    bool is_keyless;                  /* its key is throttle_ticket.topic_key */
     bool has_stand_in;                /* its message is a repeat … */
     bool is_inexact;                  /* … that may differ from what the throttle remembers */
     struct deferred_message *message; /* a reference; NULL: it is not owed */

@@ -343,6 +343,20 @@ static void test_the_newest_repeat_stands_in_for_a_lost_value(void) {
     CHECK_ARRIVED(reader, writer, "x x x 24 19");
 }
 
+static void test_a_lost_unreadable_message_causes_no_repeat(void) {
+    begin(NO_STATE SMALL_QUEUE);
+    struct client *reader = reader_of("reader", "t?changed:.v&get:.v", 1);
+    subscribe(reader, "fill/#", 1);
+    client_disconnect(reader);
+    report_many("fill", 3, "x", false);
+    report("t", "{\"v\":");
+    client_reconnect(reader);
+    report("t", "{\"v\":1}");
+    pass(4);
+    report("t", "{\"v\":1}");
+    CHECK_ARRIVED(reader, writer, "x x x 1");
+}
+
 static void test_queue_qos0_messages(void) {
     begin(NO_STATE "queue_qos0_messages true\n");
     struct client *reader = reader_of("reader", "t?every:1s", 0);
@@ -644,6 +658,28 @@ static void test_nothing_older_follows_a_payload_that_is_too_long(void) {
     }
 }
 
+static void test_an_unreadable_payload_stays_in_order_with_each_value_of_per(void) {
+    static const char *const subscriptions[] = {"t?every:9s&per:.id&get:.v",
+                                                "t?changed:.v&per:.id&get:.v"};
+    static const char *const payloads[] = {
+        "{\"id\":1,\"v\":1}", "{\"id\":2,\"v\":2}", "{\"id\":1,\"v\":3}",
+        "{\"id\":2,\"v\":4}", "{\"id\":1,\"v\":5",  "{\"id\":3,\"v\":6}",
+    };
+    for (size_t i = 0; i < N_ROWS(subscriptions); i++) {
+        begin(NO_STATE);
+        struct client *reader = reader_of("reader", subscriptions[i], 1);
+        freeze(broker);
+        for (size_t m = 0; m < N_ROWS(payloads); m++) {
+            client_publish_later(writer, &(struct publish){.topic = "t", .payload = payloads[m]});
+        }
+        unfreeze(broker);
+        REQUIRE(client_flush(writer), "published");
+        pass(1);
+        report("t", payloads[2]);
+        CHECK_ARRIVED(reader, writer, "1 2 3 4 {\"id\":1,\"v\":5 6 3");
+    }
+}
+
 /* A limit of the broker, which docs/options.md states. */
 static void test_a_message_that_waits_outlives_its_expiry(void) {
     begin(NO_STATE);
@@ -683,6 +719,7 @@ int main(int argc, char **argv) {
         TEST(test_an_urgent_message_replaces_what_waits_for_the_client),
         TEST(test_a_value_that_expires_in_the_queue_is_not_sent_again),
         TEST(test_the_newest_repeat_stands_in_for_a_lost_value),
+        TEST(test_a_lost_unreadable_message_causes_no_repeat),
         TEST(test_queue_qos0_messages),
         TEST(test_an_alarm_with_qos_0_is_repeated_after_a_dead_connection),
         TEST(test_a_default_filter_ends_while_its_client_is_away),
@@ -703,6 +740,7 @@ int main(int argc, char **argv) {
         TEST(test_share_groups_count_against_their_member),
         TEST(test_subscribers_share_a_message_that_waits),
         TEST(test_nothing_older_follows_a_payload_that_is_too_long),
+        TEST(test_an_unreadable_payload_stays_in_order_with_each_value_of_per),
         TEST(test_a_message_that_waits_outlives_its_expiry),
         TEST(test_equal_messages_in_one_turn_arrive_once),
     };

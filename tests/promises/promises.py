@@ -105,6 +105,20 @@ def check_copies(stream: Stream) -> Iterator[Breach]:
         newest[series] = max(newest[series], copy.offer.number)
 
 
+def check_unreadable_order(subscription: Subscription, found: dict[Hashable, Stream]) -> Iterator[Breach]:
+    """With per:, a message that cannot be read may be about any device on its topic. MQTT orders only those of one QoS."""
+    newest: Counter[Hashable] = Counter()
+    newest_unreadable: Counter[Hashable] = Counter()
+    for copy in subscription.copies:
+        _, number, m, is_replay = copy.offer
+        series = copy.client, m.topic, m.qos
+        if number < (newest_unreadable if m.is_readable else newest)[series] and not is_replay:
+            yield Breach(1, 'an unreadable message is out of order', found[subscription.job.key(m)], copy.offer)
+        newest[series] = max(newest[series], number)
+        if not m.is_readable and not is_replay:
+            newest_unreadable[series] = max(newest_unreadable[series], number)
+
+
 # ---- values ----
 
 def may_lose_value(stream: Stream, offer: Offer, deadline: int) -> bool:
@@ -151,6 +165,13 @@ def follows_lost_change(stream: Stream, old: Copy, new: Copy) -> bool:
                and may_lose_value(stream, o, new.time) for o in stream.offers)
 
 
+def follows_unreadable(stream: Stream, old: Copy, new: Copy) -> bool:
+    """With per:, it is in another stream, but may have been about this one."""
+    topics = {o.message.topic for o in stream.offers}
+    return 'per:' in stream.job.filter and any(
+        old.offer.number < o.number < new.offer.number and o.message.topic in topics and not o.message.is_readable for o in stream.subscription.offers)
+
+
 def check_needless_values(stream: Stream, copies: list[Copy]) -> Iterator[Breach]:
     job = stream.job
     for i, (old, new) in enumerate(zip(copies, copies[1:])):
@@ -158,7 +179,7 @@ def check_needless_values(stream: Stream, copies: list[Copy]) -> Iterator[Breach
         if new.offer.is_replay or not a.is_readable or not b.is_readable:
             continue
         is_news = old.offer.number != new.offer.number and (job.urgent(a, b) or not job.same(a, b))
-        if is_news or renews_retained(stream, old, new) or follows_lost_change(stream, old, new):
+        if is_news or renews_retained(stream, old, new) or follows_lost_change(stream, old, new) or follows_unreadable(stream, old, new):
             continue
         since = copies[i - 1].offer.time if i else 0  # `old` may stand in for a lost copy
         if not stream.excuse_repeat(since, new.time):
@@ -292,7 +313,10 @@ def check(record: Record) -> Iterator[Breach]:
     if record.has_needless_writes:
         yield Breach(3, 'healthy sensors cause disk writes')
     for subscription in record.subscriptions:
-        for stream in streams(subscription).values():
+        found = streams(subscription)
+        if subscription.job.kind == 'values' and 'per:' in subscription.job.filter:
+            yield from check_unreadable_order(subscription, found)
+        for stream in found.values():
             yield from check_copies(stream)
             yield from check_values(stream) if stream.job.kind == 'values' else check_alarms(stream)
 

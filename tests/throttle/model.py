@@ -56,6 +56,7 @@ class Memory:
     waiting: list[Message] = field(default_factory=list)
     due: float = float('inf')
     is_true: bool = False
+    topic: str = ''  # of the last message
 
 
 def number_of(value: Value) -> float | None:
@@ -145,10 +146,13 @@ class Subscriber:
             return
         if not message.is_readable and read_payload(options.per):
             if message.verdict:
+                self.release(message)
                 self.got.append((message.number, False))
             return
         memory = self.memory_of(message.topic, message.fields)
         compared = options.changed, options.unless, options.unless_changed, options.excepted, options.only
+        if message.verdict and options.becomes is None and not options.silent:
+            memory.topic = message.topic
         if options.becomes is not None:
             self.take_becoming(message, memory)
         elif message.verdict is not True:
@@ -161,6 +165,14 @@ class Subscriber:
             self.got.append((message.number, False))
         else:
             self.take_paced(message, memory)
+
+    def release(self, unreadable: Message) -> None:
+        """It may be about any value of `per` on its topic."""
+        found = {key: memory for key, memory in self.memories.items() if memory.topic == unreadable.topic}
+        for memory in sorted((each for each in found.values() if each.waiting), key=lambda each: each.waiting[-1].number):
+            self.deliver_news(memory.waiting, memory, unreadable.at)
+        for key in found:
+            del self.memories[key]
 
     def take_becoming(self, message: Message, memory: Memory) -> None:
         assert self.options.becomes is not None
