@@ -460,6 +460,50 @@ def test_counts_with_other_settings():
     says('#messages li', 'zz/1 battery: 19')
 
 
+def test_counts_on_unusual_brokers():
+    """Everybody has a default filter, so the console must find its own subscription and opt out."""
+    given = '{"subscriptions": [{"name": "few", "topic": "t", "filter": "changed"}]}'
+    for options, plugin_options, filter in (('use_username_as_clientid true\n', '', 'TAGS=a'), ('max_qos 0\n', '', 'TAGS=a'),
+                                            ('', 'plugin_opt_dialects kv\n', 'TAGS=a'), ('', 'plugin_opt_dialects tag\n', 'tag:a')):
+        broker = start('password_file {folder}/users\n' + WEBSOCKETS + options, CONTROL + 'plugin_opt_config_file {folder}/given\n' + plugin_options,
+                       files=[('given', given), ('users', USERS)])
+        broker.login = ['-u', 'dev', '-P', 'secret']
+        open_page(f'file://{SOURCE}/web/index.html#topic=t', '!document.getElementById("login").hidden')
+        browser.type('[name=address]', f'localhost:{broker.websockets}')
+        log_in('admin', 'secret')
+        says('#summary', 'Without a filter everything is delivered.')
+        for tag in 'baa':
+            broker.run('mosquitto_pub', '-t', 't', '-m', '1', '-D', 'publish', 'user-property', 'TAGS', tag)
+        try_filter('t', filter)
+        says('#delivered', 'Of 3 messages')
+        says('#delivered', ', 2 would be delivered')
+
+
+def test_keeps_up_over_a_slow_line():
+    """1,000 messages a second of 500 bytes need 200 in each round trip of 200 ms."""
+    for limit in ('', 'max_packet_size 10000\n'):
+        broker = start(ANONYMOUS + WEBSOCKETS + limit)
+        open_page(broker.address + '#topic=t/%2B&filter=.v>1')
+        Client(broker).publish([(f't/{i}', json.dumps({'v': i, 'text': 'x' * 480})) for i in range(1000)])
+        says('#delivered', 'Of 1,000 messages')
+        n_trips = browser.run('''replay.isStopped = true;
+            let n = 0;
+            return (replay = new Replay(feed, '.v>1')).advance(() => n++).then(() => n)''')
+        check(0 < n_trips <= 5, n_trips)
+
+
+def test_tree_has_the_last_value_of_many_topics():
+    broker = start(ANONYMOUS + WEBSOCKETS + 'max_packet_size 10000\n')
+    open_page(broker.address + '#topic=t/%2B&filter=$payload>1')
+    Client(broker).publish([(f't/{i}', str(i)) for i in Random(36).sample(range(500), 500)])
+    says('#delivered', 'Of 500 messages')
+    browser.click('#as-tree')
+    check(texts('#messages .name') == ['▾ t/', *map(str, range(50)), 'Show more'], texts('#messages .name'))
+    broker.publish('t/0', 'x' * 9900)
+    says('#caveats', 'Not counted: 1 message too large')
+    says('#messages .content', 'xxx')
+
+
 def test_new_filter_after_old_messages_are_forgotten():
     """The counts are those of a client that subscribed just before the oldest message that is left."""
     broker = start()
@@ -748,6 +792,10 @@ def test_broker_restarts():
     browser.wait('document.getElementById("notice").hidden')
     broker.publish('t', 'after the restart')
     says('#messages', 'after the restart')
+    broker.stop()
+    broker.text += 'plugin_opt_control_users admin\n'
+    broker.start()
+    says('#notice', 'This user may not use the control API')
 
 
 # ---- the demo, and its pictures ----

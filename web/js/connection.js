@@ -20,6 +20,10 @@ const API_OFF =
     'The control API is off. Write "plugin_opt_control true" below the line of mosquitto.conf that loads the plugin, ' +
     'and restart the broker.';
 
+/* Filters that deliver everything, one for each dialect: plugin_opt_dialects can switch off any of them. */
+const OPEN_FILTERS = ['sql:TRUE', '$payload_bytes>=0', 'tag:*'];
+let openFilter = OPEN_FILTERS[0];
+
 /** @type {Mqtt | undefined} undefined: not connected */
 let mqtt;
 
@@ -72,13 +76,22 @@ async function ask(command, details, patienceMs = ANSWER_MS) {
 function takeAnswer({payload, properties}) {
     const {responses, error} = JSON.parse(decoder.decode(payload));
     if (error) return questions.forEach(question => question.fail(API_OFF)); /* the broker itself has answered */
-    if (properties.user.length == 0) return; /* not private: another program has asked */
+    const clientid = properties.user.find(([name]) => name == 'clientid');
+    if (!clientid || !mqtt) return; /* not private: another program has asked */
+    mqtt.id = clientid[1]; /* use_username_as_clientid replaces it, and CONNACK does not say so */
     for (const {correlationData, data, error} of responses) {
         const question = questions.get(correlationData);
         if (error) question?.fail(error);
         else question?.resolve(/** @type {never} */ (data));
     }
 }
+
+async function findOpenFilter() {
+    for (const expression of OPEN_FILTERS) if ((await ask('testFilter', {expression}, FIRST_ANSWER_MS)).valid) return expression;
+    return OPEN_FILTERS[0];
+}
+
+class NoListener extends Error {}
 
 /**
  * Log in. Throws an Error that says what is missing.
@@ -90,7 +103,7 @@ async function connect(address, user, password, {onmessage, onclose}) {
     connection.onmessage = message => (message.topic == ANSWERS ? takeAnswer(message) : onmessage(message));
     const code = await connection.connect(address, user, password);
     if (code === undefined)
-        throw Error(
+        throw new NoListener(
             `Nothing answers at ${address}. The broker needs a listener for WebSockets there` +
                 (address.startsWith('wss:') ? ', with a certificate that this browser trusts' : '') +
                 ':\n\nlistener 9001\nprotocol websockets',
@@ -101,7 +114,7 @@ async function connect(address, user, password, {onmessage, onclose}) {
     mqtt = connection;
     connection.subscribe(ANSWERS, 0).then(code => code >= 128 && questions.forEach(question => question.fail(FORBIDDEN)));
     try {
-        await ask('getStats', {}, FIRST_ANSWER_MS);
+        openFilter = await findOpenFilter();
     } catch (error) {
         connection.close();
         mqtt = undefined;

@@ -101,17 +101,17 @@ class Feed {
     }
 
     async open() {
-        /* sql:TRUE opts out of a default filter. It is not used without need, because it counts in the statistics. */
+        /* An open filter opts out of a default filter. It is not used without need, because it counts in the statistics. */
         const optedOut = subscriptionOf(this.topic, '').text;
         this.#subscription = this.topic.includes('?') ? optedOut : this.topic;
         mqtt?.subscribe(BROKER_DROPS, 0);
         /* A full queue also loses the update of that counter. */
         if (this.topic != BROKER_DROPS) this.#dropsTimer = setInterval(() => mqtt?.subscribe(BROKER_DROPS, 0), DROPS_MS);
-        mqtt?.subscribe(this.#subscription, WITHOUT_RETAINED).then(code => (this.isRefused = code >= 128));
+        mqtt?.subscribe(this.#subscription, WITHOUT_RETAINED);
         const {filters} = await ask('listFilters', {clientid: mqtt?.id});
         if (this.#isClosed) return;
         if (filters.some(({given}) => given)) this.#subscription = optedOut;
-        mqtt?.subscribe(this.#subscription, QOS_2, this.#id);
+        mqtt?.subscribe(this.#subscription, QOS_2, this.#id).then(code => (this.isRefused = code >= 128));
         this.#resume();
     }
 

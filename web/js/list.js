@@ -43,10 +43,27 @@ function listRows() {
     return listed.length > nRows ? [...rows, actionRow(() => (nRows *= 2), {}, 'Show more', '', 0)] : rows;
 }
 
+/** The previous message of a topic stays until the plugin has answered for the new one. @param {Message} message */
+const lastAnswered = message => (replay && (message.number ?? 0) >= replay.end && replay.latest.get(message.topic)) || message;
+
+/** The first `n` entries by name. Sorting thousands for each drawing is too slow. @param {Map<string, Message[]>} children @param {number} n */
+function firstByName(children, n) {
+    /** @type {[string, Message[]][]} */
+    const first = [];
+    const trim = () => first.sort(([a], [b]) => byName(a, b)).splice(n);
+    let bound;
+    for (const child of children) {
+        if (bound !== undefined && byName(child[0], bound) >= 0) continue;
+        if (first.push(child) == 2 * n) [[bound]] = trim();
+    }
+    trim();
+    return first;
+}
+
 function treeRows() {
     if (input('delivered-only').checked)
         return branchOf(new Map(candidates().map(message => [message.topic, message])).values(), '', 0);
-    const rows = branchOf([...feed.latest].map(([topic, message]) => replay?.latest.get(topic) ?? message), '', 0);
+    const rows = branchOf([...feed.latest.values()].map(lastAnswered), '', 0);
     return feed.latest.hasForgotten ? [make('li.no.none', 'Only the most recent topics are shown.'), ...rows] : rows;
 }
 
@@ -63,8 +80,7 @@ function branchOf(messages, prefix, depth) {
         if (!children.get(name)?.push(message)) children.set(name, [message]);
     }
     const limit = branchRows.get(prefix) ?? PAGE_ROWS;
-    const sorted = [...children].sort(([a], [b]) => byName(a, b));
-    const rows = sorted.slice(0, limit).flatMap(([name, below]) => {
+    const rows = firstByName(children, limit).flatMap(([name, below]) => {
         if (below.length == 1) return [messageRow(below[0], below[0].topic.slice(prefix.length), depth)];
         const path = prefix + name;
         const isOpen = Boolean(branchRows.get(path) ?? (children.size == 1 || Math.max(children.size, below.length) <= OPEN_TOPICS));
@@ -72,7 +88,7 @@ function branchOf(messages, prefix, depth) {
         const row = actionRow(toggle, {'aria-expanded': isOpen}, (isOpen ? '▾ ' : '▸ ') + name, counted(below.length, 'topic'), depth);
         return isOpen ? [row, ...branchOf(below, path, depth + 1)] : [row];
     });
-    if (sorted.length > limit) rows.push(actionRow(() => branchRows.set(prefix, 2 * limit), {}, 'Show more', '', depth));
+    if (children.size > limit) rows.push(actionRow(() => branchRows.set(prefix, 2 * limit), {}, 'Show more', '', depth));
     return rows;
 }
 

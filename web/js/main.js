@@ -92,7 +92,7 @@ async function reconnect() {
     showSentences('notice', [LOST]);
     while (!mqtt) {
         await sleep(2000);
-        await start().catch(() => {});
+        await start().catch(error => showSentences('notice', [LOST, !(error instanceof NoListener) && textOf(error)]));
     }
 }
 

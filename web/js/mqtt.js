@@ -12,6 +12,7 @@
  * @property {number} [subscriptionId]
  * @property {number} [maxPacketBytes]
  * @property {number} [keepAlive]
+ * @property {number} [maxQos]
  */
 /** @typedef {{topic: string, qos: number, retain: boolean, properties: Properties, payload: Uint8Array}} Publish */
 /** @typedef {ArrayLike<number>} Bytes */
@@ -85,8 +86,9 @@ class Reader {
             else if (id == 0x08) found.responseTopic = this.string();
             else if (id == 0x0b) found.subscriptionId = this.variable();
             else if (id == 0x13) found.keepAlive = this.number16();
+            else if (id == 0x24) found.maxQos = this.byte();
             else if (id == 0x27) found.maxPacketBytes = this.number16() * 65536 + this.number16();
-            else if ([0x01, 0x24, 0x25, 0x28, 0x29, 0x2a].includes(id)) this.take(1);
+            else if ([0x01, 0x25, 0x28, 0x29, 0x2a].includes(id)) this.take(1);
             else if ([0x21, 0x22, 0x23].includes(id)) this.take(2);
             else if ([0x02, 0x11].includes(id)) this.take(4);
             else this.take(this.number16());
@@ -108,6 +110,7 @@ class Mqtt {
     /** @type {Map<number, (code: number) => void>} by packet identifier; 0 is for CONNACK */
     #waiting = new Map();
     #lastId = 0;
+    #maxQos = 2;
     #pings = 0;
     /** @type {number[]} acknowledgements: a frame for each would cost more than its message */
     #acks = [];
@@ -151,9 +154,11 @@ class Mqtt {
     unsubscribe(topic) {
         return this.#request(UNSUBSCRIBE, [], [0], string(topic));
     }
-    /** @param {string} topic @param {Bytes} payload */
-    publish(topic, payload) {
-        return this.#request(PUBLISH, string(topic), [0], payload);
+    /** With QoS 1 if the broker allows it, to learn of a refusal. @param {string} topic @param {Bytes} payload */
+    async publish(topic, payload) {
+        if (this.#maxQos > 0) return this.#request(PUBLISH, string(topic), [0], payload);
+        this.#send(PUBLISH << 4, string(topic), [0], payload);
+        return 0;
     }
 
     /** @param {number} first @param {...Bytes} parts */
@@ -208,7 +213,8 @@ class Mqtt {
             this.onmessage({topic, qos, retain: Boolean(first & 1), properties, payload: packet.take(packet.left)});
         } else if (type == CONNACK) {
             const [, code] = packet.take(2);
-            const {maxPacketBytes = Infinity, keepAlive} = packet.properties();
+            const {maxPacketBytes = Infinity, maxQos = 2, keepAlive} = packet.properties();
+            this.#maxQos = maxQos;
             this.maxPacketBytes = maxPacketBytes;
             this.#pings = setInterval(() => this.#send(PINGREQ << 4), (keepAlive || 60) * 500);
             this.#waiting.get(0)?.(code);

@@ -13,10 +13,12 @@
  */
 /** @typedef {{message: Message, isStored: boolean}} Entry */
 
-/* One request keeps the broker busy for a few milliseconds at most. If packets are small, several are sent at once. */
+/* One request keeps the broker busy for a few milliseconds at most. Several are sent at once, because a round trip can take
+ * 100 ms. With the console's other questions they stay within the broker's default Receive Maximum of 20. */
 const BATCH_MESSAGES = 200;
 const BATCH_BYTES = 50000;
-const MAX_BATCHES = 8;
+const MAX_BATCHES = 16;
+const ROUND_BYTES = 400000;
 
 const OUTDATED = 'a new birth came before the console could ask';
 
@@ -68,7 +70,7 @@ class Replay {
         this.#isBusy = true;
         try {
             for (let isBehind = true; isBehind && !this.isStopped; ) {
-                const nBatches = Math.min(MAX_BATCHES, Math.ceil((2 * BATCH_BYTES) / Math.min(BATCH_BYTES, requestRoom())));
+                const nBatches = Math.min(MAX_BATCHES, Math.ceil(ROUND_BYTES / Math.min(BATCH_BYTES, requestRoom())));
                 const requests = [this.#send()];
                 while (this.backlog > 0 && requests.length < nBatches) requests.push(this.#send());
                 isBehind = this.backlog > 0;

@@ -30,7 +30,7 @@ const escapeFilter = filter => [...filter].map(c => (c == '+' || c == '#' ? ESCA
  */
 function subscriptionOf(topic, filter) {
     const isPlain = filter.trim() == '';
-    const escaped = isPlain ? ['sql:TRUE'] : escapeFilter(filter);
+    const escaped = isPlain ? [openFilter] : escapeFilter(filter);
     const pieces = [...escapeTopic(topic), '?', ...escaped];
     return {topic, filter, isPlain, pieces, expression: escaped.join(''), text: pieces.join('')};
 }

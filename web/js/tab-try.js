@@ -5,11 +5,13 @@
 'use strict';
 
 const TYPING_MS = 600; /* until a topic filter counts as complete */
+const DRAWING_SHARE = 0.1; /* of the time between refreshes, so that a slow machine keeps up with counting */
 
 let feed = new Feed('');
 /** @type {Replay | undefined} undefined: the filter is not valid */
 let replay;
 let topicTypedAt = -Infinity;
+let drawAgainAt = 0;
 
 /** Subscribe to another topic filter. @param {string} topic */
 async function watchTopic(topic) {
@@ -51,7 +53,10 @@ async function advanceReplay() {
 
 const advanceSoon = soon(100, advanceReplay);
 const showMessagesSoon = soon(300, () => {
-    if (!document.hidden && viewNow() == 'try') showMessages();
+    if (document.hidden || viewNow() != 'try' || performance.now() < drawAgainAt) return;
+    const began = performance.now();
+    showMessages();
+    drawAgainAt = began + (performance.now() - began) / DRAWING_SHARE;
 });
 
 /** @param {Publish} publish */
@@ -84,7 +89,7 @@ async function showTry() {
 async function showHiding() {
     const {rules} = await ask('listRules', {topic: feed.topic || '#', clientid: mqtt?.id, username: input('user').value || undefined});
     showSentences('hidden-messages', [
-        feed.isRefused && `This user may not subscribe to ${feed.topic}.`,
+        feed.isRefused && `The broker has refused this user's subscription to ${feed.topic}.`,
         ...rules.map(({hides, name, read}) => hides && `Rule ${name} shows you only messages with ${read}.`),
     ]);
 }
@@ -142,7 +147,7 @@ function showCounts() {
     const lines = [];
     if (stored.all) lines.push(countLine(counted(stored.all, 'retained message'), stored));
     if (live.all) lines.push(countLine(`${counted(live.all, 'message')} in the last ${howLong(Date.now() - since)}`, live));
-    if (lines.length && backlog > TOKENS_A_SECOND) lines[0].append(make('span.soft', ` still counting, ${count(backlog)} to go`));
+    if (backlog > TOKENS_A_SECOND) lines.at(-1)?.append(make('span.soft', ` still counting, ${count(backlog)} to go`));
     $('delivered').hidden = isPlain;
     show($('delivered'), ...(lines.length ? lines : ['This filter is valid.']));
     showSentences('caveats', [
