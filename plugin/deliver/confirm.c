@@ -4,6 +4,7 @@
 #include "filter/base/hash.h"
 #include "plugin/broker/broker.h"
 #include "plugin/deliver/outbox.h"
+#include "plugin/deliver/retain_flags.h"
 #include "plugin/store/subscriptions.h"
 
 #include <string.h>
@@ -169,16 +170,27 @@ static void lose_overtaken(struct outbox *outbox, const char *topic) {
     }
 }
 
+/* The broker sends unacknowledged copies again before CONNECT (F17). */
+static bool needs_flag_again(const struct outbox *outbox, const struct mosquitto_evt_message *event) {
+    const struct session *session = outbox->session;
+    return outbox->retain_flags != NULL && (session->is_offline || session->client != event->client) &&
+           retain_flags_have(outbox, identify(outbox->outboxes, event->topic, event->payload, event->payloadlen));
+}
+
 void confirm_left(struct outbox *outbox, struct mosquitto_evt_message *event) {
     struct pending *pending = outbox->handed == NULL ? NULL : find_leaving(outbox, event);
     outbox->n_left += event->qos > 0;
     if (pending == NULL) {
         if (event->qos > 0) {
+            event->retain |= needs_flag_again(outbox, event);
             lose_overtaken(outbox, event->topic);
         }
         return;
     }
     event->retain |= pending->needs_retain;
+    if (pending->needs_retain && event->qos > 0) {
+        retain_flags_add(outbox, pending->identity);
+    }
     if (pending->qos == 0 && pending->max_qos > 0) {
         outbox->outboxes->knows_qos = true;
         outbox->outboxes->upgrades_qos |= event->qos > 0;
@@ -361,6 +373,9 @@ static void hand_over(struct pending *pending, const struct subscription *receiv
     pending->may_be_queued =
         pending->qos > 0 || receiver->session->is_offline || (pending->max_qos > 0 && !outbox->outboxes->knows_qos);
     pending_hand_over(pending, outbox, identify(outbox->outboxes, check->topic, check->payload, check->payloadlen));
+    if (outbox->retain_flags != NULL) {
+        retain_flags_remove(outbox, pending->identity);
+    }
     replace_older(pending);
     if (pending->is_keyless) {
         pending_set_message(pending, NULL); /* no newer one could replace it */
@@ -511,5 +526,6 @@ void confirm_reload(struct outbox *outbox) {
 void confirm_end(struct outbox *outbox) {
     confirm_lose_all(outbox, NULL);
     set_review(outbox, false);
+    retain_flags_free(outbox);
     outbox_free(outbox);
 }

@@ -95,13 +95,14 @@ struct outbox {
     struct outboxes *outboxes;
     struct session *session;
     struct throttle_budget budget;
-    struct schedule *ready;   /* those with unsent copies */
-    struct pending *handed;   /* in the order of the broker's queue */
-    struct pending *to_probe; /* owed ones that access control may have denied */
-    uint32_t n_in_window;     /* late copies that were handed over while the client was online */
-    uint32_t window;          /* how many there may be */
-    uint32_t n_left;          /* counts signs that the broker's queue moves */
-    uint32_t n_left_seen;     /* at the last review, or when the client went offline */
+    struct schedule *ready;            /* those with unsent copies */
+    struct pending *handed;            /* in the order of the broker's queue */
+    struct pending *to_probe;          /* owed ones that access control may have denied */
+    uint32_t n_in_window;              /* late copies that were handed over while the client was online */
+    uint32_t window;                   /* how many there may be */
+    uint32_t n_left;                   /* counts signs that the broker's queue moves */
+    uint32_t n_left_seen;              /* at the last review, or when the client went offline */
+    struct retain_flags *retain_flags; /* NULL: none */
     uint64_t quiet_since_ms;
     uint32_t n_doublings;                     /* of the time after which a copy is sent again */
     bool is_congested;                        /* its socket took nothing: wait for the next review */

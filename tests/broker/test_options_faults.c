@@ -508,6 +508,19 @@ static void test_a_replay_is_no_sign_of_life(void) {
     }
 }
 
+static void test_an_old_retained_message_replaces_nothing_newer(void) {
+    static const char *const rows[][2] = {{"t?every:3s", "0 1"}, {"t?becomes:3s&$payload=1", "1"}};
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(NO_STATE);
+        retain("t", "0");
+        struct client *reader = reader_of("reader", rows[i][0], 1);
+        report("t", "1");
+        subscribe(reader, rows[i][0], 1);
+        pass(4);
+        CHECK_ARRIVED(reader, writer, rows[i][1]);
+    }
+}
+
 static void test_an_empty_retained_message_retires_its_topic(void) {
     static const char *const rows[][2] = {
         {"t?silent:1s", ""},         {"t?silent:5s&.v=1", ""},      {"t?silent:5s&x=1", ""},
@@ -539,6 +552,26 @@ static void test_a_late_copy_keeps_its_retain_flag_in_a_queue(void) {
         pass(2);
         struct drained got = drain(raw);
         CHECK(got.n == 2 && got.n_retained == 2 * keeps, "%zu of %zu", got.n_retained, got.n);
+    }
+}
+
+static void test_a_late_copy_keeps_its_retain_flag_when_it_is_retransmitted(void) {
+    const struct raw_options options = {.id = "bridge", .keep = true, .expiry_s = 999};
+    for (int is_noticed = 0; is_noticed < 2; is_noticed++) {
+        begin(NO_STATE);
+        struct raw *dead = raw_connect(broker, &options);
+        raw_subscribe_granted(dead, "t?every:1s", 1 | RETAIN_AS_PUBLISHED);
+        report("t", "1");
+        retain("t", "2");
+        pass(2);
+        report("t", "3");
+        pass(2);
+        if (is_noticed) {
+            raw_drop(dead);
+        }
+        struct raw_packet again[3];
+        REQUIRE(raw_ping(raw_connect(broker, &options), again, 3) == 3, "all come again");
+        CHECK(!again[0].retain && again[1].retain && !again[2].retain, "only the second has it");
     }
 }
 
@@ -730,8 +763,10 @@ int main(int argc, char **argv) {
         TEST(test_a_member_that_ends_takes_no_queued_alarm_along),
         TEST(test_watchdogs_stay_when_rules_split_and_join_a_group),
         TEST(test_a_replay_is_no_sign_of_life),
+        TEST(test_an_old_retained_message_replaces_nothing_newer),
         TEST(test_an_empty_retained_message_retires_its_topic),
         TEST(test_a_late_copy_keeps_its_retain_flag_in_a_queue),
+        TEST(test_a_late_copy_keeps_its_retain_flag_when_it_is_retransmitted),
         TEST(test_changes_wait_behind_retained_state_without_loss),
         TEST(test_a_replay_of_the_newest_message_replaces_all_that_wait),
         TEST(test_a_bridge_ends_with_the_retained_state),
