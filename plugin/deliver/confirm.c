@@ -45,7 +45,7 @@ static void give_up(struct pending *pending) {
 /* Lose the newest first: then they are sent again in their order. */
 static void lose(struct pending *pending) {
     outbox_wake(pending->outbox);
-    if (pending->message == NULL) {
+    if (!pending_is_owed(pending)) {
         give_up(pending);
         return;
     }
@@ -221,7 +221,7 @@ static void try_again(struct outbox *outbox) {
     for (struct pending *pending = last_handed(outbox), *before; pending != NULL; pending = before) {
         before = handed_before(pending);
         bool is_queued =
-            pending->message != NULL && outbox_qos(outbox->outboxes, pending->message->qos, pending->max_qos) > 0;
+            pending_is_owed(pending) && outbox_qos(outbox->outboxes, pending->message->qos, pending->max_qos) > 0;
         if (needs_answer(pending) && !(is_queued && has_sent)) {
             has_sent |= is_queued;
             lose(pending);
@@ -351,7 +351,7 @@ static void stop_owing(struct schedule *schedule, const struct subscription *rec
     for (size_t i = 0; i == 0 || (i < MAX_OF_KEY && pending != schedule->handed); i++) {
         pending = pending->prev;
         if (pending->message != NULL && strcmp(pending->message->text, check->topic) == 0) {
-            pending_set_message(pending, NULL);
+            pending->is_last_try = true;
         }
     }
 }
@@ -378,7 +378,7 @@ static void hand_over(struct pending *pending, const struct subscription *receiv
     }
     replace_older(pending);
     if (pending->is_keyless) {
-        pending_set_message(pending, NULL); /* no newer one could replace it */
+        pending->is_last_try = true; /* no newer one could replace it */
         stop_owing(pending->schedule, receiver, check);
     }
     outbox_enlist(pending->schedule);
@@ -462,6 +462,7 @@ static void stand_in(struct pending *pending, const struct throttle_ticket *tick
     pending_set_message(pending, NULL); /* withdraws a probe of the old one */
     pending_set_message(pending, repeat);
     pending->has_stand_in = true;
+    pending->is_last_try = false;
     pending->is_inexact = (pending->fields & ~ticket->fields) != 0 || delivery->by > 0 || delivery->by_percent > 0;
     pending->fields |= ticket->fields;
     if (pending->schedule->joins_topics) {

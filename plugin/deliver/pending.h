@@ -51,6 +51,7 @@ struct pending {
     bool is_replay;                            /* a retained message for a SUBSCRIBE */
     bool may_be_queued;                        /* otherwise it leaves at once or never */
     bool was_probed;
+    bool is_last_try; /* it is not owed, and keeps its message only for a probe */
     bool is_in_window;
     bool needs_retain; /* set the flag when it leaves */
 };
@@ -143,6 +144,10 @@ struct pair {
 static inline struct pair pending_pair(const struct schedule *schedule, uint64_t key) {
     uintptr_t upper = (uintptr_t)(key >> 32);
     return (struct pair){(const void *)(((uintptr_t)schedule ^ upper) | 1), (const void *)(uintptr_t)key};
+}
+
+static inline bool pending_is_owed(const struct pending *pending) {
+    return pending->message != NULL && !pending->is_last_try;
 }
 
 /* Make sure that the next pending_new succeeds. false: out of memory. */

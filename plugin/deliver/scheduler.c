@@ -190,7 +190,7 @@ struct schedule *scheduler_leave_group(const struct subscription *member) {
 
 static void copy_owed(struct schedule *schedule, const struct pending *list) {
     for (const struct pending *p = list; p != NULL; p = p->next) {
-        if (p->message != NULL) {
+        if (pending_is_owed(p)) {
             const struct throttle_ticket ticket = {.key = p->key, .fields = p->fields, .is_event = p->is_event};
             confirm_due(schedule, &ticket, deferred_message_ref(p->message));
         }
@@ -370,7 +370,7 @@ static void save_waiting(void *user, uint64_t key, const void *copy, uint64_t le
 /* A value in the broker's queue is left to the broker, unless it would lose its retain flag. */
 static void save_pending(const struct pending *list, const struct saving *saving) {
     for (const struct pending *p = list; p != NULL; p = p->next) {
-        if (p->message != NULL && (p->outbox == NULL || p->qos == 0 || p->needs_retain || p->schedule->has_alarms)) {
+        if (pending_is_owed(p) && (p->outbox == NULL || p->qos == 0 || p->needs_retain || p->schedule->has_alarms)) {
             saving->save(saving->user, &(struct saved_message){.message = p->message, .key = p->key, .pending = p});
         }
     }

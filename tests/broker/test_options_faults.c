@@ -454,6 +454,18 @@ static void test_hidden_alarms_delay_no_other(void) {
     CHECK_ARRIVED(reader, writer, "alarm");
 }
 
+static void test_hidden_unreadable_messages_delay_no_other(void) {
+    begin(NO_STATE ACL);
+    struct client *reader = reader_of("reader", "%2B/x?every:1s&per:$topic,.id&get:.v", 1);
+    report("open/x", "{\"id\":1,\"v\":1}");
+    report("open/x", "{\"id\":1,\"v\":2}");
+    report("secret/x", "{\"id\":1,\"v\":1}");
+    report("secret/x", "{\"id\":1,\"v\":2}");
+    report("secret/x", "{\"id\":");
+    pass(1);
+    CHECK_ARRIVED(reader, writer, "1 2");
+}
+
 /* ---- share groups ---- */
 
 static void test_a_member_that_is_away_loses_no_alarm(void) {
@@ -759,6 +771,7 @@ int main(int argc, char **argv) {
         TEST(test_a_repeat_arrives_once_it_is_allowed),
         TEST(test_a_hidden_message_suppresses_no_other),
         TEST(test_hidden_alarms_delay_no_other),
+        TEST(test_hidden_unreadable_messages_delay_no_other),
         TEST(test_a_member_that_is_away_loses_no_alarm),
         TEST(test_a_member_that_ends_takes_no_queued_alarm_along),
         TEST(test_watchdogs_stay_when_rules_split_and_join_a_group),
