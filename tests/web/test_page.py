@@ -202,7 +202,12 @@ def test_manual():
         lost = browser.run('''return [...document.querySelectorAll('main a[href]')].map(link => link.getAttribute('href').split('#'))
             .filter(([, page, id]) => page == arguments[0] && id && !document.getElementById(id))''', name)
         check(not lost, f'{name}: {lost}')
-    browser.run('location.hash = "language.md#limits"')
+    browser.look(375, 800)
+    browser.run('location.hash = "options.md"')
+    shows_manual('options.md')
+    check(browser.run('''return [...document.querySelectorAll('.table:has(th:nth-child(2):last-child)')]
+        .every(table => table.scrollWidth <= table.clientWidth)'''), 'two columns fit a phone')
+    browser.run('location.hash += "#" + [...document.querySelectorAll("h2")].at(-1).id')
     browser.wait('scrollY > 1000')
     browser.run('location.hash = "monitoring"')
     shows_manual('monitoring.md')
@@ -268,6 +273,27 @@ def test_why_on_a_phone():
     browser.click('#messages li:nth-child(2) button')
     browser.run("""new IntersectionObserver(([entry]) => { document.body.dataset.seen = entry.isIntersecting; }).observe(document.querySelector('#reason'))""")
     browser.wait("document.body.dataset.seen == 'true'")
+
+
+def is_in_view(selector, text):
+    """Whether this text of an element can be read without scrolling sideways."""
+    return browser.run('''const [selector, text] = arguments, range = new Range(), element = document.querySelector(selector);
+        const nodes = document.createTreeWalker(element, NodeFilter.SHOW_TEXT);
+        while (nodes.nextNode() && !nodes.currentNode.data.includes(text));
+        range.setStart(nodes.currentNode, nodes.currentNode.data.indexOf(text));
+        range.setEnd(nodes.currentNode, range.startOffset + text.length);
+        const inner = range.getBoundingClientRect(), outer = element.getBoundingClientRect();
+        return inner.left >= outer.left && inner.right <= outer.right && inner.bottom <= outer.bottom''', selector, text)
+
+
+def test_rows_on_a_phone_show_what_differs():
+    broker = start()
+    browser.look(375, 900)
+    open_page(broker.address + '#topic=%23&filter=every:1h%26.temperature>15')
+    Client(broker).publish([('factory/hall-north/line-3/press/sensor17', '{"battery":90,"temperature":%d.5}' % t) for t in (20, 21)])
+    says('#messages li', 'arrives at')
+    for selector, text in (('.name', 'sensor17'), ('.content', '21.5'), ('.content', ')')):
+        check(is_in_view('#messages ' + selector, text), text)
 
 
 def test_what_arrives_when_and_how():
@@ -603,6 +629,7 @@ def test_rules_are_tried_and_named():
     browser.click('[data-view=rules]')
     says('#access-verdict', 'denied')
     says('#access-reason', 'Rule tenants: ')
+    check(browser.text('#fields') == '', 'links to filters belong to the other tab')
     browser.type('#access-user', 'boss')
     says('#access-verdict', 'allowed')
     browser.type('#access-user', '')

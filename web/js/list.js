@@ -95,16 +95,14 @@ function branchOf(messages, prefix, depth) {
 /** @param {number} depth @param {Element} button */
 const rowOf = (depth, button) => make('li', {style: `--indent: ${Math.min(depth, 8) * 16}px`}, button);
 
-/** @param {string} name */
-const nameCell = name => make('span.code.name', name.slice(0, 200));
-
 /**
  * A row that changes what the list shows.
  * @param {() => void} action @param {Attributes} attributes
  * @param {string} name @param {string} detail @param {number} depth
  */
 function actionRow(action, attributes, name, detail, depth) {
-    const button = make('button.branch', {type: 'button', ...attributes}, nameCell(name), make('span.code.soft.time', detail));
+    const cells = [make('span.code.name', name.slice(0, 200)), make('span.code.soft.time', detail)];
+    const button = make('button.branch', {type: 'button', ...attributes}, ...cells);
     return rowOf(depth, clickable(() => (action(), showList(true)), button));
 }
 
@@ -120,7 +118,7 @@ function messageRow(message, name, depth) {
         {type: 'button', 'aria-pressed': message == chosen},
         make('span.sign', make('span', {'aria-hidden': true}, sign), make('span.only-heard', text)),
         make('span.code.soft.time', message.isStored ? 'retained' : clockOf(message.time)),
-        nameCell(name),
+        make('span.code.name', make('bdi', {dir: 'ltr'}, name.slice(-200))),
         make('span.code.content', ...content),
     );
     return rowOf(depth, clickable(() => inspect(message), button));
