@@ -83,6 +83,9 @@ static enum throttle_answer take_silent(struct throttle *throttle, struct thrott
     if (message->is_replay && record != NULL && is_up_to_date(throttle, record)) {
         return THROTTLE_DROP;
     }
+    if (record != NULL && record->waiting != NULL) {
+        record->waiting->was_restored = false;
+    }
     if (record != NULL && hold(throttle, record, message, sample, due_ms)) {
         return THROTTLE_WAIT;
     }
@@ -378,7 +381,25 @@ bool throttle_restore(struct throttle *throttle, struct throttle_message *messag
     left_ms = has_key ? left_ms : 0;
     struct record *record = get_record(throttle, message, sample.key, now_ms);
     uint64_t due_ms = now_ms + (whole_s > 0 ? (uint64_t)whole_s * MS_PER_S : left_ms);
-    return record != NULL && hold(throttle, record, message, &sample, due_ms);
+    if (record == NULL || !hold(throttle, record, message, &sample, due_ms)) {
+        return false;
+    }
+    record->waiting->was_restored = true;
+    return true;
+}
+
+bool throttle_keeps_time(const struct throttle *throttle, uint64_t key) {
+    const struct record *record = records_find(&throttle->records, key);
+    return is_alarm(throttle) && record != NULL && record->waiting != NULL &&
+           record->waiting->was_restored;
+}
+
+void throttle_set_due(struct throttle *throttle, uint64_t key, uint64_t due_ms) {
+    struct record *record = records_find(&throttle->records, key);
+    if (record != NULL && record->waiting != NULL) {
+        record->waiting->due_ms = due_ms;
+        records_move(&throttle->records, record, PLACE_TIMED);
+    }
 }
 
 void throttle_restore_due(struct throttle *throttle, struct throttle_message *message,

@@ -200,6 +200,13 @@ void throttle_save(const struct throttle *throttle, uint64_t now_ms, throttle_sa
 SF_MUST_CHECK bool throttle_restore(struct throttle *throttle, struct throttle_message *message,
                                     uint64_t now_ms, uint64_t left_ms);
 
+/* Whether the time of a watchdog has already begun anew in a restart. It must not do so again, or a broker that is
+ * restarted each night would keep silent:1d from ever firing. */
+bool throttle_keeps_time(const struct throttle *throttle, uint64_t key);
+
+/* For such a key, after throttle_restore: set when it is due. */
+void throttle_set_due(struct throttle *throttle, uint64_t key, uint64_t due_ms);
+
 /* Make the ticket of a message that was due before the restart. */
 void throttle_restore_due(struct throttle *throttle, struct throttle_message *message,
                           uint64_t now_ms);

@@ -134,6 +134,8 @@ void deferred_json_write(struct deferred_lines *lines, const struct schedule *sc
     if (!sf_utf8_is_valid((struct sf_text){saved->message->text, saved->message->topic_bytes})) {
         return; /* only a plugin can publish such a topic */
     }
+    /* The journal's lines stay in the file while time passes. */
+    bool keeps_time = number == 0 && saved->pending == NULL && throttle_keeps_time(schedule->throttle, saved->key);
     bool done =
         state_file_begin_line(text, group == NULL ? schedule->subscription : group->members) &&
         (number == 0 || add_number(text, ",\"number\":", number)) &&
@@ -141,6 +143,7 @@ void deferred_json_write(struct deferred_lines *lines, const struct schedule *sc
         (group == NULL ||
          (add_string(text, ",\"group\":", group->text) && add_number(text, ",\"members\":", group->n_members))) &&
         (saved->left_ms == 0 || add_number(text, ",\"left_ms\":", saved->left_ms)) &&
+        (!keeps_time || json_text_add_characters(text, ",\"keeps_time\":true")) &&
         (saved->pending == NULL || json_text_add_characters(text, ",\"due\":true")) &&
         (saved->message == lines->last || add_message(text, saved->message)) && json_text_add_characters(text, "}}\n");
     text->failed |= !done;

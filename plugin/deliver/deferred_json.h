@@ -7,6 +7,7 @@
  *     decoded      the JSON of a Sparkplug message, as a string, because births are not saved
  *     properties   an array for each: its number in MQTT and its value, or the name and value of a User Property
  *     left_ms      until it is due
+ *     keeps_time   a watchdog goes on with left_ms; otherwise its time begins anew
  *     due          it was on its way to the client
  *     filter       a hash of the filter that deferred it
  *     group        the share group in the broker's form; "client" is one of its members

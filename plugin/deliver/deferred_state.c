@@ -126,11 +126,12 @@ static void restore_for(struct restoring *restoring, struct subscription *subscr
     struct delivery *delivery = restoring->delivery;
     uint32_t left_ms = (uint32_t)json_integer_value(json_object_get(waiting, "left_ms"));
     bool is_due = json_is_true(json_object_get(waiting, "due"));
+    bool keeps_time = json_is_true(json_object_get(waiting, "keeps_time"));
     if (subscription != NULL && deferred_json_has_filter(waiting, subscription->terms.filter)) {
         restoring->n_lost +=
             restoring->number == 0 ||
             !scheduler_restore(&delivery->scheduler, subscription, delivery->tracker.alone.message.bound,
-                               &restoring->message, restoring->number, left_ms, is_due);
+                               &restoring->message, restoring->number, left_ms, is_due, keeps_time);
     }
 }
 

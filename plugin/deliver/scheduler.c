@@ -384,7 +384,8 @@ void schedule_save(const struct schedule *schedule, schedule_save_fn *save, void
 }
 
 bool scheduler_restore(struct scheduler *scheduler, struct subscription *subscription, struct sf_message *content,
-                       const struct mosquitto_evt_acl_check *check, uint64_t number, uint64_t left_ms, bool is_due) {
+                       const struct mosquitto_evt_acl_check *check, uint64_t number, uint64_t left_ms, bool is_due,
+                       bool keeps_time) {
     struct schedule *schedule = subscription->remembers ? get_schedule(scheduler, subscription) : NULL;
     if (schedule == NULL) {
         return false;
@@ -401,6 +402,9 @@ bool scheduler_restore(struct scheduler *scheduler, struct subscription *subscri
     }
     if (!throttle_restore(schedule->throttle, message, scheduler->now_ms, left_ms)) {
         return false;
+    }
+    if (keeps_time) {
+        throttle_set_due(schedule->throttle, ticket->key, scheduler->now_ms + left_ms);
     }
     pending_report(schedule, ticket->key, NULL);
     refile(schedule);

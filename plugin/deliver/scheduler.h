@@ -74,10 +74,11 @@ struct saved_message {
 typedef void schedule_save_fn(void *user, const struct saved_message *saved);
 void schedule_save(const struct schedule *schedule, schedule_save_fn *save, void *user);
 
-/* Take such a message back. For a share group, `subscription` is any member. false: it is lost. */
+/* Take such a message back. For a share group, `subscription` is any member. `keeps_time`: throttle_keeps_time was
+ * true. false: it is lost. */
 bool scheduler_restore(struct scheduler *scheduler, struct subscription *subscription, struct sf_message *content,
-                       const struct mosquitto_evt_acl_check *check, uint64_t number, uint64_t left_ms, bool is_due)
-    __attribute__((warn_unused_result));
+                       const struct mosquitto_evt_acl_check *check, uint64_t number, uint64_t left_ms, bool is_due,
+                       bool keeps_time) __attribute__((warn_unused_result));
 
 /* ---- for operators ---- */
 

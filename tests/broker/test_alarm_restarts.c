@@ -112,6 +112,23 @@ static void test_a_failed_start_changes_nothing(void) {
     }
 }
 
+static void test_frequent_restarts_put_off_no_alarm_for_ever(void) {
+    for (size_t i = 0; i < N_ROWS(stores); i++) {
+        begin(stores[i]);
+        leave("watcher", "t/%2B?silent:10m");
+        leave("doors", "d?becomes:10m&x=1");
+        publish(writer, "t/1", "dead", 1, NULL);
+        for (int restarts = 1; restarts <= 3; restarts++) {
+            publish(writer, "t/2", "alive", 1, NULL);
+            publish(writer, "d", "open", 1, "1");
+            start_again(restart);
+            pass(4 * MINUTE_MS);
+            check_gets("watcher", restarts == 3, restarts == 3 ? "dead" : "");
+            check_gets("doors", restarts == 3, restarts == 3 ? "open" : "");
+        }
+    }
+}
+
 static void test_watchdogs_survive_crashes_and_fire_once(void) {
     for (size_t i = 0; i < N_ROWS(stores); i++) {
         begin(stores[i]);
@@ -395,6 +412,7 @@ static void test_a_default_watchdog_behind_a_mount_point(void) {
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_failed_start_changes_nothing),
+        TEST(test_frequent_restarts_put_off_no_alarm_for_ever),
         TEST(test_watchdogs_survive_crashes_and_fire_once),
         TEST(test_alarms_for_absent_clients_survive_a_crash),
         TEST(test_a_group_outlives_its_first_member),
