@@ -30,4 +30,10 @@ if get_option('cli')
             timeout: 120,
         )
     endforeach
+    test('cli-nested_fields', import('python').find_installation('python3'),
+        args: [files('nested_fields.py'), cli_exe],
+        suite: 'unit',
+        protocol: 'tap',
+        timeout: 300,
+    )
 endif
