@@ -81,6 +81,8 @@ def choose_value(choose: random.Random, depth: int) -> Any:
         return choose.choice(SCALARS)
     if choose.random() < 0.3:
         return [choose_value(choose, depth - 1) for _ in range(choose.randrange(4))]
+    if choose.random() < 0.3:
+        return [{'n': choose.choice('xy'), 'a': choose.choice(SCALARS)} for _ in range(3)]
     return choose_object(choose, depth - 1)
 
 

@@ -88,13 +88,23 @@ static void put_name(struct generator *g, bool is_sql, bool is_like_number) {
 static void put_selector(struct generator *g, bool is_sql) {
     size_t label = gen_pick(g, COUNT(labels));
     gen_put(g, "[");
-    put_name(g, is_sql, true);
+    if (gen_chance(g, 70)) {
+        gen_put(g, "a"); /* the key of add_labelled */
+    } else {
+        put_name(g, is_sql, true);
+    }
     gen_put(g, ":");
     gen_put(g, is_sql ? labels[label].sql : labels[label].kv);
     gen_put(g, "]");
 }
 
 void gen_path(struct generator *g, bool is_sql) {
+    if (gen_chance(g, 15)) { /* other paths hardly ever reach the value of a chosen element */
+        gen_put(g, gen_chance(g, 50) ? ".a" : ".b");
+        put_selector(g, is_sql);
+        gen_put(g, ".b");
+        return;
+    }
     size_t n = gen_chance(g, 10) ? 0 : 1 + (gen_chance(g, 40) ? gen_pick(g, 3) : 0);
     bool has_prefix = n == 0 || gen_spell_chance(g, 20);
     gen_put(g, has_prefix ? "$" : "");
@@ -151,11 +161,11 @@ static void add_value(struct writer *writer, size_t depth);
 
 /* An object that selectors may choose, or a list of them. */
 static void add_labelled(struct writer *writer, size_t depth) {
-    size_t n = 1 + pick(writer, 3);
+    size_t n = 1 + pick(writer, 5);
     add(writer, n > 1 ? "[" : "");
     for (size_t i = 0; i < n; i++) {
         add(writer, i == 0 ? "{\"b\":" : ",{\"b\":");
-        add_value(writer, depth + 1);
+        add_value(writer, depth + 2);
         add(writer, ",\"a\":");
         add(writer, labels[pick(writer, COUNT(labels))].json);
         add(writer, "}");
