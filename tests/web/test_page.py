@@ -565,6 +565,22 @@ def test_says_that_it_samples():
     says('#caveats', 'the broker has dropped messages')
 
 
+def test_goes_on_after_lost_answers():
+    """A full queue loses answers too. Here the next one to each command is lost, and no question times out."""
+    broker = start()
+    open_page(broker.address + '#topic=t&filter=.v>1')
+    browser.run('''const [realTimeout, receive] = [setTimeout, mqtt.onmessage];
+        setTimeout = (action, ms, ...rest) => (ms == ANSWER_MS ? 0 : realTimeout(action, ms, ...rest));
+        window.toLose = new Set(['getStats', 'testFilter', 'listRules', 'replayFilter']);
+        mqtt.onmessage = message =>
+            (message.topic == ANSWERS && toLose.delete(JSON.parse(decoder.decode(message.payload)).responses[0].command)) || receive(message)''')
+    Client(broker).publish([('t', '{"v":%d}' % v) for v in range(5)])
+    browser.wait('toLose.size == 0')
+    try_filter('t', '.v>3')
+    says('#delivered', 'Of 5 messages')
+    says('#delivered', ', 1 would be delivered')
+
+
 # ---- the lists ----
 
 def test_filters_are_sorted_and_searched():

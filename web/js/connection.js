@@ -12,6 +12,7 @@ const MAX_REQUEST_BYTES = 1 << 20;
 const ENVELOPE_BYTES = 200; /* of a request, without the text of a filter and messages */
 
 const LOST = 'The connection to the broker is lost. Trying again …';
+const DROPPED = 'The broker has dropped an answer, because too many messages were waiting for the console.';
 const TOO_LARGE = 'The broker takes no request of this size. Raise its max_packet_size or message_size_limit.';
 const FORBIDDEN =
     `This user may not use the control API: it needs the right to publish to ${API} and to read ${ANSWERS}. ` +
@@ -80,6 +81,8 @@ function takeAnswer({payload, properties}) {
     if (!clientid || !mqtt) return; /* not private: another program has asked */
     mqtt.id = clientid[1]; /* use_username_as_clientid replaces it, and CONNACK does not say so */
     for (const {correlationData, data, error} of responses) {
+        /* Answers come in order, so those to earlier questions are lost. */
+        for (const [earlier, {fail}] of questions) if (Number(earlier) < Number(correlationData)) fail(DROPPED);
         const question = questions.get(correlationData);
         if (error) question?.fail(error);
         else question?.resolve(/** @type {never} */ (data));

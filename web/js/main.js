@@ -63,6 +63,13 @@ async function refresh() {
     isRefreshing = false;
 }
 
+/** If a refresh still waits, the answer to a later question shows whether its own was lost. */
+function tick() {
+    if (document.hidden) return;
+    if (isRefreshing) ask('getStats').catch(() => {});
+    else refresh();
+}
+
 /* ---- logging in ---- */
 
 const LOGIN_FIELDS = ['address', 'user', 'password'].map(input);
@@ -119,7 +126,7 @@ $('log-out').onclick = () => {
     location.reload();
 };
 onhashchange = readAddress;
-setInterval(() => document.hidden || refresh(), 1000);
+setInterval(tick, 1000);
 findBroker().then(address => {
     const values = JSON.parse(tabStorage()?.getItem(LOGIN_KEY) ?? 'null') ?? [address, '', ''];
     LOGIN_FIELDS.forEach((field, i) => (field.value = values[i]));
