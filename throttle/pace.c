@@ -117,8 +117,9 @@ static bool defer(struct throttle *throttle, struct record *record,
                   const struct throttle_message *message, const struct sample *sample,
                   uint64_t now_ms) {
     bool joins_others = throttle->delivery->has_partial && record->waiting != NULL;
-    if (!hold(throttle, record, message, sample,
-              joins_others ? record->waiting->due_ms : record->until_ms)) {
+    /* an event may have begun a later interval since the older message came */
+    uint64_t due_ms = record->waiting != NULL ? record->waiting->due_ms : record->until_ms;
+    if (!hold(throttle, record, message, sample, due_ms)) {
         return false;
     }
     if (joins_others && count_waiting(record) > MAX_SHAPES) {

@@ -533,6 +533,20 @@ static void test_an_old_retained_message_replaces_nothing_newer(void) {
     }
 }
 
+static void test_subscribing_again_puts_off_no_value(void) {
+    const char *subscription = "t?every:4s&changed:.v&unless:.action&get:.v,.action";
+    begin(NO_STATE);
+    struct client *reader = reader_of("reader", subscription, 1);
+    report("t", "{\"v\":1}");
+    report("t", "{\"v\":2}");
+    pass(3);
+    subscribe(reader, subscription, 1);
+    report("t", "{\"action\":1}");
+    report("t", "{\"v\":3}");
+    pass(2);
+    CHECK_ARRIVED(reader, writer, "{\"v\":1} {\"action\":1} {\"v\":3}");
+}
+
 static void test_an_empty_retained_message_retires_its_topic(void) {
     static const char *const rows[][2] = {
         {"t?silent:1s", ""},         {"t?silent:5s&.v=1", ""},      {"t?silent:5s&x=1", ""},
@@ -777,6 +791,7 @@ int main(int argc, char **argv) {
         TEST(test_watchdogs_stay_when_rules_split_and_join_a_group),
         TEST(test_a_replay_is_no_sign_of_life),
         TEST(test_an_old_retained_message_replaces_nothing_newer),
+        TEST(test_subscribing_again_puts_off_no_value),
         TEST(test_an_empty_retained_message_retires_its_topic),
         TEST(test_a_late_copy_keeps_its_retain_flag_in_a_queue),
         TEST(test_a_late_copy_keeps_its_retain_flag_when_it_is_retransmitted),
