@@ -65,9 +65,16 @@ class Broker:
             if line.endswith(' running\n'):
                 self.reader = threading.Thread(target=self.read_log)
                 self.reader.start()
+                self.await_main_loop()
                 return
         self.process.wait()
         raise AssertionError('the broker does not start:\n' + ''.join(self.log))
+
+    def await_main_loop(self):
+        """Mosquitto loses a SIGTERM that comes between its line "running" and its main loop."""
+        with socket.create_connection(('127.0.0.1', self.port), timeout=60) as connection, contextlib.suppress(ConnectionResetError):
+            connection.shutdown(socket.SHUT_WR)
+            connection.recv(100)
 
     def read_log(self):
         for line in self.process.stderr:
