@@ -95,7 +95,7 @@ static bool set_max_expression_bytes(struct cli *cli, const char *text) {
         complain("--max-expression-bytes: '%s' is not a number of bytes", text);
         return false;
     }
-    cli->options.max_expression_bytes = number;
+    cli->options.max_expression_bytes = (size_t)number;
     return true;
 }
 
