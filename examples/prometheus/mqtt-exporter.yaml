@@ -36,6 +36,11 @@ metrics:
     help: Copies of messages that a filter held back.
     type: counter
     omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_dropped_bytes_total
+    mqtt_name: messages/droppedBytes
+    help: Payload bytes of the copies that a filter held back.
+    type: counter
+    omit_timestamp: true
   - prom_name: mosquitto_subscription_filter_unknown_total
     mqtt_name: messages/unknown
     help: Copies of messages that were held back because a value was missing or could not be converted.

@@ -162,9 +162,10 @@ static json_t *test_rules(struct batch *batch, json_t *command, const char **err
 
 /* clang-format off */
 static json_t *count_messages(const struct status *status) {
-    return json_pack("{sI, sI, sI, sI, sI, sI, sI, sI, sI, sI, sI, sI}",
+    return json_pack("{sI, sI, sI, sI, sI, sI, sI, sI, sI, sI, sI, sI, sI}",
         "passed", (json_int_t)status->counts->passed,
         "dropped", (json_int_t)status->counts->dropped,
+        "droppedBytes", (json_int_t)delivery_dropped_bytes(status->counts),
         "unknown", (json_int_t)status->counts->unknown,
         "undecided", (json_int_t)status->counts->undecided,
         "payloadTooLong", (json_int_t)status->counts->too_long,

@@ -29,6 +29,7 @@ static void publish_counters(struct sys_topics *sys, const struct status *status
         {PREFIX "filters/count", sf_schema_filters(status->schema)},
         {PREFIX "messages/passed", status->counts->passed},
         {PREFIX "messages/dropped", status->counts->dropped},
+        {PREFIX "messages/droppedBytes", delivery_dropped_bytes(status->counts)},
         {PREFIX "messages/unknown", status->counts->unknown},
         {PREFIX "messages/undecided", status->counts->undecided},
         {PREFIX "messages/payloadTooLong", status->counts->too_long},

@@ -69,10 +69,18 @@ __attribute__((noinline)) static unsigned add_options(const struct delivery *del
     return truth | (subscription->remembers ? REMEMBERS : 0);
 }
 
+/* The copies that are held back from now on have this size. */
+static void count_bytes_of(struct delivery_counts *counts, const struct mosquitto_evt_acl_check *check) {
+    counts->bytes_before = delivery_dropped_bytes(counts);
+    counts->dropped_before = counts->dropped;
+    counts->payload_bytes = check->payloadlen;
+}
+
 /* What the filter of a subscription says about a message. */
 static inline unsigned evaluate(struct delivery *delivery, struct fan_out *fan_out,
                                 const struct mosquitto_evt_acl_check *check, const struct subscription *subscription) {
     if (!fan_out->bound) {
+        count_bytes_of(&delivery->counts, check);
         if (!message_bind(&fan_out->message, check)) {
             return UNDECIDED;
         }
@@ -171,6 +179,7 @@ static bool decide_retained(struct delivery *delivery, const struct copy *copy,
     }
     if (!retained_budget_allows(&delivery->retained_budget, filter, check)) {
         delivery->counts.retained_held_back++;
+        count_bytes_of(&delivery->counts, check);
         return count(delivery, copy->subscription, false);
     }
     delivery->scheduler.is_replay = true;

@@ -29,7 +29,17 @@ struct delivery_counts {
     uint64_t undecided; /* held back because memory ran out */
     uint64_t too_long;  /* messages with a payload of more than max_payload_bytes, which filters did not read */
     uint64_t retained_held_back; /* unread, beyond max_retained_bytes */
+
+    /* Bytes are added once for each message, not for each copy. Read them with delivery_dropped_bytes. */
+    uint64_t dropped_before; /* `dropped` when the last message began */
+    uint64_t bytes_before;
+    uint32_t payload_bytes; /* of that message */
 };
+
+/* The payloads of all copies that were held back. */
+static inline uint64_t delivery_dropped_bytes(const struct delivery_counts *counts) {
+    return counts->bytes_before + (counts->dropped - counts->dropped_before) * counts->payload_bytes;
+}
 
 /* Which retained messages a new subscription gets. */
 enum replay {

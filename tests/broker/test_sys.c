@@ -88,6 +88,26 @@ static void test_one_filter_counts_each_copy_once(void) {
     check_counts(admin, "too many properties do not count as an unknown value", 1, 1, 0);
 }
 
+static void test_bytes_of_held_back_copies_add_up(void) {
+    static const char *const filters[] = {"t?x=1", "t?x=1", "t?x=2", "t?x>0", "t?changed"};
+    struct broker *broker = START("");
+    struct client *admin = admin_open(broker, "admin");
+    struct client *writer = client_open(broker, "writer");
+    for (size_t i = 0; i < N_ROWS(filters); i++) {
+        subscribe(client_open(broker, (char[]){(char)('a' + i), '\0'}), filters[i], 0);
+    }
+    publish(writer, "t", "7 bytes", 1, "1");
+    publish(writer, "t", "7 bytes", 1, "2");
+    publish(writer, "u", "nobody subscribes to this", 1, "1");
+    publish(writer, "t", "eleven more", 1, NULL);
+    long bytes = admin_stat(admin, "droppedBytes");
+    CHECK(bytes == 1 * 7 + 3 * 7 + 4 * 11, "%ld bytes", bytes);
+    admin_data(admin, "{'command':'resetStats'}");
+    publish(writer, "t", "abc", 1, "2");
+    bytes = admin_stat(admin, "droppedBytes");
+    CHECK(bytes == 2 * 3, "%ld bytes after a reset", bytes);
+}
+
 static void test_overlaps_and_groups_count_each_subscription(void) {
     struct broker *broker = START("");
     struct client *admin = admin_open(broker, "admin");
@@ -214,6 +234,7 @@ static const char *const topics[] = {
     "filters/count",
     "messages/passed",
     "messages/dropped",
+    "messages/droppedBytes",
     "messages/unknown",
     "refused/count",
     "notes/count",
@@ -237,7 +258,7 @@ static const char *const topics[] = {
     "stateFile/failed",
     "selfCheck/failed",
 };
-enum { COUNTERS = 8 /* before config/version, which is no counter */ };
+enum { COUNTERS = 9 /* before config/version, which is no counter */ };
 
 /* The last value that has arrived on a topic below PREFIX, or NULL. */
 static const char *value_of(struct client *watcher, const char *name) {
@@ -279,7 +300,7 @@ static void test_counters_are_published_when_they_change(void) {
     CHECK(client_subscribe(reader, "t?x", 1) == REFUSED, "refused");
     publish_nine(admin, "t");
     subscribe(reader, "v?room='a'", 1); /* probably a mistake */
-    static const char *const values[] = {"1", "3", "2", "3", "6", "3", "1", "1"};
+    static const char *const values[] = {"1", "3", "2", "3", "6", "15", "3", "1", "1"};
     for (size_t i = 1; i < COUNTERS; i++) {
         await_value(watcher, topics[i], values[i]);
     }
@@ -503,6 +524,7 @@ static void test_long_subscriptions_are_cut(void) {
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_one_filter_counts_each_copy_once),
+        TEST(test_bytes_of_held_back_copies_add_up),
         TEST(test_overlaps_and_groups_count_each_subscription),
         TEST(test_queue_rechecks_count_nothing),
         TEST(test_retained_messages_count_where_a_filter_decides),
