@@ -139,10 +139,10 @@ static uintptr_t identify(const struct outboxes *outboxes, const char *topic, co
 static struct pending *find_leaving(const struct outbox *outbox, const struct mosquitto_evt_message *event) {
     uintptr_t identity = identify(outbox->outboxes, event->topic, event->payload, event->payloadlen);
     struct pending *found = map_get(&outbox->outboxes->by_identity, outbox, (const void *)identity);
-    for (struct pending *twin = found; twin != NULL && (twin->order == found->order || found->is_replay);
-         twin = twin->twin) {
-        if (twin->qos == event->qos) {
-            found = twin;
+    for (struct pending *each = found; each != NULL && (each->order == found->order || found->is_replay);
+         each = each->earlier_equal) {
+        if (each->qos == event->qos) {
+            found = each;
         }
     }
     return found;

@@ -113,10 +113,10 @@ void pending_hand_over(struct pending *pending, struct outbox *outbox, uintptr_t
     const struct pair pair = {outbox, (const void *)identity};
     pending->outbox = outbox;
     pending->identity = identity;
-    pending->twin = map_get(&outbox->outboxes->by_identity, pair.a, pair.b);
-    pending->later_twin = NULL;
-    if (pending->twin != NULL) {
-        pending->twin->later_twin = pending;
+    pending->earlier_equal = map_get(&outbox->outboxes->by_identity, pair.a, pair.b);
+    pending->later_equal = NULL;
+    if (pending->earlier_equal != NULL) {
+        pending->earlier_equal->later_equal = pending;
     }
     set(&outbox->outboxes->by_identity, pair, pending);
     pending->n_left = outbox->n_left;
@@ -125,14 +125,14 @@ void pending_hand_over(struct pending *pending, struct outbox *outbox, uintptr_t
 }
 
 static void unlink_identity(struct pending *pending) {
-    if (pending->twin != NULL) {
-        pending->twin->later_twin = pending->later_twin;
+    if (pending->earlier_equal != NULL) {
+        pending->earlier_equal->later_equal = pending->later_equal;
     }
-    if (pending->later_twin != NULL) {
-        pending->later_twin->twin = pending->twin;
+    if (pending->later_equal != NULL) {
+        pending->later_equal->earlier_equal = pending->earlier_equal;
     } else {
         const struct pair pair = {pending->outbox, (const void *)pending->identity};
-        set(&pending->outbox->outboxes->by_identity, pair, pending->twin);
+        set(&pending->outbox->outboxes->by_identity, pair, pending->earlier_equal);
     }
 }
 

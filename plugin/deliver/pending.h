@@ -39,17 +39,17 @@ struct pending {
     struct pending **publication;     /* where deferred_send.c refers to it; NULL: nowhere */
 
     /* while it is handed to the broker */
-    struct outbox *outbox;                     /* NULL: it is unsent */
-    struct pending *prev_handed, *next_handed; /* utlist: outbox->handed */
-    struct pending *prev_probe, *next_probe;   /* utlist: outbox->to_probe; prev_probe NULL: not in it */
-    struct pending *twin, *later_twin;         /* an earlier and a later one with the same identity */
-    uintptr_t identity;                        /* by which MESSAGE_OUT recognizes it */
-    uint64_t order;                            /* original.number */
-    uint32_t n_left;                           /* of the outbox at that time */
-    uint8_t qos;                               /* with which it will leave */
-    uint8_t max_qos;                           /* of the subscription */
-    bool is_replay;                            /* a retained message for a SUBSCRIBE */
-    bool may_be_queued;                        /* otherwise it leaves at once or never */
+    struct outbox *outbox;                       /* NULL: it is unsent */
+    struct pending *prev_handed, *next_handed;   /* utlist: outbox->handed */
+    struct pending *prev_probe, *next_probe;     /* utlist: outbox->to_probe; prev_probe NULL: not in it */
+    struct pending *earlier_equal, *later_equal; /* with the same identity */
+    uintptr_t identity;                          /* by which MESSAGE_OUT recognizes it */
+    uint64_t order;                              /* original.number */
+    uint32_t n_left;                             /* of the outbox at that time */
+    uint8_t qos;                                 /* with which it will leave */
+    uint8_t max_qos;                             /* of the subscription */
+    bool is_replay;                              /* a retained message for a SUBSCRIBE */
+    bool may_be_queued;                          /* otherwise it leaves at once or never */
     bool was_probed;
     bool is_last_try; /* it is not owed, and keeps its message only for a probe */
     bool is_in_window;
