@@ -15,6 +15,7 @@
 enum {
     REMOVED_AT_LEAST = 500, /* unused sections to remove in one TICK */
     REMOVED_PARTS = 16,     /* in addition, remove a 16th of all unused sections */
+    CLOSED_AT_ONCE = 5000,
 };
 
 void sections_init(struct sections *sections, struct subscriptions *subscriptions) {
@@ -189,7 +190,10 @@ bool section_close(struct sections *sections, struct section *section) {
 }
 
 void sections_close(struct sections *sections) {
-    while (sections->open != NULL && section_close(sections, sections->open)) {
+    for (size_t n = 0; n < CLOSED_AT_ONCE && sections->open != NULL; n++) {
+        if (!section_close(sections, sections->open)) {
+            return;
+        }
     }
 }
 
