@@ -307,7 +307,7 @@ void deferred_send_tick(struct deferred_sender *sender, struct mosquitto_evt_tic
     if (scheduler_tick(sender->scheduler) && sender->n_published == 0) {
         if (sender->dispatcher == NULL) {
             sender->dispatcher = marker_add(sender->markers, MARKER_BEGIN, ROUTE, 0, NULL);
-            sender->epoll_fd = quirk_find_epoll();
+            sender->epoll_fd = sender->dispatcher == NULL ? -1 : quirk_find_epoll();
         }
         if (sender->dispatcher != NULL) {
             begin_run(sender);
