@@ -38,8 +38,8 @@ void quirk_request_tick(struct mosquitto_evt_tick *tick, int ms) {
     }
 }
 
-/* Libraries open their epoll instances with close-on-exec; the broker does not. To remove a new file from an instance changes
- * nothing, and fails with ENOENT. */
+/* Libraries open their epoll instances with close-on-exec; the broker does not. An instance is recognized by removing a file
+ * that it does not have: that changes nothing, and fails with ENOENT. */
 int quirk_find_epoll(void) {
     int found = -1, n_found = 0;
     int new_file = eventfd(0, EFD_CLOEXEC);

@@ -18,8 +18,8 @@
 enum {
     PLACE_AT = sizeof DEFERRED_TOPICS - 1, /* in the topic */
     TOPIC_AT = PLACE_AT + 2,
-    RUN_MS = 30,        /* other clients wait this long */
-    QUIET_RUN_MS = 500, /* if none waits. Timers and signals do, and then the broker sleeps for 100 ms (F32) */
+    RUN_MS = 30,        /* the length of a run if a client waits … */
+    QUIET_RUN_MS = 500, /* … and if none does: the broker then sleeps for 100 ms (F32). It delays timers and signals */
     RUN_STEPS = 100000, /* even if the clock stands still */
 };
 

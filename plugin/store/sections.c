@@ -15,7 +15,7 @@
 enum {
     REMOVED_AT_LEAST = 500, /* unused sections to remove in one TICK */
     REMOVED_PARTS = 16,     /* in addition, remove a 16th of all unused sections */
-    CLOSED_AT_ONCE = 5000,
+    CLOSED_AT_ONCE = 5000,  /* end markers to place in one TICK */
 };
 
 void sections_init(struct sections *sections, struct subscriptions *subscriptions) {

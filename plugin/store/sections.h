@@ -83,7 +83,7 @@ enum section_join section_join(struct sections *sections, struct subscription *s
  * because the broker searches all subscribers of the topic filter each time. false: it has none, for lack of memory. */
 bool section_close(struct sections *sections, struct section *section) __attribute__((warn_unused_result));
 
-/* The same for some thousand sections. Call this once a second, so that few need memory during a delivery. */
+/* The same for up to 5,000 sections. Call this once a second, so that few need memory during a delivery. */
 void sections_close(struct sections *sections);
 
 /* Call this when a new round of the broker's loop begins. */

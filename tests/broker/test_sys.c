@@ -258,7 +258,7 @@ static const char *const topics[] = {
     "stateFile/failed",
     "selfCheck/failed",
 };
-enum { COUNTERS = 9 /* before config/version, which is no counter */ };
+enum { COUNTERS = 9 /* before config/version, which is not a counter */ };
 
 /* The last value that has arrived on a topic below PREFIX, or NULL. */
 static const char *value_of(struct client *watcher, const char *name) {
