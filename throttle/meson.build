@@ -4,6 +4,7 @@
 
 throttle_sources = files(
     'pace.c',
+    'peers.c',
     'records.c',
     'sample.c',
     'throttle.c',

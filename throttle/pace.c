@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "throttle/pace.h"
 
+#include "throttle/peers.h"
+
 enum { MAX_SHAPES = 16 }; /* that wait for one key with `partial` */
 
 /* ---- comparing --------------------------------------------------------------------------------------------------- */
@@ -121,6 +123,11 @@ static bool defer(struct throttle *throttle, struct record *record,
     uint64_t due_ms = record->waiting != NULL ? record->waiting->due_ms : record->until_ms;
     if (!hold(throttle, record, message, sample, due_ms)) {
         return false;
+    }
+    const struct records *records = &throttle->records;
+    if (records->subscriber != NULL && record->waiting->newer == NULL && !message->is_replay) {
+        peers_add(&records->host->peers, record->waiting, message, records->subscriber,
+                  throttle->filter);
     }
     if (joins_others && count_waiting(record) > MAX_SHAPES) {
         send_oldest(throttle, record, now_ms);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "throttle/records.h"
 
+#include "throttle/peers.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,10 +18,14 @@ static size_t words_bytes(const struct records *records) {
     return records->n_words * sizeof(uint64_t);
 }
 
+static size_t waiting_size(const struct records *records) {
+    return sizeof(struct waiting) +
+           (records->subscriber != NULL ? sizeof(struct peer) : words_bytes(records));
+}
+
 /* What a message that waits costs all clients together. */
 static size_t common_bytes(const struct records *records, size_t bytes) {
-    return records->host->shares_copies && bytes > 0 ? sizeof(struct waiting) + words_bytes(records)
-                                                     : bytes;
+    return records->host->shares_copies && bytes > 0 ? waiting_size(records) : bytes;
 }
 
 static bool has_room(const struct throttle_budget *budget, size_t more, size_t less) {
@@ -412,7 +418,7 @@ void records_set_budget(struct records *records, struct throttle_budget *budget)
 
 /* NULL: out of memory. */
 static struct waiting *new_waiting(struct records *records) {
-    return reserve(records) ? calloc(1, sizeof(struct waiting) + words_bytes(records)) : NULL;
+    return reserve(records) ? calloc(1, waiting_size(records)) : NULL;
 }
 
 /* Keep a copy of a message in `waiting`, instead of the one that is there. False: a limit is reached. */
@@ -458,13 +464,16 @@ bool records_hold(struct records *records, struct record *record, struct waiting
     }
     count_waiting(records, is_new ? 1 : 0, 0);
     *place = waiting;
+    if (records->subscriber != NULL) {
+        peer_of(record->waiting)->subscriber = NULL; /* until peers_add */
+    }
     if (waiting->newer != NULL) {
         make_newest(place);
     }
     waiting->fields = fields;
     memcpy(waiting->words, words, words_bytes(records));
     record->waiting->due_ms = due_ms;
-    record->waiting->order = ++records->n_held;
+    record->waiting->order = ++records->host->n_held;
     records_move(records, record, PLACE_TIMED);
     return true;
 }
@@ -481,6 +490,9 @@ void *records_take(struct records *records, struct record *record) {
         oldest->newer->order = oldest->order;
     }
     record->waiting = oldest->newer;
+    if (records->subscriber != NULL) {
+        peers_remove(&records->host->peers, oldest);
+    }
     free(oldest);
     return copy;
 }

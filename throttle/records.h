@@ -9,19 +9,7 @@
 #define THROTTLE_RECORDS_H
 
 #include "throttle/throttle.h"
-
-/* A message that waits. A record has one for each shape (`partial`), mirrored or not. All are due with the first. */
-struct waiting {
-    struct waiting *newer;
-    void *copy;
-    size_t bytes;
-    uint64_t due_ms;
-    uint64_t order; /* of those that are due at the same time, the smallest comes first */
-    bool is_qos0, is_retained, is_mirrored, is_replay; /* as in struct throttle_message */
-    bool was_restored;                                 /* its time began before a restart */
-    uint64_t fields;                                   /* for its ticket */
-    uint64_t words[];                                  /* of the message, as in struct record */
-};
+#include "throttle/waiting.h"
 
 /* There may be a million of these. 64 bytes, 8 for each value, and 24 more with per:. */
 struct record {
@@ -64,13 +52,13 @@ struct records {
     size_t n_words;                 /* in each record */
     bool has_topics;                /* keys are not topics, so there is a second table by topic */
     bool is_evictable;              /* idle records make room when a limit is reached */
+    const void *subscriber;         /* NULL: its messages have no peers (peers.h) */
     size_t n;
     size_t n_slots;        /* a power of two, or 0 */
     struct record **slots; /* by key, then as many by topic */
     struct record **heap;
     uint32_t n_timed;
     uint32_t heap_size;
-    uint64_t n_held; /* messages that have waited so far */
     size_t waiting_bytes;
     struct record *oldest; /* of the idle ones */
     struct record *newest;

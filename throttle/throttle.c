@@ -296,6 +296,9 @@ void throttle_forget_values(struct throttle *throttle) {
 void throttle_forget(struct throttle *throttle) {
     throttle_forget_values(throttle);
     throttle->first_epoch = throttle->epoch;
+    if (throttle->records.subscriber != NULL && throttle->records.n_timed > 0) {
+        throttle->records.host->peers.forgotten = throttle->records.host->n_held;
+    }
 }
 
 bool throttle_end_every(struct throttle *throttle, bool is_ending) {
@@ -439,6 +442,13 @@ struct throttle *throttle_new(struct sf_filter *filter, struct throttle_host *ho
         throttle->epoch = throttle->first_epoch = 1;
     }
     return throttle;
+}
+
+void throttle_set_subscriber(struct throttle *throttle, const void *subscriber) {
+    struct records *records = &throttle->records;
+    bool newest_always_replaces = throttle->delivery->every_s > 0 && records->n_words == 0 &&
+                                  !records->has_topics && !throttle->delivery->has_partial;
+    records->subscriber = newest_always_replaces ? subscriber : NULL;
 }
 
 void throttle_free(struct throttle *throttle) {

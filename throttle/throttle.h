@@ -41,6 +41,17 @@ struct throttle_budget {
     struct records *evictable; /* a ring of those whose idle records make room for others */
 };
 
+enum { THROTTLE_PEER_FILTERS = 16 };
+
+/* How far a message has come among the subscribers for which it waits (peers.h). */
+struct throttle_peers {
+    uint64_t number;      /* of the message */
+    struct waiting *last; /* NULL: it is gone */
+    uint64_t forgotten; /* n_held at the last throttle_forget: older messages may not be replaced */
+    size_t n_filters;
+    const struct sf_filter *filters[THROTTLE_PEER_FILTERS]; /* that let it wait */
+};
+
 /* How the host keeps messages that wait. */
 struct throttle_host {
     /* Copy the message throttle_message.own. NULL: there is no memory. */
@@ -51,6 +62,9 @@ struct throttle_host {
     bool per_topic;             /* per: never joins topics */
     struct throttle_budget all; /* of all clients */
     uint64_t key[2];            /* random, for hashes: sf_hash_make_key */
+    /* These begin with zeros. */
+    uint64_t n_held; /* messages that have waited so far */
+    struct throttle_peers peers;
 };
 
 /* ---- messages -------------------------------------------------------------------------------------------------- */
@@ -66,6 +80,7 @@ struct throttle_message {
     struct sf_message *content; /* with everything that filters can read */
     const void *own;            /* for throttle_host.copy */
     size_t copy_bytes;          /* the memory that a copy takes */
+    uint64_t number;            /* unique and not 0; only needed after throttle_set_subscriber */
     bool is_qos0;               /* a connection that breaks can take it along */
     bool is_retained;           /* it was published with the retain flag */
     bool
@@ -105,6 +120,16 @@ void throttle_free(struct throttle *throttle);
 SF_MUST_CHECK enum throttle_answer throttle_take(struct throttle *throttle,
                                                  struct throttle_message *message,
                                                  enum sf_truth truth, uint64_t now_ms);
+
+/* A faster throttle_take for the commonest case: the message waits for another subscriber with the same filter, and
+ * replaces one that waits for this one. The host need not even find the throttle. True: that is done, and no time has
+ * changed. False: nothing is done, so call throttle_take. */
+SF_MUST_CHECK bool throttle_replace(struct throttle_host *host,
+                                    const struct throttle_message *message, const void *subscriber);
+
+/* Say, before the first message, by which address throttle_replace knows the subscriber. Call throttle_forget when it
+ * begins or ceases to mirror. */
+void throttle_set_subscriber(struct throttle *throttle, const void *subscriber);
 
 /* When the next message is due. THROTTLE_NEVER: none waits for a time. */
 #define THROTTLE_NEVER UINT64_MAX

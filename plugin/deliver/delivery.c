@@ -162,12 +162,30 @@ __attribute__((noinline)) static bool decide_anew(struct delivery *delivery, str
 }
 
 /* Clients with equal filters share one object, which is evaluated once for each message. */
-bool delivery_decide(struct delivery *delivery, struct fan_out *message, const struct mosquitto_evt_acl_check *check,
-                     struct subscription *subscription) {
+static inline bool decide(struct delivery *delivery, struct fan_out *message,
+                          const struct mosquitto_evt_acl_check *check, struct subscription *subscription) {
     uint64_t answer = delivery->answers[subscription->filter_id];
     return answer >> ANSWER_BITS == message->number
                ? conclude(delivery, message, check, subscription, (unsigned)answer % (1 << ANSWER_BITS))
                : decide_anew(delivery, message, check, subscription);
+}
+
+/* As with a guard, the recipient counts the copy: reading the subscription would be a cache miss. */
+__attribute__((noinline)) static bool replace_or_decide(struct delivery *delivery, struct fan_out *now,
+                                                        const struct mosquitto_evt_acl_check *check,
+                                                        struct subscription *member) {
+    if (!scheduler_replace(&delivery->scheduler, member, check, now->number)) {
+        return decide(delivery, now, check, member);
+    }
+    now->next[-1].dropped++;
+    delivery->counts.dropped++;
+    return false;
+}
+
+bool delivery_decide(struct delivery *delivery, struct fan_out *now, const struct mosquitto_evt_acl_check *check,
+                     struct subscription *member) {
+    return scheduler_may_replace(&delivery->scheduler, now->number) ? replace_or_decide(delivery, now, check, member)
+                                                                    : decide(delivery, now, check, member);
 }
 
 static bool decide_retained(struct delivery *delivery, const struct copy *copy,
@@ -183,7 +201,7 @@ static bool decide_retained(struct delivery *delivery, const struct copy *copy,
         return count(delivery, copy->subscription, false);
     }
     delivery->scheduler.is_replay = true;
-    bool is_delivered = delivery_decide(delivery, copy->message, check, copy->subscription);
+    bool is_delivered = decide(delivery, copy->message, check, copy->subscription);
     delivery->scheduler.is_replay = false;
     return is_delivered || (delivery->replay == REPLAY_TO_NODE && cluster_must_replay(check));
 }
@@ -228,7 +246,7 @@ bool delivery_find(struct delivery *delivery, const struct mosquitto_evt_acl_che
     case COPY_FILTERED:
         return copy.subscription->takes_all /* also messages that are beyond the limits of filters */
                    ? conclude(delivery, copy.message, check, copy.subscription, SF_TRUE)
-                   : delivery_decide(delivery, copy.message, check, copy.subscription);
+                   : decide(delivery, copy.message, check, copy.subscription);
     case COPY_RETAINED:
         return decide_retained(delivery, &copy, check);
     case COPY_LATE:

@@ -80,10 +80,10 @@ bool delivery_reserve(struct delivery *delivery, const struct sf_filter *filter)
 void delivery_expect_retained(struct delivery *delivery, const struct mosquitto *client,
                               struct subscription *subscription, enum replay replay);
 
-/* The slow parts of delivery_read: whether the filter of a subscription lets a message through; and to find the
- * subscription first. */
-bool delivery_decide(struct delivery *delivery, struct fan_out *message, const struct mosquitto_evt_acl_check *check,
-                     struct subscription *subscription);
+/* The slow parts of delivery_read: whether the member that was expected, the one before now->next, gets a message; and
+ * to find the subscription first. */
+bool delivery_decide(struct delivery *delivery, struct fan_out *now, const struct mosquitto_evt_acl_check *check,
+                     struct subscription *member);
 bool delivery_find(struct delivery *delivery, const struct mosquitto_evt_acl_check *check, bool is_allowed);
 
 /* The answer to ACL_CHECK(READ). `is_allowed`: whether rules allow that the client gets this copy. If not, the filter is

@@ -116,6 +116,9 @@ static struct schedule *new_schedule(struct scheduler *scheduler, struct subscri
         .number = ++scheduler->n_made,
     };
     throttle_on_early(throttle, send_early, schedule);
+    if (group == NULL && schedule->name_bytes == 0) { /* scheduler_replace cannot add them to copy_bytes */
+        throttle_set_subscriber(throttle, subscription);
+    }
     return schedule;
 }
 
@@ -289,6 +292,7 @@ static struct throttle_message *describe(const struct schedule *schedule, const 
             .payload_bytes = check->payloadlen,
             .content = content,
             .own = &scheduler->original,
+            .number = number,
             .is_retained = check->retain,
             .is_replay = scheduler->is_replay,
             .cache = sample_cache_clear(&scheduler->cache),

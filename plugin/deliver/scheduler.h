@@ -53,6 +53,22 @@ void scheduler_deinit(struct scheduler *scheduler, const struct session *session
 bool scheduler_take(struct scheduler *scheduler, struct subscription *subscription, enum sf_truth truth,
                     struct sf_message *content, const struct mosquitto_evt_acl_check *check, uint64_t number);
 
+/* Whether the message with this number already waits for somebody, so that scheduler_replace is worth a try. */
+static inline bool scheduler_may_replace(const struct scheduler *scheduler, uint64_t number) {
+    return scheduler->outboxes.host.peers.number == number;
+}
+
+/* READ, before the filter is asked: the fast path of `every` (throttle_replace). It does not read `subscription`.
+ * true: the message waits, and there is nothing more to do. */
+static inline bool scheduler_replace(struct scheduler *scheduler, const struct subscription *subscription,
+                                     const struct mosquitto_evt_acl_check *check, uint64_t number) {
+    if (scheduler->original.number != number) { /* another delivery has interrupted this one */
+        return false;
+    }
+    scheduler->original.check = check;
+    return throttle_replace(&scheduler->outboxes.host, &scheduler->message, subscription);
+}
+
 /* TICK. Returns whether there may be something to send. */
 bool scheduler_tick(struct scheduler *scheduler);
 

@@ -3,6 +3,7 @@
  * The guarantees of docs/options.md when queues are full, clients are slow or away, access is denied and limits are
  * reached. The broker's clocks stand still: time passes only by pass().
  */
+#include "tests/broker/admin.h"
 #include "tests/broker/edge.h"
 
 #include <stdio.h>
@@ -698,6 +699,29 @@ static void test_subscribers_share_a_message_that_waits(void) {
     check_count(last, 1);
 }
 
+/* Equal subscribers usually wait for the same message, but not if a rule keeps it from some. */
+static void test_a_message_replaces_nothing_for_those_who_may_not_read_it(void) {
+    begin(NO_STATE CONFIG CONTROL);
+    reload("config.json",
+           "{\"rules\":[{\"name\":\"r\",\"topic\":\"t\",\"read\":\"x <> $clientid\"}]}");
+    static const char *const ids[] = {"a", "b", "c", "d"};
+    static const char *const expected[] = {"1 5", "1 5", "1 4", "1 5"};
+    static const char *const denied[] = {"nobody", "nobody", "b", "nobody", "c"};
+    struct client *readers[N_ROWS(ids)];
+    for (size_t i = 0; i < N_ROWS(ids); i++) {
+        readers[i] = reader_of(ids[i], "t?every:1s", 1);
+    }
+    for (size_t i = 0; i < N_ROWS(denied); i++) {
+        publish(writer, "t", (char[]){(char)('1' + i), '\0'}, 1, denied[i]);
+    }
+    long dropped = admin_stat(admin_open(broker, "admin"), "dropped");
+    CHECK(dropped == 4 * 4 - 2, "%ld copies were held back", dropped);
+    pass(2);
+    for (size_t i = 0; i < N_ROWS(ids); i++) {
+        CHECK_ARRIVED(readers[i], writer, expected[i]);
+    }
+}
+
 static void test_nothing_older_follows_a_payload_that_is_too_long(void) {
     static const char *const rows[][3] = {
         {"t?every:1s&unless:.action&get:.v", NULL, "1 {\"v\":3,\"pad\":0}"},
@@ -802,6 +826,7 @@ int main(int argc, char **argv) {
         TEST(test_the_recipe_for_lorawan_survives_a_rejoin),
         TEST(test_share_groups_count_against_their_member),
         TEST(test_subscribers_share_a_message_that_waits),
+        TEST(test_a_message_replaces_nothing_for_those_who_may_not_read_it),
         TEST(test_nothing_older_follows_a_payload_that_is_too_long),
         TEST(test_an_unreadable_payload_stays_in_order_with_each_value_of_per),
         TEST(test_a_message_that_waits_outlives_its_expiry),

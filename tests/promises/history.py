@@ -70,6 +70,7 @@ MIXES = {
     'access': CALM | ACCESS,
     'restarts': CALM | RESTARTS,
     'everything': CALM | CLIENTS | QUEUES | ACCESS | RESTARTS,
+    'crowd': CALM | CLIENTS | QUEUES | ACCESS | RESTARTS,  # several subscribers have the same `every`
 }
 
 
@@ -156,6 +157,9 @@ def random_history(mix: str, seed: int, store: str, left_out: list[str], largest
                 for job in candidates if not any(text in job.filter for text in left_out)]
 
     subscribers = list(random_subscribers(random, usable(jobs.VALUES), usable(jobs.ALARMS)))
+    if mix == 'crowd':
+        its_jobs = [jobs.EVERY, random.choice(usable(jobs.UNCOMPARED))]
+        subscribers = [replace(s, jobs=(random.choice(its_jobs),)) if s.name.startswith('client') else s for s in subscribers]
     if has_secrets:
         subscribers.append(Subscriber('curious', (Job('.vv>30', truth=lambda m: None, topics=SECRET),)))
     steps = list(random_steps(random, weights, [name for s in subscribers for name in s.clients()], largest_burst))

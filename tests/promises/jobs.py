@@ -126,11 +126,14 @@ STAYS = Job('becomes:10s&.v>30', 'becomes', TIME, is_hot)
 SILENT = Job('silent:10s', 'silent', TIME)
 
 FOR_BRIDGES = [EVERY, CHANGED, replace(CHANGED, filter='every:10s&changed', time=TIME)]
+UNCOMPARED = [  # as with EVERY, no values are remembered
+    replace(EVERY, filter='every:10s&.v>30', truth=is_hot),
+    replace(EVERY, filter='every:10s&unless:.action', urgent=lambda old, new: new.action),
+]
 VALUES = FOR_BRIDGES + [
     HOT,
     CHANGED_VALUE,
-    replace(EVERY, filter='every:10s&.v>30', truth=is_hot),
-    replace(EVERY, filter='every:10s&unless:.action', urgent=lambda old, new: new.action),
+    *UNCOMPARED,
     replace(EVERY, filter='every:10s&unless:changed:.state', urgent=differ_in('state')),
     replace(EVERY, filter='every:10s&only:.v,.e,.rssi', urgent=differ_in('id', 'state', 'action')),
     replace(EVERY, filter='every:10s&partial', shape=lambda m: m.is_readable and (m.v is None, m.action)),

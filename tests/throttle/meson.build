@@ -9,6 +9,7 @@ foreach name, dependency : {
     'memory': failing_memory_dep,
     'options': [],
     'paced': [],
+    'peers': [],
     'random': [],
     'restart': [],
 }

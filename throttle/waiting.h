@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * A message that waits. A record has one for each shape (`partial`), mirrored or not. All are due with the first. */
+#ifndef THROTTLE_WAITING_H
+#define THROTTLE_WAITING_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct waiting {
+    struct waiting *newer;
+    uint64_t due_ms;
+    uint64_t fields; /* for its ticket */
+    void *copy;
+    size_t bytes;   /* that the budgets were charged */
+    uint64_t order; /* of those that are due at the same time, the smallest comes first */
+    bool is_qos0, is_retained, is_mirrored, is_replay; /* as in struct throttle_message */
+    bool was_restored;                                 /* its time began before a restart */
+    uint64_t words[]; /* of the message, as in struct record; or a struct peer */
+};
+
+#endif
