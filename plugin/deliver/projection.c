@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/deliver/projection.h"
 
+#include "filter/base/hash.h"
 #include "util/topics.h"
 
 #include <stdlib.h>
@@ -14,6 +15,8 @@ bool projection_init(struct projection *projection, const struct subscriptions *
     projection->slips = slips;
     projection->schema = schema;
     projection->max_payload_bytes = max_payload_bytes;
+    projection->cache.schema = schema;
+    sf_hash_make_key(projection->cache.key);
     return message_init(&projection->message, schema);
 }
 
@@ -21,6 +24,7 @@ void projection_deinit(struct projection *projection) {
     message_deinit(&projection->message);
     content_deinit(&projection->content);
     free(projection->text.bytes);
+    projection_cache_clear(&projection->cache);
     *projection = (struct projection){0};
 }
 
@@ -96,26 +100,15 @@ static bool bind_new(struct projection *projection, const struct mosquitto_evt_a
     return true;
 }
 
-/* false: out of memory. */
-static bool bind(struct projection *projection, const struct mosquitto_evt_acl_check *check) {
-    bool is_same = projection->generation == sf_schema_generation(projection->schema) &&
-                   content_is_same(&projection->content, check) && message_decodes_alike(&projection->message, check);
-    if (!is_same && !bind_new(projection, check)) {
-        return false;
-    }
-    message_set_payload(&projection->message, check); /* if it was not read yet: that of an equal message may be gone */
-    return true;
+static bool is_bound(const struct projection *projection, const struct mosquitto_evt_acl_check *check) {
+    return projection->generation == sf_schema_generation(projection->schema) &&
+           content_is_same(&projection->content, check) && message_decodes_alike(&projection->message, check);
 }
 
-/* Make the payload that `filter` delivers, in projection->text. */
+/* Make the payload that `filter` delivers for the bound message, in projection->text. */
 static enum sf_content make(struct projection *projection, const struct sf_filter *filter,
-                            const struct mosquitto_evt_acl_check *message) {
-    struct mosquitto_evt_acl_check check = *message;
-    check.qos = 0; /* these differ between the copies, and get: does not read them */
-    check.retain = false;
-    if (!bind(projection, &check)) {
-        return SF_CONTENT_UNREADABLE;
-    }
+                            const struct mosquitto_evt_acl_check *check) {
+    message_set_payload(&projection->message, check); /* if it was not read yet: that of an equal message may be gone */
     if (projection->filter != filter || projection->changes != projection->subscriptions->changes) {
         projection->text.used = 0;
         projection->text.failed = false;
@@ -133,7 +126,11 @@ static enum sf_content make(struct projection *projection, const struct sf_filte
 
 bool projection_has_value(struct projection *projection, const struct sf_filter *filter,
                           const struct mosquitto_evt_acl_check *check) {
-    return is_deletion(check) || make(projection, filter, check) != SF_CONTENT_MISSING;
+    struct mosquitto_evt_acl_check message = *check;
+    message.qos = 0; /* these differ between the copies, and get: does not read them */
+    message.retain = false;
+    bool can_read = !is_deletion(check) && (is_bound(projection, &message) || bind_new(projection, &message));
+    return !can_read || make(projection, filter, &message) != SF_CONTENT_MISSING;
 }
 
 bool projection_may_read(struct projection *projection, const struct mosquitto_evt_acl_check *check,
@@ -160,6 +157,27 @@ static bool is_bridge(const struct mosquitto *client) {
     return mosquitto_client_address(client) == NULL;
 }
 
+/* What `filter` delivers. false: the message has no such value. */
+static bool find_value(struct projection *projection, const struct sf_filter *filter,
+                       const struct mosquitto_evt_acl_check *check, struct sf_text *value_out) {
+    bool is_new = !is_bound(projection, check);
+    bool is_large =
+        check->payloadlen >= PROJECTION_CACHE_MIN_PAYLOAD && check->payloadlen <= projection->max_payload_bytes;
+    const struct sf_text *known = is_new && is_large ? projection_cache_find(&projection->cache, filter, check) : NULL;
+    if (known != NULL) {
+        *value_out = *known;
+        return true;
+    }
+    if ((is_new && !bind_new(projection, check)) || make(projection, filter, check) != SF_CONTENT_TEXT) {
+        return false;
+    }
+    *value_out = (struct sf_text){projection->text.bytes, projection->text.used};
+    if (is_new && is_large) {
+        projection_cache_add(&projection->cache, filter, check, &projection->message, *value_out);
+    }
+    return true;
+}
+
 void projection_replace(struct projection *projection, struct mosquitto_evt_message *event) {
     const struct subscription *holds = projection_find(session_of(projection, event->client), event->topic);
     const struct mosquitto_evt_acl_check check = {
@@ -169,17 +187,25 @@ void projection_replace(struct projection *projection, struct mosquitto_evt_mess
         .payloadlen = event->payloadlen,
         .properties = event->properties,
     };
+    struct sf_text value;
     /* Without a value, the copy was queued before the client asked for it. It cannot be dropped here (F10). */
-    if (holds == NULL || is_bridge(event->client) || make(projection, holds->terms.filter, &check) != SF_CONTENT_TEXT) {
+    if (holds == NULL || is_bridge(event->client) || !find_value(projection, holds->terms.filter, &check, &value)) {
         return;
     }
-    char *payload = mosquitto_malloc(projection->text.used + 1);
+    char *payload = mosquitto_malloc(value.bytes + 1);
     if (payload != NULL) {
-        if (projection->text.used > 0) {
-            memcpy(payload, projection->text.bytes, projection->text.used);
+        if (value.bytes > 0) {
+            memcpy(payload, value.data, value.bytes);
         }
-        payload[projection->text.used] = '\0';
+        payload[value.bytes] = '\0';
         event->payload = payload; /* the broker frees it */
-        event->payloadlen = (uint32_t)projection->text.used;
+        event->payloadlen = (uint32_t)value.bytes;
+    }
+}
+
+void projection_tick(struct projection *projection, time_t now_s) {
+    if (now_s != projection->cleared_at_s) {
+        projection->cleared_at_s = now_s;
+        projection_cache_clear(&projection->cache);
     }
 }

@@ -13,12 +13,14 @@
 #include "plugin/broker/broker.h"
 #include "plugin/broker/content.h"
 #include "plugin/broker/message.h"
+#include "plugin/deliver/projection_cache.h"
 #include "plugin/report/slips.h"
 #include "plugin/store/subscriptions.h"
 #include "util/json_text.h"
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <time.h>
 
 struct projection {
     const struct subscriptions *subscriptions;
@@ -31,6 +33,8 @@ struct projection {
     const struct sf_filter *filter; /* `text` is what it delivers; NULL: there is none */
     enum sf_content found;          /* as sf_write_payload says */
     struct json_text text;
+    struct projection_cache cache;
+    time_t cleared_at_s;
     struct slips *slips;
 };
 
@@ -61,5 +65,7 @@ bool projection_may_read(struct projection *projection, const struct mosquitto_e
 
 /* MESSAGE_OUT: replace the payload, if the client has a subscription with get: for this topic. */
 void projection_replace(struct projection *projection, struct mosquitto_evt_message *event);
+
+void projection_tick(struct projection *projection, time_t now_s);
 
 #endif

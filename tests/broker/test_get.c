@@ -369,6 +369,62 @@ static void test_offline_queues_and_restarts(void) {
     }
 }
 
+/* Large payloads with the same length and ends. Only the middle, a User Property or the topic differs. */
+static void put_large(struct client *writer) {
+    static const struct {
+        int t;
+        const char *x, *topic;
+    } rows[] = {{1, "a", "t"}, {2, "a", "t"}, {2, "b", "t"}, {1, "a", "u"}, {3, "c", "v"}};
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        char payload[2100];
+        snprintf(payload, sizeof payload, "{\"a\":\"%01000d\",\"t\":%d,\"u\":%d,\"z\":\"%01000d\"}",
+                 0, rows[i].t, 10 + rows[i].t, 0);
+        publish(writer, rows[i].topic, payload, 1, rows[i].x);
+    }
+}
+
+static void test_large_queued_copies_have_their_own_values(void) {
+    static const struct {
+        const char *id, *subscription, *payloads;
+    } rows[] = {
+        {"one", "%2B?get:.t", "1 2 2 1 3"},        {"same", "%2B?get:.t&.t>0", "1 2 2 1 3"},
+        {"other", "%2B?get:.u", "11 12 12 11 13"}, {"property", "%2B?get:x", "a a b a c"},
+        {"twin", "%2B?get:x", "a a b a c"},
+    };
+    struct broker *broker = broker_new(PLUGIN NO_STATE);
+    broker_stop_clocks(broker);
+    broker_run(broker);
+    struct client *writer = client_open(broker, "writer");
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct client *reader = keep(broker, rows[i].id);
+        subscribe(reader, rows[i].subscription, 1);
+        client_disconnect(reader);
+    }
+    put_large(writer);
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct client *reader = keep(broker, rows[i].id);
+        CHECK_ARRIVED(reader, writer, rows[i].payloads);
+    }
+}
+
+/* A new field can get the place of one that no filter reads any more. */
+static void test_large_queued_copies_follow_a_new_filter(void) {
+    struct broker *broker = broker_new(PLUGIN NO_STATE);
+    broker_stop_clocks(broker);
+    broker_run(broker);
+    struct client *writer = client_open(broker, "writer");
+    for (int i = 0; i < 2; i++) {
+        struct client *reader = keep(broker, "one");
+        subscribe(reader, i == 0 ? "%2B?get:.t" : "%2B?get:.u", 1);
+        client_disconnect(reader);
+        put_large(writer);
+        reader = keep(broker, "one");
+        CHECK_ARRIVED(reader, writer, i == 0 ? "1 2 2 1 3" : "11 12 12 11 13");
+        client_disconnect(reader);
+        client_disconnect(client_open(broker, "one")); /* ends the session */
+    }
+}
+
 /* ---- several subscriptions ---- */
 
 static void test_share_groups(void) {
@@ -640,6 +696,8 @@ int main(int argc, char **argv) {
         TEST(test_retransmission),
         TEST(test_queued_copies_follow_the_subscription),
         TEST(test_offline_queues_and_restarts),
+        TEST(test_large_queued_copies_have_their_own_values),
+        TEST(test_large_queued_copies_follow_a_new_filter),
         TEST(test_share_groups),
         TEST(test_many_subscriptions_that_come_and_go),
         TEST(test_a_deletion_reaches_overlapping_subscriptions),

@@ -82,7 +82,7 @@ static void test_subscribers_read_metrics_by_name(void) {
     CHECK_ARRIVED(alarm, node, "85 90");
 }
 
-static void test_queued_copies_keep_their_names_through_any_rebirths(void) {
+static void check_names_of_queued_copies(const char *data) {
     start("{" FORMATS RULE("spBv1.0/+/DDATA/#", "read", ".metrics.m0 IS NULL") "}", "");
     struct client *readers[] = {reader_of("live", ALL_DATA "get:.metrics"),
                                 reader_of("away", ALL_DATA "get:.metrics")};
@@ -98,7 +98,7 @@ static void test_queued_copies_keep_their_names_through_any_rebirths(void) {
             snprintf(text, sizeof text, NAMED("m%u"), names[device]);
             report(device == 0 ? BIRTH : BIRTH "b", text);
         }
-        send_as(node, (struct publish){.topic = device == 0 ? DATA : DATA "b", .qos = 2}, VALUE(5));
+        send_as(node, (struct publish){.topic = device == 0 ? DATA : DATA "b", .qos = 2}, data);
         if (names[device] != 0) {
             expected[n++] = names[device];
         }
@@ -113,6 +113,16 @@ static void test_queued_copies_keep_their_names_through_any_rebirths(void) {
                     "reader %zu, message %zu", r, i);
         }
     }
+}
+
+static void test_queued_copies_keep_their_names_through_any_rebirths(void) {
+    check_names_of_queued_copies(VALUE(5));
+}
+
+static void test_so_do_large_ones(void) {
+    char data[1200];
+    snprintf(data, sizeof data, VALUE(5) " 4:'%01100d'", 0);
+    check_names_of_queued_copies(data);
 }
 
 static void test_a_deferred_message_keeps_its_names(void) {
@@ -429,6 +439,7 @@ int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_subscribers_read_metrics_by_name),
         TEST(test_queued_copies_keep_their_names_through_any_rebirths),
+        TEST(test_so_do_large_ones),
         TEST(test_a_deferred_message_keeps_its_names),
         TEST(test_only_deferred_messages_keep_their_names_over_a_restart),
         TEST(test_watchdogs_per_metric_survive_restarts),
