@@ -105,6 +105,12 @@ def mosquitto(stack: ExitStack, arguments: argparse.Namespace, n: int, topic: st
     return Mosquitto(stack, [arguments.mosquitto], arguments.plugin if "?" in topic else None, [[topic.format(key(i))] for i in range(n)])
 
 
+def floor(stack: ExitStack, arguments: argparse.Namespace, n: int, messages: list[bytes]) -> Contender:
+    """The broker's part: it asks a plugin about each of `n` subscribers, and delivers to 1 % of them."""
+    broker = Mosquitto(stack, [arguments.mosquitto], arguments.floor, [["in/#"]] * n)
+    return Contender("empty plugin", broker, messages, len(messages) * n // 100)
+
+
 def has_paho() -> bool:
     return Path(PYTHON).exists() and subprocess.run([PYTHON, "-c", "import paho.mqtt"], stderr=subprocess.DEVNULL).returncode == 0
 
@@ -121,6 +127,7 @@ def select(n: int, stack: ExitStack, arguments: argparse.Namespace) -> Iterator[
     messages = [message("in", reading(i, id=key(i))) for i in numbers]
     copies = len(numbers) * n // N_KEYS
     yield Contender("plugin", broker("in?.id={}"), messages, copies)
+    yield floor(stack, arguments, n, messages)
     yield Contender("key in the topic", broker("in/{}"), [message(f"in/{key(i)}", reading(i, id=key(i))) for i in numbers], copies)
     if has_paho():
         yield Contender("republisher", with_republisher(broker("out/{}"), "route"), messages, copies)
@@ -135,6 +142,8 @@ def throttle(n: int, shared: bool, stack: ExitStack, arguments: argparse.Namespa
     n_topics, copies = (10, 10 * n) if shared else (N_KEYS, n)
     messages = [message(f"in/{key(i % n_topics)}", reading(i)) for i in range(200 if arguments.smoke else 3900)]
     yield Contender("plugin", broker(("in/%2B" if shared else "in/{}") + "?every:1s&get:.temperature"), messages, copies, True)
+    if shared:
+        yield floor(stack, arguments, n, messages)
     if has_paho():
         yield Contender("republisher", with_republisher(broker("out/+" if shared else "out/{}"), "throttle"), messages, copies, True)
 

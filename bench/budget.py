@@ -28,7 +28,7 @@ BUDGET = pathlib.Path(__file__).with_name("budget.json")
 CASES = ("different", "equal", "matching", "three", "beside", "plain")
 OPTIONS = {"changed": "held back by changed:.temperature", "elements": "held back by .gateways[*].rssi>-50, 3 elements"}
 # Cliffs: a list is searched for each message; work is repeated for each subscriber; one topic makes another expensive.
-SHAPES: list[Callable[[bool], shapes.Load]] = [shapes.rules_many, shapes.changed_object, shapes.rule_elsewhere]
+SHAPES: list[Callable[[bool], shapes.Load]] = [shapes.rules_many, shapes.changed_object, shapes.every_shared, shapes.rule_elsewhere]
 
 
 def total(out: pathlib.Path) -> int:

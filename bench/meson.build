@@ -30,7 +30,7 @@ endif
 
 if get_option('plugin')
     bench_plugins = []
-    foreach name : ['pass', 'deny']
+    foreach name : ['pass', 'deny', 'one_percent']
         bench_plugins += shared_module('bench_' + name, 'plugins' / name + '.c',
             name_prefix: '',
             include_directories: mosquitto_inc,
@@ -67,7 +67,7 @@ if get_option('plugin')
         'alternatives': ['select_100'],
         'shapes': ['get_elsewhere', 'lists_collide', 'reconnect_clean', 'backlog'],
     }
-        command = [files(name + '.py'), '--mosquitto', bench_broker, '--plugin', plugin_module]
+        command = [files(name + '.py'), '--mosquitto', bench_broker, '--plugin', plugin_module, '--floor', bench_plugins[2]]
         benchmark(name, import('python').find_installation('python3'), args: command, timeout: 1200)
         test('bench-' + name + '-smoke', import('python').find_installation('python3'), args: command + ['--smoke'] + some,
             suite: 'bench', timeout: 300)

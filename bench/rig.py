@@ -29,6 +29,7 @@ def prepare(description: str, names: Sequence[str]) -> argparse.Namespace:
     parser.add_argument("names", nargs="*", default=names, metavar="NAME", help="run only these: " + ", ".join(names))
     parser.add_argument("--mosquitto", default=ROOT / ".deps/mosquitto/sbin/mosquitto")
     parser.add_argument("--plugin", default=ROOT / "build/plugin/mosquitto_subscription_filter.so")
+    parser.add_argument("--floor", default=ROOT / "build/bench/bench_one_percent.so", help="a plugin that only allows 1 %% of the copies")
     parser.add_argument("--smoke", action="store_true", help="a short run that checks the deliveries, but no times")
     arguments = parser.parse_args()
     for name in set(arguments.names) - set(names):

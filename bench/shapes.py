@@ -83,6 +83,11 @@ def every_large(hard: bool) -> Load:
     return Load(each(500, "t?every:1h"), readings(60, 20000 if hard else 0))
 
 
+def every_shared(hard: bool) -> Load:
+    return Load(each(1000, "t/%2B?every:1h&get:.temperature" if hard else "t/%2B?.id=d7"),
+                [message(f"t/{i % 10}", reading(i, temperature=20 + i % 7 / 4)) for i in range(300)])
+
+
 def changed_object(hard: bool) -> Load:
     return Load(each(500, "t?changed:.data" if hard else "t?changed:.humidity"), readings(50, 5000))
 
@@ -173,6 +178,20 @@ def every_late(run: Run, hard: bool) -> Callable[[], float]:
     return measure
 
 
+def get_late(run: Run, hard: bool) -> Callable[[], float]:
+    broker = run.broker(each(300, "t/%2B?silent:1s&get:.temperature"))
+    history = [reading(i) for i in range(700 if hard else 0)]
+
+    def measure() -> float:
+        broker.publish([message(f"t/{i}", reading(i, history=history)) for i in range(10)])
+        start = broker.cpu_us()
+        for client in broker.subscribers:
+            client.input.peek()  # asking for the count would cost the broker more than the copies
+        copies = broker.expect(10 * len(broker.subscribers))
+        return (broker.cpu_us() - start) / copies
+    return measure
+
+
 def reload(run: Run, hard: bool) -> Callable[[], float]:
     n = 10000 if hard else 1000
     broker = run.broker(config={
@@ -215,10 +234,12 @@ SHAPES: dict[str, tuple[float, int, Side, str]] = {
     "get_many": (2, 7, messages(get_many), "one client, 2,000 subscriptions: get: / a filter that passes"),
     "get_wildcards": (2, 7, messages(partial(get_many, topic="home/d{}/+")), "the same with wildcards"),
     "get_elsewhere": (2, 7, messages(get_elsewhere), "999 filters: with / without a get: on another topic"),
+    "get_late": (2, 5, get_late, "a deferred copy with get:, 300 subscribers of ten topics: 60 KB / 100 bytes"),
     "lists_many": (2.5, 7, messages(lists_many), "500 filters with [*] on 5 KB: 12 paths / 1"),
     "lists_collide": (1.6, 7, messages(lists_collide), "two paths with [*]: with / without unrelated fields"),
     "every_properties": (1.6, 7, messages(every_properties), "500 x every:, five User Properties / none"),
     "every_large": (2, 7, messages(every_large), "500 x every:, 20 KB / 85 bytes"),
+    "every_shared": (2, 7, messages(every_shared), "1,000 subscribers of ten topics: every: / a filter holds the message back"),
     "every_memory": (3, 1, every_memory, "MB for 200 deferred messages of 10 KB: 50 subscribers / 1"),
     "every_limit": (1, 1, every_limit, "300 x every: on 1 MB of messages: copies that arrive / should"),
     "every_late": (2.5, 1, every_late, "a deferred copy, two clients: 10,000 subscriptions each / 1"),
