@@ -105,10 +105,10 @@ def mosquitto(stack: ExitStack, arguments: argparse.Namespace, n: int, topic: st
     return Mosquitto(stack, [arguments.mosquitto], arguments.plugin if "?" in topic else None, [[topic.format(key(i))] for i in range(n)])
 
 
-def floor(stack: ExitStack, arguments: argparse.Namespace, n: int, messages: list[bytes]) -> Contender:
-    """The broker's part: it asks a plugin about each of `n` subscribers, and delivers to 1 % of them."""
-    broker = Mosquitto(stack, [arguments.mosquitto], arguments.floor, [["in/#"]] * n)
-    return Contender("empty plugin", broker, messages, len(messages) * n // 100)
+def floor(stack: ExitStack, arguments: argparse.Namespace, n: int, messages: list[bytes], one_in: int) -> Contender:
+    """The broker's part: it asks a plugin about each of `n` subscribers, and delivers as many copies as the others do."""
+    broker = Mosquitto(stack, [arguments.mosquitto], arguments.floor, [["in/#"]] * n, settings=[f"plugin_opt_one_in {one_in}"])
+    return Contender("empty plugin", broker, messages, len(messages) * n // one_in)
 
 
 def has_paho() -> bool:
@@ -127,7 +127,7 @@ def select(n: int, stack: ExitStack, arguments: argparse.Namespace) -> Iterator[
     messages = [message("in", reading(i, id=key(i))) for i in numbers]
     copies = len(numbers) * n // N_KEYS
     yield Contender("plugin", broker("in?.id={}"), messages, copies)
-    yield floor(stack, arguments, n, messages)
+    yield floor(stack, arguments, n, messages, N_KEYS)
     yield Contender("key in the topic", broker("in/{}"), [message(f"in/{key(i)}", reading(i, id=key(i))) for i in numbers], copies)
     if has_paho():
         yield Contender("republisher", with_republisher(broker("out/{}"), "route"), messages, copies)
@@ -143,7 +143,8 @@ def throttle(n: int, shared: bool, stack: ExitStack, arguments: argparse.Namespa
     messages = [message(f"in/{key(i % n_topics)}", reading(i)) for i in range(200 if arguments.smoke else 3900)]
     yield Contender("plugin", broker(("in/%2B" if shared else "in/{}") + "?every:1s&get:.temperature"), messages, copies, True)
     if shared:
-        yield floor(stack, arguments, n, messages)
+        per_topic = math.ceil(len(messages) / RATE) + 1  # the first message, and one at the end of each interval
+        yield floor(stack, arguments, n, messages, len(messages) // (n_topics * per_topic))
     if has_paho():
         yield Contender("republisher", with_republisher(broker("out/+" if shared else "out/{}"), "throttle"), messages, copies, True)
 

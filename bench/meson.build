@@ -30,7 +30,7 @@ endif
 
 if get_option('plugin')
     bench_plugins = []
-    foreach name : ['pass', 'deny', 'one_percent']
+    foreach name : ['pass', 'deny', 'one_in']
         bench_plugins += shared_module('bench_' + name, 'plugins' / name + '.c',
             name_prefix: '',
             include_directories: mosquitto_inc,

@@ -29,7 +29,7 @@ def prepare(description: str, names: Sequence[str]) -> argparse.Namespace:
     parser.add_argument("names", nargs="*", default=names, metavar="NAME", help="run only these: " + ", ".join(names))
     parser.add_argument("--mosquitto", default=ROOT / ".deps/mosquitto/sbin/mosquitto")
     parser.add_argument("--plugin", default=ROOT / "build/plugin/mosquitto_subscription_filter.so")
-    parser.add_argument("--floor", default=ROOT / "build/bench/bench_one_percent.so", help="a plugin that only allows 1 %% of the copies")
+    parser.add_argument("--floor", default=ROOT / "build/bench/bench_one_in.so", help="the empty plugin of alternatives.py")
     parser.add_argument("--smoke", action="store_true", help="a short run that checks the deliveries, but no times")
     arguments = parser.parse_args()
     for name in set(arguments.names) - set(names):
@@ -178,13 +178,13 @@ class Mosquitto(System):
     """It has a subscriber for each list in `subscriptions`."""
 
     def __init__(self, stack: contextlib.ExitStack, command: Sequence[object], plugin: str | None,
-                 subscriptions: Sequence[Sequence[str]] = (), config: object = None) -> None:
+                 subscriptions: Sequence[Sequence[str]] = (), config: object = None, settings: Sequence[str] = ()) -> None:
         super().__init__(stack)
         lines = ["connection_messages false", "sys_interval 0", "max_queued_messages 0", "set_tcp_nodelay true"]
         if os.geteuid() == 0:
             lines += ["user root"]
         if plugin:
-            lines += [f"global_plugin {os.path.abspath(plugin)}", f"plugin_opt_state_file {self.folder}/state"]
+            lines += [f"global_plugin {os.path.abspath(plugin)}", f"plugin_opt_state_file {self.folder}/state", *settings]
         if config:
             (self.folder / "config.json").write_bytes(compact(config))
             lines += [f"plugin_opt_config_file {self.folder}/config.json"]

@@ -1,32 +1,45 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The floor of alternatives.py: a plugin that allows one of every 100 deliveries, and looks at none.
+ * The floor of alternatives.py: a plugin that looks at no copy, and allows one in plugin_opt_one_in.
  */
 #include <mosquitto.h>
 #include <mosquitto/broker.h>
 #include <mosquitto/broker_plugin.h>
 
+#include <stdlib.h>
+#include <string.h>
+
 MOSQUITTO_PLUGIN_DECLARE_VERSION(5);
 
-enum { ONE_IN = 100, PRIME = 37 };
+enum { PRIME = 37 };
+
+static unsigned long one_in;
 
 static int on_acl_check(int event, void *event_data, void *user) {
     (void)event, (void)user;
-    static unsigned place, chosen;
+    static unsigned long place, chosen;
     const struct mosquitto_evt_acl_check *check = event_data;
     if (check->access != MOSQ_ACL_READ) {
         return MOSQ_ERR_PLUGIN_IGNORE;
     }
     bool is_chosen = place == chosen;
-    if (++place == ONE_IN) {
+    if (++place == one_in) {
         place = 0;
-        chosen = (chosen + PRIME) % ONE_IN; /* so that all subscribers get some */
+        chosen = (chosen + PRIME) % one_in; /* so that all subscribers get some */
     }
     return is_chosen ? MOSQ_ERR_PLUGIN_IGNORE : MOSQ_ERR_ACL_DENIED;
 }
 
 int mosquitto_plugin_init(mosquitto_plugin_id_t *identifier, void **userdata,
                           struct mosquitto_opt *options, int option_count) {
-    (void)userdata, (void)options, (void)option_count;
+    (void)userdata;
+    for (int i = 0; i < option_count; i++) {
+        if (strcmp(options[i].key, "one_in") == 0) {
+            one_in = strtoul(options[i].value, NULL, 10);
+        }
+    }
+    if (one_in == 0) {
+        return MOSQ_ERR_INVAL;
+    }
     return mosquitto_callback_register(identifier, MOSQ_EVT_ACL_CHECK, on_acl_check, NULL, NULL);
 }
