@@ -34,9 +34,16 @@ static void remove_route(struct tracker *tracker) {
     }
 }
 
-/* Give the route to the client of a subscription, and the message its real topic. The broker comes to the client next.
- * false: out of memory, or the session has expired. */
-static bool add_route(struct tracker *tracker, struct subscription *subscription, uint8_t options, char *topic) {
+/* Whether the route of the last copy is right for this one too. A client that was disconnected since may have lost it. */
+static bool has_route(const struct deferred_sender *sender, const struct subscription *subscription, uint8_t options) {
+    const struct tracker *tracker = sender->tracker;
+    return tracker->late == subscription && sender->route_options == options && !subscription->session->is_offline &&
+           tracker->late_client == mosquitto_client(subscription->session->id);
+}
+
+/* false: out of memory, or the session has expired. */
+static bool add_route(struct deferred_sender *sender, struct subscription *subscription, uint8_t options) {
+    struct tracker *tracker = sender->tracker;
     const struct mosquitto_subscription route = {
         .clientid = subscription->session->id,
         .topic_filter = (char *)(uintptr_t)ROUTE,
@@ -53,10 +60,20 @@ static bool add_route(struct tracker *tracker, struct subscription *subscription
     if (rc > 0) {
         return false;
     }
-    memmove(topic, topic + TOPIC_AT, strlen(topic + TOPIC_AT) + 1);
     tracker->late = subscription;
     tracker->late_client = mosquitto_client(subscription->session->id);
-    tracker->late_topic = topic;
+    sender->route_options = options;
+    return true;
+}
+
+/* Give the route to the client of a subscription, and the message its real topic. The broker comes to the client next.
+ * false: as for add_route. */
+static bool route_to(struct deferred_sender *sender, struct subscription *subscription, uint8_t options, char *topic) {
+    if (!has_route(sender, subscription, options) && !add_route(sender, subscription, options)) {
+        return false;
+    }
+    memmove(topic, topic + TOPIC_AT, strlen(topic + TOPIC_AT) + 1);
+    sender->tracker->late_topic = topic;
     return true;
 }
 
@@ -200,7 +217,7 @@ static void route_probe(struct deferred_sender *sender, struct pending *pending,
     put(&sender->probed, pending);
     if (receiver == NULL || receiver->state != SUBSCRIPTION_HELD) { /* it has left the group */
         end_probe(sender, PROBE_ALLOWED);
-    } else if (!sender->is_writable || session->is_offline || !add_route(sender->tracker, receiver, 0, topic)) {
+    } else if (!sender->is_writable || session->is_offline || !route_to(sender, receiver, 0, topic)) {
         end_probe(sender, PROBE_CONGESTED);
     } else {
         sender->probe_topic = topic;
@@ -217,7 +234,7 @@ static void route_copy(struct deferred_sender *sender, struct pending *pending,
         return;
     }
     if (!map_reserve(&schedule->outboxes->by_identity) ||
-        !add_route(sender->tracker, receiver, receiver->terms.options, quirk_writable_topic(check->topic))) {
+        !route_to(sender, receiver, receiver->terms.options, quirk_writable_topic(check->topic))) {
         end_run(sender);
         return;
     }
