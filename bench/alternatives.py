@@ -166,7 +166,8 @@ def main() -> None:
     for name in arguments.names:
         with ExitStack() as stack:
             contenders = list(TASKS[name](stack, arguments))
-            for contender in contenders * (1 if arguments.smoke else 5):
+            rounds = 1 if arguments.smoke else 7 if contenders[0].is_throttled else 21  # the shorter ones vary more
+            for contender in contenders * rounds:
                 contender.run()
             for contender in contenders:
                 costs = contender.costs
