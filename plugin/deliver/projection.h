@@ -66,6 +66,7 @@ bool projection_may_read(struct projection *projection, const struct mosquitto_e
 /* MESSAGE_OUT: replace the payload, if the client has a subscription with get: for this topic. */
 void projection_replace(struct projection *projection, struct mosquitto_evt_message *event);
 
+/* TICK: clear the cache once a second. */
 void projection_tick(struct projection *projection, time_t now_s);
 
 #endif
