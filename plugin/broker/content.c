@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/broker/content.h"
 
+#include "filter/base/hash.h"
+
 #include <stdlib.h>
 
 /* The value to compare; NULL: no rule reads it. */
@@ -88,4 +90,16 @@ void content_deinit(struct content *content) {
     content->copies = NULL;
     content->capacity = 0;
     content->is_kept = false;
+}
+
+uint64_t content_hash_ends(const uint64_t key[2], uint64_t salt, const char *topic, struct sf_text payload,
+                           size_t end_bytes) {
+    uint64_t chain[2] = {key[0] ^ salt, key[1] ^ payload.bytes};
+    size_t head = payload.bytes < end_bytes ? payload.bytes : end_bytes;
+    size_t tail = payload.bytes - head < end_bytes ? payload.bytes - head : end_bytes;
+    if (tail > 0) {
+        chain[1] = sf_hash(chain, (struct sf_text){payload.data + payload.bytes - tail, tail});
+    }
+    chain[1] = sf_hash(chain, (struct sf_text){payload.data, head});
+    return sf_hash(chain, (struct sf_text){topic, strlen(topic)});
 }

@@ -6,6 +6,7 @@
 #ifndef PLUGIN_CONTENT_H
 #define PLUGIN_CONTENT_H
 
+#include "filter/base/text.h"
 #include "filter/subfilter.h"
 #include "plugin/broker/quirks.h"
 
@@ -41,6 +42,10 @@ void content_keep(struct content *content, const struct mosquitto_evt_acl_check 
 
 /* Free the copies. */
 void content_deinit(struct content *content);
+
+/* A quick hash of a message: its topic, the size of its payload, and `end_bytes` at each end of it. `salt` counts too. */
+uint64_t content_hash_ends(const uint64_t key[2], uint64_t salt, const char *topic, struct sf_text payload,
+                           size_t end_bytes);
 
 /* Whether a text from the broker (NULL: it is empty) equals the copy. */
 static inline bool content_is_text(const char *text, const char *kept) {

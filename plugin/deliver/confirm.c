@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/deliver/confirm.h"
 
-#include "filter/base/hash.h"
 #include "plugin/broker/broker.h"
+#include "plugin/broker/content.h"
 #include "plugin/deliver/outbox.h"
 #include "plugin/deliver/retain_flags.h"
 #include "plugin/store/subscriptions.h"
@@ -126,13 +126,8 @@ void confirm_probed(struct pending *pending, enum probe_result result, uint64_t 
 /* READ and MESSAGE_OUT have the same address for the topic (F42). The broker reuses addresses, so the topic and both ends
  * of the payload count too. */
 static uintptr_t identify(const struct outboxes *outboxes, const char *topic, const char *payload, size_t bytes) {
-    uint64_t key[2] = {outboxes->host.key[0] ^ (uintptr_t)topic, outboxes->host.key[1] ^ bytes};
-    if (bytes > HASHED_BYTES) {
-        size_t tail = bytes - HASHED_BYTES < HASHED_BYTES ? bytes - HASHED_BYTES : HASHED_BYTES;
-        key[1] = sf_hash(key, (struct sf_text){payload + bytes - tail, tail});
-    }
-    key[1] = sf_hash(key, (struct sf_text){payload, bytes < HASHED_BYTES ? bytes : HASHED_BYTES});
-    return (uintptr_t)sf_hash(key, (struct sf_text){topic, strlen(topic)});
+    return (uintptr_t)content_hash_ends(outboxes->host.key, (uintptr_t)topic, topic, (struct sf_text){payload, bytes},
+                                        HASHED_BYTES);
 }
 
 /* Several subscriptions of a client can have copies of one message. The first with the right QoS leaves first. */

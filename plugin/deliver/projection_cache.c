@@ -18,27 +18,20 @@ struct projected {
     char copies[]; /* of the topic and the text */
 };
 
-static uint64_t hash_more(const struct projection_cache *cache, uint64_t hash, const void *data, size_t bytes) {
-    const uint64_t key[2] = {cache->key[0], cache->key[1] ^ hash};
-    return sf_hash(key, (struct sf_text){data, bytes});
-}
-
 /* The same for all filters with the same get:, as long as slots keep their meaning. The names follow from the fields. */
 static uint64_t hash_get(const struct projection_cache *cache, const struct sf_filter *filter) {
     const struct sf_delivery *delivery = sf_filter_delivery(filter);
-    return hash_more(cache, sf_schema_generation(cache->schema), delivery->slots + delivery->starts[SF_LIST_GET],
-                     sf_delivery_n(delivery, SF_LIST_GET) * sizeof *delivery->slots);
+    const uint64_t key[2] = {cache->key[0], cache->key[1] ^ sf_schema_generation(cache->schema)};
+    const uint32_t *slots = delivery->slots + delivery->starts[SF_LIST_GET];
+    return sf_hash(key, (struct sf_text){(const char *)slots, sf_delivery_n(delivery, SF_LIST_GET) * sizeof *slots});
 }
 
 /* Where to look. Hashing all of the payload would take half as long as reading it. */
 static const void *hash_message(const struct projection_cache *cache, uint64_t get,
                                 const struct mosquitto_evt_acl_check *check) {
     enum { END_BYTES = 128 };
-    const char *payload = check->payload;
-    size_t end = check->payloadlen < END_BYTES ? check->payloadlen : END_BYTES;
-    uint64_t hash = hash_more(cache, get + check->payloadlen, check->topic, strlen(check->topic));
-    hash = hash_more(cache, hash, payload, end);
-    return (const void *)(uintptr_t)hash_more(cache, hash, payload + check->payloadlen - end, end);
+    const struct sf_text payload = {check->payload, check->payloadlen};
+    return (const void *)(uintptr_t)content_hash_ends(cache->key, get, check->topic, payload, END_BYTES);
 }
 
 const struct sf_text *projection_cache_find(const struct projection_cache *cache, const struct sf_filter *filter,
