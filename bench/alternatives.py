@@ -106,7 +106,7 @@ def mosquitto(stack: ExitStack, arguments: argparse.Namespace, n: int, topic: st
 
 
 def floor(stack: ExitStack, arguments: argparse.Namespace, n: int, messages: list[bytes], one_in: int) -> Contender:
-    """The broker's part: it asks a plugin about each of `n` subscribers, and delivers as many copies as the others do."""
+    """The broker's own cost: it calls an empty plugin for `n` subscribers, and delivers one copy in `one_in`."""
     broker = Mosquitto(stack, [arguments.mosquitto], arguments.floor, [["in/#"]] * n, settings=[f"plugin_opt_one_in {one_in}"])
     return Contender("empty plugin", broker, messages, len(messages) * n // one_in)
 
@@ -166,7 +166,7 @@ def main() -> None:
     for name in arguments.names:
         with ExitStack() as stack:
             contenders = list(TASKS[name](stack, arguments))
-            rounds = 1 if arguments.smoke else 7 if contenders[0].is_throttled else 21  # the shorter ones vary more
+            rounds = 1 if arguments.smoke else 7 if contenders[0].is_throttled else 21  # short rounds vary more
             for contender in contenders * rounds:
                 contender.run()
             for contender in contenders:

@@ -186,7 +186,7 @@ def get_late(run: Run, hard: bool) -> Callable[[], float]:
         broker.publish([message(f"t/{i}", reading(i, history=history)) for i in range(10)])
         start = broker.cpu_us()
         for client in broker.subscribers:
-            client.input.peek()  # asking for the count would cost the broker more than the copies
+            client.input.peek()  # wait here: polling the broker's count would cost it more than the copies
         copies = broker.expect(10 * len(broker.subscribers))
         return (broker.cpu_us() - start) / copies
     return measure

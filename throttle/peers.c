@@ -52,8 +52,9 @@ void peers_remove(struct throttle_peers *peers, struct waiting *waiting) {
 
 /* ---- replacing --------------------------------------------------------------------------------------------------- */
 
-/* Whether only the copy and its order must change. is_qos0 matters only where values are compared. The budgets keep the
- * charge for a slightly larger message: they are two more cache misses, and the size of most payloads varies a little. */
+/* Whether `message` can replace `waiting` by changing only `copy` and `order`. is_qos0 is ignored: it matters only to
+ * throttles that compare values. Most payloads vary a little in size, so the new one may be slightly smaller. The old
+ * size then stays charged, because updating the budgets would take two more cache misses. */
 static bool is_alike(const struct waiting *waiting, const struct throttle_message *message) {
     return waiting->is_retained == message->is_retained && message->copy_bytes <= waiting->bytes &&
            waiting->bytes - message->copy_bytes <= waiting->bytes / 8;
@@ -72,7 +73,7 @@ bool throttle_replace(struct throttle_host *host, const struct throttle_message 
         waiting->order <= peers->forgotten || !is_alike(waiting, message)) {
         return false;
     }
-    if (peer->next != NULL) { /* while the host goes on to its next subscriber */
+    if (peer->next != NULL) { /* load it while the host moves on to its next subscriber */
         __builtin_prefetch(&peer->next->copy);
         __builtin_prefetch(&peer_of(peer->next)->filter);
     }

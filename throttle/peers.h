@@ -2,22 +2,22 @@
  *
  * The fast path of `every` for many subscribers of one topic: throttle_replace.
  *
- * Nearly every message only replaces the one that waits. Finding that one takes a cache miss each for the subscription,
- * its throttle, its table and its record. But a host offers messages to its subscribers in the same order each time. So
- * the messages that wait on one topic are linked in that order, and are each other's *peers*:
+ * Nearly every message only replaces a deferred message. Looking that up takes four cache misses: the subscription, its
+ * throttle, its table and its record. But a host offers messages to its subscribers in the same order each time. The
+ * deferred messages of one topic are therefore linked in that order, and are called *peers*:
  *
  *     topic a    [for c1] <-> [for c2] <-> [for c5]
  *     topic b    [for c1] <-> [for c3]
  *
- * throttle_take finds the first, and each leads to the next. A link is only a guess about who comes next. If it is wrong,
- * throttle_take does the work and corrects it. */
+ * throttle_take looks up the first peer, and throttle_replace follows the links. A link only predicts the next
+ * subscriber. If it is wrong, the host falls back to throttle_take, which corrects the link. */
 #ifndef THROTTLE_PEERS_H
 #define THROTTLE_PEERS_H
 
 #include "throttle/throttle.h"
 #include "throttle/waiting.h"
 
-/* Takes the place of waiting.words: throttles with peers compare no values. */
+/* Stored in waiting.words, which is unused because throttles with peers compare no values. */
 struct peer {
     struct waiting *next;
     const void *subscriber; /* NULL: only throttle_take may replace it */
@@ -29,7 +29,8 @@ static inline struct peer *peer_of(struct waiting *waiting) {
     return (struct peer *)waiting->words;
 }
 
-/* throttle_take has put `message` into `waiting`, the only one of its record. Make it the next peer. */
+/* Link `waiting` as the next peer, after throttle_take has stored `message` in it. It must be the only deferred
+ * message of its record. */
 void peers_add(struct throttle_peers *peers, struct waiting *waiting,
                const struct throttle_message *message, const void *subscriber,
                const struct sf_filter *filter);

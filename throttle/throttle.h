@@ -43,13 +43,14 @@ struct throttle_budget {
 
 enum { THROTTLE_PEER_FILTERS = 16 };
 
-/* How far a message has come among the subscribers for which it waits (peers.h). */
+/* The current message's position in its list of peers (peers.h). */
 struct throttle_peers {
     uint64_t number;      /* of the message */
-    struct waiting *last; /* NULL: it is gone */
-    uint64_t forgotten; /* n_held at the last throttle_forget: older messages may not be replaced */
+    struct waiting *last; /* the peer that it was last stored in; NULL: that was freed */
+    /* n_held at the last throttle_forget. throttle_replace refuses peers that are not newer. */
+    uint64_t forgotten;
     size_t n_filters;
-    const struct sf_filter *filters[THROTTLE_PEER_FILTERS]; /* that let it wait */
+    const struct sf_filter *filters[THROTTLE_PEER_FILTERS]; /* that have deferred the message */
 };
 
 /* How the host keeps messages that wait. */
@@ -62,7 +63,7 @@ struct throttle_host {
     bool per_topic;             /* per: never joins topics */
     struct throttle_budget all; /* of all clients */
     uint64_t key[2];            /* random, for hashes: sf_hash_make_key */
-    /* These begin with zeros. */
+    /* The host zeroes these at the start. */
     uint64_t n_held; /* messages that have waited so far */
     struct throttle_peers peers;
 };
@@ -121,14 +122,14 @@ SF_MUST_CHECK enum throttle_answer throttle_take(struct throttle *throttle,
                                                  struct throttle_message *message,
                                                  enum sf_truth truth, uint64_t now_ms);
 
-/* A faster throttle_take for the commonest case: the message waits for another subscriber with the same filter, and
- * replaces one that waits for this one. The host need not even find the throttle. True: that is done, and no time has
- * changed. False: nothing is done, so call throttle_take. */
+/* A faster throttle_take that needs no lookup of the throttle. It handles the most common case: `subscriber` has a
+ * deferred message to replace, and `message` was already deferred for another subscriber with the same filter.
+ * True: it is replaced, and no due time has changed. False: nothing has changed; call throttle_take. */
 SF_MUST_CHECK bool throttle_replace(struct throttle_host *host,
                                     const struct throttle_message *message, const void *subscriber);
 
-/* Say, before the first message, by which address throttle_replace knows the subscriber. Call throttle_forget when it
- * begins or ceases to mirror. */
+/* Set the pointer that identifies the subscriber in throttle_replace. Call this before the first message. If the
+ * subscriber later starts or stops mirroring (is_mirrored), call throttle_forget. */
 void throttle_set_subscriber(struct throttle *throttle, const void *subscriber);
 
 /* When the next message is due. THROTTLE_NEVER: none waits for a time. */

@@ -13,7 +13,7 @@ struct waiting {
     uint64_t due_ms;
     uint64_t fields; /* for its ticket */
     void *copy;
-    size_t bytes;   /* that the budgets were charged */
+    size_t bytes;   /* as charged to the budgets */
     uint64_t order; /* of those that are due at the same time, the smallest comes first */
     bool is_qos0, is_retained, is_mirrored, is_replay; /* as in struct throttle_message */
     bool was_restored;                                 /* its time began before a restart */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The floor of alternatives.py: a plugin that looks at no copy, and allows one in plugin_opt_one_in.
+ * The empty plugin of alternatives.py. It reads no messages, and allows one copy in N (plugin_opt_one_in).
  */
 #include <mosquitto.h>
 #include <mosquitto/broker.h>
@@ -25,7 +25,7 @@ static int on_acl_check(int event, void *event_data, void *user) {
     bool is_chosen = place == chosen;
     if (++place == one_in) {
         place = 0;
-        chosen = (chosen + PRIME) % one_in; /* so that all subscribers get some */
+        chosen = (chosen + PRIME) % one_in; /* spread the copies over the subscribers */
     }
     return is_chosen ? MOSQ_ERR_PLUGIN_IGNORE : MOSQ_ERR_ACL_DENIED;
 }

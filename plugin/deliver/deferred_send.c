@@ -34,7 +34,7 @@ static void remove_route(struct tracker *tracker) {
     }
 }
 
-/* Whether the route of the last copy is right for this one too. A client that was disconnected since may have lost it. */
+/* Whether the last copy's route can be reused. If the client has disconnected since, the route may be gone. */
 static bool has_route(const struct deferred_sender *sender, const struct subscription *subscription, uint8_t options) {
     const struct tracker *tracker = sender->tracker;
     return tracker->late == subscription && sender->route_options == options && !subscription->session->is_offline &&
@@ -67,7 +67,7 @@ static bool add_route(struct deferred_sender *sender, struct subscription *subsc
 }
 
 /* Give the route to the client of a subscription, and the message its real topic. The broker comes to the client next.
- * false: as for add_route. */
+ * false: out of memory, or the session has expired. */
 static bool route_to(struct deferred_sender *sender, struct subscription *subscription, uint8_t options, char *topic) {
     if (!has_route(sender, subscription, options) && !add_route(sender, subscription, options)) {
         return false;

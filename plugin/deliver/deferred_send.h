@@ -44,7 +44,7 @@ struct deferred_sender {
     struct pending *probed;  /* NULL: no probe is under way */
     const char *probe_topic; /* the broker's text, only compared; NULL: the same */
     bool is_writable;        /* the message before the probe has reached MESSAGE_OUT */
-    uint8_t route_options;   /* of the route, while there is one */
+    uint8_t route_options;   /* subscription options of the current route, if any */
     char topic[TOPIC_CAPACITY + 32];
 };
 

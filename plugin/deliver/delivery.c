@@ -170,7 +170,7 @@ static inline bool decide(struct delivery *delivery, struct fan_out *message,
                : decide_anew(delivery, message, check, subscription);
 }
 
-/* As with a guard, the recipient counts the copy: reading the subscription would be a cache miss. */
+/* Count the held-back copy in the recipient, as for guards: touching the subscription would be a cache miss. */
 __attribute__((noinline)) static bool replace_or_decide(struct delivery *delivery, struct fan_out *now,
                                                         const struct mosquitto_evt_acl_check *check,
                                                         struct subscription *member) {

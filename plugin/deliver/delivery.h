@@ -80,8 +80,8 @@ bool delivery_reserve(struct delivery *delivery, const struct sf_filter *filter)
 void delivery_expect_retained(struct delivery *delivery, const struct mosquitto *client,
                               struct subscription *subscription, enum replay replay);
 
-/* The slow parts of delivery_read: whether the member that was expected, the one before now->next, gets a message; and
- * to find the subscription first. */
+/* The slow parts of delivery_read: whether a copy is delivered. delivery_decide is for the expected member, the one
+ * before now->next. delivery_find looks up the subscription first. */
 bool delivery_decide(struct delivery *delivery, struct fan_out *now, const struct mosquitto_evt_acl_check *check,
                      struct subscription *member);
 bool delivery_find(struct delivery *delivery, const struct mosquitto_evt_acl_check *check, bool is_allowed);

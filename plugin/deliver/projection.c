@@ -157,7 +157,7 @@ static bool is_bridge(const struct mosquitto *client) {
     return mosquitto_client_address(client) == NULL;
 }
 
-/* What `filter` delivers. false: the message has no such value. */
+/* Get the payload that `filter` delivers, from the cache if possible. false: the message has no such value. */
 static bool find_value(struct projection *projection, const struct sf_filter *filter,
                        const struct mosquitto_evt_acl_check *check, struct sf_text *value_out) {
     bool is_new = !is_bound(projection, check);

@@ -18,7 +18,8 @@ struct projected {
     char copies[]; /* of the topic and the text */
 };
 
-/* The same for all filters with the same get:, as long as slots keep their meaning. The names follow from the fields. */
+/* Filters with the same get: have the same hash within one schema generation. Output names need no hashing, because
+ * they are derived from the fields. */
 static uint64_t hash_get(const struct projection_cache *cache, const struct sf_filter *filter) {
     const struct sf_delivery *delivery = sf_filter_delivery(filter);
     const uint64_t key[2] = {cache->key[0], cache->key[1] ^ sf_schema_generation(cache->schema)};
@@ -26,7 +27,7 @@ static uint64_t hash_get(const struct projection_cache *cache, const struct sf_f
     return sf_hash(key, (struct sf_text){(const char *)slots, sf_delivery_n(delivery, SF_LIST_GET) * sizeof *slots});
 }
 
-/* Where to look. Hashing all of the payload would take half as long as reading it. */
+/* The key in by_hash. Only the payload's ends are hashed: hashing all of it would take half as long as parsing it. */
 static const void *hash_message(const struct projection_cache *cache, uint64_t get,
                                 const struct mosquitto_evt_acl_check *check) {
     enum { END_BYTES = 128 };
@@ -68,7 +69,7 @@ void projection_cache_add(struct projection_cache *cache, const struct sf_filter
     content_keep(&result->content, check, cache->schema, check->payloadlen);
     cache->results = result;
     cache->bytes += bytes + result->content.capacity;
-    /* if either has failed, the result is never found */
+    /* if content_keep or map_put fails, lookups just miss */
     (void)!map_put(&cache->by_hash, cache, hash_message(cache, result->get, check), result);
 }
 

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * projection_cache: what get: has made of large payloads in the last second.
+ * projection_cache: the results of get: for large payloads, kept for up to a second.
  *
- * The copies of a live message leave one after another, so projection.c reads it once. Deferred and queued copies leave
- * client by client, and each would be read again. A result is used only for the same content (content.h).
+ * The copies of a live message are sent one after another, so projection.c parses it once. Deferred and queued copies
+ * are sent client by client, so without the cache each copy would be parsed again. A result is reused only if the
+ * content is the same (content.h).
  */
 #ifndef PLUGIN_PROJECTION_CACHE_H
 #define PLUGIN_PROJECTION_CACHE_H
@@ -17,24 +18,24 @@
 #include <stdint.h>
 
 enum {
-    PROJECTION_CACHE_MIN_PAYLOAD = 1024, /* smaller ones are read as quickly */
+    PROJECTION_CACHE_MIN_PAYLOAD = 1024, /* parsing a smaller one is as fast as a lookup */
     PROJECTION_CACHE_BYTES = 16 << 20,
 };
 
-/* Set `schema` and `key`; the rest begins with zeros. */
+/* Zero it, then set `schema` and `key`. */
 struct projection_cache {
     const struct sf_schema *schema;
     uint64_t key[2];           /* random, for hashes */
     struct map by_hash;        /* (cache, hash) -> struct projected */
-    struct projected *results; /* by next; also those that have lost their place in the map */
+    struct projected *results; /* list of all results, even those no longer in the map */
     size_t bytes;
 };
 
-/* What the get: of `filter` delivers for a message. Valid until the cache is cleared. NULL: it is not known. */
+/* What the get: of `filter` delivers for a message. Valid until the cache is cleared. NULL: not cached. */
 const struct sf_text *projection_cache_find(const struct projection_cache *cache, const struct sf_filter *filter,
                                             const struct mosquitto_evt_acl_check *check);
 
-/* Keep a copy of `text`, if there is room. `message` is bound to `check`. */
+/* Keep a copy of `text`, if there is room. `message` must be bound to `check`. */
 void projection_cache_add(struct projection_cache *cache, const struct sf_filter *filter,
                           const struct mosquitto_evt_acl_check *check, const struct message *message,
                           struct sf_text text);

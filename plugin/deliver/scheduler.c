@@ -116,7 +116,7 @@ static struct schedule *new_schedule(struct scheduler *scheduler, struct subscri
         .number = ++scheduler->n_made,
     };
     throttle_on_early(throttle, send_early, schedule);
-    if (group == NULL && schedule->name_bytes == 0) { /* scheduler_replace cannot add them to copy_bytes */
+    if (group == NULL && schedule->name_bytes == 0) { /* scheduler_replace cannot charge for long names */
         throttle_set_subscriber(throttle, subscription);
     }
     return schedule;

@@ -53,13 +53,13 @@ void scheduler_deinit(struct scheduler *scheduler, const struct session *session
 bool scheduler_take(struct scheduler *scheduler, struct subscription *subscription, enum sf_truth truth,
                     struct sf_message *content, const struct mosquitto_evt_acl_check *check, uint64_t number);
 
-/* Whether the message with this number already waits for somebody, so that scheduler_replace is worth a try. */
+/* Whether the message with this number is already deferred for a subscriber, so scheduler_replace may succeed. */
 static inline bool scheduler_may_replace(const struct scheduler *scheduler, uint64_t number) {
     return scheduler->outboxes.host.peers.number == number;
 }
 
-/* READ, before the filter is asked: the fast path of `every` (throttle_replace). It does not read `subscription`.
- * true: the message waits, and there is nothing more to do. */
+/* READ, before the filter is evaluated: the fast path of `every` (throttle_replace). It does not read `subscription`.
+ * true: the message is deferred, and there is nothing more to do. */
 static inline bool scheduler_replace(struct scheduler *scheduler, const struct subscription *subscription,
                                      const struct mosquitto_evt_acl_check *check, uint64_t number) {
     if (scheduler->original.number != number) { /* another delivery has interrupted this one */

@@ -369,7 +369,7 @@ static void test_offline_queues_and_restarts(void) {
     }
 }
 
-/* Large payloads with the same length and ends. Only the middle, a User Property or the topic differs. */
+/* Large payloads with the same length, start and end. Only the middle, a User Property or the topic differs. */
 static void put_large(struct client *writer) {
     static const struct {
         int t;
@@ -407,7 +407,7 @@ static void test_large_queued_copies_have_their_own_values(void) {
     }
 }
 
-/* A new field can get the place of one that no filter reads any more. */
+/* A new field can reuse the slot of a field that no filter reads any more. */
 static void test_large_queued_copies_follow_a_new_filter(void) {
     struct broker *broker = broker_new(PLUGIN NO_STATE);
     broker_stop_clocks(broker);

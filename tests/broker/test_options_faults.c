@@ -699,7 +699,7 @@ static void test_subscribers_share_a_message_that_waits(void) {
     check_count(last, 1);
 }
 
-/* Equal subscribers usually wait for the same message, but not if a rule keeps it from some. */
+/* Subscribers with equal filters have the same deferred message, unless a rule denies it to some of them. */
 static void test_a_message_replaces_nothing_for_those_who_may_not_read_it(void) {
     begin(NO_STATE CONFIG CONTROL);
     reload("config.json",

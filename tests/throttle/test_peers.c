@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Two hosts have the same subscribers and get the same random messages. Only one uses throttle_replace. Each subscriber
- * must get the same from both, in the same order, while subscribers are skipped, change places, come and go. */
+ * must get the same messages from both, in the same order, even when subscribers are skipped, reordered, added or
+ * removed. */
 #include "filter/base/hash.h"
 #include "filter/parse/options.h"
 #include "tests/support/runner.h"
