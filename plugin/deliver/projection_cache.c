@@ -27,7 +27,7 @@ static uint64_t hash_get(const struct projection_cache *cache, const struct sf_f
     return sf_hash(key, (struct sf_text){(const char *)slots, sf_delivery_n(delivery, SF_LIST_GET) * sizeof *slots});
 }
 
-/* The key in by_hash. Only the payload's ends are hashed: hashing all of it would take half as long as parsing it. */
+/* The key in by_hash. Only the payload's ends are hashed, so that large payloads take no longer. */
 static const void *hash_message(const struct projection_cache *cache, uint64_t get,
                                 const struct mosquitto_evt_acl_check *check) {
     enum { END_BYTES = 128 };

@@ -18,7 +18,7 @@
 #include <stdint.h>
 
 enum {
-    PROJECTION_CACHE_MIN_PAYLOAD = 1024, /* parsing a smaller one is as fast as a lookup */
+    PROJECTION_CACHE_MIN_PAYLOAD = 1024, /* smaller ones are cheap to parse */
     PROJECTION_CACHE_BYTES = 16 << 20,
 };
 

@@ -101,7 +101,7 @@ struct terms {
 struct recipient {
     const struct mosquitto *client; /* the last connection of the session; only compared */
     uint32_t hash;                  /* of the session */
-    uint32_t dropped;               /* copies that the guard held back, in addition to subscription->dropped */
+    uint32_t dropped;               /* copies held back on a fast path, in addition to subscription->dropped */
     struct sf_guard guard;          /* of the filter */
 };
 
