@@ -34,8 +34,8 @@ LAYERS = {
     'formats': ENGINE + ['util'],
     'config': ENGINE + ['util', 'formats'],
     'dryrun': ENGINE + ['util', 'throttle', 'formats'],
-    **stack(['plugin/broker', 'plugin/store', 'plugin/access', 'plugin/report', 'plugin/deliver', 'plugin/subscribe',
-             'plugin/admin', 'plugin'], SHARED + [MOSQUITTO]),
+    **stack(['plugin/broker', 'plugin/store', 'plugin/access', 'plugin/report', 'plugin/options', 'plugin/deliver',
+             'plugin/deferred', 'plugin/subscribe', 'plugin/admin', 'plugin'], SHARED + [MOSQUITTO]),
     'cli': SHARED + ['filter/json'],
 }
 

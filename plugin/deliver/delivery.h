@@ -13,8 +13,8 @@
 #include "plugin/broker/quirks.h"
 #include "plugin/deliver/projection.h"
 #include "plugin/deliver/retained_budget.h"
-#include "plugin/deliver/scheduler.h"
 #include "plugin/deliver/tracker.h"
+#include "plugin/options/scheduler.h"
 #include "plugin/report/slips.h"
 #include "plugin/store/store.h"
 

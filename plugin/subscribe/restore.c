@@ -2,7 +2,7 @@
 #include "plugin/subscribe/restore.h"
 
 #include "plugin/broker/log.h"
-#include "plugin/deliver/deferred_state.h"
+#include "plugin/deferred/deferred_state.h"
 #include "plugin/store/persist_hooks.h"
 #include "plugin/subscribe/share_groups.h"
 

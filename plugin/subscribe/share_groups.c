@@ -2,7 +2,7 @@
 #include "plugin/subscribe/share_groups.h"
 
 #include "plugin/broker/broker.h"
-#include "plugin/deliver/scheduler.h"
+#include "plugin/options/scheduler.h"
 #include "plugin/store/subscription_text.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/deliver/outbox.h"
+#include "plugin/options/outbox.h"
 
 #include "plugin/broker/broker.h"
 #include "plugin/broker/invariant.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/deliver/calendar.h"
+#include "plugin/options/calendar.h"
 
 #include <utlist.h>
 

@@ -19,7 +19,7 @@
 #define PLUGIN_DEFERRED_JSON_H
 
 #include "plugin/broker/broker.h"
-#include "plugin/deliver/scheduler.h"
+#include "plugin/options/scheduler.h"
 #include "util/json_text.h"
 
 /* Lines that are written in one piece. */

@@ -6,7 +6,7 @@
 #ifndef PLUGIN_OUTBOX_H
 #define PLUGIN_OUTBOX_H
 
-#include "plugin/deliver/pending.h"
+#include "plugin/options/pending.h"
 
 /* The outbox of a session. A missing one is added. NULL: out of memory. */
 struct outbox *outbox_get(struct outboxes *outboxes, struct session *session) __attribute__((warn_unused_result));

@@ -14,7 +14,7 @@
 #ifndef PLUGIN_CONFIRM_H
 #define PLUGIN_CONFIRM_H
 
-#include "plugin/deliver/pending.h"
+#include "plugin/options/pending.h"
 
 struct mosquitto_evt_message;
 

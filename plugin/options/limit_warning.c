@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/deliver/limit_warning.h"
+#include "plugin/options/limit_warning.h"
 
 #include <stdio.h>
 

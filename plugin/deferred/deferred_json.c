@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/deliver/deferred_json.h"
+#include "plugin/deferred/deferred_json.h"
 
 #include "filter/base/utf8.h"
 #include "plugin/broker/decoding.h"

@@ -10,7 +10,7 @@
 #ifndef PLUGIN_ALARM_JOURNAL_H
 #define PLUGIN_ALARM_JOURNAL_H
 
-#include "plugin/deliver/pending.h"
+#include "plugin/options/pending.h"
 #include "plugin/store/state_file.h"
 
 struct alarm_journal {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/deliver/deferred_state.h"
+#include "plugin/deferred/deferred_state.h"
 
 #include "filter/host.h"
-#include "plugin/deliver/deferred_json.h"
+#include "plugin/deferred/deferred_json.h"
 #include "plugin/store/subscription_text.h"
 
 #include <stdlib.h>

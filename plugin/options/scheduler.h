@@ -9,9 +9,9 @@
 #ifndef PLUGIN_SCHEDULER_H
 #define PLUGIN_SCHEDULER_H
 
-#include "plugin/deliver/calendar.h"
-#include "plugin/deliver/limit_warning.h"
-#include "plugin/deliver/pending.h"
+#include "plugin/options/calendar.h"
+#include "plugin/options/limit_warning.h"
+#include "plugin/options/pending.h"
 #include "throttle/sample.h"
 
 #include <stdbool.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/deliver/alarm_journal.h"
+#include "plugin/deferred/alarm_journal.h"
 
-#include "plugin/deliver/deferred_json.h"
+#include "plugin/deferred/deferred_json.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/deliver/retain_flags.h"
+#include "plugin/options/retain_flags.h"
 
 #include <stdlib.h>
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/deliver/scheduler.h"
+#include "plugin/options/scheduler.h"
 
 #include "filter/base/hash.h"
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
 #include "plugin/broker/invariant.h"
-#include "plugin/deliver/confirm.h"
-#include "plugin/deliver/outbox.h"
+#include "plugin/options/confirm.h"
+#include "plugin/options/outbox.h"
 #include "plugin/store/subscriptions.h"
 #include "util/clock.h"
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/deliver/deferred_send.h"
+#include "plugin/deferred/deferred_send.h"
 
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
 #include "plugin/broker/decoding.h"
 #include "plugin/broker/quirks.h"
-#include "plugin/deliver/confirm.h"
-#include "plugin/deliver/outbox.h"
+#include "plugin/options/confirm.h"
+#include "plugin/options/outbox.h"
 #include "plugin/store/broker_tree.h"
 #include "util/clock.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/deliver/confirm.h"
+#include "plugin/options/confirm.h"
 
 #include "plugin/broker/broker.h"
 #include "plugin/broker/content.h"
-#include "plugin/deliver/outbox.h"
-#include "plugin/deliver/retain_flags.h"
+#include "plugin/options/outbox.h"
+#include "plugin/options/retain_flags.h"
 #include "plugin/store/subscriptions.h"
 
 #include <string.h>

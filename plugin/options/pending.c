@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/deliver/pending.h"
+#include "plugin/options/pending.h"
 
 #include "plugin/broker/invariant.h"
 

@@ -15,8 +15,8 @@
 #ifndef PLUGIN_DEFERRED_SEND_H
 #define PLUGIN_DEFERRED_SEND_H
 
-#include "plugin/deliver/scheduler.h"
 #include "plugin/deliver/tracker.h"
+#include "plugin/options/scheduler.h"
 #include "plugin/store/markers.h"
 
 #include <stdbool.h>

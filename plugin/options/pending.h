@@ -13,8 +13,8 @@
 #ifndef PLUGIN_PENDING_H
 #define PLUGIN_PENDING_H
 
-#include "plugin/deliver/deferred_message.h"
-#include "plugin/deliver/landmarks.h"
+#include "plugin/options/deferred_message.h"
+#include "plugin/options/landmarks.h"
 #include "throttle/throttle.h"
 #include "util/map.h"
 

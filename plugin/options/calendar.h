@@ -6,7 +6,7 @@
 #ifndef PLUGIN_CALENDAR_H
 #define PLUGIN_CALENDAR_H
 
-#include "plugin/deliver/pending.h"
+#include "plugin/options/pending.h"
 
 enum {
     CALENDAR_SLOT_MS = 10,

@@ -7,7 +7,7 @@
 #ifndef PLUGIN_RETAIN_FLAGS_H
 #define PLUGIN_RETAIN_FLAGS_H
 
-#include "plugin/deliver/pending.h"
+#include "plugin/options/pending.h"
 
 /* A copy has left with the flag. Without memory it is not remembered. */
 void retain_flags_add(struct outbox *outbox, uintptr_t identity);

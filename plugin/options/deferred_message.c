@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/deliver/deferred_message.h"
+#include "plugin/options/deferred_message.h"
 
 #include "plugin/broker/decoding.h"
 #include "plugin/broker/property_size.h"
