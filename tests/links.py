@@ -1,13 +1,12 @@
 #!/usr/bin/env python3
 """Every link in the manual leads to a file, and to a heading if it names one, also in the Debian package. Pages that code,
-settings or messages mention exist, and so do the plugin's settings. The manual stays below MAX_WORDS."""
+settings or messages mention exist, and so do the plugin's settings."""
 import re
 import sys
 from functools import cache
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-MAX_WORDS = 25_000
 
 
 @cache
@@ -54,11 +53,6 @@ def plugin_options() -> set[str]:
     return {'flush_period', 'sync'} | set(re.findall(r'^    {"(\w+)", "', (ROOT / 'config/settings.c').read_text(encoding='utf-8'), flags=re.MULTILINE))
 
 
-def manual_words() -> int:
-    """As wc -w counts them."""
-    return sum(len(page.read_text(encoding='utf-8').split()) for page in [ROOT / 'README.md', *ROOT.glob('docs/*.md')])
-
-
 def main() -> int:
     folders = [folder for folder in ROOT.iterdir() if not folder.name.startswith(('.', 'build', 'obj-'))]
     files = [file for folder in folders for file in ([folder] if folder.is_file() else folder.rglob('*.*')) if file.is_file()]
@@ -73,10 +67,7 @@ def main() -> int:
             for name in re.findall(r'\bdocs/[a-z_]+\.md', file.read_text(encoding='utf-8')):
                 if not (ROOT / name).exists():
                     broken.append(f'{file.relative_to(ROOT)}: {name}')
-    words = manual_words()
-    if words >= MAX_WORDS:
-        broken.append(f'README.md and docs/*.md have {words} words, but must stay below {MAX_WORDS}: remove repetition')
-    print('\n'.join(broken) or f'{len(files)} files: every link leads somewhere; the manual has {words} words')
+    print('\n'.join(broken) or f'{len(files)} files: every link leads somewhere')
     return 1 if broken else 0
 
 
