@@ -127,8 +127,7 @@ static void copy_store(struct broker *broker, const char *version, const char *s
     for (size_t i = 0; i < N_ROWS(files); i++) {
         char from[PATH_MAX];
         snprintf(from, sizeof from, "%s/%s/%s", version, store, files[i]);
-        if ((i != 1 || strcmp(store, "database") == 0) &&
-            (i != 2 || strcmp(store, "sqlite") == 0)) {
+        if (i == 0 || i == (strcmp(store, "sqlite") == 0 ? 2 : 1)) {
             copy_file(broker, from);
         }
     }
@@ -208,14 +207,14 @@ static void check_deferred(struct broker *broker, const char *id, size_t n, cons
     CHECK_ARRIVED(client, client, payloads);
 }
 
-/* Format 2 of the state file has what 1.0.0 does not know. It is still there when this version has written it. */
-static void test_1_1_0_with_format_2(void) {
+/* A default filter and deferred messages. They are still there when this version has written the file. */
+static void run_deferred(const char *folder, const char *first_line) {
     for (size_t i = 0; i < N_ROWS(stores); i++) {
         struct broker *broker =
             broker_new(PLUGIN "plugin_opt_config_file @DIR@/given.json\n%s", stores[i]);
         copy_file(broker, "given.json");
-        copy_store(broker, "1.1.0/deferred", i == 0 ? "database" : "sqlite");
-        CHECK(count_lines(broker, STATE_FILE, "{\"subscription-filter\":2}") == 1, "the format");
+        copy_store(broker, folder, i == 0 ? "database" : "sqlite");
+        CHECK(count_lines(broker, STATE_FILE, first_line) == 1, "the format");
         broker_run(broker);
         restart(broker);
         struct client *writer = client_open(broker, "writer");
@@ -227,6 +226,65 @@ static void test_1_1_0_with_format_2(void) {
     }
 }
 
+static void test_1_1_0_with_format_2(void) {
+    run_deferred("1.1.0/deferred", "{\"subscription-filter\":2}");
+}
+
+static void test_1_2_0_with_both_stores(void) {
+    run("1.2.0", "database", PERSISTENT);
+    run("1.2.0", "sqlite", SQLITE);
+}
+
+static void test_1_2_0_with_format_3(void) {
+    run_deferred("1.2.0/deferred", "{\"subscription-filter\":3}");
+}
+
+/* Start a copy of 1.2.0/plant, and let its timers run out. */
+static struct broker *start_plant(const char *store, const char *options) {
+    struct broker *broker =
+        broker_new(PLUGIN "plugin_opt_config_file @DIR@/plant.json\n%s", options);
+    copy_file(broker, "plant.json");
+    copy_store(broker, "1.2.0/plant", store);
+    broker_stop_clocks(broker);
+    broker_run(broker);
+    client_ping(client_open(broker, "early"));
+    broker_pass_time(broker, 61000);
+    return broker;
+}
+
+static struct client *client_with(struct broker *broker, const char *id, size_t n_messages) {
+    struct client *client = keep(broker, id);
+    REQUIRE(client_await(client, n_messages), "%s: %zu messages", id, n_messages);
+    return client;
+}
+
+static void check_alarms_of_plant(struct broker *broker) {
+    struct client *hot = client_with(broker, "hot", 1);
+    CHECK_ARRIVED(hot, hot, "90");
+    struct client *freezers = client_with(broker, "freezers", 2);
+    CHECK_ARRIVED(freezers, freezers, "{\"id\":1} {\"id\":2}");
+    struct client *door = client_with(broker, "door", 1);
+    CHECK(client_count_payload(door, "{\"open\":1}") >= 1, "the alarm that was on its way");
+}
+
+static void test_1_2_0_with_sparkplug_and_watchdogs(void) {
+    for (size_t i = 0; i < N_ROWS(stores); i++) {
+        struct broker *broker = start_plant(i == 0 ? "database" : "sqlite", stores[i]);
+        check_alarms_of_plant(broker);
+        struct client *slow = client_with(broker, "slow", 3);
+        CHECK(client_count_payload(slow, "23") == 1, "the deferred metric has its name");
+        struct client *parts = client_with(broker, "parts", 3);
+        CHECK_ARRIVED(parts, parts, "{\"a\":1} {\"a\":2} {\"b\":3}");
+        struct client *mirror = client_with(broker, "mirror", 2);
+        CHECK(client_message(mirror, 1)->retain, "the deferred message has its retain flag");
+        CHECK_ARRIVED(mirror, mirror, "first second");
+    }
+}
+
+static void test_1_2_0_after_a_crash(void) {
+    check_alarms_of_plant(start_plant("crashed", PERSISTENT));
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_1_0_0_with_mosquitto_db),
@@ -234,6 +292,10 @@ int main(int argc, char **argv) {
         TEST(test_1_0_0_with_persist_sqlite_without_its_rules),
         TEST(test_1_1_0_with_both_stores),
         TEST(test_1_1_0_with_format_2),
+        TEST(test_1_2_0_with_both_stores),
+        TEST(test_1_2_0_with_format_3),
+        TEST(test_1_2_0_with_sparkplug_and_watchdogs),
+        TEST(test_1_2_0_after_a_crash),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
