@@ -27,13 +27,30 @@ static bool is_wanted(const struct wire_message *copy) {
            holds(run.subscriptions[copy->id].filter, copy->number);
 }
 
+/* Whether an old state file can have another QoS, which decides whether messages wait for a client that is away, or another
+ * No Local. */
+static bool has_other_copies(const struct wire_message *copy) {
+    const struct subscription *subscription = &run.subscriptions[copy->id];
+    for (size_t i = 1; i < copy->id && subscription->forgotten; i++) {
+        const struct subscription *old = &run.subscriptions[i];
+        if (is_same_place(old, subscription) && ((old->qos > 0) != (subscription->qos > 0) ||
+                                                 old->no_local != subscription->no_local)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* By subscription, in the order of arrival. Messages of QoS 0 overtake others when the connection's window is full, and
- * it is fuller without filters. */
+ * it is fuller without filters. With an old QoS, other messages overtake, so the order of arrival says nothing. */
 static int compare_copies(const void *a, const void *b) {
     const struct wire_message *left = a;
     const struct wire_message *right = b;
     if (left->id != right->id) {
         return left->id < right->id ? -1 : 1;
+    }
+    if (has_other_copies(left) && left->number != right->number) {
+        return left->number < right->number ? -1 : 1;
     }
     if ((left->qos > 0) != (right->qos > 0)) {
         return left->qos > 0 ? 1 : -1;
@@ -98,18 +115,6 @@ static bool has_old_filter(const struct wire_message *copy) {
     return false;
 }
 
-/* Whether an old state file can have another QoS, which decides whether messages wait for a client that is away. */
-static bool has_old_qos(const struct wire_message *copy) {
-    const struct subscription *subscription = &run.subscriptions[copy->id];
-    for (size_t i = 1; i < copy->id && subscription->forgotten; i++) {
-        if (is_same_place(&run.subscriptions[i], subscription) &&
-            (run.subscriptions[i].qos > 0) != (subscription->qos > 0)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* What dynamic security denies when a client comes back to its queue narrows the client's window for good (F13 in
  * docs/broker.md). Without the plugin more is queued, so more is denied, and the next messages can have to wait there
  * until the client connects again. */
@@ -147,13 +152,13 @@ static void compare(int client, const struct copies *plain, const struct copies 
         } else if (k < filtering->n && !is_among(actual, plain, i)) {
             if (is_among(actual, plain, 0)) {
                 fail_copy("wrong order, or twice", client, actual);
-            } else if (!comes_early(client, actual) && !has_old_qos(actual)) {
+            } else if (!comes_early(client, actual) && !has_other_copies(actual)) {
                 fail_copy("not delivered without the plugin", client, actual);
             }
             k++;
         } else {
             if (is_wanted(expected) && !came_early(client, expected) && !has_old_filter(expected) &&
-                !has_old_qos(expected)) {
+                !has_other_copies(expected)) {
                 fail_copy(is_among(expected, filtering, k) ? "wrong order" : "lost", client,
                           expected);
             }
@@ -170,11 +175,24 @@ static bool is_same_group(const struct subscription *left, const struct subscrip
            strcmp(left->topic, right->topic) == 0;
 }
 
-/* Whether a member of the group has lost its filter, and may share its messages with all the others. */
-static bool is_forgotten_group(const struct subscription *like) {
+static bool is_replaced(size_t id, unsigned time) {
+    for (size_t i = id + 1; i < run.n_subscriptions; i++) {
+        if (is_same_place(&run.subscriptions[i], &run.subscriptions[id]) &&
+            run.subscriptions[i].time < time) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether a member of the group had lost its filter when the message came, and may have shared it with all the others. The
+ * member may seem gone: persist-sqlite brings back the subscriptions of sessions that have ended. */
+static bool is_forgotten_group(const struct token *token) {
+    const struct subscription *like = &run.subscriptions[token->subscription];
     for (size_t i = 1; i < run.n_subscriptions; i++) {
         const struct subscription *member = &run.subscriptions[i];
-        if (member->forgotten && member->client != NOBODY && member->gone == 0 &&
+        if (member->forgotten && member->client != NOBODY &&
+            !is_replaced(i, run.messages[token->message].time) &&
             strcmp(member->group, like->group) == 0 && strcmp(member->topic, like->topic) == 0) {
             return true;
         }
@@ -248,7 +266,7 @@ static void judge_tokens(void) {
         const struct token *token = &run.tokens[i];
         if (token->copies[PLAIN] == token->copies[FILTERING] ||
             !holds(run.subscriptions[token->subscription].filter, token->message) ||
-            is_forgotten_group(&run.subscriptions[token->subscription])) {
+            is_forgotten_group(token)) {
             continue;
         }
         enum fate fate = missing_copy(token);
@@ -267,13 +285,15 @@ static void judge_tokens(void) {
 /* ---- all ------------------------------------------------------------------------------------------------------- */
 
 /* The subscription that a copy is for. Usually it has the identifier of the copy; but a crash can bring an old one back
- * (exception 3). Then it is the last one that the client made there before the message. */
+ * (exception 3). Then it is the last one that the client made there before the message. An old state file brings back old
+ * identifiers too (exception 6). There the time of a message says nothing: persist-sqlite repeats old wills at each start. */
 static unsigned subscription_of(const struct wire_message *copy) {
     const struct subscription *own = &run.subscriptions[copy->id];
     unsigned last = copy->id;
     for (unsigned i = copy->id + 1; i < run.n_subscriptions && own->client != NOBODY; i++) {
         const struct subscription *later = &run.subscriptions[i];
-        if (is_same_place(own, later) && later->time < run.messages[copy->number].time) {
+        if (is_same_place(own, later) &&
+            (later->forgotten || later->time < run.messages[copy->number].time)) {
             last = i;
         }
     }

@@ -31,7 +31,7 @@
  *    subscribers (reason code 0) although there are none (16).
  * 6. Without its state file the plugin does not know the filters of sessions that a restart brings back. Until their clients
  *    subscribe again, they get what is not for them, and members of a share group get messages twice or not at all. With an
- *    old one it uses the filters and the QoS of that time.
+ *    old one it uses the filters, options and identifiers of that time.
  */
 #include "tests/twin/twin.h"
 
@@ -58,6 +58,7 @@ static const struct mix mixes[] = {
     {"late-sqlite", LATE | SQLITE | SHARES | SESSIONS | WILLS},
     {"expiry", EXPIRY | SQLITE | SHARES | SESSIONS | WILLS},
     {"no-state", FORGETS | SQLITE | SHARES | SESSIONS | WILLS},
+    {"no-state-crowd", CROWD | FORGETS | SQLITE | SHARES | SESSIONS | WILLS},
     {"visits", VISITS | EXPIRY | SQLITE | SHARES | SESSIONS | WILLS},
     {"kicks", KICKS | SHARES | SESSIONS | WILLS},
     {"roles", ROLES | SHARES | SESSIONS},

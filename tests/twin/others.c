@@ -21,7 +21,7 @@ static unsigned choose_any(void) {
     unsigned chosen = 0;
     size_t n = 0;
     for (int i = 0; i < CLIENTS && chosen == 0; i++) {
-        chosen = choose_subscription((int)(below(CLIENTS)), &n);
+        chosen = choose_subscription((int)(below(n_clients())), &n);
     }
     return chosen;
 }
@@ -30,7 +30,7 @@ static unsigned choose_any(void) {
 void do_kick(int unused) {
     (void)unused;
     unsigned denied = often(70) ? choose_any() : 0;
-    int client = denied != 0 ? run.subscriptions[denied].client : (int)below(CLIENTS);
+    int client = denied != 0 ? run.subscriptions[denied].client : (int)below(n_clients());
     struct pair *pair = &run.clients[client];
     bool with_will = often(50);
     for (int side = 0; side < SIDES; side++) {
@@ -65,7 +65,7 @@ static bool has_kicked(enum side side) {
 
 /* Disconnect a client while a message is handed to its subscribers; it may be the publisher. */
 void do_kick_in_delivery(int client) {
-    int victim = (int)below(CLIENTS);
+    int victim = (int)below(n_clients());
     unsigned n = 1 + below(3);
     bool with_will = often(50);
     if (!run.clients[victim].online) {

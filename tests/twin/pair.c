@@ -13,7 +13,8 @@
 enum { NO_SUBSCRIBERS = 0x10 };
 
 const char *name_of(int client) {
-    static const char *const ids[CLIENTS] = {"c0", "c1", "c2", "c3", "c4", "c5"};
+    static const char *const ids[CLIENTS] = {"c0", "c1", "c2",  "c3",  "c4",  "c5",  "c6",  "c7",
+                                             "c8", "c9", "c10", "c11", "c12", "c13", "c14", "c15"};
     return ids[client];
 }
 

@@ -78,7 +78,7 @@ static const char *random_topic(void) {
         "a/b", "a/b", "a/b", "a/b",      "a/b/c",   "a/b/c", "a/c",
         "a/c", "a",   "b",   "$other/x", "a/b?k=1", "/b",    "a//b",
     };
-    return ONE_OF(topics);
+    return has(CROWD) && often(80) ? "a/b" : ONE_OF(topics);
 }
 
 const char *pool_topic_filter(int protocol) {
@@ -86,6 +86,9 @@ const char *pool_topic_filter(int protocol) {
         "a/b", "a/b",   "a/b",   "a/+", "a/+",      "a/#",      "a/#",      "#", "#",  "+/b",
         "+/+", "a/b/#", "a/b/c", "a",   "$other/#", "$other/x", "$other/+", "+", "/+", "a//+",
     };
+    if (has(CROWD) && often(80)) {
+        return "a/b";
+    }
     /* In MQTT 3.1.1 what looks like an expression is part of the topic. */
     return protocol < 5 && often(20) ? "a/b?k=1" : ONE_OF(all);
 }

@@ -125,7 +125,7 @@ static bool connect_both(int client, const struct mqtt_connect *options) {
 
 void do_connect(int client) {
     struct pair *pair = &run.clients[client];
-    int protocol = client >= CLIENTS - (has(MQTT3) ? 3 : 1) ? 4 : 5;
+    int protocol = client >= (int)n_clients() - (has(MQTT3) ? 3 : 1) ? 4 : 5;
     bool clean = pair->protocol == 0 || often(20);
     bool kept = has(SESSIONS) && (protocol == 5 ? often(85) : !clean);
     note("c%d connects%s: MQTT %s%s%s", client, pair->online ? ", taking over" : "",
@@ -291,7 +291,7 @@ void do_expire(int client) {
         pass_will_on(pair);
     }
     forget_session(client);
-    int other = (int)below(CLIENTS);
+    int other = (int)below(n_clients());
     if (!run.failed && run.clients[other].online) {
         note("; ");
         do_burst(other); /* before anything else happens */

@@ -334,7 +334,7 @@ static void do_online(int client) {
 }
 
 void act(void) {
-    int client = (int)below(CLIENTS);
+    int client = (int)below(n_clients());
     run.victim = NOBODY;
     if (!run.clients[client].online) {
         do_connect(client);

@@ -30,7 +30,7 @@
 enum side { PLAIN, FILTERING, SIDES };
 
 enum {
-    CLIENTS = 6,
+    CLIENTS = 16,
     MAX_STEPS = 20000,
     MAX_HELD = 4, /* QoS 2 messages of one client without PUBREL */
     MAX_EARLY = 64,
@@ -57,6 +57,7 @@ enum feature {
     ADDS = 1 << 12,      /* another plugin subscribes and unsubscribes clients */
     VISITS = 1 << 13,    /* somebody sends GETs to the brokers' HTTP listeners all the time */
     FORGETS = 1 << 14,   /* at a restart the plugin may have no state file, or an old one */
+    CROWD = 1 << 15,     /* more clients, mostly on one topic */
 };
 
 struct mix {
@@ -170,6 +171,10 @@ extern struct run run;
 
 static inline bool has(unsigned features) {
     return (run.mix.features & features) != 0;
+}
+
+static inline unsigned n_clients(void) {
+    return has(CROWD) ? CLIENTS : 6;
 }
 
 /* ---- main.c ---------------------------------------------------------------------------------------------------- */
