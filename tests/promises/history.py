@@ -23,6 +23,7 @@ class Subscriber:
     qos: int = 1
     window: int = 20
     role: str = 'client'  # or group: two clients with a shared subscription; or bridge: subscribes as Mosquitto's bridges do
+    as_published: bool = False  # Retain As Published
 
     def clients(self) -> list[str]:
         return [self.name + 'a', self.name + 'b'] if self.role == 'group' else [self.name]
@@ -57,7 +58,7 @@ class History:
 
 # How often each step is taken.
 CALM = {'publish': 40, 'wait': 25, 'step_clock': 2, 'new_session': 2}
-CLIENTS = {'leave': 5, 'stall': 5, 'cut': 3, 'take_over': 2, 'come_back': 12, 'subscribe': 5, 'recover': 3}
+CLIENTS = {'leave': 5, 'stall': 5, 'cut': 3, 'leave_midway': 3, 'take_over': 2, 'come_back': 12, 'subscribe': 5, 'recover': 3}
 RACES = {'race': 15}  # their results vary, so they do not go with comparing two runs
 QUEUES = {'noise': 2}
 ACCESS = {'secret': 15, 'deny': 1, 'allow': 2, 'reload': 1}
@@ -69,6 +70,7 @@ MIXES = {
     'busy': CALM | CLIENTS | QUEUES,
     'access': CALM | ACCESS,
     'restarts': CALM | RESTARTS,
+    'absences': CALM | CLIENTS | RESTARTS,
     'everything': CALM | CLIENTS | QUEUES | ACCESS | RESTARTS,
     'crowd': CALM | CLIENTS | QUEUES | ACCESS | RESTARTS,  # several subscribers have the same `every`
 }
@@ -113,12 +115,13 @@ class Devices:
 
 def random_subscribers(random: Random, values: list[Job], alarms: list[Job]) -> Iterator[Subscriber]:
     def subscriber(name: str, *its_jobs: Job, role: str = 'client') -> Subscriber:
-        return Subscriber(name, its_jobs, random.choice([0, 1, 1, 2]), random.choice([1, 3, 20]), role)
+        return Subscriber(name, its_jobs, random.choice([0, 1, 1, 2]), random.choice([1, 3, 20]), role, role == 'bridge' or random.random() < 0.3)
 
     for i, job in enumerate(random.sample(values, 3) + random.sample(alarms, 3)):
         yield subscriber(f'client{i}', job)
     first, second = random.sample([job for job in values + alarms if 'get:' not in job.filter], 2)
     yield subscriber('overlap', first, replace(second, topics='d/#'))
+    yield subscriber('door', jobs.BECOMES, jobs.ALL_CLEAR)
     yield subscriber('group', random.choice(random.choice([values, alarms])), role='group')
     yield subscriber('bridge', random.choice(jobs.FOR_BRIDGES), role='bridge')
     yield subscriber('plain', jobs.PLAIN)
@@ -141,7 +144,7 @@ def random_steps(random: Random, weights: dict[str, int], clients: list[str], la
             yield name, MOMENT * random.choice([1, 2, 3, 10, 10, 24, 32, 45])
         elif name == 'step_clock':
             yield name, random.choice([-3_600_000, -8000, 8000, 3_600_000])
-        elif name in ('leave', 'stall', 'cut', 'take_over', 'come_back', 'subscribe', 'new_session'):
+        elif name in ('leave', 'stall', 'cut', 'leave_midway', 'take_over', 'come_back', 'subscribe', 'new_session'):
             yield name, random.choice(clients)
         else:
             yield name,
@@ -168,7 +171,7 @@ def random_history(mix: str, seed: int, store: str, left_out: list[str], largest
 
 
 def fixed_histories(store: str) -> dict[str, History]:
-    """Sizes and durations that the random ones do not reach."""
+    """Sizes and durations that the random ones do not reach, and orders of steps that they seldom draw."""
     def history(its_jobs: list[Job], *steps: Step) -> History:
         return History(store, [Subscriber(f'client{i}', (job,)) for i, job in enumerate(its_jobs)], list(steps))
 
@@ -178,7 +181,19 @@ def fixed_histories(store: str) -> dict[str, History]:
     new_sessions = [('new_session', 'client0'), ('new_session', 'client1')]
     stalls = [('stall', f'client{i}') for i in range(3)]
     chatter = [('publish', *[Message('d/1', v=40)] * 5), ('wait', 1000)] * 200
+
+    def one(its_jobs: list[Job], *steps: Step, window: int = 20) -> History:
+        return History(store, [Subscriber('client', tuple(its_jobs), 2, window, as_published=True)], list(steps))
+
+    def report(*values: int, **fields: Any) -> Step:
+        return 'publish', *[Message('d/1', v=v, qos=2, **fields) for v in values]
+
+    leave, wait = ('leave', 'client'), ('wait', 12_000)
     return {
+        'presses': one([jobs.BUTTONS], leave, report(1, 2), wait, report(3, 4, 5, action=True), ('restart',)),
+        'all-clear': one([jobs.BECOMES, jobs.ALL_CLEAR], leave, report(40, 20, 40, 20)),
+        'queued-retained': one([jobs.EVERY], leave, report(1, 2, retain=True), wait, report(3, retain=True), wait, ('restart',)),
+        'no-pubcomp': one([jobs.CHANGED], ('stall', 'client'), report(1), ('leave_midway', 'client'), report(2, retain=True), window=1),
         'many-alarms': history([jobs.SILENT, jobs.STAYS], *fleet(1500, v=40), ('restart',)),
         'many-retained': history([jobs.CHANGED, jobs.BECOMES], *fleet(1500, v=40, retain=True), *new_sessions),
         'large-retained': history([jobs.HOT, jobs.BECOMES], *fleet(300, retain=True, padding=40_000), *new_sessions),

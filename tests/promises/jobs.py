@@ -122,8 +122,11 @@ EVERY = Job('every:10s', time=TIME)
 CHANGED = Job('changed', same=same_payload)
 CHANGED_VALUE = Job('changed:.v', counts=may_have_value, same=same_fields('v'))
 BECOMES = Job('becomes&.v>30', 'becomes', truth=is_hot)
+ALL_CLEAR = Job('becomes&.v<=30', 'becomes', truth=lambda m: None if m.value is None else m.value <= 30, topics='d/#')
 STAYS = Job('becomes:10s&.v>30', 'becomes', TIME, is_hot)
 SILENT = Job('silent:10s', 'silent', TIME)
+BUTTONS = Job('every:10s&partial&unless:.action', time=TIME, shape=lambda m: m.is_readable and (m.v is None, m.action),
+              urgent=lambda old, new: new.action)
 
 FOR_BRIDGES = [EVERY, CHANGED, replace(CHANGED, filter='every:10s&changed', time=TIME)]
 UNCOMPARED = [  # as with EVERY, no values are remembered
@@ -136,7 +139,8 @@ VALUES = FOR_BRIDGES + [
     *UNCOMPARED,
     replace(EVERY, filter='every:10s&unless:changed:.state', urgent=differ_in('state')),
     replace(EVERY, filter='every:10s&only:.v,.e,.rssi', urgent=differ_in('id', 'state', 'action')),
-    replace(EVERY, filter='every:10s&partial', shape=lambda m: m.is_readable and (m.v is None, m.action)),
+    replace(EVERY, filter='every:10s&partial', shape=BUTTONS.shape),
+    BUTTONS,
     replace(EVERY, filter='every:10s&per:.id', key=device),
     replace(CHANGED, filter='changed&except:.rssi,.e', same=same_fields('id', 'v', 'state', 'action')),
     replace(CHANGED_VALUE, filter='changed:.e[n:t].v'),

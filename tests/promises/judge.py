@@ -112,7 +112,7 @@ def main() -> int:
         print('# playing', name, flush=True)
         record, breaches = judge(history, arguments.plugin)
         published += record.published
-        delivered += sum(len(s.copies) for s in record.subscriptions)
+        delivered += record.delivered
         failed += bool(breaches)
         print(f'{"not ok" if breaches else "ok"} {played} - {name}')
         for breach in {b[:2]: b for b in reversed(breaches)}.values():

@@ -48,8 +48,8 @@ class Stream:
 
     def excuse_repeat(self, start: int, end: int) -> bool:
         """Each fault excuses one copy too many. One that holds up copies excuses one more whenever its duration doubles,
-        and one a minute. More is a flood."""
-        for t in self.troubles:
+        and one a minute. More is a flood. A client that only pauses excuses nothing."""
+        for t in (t for t in self.troubles if t.fault is not Fault.SLOW):
             seconds = (min(t.end, end) - t.start) // 1000 if t.fault in HOLD_UPS else 0
             if t.start <= end and start <= t.end and self.excused[t] < 1 + seconds.bit_length() + seconds // 60:
                 self.excused[t] += 1
@@ -88,6 +88,22 @@ def streams(subscription: Subscription) -> dict[Hashable, Stream]:
 
 # ---- each copy by itself ----
 
+def right_payloads(stream: Stream, copy: Copy) -> list[bytes]:
+    """A queued copy arrives whole if its subscription with get: has ended."""
+    m = copy.offer.message
+    return [stream.job.payload(m)] + [m.payload] * bool(stream.during(copy.offer.time, copy.time, Fault.DISSOLVED))
+
+
+def right_flags(stream: Stream, copy: Copy) -> list[bool]:
+    if stream.job.kind == 'silent':  # not a state to retain
+        return [False]
+    if stream.subscription.as_published:
+        return [copy.offer.message.retain]
+    if copy.offer.is_for_subscribe:  # if it has waited, it counts as a live message
+        return [True, False] if stream.job.time or copy.offer.is_replay or copy.time > copy.offer.time else [True]
+    return [False]
+
+
 def check_copies(stream: Stream) -> Iterator[Breach]:
     denials = stream.during(0, NEVER, Fault.DENIED)
     newest: Counter[Hashable] = Counter()
@@ -97,12 +113,44 @@ def check_copies(stream: Stream) -> Iterator[Breach]:
             yield Breach(5, 'a message arrives that the client may not read', stream, copy.offer)
         if not stream.job.truth(m):
             yield Breach(4, 'a message arrives that the filter excludes', stream, copy.offer)
-        if (copy.topic, copy.payload) != (m.topic, stream.job.payload(m)):
+        if copy.topic != m.topic or copy.payload not in right_payloads(stream, copy):
             yield Breach(1, 'a message is altered', stream, copy.offer)
+        if copy.retain not in right_flags(stream, copy):
+            yield Breach(1, 'the retain flag is wrong', stream, copy.offer)
         series = copy.client, stream.job.counts(m)  # an event without a value may overtake one
         if copy.offer.number < newest[series] and not copy.offer.is_replay:
             yield Breach(1, 'an older message follows a newer one', stream, copy.offer)
         newest[series] = max(newest[series], copy.offer.number)
+
+
+def may_be_sent_again(stream: Stream, copy: Copy) -> bool:
+    """Only then can the plugin not know whether the first copy has arrived."""
+    faults = [Fault.FULL, Fault.DENIED]
+    if stream.job.kind != 'values':
+        faults += STARTS
+    if stream.subscription.role == 'group':
+        faults += [Fault.BROKEN]
+    return bool(stream.during(copy.offer.time, copy.time, *faults))
+
+
+def check_exactly_once(stream: Stream) -> Iterator[Breach]:
+    seen: set[Offer] = set()
+    for copy in stream.copies:
+        if copy.qos == 2 and copy.offer in seen and not may_be_sent_again(stream, copy):
+            yield Breach(2, 'a message arrives twice with QoS 2', stream, copy.offer)
+        seen.add(copy.offer)
+
+
+def check_order_across(subscriptions: list[Subscription]) -> Iterator[Breach]:
+    """A client's filters without timers keep the order of a topic's messages, as its unfiltered subscriptions would."""
+    firsts = {(copy.offer, stream): copy for s in subscriptions if not s.job.time for stream in streams(s).values()
+              for copy in reversed(stream.copies) if not copy.offer.is_for_subscribe}
+    newest: Counter[Hashable] = Counter()
+    for (offer, stream), copy in sorted(firsts.items(), key=lambda item: item[1].place):
+        series = copy.client, copy.topic, copy.qos
+        if offer.number < newest[series] and not stream.during(offer.time, copy.time, Fault.FULL, Fault.DENIED):
+            yield Breach(1, 'two subscriptions swap their messages', stream, offer)
+        newest[series] = max(newest[series], offer.number)
 
 
 def check_unreadable_order(subscription: Subscription, found: dict[Hashable, Stream]) -> Iterator[Breach]:
@@ -110,7 +158,7 @@ def check_unreadable_order(subscription: Subscription, found: dict[Hashable, Str
     newest: Counter[Hashable] = Counter()
     newest_unreadable: Counter[Hashable] = Counter()
     for copy in subscription.copies:
-        _, number, m, is_replay = copy.offer
+        _, number, m, is_replay, _ = copy.offer
         series = copy.client, m.topic, m.qos
         if number < (newest_unreadable if m.is_readable else newest)[series] and not is_replay:
             yield Breach(1, 'an unreadable message is out of order', found[subscription.job.key(m)], copy.offer)
@@ -138,12 +186,13 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
     for offer in reversed(offers):
         before = bisect_right(places, (offer.time, offer.number - 1))
         old = copies[before - 1] if before else None
-        is_urgent = old and offer.message.is_readable and job.urgent(old.offer.message, offer.message)
+        is_urgent = offer.message.is_readable and job.urgent((old.offer if old else offer).message, offer.message)
         duration = job.time + SLACK if job.time and not is_urgent else 0
+        is_queued_at_once = not duration and not stream.has_qos_0(offer)
         if stream.during(old.offer.time if old else 0, offer.time, *HOLD_UPS):
             duration += DOUBT
         deadline = stream.deadline(offer.time, duration)
-        newer_at = known_at if deadline > offer.time else NEVER  # nothing replaces a message that may not wait
+        newer_at = NEVER if is_queued_at_once or deadline == offer.time else known_at  # nothing replaces a message that may not wait
         own_at = arrivals.get(offer.number, NEVER)
         replay = next((copy for copy in copies[before:before + 1] if copy.offer.is_replay), None)
         for equal in old, replay:
@@ -155,9 +204,9 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
 
 
 def renews_retained(stream: Stream, old: Copy, new: Copy) -> bool:
-    """For a bridge, a change of the retain flag is news."""
+    """With Retain As Published, a change of the retain flag is news."""
     flags = (o.message.retain for o in stream.offers if old.offer.number <= o.number <= new.offer.number)
-    return stream.subscription.role == 'bridge' and len(set(flags)) > 1
+    return stream.subscription.as_published and len(set(flags)) > 1
 
 
 def follows_lost_change(stream: Stream, old: Copy, new: Copy) -> bool:
@@ -312,12 +361,15 @@ def check_alarms(stream: Stream) -> Iterator[Breach]:
 def check(record: Record) -> Iterator[Breach]:
     if record.has_needless_writes:
         yield Breach(3, 'healthy sensors cause disk writes')
+    for name in dict.fromkeys(s.name for s in record.subscriptions):
+        yield from check_order_across([s for s in record.subscriptions if s.name == name])
     for subscription in record.subscriptions:
         found = streams(subscription)
         if subscription.job.kind == 'values' and 'per:' in subscription.job.filter:
             yield from check_unreadable_order(subscription, found)
         for stream in found.values():
             yield from check_copies(stream)
+            yield from check_exactly_once(stream)
             yield from check_values(stream) if stream.job.kind == 'values' else check_alarms(stream)
 
 

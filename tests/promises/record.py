@@ -36,6 +36,7 @@ class Offer(NamedTuple):
     number: int  # counts the published messages
     message: Message
     is_replay: bool = False  # a retained message that was offered before
+    is_for_subscribe: bool = False  # a retained message, offered before or not
 
 
 class Copy(NamedTuple):
@@ -45,7 +46,9 @@ class Copy(NamedTuple):
     client: str
     topic: str
     payload: bytes
+    qos: int
     retain: bool
+    place: int  # counts the copies of all clients
 
 
 @dataclass(eq=False)
@@ -54,6 +57,7 @@ class Subscription:
     job: Job
     qos: int
     role: str
+    as_published: bool  # Retain As Published
     troubles: list[Trouble]
     received: set[int]  # the numbers of the messages that have come through any subscription of the subscriber
     end: int = NEVER
@@ -68,3 +72,4 @@ class Record:
     events: list[tuple[int, str]] = field(default_factory=list)  # for the reader of a failure
     has_needless_writes: bool = False
     published: int = 0
+    delivered: int = 0

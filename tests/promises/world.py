@@ -98,7 +98,9 @@ class World:
             number = int(received.properties[b'n'])
             offer = replays.get(number) or self.published[number]
             subscription.received.add(number)
-            subscription.copies.append(Copy(self.now, offer, client.name, received.topic, received.payload, received.retain))
+            self.record.delivered += 1
+            subscription.copies.append(
+                Copy(self.now, offer, client.name, received.topic, received.payload, received.qos, received.retain, self.record.delivered))
 
     def one_of_each(self) -> list[Client]:
         return [self.clients[subscriber.clients()[0]] for subscriber in self.history.subscribers]
@@ -142,7 +144,7 @@ class World:
         for client in self.clients.values():
             self.count_queued(client, len(offers))
         self.publisher.ping(b''.join(publish_packets(m.topic, m.payload, m.qos, m.retain, number)
-                                     for _, number, m, _ in offers if self.with_secrets or m.topic != SECRET))
+                                     for _, number, m, *_ in offers if self.with_secrets or m.topic != SECRET))
 
     def wait(self, ms: int) -> None:
         start = self.now
@@ -203,7 +205,7 @@ class World:
         if not client.subscriptions:
             s = client.subscriber
             received: set[int] = set()
-            client.subscriptions += [Subscription(s.name, job, s.qos, s.role, client.troubles, received) for job in s.jobs]
+            client.subscriptions += [Subscription(s.name, job, s.qos, s.role, s.as_published, client.troubles, received) for job in s.jobs]
             self.record.subscriptions += client.subscriptions
         self.send_subscriptions(client, is_replay=False)
         self.settle()
@@ -212,12 +214,12 @@ class World:
         assert client.connection
         self.count_queued(client, len(self.retained))
         for subscription in client.subscriptions:
-            text, options = subscription.job.text(), subscription.qos
-            replays = {o.number: Offer(self.now, o.number, o.message, is_replay) for o in self.retained.values()}
+            text, options = subscription.job.text(), subscription.qos | RETAIN_AS_PUBLISHED * subscription.as_published
+            replays = {o.number: Offer(self.now, o.number, o.message, is_replay, True) for o in self.retained.values()}
             if subscription.role == 'group':
                 text, replays = '$share/g/' + text, {}
             elif subscription.role == 'bridge':
-                options |= NO_LOCAL | RETAIN_AS_PUBLISHED
+                options |= NO_LOCAL
             identifier = OTHER + 1 + len(self.identifiers)
             self.identifiers[identifier] = subscription, replays
             subscription.offers += replays.values()
@@ -253,6 +255,15 @@ class World:
             client.connection.disconnect()
             self.close(client)
             self.be_absent(client, Fault.AWAY)
+
+    def leave_midway(self, name: str) -> None:
+        """A client that has stalled acknowledges what it has, and leaves before it answers PUBREL."""
+        client = self.clients[name]
+        if client.connection:
+            for received in client.connection.take():
+                self.receive(client, received)
+            client.connection.ping()
+            self.cut(name)
 
     def close(self, client: Client) -> None:
         assert client.connection
