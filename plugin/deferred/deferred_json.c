@@ -22,6 +22,10 @@ static void *read_bytes(const json_t *value, size_t *n_out) {
     return bytes;
 }
 
+static bool is_topic(const char *text) {
+    return text[0] != '\0' && strpbrk(text, "+#") == NULL;
+}
+
 /* ---- properties ---- */
 
 static json_t *write_property(const mosquitto_property *property) {
@@ -56,6 +60,31 @@ static json_t *write_property(const mosquitto_property *property) {
     mosquitto_free(value);
     mosquitto_free(data);
     return written;
+}
+
+/* Whether a PUBLISH can have this property after those in `before`. Otherwise the client would close the connection. */
+static bool is_valid_property(const json_t *value, const mosquitto_property *before) {
+    json_int_t id = json_integer_value(json_array_get(value, 0));
+    const json_t *first = json_array_get(value, 1), *second = json_array_get(value, 2);
+    for (; id != MQTT_PROP_USER_PROPERTY && before != NULL; before = mosquitto_property_next(before)) {
+        if (mosquitto_property_identifier(before) == id) {
+            return false;
+        }
+    }
+    switch (id) {
+    case MQTT_PROP_USER_PROPERTY:
+        return json_is_string(first) && json_is_string(second);
+    case MQTT_PROP_CONTENT_TYPE:
+        return json_is_string(first);
+    case MQTT_PROP_RESPONSE_TOPIC:
+        return json_is_string(first) && (json_string_length(first) == 0 || is_topic(json_string_value(first)));
+    case MQTT_PROP_CORRELATION_DATA:
+        return json_is_string(first) && json_string_length(first) / 2 <= UINT16_MAX;
+    case MQTT_PROP_PAYLOAD_FORMAT_INDICATOR:
+        return json_is_integer(first) && (json_integer_value(first) == 0 || json_integer_value(first) == 1);
+    default:
+        return false;
+    }
 }
 
 /* If memory runs out, the message lacks the property. */
@@ -142,6 +171,7 @@ void deferred_json_write(struct deferred_lines *lines, const struct schedule *sc
         add_number(text, ",\"waiting\":{\"filter\":", hash_of(schedule->filter)) &&
         (group == NULL ||
          (add_string(text, ",\"group\":", group->text) && add_number(text, ",\"members\":", group->n_members))) &&
+        add_number(text, ",\"message\":", saved->message->number) &&
         (saved->left_ms == 0 || add_number(text, ",\"left_ms\":", saved->left_ms)) &&
         (!keeps_time || json_text_add_characters(text, ",\"keeps_time\":true")) &&
         (saved->pending == NULL || json_text_add_characters(text, ",\"due\":true")) &&
@@ -159,19 +189,31 @@ bool deferred_json_has_filter(const json_t *waiting, const struct sf_filter *fil
     return hash == NULL || json_integer_value(hash) == hash_of(filter);
 }
 
+bool deferred_json_has_message(const json_t *waiting) {
+    return json_object_get(waiting, "topic") != NULL || json_object_get(waiting, "payload") != NULL;
+}
+
+json_int_t deferred_json_message_id(const json_t *waiting) {
+    return json_integer_value(json_object_get(waiting, "message"));
+}
+
 bool deferred_json_read(const json_t *waiting, struct mosquitto_evt_acl_check *check) {
     const char *topic = json_string_value(json_object_get(waiting, "topic"));
+    json_int_t qos = json_integer_value(json_object_get(waiting, "qos"));
     size_t payload_bytes = 0, i;
     json_t *property;
     check->topic = topic == NULL || strlen(topic) > UINT16_MAX ? NULL : strdup(topic);
     check->payload = read_bytes(json_object_get(waiting, "payload"), &payload_bytes);
     check->payloadlen = (uint32_t)payload_bytes;
-    check->qos = (uint8_t)json_integer_value(json_object_get(waiting, "qos"));
+    check->qos = (uint8_t)qos;
     check->retain = json_is_true(json_object_get(waiting, "retain"));
     json_array_foreach(json_object_get(waiting, "properties"), i, property) {
+        if (!is_valid_property(property, check->properties)) {
+            return false;
+        }
         read_property(property, &check->properties);
     }
-    if (check->topic == NULL || check->payload == NULL || check->qos > 2) {
+    if (check->topic == NULL || !is_topic(check->topic) || check->payload == NULL || qos < 0 || qos > 2) {
         return false;
     }
     decoding_restore(check->topic, (struct sf_text){check->payload, payload_bytes},

@@ -6,6 +6,7 @@
  *     payload      hexadecimal digits
  *     decoded      the JSON of a Sparkplug message, as a string, because births are not saved
  *     properties   an array for each: its number in MQTT and its value, or the name and value of a User Property
+ *     message      a number that identifies the message in this file; missing before version 1.3.0
  *     left_ms      until it is due
  *     keeps_time   a watchdog goes on with left_ms; otherwise its time begins anew
  *     due          it was on its way to the client
@@ -13,7 +14,8 @@
  *     group        the share group in the broker's form; "client" is one of its members
  *     members      how many it had
  *
- * Without "topic" it is the message of the previous such line, for another subscriber.
+ * A line without topic and payload has the message of the previous line, for another subscriber. If "message" differs, that
+ * line was deleted.
  */
 #ifndef PLUGIN_DEFERRED_JSON_H
 #define PLUGIN_DEFERRED_JSON_H
@@ -37,6 +39,12 @@ bool deferred_json_is_part(const struct deferred_lines *lines, const struct defe
 
 /* Whether `filter` is the one that deferred the message. */
 bool deferred_json_has_filter(const json_t *waiting, const struct sf_filter *filter);
+
+/* Whether the line has the message itself. Otherwise it refers to that of the previous line. */
+bool deferred_json_has_message(const json_t *waiting);
+
+/* Its "message"; 0: it has none. */
+json_int_t deferred_json_message_id(const json_t *waiting);
 
 /* Read the message into a zeroed `check`. Call deferred_json_free in any case. false: out of memory, or it is damaged. */
 bool deferred_json_read(const json_t *waiting, struct mosquitto_evt_acl_check *check)

@@ -4,6 +4,7 @@
 #include "filter/host.h"
 #include "plugin/deferred/deferred_json.h"
 #include "plugin/store/subscription_text.h"
+#include "util/topics.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -90,8 +91,10 @@ struct restoring {
     struct permissions *permissions;
     struct mosquitto_evt_acl_check message; /* the last one in the file */
     uint64_t number;                        /* of that message; 0: it could not be read */
+    json_int_t id;                          /* of that message in the file */
     const struct section *split;            /* the first of the groups that have got it by restore_split; NULL: none */
     size_t n_lost;
+    size_t n_damaged;
 };
 
 /* The share groups on the topic filter of this one. */
@@ -113,6 +116,7 @@ static void read_message(struct restoring *restoring, const json_t *waiting) {
     struct tracker *tracker = &restoring->delivery->tracker;
     deferred_json_free(&restoring->message);
     restoring->number = 0;
+    restoring->id = deferred_json_message_id(waiting);
     restoring->split = NULL;
     if (deferred_json_read(waiting, &restoring->message) &&
         message_bind(&tracker->alone.message, &restoring->message)) {
@@ -129,7 +133,6 @@ static void restore_for(struct restoring *restoring, struct subscription *subscr
     bool keeps_time = json_is_true(json_object_get(waiting, "keeps_time"));
     if (subscription != NULL && deferred_json_has_filter(waiting, subscription->terms.filter)) {
         restoring->n_lost +=
-            restoring->number == 0 ||
             !scheduler_restore(&delivery->scheduler, subscription, delivery->tracker.alone.message.bound,
                                &restoring->message, restoring->number, left_ms, is_due, keeps_time);
     }
@@ -163,23 +166,34 @@ static bool restore_split(struct restoring *restoring, const struct state_deferr
     return true;
 }
 
+/* Whether the last message in the file is the one that this line was written for. Somebody may have deleted or changed a line. */
+static bool has_its_message(const struct restoring *restoring, const struct state_deferred *line) {
+    return restoring->number != 0 && json_is_object(line->waiting) &&
+           deferred_json_message_id(line->waiting) == restoring->id &&
+           topic_filters_overlap(line->topic + share_topic_offset(line->topic), restoring->message.topic);
+}
+
 static void restore_line(void *user, const struct state_deferred *line) {
     struct restoring *restoring = user;
-    if (json_object_get(line->waiting, "topic") != NULL) {
+    if (deferred_json_has_message(line->waiting)) {
         read_message(restoring, line->waiting);
     }
     if (line->is_forgotten) {
+        return;
+    }
+    if (!has_its_message(restoring, line)) {
+        restoring->n_damaged++;
         return;
     }
     const struct section *group =
         find_group(restoring->store, json_string_value(json_object_get(line->waiting, "group")));
     bool lacks_members =
         (group == NULL ? 0 : group->n_members) < json_integer_value(json_object_get(line->waiting, "members"));
-    if (lacks_members && restoring->number != 0 && restore_split(restoring, line)) {
+    if (lacks_members && restore_split(restoring, line)) {
         return;
     }
     const struct mosquitto *client = mosquitto_client(line->client);
-    if (group != NULL) {
+    if (group != NULL && share_is_same(group->text, line->topic)) {
         restore_for(restoring, group->members, line->waiting);
     } else if (client != NULL) {
         restore_for(restoring, store_find(restoring->store, client, line->topic), line->waiting);
@@ -193,6 +207,11 @@ void deferred_state_restore(struct store *store, struct delivery *delivery, stru
         log_error("some deferred messages and watchdogs were not restored: %s.", error);
     }
     deferred_json_free(&restoring.message);
+    if (restoring.n_damaged > 0) {
+        log_warning("%zu deferred messages and watchdogs were not restored: their messages in the state file '%s' are "
+                    "damaged or missing, or memory ran out. Their topics are watched again from their next message.",
+                    restoring.n_damaged, store->path);
+    }
     if (restoring.n_lost > 0) {
         log_warning(
             "%zu deferred messages and watchdogs were not restored: memory or the limits plugin_opt_max_topics and "

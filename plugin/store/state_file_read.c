@@ -6,6 +6,7 @@
  */
 #include "plugin/store/state_file.h"
 
+#include "util/log_text.h"
 #include "util/write_file.h"
 
 #include <errno.h>
@@ -106,22 +107,29 @@ static bool take_record(struct reader *reader, struct state_record *record) {
     return true;
 }
 
+/* Whether a SUBSCRIBE can have them. The broker takes ours unchecked, and would write malformed packets. */
+static bool are_valid_terms(json_int_t options, json_int_t identifier) {
+    enum { QOS = 0x03, MAX_OPTIONS = 0x2F, MAX_IDENTIFIER = 268435455 };
+    return options >= 0 && options <= MAX_OPTIONS && (options & QOS) != QOS && identifier >= 0 &&
+           identifier <= MAX_IDENTIFIER;
+}
+
 static bool read_record(struct reader *reader, json_t *line) {
     const char *client = NULL, *topic = NULL, *filter = NULL;
     int replaced = 0, is_default = 0;
     json_int_t options = 0, identifier = 0, number = 0;
     json_t *waiting = NULL;
     json_error_t error;
+    char shown[LOG_TEXT_BYTES];
     if (json_object_size(line) == 1 && json_is_integer(json_object_get(line, "forget"))) {
         return true;
     }
     if (json_unpack_ex(line, &error, 0, "{ss, ss, s?s, s?I, s?I, s?b, s?b, s?I, s?o !}", "client", &client, "topic",
                        &topic, "filter", &filter, "options", &options, "identifier", &identifier, "replaced", &replaced,
                        "given", &is_default, "number", &number, "waiting", &waiting) != 0) {
-        return fail_line(reader, "this is not a line of a state file (%s)", error.text);
+        return fail_line(reader, "this is not a line of a state file (%s)", log_text(shown, error.text));
     }
-    if (topic[0] == '\0' || options < 0 || options > UINT8_MAX || identifier < 0 || identifier > UINT32_MAX ||
-        (replaced && filter != NULL)) {
+    if (topic[0] == '\0' || !are_valid_terms(options, identifier) || (replaced && filter != NULL)) {
         return fail_line(reader, "this is not a valid subscription");
     }
     if (waiting != NULL) {
@@ -163,7 +171,8 @@ static bool read_line(struct reader *reader, const char *text, size_t bytes) {
     json_error_t error;
     json_t *line = json_loadb(text, bytes, JSON_REJECT_DUPLICATES, &error);
     if (line == NULL) {
-        return fail_line(reader, "the line is damaged (%s)", error.text);
+        char shown[LOG_TEXT_BYTES];
+        return fail_line(reader, "the line is damaged (%s)", log_text(shown, error.text));
     }
     bool good = reader->line == 1 ? read_first_line(reader, line) : reader->read(reader, line);
     json_decref(line);

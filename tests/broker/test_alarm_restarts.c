@@ -409,6 +409,61 @@ static void test_a_default_watchdog_behind_a_mount_point(void) {
     }
 }
 
+/* Edit the state file of a stopped broker with sed. */
+static void edit_state(const char *script) {
+    char command[1024];
+    snprintf(command, sizeof command, "sed -i -E '%s' '%s'", script, path_of(STATE_FILE).text);
+    REQUIRE(system(command) == 0, "%s", command); /* NOLINT(cert-env33-c) */
+}
+
+/* The lines of x and y share one message, which only the first has. The line before them is another client's. */
+static void test_a_damaged_line_gives_nobody_a_wrong_message(void) {
+#define ITS_LINE     "/\"topic\":\"s\\/1\"/"
+#define AS_RELEASED  "s/,\"message\":[0-9]+//;"
+#define PROPERTY(is) ITS_LINE "s/\"properties\":\\[/&" is ",/"
+    static const struct {
+        const char *others_topic, *script;
+        size_t n_damaged;
+    } rows[] = {
+        {"s/2", "", 0},
+        {"s/2", AS_RELEASED, 0},
+        {"s/2", ITS_LINE "d", 1},
+        {"pay/1", AS_RELEASED ITS_LINE "d", 1},
+        {"s/2", AS_RELEASED "s/\"topic\":\"s\\/1\"/\"topik\":\"s\\/1\"/", 2},
+        {"s/2", ITS_LINE "s/s\\/1/pay\\/1/", 2},
+        {"s/2", ITS_LINE "s/s\\/1/s\\/#/", 2},
+        {"s/2", ITS_LINE "s/\"qos\":1/\"qos\":257/", 2},
+        {"s/2", PROPERTY("[18,\"id\"]"), 2},
+        {"s/2", PROPERTY("[3,\"a\"],[3,\"b\"]"), 2},
+        {"s/2", PROPERTY("[8,\"#\"]"), 2},
+        {"s/2", PROPERTY("[1,2]"), 2},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(PERSISTENT);
+        leave("x", "s/%2B?silent:1m&x=1");
+        leave("y", "s/%2B?silent:1m&x=1");
+        leave("other", "%23?silent:1m&x=2");
+        publish(writer, rows[i].others_topic, "secret", 1, "2");
+        publish(writer, "s/1", "dead", 1, "1");
+        client_disconnect(writer);
+        broker_stop(broker);
+        edit_state(rows[i].script);
+        broker_run(broker);
+        writer = client_open(broker, "writer");
+        pass(2 * MINUTE_MS);
+        bool is_whole = rows[i].n_damaged == 0;
+        check_gets("other", 1, "secret");
+        check_gets("x", is_whole, is_whole ? "dead" : "");
+        check_gets("y", is_whole, is_whole ? "dead" : "");
+        char warning[100];
+        snprintf(warning, sizeof warning, "%zu deferred messages and watchdogs were not restored",
+                 rows[i].n_damaged);
+        REQUIRE(broker_log_count(broker, is_whole ? "not restored" : warning) == !is_whole &&
+                    !test_has_failed(),
+                "row %zu", i);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_failed_start_changes_nothing),
@@ -427,6 +482,7 @@ int main(int argc, char **argv) {
         TEST(test_a_long_client_identifier_does_not_fill_the_disk),
         TEST(test_rules_split_a_group_while_the_broker_is_down),
         TEST(test_a_default_watchdog_behind_a_mount_point),
+        TEST(test_a_damaged_line_gives_nobody_a_wrong_message),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

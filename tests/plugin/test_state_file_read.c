@@ -32,6 +32,9 @@ static void check_read(const char *text, const char *expected, bool expected_tor
 static void test_the_last_line_counts(void) {
     world_set_up();
     check_read(FIRST, "", false);
+    check_read(FIRST "{\"client\":\"c\",\"topic\":\"t\",\"filter\":\"a=1\",\"options\":46,"
+                     "\"identifier\":268435455}\n",
+               "c t a=1 46 268435455\n", false);
     check_read(
         FIRST
         "{\"client\":\"c\",\"topic\":\"t\",\"filter\":\"a=1\",\"options\":1,\"identifier\":2}\n",
@@ -72,6 +75,14 @@ static void test_damaged_lines_stop_the_start(void) {
          "line 2: this is not a valid subscription"},
         {FIRST "{\"client\":\"c\",\"topic\":\"t\",\"identifier\":-1}\n",
          "line 2: this is not a valid subscription"},
+        {FIRST "{\"client\":\"c\",\"topic\":\"t\",\"identifier\":268435456}\n",
+         "line 2: this is not a valid subscription"},
+        {FIRST "{\"client\":\"c\",\"topic\":\"t\",\"options\":3}\n",
+         "line 2: this is not a valid subscription"},
+        {FIRST "{\"client\":\"c\",\"topic\":\"t\",\"options\":48}\n",
+         "line 2: this is not a valid subscription"},
+        {FIRST "{\"client\":\"c\",\"topic\":\"t\",\"\\u001B[2J\":1}\n", "<U+001B>[2J"},
+        {FIRST "\x1B[2J\n", "<U+001B>"},
         {FIRST "{\"client\":\"c\",\"topic\":\"\xFF\"}\n", "line 2: the line is damaged"},
     };
     world_set_up();
