@@ -2,11 +2,10 @@
 #include "formats/formats.h"
 
 #include "formats/sparkplug_json.h"
+#include "util/text_buffer.h"
 #include "util/topics.h"
 
 #include <stdlib.h>
-
-enum { MAX_TOPIC_BYTES = 65535 };
 
 const struct format_topics format_all_topics = {2, (char *[]){(char[]){"#"}, (char[]){SPARKPLUG_CERTIFICATES "#"}}};
 
@@ -16,7 +15,7 @@ struct last_decoded {
     uint64_t birth; /* its number; 0: none */
     bool retain;    /* only a reason depends on it */
     struct sf_text payload;
-    char topic[MAX_TOPIC_BYTES + 1];
+    struct text_buffer topic;
     char room[]; /* max_payload_bytes for the payload, and as many for its JSON */
 };
 
@@ -27,6 +26,9 @@ void formats_init(struct formats *formats, size_t max_payload_bytes, size_t max_
 
 void formats_deinit(struct formats *formats) {
     births_deinit(&formats->births);
+    if (formats->last != NULL) {
+        text_buffer_deinit(&formats->last->topic);
+    }
     free(formats->last);
     *formats = (struct formats){0};
 }
@@ -89,15 +91,13 @@ struct birth *formats_learn(const struct format_input *input) {
 static bool is_last(const struct format_input *input, uint64_t birth) {
     const struct last_decoded *last = input->formats->last;
     return last->birth == birth && sf_text_equal(last->payload, input->payload) &&
-           strcmp(last->topic, input->topic) == 0 && (last->retain == input->retain || !last->result.fault.is_set);
+           text_buffer_is(&last->topic, input->topic) && (last->retain == input->retain || !last->result.fault.is_set);
 }
 
 static void decode(const struct format_input *input, const struct alias_table *table, uint64_t birth) {
     struct formats *formats = input->formats;
     struct last_decoded *last = formats->last;
-    const size_t topic_bytes = strnlen(input->topic, MAX_TOPIC_BYTES);
-    memcpy(last->topic, input->topic, topic_bytes);
-    last->topic[topic_bytes] = '\0';
+    text_buffer_remember(&last->topic, input->topic);
     last->payload =
         (struct sf_text){memcpy(last->room, input->payload.data, input->payload.bytes), input->payload.bytes};
     last->birth = birth;

@@ -9,6 +9,7 @@ util_sources = files(
     'map.c',
     'parse_number.c',
     'read_file.c',
+    'text_buffer.c',
     'topic_tree.c',
     'topics.c',
     'write_file.c',

@@ -54,7 +54,7 @@ bool permissions_set(struct permissions *permissions, struct rules *rules) {
     permissions->message = message;
     permissions->read = (struct conditions){.list = conditions};
     permissions->write = (struct conditions){.list = conditions + rules->n};
-    permissions->topic[0] = '\0'; /* no message has it */
+    text_buffer_forget(&permissions->topic);
     permissions->is_bound = false;
     return true;
 }
@@ -62,6 +62,7 @@ bool permissions_set(struct permissions *permissions, struct rules *rules) {
 void permissions_deinit(struct permissions *permissions) {
     free_rules(permissions);
     content_deinit(&permissions->content);
+    text_buffer_deinit(&permissions->topic);
     struct kicked_client *client, *next;
     LL_FOREACH_SAFE(permissions->to_kick, client, next) {
         free(client);
@@ -79,13 +80,9 @@ static void add_condition(struct conditions *conditions, const struct sf_filter 
     }
 }
 
-/* Find the conditions for a new topic. false: the topic is too long. */
-static bool find_conditions(struct permissions *permissions, const char *topic) {
-    size_t bytes = strlen(topic) + 1;
-    if (bytes > PERMISSIONS_TOPIC_BYTES) {
-        return false;
-    }
-    memcpy(permissions->topic, topic, bytes);
+/* Find the conditions for a new topic. */
+static void find_conditions(struct permissions *permissions, const char *topic) {
+    text_buffer_remember(&permissions->topic, topic);
     permissions->is_bound = false;
     permissions->read = (struct conditions){.list = permissions->read.list};
     permissions->write = (struct conditions){.list = permissions->write.list};
@@ -96,7 +93,6 @@ static bool find_conditions(struct permissions *permissions, const char *topic) 
         add_condition(&permissions->read, rule->read, rule->read_needs_payload, denials);
         add_condition(&permissions->write, rule->write, rule->write_needs_payload, denials);
     }
-    return true;
 }
 
 static bool bind(struct permissions *permissions, const struct mosquitto_evt_acl_check *check, bool with_payload) {
@@ -157,8 +153,8 @@ static inline void count_denied(struct permissions *permissions, struct rule_den
 
 static bool is_allowed(struct permissions *permissions, const struct mosquitto_evt_acl_check *check,
                        const struct conditions *conditions) {
-    if (strcmp(permissions->topic, check->topic) != 0 && !find_conditions(permissions, check->topic)) {
-        return false;
+    if (!text_buffer_is(&permissions->topic, check->topic)) {
+        find_conditions(permissions, check->topic);
     }
     if (conditions->n == 0) {
         return true;

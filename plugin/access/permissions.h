@@ -10,6 +10,7 @@
 #include "plugin/broker/content.h"
 #include "plugin/broker/log.h"
 #include "plugin/broker/message.h"
+#include "util/text_buffer.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -18,8 +19,6 @@
 struct mosquitto;
 struct mosquitto_evt_acl_check;
 struct mosquitto_evt_message;
-
-enum { PERMISSIONS_TOPIC_BYTES = 65536 };
 
 /* How often a rule has denied access, and the first denial that is not in the log yet. */
 struct denials {
@@ -68,7 +67,7 @@ struct permissions {
     bool has_payload; /* both include the payload */
     struct conditions read;
     struct conditions write;
-    char topic[PERMISSIONS_TOPIC_BYTES];
+    struct text_buffer topic;
 
     /* the message that ACL_CHECK(WRITE) has just allowed; the addresses are only compared */
     struct {

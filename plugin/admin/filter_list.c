@@ -11,6 +11,7 @@
 #include "plugin/store/subscription_text.h"
 #include "plugin/subscribe/defaults.h"
 #include "util/clock.h"
+#include "util/text_buffer.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -18,8 +19,7 @@
 enum {
     ROWS = 100, /* when no count is given */
     MAX_ROWS = 1000,
-    ROW_BYTES = 100,          /* of one filter beside its texts */
-    LIST_TOPIC_BYTES = 65536, /* the broker refuses longer ones */
+    ROW_BYTES = 100, /* of one filter beside its texts */
 };
 
 struct row {
@@ -49,7 +49,7 @@ struct filter_list {
     size_t n_best; /* sorted: these rows are in order, and all rows that were dropped come after them */
     size_t bytes;  /* of the rows */
     struct row rows[2 * MAX_ROWS];
-    char topic[LIST_TOPIC_BYTES];
+    struct text_buffer topic; /* of the row that is looked at */
 };
 
 /* ---- sorting ---- */
@@ -222,17 +222,20 @@ static bool look_at(struct filter_list *list, const struct subscription *subscri
         list->to_skip--;
         return true;
     }
+    if (!text_buffer_reserve(&list->topic, strlen(subscription->section->text))) {
+        return false;
+    }
     size_t filter_bytes = 0;
     struct row row = {
         .client = subscription->session->id,
-        .topic = list->topic,
+        .topic = list->topic.text,
         .expression = sf_filter_text(subscription->terms.filter, &filter_bytes),
         .passed = subscription->passed,
         .dropped = subscription_dropped(subscription),
         .throttle_counts = scheduler_counts(subscription),
         .default_name = defaults_name(list->defaults, subscription->terms.default_number),
     };
-    subscription_write_plain(subscription->section->text, list->topic);
+    subscription_write_plain(subscription->section->text, list->topic.text);
     if (has_search && !is_found(list, &row)) {
         return true;
     }
@@ -321,6 +324,7 @@ void filter_list_free(struct filter_list *list) {
     if (list != NULL) {
         cut_rows(list, 0);
         list->subscriptions->walk = NULL;
+        text_buffer_deinit(&list->topic);
         free(list);
     }
 }

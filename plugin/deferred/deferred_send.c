@@ -23,6 +23,10 @@ enum {
     RUN_STEPS = 100000, /* even if the clock stands still */
 };
 
+void deferred_send_deinit(struct deferred_sender *sender) {
+    text_buffer_deinit(&sender->topic);
+}
+
 /* ---- the route ---- */
 
 static void remove_route(struct tracker *tracker) {
@@ -124,16 +128,14 @@ static bool copy_properties(const struct pending *pending, mosquitto_property **
     return is_copied;
 }
 
-static const char *make_topic(struct deferred_sender *sender, size_t place, const char *topic) {
-    memcpy(sender->topic, place == 0 ? DEFERRED_TOPICS "0/" : DEFERRED_TOPICS "1/", TOPIC_AT);
-    memcpy(sender->topic + TOPIC_AT, topic, strlen(topic) + 1);
-    return sender->topic;
+static const char *topic_of(size_t place) {
+    return place == 0 ? DEFERRED_TOPICS "0/" : DEFERRED_TOPICS "1/";
 }
 
 /* If these two fail, the dispatcher misses a message, which the next TICK notices. */
 static void publish_empty(struct deferred_sender *sender, size_t place) {
     sender->n_published++;
-    (void)mosquitto_broker_publish_copy(NULL, make_topic(sender, place, ""), 0, NULL, 0, false, NULL);
+    (void)mosquitto_broker_publish_copy(NULL, topic_of(place), 0, NULL, 0, false, NULL);
 }
 
 static void publish(struct deferred_sender *sender, size_t place, struct pending *pending) {
@@ -144,8 +146,8 @@ static void publish(struct deferred_sender *sender, size_t place, struct pending
         (void)mosquitto_broker_publish_copy(pending->outbox->session->id, DEFERRED_TOPICS, 0, NULL, 0, false, NULL);
     }
     mosquitto_property *properties;
-    if (copy_properties(pending, &properties) &&
-        mosquitto_broker_publish_copy(NULL, make_topic(sender, place, deferred->text), (int)deferred->payload_bytes,
+    if (text_buffer_join(&sender->topic, topic_of(place), deferred->text) && copy_properties(pending, &properties) &&
+        mosquitto_broker_publish_copy(NULL, sender->topic.text, (int)deferred->payload_bytes,
                                       deferred->text + deferred->topic_bytes + 1, deferred->qos, false,
                                       properties) != MOSQ_ERR_SUCCESS) {
         mosquitto_property_free_all(&properties);

@@ -18,6 +18,7 @@
 #include "plugin/deliver/tracker.h"
 #include "plugin/options/scheduler.h"
 #include "plugin/store/markers.h"
+#include "util/text_buffer.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -39,14 +40,17 @@ struct deferred_sender {
     unsigned n_ticks;                  /* since the run was begun */
     uint64_t began_ms;
     uint64_t now_ms;
-    uint64_t checked_ms;     /* when it last looked whether clients wait */
-    int epoll_fd;            /* the broker's, found with the dispatcher */
-    struct pending *probed;  /* NULL: no probe is under way */
-    const char *probe_topic; /* the broker's text, only compared; NULL: the same */
-    bool is_writable;        /* the message before the probe has reached MESSAGE_OUT */
-    uint8_t route_options;   /* subscription options of the current route, if any */
-    char topic[TOPIC_CAPACITY + 32];
+    uint64_t checked_ms;      /* when it last looked whether clients wait */
+    int epoll_fd;             /* the broker's, found with the dispatcher */
+    struct pending *probed;   /* NULL: no probe is under way */
+    const char *probe_topic;  /* the broker's text, only compared; NULL: the same */
+    bool is_writable;         /* the message before the probe has reached MESSAGE_OUT */
+    uint8_t route_options;    /* subscription options of the current route, if any */
+    struct text_buffer topic; /* scratch memory */
 };
+
+/* Free its memory. A zeroed struct is allowed. */
+void deferred_send_deinit(struct deferred_sender *sender);
 
 /* Whether a topic, or a topic filter, is the sender's. */
 static inline bool deferred_send_is_topic(const char *topic) {

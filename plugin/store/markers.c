@@ -20,6 +20,8 @@
 enum {
     MAX_MARKERS = 1000, /* of one hidden session, because the broker searches its subscriptions one by one */
     ID_HEAD_BYTES = 24, /* before the pattern */
+    GROUP_HEAD_BYTES = sizeof "$share/\x01"
+                              "4294967295/", /* before the topic filter of a MARKER_GROUP */
 };
 
 static const char kind_letters[MARKER_KINDS] = {'b', 'e', 'g'};
@@ -62,42 +64,58 @@ static void write_pattern(const char *topic_filter, char *out) {
     *end = '\0';
 }
 
-void marker_topic_filter(const char *pattern, const char *topic, char *out) {
+const char *marker_topic_filter(struct markers *markers, const char *pattern, const char *topic) {
+    char *out = markers->scratch.text;
+    size_t room = markers->scratch.capacity;
+    size_t used = 0;
     while (*pattern != '\0' && *pattern != '#') {
         size_t bytes = strcspn(topic, "/");
-        if (*pattern == '+') {
-            *out++ = '+';
-            pattern++;
+        bool is_wildcard = *pattern == '+';
+        if ((is_wildcard ? 1 : bytes) >= room - used) {
+            return "";
+        }
+        if (is_wildcard) {
+            out[used++] = *pattern++;
         } else {
-            memcpy(out, topic, bytes);
-            out += bytes;
+            memcpy(out + used, topic, bytes);
+            used += bytes;
         }
         topic += bytes;
         if (*topic == '\0') {
             break; /* the rest of the pattern is empty, or "/#": a/# also matches a */
         }
-        *out++ = *topic++;
+        out[used++] = *topic++;
         pattern += *pattern == '/';
     }
     const char *rest = *pattern == '\0' ? topic : pattern;
-    memcpy(out, rest, strlen(rest) + 1);
+    size_t bytes = strlen(rest);
+    if (bytes >= room - used) {
+        return "";
+    }
+    memcpy(out + used, rest, bytes + 1);
+    return out;
+}
+
+/* Call this before anything is written to `scratch` for a new topic filter. false: out of memory. */
+static bool reserve_for(struct markers *markers, const char *topic_filter) {
+    return text_buffer_reserve(&markers->scratch, GROUP_HEAD_BYTES + strlen(topic_filter));
 }
 
 static struct pattern *find_pattern(struct markers *markers, const char *topic_filter) {
     struct pattern *pattern = NULL;
-    write_pattern(topic_filter, markers->text);
-    HASH_FIND_STR(markers->patterns, markers->text, pattern);
+    write_pattern(topic_filter, markers->scratch.text);
+    HASH_FIND_STR(markers->patterns, markers->scratch.text, pattern);
     return pattern;
 }
 
 /* Add the pattern that find_pattern has not found. NULL: out of memory. */
 static struct pattern *new_pattern(struct markers *markers, const void *maker) {
-    size_t bytes = strlen(markers->text);
+    size_t bytes = strlen(markers->scratch.text);
     struct pattern *pattern = calloc(1, sizeof *pattern + bytes + 1);
     if (pattern == NULL) {
         return NULL;
     }
-    memcpy(pattern->text, markers->text, bytes);
+    memcpy(pattern->text, markers->scratch.text, bytes);
     pattern->maker = maker;
     pattern->in_table = true;
     HASH_ADD_KEYPTR(hh, markers->patterns, pattern->text, bytes, pattern);
@@ -121,6 +139,9 @@ static void free_unused_patterns(struct markers *markers) {
 
 enum markers_room markers_room_for(struct markers *markers, const char *topic_filter, const void *maker,
                                    uint32_t most) {
+    if (!reserve_for(markers, topic_filter)) {
+        return MARKERS_NO_MEMORY;
+    }
     if (find_pattern(markers, topic_filter) != NULL) {
         return MARKERS_ROOM;
     }
@@ -216,6 +237,7 @@ void markers_remove_unused(struct markers *markers) {
 
 void markers_deinit(struct markers *markers) {
     end_sessions(markers, true, free_session);
+    text_buffer_deinit(&markers->scratch);
 }
 
 struct hidden_session *markers_session_ended(const struct markers *markers, const char *id) {
@@ -249,16 +271,21 @@ bool markers_have_expired(const struct markers *markers) {
 /* The topic filter that a hidden session subscribes to. Each share group needs a marker group of its own, since the
  * broker asks one member of each group. */
 static char *subscribed_text(struct markers *markers, enum marker_kind kind, const char *topic_filter, uint32_t group) {
+    struct text_buffer *scratch = &markers->scratch;
+    INVARIANT(GROUP_HEAD_BYTES + strlen(topic_filter) < scratch->capacity);
     if (kind == MARKER_GROUP) {
-        snprintf(markers->text, sizeof markers->text, "$share/\x01%" PRIu32 "/%s", group, topic_filter);
+        snprintf(scratch->text, scratch->capacity, "$share/\x01%" PRIu32 "/%s", group, topic_filter);
     } else {
-        snprintf(markers->text, sizeof markers->text, "%s", topic_filter);
+        snprintf(scratch->text, scratch->capacity, "%s", topic_filter);
     }
-    return markers->text;
+    return scratch->text;
 }
 
 struct hidden_session *marker_add(struct markers *markers, enum marker_kind kind, const char *topic_filter,
                                   uint32_t group, const void *maker) {
+    if (!reserve_for(markers, topic_filter)) {
+        return NULL;
+    }
     struct pattern *pattern = find_pattern(markers, topic_filter);
     pattern = pattern == NULL ? new_pattern(markers, maker) : pattern;
     if (pattern == NULL) {

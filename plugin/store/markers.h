@@ -20,6 +20,7 @@
 
 #include "plugin/store/client_set.h"
 #include "util/table.h"
+#include "util/text_buffer.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -29,7 +30,6 @@ struct mosquitto;
 
 #define MARKERS_USERNAME     "subscription-filter" /* of the hidden sessions */
 #define MARKERS_MAX_PATTERNS 1000                  /* each needs up to three hidden sessions */
-#define TOPIC_CAPACITY       65600                 /* any topic filter with a group's marker name, and a NUL */
 
 enum marker_kind {
     MARKER_BEGIN, /* before the first subscription with a filter */
@@ -53,7 +53,7 @@ struct markers {
     struct pattern *patterns;   /* uthash */
     uint64_t next_number;       /* for the next hidden session */
     bool removing;              /* we are ending a hidden session ourselves */
-    char text[TOPIC_CAPACITY];  /* scratch memory */
+    struct text_buffer scratch; /* has room for the text that any marker subscribes to */
 };
 
 /* What the identifier of a hidden session says. */
@@ -77,14 +77,15 @@ static inline bool marker_is_id(const char *id) {
     return id != NULL && id[0] == '\x01';
 }
 
-/* Write the topic filter that has this pattern and matches `topic` to `out`, NUL-terminated. `out` needs strlen(topic)
- * + 3 bytes. */
-void marker_topic_filter(const char *pattern, const char *topic, char *out);
+/* The topic filter that has this pattern and matches `topic`; "" if it is longer than that of any marker. Valid until
+ * the next call with `markers`. Allocates nothing. */
+const char *marker_topic_filter(struct markers *markers, const char *pattern, const char *topic);
 
 enum markers_room {
     MARKERS_ROOM,
     MARKERS_FULL,     /* MARKERS_MAX_PATTERNS */
     MARKERS_TOO_MANY, /* `maker` was the first to need `most` patterns already */
+    MARKERS_NO_MEMORY,
 };
 
 /* Whether markers for `topic_filter` can be added. */

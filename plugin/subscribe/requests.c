@@ -74,6 +74,8 @@ static bool has_room_for_markers(const struct requests *requests, const void *ma
         return refuse(error, "the topic filters of all clients have wildcards in too many different places");
     case MARKERS_TOO_MANY:
         return refuse(error, "the client's topic filters have wildcards in too many different places");
+    case MARKERS_NO_MEMORY:
+        return refuse(error, "out of memory");
     case MARKERS_ROOM:
         break;
     }

@@ -61,13 +61,13 @@ static void test_patterns(void) {
     start();
     size_t n_matches = 0;
     for (int i = 0; i < (test_long() ? 2000000 : 100000); i++) {
-        char topic_filter[100], topic[100], pattern[100], written[104];
+        char topic_filter[100], topic[100], pattern[100];
         write_levels(topic_filter, true);
         write_levels(topic, false);
         if (topic_filter[0] != '\0' && topic[0] != '\0' && tree_matches(topic_filter, topic)) {
             n_matches++;
             read_pattern(topic_filter, pattern);
-            marker_topic_filter(pattern, topic, written);
+            const char *written = marker_topic_filter(&markers, pattern, topic);
             CHECK(strcmp(written, topic_filter) == 0, "'%s' and '%s' give '%s', not '%s'", pattern,
                   topic, written, topic_filter);
         }
