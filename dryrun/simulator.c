@@ -21,7 +21,11 @@ bool simulator_init(struct simulator *simulator, struct sf_filter *filter, struc
     *simulator = (struct simulator){
         .filter = filter,
         .receiver = receiver,
-        .host = {.copy = receiver.copy, .free = receiver.free, .all = budget, .per_topic = settings.per_topic},
+        .host = {.copy = receiver.copy,
+                 .free = receiver.free,
+                 .all = budget,
+                 .per_topic = settings.per_topic,
+                 .formats = settings.formats},
         .budget = budget,
     };
     if (filter == NULL || sf_filter_delivery(filter) == NULL) {

@@ -12,7 +12,8 @@
 /* The settings of the broker that delivery options depend on. */
 struct simulator_settings {
     bool per_topic;
-    size_t max_topics; /* 0: no limit */
+    const struct formats *formats; /* NULL: none */
+    size_t max_topics;             /* 0: no limit */
 };
 
 /* How the caller keeps and receives deferred messages. */
@@ -24,7 +25,7 @@ struct simulator_receiver {
 };
 
 struct simulator_message {
-    struct sf_text topic;
+    struct sf_text topic; /* a NUL follows it */
     struct sf_text payload;
     bool is_incomplete; /* the payload is not fully known, so it differs from every other one */
     bool is_retained;

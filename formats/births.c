@@ -9,8 +9,6 @@
 
 #include <utlist.h>
 
-enum { MAX_TOPIC_BYTES = 1024 };
-
 void births_init(struct births *births, size_t max_bytes) {
     uint64_t key[2];
     sf_hash_make_key(key);
@@ -21,17 +19,8 @@ void births_init(struct births *births, size_t max_bytes) {
 /* ---- devices ---- */
 
 /* A device is known by the topic of its births. Empty: that is too long. */
-static struct sf_text device_name(const struct sparkplug_topic *topic, char out[MAX_TOPIC_BYTES + 1]) {
-    static const char verb[] = "BIRTH";
-    const size_t tail_bytes = strlen(topic->tail);
-    const size_t bytes = topic->head.bytes + strlen(verb) + tail_bytes;
-    if (bytes > MAX_TOPIC_BYTES) {
-        return (struct sf_text){"", 0};
-    }
-    memcpy(out, topic->head.data, topic->head.bytes);
-    memcpy(out + topic->head.bytes, verb, sizeof verb);
-    memcpy(out + bytes - tail_bytes, topic->tail, tail_bytes + 1);
-    return (struct sf_text){out, bytes};
+static struct sf_text device_name(const struct sparkplug_topic *topic, char out[BIRTH_TOPIC_BYTES]) {
+    return sparkplug_write_topic(topic, SPARKPLUG_BIRTH, out, BIRTH_TOPIC_BYTES);
 }
 
 static struct birth *birth_named(const struct births *births, struct sf_text name) {
@@ -40,13 +29,13 @@ static struct birth *birth_named(const struct births *births, struct sf_text nam
 }
 
 static struct birth *last_birth(const struct births *births, const struct sparkplug_topic *topic) {
-    char name[MAX_TOPIC_BYTES + 1];
+    char name[BIRTH_TOPIC_BYTES];
     return birth_named(births, device_name(topic, name));
 }
 
 /* The last birth of a device's node. NULL: it has none, or the topic is that of a node. */
 static struct birth *node_birth(const struct births *births, const struct sparkplug_topic *topic) {
-    char buffer[MAX_TOPIC_BYTES + 1];
+    char buffer[BIRTH_TOPIC_BYTES];
     struct sf_text name = device_name(topic, buffer);
     const char *device = strchr(topic->tail + 1, '/');
     if (name.bytes == 0 || device == NULL || buffer[topic->head.bytes - 1] != 'D') {
@@ -226,7 +215,7 @@ static void keep_limit(struct births *births) {
 
 /* Give a copy of `learned` to a device that has no birth. Returns NULL, or the reason why that failed. */
 static const char *add(struct births *births, const struct sparkplug_topic *topic, struct birth learned) {
-    char buffer[MAX_TOPIC_BYTES + 1];
+    char buffer[BIRTH_TOPIC_BYTES];
     const struct sf_text name = device_name(topic, buffer);
     learned.bytes = sizeof learned + alias_table_bytes(learned.table) + sf_intern_entry_bytes(name.bytes);
     if (name.bytes == 0) {

@@ -18,6 +18,8 @@
 struct sparkplug_message;
 struct sparkplug_topic;
 
+enum { BIRTH_TOPIC_BYTES = 1024 + 1 }; /* a birth on a longer topic is not learned */
+
 /* The publishers of later births that were not accepted. */
 struct rivals {
     bool has_publisher; /* that of the accepted birth */

@@ -58,6 +58,19 @@ bool formats_cover(const struct format_input *input) {
     return read_message(input, &message) && format_topics_overlap(input->formats->topics, input->topic);
 }
 
+enum format_role formats_role(const struct formats *formats, const char *topic,
+                              char data_topic_out[BIRTH_TOPIC_BYTES]) {
+    struct sparkplug_topic read;
+    if (formats->topics == NULL || formats->topics->n == 0 || !formats_may_cover(topic) ||
+        !sparkplug_read_topic(topic, &read) || read.is_certificate ||
+        (read.verb != SPARKPLUG_BIRTH && read.verb != SPARKPLUG_DEATH) ||
+        !format_topics_overlap(formats->topics, topic) ||
+        sparkplug_write_topic(&read, SPARKPLUG_DATA, data_topic_out, BIRTH_TOPIC_BYTES).bytes == 0) {
+        return FORMAT_OTHER;
+    }
+    return read.verb == SPARKPLUG_BIRTH ? FORMAT_BIRTH : FORMAT_DEATH;
+}
+
 static bool is_too_long(const struct format_input *input) {
     return input->payload.bytes > input->formats->max_payload_bytes;
 }

@@ -55,6 +55,13 @@ static inline bool formats_may_cover(const char *topic) {
 /* Whether the message has a format. If not, it is read as JSON or text. */
 bool formats_cover(const struct format_input *input);
 
+/* A node or device reports on three topics: its birth, its data and its death. */
+enum format_role { FORMAT_OTHER, FORMAT_BIRTH, FORMAT_DEATH };
+
+/* Whether a topic has the births or deaths of a node or device. If so, the topic of its data is written. Certificates
+ * are only copies of births, and do not count. */
+enum format_role formats_role(const struct formats *formats, const char *topic, char data_topic_out[BIRTH_TOPIC_BYTES]);
+
 /* Call this for a message that may not be accepted (births_announce). */
 void formats_announce(const struct format_input *input);
 

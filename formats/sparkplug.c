@@ -5,9 +5,10 @@
 
 /* ---- topics ---- */
 
+static const char *const verbs[] = {"DATA/", "BIRTH/", "CMD/", "DEATH/"};
+
 /* Read "group/TYPE/node…". Further levels are allowed, because nodes subscribe to their commands with a "#". */
 static bool read_levels(const char *start, const char *group, struct sparkplug_topic *topic) {
-    static const char *const verbs[] = {"DATA/", "BIRTH/", "CMD/", "DEATH/"};
     const char *slash = strchr(group, '/');
     if (slash == NULL || (slash[1] != 'N' && slash[1] != 'D')) {
         return false;
@@ -37,6 +38,20 @@ bool sparkplug_read_topic(const char *topic, struct sparkplug_topic *topic_out) 
         }
     }
     return false;
+}
+
+struct sf_text sparkplug_write_topic(const struct sparkplug_topic *topic, enum sparkplug_verb verb, char *out,
+                                     size_t out_bytes) {
+    const size_t verb_bytes = strlen(verbs[verb]) - 1; /* the tail has the slash */
+    const size_t tail_bytes = strlen(topic->tail);
+    const size_t bytes = topic->head.bytes + verb_bytes + tail_bytes;
+    if (bytes >= out_bytes) {
+        return (struct sf_text){"", 0};
+    }
+    memcpy(out, topic->head.data, topic->head.bytes);
+    memcpy(out + topic->head.bytes, verbs[verb], verb_bytes);
+    memcpy(out + bytes - tail_bytes, topic->tail, tail_bytes + 1);
+    return (struct sf_text){out, bytes};
 }
 
 /* ---- payloads ---- */

@@ -34,6 +34,10 @@ struct sparkplug_message {
 /* false: messages on this topic have no Sparkplug payload. */
 bool sparkplug_read_topic(const char *topic, struct sparkplug_topic *topic_out) __attribute__((warn_unused_result));
 
+/* Write the topic that the same node or device uses for another verb. Empty: it does not fit. */
+struct sf_text sparkplug_write_topic(const struct sparkplug_topic *topic, enum sparkplug_verb verb, char *out,
+                                     size_t out_bytes);
+
 enum sparkplug_type {
     TYPE_UNKNOWN,
     TYPE_INT8,

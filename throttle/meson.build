@@ -11,9 +11,9 @@ throttle_sources = files(
 )
 throttle_dep = declare_dependency(
     link_with: static_library('throttle', throttle_sources,
-        dependencies: [subfilter_dep],
+        dependencies: [subfilter_dep, formats_dep],
         gnu_symbol_visibility: 'hidden',
         pic: true,
     ),
-    dependencies: [subfilter_dep],
+    dependencies: [subfilter_dep, formats_dep],
 )

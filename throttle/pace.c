@@ -106,6 +106,16 @@ static void replace_waiting(struct throttle *throttle, struct record *record,
     }
 }
 
+/* A birth or death replaces nothing: the last values before it arrive first. */
+static void release_waiting(struct throttle *throttle, struct record *record, uint64_t now_ms) {
+    while (record->waiting != NULL) {
+        struct throttle_ticket ticket;
+        void *copy = pace_take_due(throttle, record, &ticket, now_ms);
+        ticket.is_event = true;
+        throttle->send_early(throttle->user, &ticket, copy);
+    }
+}
+
 static size_t count_waiting(const struct record *record) {
     size_t n = 0;
     for (const struct waiting *each = record->waiting; each != NULL; each = each->newer) {
@@ -161,9 +171,12 @@ static bool must_wait(const struct throttle *throttle, const struct record *reco
 }
 
 static enum throttle_answer pace(struct throttle *throttle, struct record *record,
-                                 const struct throttle_message *message,
-                                 const struct sample *sample, bool is_urgent, uint64_t now_ms) {
-    if (!is_urgent && must_wait(throttle, record, message, sample, now_ms)) {
+                                 struct throttle_message *message, const struct sample *sample,
+                                 bool is_urgent, uint64_t now_ms) {
+    const bool is_birth_or_death = role_of(throttle, message) != FORMAT_OTHER;
+    if (is_birth_or_death) {
+        release_waiting(throttle, record, now_ms);
+    } else if (!is_urgent && must_wait(throttle, record, message, sample, now_ms)) {
         if (defer(throttle, record, message, sample, now_ms)) {
             return THROTTLE_WAIT;
         }
@@ -171,7 +184,8 @@ static enum throttle_answer pace(struct throttle *throttle, struct record *recor
         return deliver(throttle, record, message, sample, now_ms);
     }
     if (is_urgent || has_changed(throttle, record, sample->words, message->is_mirrored, now_ms)) {
-        throttle->ticket.is_event = is_urgent;
+        throttle->ticket.is_event =
+            is_urgent || (is_birth_or_death && throttle->delivery->every_s > 0);
         return deliver(throttle, record, message, sample, now_ms);
     }
     COUNT(throttle, unchanged);

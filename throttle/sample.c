@@ -57,11 +57,14 @@ static uint64_t hash_payload(const struct throttle_host *host, struct throttle_m
     return message->payload_hash;
 }
 
-uint64_t sample_topic(const struct throttle_host *host, struct throttle_message *message) {
-    if (message->topic_hash == 0) {
-        message->topic_hash = hash(host, 0, message->topic, message->topic_bytes);
+void sample_read_topic(const struct throttle_host *host, struct throttle_message *message) {
+    char data_topic[BIRTH_TOPIC_BYTES];
+    message->topic_hash = hash(host, 0, message->topic, message->topic_bytes);
+    message->role = host->formats == NULL ? FORMAT_OTHER
+                                          : formats_role(host->formats, message->topic, data_topic);
+    if (message->role != FORMAT_OTHER) {
+        message->data_topic_hash = hash(host, 0, data_topic, strlen(data_topic));
     }
-    return message->topic_hash;
 }
 
 /* ---- the key --------------------------------------------------------------------------------------------------- */
@@ -70,7 +73,7 @@ bool sample_key(const struct sf_delivery *delivery, const struct throttle_host *
                 struct throttle_message *message, uint64_t *key_out) {
     uint64_t key = 0;
     bool is_whole =
-        sf_delivery_n(delivery, SF_LIST_PER) > 0 && !delivery->is_per_topic && !host->per_topic;
+        sf_delivery_n(delivery, SF_LIST_PER) > 0 && sample_may_join_topics(delivery, host);
     for (size_t i = delivery->starts[SF_LIST_PER]; i < delivery->starts[SF_LIST_PER + 1]; i++) {
         struct sf_text text;
         enum sf_content content =
@@ -87,12 +90,13 @@ bool sample_key(const struct sf_delivery *delivery, const struct throttle_host *
         }
     }
     /* without one of the fields, other topics may mean something else */
-    *key_out = is_whole ? key : key ^ sample_topic(host, message);
+    *key_out = is_whole ? key : key ^ sample_topic(delivery, host, message);
     return true;
 }
 
-uint64_t sample_own_key(const struct throttle_host *host, struct throttle_message *message) {
-    return sample_topic(host, message) + hash_payload(host, message);
+uint64_t sample_own_key(const struct sf_delivery *delivery, const struct throttle_host *host,
+                        struct throttle_message *message) {
+    return sample_topic(delivery, host, message) + hash_payload(host, message);
 }
 
 /* ---- values ---------------------------------------------------------------------------------------------------- */

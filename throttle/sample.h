@@ -57,15 +57,41 @@ static inline struct sample_cache *sample_cache_clear(struct sample_cache *cache
 size_t sample_n_changed(const struct sf_delivery *delivery);
 size_t sample_n_words(const struct sf_delivery *delivery);
 
-/* The hash of the topic. Without per: this is the key. */
-uint64_t sample_topic(const struct throttle_host *host, struct throttle_message *message);
+/* Calculate topic_hash, role and data_topic_hash of a message. */
+void sample_read_topic(const struct throttle_host *host, struct throttle_message *message);
+
+/* Whether two topics may share a key. Access control may hide one of them (docs/guarantees.md, promise 5). */
+static inline bool sample_may_join_topics(const struct sf_delivery *delivery,
+                                          const struct throttle_host *host) {
+    return !delivery->is_per_topic && !host->per_topic;
+}
+
+/* Whether these options treat the message as a birth or death. */
+static inline enum format_role sample_role(const struct sf_delivery *delivery,
+                                           const struct throttle_host *host,
+                                           struct throttle_message *message) {
+    if (message->topic_hash == 0) {
+        sample_read_topic(host, message);
+    }
+    return message->role != FORMAT_OTHER && sample_may_join_topics(delivery, host) ? message->role
+                                                                                   : FORMAT_OTHER;
+}
+
+/* The hash of the topic, or for a birth or death that of its DATA topic. Without per: this is the key. */
+static inline uint64_t sample_topic(const struct sf_delivery *delivery,
+                                    const struct throttle_host *host,
+                                    struct throttle_message *message) {
+    return sample_role(delivery, host, message) == FORMAT_OTHER ? message->topic_hash
+                                                                : message->data_topic_hash;
+}
 
 /* Find out to which key a message belongs. False: the payload cannot be read. */
 bool sample_key(const struct sf_delivery *delivery, const struct throttle_host *host,
                 struct throttle_message *message, uint64_t *key_out);
 
 /* A key for a message without one. Only an equal message has the same. */
-uint64_t sample_own_key(const struct throttle_host *host, struct throttle_message *message);
+uint64_t sample_own_key(const struct sf_delivery *delivery, const struct throttle_host *host,
+                        struct throttle_message *message);
 
 /* Read all values. False: the payload cannot be read. */
 bool sample_values(const struct sf_filter *filter, const struct throttle_host *host,

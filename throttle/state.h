@@ -29,6 +29,18 @@ struct throttle {
     ((throttle)->records.counts.member++, (throttle)->records.budget->counts.member++,             \
      (throttle)->records.host->all.counts.member++)
 
+/* ---- messages -------------------------------------------------------------------------------------------------- */
+
+static inline enum format_role role_of(const struct throttle *throttle,
+                                       struct throttle_message *message) {
+    return sample_role(throttle->delivery, throttle->records.host, message);
+}
+
+static inline uint64_t topic_hash_of(const struct throttle *throttle,
+                                     struct throttle_message *message) {
+    return sample_topic(throttle->delivery, throttle->records.host, message);
+}
+
 /* ---- records --------------------------------------------------------------------------------------------------- */
 
 /* Whether it is still known what was delivered last. */
@@ -74,7 +86,7 @@ static inline struct record *find_record(struct throttle *throttle,
     struct records *records = &throttle->records;
     struct record *record = records_find(records, key);
     if (records->has_topics && record != NULL && !message->is_replay) {
-        records_set_topic(records, record, sample_topic(records->host, message));
+        records_set_topic(records, record, topic_hash_of(throttle, message));
     }
     return record;
 }
@@ -93,7 +105,7 @@ static inline struct record *get_record(struct throttle *throttle, struct thrott
             records_remove(records, records->oldest);
         }
     }
-    return records_add(records, key, sample_topic(records->host, message));
+    return records_add(records, key, topic_hash_of(throttle, message));
 }
 
 /* The link to the waiting message that a new one would replace. It leads to NULL if there is none. */

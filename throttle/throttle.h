@@ -9,7 +9,8 @@
  *     throttle_due       a message that has waited and is to be delivered now
  *
  * What is remembered belongs to a *key*: the topic of the message, or with per: the values of these fields. Each key
- * has one record, with at most one message that waits, or with `partial` one of each shape.
+ * has one record, with at most one message that waits, or with `partial` one of each shape. A Sparkplug
+ * birth or death counts as a message on the DATA topic of its node or device, but is never deferred by `every`.
  *
  * A message counts as delivered once the host has it. A host that can lose it afterwards reads its ticket, and either
  * sends it again or calls throttle_lost.
@@ -19,6 +20,7 @@
 #define THROTTLE_THROTTLE_H
 
 #include "filter/subfilter.h"
+#include "formats/formats.h"
 
 /* ---- what the throttles of a host share -------------------------------------------------------------------------- */
 
@@ -60,9 +62,10 @@ struct throttle_host {
     void (*free)(void *copy);
     /* Subscriptions share one copy. The host adds it to all.waiting_bytes, and refuses it beyond that limit. */
     bool shares_copies;
-    bool per_topic;             /* per: never joins topics */
-    struct throttle_budget all; /* of all clients */
-    uint64_t key[2];            /* random, for hashes: sf_hash_make_key */
+    bool per_topic;                /* topics never share a key */
+    const struct formats *formats; /* says which topics have births and deaths; NULL: none */
+    struct throttle_budget all;    /* of all clients */
+    uint64_t key[2];               /* random, for hashes: sf_hash_make_key */
     /* The host zeroes these at the start. */
     uint64_t n_held; /* messages that have waited so far */
     struct throttle_peers peers;
@@ -90,6 +93,8 @@ struct throttle_message {
     struct sample_cache *cache; /* cleared for this message (sample.h); NULL: no work is shared */
     /* Calculated for the first subscription that needs them. The host sets them to 0. */
     uint64_t topic_hash;
+    enum format_role role;    /* comes with topic_hash */
+    uint64_t data_topic_hash; /* of a birth or death */
     uint64_t payload_hash;
     const struct sf_filter *has_values_for; /* of get: */
 };
@@ -169,9 +174,9 @@ const struct throttle_ticket *throttle_ticket(const struct throttle *throttle);
 /* Like throttle_due, but also returns the messages that `changed` holds back. Their tickets say so. */
 SF_MUST_CHECK void *throttle_due_or_repeat(struct throttle *throttle, uint64_t now_ms);
 
-/* With `partial` or per:, throttle_take can make older messages due, which must arrive before the new one. It passes
- * them to this function, as throttle_due_or_repeat would return them. The function must not change the throttle. Set it
- * before the first message. */
+/* With `partial`, per:, births and deaths, throttle_take can make older messages due, which must arrive before the new
+ * one. It passes them to this function, as throttle_due_or_repeat would return them. The function must not change
+ * the throttle. Set it before the first message. */
 typedef void throttle_early_fn(void *user, const struct throttle_ticket *ticket, void *copy);
 void throttle_on_early(struct throttle *throttle, throttle_early_fn *send, void *user);
 

@@ -3,6 +3,7 @@
 
 #include "filter/host.h"
 #include "plugin/admin/sample_message.h"
+#include "plugin/broker/decoding.h"
 #include "util/clock.h"
 
 static const double LAST_S = 253402300800; /* the year 10000 */
@@ -36,6 +37,7 @@ static size_t lower_limit(size_t a, size_t b) {
 struct simulator_settings trial_simulator_settings(const struct settings *settings) {
     return (struct simulator_settings){
         .per_topic = settings->per_topic,
+        .formats = decoding_formats(),
         .max_topics = lower_limit(settings->max_topics_per_client, settings->max_topics),
     };
 }

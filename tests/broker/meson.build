@@ -52,6 +52,7 @@ broker_tests = [
     'share',
     'share_restart',
     'sparkplug',
+    'sparkplug_state',
     'spelling',
     'state_file',
     'sys',

@@ -240,7 +240,7 @@ static void test_1_2_0_with_format_3(void) {
 }
 
 /* Start a copy of 1.2.0/plant, and let its timers run out. */
-static struct broker *start_plant(const char *store, const char *options) {
+static struct broker *open_plant(const char *store, const char *options) {
     struct broker *broker =
         broker_new(PLUGIN "plugin_opt_config_file @DIR@/plant.json\n%s", options);
     copy_file(broker, "plant.json");
@@ -248,6 +248,11 @@ static struct broker *start_plant(const char *store, const char *options) {
     broker_stop_clocks(broker);
     broker_run(broker);
     client_ping(client_open(broker, "early"));
+    return broker;
+}
+
+static struct broker *start_plant(const char *store, const char *options) {
+    struct broker *broker = open_plant(store, options);
     broker_pass_time(broker, 61000);
     return broker;
 }
@@ -285,6 +290,26 @@ static void test_1_2_0_after_a_crash(void) {
     check_alarms_of_plant(start_plant("crashed", PERSISTENT));
 }
 
+/* Version 1.2.0 has a watchdog for each birth beside that for the data. Only the node and press1 report again. */
+static void test_1_2_0_raises_no_alarm_for_the_birth_of_a_healthy_device(void) {
+    static const char *const saved[][2] = {
+        {"database", PERSISTENT}, {"sqlite", SQLITE}, {"crashed", PERSISTENT}};
+    for (size_t i = 0; i < N_ROWS(saved); i++) {
+        struct broker *broker = open_plant(saved[i][0], saved[i][1]);
+        struct client *node = client_open(broker, "node");
+        struct client *watch = keep(broker, "watch");
+        broker_pass_time(broker, 30000);
+        publish(node, "spBv1.0/plant/NDATA/gw1", "\x08\x07", 1, NULL);
+        publish(node, "spBv1.0/plant/DDATA/gw1/press1", "\x08\x07", 1, NULL);
+        broker_pass_time(broker, 31000);
+        REQUIRE(client_await(watch, 1), "%s", saved[i][0]);
+        CHECK(client_fence(watch, node) == 1 &&
+                  strcmp(client_message(watch, 0)->topic, "spBv1.0/plant/DDATA/gw1/press2") == 0,
+              "%s: the first of %zu alarms is on %s", saved[i][0], client_count(watch),
+              client_message(watch, 0)->topic);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_1_0_0_with_mosquitto_db),
@@ -296,6 +321,7 @@ int main(int argc, char **argv) {
         TEST(test_1_2_0_with_format_3),
         TEST(test_1_2_0_with_sparkplug_and_watchdogs),
         TEST(test_1_2_0_after_a_crash),
+        TEST(test_1_2_0_raises_no_alarm_for_the_birth_of_a_healthy_device),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
