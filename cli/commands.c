@@ -216,6 +216,11 @@ static void print_part(void *user, const char *text, size_t bytes) {
 /* Say what the delivery options do with a message that satisfies the expression. */
 static void print_options(struct sf_filter *filter, struct sf_message *message) {
     enum throttle_answer answer = offer(filter, message);
+    const char *fault = sf_message_decoding_fault(message);
+    if (answer == THROTTLE_DROP && fault) {
+        print_line("the payload cannot be decoded: ", fault, strlen(fault));
+        return;
+    }
     if (answer == THROTTLE_DROP) {
         puts("the message has none of the fields that the options need");
         return;

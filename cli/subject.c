@@ -8,6 +8,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 /* Limits of clients and brokers for any subscription string. */
 enum { MAX_SLASHES = 200, MAX_BYTES = 65535 };
@@ -139,7 +140,9 @@ static enum sf_status take_expression(struct subject *subject, const struct cli 
 /* Nobody means home/+/climate?.t or t?.t as the name of a User Property. Whoever does, writes kv: before it. */
 static bool looks_like_subscription(const char *text) {
     size_t mark = strcspn(text, "?=<>'\"&");
-    bool has_levels = strcspn(text, "/+#") < strcspn(text, "?:");
+    bool is_wildcard =
+        mark == 3 && (strncmp(text, "%23", 3) == 0 || strncasecmp(text, "%2B", 3) == 0);
+    bool has_levels = is_wildcard || strcspn(text, "/+#") < strcspn(text, "?:");
     return text[mark] == '?' && !strchr(".[", text[0]) &&
            (has_levels ||
             (mark < strcspn(text, ":") && (text[mark + 1] == '.' || text[mark + 1] == '$')));

@@ -37,13 +37,16 @@ static void note_unseen(const struct noter *noter) {
     free(clean);
 }
 
+/* Some publishers have such topics, so there is no advice. */
 static void note_slashes(const struct noter *noter) {
+    static const char first[] = "its topic begins with a /, which is right only if the publisher's topics do too";
+    static const char last[] = "its topic ends with a /, which is right only if the publisher's topics do too";
     size_t bytes = strlen(noter->topic);
     if (bytes > 1 && noter->topic[0] == '/') {
-        note(noter, "its topic begins with a /, and most topics do not", noter->topic + 1, bytes - 1);
+        noter->write(noter->user, first, strlen(first));
     }
     if (bytes > 1 && noter->topic[bytes - 1] == '/') {
-        note(noter, "its topic ends with a /, and most topics do not", noter->topic, bytes - 1);
+        noter->write(noter->user, last, strlen(last));
     }
 }
 

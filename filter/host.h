@@ -21,6 +21,14 @@ struct sf_text sf_filter_field_name(const struct sf_filter *filter, uint32_t slo
  * right. sf_filter_write_notes with `all` includes this. */
 void sf_filter_write_dot_tip(const struct sf_filter *filter, sf_write_fn *write, void *user);
 
+/* Whether a path that a filter reads is a list in `message`. Call it after sf_eval. */
+bool sf_filter_reads_list(const struct sf_filter *filter, struct sf_message *message);
+
+/* If a filter compares a field with a word or number, and `message` has a list there, write that [*] is missing. Call it
+ * after sf_eval. sf_explain says the same. */
+void sf_filter_write_list_note(const struct sf_filter *filter, struct sf_message *message,
+                               sf_write_fn *write, void *user);
+
 /* ---- delivery options (docs/options.md) ------------------------------------------------------------------------ */
 
 enum { SF_MAX_OPTION_FIELDS = 64 }; /* of each option */

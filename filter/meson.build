@@ -33,6 +33,7 @@ subfilter_sources = files(
     'model/schema.c',
     'parse/canonical.c',
     'parse/check.c',
+    'parse/foreign.c',
     'parse/lexer.c',
     'parse/options.c',
     'parse/options_fields.c',
@@ -54,11 +55,13 @@ subfilter_sources = files(
     'eval/message_read.c',
     'eval/projection.c',
     'explain/explain.c',
+    'explain/list_notes.c',
     'explain/listing.c',
     'explain/name_notes.c',
     'explain/notes.c',
     'explain/simplify.c',
     'explain/suggest.c',
+    'explain/wildcard_notes.c',
 )
 
 subfilter_both = both_libraries('subfilter', subfilter_sources,

@@ -22,6 +22,7 @@ struct noter {
     const struct sf_filter *filter;
     struct sf_text text; /* as it was written */
     bool all;
+    bool has_wildcard_note; /* it explains a %23 in a pattern better than note_pattern */
     struct sf_arena arena;
 };
 
@@ -76,20 +77,26 @@ static struct sf_text field_text(struct noter *noter, const struct sf_field *fie
     return text.failed ? (struct sf_text){"", 0} : sf_buffer_text(&text);
 }
 
-/* Note that SQL is needed for a condition on a field. A filter in kv belongs to a subscription, where # and + must be
- * escaped; one in SQL can also be a rule, which has no escapes. */
+/* A filter in kv or tag belongs to a subscription, where # and + must be escaped; one in SQL can also be a rule, which has
+ * no escapes. */
+void sf_note_sql(const struct sf_notes *notes, enum sf_dialect dialect, const char *why,
+                 const struct sf_field *field, const struct sf_buffer *condition) {
+    struct sf_buffer plain = {.arena = condition->arena};
+    struct sf_buffer escaped = {.arena = condition->arena};
+    sf_canonical_write_field(&plain, field);
+    sf_buffer_add(&plain, condition->data, condition->bytes);
+    sf_canonical_escape(&escaped, sf_buffer_text(&plain));
+    const struct sf_buffer *sql = dialect == SF_DIALECT_SQL ? &plain : &escaped;
+    if (!condition->failed && !plain.failed && !escaped.failed) {
+        sf_note(notes, "%s write sql:%.*s", why, (int)sql->bytes, sql->data);
+    }
+}
+
 static void note_sql(struct noter *noter, const char *why, const struct sf_field *field,
                      struct sf_text condition) {
-    struct sf_buffer plain = {.arena = &noter->arena};
-    struct sf_buffer escaped = {.arena = &noter->arena};
-    sf_canonical_write_field(&plain, field);
-    sf_buffer_add(&plain, condition.data, condition.bytes);
-    sf_canonical_escape(&escaped, sf_buffer_text(&plain));
-    const struct sf_buffer *sql =
-        sf_filter_dialect(noter->filter) == SF_DIALECT_KV ? &escaped : &plain;
-    if (!plain.failed && !escaped.failed) {
-        sf_note(&noter->notes, "%s write sql:%.*s", why, (int)sql->bytes, sql->data);
-    }
+    struct sf_buffer text = {.arena = &noter->arena};
+    sf_buffer_add(&text, condition.data, condition.bytes);
+    sf_note_sql(&noter->notes, sf_filter_dialect(noter->filter), why, field, &text);
 }
 
 /* ---- values ----------------------------------------------------------------------------------------------------- */
@@ -365,7 +372,7 @@ static void note_quoted(struct noter *noter) {
             if (i == 0 || text.data[i - 1] != '.') {
                 note_quoted_name(noter, quoted);
             }
-        } else if (before.bytes > 4 &&
+        } else if (!noter->has_wildcard_note && before.bytes > 4 &&
                    sf_text_is_word((struct sf_text){before.data + before.bytes - 4, 4}, "LIKE")) {
             note_pattern(noter, quoted);
         }
@@ -404,6 +411,8 @@ static void note_option(struct noter *noter) {
 /* ---- all -------------------------------------------------------------------------------------------------------- */
 
 static void note_tree(struct noter *noter, const struct sf_node *root) {
+    noter->has_wildcard_note =
+        sf_notes_on_wildcards(root, sf_filter_dialect(noter->filter), &noter->arena, &noter->notes);
     switch (sf_filter_dialect(noter->filter)) {
     case SF_DIALECT_KV:
         note_option(noter);

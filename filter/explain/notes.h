@@ -5,7 +5,7 @@
 #define SUBFILTER_NOTES_H
 
 #include "filter/base/buffer.h"
-#include "filter/model/field.h"
+#include "filter/model/ast.h"
 #include "filter/subfilter.h"
 
 struct sf_notes {
@@ -17,12 +17,22 @@ struct sf_notes {
 void sf_note(const struct sf_notes *notes, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* Write `why`, and the SQL that is needed instead: `field`, followed by `condition`. */
+void sf_note_sql(const struct sf_notes *notes, enum sf_dialect dialect, const char *why,
+                 const struct sf_field *field, const struct sf_buffer *condition);
+
 /* Write a field as the author of an expression in this dialect should write it. */
 void sf_notes_write_field(struct sf_buffer *text, enum sf_dialect dialect,
                           const struct sf_field *field);
 
 /* The same for a delivery option, where spaces and commas must be escaped too. */
 void sf_notes_write_option_field(struct sf_buffer *text, const struct sf_field *field);
+
+/* ---- wildcard_notes.c ---- */
+
+/* Write a note for each condition of a tree that compares a wildcard as text. False: there is none. */
+bool sf_notes_on_wildcards(const struct sf_node *node, enum sf_dialect dialect,
+                           struct sf_arena *arena, const struct sf_notes *notes);
 
 /* ---- name_notes.c ---- */
 

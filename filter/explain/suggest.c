@@ -380,6 +380,38 @@ static bool means_plain_number(const struct search *search, const struct sf_fiel
            sf_number_parse(payload).kind != SF_NUMBER_NONE;
 }
 
+/* People write .zones.length, as in JavaScript. Note what does the same for a list or a string. */
+static bool note_length(struct search *search, enum sf_dialect dialect, struct sf_text path,
+                        const struct sf_notes *notes) {
+    struct steps steps;
+    if (search->is_for_option || !take_steps(search, path, &steps) || steps.n < 2) {
+        return false;
+    }
+    const struct sf_text last = steps.list[steps.n - 1];
+    const struct sf_buffer parent = path_of(search, &steps, steps.n - 1);
+    if (parent.failed || !(sf_text_is_word(last, "length") || sf_text_is_word(last, "size") ||
+                           sf_text_is_word(last, "count"))) {
+        return false;
+    }
+    struct probe probe;
+    bool is_there = open_probe(search, sf_buffer_text(&parent), &probe) && probe.json != NULL;
+    bool is_list = is_there && probe.json[0] == '[';
+    bool is_string = is_there && probe.json[0] == '"';
+    close_probe(&probe);
+    if (is_list) {
+        const struct sf_field list = sf_field_of_payload(sf_buffer_text(&parent));
+        struct sf_buffer condition = {.arena = &search->arena};
+        sf_buffer_add_string(&condition, "[*] IS NOT NULL");
+        sf_note_sql(notes, dialect,
+                    "a list has no field with its length; for one that is not empty", &list,
+                    &condition);
+    } else if (is_string) {
+        sf_note(notes, "a string has no field with its length; in sql: it is LENGTH(%.*s)",
+                (int)parent.bytes, parent.data);
+    }
+    return is_list || is_string;
+}
+
 static void note_field(struct search *search, enum sf_dialect dialect, const struct sf_field *field,
                        const struct sf_notes *notes) {
     struct sf_buffer path = {.arena = &search->arena};
@@ -391,6 +423,9 @@ static void note_field(struct search *search, enum sf_dialect dialect, const str
                 "the message has no User Property %.*s; its payload is a plain number, "
                 "which is read with $payload",
                 (int)field->name.bytes, field->name.data);
+        return;
+    }
+    if (!is_property && note_length(search, dialect, field->name, notes)) {
         return;
     }
     if (is_property ? !find_for_property(search, field->name, &path)

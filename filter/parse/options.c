@@ -125,13 +125,26 @@ static uint32_t read_unit(struct sf_text unit) {
     return is_known ? sf_option_unit(unit.data[0]) : 0;
 }
 
+/* 500ms, 0.5s. `rest` follows the whole `number`. */
+static bool is_part_of_a_second(struct sf_text rest, uint64_t number) {
+    bool is_fraction =
+        number == 0 && sf_text_starts_with(rest, ".") && rest.data[rest.bytes - 1] == 's';
+    return is_fraction || sf_text_is_word(rest, "ms") || sf_text_is_word(rest, "msec") ||
+           sf_text_starts_with(rest, "milli");
+}
+
 static bool read_time(const struct reader *reader, struct sf_text value, uint32_t *seconds_out) {
     uint64_t number = 0;
     size_t at = 0;
     for (; at < value.bytes && sf_is_digit(value.data[at]); at++) {
         number = number > MAX_TIME_S ? number : number * 10 + (uint64_t)(value.data[at] - '0');
     }
-    uint32_t unit_s = read_unit((struct sf_text){value.data + at, value.bytes - at});
+    const struct sf_text unit = {value.data + at, value.bytes - at};
+    if (at > 0 && is_part_of_a_second(unit, number)) {
+        return refuse(reader, SF_E_NUMBER, value,
+                      "times are whole seconds or more; the shortest is 1s");
+    }
+    uint32_t unit_s = read_unit(unit);
     if (at == 0 || unit_s == 0) {
         return refuse(reader, SF_E_NUMBER, value,
                       "a time is one whole number and one unit, as in 90s, 5m, 2h or 7d");

@@ -8,6 +8,7 @@
 #include "filter/base/error.h"
 #include "filter/base/escape.h"
 #include "filter/base/utf8.h"
+#include "filter/parse/foreign.h"
 
 /* Convert a position of a node to one in the expression as sent. */
 static size_t sent_position(const struct sf_parse *parse, size_t position) {
@@ -41,6 +42,14 @@ void sf_parse_refuse_attribute(struct sf_parse *parse, size_t start, struct sf_t
     sf_quote(&quoted, name);
     if (sf_field_find_attribute(name, true, &field)) {
         sf_parse_refuse(parse, SF_E_NAME, start, name.bytes, "only rules know %s", quoted.text);
+        return;
+    }
+    const struct sf_text meant = sf_foreign_field(name);
+    struct sf_quoted ours;
+    if (meant.data != NULL) {
+        sf_parse_refuse(parse, SF_E_NAME, start, name.bytes,
+                        "%s is not a system attribute; write %s", quoted.text,
+                        sf_quote(&ours, meant));
         return;
     }
     sf_parse_refuse(parse, SF_E_NAME, start, name.bytes, "%s is not a system attribute; %s",

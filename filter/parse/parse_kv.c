@@ -5,6 +5,7 @@
 
 #include "filter/base/error.h"
 #include "filter/model/operator.h"
+#include "filter/parse/foreign.h"
 #include "filter/parse/lexer.h"
 #include "filter/parse/options.h"
 #include "filter/parse/parse.h"
@@ -65,6 +66,11 @@ static bool is_word(struct sf_text text) {
 static void refuse_no_operator(struct sf_parse *parse, struct sf_text text, size_t start) {
     struct sf_quoted quoted;
     const char *advice = has_escaped_operator(text) ? "; operators are not escaped" : hint(text);
+    const char *open = memchr(text.data, '(', text.bytes);
+    if (open != NULL &&
+        sf_foreign_advice((struct sf_text){text.data, (size_t)(open - text.data)})) {
+        advice = "; an SQL expression begins with sql:";
+    }
     bool may_be_payload = advice[0] == '\0' && is_word(text);
     sf_quote(&quoted, text);
     sf_parse_refuse(parse, SF_E_OPERATOR, start, text.bytes,
@@ -120,8 +126,8 @@ static bool find_relation(struct sf_parse *parse, struct sf_text body, struct cl
     if (second < end) {
         sf_parse_refuse(
             parse, SF_E_OPERATOR, second, 1,
-            "a second operator; write%s %%%02X if this character belongs to the key or value%s",
-            likely_meaning(body, clause, second), (unsigned)body.data[second], hint(text));
+            "a second operator%s; write%s %%%02X if this character belongs to the key or value",
+            hint(text), likely_meaning(body, clause, second), (unsigned)body.data[second]);
         return false;
     }
     return true;

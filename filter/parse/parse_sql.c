@@ -7,14 +7,16 @@
 #include "filter/model/function.h"
 #include "filter/model/operator.h"
 #include "filter/parse/canonical.h"
+#include "filter/parse/foreign.h"
 #include "filter/parse/lexer.h"
 #include "filter/parse/parse.h"
 
 struct parser {
     struct sf_parse *parse;
     struct sf_lexer lexer;
-    struct sf_token token; /* the next token */
-    size_t end;            /* of the token before it */
+    struct sf_token token;   /* the next token */
+    struct sf_text previous; /* the token before it */
+    size_t end;              /* of that one */
     size_t nesting;
 };
 
@@ -22,7 +24,12 @@ static struct sf_node *parse_level(struct parser *parser, enum sf_level least);
 
 /* ---- tokens ---------------------------------------------------------------------------------------------------- */
 
+static struct sf_text token_text(const struct parser *parser) {
+    return (struct sf_text){parser->lexer.text.data + parser->token.start, parser->token.bytes};
+}
+
 static bool advance(struct parser *parser) {
+    parser->previous = token_text(parser);
     parser->end = parser->token.start + parser->token.bytes;
     return sf_lexer_next(&parser->lexer, &parser->token);
 }
@@ -34,10 +41,6 @@ static bool is_next(const struct parser *parser, enum sf_token_type type) {
 /* The node type of the next token if it is an operator, else SF_NODE_NULL. */
 static enum sf_node_type next_operator(const struct parser *parser) {
     return is_next(parser, SF_TOKEN_OPERATOR) ? parser->token.op->type : SF_NODE_NULL;
-}
-
-static struct sf_text token_text(const struct parser *parser) {
-    return (struct sf_text){parser->lexer.text.data + parser->token.start, parser->token.bytes};
 }
 
 static struct sf_node *refuse_token(struct parser *parser, enum sf_status code, const char *what) {
@@ -52,6 +55,14 @@ static bool is_query(struct sf_text expression) {
     return sf_text_is_word(first, "SELECT");
 }
 
+/* What to write for a word of another language: the unexpected token, as in `a REGEXP 'x'` and `startsWith(a, 'x')`, or
+ * the name before it, as in `IS_DEFINED(a)` and `EXISTS a`. NULL: there is no such word. */
+static const char *foreign_advice(const struct parser *parser) {
+    const char *advice = sf_foreign_advice(parser->previous);
+    bool takes_argument = is_next(parser, SF_TOKEN_OPEN) || is_next(parser, SF_TOKEN_FIELD);
+    return advice != NULL && takes_argument ? advice : sf_foreign_advice(token_text(parser));
+}
+
 /* A hint for an unexpected token. */
 static const char *hint(const struct parser *parser) {
     if (is_query(parser->lexer.text)) {
@@ -60,8 +71,9 @@ static const char *hint(const struct parser *parser) {
     if (is_next(parser, SF_TOKEN_NULL)) {
         return "; IS NULL and IS NOT NULL ask whether a value is missing";
     }
-    if (sf_text_is_word(token_text(parser), "ILIKE")) {
-        return "; to ignore letter case write LOWER(.msg) LIKE '%error%'";
+    const char *advice = foreign_advice(parser);
+    if (advice != NULL) {
+        return advice;
     }
     if (is_next(parser, SF_TOKEN_OPEN) && parser->lexer.name_end == parser->token.start) {
         return "; the only functions are LOWER, UPPER and LENGTH";

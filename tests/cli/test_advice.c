@@ -155,9 +155,13 @@ static void test_fields_that_nothing_is_like(void) {
 
 /* A whole subscription in place of an expression is read as one. */
 static void test_a_subscription_as_expression(void) {
-    char output[TEXT];
-    CHECK(run("home/+/climate?.temp>25", NULL, NULL, output) == 0, "%s", output);
-    CHECK(strcmp(output, "valid\n") == 0, "%s", output);
+    static const char *const subscriptions[] = {"home/+/climate?.temp>25", "%23?every:1m",
+                                                "%2B?sql:$topic NOT STARTSWITH 'ota'"};
+    for (size_t i = 0; i < N_ROWS(subscriptions); i++) {
+        char output[TEXT];
+        CHECK(run(subscriptions[i], NULL, NULL, output) == 0 && strcmp(output, "valid\n") == 0,
+              "%s: %s", subscriptions[i], output);
+    }
 }
 
 /* Notes and errors of `check`. What is between `before` and `end` replaces `wrong`, and the filter matches. */
@@ -210,9 +214,13 @@ static void test_spellings(void) {
          "{\"params\":{\"switch-0\":{\"apower\":11}}}", NULL},
         {"sql:em:temp-1:x > 10", "write ", " for", "sql:%s > 10", "", "em:temp-1:x=11"},
         {"sql:.a-5 > 10", "for the name, ", " for", "sql:%s > 10", "{\"a\":16}", NULL},
+        {"sql:$body.temperature > 30", "; write ", NULL, "sql:%s > 30", "{\"temperature\":31}",
+         NULL},
+        {"$body.a.b>30", "; write ", NULL, "%s>30", "{\"a\":{\"b\":31}}", NULL},
+        {"sql:$body = 'ON'", "; write ", NULL, "sql:%s = 'ON'", "ON", NULL},
         {"$size=5", "is written ", NULL, "%s=5", "", "$size=5"},
         {"a===5", "write ", ",", "a%s5", "", "a=5"},
-        {"a=1|b=2", "for OR write ", NULL, "%s", "", "b=2"},
+        {"a=1|b=2", "for OR write ", ";", "%s", "", "b=2"},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         char output[TEXT], advice[TEXT], better[2 * TEXT];
@@ -235,10 +243,8 @@ static void test_topics(void) {
         {" home/%23?.my-state='a b'", "home/%23?.my-state='a b'"},
         {"\xEF\xBB\xBFstraße/küche\xC2\xA0?sql:.\"switch:0\".x = 'it''s'",
          "straße/küche?sql:.\"switch:0\".x = 'it''s'"},
-        {"/esp-32/a.b/%2B?.t>20", "esp-32/a.b/%2B?.t>20"},
-        {"tele/%2B/?.t>20", "tele/%2B?.t>20"},
         {"$share/a-b/ home/x:1?.t>20", "$share/a-b/home/x:1?.t>20"},
-        {"$share/?.t>20//home/#", "home/%23?.t>20"},
+        {"$share/?.t>20/ home/#", "home/%23?.t>20"},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         struct cli_call call = {.arguments = {"check", "--subscription", rows[i].subscription}};
@@ -252,6 +258,116 @@ static void test_topics(void) {
         REQUIRE(cli_run(&call, &result), "%s", advice);
         CHECK(result.exit_code == 0 && !strstr(result.err, "topic"), "%s: %s", advice, result.err);
         cli_result_free(&result);
+    }
+}
+
+/* Some feeds have such topics, so the note must not tell people to change theirs. */
+static void test_slashes_at_the_ends_get_only_a_doubt(void) {
+    static const char *const subscriptions[] = {"/hfp/%23?.v>5", "tele/%2B/?.t>20"};
+    for (size_t i = 0; i < N_ROWS(subscriptions); i++) {
+        char output[TEXT];
+        CHECK(run(subscriptions[i], NULL, NULL, output) == 0 && strstr(output, "with a /") &&
+                  !strstr(output, "write"),
+              "%s: %s", subscriptions[i], output);
+    }
+}
+
+/* Whether a message matches whose topic, tag and field .a are `value`. */
+static bool matches(const char *filter, const char *value) {
+    char topic[TEXT], tag[TEXT], payload[TEXT];
+    snprintf(topic, sizeof topic, "topic=%s", value);
+    snprintf(tag, sizeof tag, "TAGS=%s", value);
+    snprintf(payload, sizeof payload, "{\"a\":\"%s\"}", value);
+    struct cli_result result;
+    REQUIRE(cli_run(&(struct cli_call){.arguments = {"match", filter, "--attr", topic, "--payload",
+                                                     payload, tag}},
+                    &result),
+            "%s", filter);
+    CHECK(result.err_bytes == 0, "%s: %s", filter, result.err);
+    int status = result.exit_code;
+    cli_result_free(&result);
+    return status == 0;
+}
+
+/* The last advice is a filter without a note, which delivers the one value and holds back the other. */
+static void test_wildcards_and_other_languages(void) {
+    static const struct {
+        const char *filter, *before, *delivered, *held_back;
+    } rows[] = {
+        {"$topic!=ota/%23", "write sql:", "home/a", "ota/a/b"},
+        {"$topic!=home/%2B/set", "write sql:", "home/a/get", "home/a/set"},
+        {"$topic=%2B/it's", "write sql:", "a/it's", "a/b"},
+        {"$topic=home/*/set", "write sql:", "home/a/set", "home/a"},
+        {"sql:$topic = 'home/%'", "write sql:", "home/a", "a/home/a"},
+        {"sql:$topic NOT LIKE 'ota/%23'", "write sql:", "home/a", "ota/a"},
+        {"sql:$topic NOT IN ('a', 'ota/%23')", "write sql:", "home/a", "ota/a"},
+        {"sql:LOWER($topic) STARTSWITH 'ota/%23'", "write sql:", "OTA/a", "home/ota/"},
+        {"sql:$topic CONTAINS '/%2B/set'", "write sql:", "a/b/set/c", "a/set"},
+        {"tag:order*", "write sql:", "order-paid", "reorder"},
+        {"tag:x||*paid", "write sql:", "order-paid", "paid-not"},
+        {".a=*err*", "write sql:", "an error", "fine"},
+        {".a!=test*", "write sql:", "prod", "test1"},
+        {"sql:.a LIKE 'a*z'", "write sql:", "abcz", "abc"},
+        {"sql:hasPrefix(.a, 'x')", "as in ", "xy", "yx"},
+        {"sql:startsWith(.a, 'x')", "as in ", "xy", "yx"},
+        {"sql:.a STARTS WITH 'x'", "as in ", "xy", "yx"},
+        {"sql:ENDS_WITH(.a, 'x')", "as in ", "yx", "xy"},
+        {"sql:contains(.a, 'x')", "as in ", "axb", "ab"},
+        {"sql:lowercase(.a) = 'x'", "as in ", "X", "y"},
+        {"sql:UCASE(.a) = 'X'", "as in ", "x", "y"},
+        {"sql:strlen(.a) > 0", "as in ", "x", NULL},
+        {"sql:.a REGEXP '^x'", "is written ", "xy", "yx"},
+        {"sql:abs(.a) > 5", "write ", "-6", "4"},
+        {"sql:topic(2) = 'x'", "write ", "home/x/set", "home/x"},
+        {"sql:json_extract(payload, '$.a') > 5", "write ", "6", "5"},
+        {"sql:CAST(.a AS INT) > 5", "write ", "6", "5"},
+        {"sql:IS_DEFINED(.a)", "write ", "x", NULL},
+        {"sql:EXISTS a", "write ", "x", NULL},
+        {"sql:isUndefined(.a)", "write ", NULL, "x"},
+        {".a=*", "write sql:", "x", NULL},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        char output[TEXT], advice[TEXT], better[2 * TEXT];
+        run(rows[i].filter, NULL, NULL, output);
+        CHECK(!strstr(output, "%25"), "%s: %s", rows[i].filter, output);
+        take(rows[i].filter, output, rows[i].before, NULL, advice);
+        snprintf(better, sizeof better, "sql:%s", advice);
+        CHECK((!rows[i].delivered || matches(better, rows[i].delivered)) &&
+                  (!rows[i].held_back || !matches(better, rows[i].held_back)),
+              "%s: %s", rows[i].filter, better);
+    }
+}
+
+static void test_the_length_of_a_list_or_string(void) {
+    char output[TEXT], advice[TEXT];
+    run(".zones.length>0", "{\"zones\":[\"yard\"]}", NULL, output);
+    take("a list", output, "write ", NULL, advice);
+    CHECK(run(advice, "{\"zones\":[\"yard\"]}", NULL, output) == 0, "%s", advice);
+    CHECK(run(advice, "{\"zones\":[]}", NULL, output) == 1, "%s", advice);
+    run("sql:.name.size > 0", "{\"name\":\"a\"}", NULL, output);
+    CHECK(strstr(output, "LENGTH(.name)"), "%s", output);
+    run(".box.length>0", "{\"box\":{\"width\":1}}", NULL, output);
+    CHECK(!strstr(output, "note:"), "%s", output);
+}
+
+/* The first advice is the one that helps. */
+static void test_refusals_name_the_way_out(void) {
+    static const struct {
+        const char *filter, *error;
+    } rows[] = {
+        {"every:500ms", "the shortest is 1s"},
+        {"silent:0.5s", "the shortest is 1s"},
+        {".t>25 and .room==\"b\"", "a second operator; an SQL expression begins with sql:"},
+        {"IS_DEFINED(.x)", "an SQL expression begins with sql:"},
+        {"sql:array_length(.a) > 0", ".a[*] IS NOT NULL"},
+        {"sql:ARRAY_CONTAINS(.a, 'x')", ".a[*] = 'x'"},
+        {"sql:$contentType = 'a'", "write $content_type"},
+        {"sql:nothing(.a)", "the only functions are"},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        char output[TEXT];
+        CHECK(run(rows[i].filter, NULL, NULL, output) == 1 && strstr(output, rows[i].error),
+              "%s: %s", rows[i].filter, output);
     }
 }
 
@@ -288,6 +404,10 @@ static void test_right_filters_have_no_notes(void) {
         "sql:.\"1\" = 5",
         "sql:$topic = '1' AND .x IS NULL",
         "tag:A||B",
+        "tag:*",
+        ".size=1920*1080&.level=50%&.colour=%23fff&.phone=%2B49",
+        "sql:.scope = '*' OR .pin = '****' OR .text LIKE '%*%' OR .text CONTAINS '*'",
+        "sql:$topic LIKE 'home/%/set' AND $topic NOT STARTSWITH 'ota/'",
         ".z[*]=a&.z[*]=b&.y[*].n=1",
         "sql:.e[*].n = 1 OR .e[*].v = 2",
         "becomes&.battery<20",
@@ -310,6 +430,10 @@ int main(int argc, char **argv) {
         TEST(test_a_subscription_as_expression),
         TEST(test_spellings),
         TEST(test_topics),
+        TEST(test_slashes_at_the_ends_get_only_a_doubt),
+        TEST(test_wildcards_and_other_languages),
+        TEST(test_the_length_of_a_list_or_string),
+        TEST(test_refusals_name_the_way_out),
         TEST(test_natural_guesses),
         TEST(test_right_filters_have_no_notes),
     };

@@ -170,6 +170,7 @@ static void test_sparkplug(void) {
         {"R 08:00:00 spBv1.0/g/NDATA/n " BINARY " | F grep --format sparkplug .a=1", 65, NULL, "...\"payloadHex\":\"%x\""},
         {"L 'a " WARM "' | F grep -c --format sparkplug .t=30", 0, "1\n"},
         {"F match --format sparkplug .metrics.Temp=20 --payload-hex ' " BIRTH_20 "\n'", 0, "...match"},
+        {"F match --format sparkplug get:. --payload-hex 120410635001", 1, "...alias 99"},
         {"F match .a=1 --payload-hex 0x12", 64, NULL, "...hexadecimal"},
         {"F grep --format cbor .a=1", 64, NULL, "...the only one is sparkplug"},
         {RULES "120d0a0454656d702009650000a041", 0, "...allowed"},

@@ -599,7 +599,7 @@ static void test_errors_say_what_is_wrong(void) {
         {"a=<1", {"second operator; write <=, or %3C if"}},
         {"a>==1", {"second operator; write %3D if"}},
         {"a=b=1", {"second operator; write %3D if"}},
-        {"a<>1", {"second operator; write %3E if", "not equal write !="}},
+        {"a<>1", {"second operator; for not equal write !=; write %3E if"}},
         {"a=", {"value", "missing"}},
         {"=1", {"key", "missing"}},
         {"v>abc", {"\"abc\"", "number", ">"}},

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Notes about wildcards that a filter compares as text: $topic!=ota/%23, tag:order*, LIKE 'a*'. Each note has the
+ * condition in SQL that does what was meant. */
+#include <string.h>
+
+#include "filter/base/like.h"
+#include "filter/explain/notes.h"
+#include "filter/model/operator.h"
+
+/* In a pattern, this stands for any text. No literal contains it. */
+#define ANY '\0'
+
+/* A condition that compares a field with one literal. */
+struct comparison {
+    const struct sf_node *node;
+    const struct sf_field *field;
+    struct sf_text text;
+    enum sf_dialect dialect;
+};
+
+/* ---- finding wildcards ---- */
+
+static bool is_topic(const struct sf_field *field) {
+    const struct sf_field *read = field->source == SF_SOURCE_FUNCTION ? field->argument : field;
+    return read->source == SF_SOURCE_ATTRIBUTE && (read->attribute == SF_ATTRIBUTE_TOPIC ||
+                                                   read->attribute == SF_ATTRIBUTE_RESPONSE_TOPIC);
+}
+
+static bool is_whole_level(struct sf_text text, size_t at) {
+    return (at == 0 || text.data[at - 1] == '/') &&
+           (at + 1 == text.bytes || text.data[at + 1] == '/');
+}
+
+static bool has_only_stars(struct sf_text text) {
+    size_t n = 0;
+    while (n < text.bytes && (text.data[n] == '*' || text.data[n] == ' ')) {
+        n++;
+    }
+    return n == text.bytes;
+}
+
+/* Values such as 1920*1080, or the * of a keypad, are meant as they are. */
+static bool is_wild_star(const struct comparison *comparison, size_t at) {
+    const struct sf_text text = comparison->text;
+    if (comparison->node->type == SF_NODE_LIKE) {
+        return !sf_text_has(text, '%');
+    }
+    if (has_only_stars(text)) {
+        return text.bytes == 1 && comparison->dialect == SF_DIALECT_KV;
+    }
+    return at == 0 || at + 1 == text.bytes || comparison->dialect == SF_DIALECT_TAG ||
+           is_topic(comparison->field);
+}
+
+/* Whether the character at `at` is meant as a wildcard, but is none. */
+static bool is_false_wildcard(const struct comparison *comparison, size_t at) {
+    const bool is_like = comparison->node->type == SF_NODE_LIKE;
+    const bool is_level = is_whole_level(comparison->text, at);
+    switch (comparison->text.data[at]) {
+    case '#':
+    case '+': /* LIKE '%23%' has a note about its escape instead */
+        return is_topic(comparison->field) && (is_level || !is_like);
+    case '%':
+        return is_topic(comparison->field) && is_level && !is_like;
+    case '*':
+        return is_wild_star(comparison, at);
+    default:
+        return false;
+    }
+}
+
+/* The first one. '\0': there is none. */
+static char find_false_wildcard(const struct comparison *comparison) {
+    for (size_t at = 0; at < comparison->text.bytes; at++) {
+        if (is_false_wildcard(comparison, at)) {
+            return comparison->text.data[at];
+        }
+    }
+    return '\0';
+}
+
+/* ---- the condition that was meant ---- */
+
+static void add_any(struct sf_buffer *pattern) {
+    if (pattern->bytes == 0 || pattern->data[pattern->bytes - 1] != ANY) {
+        sf_buffer_add_char(pattern, ANY);
+    }
+}
+
+static void write_pattern(struct sf_buffer *pattern, const struct comparison *comparison) {
+    const struct sf_node *node = comparison->node;
+    const bool is_partial = node->type == SF_NODE_TEXT;
+    if (is_partial && node->op->test != sf_starts_with) {
+        add_any(pattern);
+    }
+    for (size_t at = 0; at < comparison->text.bytes; at++) {
+        const char c = comparison->text.data[at];
+        if (is_false_wildcard(comparison, at) || (c == '%' && node->type == SF_NODE_LIKE)) {
+            add_any(pattern);
+        } else {
+            sf_buffer_add_char(pattern, c);
+        }
+    }
+    if (is_partial && node->op->test != sf_ends_with) {
+        add_any(pattern);
+    }
+}
+
+/* Write the simplest operator for a pattern, and its string. */
+static void write_condition(struct sf_buffer *condition, struct sf_buffer *pattern,
+                            const struct sf_node *node) {
+    const bool is_negated =
+        node->type == SF_NODE_COMPARE ? node->relation != SF_EQUAL : node->negated;
+    if (pattern->bytes == 1) {
+        sf_buffer_add_string(condition, is_negated ? " IS NULL" : " IS NOT NULL");
+        return;
+    }
+    const bool is_open_before = pattern->data[0] == ANY;
+    const bool is_open_after = pattern->data[pattern->bytes - 1] == ANY;
+    const struct sf_text inner = {pattern->data + is_open_before,
+                                  pattern->bytes - is_open_before - is_open_after};
+    sf_buffer_add_string(condition, is_negated ? " NOT" : "");
+    if (sf_text_has(inner, ANY)) {
+        for (char *any; (any = memchr(pattern->data, ANY, pattern->bytes)) != NULL;) {
+            *any = '%';
+        }
+        sf_buffer_add_string(condition, " LIKE ");
+        sf_buffer_add_quoted(condition, sf_buffer_text(pattern), '\'');
+        return;
+    }
+    static const char *const operators[2][2] = {{" = ", " STARTSWITH "},
+                                                {" ENDSWITH ", " CONTAINS "}};
+    sf_buffer_add_string(condition, operators[is_open_before][is_open_after]);
+    sf_buffer_add_quoted(condition, inner, '\'');
+}
+
+/* ---- notes ---- */
+
+static const char *reason_for(char wildcard) {
+    switch (wildcard) {
+    case '*':
+        return "* is compared as text, it is not a wildcard here;";
+    case '%':
+        return "% is a wildcard only after LIKE;";
+    default:
+        return "# and + are compared as text, and no topic contains them;";
+    }
+}
+
+static bool note_comparison(const struct comparison *comparison, struct sf_arena *arena,
+                            const struct sf_notes *notes) {
+    const char wildcard = find_false_wildcard(comparison);
+    struct sf_buffer pattern = {.arena = arena};
+    struct sf_buffer condition = {.arena = arena};
+    if (wildcard == '\0') {
+        return false;
+    }
+    write_pattern(&pattern, comparison);
+    if (!pattern.failed) {
+        write_condition(&condition, &pattern, comparison->node);
+        sf_note_sql(notes, comparison->dialect, reason_for(wildcard), comparison->field,
+                    &condition);
+    }
+    return true;
+}
+
+/* Note the first literal of a condition that has such a wildcard. */
+static bool note_condition(const struct sf_node *node, enum sf_dialect dialect,
+                           struct sf_arena *arena, const struct sf_notes *notes) {
+    struct comparison comparison = {node, &node->first->field, node->text, dialect};
+    if (node->type == SF_NODE_LIKE || node->type == SF_NODE_TEXT) {
+        return node->escape.data == NULL && note_comparison(&comparison, arena, notes);
+    }
+    for (const struct sf_node *literal = node->first->next; literal != NULL;
+         literal = literal->next) {
+        comparison.text = literal->text;
+        if (literal->type == SF_NODE_STRING && note_comparison(&comparison, arena, notes)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool sf_notes_on_wildcards(const struct sf_node *node, enum sf_dialect dialect,
+                           struct sf_arena *arena, const struct sf_notes *notes) {
+    const bool compares_text = node->type == SF_NODE_COMPARE || node->type == SF_NODE_IN ||
+                               node->type == SF_NODE_LIKE || node->type == SF_NODE_TEXT;
+    if (compares_text && node->first->type == SF_NODE_FIELD) {
+        return note_condition(node, dialect, arena, notes);
+    }
+    bool is_noted = false;
+    for (const struct sf_node *child = node->first; child != NULL; child = child->next) {
+        is_noted |= sf_notes_on_wildcards(child, dialect, arena, notes);
+    }
+    return is_noted;
+}

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "filter/parse/foreign.h"
+
+/* `words` are in lower case, with a blank after each. */
+struct spelling {
+    const char *words;
+    const char *ours;
+};
+
+static const struct spelling functions[] = {
+    {"isdefined defined exists has isnotnull ",
+     "; to ask whether a value is there, write .a IS NOT NULL"},
+    {"isundefined isnull ", "; to ask whether a value is missing, write .a IS NULL"},
+    {"hasprefix prefix startswith starts beginswith ", "; write it as in .a STARTSWITH 'x'"},
+    {"hassuffix suffix endswith ends ", "; write it as in .a ENDSWITH 'x'"},
+    {"contains includes indexof strpos instr ", "; write it as in .a CONTAINS 'x'"},
+    {"arraycontains containsany any ", "; to search a list, write .a[*] = 'x'"},
+    {"arraylength cardinality ", "; for a list that is not empty, write .a[*] IS NOT NULL"},
+    {"regexp rlike regexplike regexmatch regexpmatches matches ",
+     "; there are no regular expressions; a pattern is written .a LIKE 'x%'"},
+    {"ilike ", "; to ignore letter case write LOWER(.msg) LIKE '%error%'"},
+    {"lcase lowercase tolower tolowercase ", "; write it as in LOWER(.a) = 'x'"},
+    {"ucase uppercase toupper touppercase ", "; write it as in UPPER(.a) = 'X'"},
+    {"len strlen charlength ", "; write it as in LENGTH(.a) > 0"},
+    {"abs ", "; for a distance from zero, write .a NOT BETWEEN -5 AND 5"},
+    {"topic ", "; for the topic, write $topic LIKE 'home/%/set'"},
+    {"jsonextract jsonvalue jsondecode ",
+     "; a field of the payload needs no function: write .a > 5"},
+    {"cast tonumber int float ", "; a text with a number needs no conversion: write .a > 5"},
+};
+
+static const struct spelling attributes[] = {
+    {"body payload message msg data ", "$payload"},
+    {"topic ", "$topic"},
+    {"qos ", "$qos"},
+    {"retain retained ", "$retain"},
+    {"contenttype ", "$content_type"},
+    {"responsetopic replyto ", "$response_topic"},
+    {"payloadbytes payloadlen ", "$payload_bytes"},
+};
+
+/* Whether `text` is the word at the start of `words`. */
+static bool is_first_word(struct sf_text text, const char *words) {
+    for (size_t i = 0; i < text.bytes; i++) {
+        if (text.data[i] != '_' && (*words == ' ' || sf_to_lower(text.data[i]) != *words++)) {
+            return false;
+        }
+    }
+    return *words == ' ';
+}
+
+static const char *look_up(const struct spelling *table, size_t n, struct sf_text text) {
+    for (size_t i = 0; i < n; i++) {
+        for (const char *words = table[i].words; *words != '\0'; words = strchr(words, ' ') + 1) {
+            if (is_first_word(text, words)) {
+                return table[i].ours;
+            }
+        }
+    }
+    return NULL;
+}
+
+const char *sf_foreign_advice(struct sf_text word) {
+    return look_up(functions, sizeof functions / sizeof functions[0], word);
+}
+
+struct sf_text sf_foreign_field(struct sf_text name) {
+    const char *dot = memchr(name.data, '.', name.bytes);
+    const size_t end = dot == NULL ? name.bytes : (size_t)(dot - name.data);
+    const char *ours = look_up(attributes, sizeof attributes / sizeof attributes[0],
+                               (struct sf_text){name.data + 1, end - 1});
+    if (ours != NULL && dot == NULL) {
+        return (struct sf_text){ours, strlen(ours)};
+    }
+    if (ours != NULL && strcmp(ours, "$payload") == 0) {
+        return (struct sf_text){dot, name.bytes - end};
+    }
+    return (struct sf_text){0};
+}
