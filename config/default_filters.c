@@ -106,6 +106,30 @@ const struct default_filter *default_filters_find(const struct default_filters *
     return search.first;
 }
 
+static void consider_narrower(void *user, void *value) {
+    struct search *search = user;
+    const struct default_filter *entry = value;
+    bool counts = entry->filter != NULL && (entry->for_client != NULL || strcmp(search->topic, "#") != 0);
+    if (counts && (search->first == NULL || entry < search->first) &&
+        topic_filter_is_within(entry->topic, search->topic) &&
+        default_filter_is_for_client(search->with_client, entry)) {
+        search->first = entry;
+    }
+}
+
+const struct default_filter *default_filters_find_missed(const struct default_filters *default_filters,
+                                                         const char *topic, const char *username,
+                                                         const char *clientid) {
+    struct search search = {.topic = topic, .with_client = default_filters};
+    if (default_filters_find(default_filters, topic, username, clientid) != NULL) {
+        return NULL;
+    }
+    topic_tree_visit_overlapping(default_filters->by_topic, topic, consider_narrower, &search);
+    bool is_first = search.first != NULL &&
+                    default_filters_find(default_filters, search.first->topic, username, clientid) == search.first;
+    return is_first ? search.first : NULL; /* otherwise the client is an exception there */
+}
+
 /* ---- notes ---- */
 
 static void note_filter(void *user, const char *text, size_t bytes) {

@@ -58,6 +58,11 @@ bool default_filter_is_for_client(const struct default_filters *default_filters,
 const struct default_filter *default_filters_find(const struct default_filters *default_filters, const char *topic,
                                                   const char *username, const char *clientid);
 
+/* The first entry whose filter this client would get if it subscribed to only a part of `topic`. NULL: there is none. An
+ * entry for all clients does not count for #, with which people watch a whole broker. */
+const struct default_filter *default_filters_find_missed(const struct default_filters *default_filters,
+                                                         const char *topic, const char *username, const char *clientid);
+
 /* Write for the log which entries were added, changed, moved or removed; "" if none. `old` can be NULL. */
 void default_filters_describe_change(const struct default_filters *old, const struct default_filters *new,
                                      char text[RULES_ERROR_BYTES]);

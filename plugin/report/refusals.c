@@ -14,8 +14,9 @@
 #include <jansson.h>
 
 enum {
-    LOGGED = 5,                /* refusals of one client within … */
-    WINDOW_S = 10,             /* … this time */
+    LOGGED = 5,    /* refusals of one client within … */
+    WINDOW_S = 10, /* … this time */
+    MALFORMED_WINDOW_S = 600,
     SUBSCRIPTION_BYTES = 4096, /* kept of a subscription: longer ones are cut */
 };
 
@@ -127,6 +128,44 @@ void refusals_add(struct refusals *refusals, const char *client_id, const char *
             client_topics_publish("refused", client_id, report);
             json_decref(report);
         }
+        keep(refusals, refusal);
+    }
+}
+
+/* ---- malformed packets ---- */
+
+/* Whether this client's packet is mentioned. A broken device must not push real refusals out of the list. */
+static bool is_news(struct refusals *refusals, const char *client_id) {
+    uint32_t hash = text_hash(TEXT_HASH_START, client_id);
+    time_t now_s = clock_wall_s();
+    if (now_s - refusals->malformed.since_s >= MALFORMED_WINDOW_S || now_s < refusals->malformed.since_s) {
+        refusals->malformed.since_s = now_s;
+        refusals->malformed.n = 0;
+    }
+    for (unsigned i = 0; i < refusals->malformed.n; i++) {
+        if (refusals->malformed.clients[i] == hash) {
+            return false;
+        }
+    }
+    if (refusals->malformed.n == REFUSALS_MALFORMED) {
+        return false;
+    }
+    refusals->malformed.clients[refusals->malformed.n++] = hash;
+    return true;
+}
+
+void refusals_add_malformed(struct refusals *refusals, const char *client_id) {
+    static const struct sf_error hint = {
+        .code = SF_OK,
+        .text = "disconnected after a malformed packet. If it was a subscription with a filter, write %23 for # and "
+                "%2B for + before the ? and in the filter, as in home/%23?x=1"};
+    if (!is_news(refusals, client_id)) {
+        return;
+    }
+    char shown_id[LOG_TEXT_BYTES];
+    log_notice("client %s: %s", log_text(shown_id, client_id), hint.text);
+    struct refusal *refusal = new_refusal(client_id, "", &hint);
+    if (refusal != NULL) {
         keep(refusals, refusal);
     }
 }

@@ -17,8 +17,9 @@
 #include <jansson.h>
 
 enum {
-    REFUSALS_KEPT = 100,    /* for listRefused */
-    REFUSALS_CLIENTS = 256, /* whose log lines are counted */
+    REFUSALS_KEPT = 100,     /* for listRefused */
+    REFUSALS_CLIENTS = 256,  /* whose log lines are counted */
+    REFUSALS_MALFORMED = 10, /* clients in ten minutes whose malformed packet is mentioned */
 };
 
 struct refusal {
@@ -43,6 +44,11 @@ struct refusals {
     struct refusal *kept[REFUSALS_KEPT]; /* a ring; NULL: not used yet */
     uint32_t next;                       /* in the ring: the oldest one */
     struct refusals_client clients[REFUSALS_CLIENTS];
+    struct {
+        time_t since_s;
+        unsigned n;
+        uint32_t clients[REFUSALS_MALFORMED]; /* hashes of identifiers */
+    } malformed;
 };
 
 /* Free everything. */
@@ -52,6 +58,11 @@ void refusals_deinit(struct refusals *refusals);
  * as the client sent it. At most five refusals of a client in ten seconds go to the log and to $SYS. */
 void refusals_add(struct refusals *refusals, const char *client_id, const char *subscription,
                   const struct sf_error *error);
+
+/* The broker has closed the connection of a client after a malformed packet. That may have been a SUBSCRIBE to home/#?x=1,
+ * which no plugin sees (docs/broker.md, F78). Say so in the log and in the list, without a subscription. It may as well have
+ * been something else, so it is not counted. */
+void refusals_add_malformed(struct refusals *refusals, const char *client_id);
 
 /* A refusal as JSON: client, subscription, text and, for errors in the expression, code, offset and length. New; NULL:
  * out of memory. */

@@ -142,9 +142,9 @@ void slips_note_plain(struct slips *slips, const char *client_id, const char *en
 
 /* A client can replace thousands of filters at once, and writing a note takes longer than all the rest. It is told about the
  * first ones. */
-static bool has_replaced_many(struct slips *slips, const struct session *session) {
-    slips->n_replaced = slips->replacing == session ? slips->n_replaced + 1 : 1;
-    slips->replacing = session;
+static bool has_replaced_many(struct slips *slips, const struct mosquitto *client) {
+    slips->n_replaced = slips->replacing == client ? slips->n_replaced + 1 : 1;
+    slips->replacing = client;
     return slips->n_replaced > MOST_REPLACED;
 }
 
@@ -165,6 +165,68 @@ static void note_replaced(struct slips *slips, const struct subscription *subscr
     free(entry);
     free(a);
     free(b);
+}
+
+/* The client has subscribed to `text` with `filter` and without one. `replaced` names the subscription that is gone. */
+static void note_replaced_plain(struct slip *slip, const char *replaced, const char *text,
+                                const struct sf_filter *filter) {
+    char *apart = share_topic_offset(text) != 0 ? NULL : subscription_entry("a", text, sf_filter_text(filter, NULL));
+    if (apart != NULL && strlen(apart) < NOTE_BYTES - 250) {
+        write_note(slip,
+                   "it has replaced the client's %s for this topic filter. To have both, write the filter as %s, with "
+                   "a name instead of a that no other client uses",
+                   replaced, apart);
+    } else {
+        write_note(slip,
+                   "it has replaced the client's %s for this topic filter. To have both, give each its own share name",
+                   replaced);
+    }
+    free(apart);
+}
+
+/* A filter of the client may have replaced another one, or a subscription without a filter. */
+static void note_replacement(struct slips *slips, const struct subscription *subscription, const char *text,
+                             const struct sf_filter *replaced) {
+    const struct mosquitto *client = subscription->session->client;
+    bool was_plain = unfiltered_remove(&slips->unfiltered, client, text);
+    if ((replaced == NULL && !was_plain) || has_replaced_many(slips, client)) {
+        return;
+    }
+    if (replaced != NULL) {
+        note_replaced(slips, subscription, replaced);
+        return;
+    }
+    char *entry = entry_of(subscription);
+    struct slip slip = {.slips = slips, .client_id = subscription->session->id, .entry = entry, .audience = EVERYBODY};
+    note_replaced_plain(&slip, "unfiltered subscription", text, subscription->terms.filter);
+    free(entry);
+}
+
+void slips_begin_plain(struct slips *slips, const struct mosquitto *client, const char *text,
+                       const struct sf_filter *replaced) {
+    struct slip slip = {.slips = slips, .client_id = mosquitto_client_id(client), .entry = text, .audience = EVERYBODY};
+    unfiltered_add(&slips->unfiltered, client, text);
+    if (replaced != NULL && !has_replaced_many(slips, client)) {
+        note_replaced_plain(&slip, "filter", text, replaced);
+    }
+}
+
+void slips_note_missed_default(struct slips *slips, const struct default_filters *default_filters,
+                               const struct mosquitto *client, const char *text) {
+    const char *id = mosquitto_client_id(client);
+    if (strpbrk(text, "+#") == NULL || slips->work > MOST_WORK) {
+        return;
+    }
+    slips->work += default_filters->n;
+    const struct default_filter *missed =
+        default_filters_find_missed(default_filters, text, mosquitto_client_username(client), id);
+    if (missed != NULL) {
+        struct slip slip = {.slips = slips, .client_id = id, .entry = text, .audience = NOTE_FOR_OPERATOR};
+        write_note(&slip,
+                   "it does not get the default filter \"%s\", because it has more topics than %s. Subscribe to those "
+                   "only, or widen \"topic\" in the config_file",
+                   missed->name, missed->topic);
+    }
 }
 
 static void note_format(struct slips *slips, const struct subscription *subscription) {
@@ -257,12 +319,13 @@ static void look_at(struct slips *slips, struct newcomer *newcomer) {
     free(entry);
 }
 
-void slips_begin(struct slips *slips, struct subscription *subscription, const struct sf_filter *replaced) {
+void slips_begin(struct slips *slips, struct subscription *subscription, const char *text,
+                 const struct sf_filter *replaced) {
     bool is_own = subscription->terms.default_number == 0; /* the client has written the filter */
     subscription->watched = is_own ? SLIPS_WATCHED : 0;
     subscription->unjudged = (uint32_t)subscription_dropped(subscription);
-    if (is_own && replaced != NULL && !has_replaced_many(slips, subscription->session)) {
-        note_replaced(slips, subscription, replaced);
+    if (is_own && !subscription->takes_all) {
+        note_replacement(slips, subscription, text, replaced);
     }
     note_format(slips, subscription);
     if (slips->readers[subscription->session->hash % SLIPS_READERS]) {
@@ -284,6 +347,23 @@ void slips_note_value(struct slips *slips, const struct subscription *subscripti
         "get: holds for all messages that this client gets on these topics. One for another of its subscriptions %s. "
         "To get whole messages too, use a second connection",
         has_value ? "had only the value" : "was held back, because the value is missing");
+    free(entry);
+}
+
+/* ---- messages that are delivered ---- */
+
+void slips_first_delivery(struct slips *slips, const struct subscription *subscription, struct sf_message *message) {
+    if (slips->work > MOST_WORK || !sf_filter_reads_list(subscription->terms.filter, message)) {
+        return;
+    }
+    slips->work += LEAST_WORK;
+    char *entry = entry_of(subscription);
+    struct slip slip = {.slips = slips,
+                        .client_id = subscription->session->id,
+                        .entry = entry,
+                        .audience =
+                            subscription->terms.default_number == 0 ? allowed_audience(slips) : NOTE_FOR_OPERATOR};
+    sf_filter_write_list_note(subscription->terms.filter, message, add_note, &slip);
     free(entry);
 }
 
@@ -336,6 +416,7 @@ static void explain(struct slip *slip, const struct subscription *subscription, 
     const struct sf_filter *filter = subscription->terms.filter;
     note_missing(slip, subscription, message, check, true);
     property_lint(filter, message, has_property, check->properties, add_note, slip);
+    sf_filter_write_list_note(filter, message, add_note, slip);
     const char *fault = sf_message_decoding_fault(message);
     if (slip->n == 0 && fault != NULL) {
         write_note(slip, "a message could not be decoded: %s", fault);

@@ -8,9 +8,11 @@
 #ifndef PLUGIN_SLIPS_H
 #define PLUGIN_SLIPS_H
 
+#include "config/default_filters.h"
 #include "config/settings.h"
 #include "filter/subfilter.h"
 #include "plugin/report/note_queue.h"
+#include "plugin/report/unfiltered.h"
 
 #include <stddef.h>
 
@@ -33,10 +35,11 @@ struct newcomer {
 
 struct slips {
     struct note_queue notes;
+    struct unfiltered unfiltered;
     const struct settings *settings;
     const struct subscriptions *subscriptions;
-    const struct session *replacing; /* the client that replaced a filter last, since the last TICK; only compared */
-    unsigned n_replaced;             /* by it */
+    const struct mosquitto *replacing; /* the client that replaced a filter last, since the last TICK; only compared */
+    unsigned n_replaced;               /* by it */
     struct newcomer newcomers[SLIPS_NEWCOMERS]; /* a ring; each TICK looks at one */
     unsigned next_newcomer;
     unsigned looked_at;
@@ -54,9 +57,18 @@ void slips_note_filter(struct slips *slips, const char *client_id, const char *e
 /* A client subscribes without a filter. `why` a '?' in `entry` does not begin one. */
 void slips_note_plain(struct slips *slips, const char *client_id, const char *entry, const char *why);
 
-/* The client has this subscription from now on. It has `replaced` another filter of the client, which may still be
- * wanted (NULL: it has not). */
-void slips_begin(struct slips *slips, struct subscription *subscription, const struct sf_filter *replaced);
+/* The client has this subscription to `text` from now on. It has `replaced` another filter of the client, which may still
+ * be wanted (NULL: it has not). */
+void slips_begin(struct slips *slips, struct subscription *subscription, const char *text,
+                 const struct sf_filter *replaced);
+
+/* The client has subscribed to `text` without a filter. It has `replaced` a filter of the client (NULL: it has not). */
+void slips_begin_plain(struct slips *slips, const struct mosquitto *client, const char *text,
+                       const struct sf_filter *replaced);
+
+/* The client has got no default filter for `text`. Tell the operator if it would get one for a part of these topics. */
+void slips_note_missed_default(struct slips *slips, const struct default_filters *default_filters,
+                               const struct mosquitto *client, const char *text);
 
 /* A copy for another subscription of the client has the value that get: of this one delivers, or does not arrive
  * because the message lacks it. It can be called in the middle of a delivery. */
@@ -67,6 +79,10 @@ void slips_note_value(struct slips *slips, const struct subscription *subscripti
  * User Property, and after twenty messages for any field. It can be called in the middle of a delivery. */
 void slips_watch(struct slips *slips, struct subscription *subscription, struct sf_message *message,
                  const struct mosquitto_evt_acl_check *check);
+
+/* The filter of a subscription delivers its first message. If that is because a list is compared as a whole, as in
+ * .tags!=a, it will deliver all others too. It can be called in the middle of a delivery. */
+void slips_first_delivery(struct slips *slips, const struct subscription *subscription, struct sf_message *message);
 
 /* Send the notes. Call this at each TICK. */
 void slips_tick(struct slips *slips, time_t now_s);

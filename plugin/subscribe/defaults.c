@@ -83,7 +83,11 @@ bool defaults_find(struct defaults *defaults, const struct mosquitto *client, co
     bool is_possible = defaults->default_filters != NULL && defaults->default_filters->n > 0 &&
                        defaults->settings->live.enabled == FILTERING_ON && share_topic_offset(topic) == 0 &&
                        !(defaults->settings->cluster != NULL && cluster_is_node(client));
-    return is_possible && find(defaults, client, topic, terms);
+    bool is_found = is_possible && find(defaults, client, topic, terms);
+    if (is_possible && !is_found) {
+        slips_note_missed_default(defaults->delivery->slips, defaults->default_filters, client, topic);
+    }
+    return is_found;
 }
 
 struct changes {

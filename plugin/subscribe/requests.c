@@ -307,8 +307,8 @@ int requests_confirm(struct requests *requests, const struct mosquitto_evt_subsc
     return MOSQ_ERR_ACL_DENIED;
 }
 
-/* The filter that a SUBSCRIBE with `filter` replaces, although its client has written it in this connection and not given it
- * up. A new reference. NULL: there is none. */
+/* The filter that a SUBSCRIBE with `filter` (NULL: none) replaces, although its client has written it in this connection and
+ * not given it up. A new reference. NULL: there is none. */
 static struct sf_filter *find_replaced(const struct requests *requests, const struct mosquitto_evt_subscribe *event,
                                        const struct sf_filter *filter) {
     const struct subscription *held = store_find(requests->store, event->client, event->data.topic_filter);
@@ -348,7 +348,7 @@ static struct subscription *add(struct requests *requests, const struct mosquitt
     struct subscription *subscription = store_subscribe(requests->store, &wanted);
     if (subscription != NULL) {
         subscription->connection = subscription->session->connection;
-        slips_begin(requests->slips, subscription, replaced);
+        slips_begin(requests->slips, subscription, plain, replaced);
     }
     sf_filter_unref(replaced);
     free(group_filter);
@@ -439,6 +439,11 @@ static int commit(struct requests *requests, struct mosquitto_evt_subscribe *eve
     if (filter != NULL && !(is_plain_share && filter_is_always_true(filter))) {
         return commit_filter(requests, event, filter, 0);
     }
+    if (requests->pending.buffer == NULL) { /* the client has written no filter */
+        struct sf_filter *replaced = find_replaced(requests, event, NULL);
+        slips_begin_plain(requests->slips, event->client, text, replaced);
+        sf_filter_unref(replaced);
+    }
     if (filter != NULL || !commit_default(requests, event)) {
         commit_plain(requests, event);
     }
@@ -490,6 +495,7 @@ int requests_unsubscribe(struct requests *requests, struct mosquitto_evt_unsubsc
         mosquitto_free(topic);
     }
     char *text = event->data.topic_filter;
+    (void)unfiltered_remove(&requests->slips->unfiltered, event->client, text);
     struct subscription *held = store_find(requests->store, event->client, text);
     if (held != NULL && held->section->shared != NULL && !set_text(event, mosquitto_strdup(held->section->text))) {
         return MOSQ_ERR_NOMEM;

@@ -63,6 +63,7 @@ static void test_probable_mistakes(void) {
         {"$share/w/ t?.a=3", "write $share/w/t?.a=3"},
         {"$share/?.a=4/t ", "write t?.a=4"},
         {"t%3F.a=1", "a filter begins with a ?"},
+        {"t?$topic!=ota/%23", "write sql:$topic NOT STARTSWITH 'ota/'"},
     };
     struct broker *broker = start_plugin(FROM_MESSAGES);
     struct client *reader = open_with_notes(broker, "reader");
@@ -295,8 +296,8 @@ static void test_a_topic_without_messages(void) {
     CHECK(client_await(reader, 2), "no notes");
     CHECK(strstr(first_note(reader), "nothing has come on /home/+/climate so far") != NULL, "%s",
           first_note(reader));
-    CHECK(strstr(client_message(reader, 1)->payload, "write home/+/climate?.humidity>80") != NULL,
-          "%s", client_message(reader, 1)->payload);
+    CHECK(strstr(client_message(reader, 1)->payload, "its topic begins with a /") != NULL, "%s",
+          client_message(reader, 1)->payload);
     CHECK(client_fence(right, writer) == 1, "%zu", client_count(right));
     CHECK(broker_log_count(broker, "note on subscription") == 0, "log");
 }
@@ -332,6 +333,103 @@ static void test_resetting_counters_causes_no_note(void) {
     CHECK_ARRIVED(reader, admin, "{\"a\":1}");
 }
 
+/* It lets everything through, so nothing else would show the mistake. */
+static void test_not_equal_on_a_list(void) {
+    static const char *const filters[] = {"t?.category!=blocked",
+                                          "t?sql:.category NOT IN ('blocked')",
+                                          "t?changed&.category!=blocked"};
+    static const char *const settings[] = {"", FROM_MESSAGES};
+    for (size_t from_messages = 0; from_messages < N_ROWS(settings); from_messages++) {
+        struct broker *broker = start_plugin(settings[from_messages]);
+        struct client *writer = client_open(broker, "writer");
+        subscribe(client_open(broker, "first"), filters[0], 1); /* its verdict is reused */
+        subscribe(client_open(broker, "elements"), "t?.category[*]!=spam", 1);
+        subscribe(client_open(broker, "not empty"), "t?.category!=[]", 1);
+        struct client *readers[N_ROWS(filters)];
+        for (size_t i = 0; i < N_ROWS(filters); i++) {
+            readers[i] = open_with_notes(broker, (char[]){(char)('a' + i), '\0'});
+            subscribe(readers[i], filters[i], 1);
+        }
+        publish_json(writer, "t", "{\"category\":[\"blocked\"]}");
+        publish_json(writer, "t", "{\"category\":[\"blocked\",\"x\"]}");
+        await_last_note(broker);
+        for (size_t i = 0; i < N_ROWS(filters); i++) {
+            CHECK(client_fence(readers[i], writer) == 2 + from_messages, "%s: %zu messages",
+                  filters[i], client_count(readers[i]));
+        }
+        CHECK(broker_log_count(broker, "for its elements write .category[*]") == 4, "%s",
+              broker_log(broker));
+        broker_stop(broker);
+    }
+}
+
+/* ---- default filters ---- */
+
+static void test_a_default_filter_that_a_wider_subscription_misses(void) {
+    static const struct {
+        const char *id, *topic;
+        size_t n_notes;
+    } rows[] = {
+        {"db1", "z/#", 1},  {"db2", "#", 1},     {"any1", "s/#", 1},
+        {"db3", "z/+", 0},  {"db4", "z/a/#", 0}, {"db-raw", "z/#", 0},
+        {"any2", "z/#", 0}, {"any3", "#", 0},    {"db5", "z/%23?.a=1", 0},
+    };
+    struct broker *broker = broker_new(PLUGIN NO_STATE "plugin_opt_config_file @DIR@/f.json\n");
+    broker_write_file(broker, "f.json",
+                      "{\"subscriptions\": ["
+                      "{\"name\": \"raw\", \"for\": \"$clientid = 'db-raw'\", \"topic\": \"z/+\"},"
+                      "{\"name\": \"slow\", \"for\": \"$clientid LIKE 'db%'\", \"topic\": \"z/+\", "
+                      "\"filter\": \"every:1m\"},"
+                      "{\"name\": \"all\", \"topic\": \"s/+\", \"filter\": \"changed\"}]}");
+    broker_run(broker);
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct client *reader = open_with_notes(broker, rows[i].id);
+        subscribe(reader, rows[i].topic, 0);
+        client_unsubscribe(reader, rows[i].topic);
+        await_last_note(broker);
+        char line[200];
+        snprintf(line, sizeof line,
+                 "client %s: note on subscription '%s': it does not get the default filter",
+                 rows[i].id, rows[i].topic);
+        CHECK(broker_log_count(broker, line) == rows[i].n_notes, "%s", line);
+        CHECK(client_fence(reader, reader) == 0, "only the operator is told: %s", rows[i].id);
+    }
+}
+
+/* ---- malformed packets ---- */
+
+static void subscribe_malformed(struct broker *broker, const char *id, uint32_t expiry_s) {
+    static const char entry[] = "home/#?x=1";
+    struct raw *raw = raw_connect(broker, &(struct raw_options){.id = id, .expiry_s = expiry_s});
+    raw_subscribe(raw, 1, entry, strlen(entry), 0);
+    raw_expect(raw, RAW_DISCONNECT);
+    raw_expect(raw, RAW_CLOSED);
+}
+
+static void test_a_wildcard_that_is_not_escaped(void) {
+    static const char hint[] =
+        "If it was a subscription with a filter, write %23 for # and %2B for +";
+    struct broker *broker = start_plugin(CONTROL);
+    struct client *admin = admin_open(broker, "admin");
+    raw_drop(raw_connect(broker, &(struct raw_options){.id = "dropped"}));
+    subscribe_malformed(broker, "clean", 0);
+    subscribe_malformed(broker, "clean", 0);
+    subscribe_malformed(broker, "persistent", 60);
+    const json_t *refused =
+        json_object_get(admin_data(admin, "{'command':'listRefused'}"), "refused");
+    const json_t *newest = json_array_get(refused, 0);
+    CHECK(json_array_size(refused) == 2 && strcmp(text_in(newest, "client"), "persistent") == 0 &&
+              strstr(text_in(newest, "text"), hint),
+          "%zu: %s", json_array_size(refused), text_in(newest, "text"));
+    CHECK(broker_log_count(broker, hint) == 2, "once for each client");
+    for (char id[] = "a"; id[0] <= 'z'; id[0]++) {
+        subscribe_malformed(broker, id, 0);
+    }
+    CHECK(number_in(admin_data(admin, "{'command':'listRefused'}"), "totalCount") == 0,
+          "no alert about refused filters fires");
+    CHECK(broker_log_count(broker, hint) == 10, "the limit");
+}
+
 /* ---- replaced filters ---- */
 
 static void test_a_second_filter_for_the_same_topic_filter(void) {
@@ -361,6 +459,69 @@ static void test_a_second_filter_for_the_same_topic_filter(void) {
     publish_json(writer, "h/1/climate", "{\"humidity\":50,\"unit\":\"a/b\"}");
     CHECK_ARRIVED(reader, writer,
                   "{\"humidity\":85} {\"humidity\":10} {\"humidity\":50,\"unit\":\"a/b\"}");
+}
+
+/* Two "mqtt in" nodes of Node-RED on one connection, of which one has a filter. */
+static void test_with_and_without_a_filter(void) {
+    static const struct {
+        const char *first, *second, *note;
+    } rows[] = {
+        {"h/+/t", "$share/?.v>25/h/+/t", "replaced the client's unfiltered subscription"},
+        {"h/+/t", "h/+/t?.v>25", "replaced the client's unfiltered subscription"},
+        {"$share/?.v>25/h/+/t", "h/+/t", "replaced the client's filter"},
+    };
+    struct broker *broker = start_plugin("");
+    struct client *writer = client_open(broker, "writer");
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct client *reader = open_with_notes(broker, "reader");
+        subscribe(reader, rows[i].first, 1);
+        subscribe(reader, rows[i].second, 1);
+        char note[1000];
+        snprintf(note, sizeof note, "%s", next_note(reader));
+        char *advice = strstr(note, "$share/a?");
+        char *end = strstr(note, ", with a name");
+        REQUIRE(strstr(note, rows[i].note) && advice && end, "%s: %s", rows[i].second, note);
+        *end = '\0';
+        client_disconnect(reader);
+
+        reader = open_with_notes(broker, "reader"); /* the advice gives both, and no note */
+        subscribe(reader, "h/+/t", 1);
+        subscribe(reader, advice, 1);
+        publish_json(writer, "h/1/t", "{\"v\":20}");
+        publish_json(writer, "h/1/t", "{\"v\":30}");
+        await_last_note(broker);
+        CHECK_ARRIVED(reader, writer, "{\"v\":20} {\"v\":30} {\"v\":30}");
+        client_disconnect(reader);
+    }
+    CHECK(broker_log_count(broker, "it has replaced") == 2, "the log has each note once");
+}
+
+static void test_with_and_without_a_filter_in_one_group(void) {
+    struct broker *broker = start_plugin("");
+    struct client *reader = open_with_notes(broker, "reader");
+    subscribe(reader, "$share/g/t", 1);
+    subscribe(reader, "$share/g/t?.v>25", 1);
+    CHECK(strstr(next_note(reader), "give each its own share name"), "%s", first_note(reader));
+}
+
+static void test_adding_or_removing_a_filter_on_purpose(void) {
+    struct broker *broker = start_plugin("");
+    struct client *reader = keep(broker, "reader");
+    subscribe(reader, NOTES "reader", 0);
+    subscribe(reader, "t", 1);
+    subscribe(reader, "t", 1);
+    subscribe(client_open(broker, "other"), "t?.a=1", 1);
+    client_unsubscribe(reader, "t");
+    subscribe(reader, "t?.a=1", 1);
+    static const char *const in_later_connections[] = {"t", "t?.a=1"};
+    for (size_t i = 0; i < N_ROWS(in_later_connections); i++) {
+        client_disconnect(reader);
+        client_reconnect(reader);
+        subscribe(reader, in_later_connections[i], 1);
+    }
+    await_last_note(broker);
+    CHECK(client_fence(reader, reader) == 0, "%s", first_note(reader));
+    CHECK(broker_log_count(broker, "it has replaced") == 0, "log");
 }
 
 static void test_replacing_a_filter_on_purpose(void) {
@@ -443,7 +604,13 @@ int main(int argc, char **argv) {
         TEST(test_a_topic_without_messages),
         TEST(test_messages_that_rules_hide),
         TEST(test_resetting_counters_causes_no_note),
+        TEST(test_not_equal_on_a_list),
+        TEST(test_a_default_filter_that_a_wider_subscription_misses),
+        TEST(test_a_wildcard_that_is_not_escaped),
         TEST(test_a_second_filter_for_the_same_topic_filter),
+        TEST(test_with_and_without_a_filter),
+        TEST(test_with_and_without_a_filter_in_one_group),
+        TEST(test_adding_or_removing_a_filter_on_purpose),
         TEST(test_replacing_a_filter_on_purpose),
         TEST(test_nobody_else_sees_them),
         TEST(test_one_client_cannot_fill_the_log_or_the_list),
