@@ -195,16 +195,16 @@ class Cluster:
         self.readers = [Reader(node) for node in self.nodes.values()]
 
     def configure(self, node: Node) -> None:
-        """The example's configuration, with other names, ports and folders."""
-        text = (Path(os.environ['TEST_SOURCE_DIR']) / 'examples/cluster/node.conf').read_text(encoding='utf-8')
-        head, rest = text.split('# One such part')
+        """The package's and the example's configuration, with other names, ports and folders."""
+        source = Path(os.environ['TEST_SOURCE_DIR'])
+        head, rest = (source / 'examples/cluster/node.conf').read_text(encoding='utf-8').split('# One such part')
+        head = f'persistence_location {node.folder}/\n' + (source / 'mosquitto.conf.example').read_text(encoding='utf-8') + head
         bridge = rest[rest.index('connection b'):].split('\n\n')[0]
         persist = Path(os.environ['MOSQUITTO_PLUGINS']) / 'mosquitto_persist_sqlite.so'
         for pattern, line in (
                 ('global_plugin .*', f'global_plugin {os.environ["TEST_PLUGIN"]}'),
                 ('plugin /.*', f'plugin {persist}'),
-                ('plugin_opt_cluster .*', f'plugin_opt_cluster {node.name}'),
-                ('persistence_location .*', f'persistence_location {node.folder}/'),
+                ('#plugin_opt_cluster .*', f'plugin_opt_cluster {node.name}'),
                 ('listener .*', f'listener {node.port} 127.0.0.1')):
             head, n = re.subn(f'^{pattern}$', line, head, flags=re.MULTILINE)
             assert n == 1, pattern

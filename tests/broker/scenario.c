@@ -54,6 +54,12 @@ char *example(const char *name, const char *const *replacements) {
     return text;
 }
 
+const char *installed_settings(void) {
+    static const char *const lines[] = {"global_plugin ", "persistence_location @DIR@/\n" PLUGIN,
+                                        NULL};
+    return example("../mosquitto.conf.example", lines);
+}
+
 const char *example_on_page(const char *name, const char *text, const char *const *replacements) {
     char path[PATH_MAX];
     snprintf(path, sizeof path, "../docs/%s", name);

@@ -52,7 +52,10 @@ struct broker *start_plugin(const char *options);
  * line, and a NULL. Valid until the test ends. */
 char *example(const char *name, const char *const *replacements);
 
-/* The same for lines of a page in docs/: from the first one with `text`, which is there after the replacements, to an empty one. */
+/* The settings of a new installation, to which the examples add. */
+const char *installed_settings(void);
+
+/* Like example(), for lines of a page in docs/: from the first one with `text`, which is there after the replacements, to an empty one. */
 const char *example_on_page(const char *name, const char *text, const char *const *replacements);
 
 /* ---- restarts ---- */

@@ -50,11 +50,7 @@ static void start(void) {
     open_line();
     char address[64];
     snprintf(address, sizeof address, "address 127.0.0.1:%d\n", broker_port(old, 2));
-    const char *const lines[] = {"global_plugin ",
-                                 PLUGIN,
-                                 "persistence_location ",
-                                 "persistence_location @DIR@/\n",
-                                 "plugin ",
+    const char *const lines[] = {"plugin ",
                                  "plugin @PLUGINS@/mosquitto_persist_sqlite.so\n",
                                  "listener ",
                                  "listener @PORT@ 127.0.0.1\n",
@@ -63,7 +59,7 @@ static void start(void) {
                                  "restart_timeout ",
                                  "restart_timeout 1\n",
                                  NULL};
-    broker_configure(new, "%s", example("beside/mosquitto.conf", lines));
+    broker_configure(new, "%s%s", installed_settings(), example("beside/beside.conf", lines));
     broker_run(new);
     await_bridge(1);
     device = client_open(old, "device");

@@ -17,16 +17,14 @@
 /* ---- the example ------------------------------------------------------------------------------------------------- */
 
 static struct broker *start_example_hub(void) {
-    static const char *const lines[] = {"global_plugin ",
-                                        PLUGIN,
-                                        "persistence_location ",
-                                        "persistence_location @DIR@/\n",
-                                        "plugin ",
+    static const char *const lines[] = {"#plugin ",
                                         "plugin @PLUGINS@/mosquitto_persist_sqlite.so\n",
+                                        "#plugin_opt_flush_period 0",
+                                        "plugin_opt_flush_period 0\n",
                                         "listener ",
                                         "listener @PORT@ 127.0.0.1\n",
                                         NULL};
-    return broker_start("%s", example("bridge/hub.conf", lines));
+    return broker_start("%s%s", installed_settings(), example("bridge/hub.conf", lines));
 }
 
 /* Its edge has just connected, and still gets what is published until it is back. */

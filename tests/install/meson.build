@@ -4,7 +4,7 @@
 # Debian packages.
 
 if get_option('b_sanitize') == 'none'
-    foreach name : ['images', 'other_systems', 'processors', 'subproject', 'ubuntu', 'wrapper']
+    foreach name : ['examples', 'images', 'other_systems', 'processors', 'subproject', 'ubuntu', 'wrapper']
         test('install-' + name, find_program(name + '.sh'),
             env: {'MOSQUITTO_BIN': broker_bin, 'TEST_PLUGIN': plugin_module.full_path()},
             suite: 'broker',

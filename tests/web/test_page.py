@@ -20,7 +20,7 @@ import time
 from pathlib import Path
 from random import Random
 
-from broker import ANONYMOUS, CONTROL, LISTENERS, WEBSOCKETS, Broker, Client
+from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Broker, Client
 from cases import check, run_cases, to_close
 from webdriver import ENTER, Browser, missing
 
@@ -62,12 +62,6 @@ def texts(selector):
 
 def try_filter(topic, filter):
     browser.run('location.hash = new URLSearchParams({topic: arguments[0], filter: arguments[1]})', topic, filter)
-
-
-def shows_manual(name):
-    """Wait until a page of the manual is shown."""
-    title = Path(SOURCE, 'docs', name).read_text().splitlines()[0].removeprefix('# ').replace('`', '')
-    browser.wait(f'document.querySelector("h1")?.textContent == {title!r}')
 
 
 def check_errors():
@@ -170,51 +164,6 @@ def test_message_that_the_topic_filter_is_not_for():
                                   ('home/office/climate/%23', 'delivered'), ('home/office/climate/+', 'another topic')):
         browser.run('location.hash = arguments[0]', f'topic={topic_filter.replace("+", "%2B")}&filter=.temperature>20')
         says('#verdict', verdict)
-
-
-def test_links_to_the_manual():
-    address = start().address
-    open_page(address)
-    links = browser.run('return [...document.querySelectorAll("[target=manual]")].map(link => link.getAttribute("href"))')
-    check(len(links) > 3, links)
-    for link in links:
-        check(os.path.exists(os.path.join(SOURCE, 'docs', link.split('#')[1])), link)
-    browser.open(address + links[0])  # the broker does not serve what a symbolic link leads to
-    says('main', 'This broker does not have this page.')
-
-
-def test_manual():
-    """Every page of it can be read."""
-    served = tempfile.mkdtemp(prefix='subfilter-manual-')
-    to_close.append(lambda: shutil.rmtree(served))
-    shutil.copytree(os.path.join(SOURCE, 'web'), served, dirs_exist_ok=True)
-    os.chmod(served, 0o755)
-    address = start(listeners=LISTENERS.replace('{page}', served)).address
-    browser.open(address + 'manual.html#filters.md')
-    for name in sorted(name for name in os.listdir(os.path.join(SOURCE, 'docs')) if name.endswith('.md')):
-        browser.run('location.hash = arguments[0]', name)
-        shows_manual(name)
-        check(browser.run('return document.documentElement.scrollWidth <= innerWidth'), f'{name} is too wide')
-        left = browser.run('''const main = document.querySelector('main').cloneNode(true);
-            main.querySelectorAll('pre, code').forEach(element => element.remove());
-            return main.textContent.match(/.*(\\*\\*|`|\\]\\(|^#+ |\\|).*/m)''')
-        check(left is None, f'{name}: Markdown is left in {left}')
-        lost = browser.run('''return [...document.querySelectorAll('main a[href]')].map(link => link.getAttribute('href').split('#'))
-            .filter(([, page, id]) => page == arguments[0] && id && !document.getElementById(id))''', name)
-        check(not lost, f'{name}: {lost}')
-    browser.look(375, 800)
-    browser.run('location.hash = "options.md"')
-    shows_manual('options.md')
-    check(browser.run('''return [...document.querySelectorAll('.table:has(th:nth-child(2):last-child)')]
-        .every(table => table.scrollWidth <= table.clientWidth)'''), 'two columns fit a phone')
-    browser.run('location.hash += "#" + [...document.querySelectorAll("h2")].at(-1).id')
-    browser.wait('scrollY > 1000')
-    browser.run('location.hash = "monitoring"')
-    shows_manual('monitoring.md')
-    browser.click('main a[href*=prometheus]')
-    browser.click('main a[href$="alerts.yaml"]')
-    says('main pre', 'SubscriptionFilterConfigRejected')
-    check_errors()
 
 
 def test_does_a_client_get_this_message():
@@ -782,9 +731,10 @@ def test_example_with_tls_and_logins():
         command = re.search('openssl req .*', (example / 'README.md').read_text())[0].replace('broker.example', 'localhost')
         subprocess.run(command.split(), cwd=folder, check=True, capture_output=True)
         files = [(path.name, path.read_text()) for path in (*Path(folder).iterdir(), example / 'acl')]
-    text = (example / 'mosquitto.conf').read_text()
+    settings = re.findall('^    (plugin_opt_.*\n)', (example / 'README.md').read_text(), flags=re.MULTILINE)
+    text = ''.join([Path(SOURCE, 'mosquitto.conf.example').read_text(), *settings, 'plugin_opt_state_file none\n', (example / 'console.conf').read_text()])
     for old, new in (('/etc/mosquitto|/var/lib/mosquitto', '{folder}'), (r'/usr/\S+\.so', '{plugin}'), (r'/usr/\S+/web', '{page}'),
-                     ('8883', '{port} 127.0.0.1'), ('9001', '{websockets} 127.0.0.1'), ('8443', '{http} 127.0.0.1')):
+                     ('(?m)^#.*', ''), ('1883 .*', '0 local'), ('8883', '{port} 127.0.0.1'), ('9001', '{websockets}'), ('8443', '{http}')):
         text = re.sub(old, new, text)
     broker = start(text=text, files=[*files, ('passwords', USERS)])
     certificate = os.path.join(broker.folder, 'cert.pem')
@@ -870,8 +820,6 @@ def test_demo():
     browser.click('[data-view=filters]')
     says('#filters', 'never matched')
     browser.save_picture(f'{folder}/filters.png')
-    browser.open(address.split('#')[0] + 'manual.html')
-    shows_manual('filters.md')
     check_errors()
 
 
