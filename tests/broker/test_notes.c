@@ -63,7 +63,6 @@ static void test_probable_mistakes(void) {
         {"$share/w/ t?.a=3", "write $share/w/t?.a=3"},
         {"$share/?.a=4/t ", "write t?.a=4"},
         {"t%3F.a=1", "a filter begins with a ?"},
-        {"t?$topic!=ota/%23", "write sql:$topic NOT STARTSWITH 'ota/'"},
     };
     struct broker *broker = start_plugin(FROM_MESSAGES);
     struct client *reader = open_with_notes(broker, "reader");

@@ -277,7 +277,7 @@ static void test_raw_wildcards_and_control_characters_end_the_connection(void) {
     CHECK(raw_expect(raw, RAW_SUBACK)->code == 0, "200 levels");
     raw_subscribe(raw, 1, levels, 4 + 201, 0);
     CHECK(raw_expect(raw, RAW_DISCONNECT)->code == 0x81, "201 levels");
-    CHECK(broker_log_count(broker, "subscription-filter: client") == 0, "the plugin saw none");
+    CHECK(broker_log_count(broker, " refused") == 0, "the plugin saw none");
     publish_user(bystander, "t", USER("x", "1"));
     publish_user(bystander, "t", USER("x", "2"));
     CHECK(count_arrived(bystander, bystander) == 1, "the bystander");

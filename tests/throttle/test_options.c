@@ -69,7 +69,7 @@ static const struct {
     {"every:[99999999999999999999s]", "number", "between 1s and 30d"},
     {"every:[1h30m]", "number", "one unit"},
     {"every:[1.5m]", "number", "one whole number"},
-    {"every:[10ms]", "number", "one unit"},
+    {"every:[10ms]", "number", "the shortest is 1s"},
     {"[every]", "empty", "a time is missing"},
     {"[every:]&.a=1", "empty", "a time is missing"},
     {"[Every]:10s", "name", "lower case"},
