@@ -66,6 +66,7 @@ if get_option('plugin')
     foreach name, some : {
         'alternatives': ['select_100'],
         'shapes': ['get_elsewhere', 'lists_collide', 'reconnect_clean', 'backlog'],
+        'stalls': ['subscribe', 'list-100', 'set-enabled', 'reload-users'],
     }
         command = [files(name + '.py'), '--mosquitto', bench_broker, '--plugin', plugin_module, '--floor', bench_plugins[2]]
         benchmark(name, import('python').find_installation('python3'), args: command, timeout: 1200)

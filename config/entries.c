@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "config/entries.h"
 
-#include "filter/base/utf8.h"
+#include "util/log_text.h"
 #include "util/topics.h"
 
 #include <stdarg.h>
@@ -21,6 +21,7 @@ bool entry_refuse(const struct entry_reader *reader, const char *format, ...) {
         vsnprintf(reader->error + used, RULES_ERROR_BYTES - (size_t)used, format, arguments);
         va_end(arguments);
     }
+    log_make_safe(reader->error);
     return false;
 }
 
@@ -30,13 +31,21 @@ void entry_note(json_t *notes, const char *format, ...) {
     va_start(arguments, format);
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    size_t bytes = sf_utf8_valid_bytes(text, strlen(text)); /* it may have been cut inside a character */
-    (void)json_array_append_new(notes, json_stringn(text, bytes));
+    log_make_safe(text);
+    (void)json_array_append_new(notes, json_string(text));
 }
 
 void entry_add_change(char text[RULES_ERROR_BYTES], const char *kind, const char *name, const char *what) {
+    static const char more[] = ", and more";
     size_t used = strlen(text);
-    snprintf(text + used, RULES_ERROR_BYTES - used, "%s%s \"%s\" %s", used == 0 ? "" : ", ", kind, name, what);
+    size_t more_bytes = sizeof more - 1;
+    if (used >= more_bytes && strcmp(text + used - more_bytes, more) == 0) {
+        return;
+    }
+    size_t room = RULES_ERROR_BYTES - more_bytes - used;
+    if ((size_t)snprintf(text + used, room, "%s%s \"%s\" %s", used == 0 ? "" : ", ", kind, name, what) >= room) {
+        memcpy(text + used, more, sizeof more);
+    }
 }
 
 bool entry_find(const json_t *names, const char *name, size_t *index_out) {
@@ -87,12 +96,12 @@ static bool is_member(const struct entry_reader *reader, const char *key) {
 }
 
 static bool refuse_member(const struct entry_reader *reader, const char *key) {
-    char known[100];
+    char known[100], shown[LOG_TEXT_BYTES];
     size_t used = 0;
     for (size_t i = 0; strcmp(reader->members[i], "comment") != 0; i++) {
         used += (size_t)snprintf(known + used, sizeof known - used, "%s%s", i == 0 ? "" : ", ", reader->members[i]);
     }
-    return entry_refuse(reader, "\"%.40s\" is not %s or comment", key, known);
+    return entry_refuse(reader, "\"%s\" is not %s or comment", log_text(shown, key), known);
 }
 
 json_t *entry_begin(struct entry_reader *reader) {

@@ -34,7 +34,7 @@ bool entry_has_same_filter(const struct sf_filter *a, const struct sf_filter *b)
 /* The index of the entry with this name, from entry_reader.names. false: there is none. */
 bool entry_find(const json_t *names, const char *name, size_t *index_out);
 
-/* Add to a list of changes for the log: rule "a" added. */
+/* Add to a list of changes for the log: rule "a" added. A full list ends with "and more". */
 void entry_add_change(char text[RULES_ERROR_BYTES], const char *kind, const char *name, const char *what);
 
 /* Add a sentence to the notes of an entry. It is left out if memory runs out. */

@@ -8,9 +8,11 @@ config_sources = files(
     'fingerprint.c',
     'format_list.c',
     'rule_lint.c',
+    'rule_readers.c',
     'rules.c',
     'settings.c',
     'settings_file.c',
+    'settings_write.c',
 )
 config_dep = declare_dependency(
     link_with: static_library('config', config_sources,

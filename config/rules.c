@@ -3,14 +3,11 @@
 
 #include "config/entries.h"
 #include "config/rule_lint.h"
+#include "config/rule_readers.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-enum {
-    MAX_CLIENT_BYTES = 1000, /* of a user name or client identifier, for share groups */
-};
 
 /* ---- reading ---- */
 
@@ -97,29 +94,26 @@ struct rules *rules_read(const json_t *value, size_t max_payload_bytes, char err
             return NULL;
         }
     }
+    rules->readers = rule_readers_new(rules);
+    if (rules->readers == NULL) {
+        snprintf(error, RULES_ERROR_BYTES, "out of memory");
+        rules_free(rules);
+        return NULL;
+    }
     write_notes(rules);
     rules->max_payload_bytes = max_payload_bytes;
     return rules;
-}
-
-static void forget_client(struct rules *rules) {
-    rules->client_number++;
-    free(rules->clientid);
-    free(rules->username);
-    rules->clientid = NULL;
-    rules->username = NULL;
 }
 
 void rules_free(struct rules *rules) {
     if (rules == NULL) {
         return;
     }
-    forget_client(rules);
+    rule_readers_free(rules->readers);
     for (size_t i = 0; i < rules->n; i++) {
         json_decref(rules->list[i].source);
         json_decref(rules->list[i].notes);
         free(rules->list[i].topic);
-        free(rules->list[i].text);
         sf_filter_unref(rules->list[i].read);
         sf_filter_unref(rules->list[i].write);
     }
@@ -181,88 +175,6 @@ const struct rule *rules_find_denial(const struct rules *rules, struct sf_messag
         }
     }
     return NULL;
-}
-
-/* ---- share groups ---- */
-
-/* A client can have a name of 64 KB, which would be in the name of each of its share groups. So only the beginning counts. */
-static bool is_same_name(const char *a, const char *b) {
-    return a == NULL || b == NULL ? a == b : strncmp(a, b, MAX_CLIENT_BYTES) == 0;
-}
-
-static char *copy_name(const char *name) {
-    size_t bytes = strnlen(name, MAX_CLIENT_BYTES);
-    while (bytes > 0 && ((unsigned char)name[bytes] & 0xC0) == 0x80) { /* in the middle of a character */
-        bytes--;
-    }
-    return strndup(name, bytes);
-}
-
-/* Remember the client, because it may subscribe to many share groups, and the texts of the rules are the same for all.
- * false: out of memory. */
-static bool set_client(struct rules *rules, const char *username, const char *clientid) {
-    if (is_same_name(rules->clientid, clientid) && is_same_name(rules->username, username)) {
-        return true;
-    }
-    forget_client(rules);
-    rules->clientid = copy_name(clientid);
-    rules->username = username == NULL ? NULL : copy_name(username);
-    if (rules->clientid == NULL || (rules->username == NULL && username != NULL)) {
-        forget_client(rules);
-        return false;
-    }
-    return true;
-}
-
-static void keep_text(void *user, const char *text, size_t bytes) {
-    struct rule *rule = user;
-    rule->text = malloc(bytes + 1);
-    if (rule->text != NULL) {
-        memcpy(rule->text, text, bytes);
-        rule->text[bytes] = '\0';
-    }
-}
-
-/* Write rule->text for the client of set_client. false: out of memory. */
-static bool write_text(const struct rules *rules, struct rule *rule) {
-    if (rule->client_number != rules->client_number) {
-        rule->client_number = rules->client_number;
-        free(rule->text);
-        rule->text = NULL;
-    }
-    return rule->text != NULL || (sf_rule_write_for(rule->read, rules->username, rules->clientid, keep_text, rule,
-                                                    &rule->has_clientid) == SF_OK &&
-                                  rule->text != NULL);
-}
-
-char *rules_describe_member(struct rules *rules, const char *topic_filter, const char *filter, const char *username,
-                            const char *clientid, const struct rule **rule_out) {
-    char *text = NULL;
-    size_t bytes = 0;
-    FILE *out = open_memstream(&text, &bytes);
-    *rule_out = NULL;
-    if (out == NULL) {
-        return NULL;
-    }
-    bool done = fputs(filter, out) >= 0 && set_client(rules, username, clientid);
-    size_t n = rules_find(rules, topic_filter);
-    for (size_t i = 0; i < n && done; i++) {
-        struct rule *rule = rules->found[i];
-        if (rule->read == NULL) {
-            continue;
-        }
-        done = write_text(rules, rule);
-        if (done && strcmp(rule->text, "sql:TRUE") != 0) { /* sql:TRUE: the rule allows this client everything */
-            fprintf(out, "\n%s\n%s", rule->topic, rule->text);
-        }
-        *rule_out = done && rule->has_clientid ? rule : *rule_out;
-    }
-    done = !ferror(out) && done;
-    if (fclose(out) != 0 || !done) {
-        free(text);
-        return NULL;
-    }
-    return text;
 }
 
 /* ---- for the log ---- */

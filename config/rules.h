@@ -32,10 +32,7 @@ struct rule {
     struct sf_filter *write; /* … or write */
     bool read_needs_payload;
     bool write_needs_payload;
-    json_t *notes;          /* for its author: a list of sentences (notes.h) */
-    char *text;             /* `read` for one client (sf_rule_write_for); NULL: not written yet */
-    uint64_t client_number; /* rules->client_number when `text` was written */
-    bool has_clientid;      /* `text` contains the client identifier */
+    json_t *notes; /* for its author: a list of sentences (notes.h) */
 };
 
 /* The rules of one file. They never change; if the file changes, it is read into a new struct. */
@@ -45,10 +42,8 @@ struct rules {
     bool has_write;
     bool has_clientid;        /* some rule may read $clientid */
     size_t max_payload_bytes; /* the fields of longer ones are unknown */
-    char *clientid;           /* the client of the last rules_describe_member; NULL: none */
-    char *username;           /* its user name; NULL: it has none */
-    uint64_t client_number;   /* counts these clients */
-    json_t *names;            /* for entry_find */
+    struct rule_readers *readers;
+    json_t *names; /* for entry_find */
     struct topic_tree *by_topic;
     struct rule **found; /* the result of rules_find; has room for all */
     /* These decide what the rules see in a payload, so both are replaced together (format_list.h). */
@@ -87,13 +82,6 @@ static inline bool rule_part_allows(const struct sf_filter *part, struct sf_mess
  * the client's user name and identifier. */
 const struct rule *rules_find_denial(const struct rules *rules, struct sf_message *message, const char *topic,
                                      bool is_write);
-
-/* Describe which messages a member of a share group on `topic_filter` can get: its own `filter`, and the rules for this
- * client (sf_rule_write_for). Members with the same text can take turns. *rule_out is set to a rule that treats each
- * client differently, by $clientid; such clients never have the same text. `username` can be NULL. New, for free();
- * NULL: out of memory. Another call for the same client is fast. */
-char *rules_describe_member(struct rules *rules, const char *topic_filter, const char *filter, const char *username,
-                            const char *clientid, const struct rule **rule_out) __attribute__((warn_unused_result));
 
 /* Write for the log which rules were added, changed or removed; "" if none. `old` can be NULL. */
 void rules_describe_change(const struct rules *old, const struct rules *new, char text[RULES_ERROR_BYTES]);

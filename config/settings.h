@@ -84,16 +84,29 @@ bool settings_read_file(const struct settings *settings, struct live_settings *l
                         struct default_filters **default_filters_out, char error[SETTINGS_ERROR_BYTES])
     __attribute__((warn_unused_result));
 
+/* The content of settings->config_file. */
+struct config_text {
+    char *data; /* for free(); no NUL at the end */
+    size_t bytes;
+};
+
+/* The two steps of settings_read_file. If the first fails, text_out->data is NULL. */
+bool settings_load_text(const struct settings *settings, struct config_text *text_out, char error[SETTINGS_ERROR_BYTES])
+    __attribute__((warn_unused_result));
+bool settings_read_text(const struct settings *settings, const struct config_text *text, struct live_settings *live,
+                        struct rules **rules_out, struct default_filters **default_filters_out,
+                        char error[SETTINGS_ERROR_BYTES]) __attribute__((warn_unused_result));
+
 /* Read a list of dialects with commas, in any letter case. false: it has something else. */
 bool settings_read_dialects(const char *text, unsigned *dialects_out) __attribute__((warn_unused_result));
 
 /* Read "enabled" as JSON has it: true, false or "deliver". false: `value` is something else, or NULL. */
 bool settings_read_enabled(const json_t *value, enum filtering *enabled_out) __attribute__((warn_unused_result));
 
-/* Set "enabled" in settings->config_file, and keep its other members. When this returns true, the change is on disk.
- * false: the file is unchanged, and `error` says why. */
-bool settings_write_enabled(const struct settings *settings, enum filtering enabled, char error[SETTINGS_ERROR_BYTES])
-    __attribute__((warn_unused_result));
+/* Set "enabled" in `text`, which settings_read_text must have accepted, and write that to settings->config_file. All other
+ * characters stay. When this returns true, the change is on disk. false: both are unchanged, and `error` says why. */
+bool settings_write_enabled(const struct settings *settings, struct config_text *text, enum filtering enabled,
+                            char error[SETTINGS_ERROR_BYTES]) __attribute__((warn_unused_result));
 
 /* Write the differences for the log, as "name old -> new, …". */
 void settings_describe_change(const struct live_settings *old, const struct live_settings *new,

@@ -6,14 +6,11 @@
 #include "config/settings_internal.h"
 
 #include "config/format_list.h"
-#include "util/json_text.h"
 #include "util/log_text.h"
 #include "util/read_file.h"
-#include "util/write_file.h"
 
 #include <jansson.h>
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -44,22 +41,24 @@ static const char *hint(const char *text, size_t bytes, const json_error_t *wher
                                                              : "";
 }
 
-/* Read the file, which has a JSON object. New. NULL: `error` says what is wrong, and in which line. */
-static json_t *parse_file(const struct settings *settings, char error[SETTINGS_ERROR_BYTES]) {
-    const char *path = settings->config_file;
+bool settings_load_text(const struct settings *settings, struct config_text *text_out,
+                        char error[SETTINGS_ERROR_BYTES]) {
     const char *obstacle = NULL;
+    text_out->data = read_file(settings->config_file, settings->may_wait, &text_out->bytes, &obstacle);
+    if (text_out->data == NULL) {
+        snprintf(error, SETTINGS_ERROR_BYTES, "config_file '%s': %s", settings->config_file, obstacle);
+    }
+    return text_out->data != NULL;
+}
+
+/* The JSON object in the file. New. NULL: `error` says what is wrong, and in which line. */
+static json_t *parse_file(const char *path, const struct config_text *text, char error[SETTINGS_ERROR_BYTES]) {
     json_error_t where;
-    size_t bytes = 0;
-    char *text = read_file(path, settings->may_wait, &bytes, &obstacle);
-    json_t *object = text == NULL ? NULL : json_loadb(text, bytes, JSON_REJECT_DUPLICATES, &where);
-    const char *advice = text == NULL || object != NULL ? "" : hint(text, bytes, &where);
-    free(text);
-    if (obstacle != NULL) {
-        snprintf(error, SETTINGS_ERROR_BYTES, "config_file '%s': %s", path, obstacle);
-    } else if (object == NULL) {
+    json_t *object = json_loadb(text->data, text->bytes, JSON_REJECT_DUPLICATES, &where);
+    if (object == NULL) {
         char shown[LOG_TEXT_BYTES];
         snprintf(error, SETTINGS_ERROR_BYTES, "config_file '%s', line %d: %s%s", path, where.line,
-                 log_text(shown, where.text), advice);
+                 log_text(shown, where.text), hint(text->data, text->bytes, &where));
     } else if (!json_is_object(object)) {
         snprintf(error, SETTINGS_ERROR_BYTES, "config_file '%s': it is not a JSON object", path);
         json_decref(object);
@@ -177,13 +176,14 @@ static bool read_lists(const struct settings *settings, const json_t *object, st
     return true;
 }
 
-bool settings_read_file(const struct settings *settings, struct live_settings *live, struct rules **rules_out,
-                        struct default_filters **default_filters_out, char error[SETTINGS_ERROR_BYTES]) {
+bool settings_read_text(const struct settings *settings, const struct config_text *text, struct live_settings *live,
+                        struct rules **rules_out, struct default_filters **default_filters_out,
+                        char error[SETTINGS_ERROR_BYTES]) {
     struct settings changed = *settings;
     changed.live = *live;
     *rules_out = NULL;
     *default_filters_out = NULL;
-    json_t *object = parse_file(settings, error);
+    json_t *object = parse_file(settings->config_file, text, error);
     bool done = object != NULL && read_members(&changed, object, error) &&
                 read_lists(settings, object, rules_out, default_filters_out, error);
     json_decref(object);
@@ -193,34 +193,14 @@ bool settings_read_file(const struct settings *settings, struct live_settings *l
     return done;
 }
 
-/* Whether the broker would start with this file. */
-static bool is_good_file(const struct settings *settings, char error[SETTINGS_ERROR_BYTES]) {
-    struct live_settings ignored = settings->live;
-    struct rules *rules = NULL;
-    struct default_filters *default_filters = NULL;
-    bool good = settings_read_file(settings, &ignored, &rules, &default_filters, error);
-    rules_free(rules);
-    default_filters_free(default_filters);
-    return good;
-}
-
-bool settings_write_enabled(const struct settings *settings, enum filtering enabled, char error[SETTINGS_ERROR_BYTES]) {
-    const char *path = settings->config_file;
-    json_t *object = is_good_file(settings, error) ? parse_file(settings, error) : NULL;
-    if (object == NULL) {
-        return false;
-    }
-    struct json_text text = {0};
-    json_t *value = enabled == FILTERING_DELIVER ? json_string("deliver") : json_boolean(enabled == FILTERING_ON);
-    bool built =
-        json_object_set_new(object, "enabled", value) == 0 && json_text_add_line(&text, object, JSON_INDENT(4));
-    json_decref(object);
-    bool done = built && write_file(path, text.bytes, text.used);
-    if (!done) {
-        snprintf(error, SETTINGS_ERROR_BYTES, "config_file '%s' cannot be written: %s", path,
-                 built ? strerror(errno) : "out of memory");
-    }
-    free(text.bytes);
+bool settings_read_file(const struct settings *settings, struct live_settings *live, struct rules **rules_out,
+                        struct default_filters **default_filters_out, char error[SETTINGS_ERROR_BYTES]) {
+    struct config_text text;
+    *rules_out = NULL;
+    *default_filters_out = NULL;
+    bool done = settings_load_text(settings, &text, error) &&
+                settings_read_text(settings, &text, live, rules_out, default_filters_out, error);
+    free(text.data);
     return done;
 }
 

@@ -107,6 +107,27 @@ void sf_message_set_decoder(struct sf_message *message, sf_decode_fn *decode, vo
 /* Why the payload could not be decoded. NULL: it has no decoder, was not needed, or was decoded. */
 const char *sf_message_decoding_fault(const struct sf_message *message);
 
+/* ---- rules ----------------------------------------------------------------------------------------------------- */
+
+/* What remains of a rule for one client: the text of sf_rule_write_for, in short. */
+struct sf_rule_rest {
+    uint64_t hash[2];  /* of that text and the rule; the same in every run */
+    bool allows_all;   /* the text is sql:TRUE */
+    bool has_clientid; /* the text contains the client identifier */
+};
+
+/* Remembers the rests of one rule. Clients that satisfy the same conditions have the same rest, unless the rule
+ * compares their names with the message. NULL is an empty cache. */
+struct sf_rule_cache;
+
+/* `client` has only $username and $clientid. This makes *cache if it is NULL. SF_OK or SF_E_NOMEM. */
+SF_MUST_CHECK enum sf_status sf_rule_find_rest(const struct sf_filter *rule,
+                                               struct sf_message *client,
+                                               struct sf_rule_cache **cache,
+                                               struct sf_rule_rest *rest_out);
+
+void sf_rule_cache_free(struct sf_rule_cache *cache);
+
 /* ---- guards ---------------------------------------------------------------------------------------------------- */
 
 /* A guard shows that a filter is false without running it. It is a text that one value of the message must be equal to.

@@ -38,6 +38,14 @@ bool json_text_add_line(struct json_text *text, const json_t *value, size_t flag
     return json_text_add(text, value, flags) && append("\n", 1, text) == 0;
 }
 
+bool json_text_open_object(struct json_text *text, const json_t *object, size_t flags) {
+    if (!json_text_add(text, object, flags)) {
+        return false;
+    }
+    text->used--;
+    return true;
+}
+
 bool json_text_add_characters(struct json_text *text, const char *characters) {
     return append(characters, strlen(characters), text) == 0;
 }

@@ -26,6 +26,10 @@ bool json_text_add(struct json_text *text, const json_t *value, size_t flags) __
 /* The same, and a line end. */
 bool json_text_add_line(struct json_text *text, const json_t *value, size_t flags) __attribute__((warn_unused_result));
 
+/* The same for an object that is not empty, without its closing brace: more members can follow. */
+bool json_text_open_object(struct json_text *text, const json_t *object, size_t flags)
+    __attribute__((warn_unused_result));
+
 /* Append characters as they are. */
 bool json_text_add_characters(struct json_text *text, const char *characters) __attribute__((warn_unused_result));
 

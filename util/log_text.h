@@ -16,4 +16,8 @@ const char *log_text(char out[LOG_TEXT_BYTES], const char *text);
 /* The same for a text that does not end in NUL, or contains one. */
 const char *log_bytes(char out[LOG_TEXT_BYTES], const char *text, size_t bytes);
 
+/* For a finished message that may have been cut, or have text from a file: remove an incomplete last character, and
+ * replace control characters and bytes that are not UTF-8 by '?'. */
+void log_make_safe(char *message);
+
 #endif

@@ -8,6 +8,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The exporter is down, cannot reach the broker, or may not read the plugin's $SYS topics.
+      - alert: SubscriptionFilterNotRunning
+        # The exporter goes on serving its last values. The range must be longer than sys_interval and two scrapes.
+        expr: changes(mosquitto_subscription_filter_uptime_seconds[3m]) == 0 and on (instance) mqtt2prometheus_connected == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: The broker runs without the plugin, so rules and filters are off. Or the exporter may no longer read its $SYS topics.
       - alert: SubscriptionFilterSelfCheckFailed
         expr: mosquitto_subscription_filter_self_check_failed == 1
         labels: {severity: critical}

@@ -16,6 +16,11 @@ metrics:
     help: Whether clients can subscribe with filters (1 or 0).
     type: gauge
     omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_uptime_seconds
+    mqtt_name: uptime
+    help: Seconds since the plugin has started. If this stands still, all other values are old.
+    type: gauge
+    omit_timestamp: true
   - prom_name: mosquitto_subscription_filter_subscriptions
     mqtt_name: subscriptions/count
     help: Subscriptions with a filter.

@@ -3,22 +3,32 @@
  * Simplifies a rule for one client. Conditions that read only $username and $clientid are evaluated, and AND, OR and
  * NOT are simplified. In all other conditions, the two names are replaced by their values. */
 #include <stddef.h>
+#include <stdlib.h>
 
+#include "filter/base/hash.h"
 #include "filter/compile/compile.h"
 #include "filter/eval/eval.h"
 #include "filter/eval/filter.h"
 #include "filter/eval/message.h"
+#include "filter/host.h"
 #include "filter/model/operator.h"
 #include "filter/parse/canonical.h"
 
-enum { FIRST_BYTES = 4096 };
+enum {
+    FIRST_BYTES = 4096,
+    MAX_CONDITIONS = 32, /* about the client, in a rule that is cached: each takes two bits */
+    CACHED_RESTS = 4,
+};
 
 struct folder {
     const struct sf_filter *rule;
     struct sf_message *client; /* a message with $username and $clientid only */
     struct sf_arena *arena;
     bool has_clientid;
-    bool failed; /* out of memory */
+    bool has_client; /* a name of the client was put in */
+    bool failed;     /* out of memory */
+    size_t n_conditions;
+    const struct sf_program *conditions[MAX_CONDITIONS]; /* the first ones that were evaluated */
 };
 
 /* The attribute of the client that `node` reads, perhaps through a function. SF_N_ATTRIBUTES: none. */
@@ -63,9 +73,13 @@ static void evaluate(struct folder *folder, struct sf_node *node) {
                                                        folder->rule->strict_integers, &alone);
     if (program == NULL) {
         folder->failed = true;
-    } else {
-        set_truth(node, sf_run(program, folder->client));
+        return;
     }
+    if (folder->n_conditions < MAX_CONDITIONS) {
+        folder->conditions[folder->n_conditions] = program;
+    }
+    folder->n_conditions++;
+    set_truth(node, sf_run(program, folder->client));
 }
 
 /* Whether an operand is the user name of a client that has none. Then a comparison is unknown for all messages. */
@@ -106,6 +120,7 @@ static void put_client_in(struct folder *folder, struct sf_node *node) {
     enum sf_attribute attribute = attribute_of_client(node);
     if (attribute != SF_N_ATTRIBUTES) {
         folder->has_clientid |= attribute == SF_ATTRIBUTE_CLIENTID;
+        folder->has_client = true;
         put_value_in(folder, node);
     }
     for (struct sf_node *child = node->first; child != NULL; child = child->next) {
@@ -183,6 +198,19 @@ static void set_client(struct sf_message *message, const char *username, const c
     sf_message_set_clientid(message, clientid, clientid == NULL ? 0 : strlen(clientid));
 }
 
+/* The text of the simplified rule, in the arena. Look at folder->failed afterwards. */
+static struct sf_text simplify(struct folder *folder) {
+    struct sf_node *root =
+        folder->client == NULL ? NULL : sf_filter_parse(folder->rule, folder->arena);
+    struct sf_buffer text = {.arena = folder->arena};
+    if (root != NULL) {
+        fold(folder, root);
+        sf_canonical_write(&text, SF_DIALECT_SQL, root);
+    }
+    folder->failed |= root == NULL || text.failed;
+    return (struct sf_text){text.data, text.bytes};
+}
+
 enum sf_status sf_rule_write_for(const struct sf_filter *rule, const char *username,
                                  const char *clientid, sf_write_fn *write, void *user,
                                  bool *has_clientid_out) {
@@ -190,19 +218,115 @@ enum sf_status sf_rule_write_for(const struct sf_filter *rule, const char *usern
     struct sf_arena arena;
     sf_arena_init(&arena, first, sizeof first, SIZE_MAX);
     struct folder folder = {.rule = rule, .client = sf_message_new(rule->schema), .arena = &arena};
-    struct sf_node *root = folder.client == NULL ? NULL : sf_filter_parse(rule, &arena);
-    struct sf_buffer text = {.arena = &arena};
-    if (root != NULL) {
+    if (folder.client != NULL) {
         set_client(folder.client, username, clientid);
-        fold(&folder, root);
-        sf_canonical_write(&text, SF_DIALECT_SQL, root);
     }
-    bool failed = root == NULL || folder.failed || text.failed;
+    struct sf_text text = simplify(&folder);
     *has_clientid_out = folder.has_clientid;
-    if (!failed) {
+    if (!folder.failed) {
         write(user, text.data, text.bytes);
     }
     sf_message_free(folder.client);
     sf_arena_deinit(&arena);
-    return failed ? SF_E_NOMEM : SF_OK;
+    return folder.failed ? SF_E_NOMEM : SF_OK;
+}
+
+/* ---- one rule for many clients ---- */
+
+struct sf_rule_cache {
+    size_t n_added; /* rests; a new one replaces the oldest */
+    struct {
+        uint64_t truths; /* of the conditions */
+        struct sf_rule_rest rest;
+    } known[CACHED_RESTS];
+    size_t n_conditions;
+    struct sf_program *conditions[];
+};
+
+void sf_rule_cache_free(struct sf_rule_cache *cache) {
+    for (size_t i = 0; cache != NULL && i < cache->n_conditions; i++) {
+        free(cache->conditions[i]);
+    }
+    free(cache);
+}
+
+/* A cache with copies of the conditions that `folder` has evaluated. NULL: out of memory. */
+static struct sf_rule_cache *new_cache(const struct folder *folder) {
+    struct sf_rule_cache *cache =
+        calloc(1, sizeof *cache + folder->n_conditions * sizeof(struct sf_program *));
+    for (size_t i = 0; cache != NULL && i < folder->n_conditions; i++) {
+        size_t bytes = sf_program_bytes(folder->conditions[i]);
+        struct sf_program *copy = malloc(bytes);
+        if (copy == NULL) {
+            sf_rule_cache_free(cache);
+            return NULL;
+        }
+        cache->conditions[cache->n_conditions++] = memcpy(copy, folder->conditions[i], bytes);
+    }
+    return cache;
+}
+
+static uint64_t find_truths(const struct sf_rule_cache *cache, struct sf_message *client) {
+    uint64_t truths = 0;
+    for (size_t i = 0; i < cache->n_conditions; i++) {
+        truths = truths << 2 | (uint64_t)sf_run(cache->conditions[i], client);
+    }
+    return truths;
+}
+
+static bool recall(const struct sf_rule_cache *cache, struct sf_message *client,
+                   struct sf_rule_rest *rest_out) {
+    uint64_t truths = find_truths(cache, client);
+    for (size_t i = 0; i < cache->n_added && i < CACHED_RESTS; i++) {
+        if (cache->known[i].truths == truths) {
+            *rest_out = cache->known[i].rest;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Without memory nothing is remembered. */
+static void remember(struct sf_rule_cache **cache, const struct folder *folder,
+                     const struct sf_rule_rest *rest) {
+    if (folder->has_client || folder->n_conditions > MAX_CONDITIONS) {
+        return; /* the truths do not determine the rest */
+    }
+    if (*cache == NULL && (*cache = new_cache(folder)) == NULL) {
+        return;
+    }
+    size_t i = (*cache)->n_added++ % CACHED_RESTS;
+    (*cache)->known[i].truths = find_truths(*cache, folder->client);
+    (*cache)->known[i].rest = *rest;
+}
+
+static struct sf_rule_rest shorten(const struct folder *folder, struct sf_text text) {
+    static const char all[] = "sql:TRUE";
+    struct sf_text whole;
+    whole.data = sf_filter_text(folder->rule, &whole.bytes);
+    uint64_t of_rule = sf_hash((const uint64_t[2]){0, 0}, whole);
+    return (struct sf_rule_rest){
+        .hash = {sf_hash((const uint64_t[2]){of_rule, 1}, text),
+                 sf_hash((const uint64_t[2]){of_rule, 2}, text)},
+        .allows_all = text.bytes == sizeof all - 1 && memcmp(text.data, all, text.bytes) == 0,
+        .has_clientid = folder->has_clientid,
+    };
+}
+
+enum sf_status sf_rule_find_rest(const struct sf_filter *rule, struct sf_message *client,
+                                 struct sf_rule_cache **cache, struct sf_rule_rest *rest_out) {
+    if (*cache != NULL && recall(*cache, client, rest_out)) {
+        return SF_OK;
+    }
+    _Alignas(max_align_t) char first[FIRST_BYTES];
+    struct sf_arena arena;
+    sf_arena_init(&arena, first, sizeof first, SIZE_MAX);
+    struct folder folder = {.rule = rule, .client = client, .arena = &arena};
+    struct sf_text text = simplify(&folder);
+    if (!folder.failed) {
+        *rest_out = shorten(&folder, text);
+        remember(cache, &folder, rest_out);
+    }
+    sf_arena_deinit(&arena);
+    return folder.failed ? SF_E_NOMEM : SF_OK;
 }

@@ -29,6 +29,17 @@ static void free_rules(struct permissions *permissions) {
     rules_free(permissions->rules);
 }
 
+/* If memory runs out, a removed rule keeps its $SYS topics. */
+static void note_removed(struct permissions *permissions, const struct rules *new) {
+    for (size_t i = 0; permissions->rules != NULL && i < permissions->rules->n; i++) {
+        const struct rule *rule = &permissions->rules->list[i];
+        if (permissions->denials[i].is_published && rules_find_name(new, rule->name) == NULL) {
+            permissions->removed = permissions->removed == NULL ? json_array() : permissions->removed;
+            (void)json_array_append(permissions->removed, json_object_get(rule->source, "name"));
+        }
+    }
+}
+
 bool permissions_set(struct permissions *permissions, struct rules *rules) {
     struct message message = {0};
     struct rule_denials *denials = calloc(rules->n + 1, sizeof *denials);
@@ -45,8 +56,10 @@ bool permissions_set(struct permissions *permissions, struct rules *rules) {
             denials[i].is_fresh = false;
         }
     }
+    note_removed(permissions, rules);
     free_rules(permissions);
     permissions->rules = rules;
+    permissions->n_loads++;
     permissions->has_read = rules->has_read;
     permissions->has_write = rules->has_write;
     permissions->denials = denials;
@@ -61,6 +74,8 @@ bool permissions_set(struct permissions *permissions, struct rules *rules) {
 
 void permissions_deinit(struct permissions *permissions) {
     free_rules(permissions);
+    json_decref(permissions->removed);
+    permissions->removed = NULL;
     content_deinit(&permissions->content);
     text_buffer_deinit(&permissions->topic);
     struct kicked_client *client, *next;

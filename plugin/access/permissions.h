@@ -53,6 +53,8 @@ struct conditions {
 
 struct permissions {
     struct rules *rules;          /* NULL: there is no config_file */
+    uint64_t n_loads;             /* counts how often they were replaced */
+    json_t *removed;              /* names of removed rules that still have $SYS topics; NULL: none yet */
     bool is_in_cluster;           /* this broker is a node (cluster.h) */
     struct rule_denials *denials; /* by index of the rule */
     bool has_read;                /* as in `rules` */

@@ -8,6 +8,7 @@
 
 #include "plugin/admin/control_try.h"
 #include "plugin/admin/filter_list.h"
+#include "plugin/admin/rule_list.h"
 #include "plugin/broker/broker.h"
 #include "plugin/broker/decoding.h"
 #include "plugin/broker/log.h"
@@ -26,8 +27,10 @@ enum {
     MAX_COMMANDS = 100,         /* of one message */
     KEYS_BYTES = 200,           /* of one command */
     MAX_LISTED_BYTES = 1 << 20, /* of the filters in all answers to one message, about */
-    MAX_WAITING = 32,           /* messages whose commands are not finished */
-    SLICE_MS = 10,              /* no command begins later than this in one TICK */
+    FULL_BYTES = 4 << 20,       /* of the answers to one message: no further listRules is run */
+    DUMP_FLAGS = JSON_COMPACT | JSON_REAL_PRECISION(15),
+    MAX_WAITING = 32, /* messages whose commands are not finished */
+    SLICE_MS = 10,    /* no command begins later than this in one TICK */
 };
 
 /* One message with commands. */
@@ -38,9 +41,12 @@ struct batch {
     json_t *asker; /* [client identifier, user name] */
     json_t *message;
     size_t at;                /* index of the command that is next */
-    struct filter_list *list; /* the unfinished answer to that command; NULL: none */
+    bool is_unfinished;       /* that command must be called again */
+    struct filter_list *list; /* of an unfinished listFilters; NULL: none */
+    struct rule_list rules;   /* of listRules, until its answer is written */
     int64_t until_ms;         /* when to stop for now (clock_ms) */
-    json_t *responses;
+    struct json_text answer;  /* so far, without its end */
+    size_t n_responses;
     mosquitto_property *address; /* of a private answer; NULL: it is for all subscribers */
     size_t room;                 /* bytes of filters that may still be listed */
     char client[LOG_TEXT_BYTES];
@@ -53,7 +59,6 @@ static void forget_list(struct batch *batch) {
     batch->list = NULL;
 }
 
-/* NULL with batch->list: it is not ready yet. */
 static json_t *list_filters(struct batch *batch, json_t *command, const char **error) {
     if (batch->list == NULL) {
         batch->list = filter_list_new(batch->control->subscriptions, batch->control->status.defaults, command,
@@ -64,6 +69,7 @@ static json_t *list_filters(struct batch *batch, json_t *command, const char **e
     }
     enum filter_list_state state = filter_list_go_on(batch->list, batch->until_ms);
     if (state == FILTER_LIST_UNFINISHED) {
+        batch->is_unfinished = true;
         return NULL;
     }
     json_t *data = state == FILTER_LIST_READY ? filter_list_data(batch->list, &batch->room, error) : NULL;
@@ -118,40 +124,16 @@ static json_t *list_notes(struct batch *batch, json_t *command, const char **err
 
 /* ---- listRules, testRules ---- */
 
-/* As the operator wrote them, each with what it has denied, and whether it hides messages from a client. */
+/* The rules themselves stay in batch->rules, for write_data. */
 static json_t *list_rules(struct batch *batch, json_t *command, const char **error) {
-    const struct permissions *permissions = batch->control->status.permissions;
-    const char *topic = NULL, *username = NULL, *clientid = NULL;
-    if (json_unpack(command, "{s?s, s?s, s?s}", "topic", &topic, "username", &username, "clientid", &clientid) != 0) {
-        *error = "topic, username and clientid are strings";
+    if (batch->answer.used >= FULL_BYTES) {
+        *error = "the commands before this one have filled the answer; send it in a message of its own";
         return NULL;
     }
-    json_t *items = json_array();
-    bool done = items != NULL;
-    for (size_t i = 0; done && permissions->rules != NULL && i < permissions->rules->n; i++) {
-        const struct rule *rule = &permissions->rules->list[i];
-        const struct rule_denials *denials = &permissions->denials[i];
-        if (topic != NULL && !rule_is_for(rule, topic)) {
-            continue;
-        }
-        json_t *item = json_copy(rule->source);
-        if (username != NULL || clientid != NULL) {
-            bool hides = control_try_hides(rule, username, clientid == NULL ? "" : clientid);
-            done = json_object_set_new(item, "hides", json_boolean(hides)) == 0;
-        }
-        if (json_array_size(rule->notes) > 0) {
-            done = done && json_object_set(item, "notes", rule->notes) == 0;
-        }
-        done = done && json_object_set_new(item, "deniedReads", json_integer((json_int_t)denials->read.count)) == 0 &&
-               json_object_set_new(item, "deniedWrites", json_integer((json_int_t)denials->write.count)) == 0 &&
-               json_array_append(items, item) == 0;
-        json_decref(item);
-    }
-    if (!done) {
-        json_decref(items);
-        return NULL;
-    }
-    return json_pack("{so}", "rules", items);
+    enum rule_list_state state =
+        rule_list_go_on(&batch->rules, batch->control->status.permissions, command, batch->until_ms, error);
+    batch->is_unfinished = state == RULE_LIST_UNFINISHED;
+    return state == RULE_LIST_READY ? json_pack("{sI}", "totalCount", (json_int_t)batch->rules.total) : NULL;
 }
 
 static json_t *test_rules(struct batch *batch, json_t *command, const char **error) {
@@ -243,13 +225,14 @@ static const struct command {
     const char *name;
     const char *keys; /* that it reads, with blanks between them */
     bool is_logged;   /* it changes something */
-    /* The "data" of the answer, new. NULL: *error says what is wrong, or stays NULL when memory is short. */
+    /* The "data" of the answer, new. NULL: *error says what is wrong, or stays NULL when memory is short
+     * or the command is unfinished. */
     json_t *(*handle)(struct batch *batch, json_t *command, const char **error);
 } commands[] = {
     {"listFilters", "count offset clientid search sort", false, list_filters},
     {"listRefused", "", false, list_refused},
     {"listNotes", "", false, list_notes},
-    {"listRules", "topic username clientid", false, list_rules},
+    {"listRules", RULE_LIST_KEYS, false, list_rules},
     {"testFilter", CONTROL_TRY_FILTER_KEYS, false, test_filter},
     {"replayFilter", REPLAY_KEYS, false, replay_filter},
     {"testRules", CONTROL_TRY_RULES_KEYS, false, test_rules},
@@ -259,20 +242,38 @@ static const struct command {
     {"setEnabled", "enabled", true, set_enabled},
 };
 
-/* Append an answer with an error or with `data`, and release `data`. If memory runs out, the answer is missing. */
-static void answer(json_t *responses, const char *name, json_t *correlation, const char *error, json_t *data) {
-    json_t *response = json_pack("{ss}", "command", name);
-    bool built = correlation == NULL || json_object_set(response, "correlationData", correlation) == 0;
+/* `rules`: a list that belongs into `data`, or NULL. */
+static bool write_data(struct json_text *text, const json_t *data, const struct rule_list *rules) {
+    if (rules == NULL) {
+        return json_text_add(text, data, DUMP_FLAGS);
+    }
+    bool done = json_text_open_object(text, data, DUMP_FLAGS) && json_text_add_characters(text, ",\"rules\":[");
+    json_text_write(text, rules->rows.bytes, rules->rows.used);
+    return done && json_text_add_characters(text, "]}");
+}
+
+/* Append a response with an error, or else with `data`. If memory runs out, it is missing. */
+static void answer(struct batch *batch, const char *name, const json_t *correlation, const char *error,
+                   const json_t *data, const struct rule_list *rules) {
+    struct json_text *text = &batch->answer;
+    size_t before = text->used;
+    bool done = json_text_add_characters(text, batch->n_responses == 0 ? "{\"command\":" : ",{\"command\":") &&
+                json_text_add_string(text, name);
+    if (correlation != NULL) {
+        done = done && json_text_add_characters(text, ",\"correlationData\":") &&
+               json_text_add(text, correlation, JSON_ENCODE_ANY);
+    }
     if (error != NULL) {
-        built = built && json_object_set_new(response, "error", json_string(error)) == 0;
+        done = done && json_text_add_characters(text, ",\"error\":") && json_text_add_string(text, error);
     } else {
-        built = built && json_object_set(response, "data", data) == 0;
+        done = done && json_text_add_characters(text, ",\"data\":") && write_data(text, data, rules);
     }
-    if (built) {
-        (void)json_array_append(responses, response);
+    if (done && json_text_add_characters(text, "}")) {
+        batch->n_responses++;
+    } else {
+        text->used = before;
+        text->failed = false;
     }
-    json_decref(response);
-    json_decref(data);
 }
 
 /* `command`: NULL for something that is not a command. */
@@ -288,7 +289,7 @@ static void log_command(const struct batch *batch, const json_t *command, const 
 /* Add an answer for something that is not a command. */
 static void refuse(struct batch *batch, const char *error) {
     log_command(batch, NULL, error);
-    answer(batch->responses, "Unknown command", NULL, error, NULL);
+    answer(batch, "Unknown command", NULL, error, NULL, NULL);
 }
 
 /* NULL: there is no such command. */
@@ -326,8 +327,9 @@ static enum progress handle_command(struct batch *batch, json_t *command) {
     }
     const struct command *known = find_command(name);
     const char *error = find_obstacle(batch, known);
+    batch->is_unfinished = false;
     json_t *data = error != NULL ? NULL : known->handle(batch, command, &error);
-    if (batch->list != NULL) {
+    if (batch->is_unfinished) {
         return COMMAND_UNFINISHED;
     }
     error = data == NULL && error == NULL ? "out of memory" : error;
@@ -339,29 +341,29 @@ static enum progress handle_command(struct batch *batch, json_t *command) {
         snprintf(keys, sizeof keys, "command correlationData %s", known->keys);
         control_note_ignored(data, command, keys);
     }
-    answer(batch->responses, name, correlation, error, data);
+    answer(batch, name, correlation, error, data, data != NULL && known->handle == list_rules ? &batch->rules : NULL);
+    json_decref(data);
+    rule_list_clear(&batch->rules);
     return COMMAND_DONE;
 }
 
 /* ---- messages ---- */
 
 static void publish(struct batch *batch) {
-    json_t *message = json_pack("{sO}", "responses", batch->responses);
-    struct json_text text = {0};
-    if (json_text_add(&text, message, JSON_COMPACT | JSON_REAL_PRECISION(15)) && text.used <= MQTT_MAX_PAYLOAD &&
-        mosquitto_broker_publish_copy(NULL, CONTROL_RESPONSE_TOPIC, (int)text.used, text.bytes, 0, false,
+    struct json_text *text = &batch->answer;
+    if (json_text_add_characters(text, "]}") && text->used <= MQTT_MAX_PAYLOAD &&
+        mosquitto_broker_publish_copy(NULL, CONTROL_RESPONSE_TOPIC, (int)text->used, text->bytes, 0, false,
                                       batch->address) == MOSQ_ERR_SUCCESS) {
         batch->address = NULL; /* the broker has taken it */
     }
-    free(text.bytes);
-    json_decref(message);
 }
 
 static void free_batch(struct batch *batch) {
     forget_list(batch);
     mosquitto_property_free_all(&batch->address);
     json_decref(batch->asker);
-    json_decref(batch->responses);
+    rule_list_clear(&batch->rules);
+    free(batch->answer.bytes);
     json_decref(batch->message);
     free(batch);
 }
@@ -376,14 +378,14 @@ static json_t *parse(const char *text, size_t bytes) {
 /* Read a message. If it has no valid list of commands, the answer says why. */
 static struct batch *new_batch(const struct mosquitto_evt_control *event, bool is_refused) {
     struct batch *batch = calloc(1, sizeof *batch);
-    if (batch == NULL) {
+    if (batch == NULL || !json_text_add_characters(&batch->answer, "{\"responses\":[")) {
+        free(batch);
         return NULL;
     }
     const char *id = mosquitto_client_id(event->client);
     log_text(batch->client, id);
     batch->asker = json_pack("[s?, s?]", id, mosquitto_client_username(event->client));
     batch->room = MAX_LISTED_BYTES;
-    batch->responses = json_array();
     if (event->payloadlen > MAX_PAYLOAD_BYTES) {
         refuse(batch, "Payload too large");
         return batch;

@@ -229,28 +229,6 @@ json_t *control_try_rules(const struct status *status, json_t *command, const ch
     return data;
 }
 
-/* The beginning of what remains of a rule for a client. */
-struct remainder {
-    char text[16];
-    size_t used;
-};
-
-static void collect_beginning(void *user, const char *text, size_t bytes) {
-    struct remainder *remainder = user;
-    size_t room = sizeof remainder->text - 1 - remainder->used;
-    size_t taken = bytes < room ? bytes : room;
-    memcpy(remainder->text + remainder->used, text, taken);
-    remainder->used += taken;
-}
-
-bool control_try_hides(const struct rule *rule, const char *username, const char *clientid) {
-    struct remainder remainder = {0};
-    bool has_clientid = false;
-    return rule->read != NULL &&
-           sf_rule_write_for(rule->read, username, clientid, collect_beginning, &remainder, &has_clientid) == SF_OK &&
-           strcmp(remainder.text, "sql:TRUE") != 0;
-}
-
 /* ---- delivery ---- */
 
 /* Compile the filter of a subscription again. false: out of memory. */

@@ -17,9 +17,6 @@
 #define CONTROL_TRY_RULES_KEYS    "access username clientid rules " SAMPLE_MESSAGE_KEYS
 #define CONTROL_TRY_DELIVERY_KEYS "clientid " SAMPLE_MESSAGE_KEYS
 
-/* Whether a rule can hide messages from a client. `username` NULL: it has none. */
-bool control_try_hides(const struct rule *rule, const char *username, const char *clientid);
-
 /* Which messages a filter would deliver, and when. If it is invalid, the data has "valid": false and the error. */
 json_t *control_try_filter(const struct status *status, json_t *command, const char **error);
 

@@ -5,7 +5,7 @@
  */
 #include "plugin/admin/filter_list.h"
 
-#include "filter/base/text.h"
+#include "plugin/admin/search.h"
 #include "plugin/broker/broker.h"
 #include "plugin/store/sections.h"
 #include "plugin/store/subscription_text.h"
@@ -193,24 +193,11 @@ static bool add_unsorted(struct filter_list *list, const struct row *row) {
 
 /* ---- the pass ---- */
 
-/* Whether `text` contains `part`, with ASCII letters in any case. */
-static bool contains(const char *text, const char *part) {
-    for (;; text++) {
-        size_t i = 0;
-        while (part[i] != '\0' && sf_to_lower(text[i]) == sf_to_lower(part[i])) {
-            i++;
-        }
-        if (part[i] == '\0' || *text == '\0') {
-            return part[i] == '\0';
-        }
-    }
-}
-
 /* Whether the search finds the row, which is counted then. */
 static bool is_found(struct filter_list *list, const struct row *row) {
-    bool found = contains(row->client, list->search) || contains(row->topic, list->search) ||
-                 contains(row->expression, list->search) ||
-                 (row->default_name != NULL && contains(row->default_name, list->search));
+    bool found = search_finds(row->client, list->search) || search_finds(row->topic, list->search) ||
+                 search_finds(row->expression, list->search) ||
+                 (row->default_name != NULL && search_finds(row->default_name, list->search));
     list->total += found ? 1 : 0;
     return found;
 }

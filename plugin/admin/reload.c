@@ -2,30 +2,47 @@
 #include "plugin/admin/reload.h"
 
 #include "config/format_list.h"
+#include "filter/base/hash.h"
 #include "plugin/access/provenance.h"
 #include "plugin/broker/decoding.h"
 #include "plugin/broker/log.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-enum { CHANGE_BYTES = SETTINGS_ERROR_BYTES + 2 * RULES_ERROR_BYTES };
+enum { CHANGE_BYTES = SETTINGS_ERROR_BYTES + 2 * RULES_ERROR_BYTES, MAX_LOGGED_NOTES = 100 };
 
-static void log_notes(const char *kind, const char *name, const char *topic, const json_t *notes) {
+/* What a config_file says. */
+struct config {
+    struct live_settings live;
+    struct rules *rules;
+    struct default_filters *default_filters;
+};
+
+/* *n counts the notes of all entries. */
+static void log_notes(const char *kind, const char *name, const char *topic, const json_t *notes, size_t *n) {
     char shown[LOG_TEXT_BYTES];
     for (size_t i = 0; i < json_array_size(notes); i++) {
-        log_notice("%s \"%s\" on %s: %s.", kind, name, log_text(shown, topic),
-                   json_string_value(json_array_get(notes, i)));
+        if (++*n <= MAX_LOGGED_NOTES) {
+            log_notice("%s \"%s\" on %s: %s.", kind, name, log_text(shown, topic),
+                       json_string_value(json_array_get(notes, i)));
+        }
     }
 }
 
 static void log_all_notes(const struct rules *rules, const struct default_filters *default_filters) {
+    size_t n = 0;
     for (size_t i = 0; i < rules->n; i++) {
-        log_notes("rule", rules->list[i].name, rules->list[i].topic, rules->list[i].notes);
+        log_notes("rule", rules->list[i].name, rules->list[i].topic, rules->list[i].notes, &n);
     }
     for (size_t i = 0; i < default_filters->n; i++) {
         log_notes("subscription", default_filters->list[i].name, default_filters->list[i].topic,
-                  default_filters->list[i].notes);
+                  default_filters->list[i].notes, &n);
+    }
+    if (n > MAX_LOGGED_NOTES) {
+        log_notice("more notes on the config_file: %zu. 'mosquitto_filter rules FILE' shows all.",
+                   n - MAX_LOGGED_NOTES);
     }
 }
 
@@ -60,28 +77,61 @@ bool reload_can_apply(const struct reload *file, const struct rules *rules, char
     return false;
 }
 
-/* `change` says what is different. false: nothing has changed. */
-static bool apply(struct reload *file, char change[CHANGE_BYTES], char error[SETTINGS_ERROR_BYTES]) {
-    struct live_settings live = file->configured;
-    struct rules *rules = NULL;
-    struct default_filters *default_filters = NULL;
-    bool is_good = settings_read_file(file->settings, &live, &rules, &default_filters, error) &&
-                   reload_can_apply(file, rules, error);
-    if (is_good) {
-        describe_change(file, &live, rules, default_filters, change);
-        snprintf(error, SETTINGS_ERROR_BYTES, "out of memory");
-        is_good = permissions_set(file->permissions, rules);
-    }
+static void config_deinit(struct config *config) {
+    rules_free(config->rules);
+    default_filters_free(config->default_filters);
+}
+
+/* false: the broker would not start with this text, and there is nothing to free. */
+static bool read_config(const struct reload *file, const struct config_text *text, struct config *config,
+                        char error[SETTINGS_ERROR_BYTES]) {
+    config->live = file->configured;
+    bool is_good =
+        settings_read_text(file->settings, text, &config->live, &config->rules, &config->default_filters, error) &&
+        reload_can_apply(file, config->rules, error);
     if (!is_good) {
-        rules_free(rules);
-        default_filters_free(default_filters);
+        config_deinit(config);
+    }
+    return is_good;
+}
+
+static uint64_t hash_of(const struct config_text *text) {
+    return sf_hash((const uint64_t[2]){0, 0}, (struct sf_text){text->data, text->bytes});
+}
+
+/* Compiling thousands of rules takes long, and most signals come from log rotation. */
+static bool is_in_force(const struct reload *file, const struct config_text *text) {
+    return file->permissions->rules != NULL && hash_of(text) == file->text_hash;
+}
+
+static bool apply_text(struct reload *file, const struct config_text *text, char change[CHANGE_BYTES],
+                       char error[SETTINGS_ERROR_BYTES]) {
+    struct config config;
+    if (!read_config(file, text, &config, error)) {
         return false;
     }
-    decoding_set_topics(&rules->formats);
-    log_all_notes(rules, default_filters);
-    defaults_set(file->defaults, default_filters);
-    file->settings->live = live;
+    describe_change(file, &config.live, config.rules, config.default_filters, change);
+    if (!permissions_set(file->permissions, config.rules)) {
+        snprintf(error, SETTINGS_ERROR_BYTES, "out of memory");
+        config_deinit(&config);
+        return false;
+    }
+    decoding_set_topics(&config.rules->formats);
+    log_all_notes(config.rules, config.default_filters);
+    defaults_set(file->defaults, config.default_filters);
+    file->settings->live = config.live;
+    file->text_hash = hash_of(text);
     return true;
+}
+
+/* `change` says what is different. false: nothing has changed. */
+static bool apply(struct reload *file, char change[CHANGE_BYTES], char error[SETTINGS_ERROR_BYTES]) {
+    struct config_text text;
+    change[0] = '\0';
+    bool done = settings_load_text(file->settings, &text, error) &&
+                (is_in_force(file, &text) || apply_text(file, &text, change, error));
+    free(text.data);
+    return done;
 }
 
 bool reload_first(struct reload *file, char error[SETTINGS_ERROR_BYTES]) {
@@ -105,10 +155,31 @@ bool reload_again(struct reload *file) {
     return true;
 }
 
-bool reload_set_enabled(struct reload *file, enum filtering enabled, char error[SETTINGS_ERROR_BYTES]) {
-    if (file->settings->config_file != NULL && !settings_write_enabled(file->settings, enabled, error)) {
+/* The operator may have changed the file since the last SIGHUP. Then it must be valid, and stays out of force. */
+static bool write_enabled(struct reload *file, struct config_text *text, enum filtering enabled,
+                          char error[SETTINGS_ERROR_BYTES]) {
+    bool was_in_force = is_in_force(file, text);
+    struct config config = {0};
+    if (!was_in_force && !read_config(file, text, &config, error)) {
         return false;
     }
-    file->settings->live.enabled = enabled;
+    config_deinit(&config);
+    if (!settings_write_enabled(file->settings, text, enabled, error)) {
+        return false;
+    }
+    file->text_hash = was_in_force ? hash_of(text) : 0;
     return true;
+}
+
+bool reload_set_enabled(struct reload *file, enum filtering enabled, char error[SETTINGS_ERROR_BYTES]) {
+    struct config_text text = {0};
+    bool done = file->settings->config_file == NULL ||
+                (settings_load_text(file->settings, &text, error) && write_enabled(file, &text, enabled, error));
+    free(text.data);
+    if (done) {
+        file->settings->live.enabled = enabled;
+    } else {
+        log_make_safe(error);
+    }
+    return done;
 }

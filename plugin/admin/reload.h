@@ -11,14 +11,16 @@
 #include "plugin/subscribe/defaults.h"
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct reload {
     struct settings *settings;       /* `live` is what is in force */
     struct live_settings configured; /* from mosquitto.conf */
     struct permissions *permissions;
     struct defaults *defaults;
-    bool is_rejected; /* the last SIGHUP has found a mistake */
-    bool is_for_some; /* the plugin is loaded for some listeners, not for all clients */
+    uint64_t text_hash; /* of the file whose content is in force; 0: not known */
+    bool is_rejected;   /* the last SIGHUP has found a mistake */
+    bool is_for_some;   /* the plugin is loaded for some listeners, not for all clients */
 };
 
 /* The plugin is loaded: read the file, if there is one. false: `error` says why. */

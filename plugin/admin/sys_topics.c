@@ -4,16 +4,19 @@
 #include "config/fingerprint.h"
 #include "plugin/broker/broker.h"
 #include "plugin/broker/decoding.h"
+#include "util/clock.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 #define PREFIX "$SYS/broker/subscription-filter/"
 
-/* false: out of memory. */
-static bool publish(const char *topic, uint64_t value) {
-    char text[24];
-    int bytes = snprintf(text, sizeof text, "%" PRIu64, value);
+enum { RULES_AT_ONCE = 250 }; /* whose topics change in one TICK */
+
+/* `value` NULL: delete the retained message. false: out of memory. */
+static bool publish(const char *topic, const uint64_t *value) {
+    char text[24] = "";
+    int bytes = value == NULL ? 0 : snprintf(text, sizeof text, "%" PRIu64, *value);
     return mosquitto_broker_publish_copy(NULL, topic, bytes, text, 0, true, NULL) == MOSQ_ERR_SUCCESS;
 }
 
@@ -49,45 +52,70 @@ static void publish_counters(struct sys_topics *sys, const struct status *status
         {PREFIX "config/rejected", status->is_config_rejected},
         {PREFIX "stateFile/failed", state_file_error(status->store->file) != 0},
         {PREFIX "selfCheck/failed", status->self_check_failure != NULL},
+        {PREFIX "uptime", (uint64_t)(clock_ms() - sys->started_ms) / 1000},
     };
     _Static_assert(sizeof rows / sizeof rows[0] == SYS_TOPICS, "one value is kept for each row");
     for (size_t i = 0; i < SYS_TOPICS; i++) {
         uint64_t value = rows[i].value;
         if (!sys->published || value != sys->values[i]) {
-            sys->values[i] = publish(rows[i].topic, value) ? value : ~value; /* out of memory: again next time */
+            sys->values[i] = publish(rows[i].topic, &value) ? value : ~value; /* out of memory: again next time */
         }
     }
 }
 
-static bool publish_for_rule(const struct rule *rule, const char *name, uint64_t value) {
-    char topic[sizeof PREFIX + RULE_NAME_BYTES + 32];
-    snprintf(topic, sizeof topic, PREFIX "rules/%s/%s", rule->name, name);
-    return publish(topic, value);
+static bool publish_for_rule(const char *rule, const uint64_t *denied, const uint64_t *denied_writes) {
+    char all[sizeof PREFIX + RULE_NAME_BYTES + 32], writes[sizeof all];
+    snprintf(all, sizeof all, PREFIX "rules/%s/denied", rule);
+    snprintf(writes, sizeof writes, PREFIX "rules/%s/deniedWrites", rule);
+    return publish(all, denied) && publish(writes, denied_writes);
 }
 
-/* Publish how much each rule has denied. The topics of a removed rule keep their last values until the broker ends. */
-static void publish_rules(struct permissions *permissions) {
-    for (size_t i = 0; permissions->rules != NULL && i < permissions->rules->n; i++) {
-        const struct rule *rule = &permissions->rules->list[i];
-        struct rule_denials *denials = &permissions->denials[i];
-        uint64_t value = denials->read.count + denials->write.count;
-        if (!denials->is_published || denials->published != value) {
-            denials->is_published =
-                publish_for_rule(rule, "denied", value) && publish_for_rule(rule, "deniedWrites", denials->write.count);
-            denials->published = value;
-        }
+/* Delete the topics of the last removed rule, unless it is back. */
+static void delete_removed(struct permissions *permissions) {
+    size_t last = json_array_size(permissions->removed) - 1;
+    const char *name = json_string_value(json_array_get(permissions->removed, last));
+    if (rules_find_name(permissions->rules, name) == NULL) {
+        (void)publish_for_rule(name, NULL, NULL); /* without memory they stay */
     }
+    (void)json_array_remove(permissions->removed, last);
+}
+
+/* Publish how much a rule has denied. false: that has not changed. */
+static bool publish_rule(const struct rule *rule, struct rule_denials *denials) {
+    uint64_t value = denials->read.count + denials->write.count;
+    if (denials->is_published && denials->published == value) {
+        return false;
+    }
+    denials->is_published = publish_for_rule(rule->name, &value, &denials->write.count);
+    denials->published = value;
+    return true;
+}
+
+static void publish_some_rules(struct sys_topics *sys, struct permissions *permissions) {
+    size_t n_rules = permissions->rules == NULL ? 0 : permissions->rules->n;
+    size_t n = 0;
+    for (; n < RULES_AT_ONCE && json_array_size(permissions->removed) > 0; n++) {
+        delete_removed(permissions);
+    }
+    for (; n < RULES_AT_ONCE && sys->next_rule < n_rules; sys->next_rule++) {
+        n += publish_rule(&permissions->rules->list[sys->next_rule], &permissions->denials[sys->next_rule]);
+    }
+    sys->has_rules_left = n == RULES_AT_ONCE;
+    sys->next_rule = sys->has_rules_left ? sys->next_rule : 0;
 }
 
 void sys_topics_tick(struct sys_topics *sys, const struct status *status, struct permissions *permissions,
                      time_t now_s) {
     time_t interval_s = (time_t)status->settings->sys_interval_s;
     bool is_early = now_s - sys->published_at_s < interval_s && now_s >= sys->published_at_s;
-    if (interval_s == 0 || (sys->published && is_early)) {
-        return;
+    if (interval_s != 0 && !(sys->published && is_early)) {
+        sys->started_ms = sys->published ? sys->started_ms : clock_ms();
+        publish_counters(sys, status);
+        sys->published = true;
+        sys->published_at_s = now_s;
+        sys->has_rules_left = true;
     }
-    publish_counters(sys, status);
-    publish_rules(permissions);
-    sys->published = true;
-    sys->published_at_s = now_s;
+    if (sys->has_rules_left) {
+        publish_some_rules(sys, permissions);
+    }
 }

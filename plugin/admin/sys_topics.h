@@ -11,15 +11,19 @@
 #include <stdint.h>
 #include <time.h>
 
-enum { SYS_TOPICS = 25 };
+enum { SYS_TOPICS = 26 };
 
 struct sys_topics {
     time_t published_at_s;
     uint64_t values[SYS_TOPICS]; /* the last published ones */
     bool published;
+    int64_t started_ms;  /* of the first TICK (clock_ms) */
+    bool has_rules_left; /* their topics take several ticks */
+    size_t next_rule;
 };
 
-/* Publish the counters that have changed, every sys_interval seconds. Call this at each TICK. */
+/* Publish the counters that have changed, every sys_interval seconds. One always has, so that monitoring notices when the
+ * plugin is gone. Call this at each TICK. */
 void sys_topics_tick(struct sys_topics *sys, const struct status *status, struct permissions *permissions,
                      time_t now_s);
 

@@ -112,6 +112,17 @@ static const struct section *find_group(const struct store *store, const char *n
     return group;
 }
 
+/* The share group of a line. NULL: it has none, or that has not come back. */
+static const struct section *find_group_of(const struct store *store, const struct state_deferred *line) {
+    const char *name = json_string_value(json_object_get(line->waiting, "group"));
+    const struct section *group = find_group(store, name);
+    /* Up to version 1.2.0 a name had the rules, each on a new line. No group has such a name now. */
+    const struct mosquitto *client =
+        group == NULL && name != NULL && strstr(name, "%0A") != NULL ? mosquitto_client(line->client) : NULL;
+    const struct subscription *member = client == NULL ? NULL : store_find(store, client, line->topic);
+    return member == NULL ? group : member->section;
+}
+
 static void read_message(struct restoring *restoring, const json_t *waiting) {
     struct tracker *tracker = &restoring->delivery->tracker;
     deferred_json_free(&restoring->message);
@@ -185,8 +196,7 @@ static void restore_line(void *user, const struct state_deferred *line) {
         restoring->n_damaged++;
         return;
     }
-    const struct section *group =
-        find_group(restoring->store, json_string_value(json_object_get(line->waiting, "group")));
+    const struct section *group = find_group_of(restoring->store, line);
     bool lacks_members =
         (group == NULL ? 0 : group->n_members) < json_integer_value(json_object_get(line->waiting, "members"));
     if (lacks_members && restore_split(restoring, line)) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/subscribe/share_groups.h"
 
+#include "config/rule_readers.h"
 #include "plugin/broker/broker.h"
 #include "plugin/options/scheduler.h"
 #include "plugin/store/subscription_text.h"

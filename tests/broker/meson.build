@@ -28,6 +28,7 @@ broker_tests = [
     'limits',
     'loading',
     'long_topics',
+    'many_rules',
     'mqtt3',
     'notes',
     'notes_default',

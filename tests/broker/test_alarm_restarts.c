@@ -464,6 +464,33 @@ static void test_a_damaged_line_gives_nobody_a_wrong_message(void) {
     }
 }
 
+/* Each of the two is a group, and only the first had subscribed when the message came. The second row has the name
+ * that version 1.2.0 writes. */
+static void test_a_watchdog_stays_with_its_group_under_rules(void) {
+    static const char *const scripts[] = {"", "s/%09[0-9a-f]{32}/%0Af%2F%23%0Asql:x IS NULL/"};
+    for (size_t i = 0; i < N_ROWS(scripts); i++) {
+        broker = broker_new(PLUGIN "plugin_opt_config_file @DIR@/config.json\n" SQLITE);
+        broker_write_file(broker, "config.json",
+                          "{\"rules\":[{\"name\":\"r\",\"topic\":\"f/#\","
+                          "\"read\":\"x IS NULL OR $clientid = 'late'\"}]}");
+        broker_stop_clocks(broker);
+        broker_run(broker);
+        writer = client_open(broker, "writer");
+        leave("early", "$share/g/f/%2B?silent:1m");
+        publish(writer, "f/1", "dead", 1, NULL);
+        leave("late", "$share/g/f/%2B?silent:1m");
+        client_disconnect(writer);
+        broker_stop(broker);
+        edit_state(scripts[i]);
+        CHECK(count_lines(broker, STATE_FILE, "%0A") == i, "row %zu: the name", i);
+        broker_run(broker);
+        writer = client_open(broker, "writer");
+        pass(2 * MINUTE_MS);
+        check_gets("early", 1, "dead");
+        check_gets("late", 0, "");
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_failed_start_changes_nothing),
@@ -483,6 +510,7 @@ int main(int argc, char **argv) {
         TEST(test_rules_split_a_group_while_the_broker_is_down),
         TEST(test_a_default_watchdog_behind_a_mount_point),
         TEST(test_a_damaged_line_gives_nobody_a_wrong_message),
+        TEST(test_a_watchdog_stays_with_its_group_under_rules),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -315,18 +315,11 @@ static void test_set_enabled_is_in_the_file_before_the_answer(void) {
                              : "{'command':'setEnabled','enabled':false}");
         broker_kill(broker);
         const char *text = read_file(broker, FILE_NAME);
-        json_t *root = json_loads(text, 0, NULL);
-        CHECK(json_object_size(root) == 3 && json_is_boolean(json_object_get(root, "enabled")) &&
-                  json_is_true(json_object_get(root, "enabled")) == (on == 1),
-              "%s", text);
-        CHECK(number_in(root, "max_expression_bytes") == 5 &&
-                  json_array_size(json_object_get(root, "dialects")) == 1,
-              "the rest stays: %s", text);
-        json_decref(root);
-        CHECK(strstr(text, "max_expression_bytes") < strstr(text, "enabled") &&
-                  strstr(text, "enabled") < strstr(text, "dialects") &&
-                  text[strlen(text) - 1] == '\n',
-              "in its order: %s", text);
+        char expected[100];
+        snprintf(expected, sizeof expected,
+                 "{\"max_expression_bytes\": 5,\n \"enabled\":%s, \"dialects\": [\"kv\"]}",
+                 on ? "true" : "false");
+        CHECK(strcmp(text, expected) == 0, "the rest stays: %s", text);
         CHECK(stat(path, &status) == 0 && (status.st_mode & 07777) == 0640, "mode");
         broker_run(broker);
         CHECK(is_on(client_open(broker, "c")) == (on == 1), "after the crash");

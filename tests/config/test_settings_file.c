@@ -157,30 +157,96 @@ static void test_bad_files(void) {
     CHECK(strcmp(error, ": No such file or directory") == 0, "%s", error);
 }
 
-static void test_write_enabled_changes_nothing_else(void) {
-    static const char text[] =
-        "{\"max_expression_bytes\": 5, \"enabled\": true, \"dialects\": [\"kv\", \"tag\"]}";
+/* Set "enabled" in the file. Returns "" or the error. */
+static const char *write_enabled(enum filtering enabled) {
+    static char error[SETTINGS_ERROR_BYTES];
+    struct config_text text;
+    REQUIRE(settings_load_text(&settings, &text, error), "%s", error);
+    bool done = settings_write_enabled(&settings, &text, enabled, error);
+    free(text.data);
+    return done ? "" : error;
+}
+
+static bool file_has(const char *expected) {
     char error[SETTINGS_ERROR_BYTES];
+    struct config_text text;
+    REQUIRE(settings_load_text(&settings, &text, error), "%s", error);
+    bool is_same = text.bytes == strlen(expected) && memcmp(text.data, expected, text.bytes) == 0;
+    free(text.data);
+    return is_same;
+}
+
+static void test_write_enabled_changes_nothing_else(void) {
+    static const char *const values[] = {
+        [FILTERING_OFF] = "false", [FILTERING_ON] = "true", [FILTERING_DELIVER] = "\"deliver\""};
+    static const struct {
+        const char *before, *start, *end; /* of the result, around the value */
+    } rows[] = {
+        {"{}", "{\"enabled\": ", "}"},
+        {" {\n}\n", " {\n\"enabled\": ", "\n}\n"},
+        {"{\"enabled\":true}", "{\"enabled\":", "}"},
+        {"{\"\\u0065nabled\" : \"DELIVER\" }", "{\"\\u0065nabled\" : ", " }"},
+        {"{\r\n\t\"rules\": []\r\n}\r\n", "{\r\n\t\"enabled\": ", ",\r\n\t\"rules\": []\r\n}\r\n"},
+        {"{\"comment\":{\"enabled\":[1.10, \"}\"]} ,\"enabled\":false,\"rules\":[]}",
+         "{\"comment\":{\"enabled\":[1.10, \"}\"]} ,\"enabled\":", ",\"rules\":[]}"},
+        {"{\"comment\":\"\\\",\\\"enabled\\\":1\\\\\",\"enabled\":true}",
+         "{\"comment\":\"\\\",\\\"enabled\\\":1\\\\\",\"enabled\":", "}"},
+        {"{\"comment\":\"enabled\"}", "{\"enabled\": ", ",\"comment\":\"enabled\"}"},
+    };
     start();
-    put(text);
     REQUIRE(chmod(path, 0640) == 0, "chmod");
-    for (enum filtering enabled = FILTERING_OFF; enabled <= FILTERING_DELIVER; enabled++) {
-        CHECK(settings_write_enabled(&settings, enabled, error), "%s", error);
-        json_t *expected = json_loads(text, 0, NULL);
-        json_object_set_new(expected, "enabled",
-                            enabled == FILTERING_DELIVER ? json_string("deliver")
-                                                         : json_boolean(enabled == FILTERING_ON));
-        json_t *written = json_load_file(path, 0, NULL);
-        CHECK(json_equal(written, expected), "enabled %d", enabled);
-        json_decref(written);
-        json_decref(expected);
-        struct stat status;
-        CHECK(stat(path, &status) == 0 && (status.st_mode & 07777) == 0640, "mode %o",
-              (unsigned)status.st_mode);
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        put(rows[i].before);
+        for (enum filtering enabled = FILTERING_OFF; enabled <= FILTERING_DELIVER; enabled++) {
+            char expected[200];
+            struct live_settings live = settings.live;
+            snprintf(expected, sizeof expected, "%s%s%s", rows[i].start, values[enabled],
+                     rows[i].end);
+            CHECK(write_enabled(enabled)[0] == '\0' && file_has(expected), "%s", expected);
+            CHECK(read_file(&live)[0] == '\0' && live.enabled == enabled, "%s", expected);
+        }
     }
-    put("{\"what\": 1}");
-    CHECK(!settings_write_enabled(&settings, false, error),
-          "a file with which the broker would not start");
+    struct stat status;
+    CHECK(stat(path, &status) == 0 && (status.st_mode & 07777) == 0640, "mode %o",
+          (unsigned)status.st_mode);
+}
+
+static void test_write_enabled_stays_within_the_limit(void) {
+    enum { BYTES = (10 << 20) - 1 };
+    static char text[BYTES + 1];
+    struct live_settings live;
+    start();
+    snprintf(text, sizeof text, "%-*s", BYTES, "{\"enabled\":true}");
+    put(text);
+    const char *error = write_enabled(FILTERING_DELIVER);
+    CHECK(strstr(error, "it would be larger than 10 MB") != NULL && file_has(text), "%s", error);
+    live = settings.live;
+    CHECK(write_enabled(FILTERING_OFF)[0] == '\0' && read_file(&live)[0] == '\0', "exactly 10 MB");
+}
+
+/* The message goes into the log, and into answers of the control API. */
+static void test_errors_are_plain_text(void) {
+#define TEN(text)   text text text text text text text text text text
+#define SIXTY(text) TEN(text) TEN(text) TEN(text) TEN(text) TEN(text) TEN(text)
+    static const struct {
+        const char *text, *part;
+    } rows[] = {
+        {"{\"rules\":[{\"name\":\"a\",\"x" SIXTY("é") "\":1}]}", "\"x" SIXTY("é") "\" is not name"},
+        {"{\"rules\":[{\"name\":\"a\",\"\\u001b[2J\\nb\":1}]}", "\"<U+001B>[2J<U+000A>b\" is not"},
+        {"{\"subscriptions\":[{\"name\":\"a\",\"\\u009b\":1}]}", "\"<U+009B>\" is not"},
+        {"{\"formats\":[{\"\\r\":1}]}", "\"<U+000D>\" is not"},
+        {"{\"rules\":[{\"name\":\"" SIXTY("🌡") "\",\"" SIXTY("🌡") "\":1}]}", "🌡"},
+        {"{\"rules\":[{\"name\":\"" SIXTY("🌡") "\",\"x" SIXTY("🌡") "\":1}]}", "🌡"},
+    };
+    start();
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct live_settings live = settings.live;
+        put(rows[i].text);
+        const char *error = read_file(&live);
+        json_t *string = json_string(error);
+        CHECK(string != NULL && strstr(error, rows[i].part) != NULL, "row %zu: %s", i, error);
+        json_decref(string);
+    }
 }
 
 int main(int argc, char **argv) {
@@ -188,6 +254,8 @@ int main(int argc, char **argv) {
         TEST(test_good_files),
         TEST(test_bad_files),
         TEST(test_write_enabled_changes_nothing_else),
+        TEST(test_write_enabled_stays_within_the_limit),
+        TEST(test_errors_are_plain_text),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

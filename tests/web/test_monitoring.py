@@ -28,7 +28,18 @@ os.environ['PATH'] = f'{SOURCE}/.deps/prometheus/usr/bin:' + os.environ['PATH']
 
 def by_topic(text: str) -> dict[str, float]:
     lines = [line for line in text.splitlines() if line.startswith((PREFIX, 'topic='))]
-    return {line.split('"')[-2]: float(line.split()[-1]) for line in lines}
+    return {line.split('"')[-2]: float(line.split()[-1]) for line in lines if '/uptime"' not in line}
+
+
+def uptime_in(text: str) -> list[str]:
+    return re.findall(rf'^{PREFIX}uptime_seconds.* (\S+)$', text, re.MULTILINE)
+
+
+def history(name: str, before: str, now: str) -> str:
+    """Ten minutes of a metric that changes in the sixth. An uptime that was seen to rise does so all the time."""
+    if 'uptime' in name:
+        return '0+60x9' if before != now else f'{now}+0x9'
+    return ' '.join([before] * 5 + [now] * 5)
 
 
 class Monitored:
@@ -46,6 +57,7 @@ class Monitored:
         to_close.extend([exporter.wait, exporter.kill])
         self.client = Client(self.broker)
         self.n_denied = 0
+        self.samples: dict[str, str] = {}
         self.samples = self.scrape()
 
     def scrape(self) -> dict[str, str]:
@@ -53,10 +65,11 @@ class Monitored:
         self.client.subscribe('sensors/1')
         self.client.publish([('sensors/1', '{"tenant":"acme"}')])
         self.n_denied += 1
+        uptime = [value for name, value in self.samples.items() if 'uptime' in name]
         n_series = len(re.findall('mqtt_name', (EXAMPLE / 'mqtt-exporter.yaml').read_text())) + 2 * (len(RULES) - 1)
         self.scrape_until(lambda text: by_topic(text).get('$SYS/broker/subscription-filter/rules/tenants/denied') == self.n_denied)
         lines = self.broker.run('mosquitto_sub', '-t', '$SYS/broker/subscription-filter/#', '-F', 'topic="%t"} %p', '-C', str(n_series))
-        return self.scrape_until(lambda text: by_topic(text) == by_topic(lines))
+        return self.scrape_until(lambda text: by_topic(text) == by_topic(lines) and uptime_in(text) != uptime)
 
     def scrape_until(self, is_ready: Callable[[str], bool]) -> dict[str, str]:
         text = ''
@@ -73,7 +86,7 @@ class Monitored:
         before, self.samples = self.samples, now or self.scrape()
         (self.folder / 'test').write_text(json.dumps({'rule_files': [str(EXAMPLE / 'alerts.yaml')], 'tests': [{
             'interval': '1m',
-            'input_series': [{'series': name, 'values': ' '.join([before[name]] * 5 + [value] * 5)} for name, value in self.samples.items()],
+            'input_series': [{'series': name, 'values': history(name, before[name], value)} for name, value in self.samples.items()],
             'promql_expr_test': [{
                 'expr': 'count by (alertname) (ALERTS{alertstate="firing"})', 'eval_time': '8m',
                 'exp_samples': [{'labels': f'{{alertname="SubscriptionFilter{name}"}}', 'value': 1} for name in names]}]}]}))
@@ -127,7 +140,7 @@ def test_troubles() -> None:
 
     # Only the rules are tested for these two counters.
     monitored.check_alerts('StateFileFailed', 'OutOfMemory', 'DefaultFilterMissing', now={
-        name: '1' if re.search('undecided|not_given', name) else value for name, value in monitored.samples.items()})
+        name: '1' if re.search('undecided|not_given', name) else '0' if 'uptime' in name else value for name, value in monitored.samples.items()})
 
 
 def test_failed_self_check_and_lost_broker() -> None:
@@ -136,7 +149,29 @@ def test_failed_self_check_and_lost_broker() -> None:
     monitored.broker.subscribe('first', 't?v>5')
     monitored.check_alerts('SelfCheckFailed', 'SubscriptionsRefused')
     monitored.broker.stop()
-    monitored.check_alerts('SelfCheckFailed', 'NoMetrics', now=monitored.scrape_until(lambda text: '\nmqtt2prometheus_connected 0' in text))
+    monitored.samples = monitored.scrape_until(lambda text: '\nmqtt2prometheus_connected 0' in text)
+    monitored.check_alerts('SelfCheckFailed', 'NoMetrics', now=monitored.samples)
+
+
+def test_a_broker_that_starts_without_the_plugin() -> None:
+    monitored = Monitored()
+    broker = monitored.broker
+    broker.stop()
+    before = monitored.scrape_until(lambda text: '\nmqtt2prometheus_connected 0' in text)
+    with_plugin, broker.text = broker.text, re.sub('^(global_plugin|plugin_opt_).*', '', broker.text, flags=re.MULTILINE)
+    broker.start()
+    monitored.scrape_until(lambda text: '\nmqtt2prometheus_connected 1' in text)
+    monitored.samples = before | {'mqtt2prometheus_connected': '1'}
+    monitored.check_alerts('NotRunning', now=monitored.scrape_until(lambda text: text != ''))
+
+    broker.stop()
+    broker.text = with_plugin
+    broker.start()
+    monitored.client = Client(broker)
+    monitored.n_denied = 1  # the exporter still has this value
+    monitored.client.subscribe('sensors/1')
+    monitored.client.publish([('sensors/1', '{}')])
+    monitored.check_alerts()
 
 
 if __name__ == '__main__':

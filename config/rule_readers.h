@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * rule_readers: what the `read` rules leave for one client, whatever the message. This decides who can share a group.
+ *
+ * Thousands of rules may apply to a topic filter, and a client may have thousands of shared subscriptions. So equal
+ * expressions are simplified once, and the results for the last client and topic filter are kept.
+ */
+#ifndef CONFIG_RULE_READERS_H
+#define CONFIG_RULE_READERS_H
+
+#include "config/rules.h"
+
+#include <stdbool.h>
+
+/* For rules->readers, once all rules are compiled. NULL: out of memory. */
+struct rule_readers *rule_readers_new(const struct rules *rules) __attribute__((warn_unused_result));
+
+/* NULL is allowed. */
+void rule_readers_free(struct rule_readers *readers);
+
+/* Describe which messages a member of a share group on `topic_filter` can get: its own `filter`, and a hash of what the
+ * rules leave for it. Members with the same text can take turns. *rule_out is set to a rule that treats each client
+ * differently, by $clientid, or to NULL. `username` can be NULL. New, for free(); NULL: out of memory. */
+char *rules_describe_member(const struct rules *rules, const char *topic_filter, const char *filter,
+                            const char *username, const char *clientid, const struct rule **rule_out)
+    __attribute__((warn_unused_result));
+
+/* Whether a rule can deny this client any message. `username` can be NULL. If memory runs out, it is assumed to. */
+bool rules_can_hide(const struct rules *rules, const struct rule *rule, const char *username, const char *clientid);
+
+#endif
