@@ -6,7 +6,9 @@
 # Print what the broker needs for the page, which has the two ports after $1. The broker serves no links that lead out of the
 # folder, such as that to the manual, so it gets a copy.
 web_configuration() {
+    local manual=${DEMO_BUILD:-$root/build}/web/manual.html
     cp -rL "$root/web" "$work/"
+    [ ! -e "$manual" ] || cp "$manual" "$work/web/"
     cat > "$work/settings.json" <<'JSON'
 {"rules": [{"name": "plausible", "topic": "home/+/climate", "write": ".temperature BETWEEN -40 AND 60"}],
  "formats": [{"topic": "spBv1.0/#", "format": "sparkplug"}],

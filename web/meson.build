@@ -3,7 +3,23 @@
 # The web console, and beside it the manual and the examples, to which it links.
 
 page_dir = get_option('datadir') / 'mosquitto-subscription-filter' / 'web'
-install_data('index.html', 'manual.html', 'console.css', '../mosquitto.conf.example', install_dir: page_dir)
+install_data('index.html', 'console.css', '../mosquitto.conf.example', install_dir: page_dir)
+
+cmark = find_program('cmark-gfm', required: false, native: true)
+if cmark.found()
+    manual = custom_target('manual.html',
+        output: 'manual.html',
+        depfile: 'manual.d',
+        depend_files: 'manual.html',
+        command: [find_program('../scripts/render_manual.py'), cmark, '@OUTPUT@', '@DEPFILE@'],
+        install: true,
+        install_dir: page_dir,
+    )
+else
+    manual = []
+    install_data('manual.html', install_dir: page_dir)
+endif
+
 install_subdir('js', install_dir: page_dir, exclude_files: 'control.d.ts')
 foreach example : ['beside', 'bridge', 'cluster', 'console', 'prometheus']
     install_subdir('../examples' / example, install_dir: page_dir / 'examples')

@@ -9,7 +9,8 @@
  *   console       commands, and exactly what they print
  *   json NAME     a file for these commands
  *
- * The table after <!-- truth: message --> has expressions and their values, the one after <!-- errors --> error codes. */
+ * The table after <!-- truth: message --> or "For the payload `…`:" has expressions and their values,
+ * the one after <!-- errors --> error codes. */
 #include "cli/cli.h"
 #include "tests/cli/cli_runner.h"
 #include "tests/support/runner.h"
@@ -365,13 +366,22 @@ static void take_fence(struct place *place, const char *info) {
                                                             : OTHER;
 }
 
+/* If the line is `before`, a message and `after`, a truth table for that message follows. */
+static bool take_message(struct place *place, const char *line, const char *before,
+                         const char *after) {
+    if (strncmp(line, before, strlen(before)) != 0) {
+        return false;
+    }
+    const char *message = line + strlen(before);
+    const char *end = strstr(message, after);
+    REQUIRE(end, "%s:%zu: %s", place->name, place->line, line);
+    snprintf(place->properties, sizeof place->properties, "%.*s", (int)(end - message), message);
+    return true;
+}
+
 static void take_text_line(struct place *place, char *line) {
-    static const char truth[] = "<!-- truth: ";
-    if (strncmp(line, truth, strlen(truth)) == 0) {
-        char *end = strstr(line, " -->");
-        REQUIRE(end, "%s:%zu: %s", place->name, place->line, line);
-        *end = '\0';
-        snprintf(place->properties, sizeof place->properties, "%s", line + strlen(truth));
+    if (take_message(place, line, "<!-- truth: ", " -->") ||
+        take_message(place, line, "For the payload `", "`:")) {
         place->table = TRUTH;
     } else if (strcmp(line, "<!-- errors -->") == 0) {
         place->table = ERRORS;

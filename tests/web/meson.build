@@ -23,6 +23,15 @@ if get_option('b_sanitize') == 'none'
         priority: 2,
         timeout: 300,
     )
+    test('web-manual',
+        import('python').find_installation('python3'),
+        args: files('test_manual.py'),
+        env: web_env,
+        suite: 'broker',
+        protocol: 'tap',
+        depends: [plugin_module, manual],
+        timeout: 300,
+    )
     test('web-monitoring',
         import('python').find_installation('python3'),
         args: files('test_monitoring.py'),

@@ -1,0 +1,95 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Puts the whole manual into a copy of web/manual.html. cmark-gfm renders the Markdown; this only joins the pages.
+
+    render_manual.py CMARK-GFM OUTPUT DEPFILE
+
+A page has the id options.md, and its headings have ids such as options.md#recipes. Style rules show the page that the address names.
+"""
+import base64
+import html
+import mimetypes
+import os
+import re
+import subprocess
+import sys
+from collections import Counter
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent
+DOCS = ROOT / 'docs'
+TEMPLATE = ROOT / 'web/manual.html'
+FIRST = DOCS / 'filters.md'
+EXAMPLES = sorted(file for file in ROOT.glob('examples/*/[!.]*') if file.is_file())
+PAGES = [FIRST, *sorted(set(DOCS.glob('*.md')) - {FIRST}), ROOT / 'mosquitto.conf.example', *EXAMPLES]
+
+
+def id_of(page: Path) -> str:
+    return os.path.relpath(page, DOCS)
+
+
+def name_headings(text: str) -> str:
+    """Give headings the ids that GitHub gives them."""
+    seen: Counter[str] = Counter()
+
+    def name(heading: re.Match[str]) -> str:
+        words = html.unescape(re.sub('<.*?>', '', heading[2]))
+        slug = re.sub(r'[^\w -]', '', words.lower()).replace(' ', '-')
+        suffix = f'-{seen[slug]}' if seen[slug] else ''
+        seen[slug] += 1
+        return f'<{heading[1]} id="{slug}{suffix}">{heading[2]}'
+
+    return re.sub('<(h[1-6])>(.*)', name, text)
+
+
+def relink(text: str, source: Path) -> str:
+    """Let the links of file `source` lead to places in the result. A link to a file that is not in it becomes text."""
+    def link(found: re.Match[str]) -> str:
+        address, label = found.groups()
+        if re.match(r'\w+:', address):
+            return found[0]
+        file, mark, heading = address.partition('#')
+        page = (source.parent / file).resolve() if file else source
+        if page.is_dir():
+            page /= 'README.md'
+        if page not in PAGES:
+            return f'<span title="{address}">{label}</span>'
+        return f'<a href="#{id_of(page)}{mark}{heading}">{label}</a>'
+
+    return re.sub('<a href="(.*?)">(.*?)</a>', link, text, flags=re.DOTALL)
+
+
+def embedded(picture: Path) -> str:
+    """The broker sends files without their type, and then browsers show no SVG."""
+    return f'data:{mimetypes.guess_type(picture)[0]};base64,{base64.b64encode(picture.read_bytes()).decode()}'
+
+
+def to_html(page: Path, cmark: str) -> str:
+    if page.suffix != '.md':
+        return f'<h1>{page.relative_to(ROOT)}</h1>\n<pre>{html.escape(page.read_text(encoding="utf-8"))}</pre>\n'
+    # Without --unsafe it drops our <a id="…">.
+    text = subprocess.check_output([cmark, '--unsafe', '--extension', 'table', page], encoding='utf-8')
+    text = re.sub('<!--.*?-->', '', text, flags=re.DOTALL)
+    text = re.sub(r'(<\w+ id=")', rf'\g<1>{id_of(page)}#', name_headings(text))
+    text = re.sub('(?<=<img src=")[^"]*', lambda source: embedded(page.parent / source[0]), text)
+    return relink(text, page).replace('<table>', '<div class="table"><table>').replace('</table>', '</table></div>')
+
+
+def render(page: Path, nav: str, cmark: str) -> str:
+    name = id_of(page)
+    nav = nav.replace(f'href="#{name}"', f'href="#{name}" aria-current="page"')
+    short = f'<a id="{page.stem}"></a>' if page.parent == DOCS else ''
+    text = re.sub('<pre|<div class="table"', r'\g<0> tabindex="0"', to_html(page, cmark))  # they scroll, also with the keyboard
+    return f'<div class="page" id="{name}">{short}\n{nav}<main>\n{text}</main>\n</div>\n'
+
+
+def main(cmark: str, output: str, depfile: str) -> None:
+    head, nav, tail = re.split(r'(<nav.*</nav>\n)<main>.*</main>\n', TEMPLATE.read_text(encoding='utf-8'), flags=re.DOTALL)
+    nav = relink(nav, ROOT / TEMPLATE.name)  # its folder has docs/, as the root has
+    Path(output).write_text(head + ''.join(render(page, nav, cmark) for page in PAGES) + tail, encoding='utf-8')
+    sources = {*PAGES, *DOCS.glob('*.svg'), *(page.parent for page in PAGES)} - {ROOT}  # a folder changes when it gets a file
+    Path(depfile).write_text(' '.join([f'{output}:', *(os.path.relpath(path).replace(' ', '\\ ') for path in sources)]) + '\n', encoding='utf-8')
+
+
+if __name__ == '__main__':
+    main(*sys.argv[1:])

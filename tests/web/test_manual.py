@@ -1,0 +1,112 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The manual of the web console in a real browser, served by a real broker. Prints TAP."""
+import contextlib
+import os
+import re
+import shutil
+import sys
+import tempfile
+import urllib.request
+from pathlib import Path
+
+from broker import LISTENERS, Broker
+from cases import check, run_cases
+from webdriver import Browser, missing
+
+SOURCE = Path(os.environ['TEST_SOURCE_DIR'])
+RENDERED = Path(os.environ['DEMO_BUILD'], 'web/manual.html')
+PAGES = sorted(SOURCE.glob('docs/*.md'))
+SHOWN = '[...document.querySelectorAll("main")].filter(main => main.offsetHeight)'
+
+broker: Broker
+browser: Browser
+
+
+def open_page(name: str = 'manual.html', width: int = 1280) -> None:
+    browser.look(width, 800)
+    browser.open(broker.address + name)
+
+
+def shows(page: str) -> None:
+    """Wait until this page is shown, and no other."""
+    title = Path(SOURCE, 'docs', page).read_text().splitlines()[0].removeprefix('# ').replace('`', '')
+    browser.wait(f'{SHOWN}.map(main => main.querySelector("h1").textContent).join() == {title!r}')
+
+
+def go_to(place: str) -> None:
+    browser.run('location.hash = arguments[0]', place)
+
+
+def test_every_page_can_be_read() -> None:
+    open_page()
+    shows('filters.md')
+    for page in PAGES:
+        go_to(page.name)
+        shows(page.name)
+        check(browser.run('return document.documentElement.scrollWidth <= innerWidth'), f'{page.name} is too wide')
+    check(browser.run('return [...document.images].every(image => image.naturalWidth)'), 'a picture is missing')
+    errors = browser.errors()
+    check(not errors, errors)
+
+
+def test_no_markdown_and_no_comment_shows() -> None:
+    open_page()
+    left = browser.run('''const body = document.body.cloneNode(true);
+        body.querySelectorAll('pre, code').forEach(element => element.remove());
+        return body.textContent.match(/.*(\\*\\*|`|\\]\\(|^#+ |\\||<!--).*/gm)''')
+    check(left is None, left)
+    # Outside of backticks, <name> would be lost.
+    lost = browser.run('return [...document.querySelectorAll("*")].filter(e => e instanceof HTMLUnknownElement).map(e => e.localName)')
+    check(not lost, lost)
+
+
+def test_every_link_leads_somewhere() -> None:
+    console = ''.join(file.read_text() for file in (SOURCE / 'web/index.html', *SOURCE.glob('web/js/*.js')))
+    places = re.findall(r'''manual\.html#([\w.#-]+)''', console)
+    check(len(places) > 3, places)
+    open_page()
+    places += browser.run('''return [...document.links].map(link => link.getAttribute('href')).filter(to => !to.startsWith('https:'))
+        .map(to => decodeURIComponent(to.slice(1)))''')
+    check('broker.md#f34' in places and '../examples/beside/README.md' in places, 'links between pages are missing')
+    lost = browser.run('return arguments[0].filter(id => !document.getElementById(id))', places)
+    check(not lost, lost)
+
+
+def test_a_link_shows_its_heading() -> None:
+    open_page('manual.html#install.md#removing')
+    shows('install.md')
+    browser.wait('scrollY > 1000 && document.querySelector(":target").getBoundingClientRect().top < innerHeight')
+    go_to('monitoring')
+    shows('monitoring.md')
+    check(browser.text('[id="monitoring.md"] [aria-current]') == 'Monitoring', 'the current page')
+    browser.click('[id="monitoring.md"] main a[href*="prometheus/README"]')
+    browser.click(':target a[href$="alerts.yaml"]')
+    browser.wait(f'{SHOWN}[0].innerText.includes("SubscriptionFilterConfigRejected")')
+
+
+def test_two_columns_fit_a_phone() -> None:
+    open_page('manual.html#options.md', 375)
+    shows('options.md')
+    check(browser.run('''return [...document.querySelectorAll('.table:has(th:nth-child(2):last-child)')]
+        .every(table => table.scrollWidth <= table.clientWidth)'''), 'a table scrolls')
+
+
+def test_without_cmark_it_links_to_the_plain_files() -> None:
+    open_page('plain.html')
+    links = browser.run('return [...document.links].map(link => link.href)')
+    check(len(links) > 10, links)
+    for link in links:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(link) as answer:
+            check(answer.read() == Path(SOURCE, 'docs', link.split('/')[-1]).read_bytes(), link)
+
+
+if __name__ == '__main__':
+    absent = missing() + ([] if shutil.which('cmark-gfm') else ['cmark-gfm'])
+    if absent:
+        sys.exit(run_cases({}, absent))
+    with tempfile.TemporaryDirectory() as served:
+        shutil.copytree(SOURCE / 'web', served, dirs_exist_ok=True)
+        os.rename(f'{served}/manual.html', f'{served}/plain.html')
+        shutil.copy(RENDERED, served)
+        with contextlib.closing(Broker(listeners=LISTENERS.replace('{page}', served))) as broker, contextlib.closing(Browser()) as browser:
+            sys.exit(run_cases(globals(), []))
