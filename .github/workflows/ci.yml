@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: BSD-3-Clause
+#
+# The work is in scripts/, which need Debian. CONTRIBUTING.md says which of these steps have been run.
+name: CI
+
+on:
+  push:
+  pull_request:
+  schedule:
+    - cron: "17 4 * * 1"
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    container:
+      image: debian:12
+      options: --init --shm-size 1g
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git nodejs npm
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$PWD"
+
+      - if: github.event_name != 'schedule'
+        run: scripts/test
+
+      - name: Broker tests with the newest Mosquitto
+        if: github.event_name == 'schedule'
+        run: |
+          scripts/mosquitto-source newest /tmp/mosquitto
+          MOSQUITTO_SOURCE=/tmp/mosquitto scripts/setup
+          meson test -C build --suite broker --print-errorlogs --timeout-multiplier 3
+
+  files:
+    if: startsWith(github.ref, 'refs/tags/v')
+    needs: test
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    permissions:
+      contents: write
+    container:
+      image: debian:12
+      options: --init --privileged # mmdebstrap mounts /proc and /dev
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates gh git
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # upgrades are tried from the released commits
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$PWD"
+      - name: The tag names the version
+        shell: bash
+        run: . scripts/common.sh && [ "$GITHUB_REF_NAME" = "v$(project_version)" ]
+      - run: scripts/setup --long
+      - run: scripts/release
+      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --notes 'See CHANGELOG.md.' build/release/*
+        env:
+          GH_TOKEN: ${{ github.token }}
+
+  image:
+    needs: files
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    permissions:
+      contents: read
+      packages: write
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: docker/setup-qemu-action@v3
+      - uses: docker/setup-buildx-action@v3
+      - uses: docker/login-action@v3
+        with:
+          registry: ghcr.io
+          username: ${{ github.actor }}
+          password: ${{ github.token }}
+      - name: Build and push the image
+        run: |
+          image=ghcr.io/${GITHUB_REPOSITORY,,}
+          docker buildx build --pull --push --platform linux/amd64,linux/arm64 \
+            --tag "$image:${GITHUB_REF_NAME#v}" --tag "$image:latest" .
