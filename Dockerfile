@@ -7,13 +7,14 @@ ARG BROKER=docker.io/library/eclipse-mosquitto:2.1-alpine
 
 FROM $BUILDER AS build
 RUN apt-get update && apt-get install -y --no-install-recommends \
-    ca-certificates cmake curl dpkg-dev gcc libc6-dev libcjson-dev meson musl-tools pkgconf uthash-dev
+    ca-certificates cmake cmark-gfm curl dpkg-dev gcc libc6-dev libcjson-dev meson musl-tools pkgconf uthash-dev
 WORKDIR /src
 COPY . .
-# The broker's headers come from its pinned release, unless this names a folder in the build context with its source.
+# Of Mosquitto's source only the headers are used, and those of 2.1.2 fit each 2.1. MOSQUITTO_SOURCE names a folder in the build
+# context to take them from instead.
 ARG MOSQUITTO_SOURCE
 ARG MOSQUITTO_URL
-RUN [ -n "$MOSQUITTO_SOURCE" ] || scripts/mosquitto-source /mosquitto
+RUN [ -n "$MOSQUITTO_SOURCE" ] || scripts/mosquitto-source 2.1.2 /mosquitto
 RUN MOSQUITTO_SOURCE="${MOSQUITTO_SOURCE:-/mosquitto}" scripts/portable --install /out musl && \
     install -D -t /out/usr/sbin docker/mosquitto && \
     install -D -m 644 -t /out/usr/lib/subscription-filter docker/*.conf

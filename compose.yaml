@@ -1,7 +1,9 @@
 # A broker with filters on localhost:1883, and the web console on http://localhost:8080/.
 services:
   mosquitto:
-    build: .
+    build:
+      context: .
+      pull: true # an old copy of the base image may have a broker with a security hole
     restart: unless-stopped
     # For this machine only, because docker/config/mosquitto.conf asks for no password.
     ports:

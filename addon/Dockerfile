@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# The official Mosquitto add-on with the plugin. scripts/addon adds the compiled files to this folder.
+# The newest release of the official Mosquitto add-on, with the plugin. scripts/addon adds the compiled files to this folder.
+FROM ghcr.io/home-assistant/app-mosquitto:stable
 ARG BUILD_ARCH
-FROM docker.io/homeassistant/${BUILD_ARCH}-addon-mosquitto:7.1.0
-ARG BUILD_ARCH
+# The base image changes. Fail here, not at the start, if it has lost something that we need.
+RUN for program in nginx jq /usr/local/sbin/mosquitto; do command -v "$program" || \
+    { echo "The official add-on no longer has $program. This add-on needs an update." >&2; exit 1; }; done
 RUN mkdir /usr/local/lib/subscription-filter && mv /usr/local/sbin/mosquitto /usr/local/lib/subscription-filter/
 COPY ${BUILD_ARCH}/ /
 COPY rootfs/ /

@@ -18,7 +18,8 @@ services: ["mqtt:provide"]
 discovery: [mqtt]
 
 watchdog: "tcp://[HOST]:1883"
-ports: {1883/tcp: 1883, 1884/tcp: 1884, 8883/tcp: 8883, 8884/tcp: 8884}
+# The WebSockets ports are not published: the base image may have a broker with a security hole there (DOCS.md).
+ports: {1883/tcp: 1883, 1884/tcp: null, 8883/tcp: 8883, 8884/tcp: null}
 # addon_config: older Supervisors do not know its new name, app_config.
 map: ["addon_config:rw", share, ssl]
 

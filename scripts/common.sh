@@ -11,6 +11,13 @@ quietly() {
 
 project_version() { sed -n "s/^    version: '\([0-9].*\)',$/\1/p" "$(dirname "${BASH_SOURCE[0]}")/../meson.build"; }
 
+# What meson.build sets, for the projects that CMake builds for us. scripts/hardened checks the results.
+# shellcheck disable=SC2034 # for the callers
+cmake_hardening=(
+    '-DCMAKE_C_FLAGS=-fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2'
+    -DCMAKE_{EXE,SHARED,MODULE}_LINKER_FLAGS='-Wl,-z,relro -Wl,-z,now'
+)
+
 # ---- Debian's archive --------------------------------------------------------------------------------------------
 #
 # Everything comes through apt, which verifies it, from the mirror that this machine uses. Nothing of the system changes,
@@ -103,4 +110,39 @@ debian_binaries() {
     shift 2
     use_suite "$folder/apt" "$(debian_release)" deb "${options[@]}" &&
         (cd "$folder" && source_apt "$folder/apt" apt-get "${options[@]}" download "$@")
+}
+
+# ---- which Mosquitto ---------------------------------------------------------------------------------------------
+#
+# 2.1.3 closes a critical hole in the built-in WebSockets, but rejects some older passwords. So we prefer 2.1.4.
+
+# Unpack Debian's source package of Mosquitto into folder $1, as debian_source does.
+debian_mosquitto() { debian_source mosquitto 2.1.4 "$1" 2> /dev/null || debian_source mosquitto 2.1 "$1"; }
+
+# Print the version of the Mosquitto whose source is in folder $1.
+source_version() { sed -n 's/^VERSION *= *//p' "$1/config.mk"; }
+
+# Copy the folder $MOSQUITTO_SOURCE to $1. End the calling script, through its function die, if it is not what it should be.
+copy_given_source() {
+    [ -e "$MOSQUITTO_SOURCE/include/mosquitto/broker_plugin.h" ] ||
+        die "MOSQUITTO_SOURCE=$MOSQUITTO_SOURCE is not a folder with the source of Mosquitto 2.1 or later"
+    cp -r "$MOSQUITTO_SOURCE/." "$1"
+}
+
+# Warn if the Mosquitto whose source is in folder $1 has the hole.
+warn_of_websockets() {
+    local version
+    version=$(source_version "$1")
+    at_least 2.1.3 "$version" || cat >&2 << TEXT
+
+WARNING: this builds Mosquitto $version, whose WebSockets have a critical security hole. Whoever reaches a listener with
+"protocol websockets" may be able to run code on the broker's machine, without a login. Do one of these:
+
+  - Have no such listener, or bind it to this machine: listener 9001 127.0.0.1. The demo and our examples do that.
+  - Unpack the source of Mosquitto 2.1.4 or later, and run this again with MOSQUITTO_SOURCE=its-folder.
+  - Use the Docker image, which has the official broker: docker compose up.
+
+A broker that is built here gets no security updates. See "Which Mosquitto" in docs/install.md.
+
+TEXT
 }

@@ -53,7 +53,7 @@ make_official_addon() {
     buildah run "$container" sh -c 'apt-get update && mkdir /data /config &&
         apt-get install -y --no-install-recommends jq nginx libargon2-1 libcjson1 libmicrohttpd12 && rm -r /etc/nginx/*'
     buildah add -q "$container" "${broker%/*/*}" /usr/local
-    buildah commit -q --rm "$container" "$(sed -n "s/^FROM //; T; s/\${BUILD_ARCH}/$1/p" "$root/addon/Dockerfile")"
+    buildah commit -q --rm "$container" "$(sed -n 's/^FROM //p' "$root/addon/Dockerfile")"
 }
 
 build_image() {
@@ -66,7 +66,7 @@ build_image() {
 build_addon() {
     local arch folder
     arch=$(uname -m | sed s/x86_64/amd64/)
-    make_official_addon "$arch"
+    make_official_addon
     folder=$("$root/scripts/addon")
     cp -r --no-preserve=mode "$root/$folder" "$work/addon"
     buildah build --pull=never --build-arg "BUILD_ARCH=$arch" -t addon "$work/addon"

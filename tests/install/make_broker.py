@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The official images build Mosquitto with make, which exports fewer functions. A read rule costs at most twice as much there."""
+"""Home Assistant builds Mosquitto with make, which exports fewer functions. A read rule costs at most twice as much there."""
 import os
 import shutil
 import subprocess

@@ -4,12 +4,12 @@
 # Debian packages.
 
 if get_option('b_sanitize') == 'none'
-    foreach name : ['examples', 'images', 'other_systems', 'processors', 'subproject', 'ubuntu', 'wrapper']
+    foreach name : ['broker_versions', 'examples', 'hardening', 'images', 'other_systems', 'processors', 'subproject', 'ubuntu', 'wrapper']
         test('install-' + name, find_program(name + '.sh'),
             env: {'MOSQUITTO_BIN': broker_bin, 'TEST_PLUGIN': plugin_module.full_path()},
             suite: 'broker',
             protocol: 'tap',
-            depends: plugin_module,
+            depends: [plugin_module, get_variable('cli_exe', []), subfilter_shared],
             is_parallel: name not in ['images', 'processors'], # they share build/portable
             timeout: name in ['images', 'processors', 'ubuntu'] ? 3600 : 600,
             priority: 1,

@@ -44,7 +44,8 @@ test_a_download_that_is_not_the_pinned_release_is_refused() {
     export ORIGIN=Ubuntu MOSQUITTO_URL=file://$PWD/other.tar.gz
     refused 'the download failed' "$work/scripts/broker" --source
     tar -C "$work" -czf other.tar.gz scripts
-    refused 'this is not Mosquitto' "$work/scripts/broker" --source
+    refused 'this is not Mosquitto 2.1.4' "$work/scripts/broker" --source
+    refused 'this is not Mosquitto 2.1.2' "$work/scripts/broker" --source
     [ ! -e "$work/.deps/mosquitto-source" ]
 }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# The release's modules for the other processor filter in a broker under qemu.
+# The release's modules for the other processor filter in a broker under qemu, and its tool needs no other file.
 # shellcheck source=tests/install/cases.sh
 . "$(dirname "$0")/cases.sh"
 . "$root/tests/install/small_broker.sh"
@@ -33,5 +33,13 @@ try_module() {
 
 test_glibc() { try_module glibc; }
 test_musl() { try_module musl; }
+
+test_static_tool() {
+    local tool
+    tool=$root/$("$root/scripts/portable" --tool "glibc-$other")
+    use_target "glibc-$other"
+    expect "$(printf '{"t":%s}\n' 19 26 | "qemu-$cpu" "$tool" grep '.t>25')" '{"t":26}'
+    expect "$(readelf -dl "$tool" | grep -c 'NEEDED\|INTERP')" 0
+}
 
 run_cases "$@"

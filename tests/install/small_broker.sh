@@ -4,7 +4,7 @@
 # Brokers for other C libraries and processors.
 . "$root/scripts/targets.sh"
 
-# Build a broker for target $1 as file $2: with make, like the official images, but without TLS, WebSockets and HTTP.
+# Build a broker for target $1 as file $2: with make, and without TLS, WebSockets and HTTP.
 build_small_broker() {
     local folder=$work/broker-$1 part
     use_target "$1"

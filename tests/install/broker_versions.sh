@@ -1,0 +1,166 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: BSD-3-Clause
+#
+# Nobody gets the WebSockets of Mosquitto 2.1.0 to 2.1.2 without a warning. apt, the downloads and the builds are stand-ins:
+# a source of Mosquitto is a folder that names its version.
+# shellcheck source=tests/install/cases.sh
+. "$(dirname "$0")/cases.sh"
+
+warning='WebSockets have a critical security hole'
+
+# Make program $1 in bin/, with the commands on stdin.
+stand_in() { mkdir -p bin && { echo '#!/bin/bash' && cat; } > "bin/$1" && chmod +x "bin/$1"; }
+
+# Make the source of version $1 as folder $2.
+make_source() {
+    mkdir -p "$2"/{include/mosquitto,debian/patches}
+    touch "$2/include/mosquitto/broker_plugin.h" "$2/debian/libmosquitto1.symbols"
+    echo "VERSION=$1" > "$2/config.mk"
+    printf 'mosquitto (%s-3) unstable; urgency=low\n\n  * New.\n\n -- A <a@b.invalid>  Thu, 14 May 2026 11:43:33 +0200\n' "$1" > "$2/debian/changelog"
+}
+
+# A copy of the scripts. Debian's suites have the versions $1, in their order, and the versions $2 can be downloaded.
+make_world() {
+    command -v dpkg-parsechangelog || exit 0
+    cp -r "$root/scripts" .
+    PATH=$PWD/bin:$PATH
+    export SUITES=$1 DOWNLOADS=$2
+    export -f make_source
+    cat >> scripts/common.sh << 'SH'
+debian_mirror() { printf %s "${SUITES:+mirror}"; }
+debian_source() {
+    local version
+    for version in $SUITES; do
+        if at_least "$2" "$version"; then
+            make_source "$version" "$3/mosquitto-$version"
+            return
+        fi
+    done
+    false
+}
+SH
+    stand_in download <<< '[[ " $DOWNLOADS " = *" $1 "* ]] && make_source "$1" "$2"'
+    cp bin/download scripts/mosquitto-source
+    stand_in cmake <<< 'echo "building $(cat "$2/config.mk")"; false'
+    cat >> scripts/systems.sh << 'SH'
+install_tools() { :; }
+copy_tree() { :; }
+run_system() {
+    local version
+    version=$(dpkg-parsechangelog -l "$work/build/mosquitto/debian/changelog" -S Version)
+    echo "building $version" >&2
+    [ "$version" != "${BROKEN:-}" ] || die failed
+    mkdir "$work/packages" && touch "$work/packages/mosquitto_$version.deb"
+}
+SH
+}
+
+# Print the steps and warnings of script $1, in their order.
+steps() { "scripts/$1" 2>&1 | sed -n "s/.*$warning.*/warning/p; s/^building \(VERSION=\)\?\([0-9]\)/\2/p" | xargs; }
+
+test_packages_of_an_old_broker_come_after_a_warning() {
+    make_world '2.0.21 2.1.2' ''
+    expect "$(steps package)" 'warning 2.1.2-3'
+}
+
+test_packages_prefer_a_later_suite_to_a_download() {
+    make_world '2.0.21 2.1.2 2.1.5' 2.1.4
+    expect "$(steps package)" 2.1.5-3
+}
+
+test_packages_prefer_a_download_to_an_old_broker() {
+    make_world 2.1.2 2.1.4
+    expect "$(steps package)" 2.1.4-0
+    [ -e build/packages/mosquitto_2.1.4-0.deb ]
+}
+
+test_packages_do_not_depend_on_the_download() {
+    make_world 2.1.2 2.1.4
+    expect "$(BROKEN=2.1.4-0 steps package)" '2.1.4-0 warning 2.1.2-3'
+    [ -e build/packages/mosquitto_2.1.2-3.deb ]
+}
+
+test_packages_of_a_given_source() {
+    make_world 2.1.2 2.1.4
+    make_source 2.1.7 given
+    expect "$(MOSQUITTO_SOURCE=given steps package)" 2.1.7-0
+    expect "$(MOSQUITTO_SOURCE=given BROKEN=2.1.7-0 steps package)" 2.1.7-0
+    MOSQUITTO_SOURCE=missing refused 'is not a folder with the source' scripts/package
+}
+
+test_a_broker_from_source() {
+    local row suites downloads expected
+    make_world '' ''
+    sed -i 's/^elif ! installed_broker; then/else/' scripts/broker
+    for row in '2.1.2||warning 2.1.2' '2.1.2 2.1.4||2.1.4' '|2.1.2 2.1.4|2.1.4' '|2.1.2|warning 2.1.2'; do
+        IFS='|' read -r suites downloads expected <<< "$row"
+        rm -rf .deps
+        expect "$(SUITES=$suites DOWNLOADS=$downloads steps broker)" "$expected"
+    done
+    make_source 2.1.4 given
+    MOSQUITTO_SOURCE=given refused 'rm -rf .deps/mosquitto*' scripts/broker
+    rm -rf .deps/mosquitto*
+    expect "$(MOSQUITTO_SOURCE=given steps broker)" 2.1.4
+}
+
+test_the_newest_release_is_the_highest_tag() {
+    local tag
+    git init -q upstream
+    for tag in v2.1.10 v2.1.9 v2.2.0rc1; do
+        echo "$tag" > upstream/tag
+        git -C upstream add tag
+        git -C upstream -c user.name=a -c user.email=a@b.invalid -c commit.gpgsign=false commit -qm "$tag"
+        git -C upstream tag --no-sign "$tag"
+    done
+    MOSQUITTO_URL=file://$PWD/upstream "$root/scripts/mosquitto-source" newest source
+    expect "$(cat source/tag)" v2.1.10
+}
+
+# Print what our package says when it is installed beside version $1 of Debian's mosquitto, over its own version $2.
+installing() {
+    stand_in dpkg-query <<< "printf $1"
+    sed "s|/etc/mosquitto|$PWD/etc|g" "$root/debian/mosquitto-subscription-filter.postinst" | PATH=$PWD/bin:$PATH sh -s configure "${2:-}"
+}
+
+test_apt_names_the_hole_and_the_listeners() {
+    command -v dpkg || return 0
+    mkdir -p etc/conf.d
+    printf 'listener 9001\r\nprotocol websockets\r\n' > etc/conf.d/web.conf
+    echo '#protocol websockets' > etc/mosquitto.conf
+    installing 2.1.2-3~bookworm > said
+    grep 'WebSockets of Mosquitto 2.1.2-3~bookworm have a critical security hole' said
+    expect "$(sed -n 's/^WARNING: \(.*\) has such a listener.$/\1/p' said)" "$PWD/etc/conf.d/web.conf"
+    expect "$(installing 2.1.4-0~bookworm | grep -c WARNING)" 0
+}
+
+test_apt_asks_for_the_link_until_it_is_there() {
+    command -v dpkg || return 0
+    mkdir -p etc/conf.d
+    cp "$root/mosquitto.conf.example" etc/00-subscription-filter.conf
+    installing 2.1.4 | grep '^    ln -s ' | sh
+    expect "$(installing 2.1.4)" ''
+    installing 2.1.4 1.2.0 | grep 'still uses version 1.2.0'
+}
+
+test_an_image_warns_if_it_has_such_a_listener() {
+    local row version line count
+    install -D -t sbin "$root/docker/mosquitto"
+    stand_in mosquitto <<< '[ "$1" != -h ] || { echo "mosquitto version $VERSION"; exit 3; }'
+    install -D -t lib/subscription-filter bin/mosquitto
+    for row in '2.1.0|protocol websockets|1' '2.1.2|protocol websockets|1' '2.1.2|#protocol websockets|0' '2.1.4|protocol websockets|0' \
+        '2.1.20|protocol websockets|0'; do
+        IFS='|' read -r version line count <<< "$row"
+        echo "$line" > mosquitto.conf
+        VERSION=$version sbin/mosquitto -c mosquitto.conf 2> said
+        expect "$(grep -c 'critical security hole' said)" "$count"
+    done
+}
+
+# compose.yaml is checked in wrapper.sh.
+test_nothing_opens_websockets_to_the_network() {
+    expect "$(awk '/^listener / { address = $NF } /^protocol websockets/ { print address }' "$root"/examples/*/*.conf "$root/scripts/demo-web.sh" |
+        sort -u)" 127.0.0.1
+    grep '^ports: .*1884/tcp: null.*8884/tcp: null' "$root/addon/config.yaml"
+}
+
+run_cases "$@"
