@@ -72,11 +72,16 @@ static inline size_t sf_delivery_n(const struct sf_delivery *delivery, enum sf_o
     return (size_t)(delivery->starts[list + 1] - delivery->starts[list]);
 }
 
+/* Whether each message that the options deliver is an alarm: an event that no later message replaces or repeats. */
+static inline bool sf_delivery_has_alarms(const struct sf_delivery *delivery) {
+    return delivery->has_becomes || delivery->silent_s > 0;
+}
+
 /* Whether the delivery of a message depends on other messages. NULL is allowed. */
 static inline bool sf_filter_remembers(const struct sf_filter *filter) {
     const struct sf_delivery *options = filter == NULL ? NULL : sf_filter_delivery(filter);
-    return options != NULL && (options->every_s > 0 || options->has_changed ||
-                               options->has_becomes || options->silent_s > 0);
+    return options != NULL &&
+           (options->every_s > 0 || options->has_changed || sf_delivery_has_alarms(options));
 }
 
 /* ---- digests of JSON payloads ------------------------------------------------------------------------------------ */

@@ -39,8 +39,7 @@ static bool is_event(const struct throttle *throttle, const struct record *recor
 /* Whether a message says nothing about the fields of `changed` that wait, and contradicts no others. */
 static bool is_unrelated(const struct throttle *throttle, const struct waiting *waiting,
                          const struct sample *sample) {
-    if (!throttle->delivery->has_changed || throttle->delivery->has_partial ||
-        waiting->newer != NULL) {
+    if (!throttle->delivery->has_changed || throttle->delivery->has_partial) {
         return false;
     }
     for (size_t i = 0; i < throttle->records.n_words; i++) {
@@ -50,6 +49,14 @@ static bool is_unrelated(const struct throttle *throttle, const struct waiting *
         }
     }
     return true;
+}
+
+/* Whether the only deferred message of a record can arrive after a new one. A mirror would then retain the older. */
+static bool may_overtake(const struct throttle *throttle, const struct record *record,
+                         const struct throttle_message *message, const struct sample *sample) {
+    const struct waiting *waiting = record->waiting;
+    return waiting->newer == NULL && !(waiting->is_mirrored && message->is_mirrored) &&
+           is_unrelated(throttle, waiting, sample);
 }
 
 /* ---- messages that wait ------------------------------------------------------------------------------------------ */
@@ -92,12 +99,14 @@ void pace_release_topic(struct throttle *throttle, uint64_t topic, uint64_t now_
     }
 }
 
-/* A message that is delivered now takes the place of one that waits. Those of other shapes arrive before it. */
+/* A message that is delivered now takes the place of one that waits. Those with other fields arrive before it. */
 static void replace_waiting(struct throttle *throttle, struct record *record,
                             const struct throttle_message *message, const struct sample *sample,
                             uint64_t now_ms) {
     while (record->waiting != NULL) {
-        if (place_for(throttle, record, message, sample) == &record->waiting) {
+        if (place_for(throttle, record, message, sample) == &record->waiting &&
+            (sample->fields == THROTTLE_ALL_FIELDS ||
+             !is_unrelated(throttle, record->waiting, sample))) {
             throttle->ticket.is_owed = true;
             throttle->records.host->free(records_take(&throttle->records, record));
         } else {
@@ -150,7 +159,7 @@ static bool defer(struct throttle *throttle, struct record *record,
 static enum throttle_answer deliver(struct throttle *throttle, struct record *record,
                                     const struct throttle_message *message,
                                     const struct sample *sample, uint64_t now_ms) {
-    if (record->waiting != NULL && !is_unrelated(throttle, record->waiting, sample)) {
+    if (record->waiting != NULL && !may_overtake(throttle, record, message, sample)) {
         replace_waiting(throttle, record, message, sample, now_ms);
     }
     remember(throttle, record, sample->words, message->is_qos0, now_ms);
@@ -166,7 +175,7 @@ static bool must_wait(const struct throttle *throttle, const struct record *reco
         return is_running(throttle, record, now_ms) && !throttle->is_ending;
     }
     return has_interval(throttle, record) &&
-           (!is_unrelated(throttle, record->waiting, sample) ||
+           (record->waiting->newer != NULL || !is_unrelated(throttle, record->waiting, sample) ||
             has_changed(throttle, record, sample->words, message->is_mirrored, now_ms));
 }
 
@@ -206,7 +215,15 @@ static bool is_behind(const struct throttle *throttle, const struct record *reco
            (!waiting->is_retained || throttle->records.has_topics);
 }
 
-/* Nobody knows what the message says. It arrives, nothing older follows it, and the next one is news. */
+static bool defers_retained(const struct record *record) {
+    const struct waiting *waiting = record->waiting;
+    while (waiting != NULL && !waiting->is_retained) {
+        waiting = waiting->newer;
+    }
+    return waiting != NULL;
+}
+
+/* The payload is unreadable. Deliver it after the key's deferred messages, and treat the next as changed. */
 static enum throttle_answer take_unreadable(struct throttle *throttle, struct record *record,
                                             struct throttle_message *message, struct sample *sample,
                                             uint64_t now_ms) {
@@ -224,7 +241,8 @@ enum throttle_answer pace_take(struct throttle *throttle, struct throttle_messag
                                struct sample *sample, bool is_readable, uint64_t now_ms) {
     struct record *record = find_record(throttle, message, sample->key);
     if (message->is_replay && is_behind(throttle, record)) {
-        return THROTTLE_DROP;
+        /* A mirror needs the retained message too. What is deferred follows it. */
+        return message->is_mirrored && !defers_retained(record) ? THROTTLE_DELIVER : THROTTLE_DROP;
     }
     if (!is_readable || !sample_values(throttle->filter, throttle->records.host, message, sample)) {
         return take_unreadable(throttle, record, message, sample, now_ms);

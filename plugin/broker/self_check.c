@@ -37,10 +37,46 @@ static void begin_try(struct self_check *self_check) {
     if (!add_session(self_check) ||
         mosquitto_broker_publish_copy(NULL, TOPIC, 0, NULL, 0, false, NULL) != MOSQ_ERR_SUCCESS) {
         (void)end_sessions(self_check);
+    } else if (broker_has_message_store()) { /* QoS 1 tells these two from the first */
+        (void)mosquitto_broker_publish_copy(NULL, TOPIC, 1, "x", 1, true, NULL);
+        (void)mosquitto_broker_publish_copy(NULL, TOPIC, 0, NULL, 1, true, NULL);
     }
 }
 
-void self_check_read(struct self_check *self_check, const struct mosquitto_evt_acl_check *check) {
+/* Give the topic a retained message with a known number. The broker frees it if another message replaces it. */
+static void plant_retained(void) {
+    struct mosquitto_base_msg message = {
+        .store_id = PLUGIN_STORE_ID,
+        .topic = mosquitto_strdup(TOPIC),
+        .payload = mosquitto_strdup("x"),
+        .payloadlen = 1,
+        .retain = true,
+    };
+    if (message.topic == NULL || message.payload == NULL) {
+        mosquitto_free(message.topic);
+        mosquitto_free(message.payload);
+    } else if (mosquitto_persist_base_msg_add(&message) == MOSQ_ERR_SUCCESS &&
+               mosquitto_persist_retain_msg_set(TOPIC, PLUGIN_STORE_ID) != MOSQ_ERR_SUCCESS) {
+        (void)mosquitto_persist_base_msg_delete(PLUGIN_STORE_ID);
+    }
+}
+
+/* READ for the retained message, or for its deletion. With retain_available false, neither has the flag. */
+static int read_retained(struct self_check *self_check, const struct mosquitto_evt_acl_check *check) {
+    if (check->retain && check->payloadlen == 0) {
+        self_check->can_send_retained = self_check->n_retained_reads == N_SESSIONS &&
+                                        mosquitto_persist_retain_msg_set(TOPIC, PLUGIN_STORE_ID) == MOSQ_ERR_SUCCESS;
+    } else if (check->retain && self_check->n_retained_reads++ == 0) {
+        plant_retained();
+        return QUIRK_DO_NOT_RETAIN;
+    }
+    return MOSQ_ERR_ACL_DENIED;
+}
+
+int self_check_read(struct self_check *self_check, const struct mosquitto_evt_acl_check *check) {
+    if (check->qos > 0) {
+        return read_retained(self_check, check);
+    }
     self_check->n_reads++;
     if (self_check->n_sessions == 1) {
         quirk_writable_topic(check->topic)[LAST_BYTE] = 'b';
@@ -48,6 +84,7 @@ void self_check_read(struct self_check *self_check, const struct mosquitto_evt_a
     } else {
         self_check->is_topic_changed = check->topic[LAST_BYTE] == 'b';
     }
+    return MOSQ_ERR_ACL_DENIED;
 }
 
 void self_check_fail(struct self_check *self_check, const char *failure) {
@@ -72,6 +109,11 @@ static void judge(struct self_check *self_check) {
         self_check_fail(self_check, "the broker ignores changes to the topic of a message (F27)");
     } else {
         self_check->has_passed = true;
+    }
+    if (self_check->has_passed && self_check->n_retained_reads > 0 && !self_check->can_send_retained) {
+        log_warning("deferred messages are sent without their retain flag, because this broker would retain them "
+                    "(F60 in docs/broker.md). Bridges that use every: can miss retained messages. Use Mosquitto 2.1.2, "
+                    "or a plugin that was built for this broker.");
     }
 }
 

@@ -6,6 +6,8 @@
  *     first TICK            a hidden session subscribes to a private topic, and a message is published there
  *     READ for it           change the topic, and let a second session subscribe
  *     READ for the second   is the topic still changed?
+ *     a retained message    it must reach both sessions, and leave the topic's retained message alone (F60)
+ *     its deletion          is that retained message still there?
  *     second TICK           the verdict. The broker has accepted connections, but not read their packets yet
  */
 #ifndef PLUGIN_SELF_CHECK_H
@@ -25,14 +27,16 @@ struct self_check {
     unsigned n_sessions; /* that have subscribed in this try */
     unsigned n_reads;
     bool is_topic_changed;
+    unsigned n_retained_reads;
+    bool can_send_retained; /* F60 holds. Otherwise deferred messages lose their retain flag */
 };
 
 static inline bool self_check_is_topic(const char *topic) {
     return strncmp(topic, SELF_CHECK_TOPICS, sizeof SELF_CHECK_TOPICS - 1) == 0;
 }
 
-/* READ on such a topic. The answer is no. */
-void self_check_read(struct self_check *self_check, const struct mosquitto_evt_acl_check *check);
+/* READ on such a topic. Returns the answer, which is never yes. */
+int self_check_read(struct self_check *self_check, const struct mosquitto_evt_acl_check *check);
 
 /* Call this at each TICK. `self_check` begins zeroed. */
 void self_check_tick(struct self_check *self_check, const struct mosquitto_evt_tick *tick);

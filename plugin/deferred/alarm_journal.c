@@ -169,9 +169,9 @@ static bool add_copy(struct state_source *source, struct json_text *text) {
 
 /* ---- the whole ---- */
 
-void alarm_journal_init(struct alarm_journal *journal, struct outboxes *outboxes) {
+void alarm_journal_init(struct alarm_journal *journal, struct scheduler *scheduler) {
     journal->source = (struct state_source){.add_changes = add_changes, .begin_copy = begin_copy, .add_copy = add_copy};
-    outboxes->observer = (struct alarm_observer){.on_change = on_change, .on_end = on_end, .user = journal};
+    scheduler_observe(scheduler, (struct alarm_observer){.on_change = on_change, .on_end = on_end, .user = journal});
 }
 
 void alarm_journal_deinit(struct alarm_journal *journal) {

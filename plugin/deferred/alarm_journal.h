@@ -10,7 +10,7 @@
 #ifndef PLUGIN_ALARM_JOURNAL_H
 #define PLUGIN_ALARM_JOURNAL_H
 
-#include "plugin/options/pending.h"
+#include "plugin/options/scheduler.h"
 #include "plugin/store/state_file.h"
 
 struct alarm_journal {
@@ -24,8 +24,8 @@ struct alarm_journal {
     struct json_text forgotten;         /* … and these lines */
 };
 
-/* Follow the schedules of `outboxes` from now on. `journal` must be zeroed. */
-void alarm_journal_init(struct alarm_journal *journal, struct outboxes *outboxes);
+/* Follow the schedules of `scheduler` from now on. `journal` must be zeroed. */
+void alarm_journal_init(struct alarm_journal *journal, struct scheduler *scheduler);
 
 /* Call this after the schedules have ended. A zeroed struct is allowed. */
 void alarm_journal_deinit(struct alarm_journal *journal);

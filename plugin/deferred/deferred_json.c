@@ -133,7 +133,7 @@ static bool add_payload(struct json_text *text, const struct deferred_message *m
 }
 
 static bool add_decoded(struct json_text *text, const struct deferred_message *message) {
-    const struct sf_text payload = {message->text + message->topic_bytes + 1, message->payload_bytes};
+    const struct sf_text payload = deferred_message_payload(message);
     json_t *decoded = decoding_save(message->text, payload);
     bool done = decoded == NULL || add_string(text, ",\"decoded\":", json_string_value(decoded));
     json_decref(decoded);
@@ -156,6 +156,11 @@ static bool add_message(struct json_text *text, const struct deferred_message *m
            add_decoded(text, message) && (message->properties == NULL || add_properties(text, message->properties));
 }
 
+/* A line of the journal, which has a number, is not written again when its alarm is handed over. */
+static bool may_be_queued(const struct pending *pending, uint64_t number) {
+    return pending != NULL && pending->schedule->has_alarms && (pending_is_handed(pending) || number != 0);
+}
+
 void deferred_json_write(struct deferred_lines *lines, const struct schedule *schedule,
                          const struct saved_message *saved, uint64_t number) {
     struct json_text *text = lines->text;
@@ -175,6 +180,7 @@ void deferred_json_write(struct deferred_lines *lines, const struct schedule *sc
         (saved->left_ms == 0 || add_number(text, ",\"left_ms\":", saved->left_ms)) &&
         (!keeps_time || json_text_add_characters(text, ",\"keeps_time\":true")) &&
         (saved->pending == NULL || json_text_add_characters(text, ",\"due\":true")) &&
+        (!may_be_queued(saved->pending, number) || json_text_add_characters(text, ",\"queued\":true")) &&
         (saved->message == lines->last || add_message(text, saved->message)) && json_text_add_characters(text, "}}\n");
     text->failed |= !done;
     lines->last = saved->message;
@@ -182,6 +188,17 @@ void deferred_json_write(struct deferred_lines *lines, const struct schedule *sc
 
 bool deferred_json_is_part(const struct deferred_lines *lines, const struct deferred_message *next) {
     return lines->text->used >= STATE_FILE_PART_BYTES && (next == NULL || next != lines->last);
+}
+
+struct saved_progress deferred_json_progress(const json_t *waiting) {
+    struct saved_progress progress = {
+        .left_ms = (uint32_t)json_integer_value(json_object_get(waiting, "left_ms")),
+        .keeps_time = json_is_true(json_object_get(waiting, "keeps_time")),
+    };
+    if (json_is_true(json_object_get(waiting, "due"))) {
+        progress.stage = json_is_true(json_object_get(waiting, "queued")) ? SAVED_MAY_BE_QUEUED : SAVED_DUE;
+    }
+    return progress;
 }
 
 bool deferred_json_has_filter(const json_t *waiting, const struct sf_filter *filter) {
@@ -202,7 +219,7 @@ bool deferred_json_read(const json_t *waiting, struct mosquitto_evt_acl_check *c
     json_int_t qos = json_integer_value(json_object_get(waiting, "qos"));
     size_t payload_bytes = 0, i;
     json_t *property;
-    check->topic = topic == NULL || strlen(topic) > UINT16_MAX ? NULL : strdup(topic);
+    check->topic = topic == NULL ? NULL : strdup(topic);
     check->payload = read_bytes(json_object_get(waiting, "payload"), &payload_bytes);
     check->payloadlen = (uint32_t)payload_bytes;
     check->qos = (uint8_t)qos;

@@ -10,6 +10,7 @@
  *     left_ms      until it is due
  *     keeps_time   a watchdog goes on with left_ms; otherwise its time begins anew
  *     due          it was on its way to the client
+ *     queued       it is an alarm, and the broker's saved queue may have it too; missing before version 1.3.0
  *     filter       a hash of the filter that deferred it
  *     group        the share group in the broker's form; "client" is one of its members
  *     members      how many it had
@@ -36,6 +37,8 @@ void deferred_json_write(struct deferred_lines *lines, const struct schedule *sc
 
 /* Whether a piece is long enough, and can end before `next` without writing a message twice. */
 bool deferred_json_is_part(const struct deferred_lines *lines, const struct deferred_message *next);
+
+struct saved_progress deferred_json_progress(const json_t *waiting);
 
 /* Whether `filter` is the one that deferred the message. */
 bool deferred_json_has_filter(const json_t *waiting, const struct sf_filter *filter);

@@ -5,8 +5,8 @@
 #include "plugin/broker/broker.h"
 #include "plugin/broker/decoding.h"
 #include "plugin/broker/quirks.h"
-#include "plugin/options/confirm.h"
-#include "plugin/options/outbox.h"
+#include "plugin/options/ordering.h"
+#include "plugin/options/turns.h"
 #include "plugin/store/broker_tree.h"
 #include "util/clock.h"
 
@@ -99,10 +99,10 @@ static struct pending *take(struct pending **place) {
 
 /* A copy was published in vain. It gets another turn. */
 static void put_back(struct pending *pending) {
-    if (pending != NULL && pending->outbox != NULL) {
+    if (pending != NULL && pending_is_handed(pending)) {
         outbox_wake(pending->outbox);
     } else if (pending != NULL) {
-        outbox_enlist(pending->schedule);
+        turns_enlist(pending->schedule);
     }
 }
 
@@ -111,7 +111,7 @@ static void put_back(struct pending *pending) {
 /* The properties of a late copy. false: out of memory. */
 static bool copy_properties(const struct pending *pending, mosquitto_property **copy_out) {
     const struct deferred_message *deferred = pending->message;
-    const struct sf_delivery *delivery = sf_filter_delivery(pending->schedule->filter);
+    const struct sf_delivery *delivery = pending->schedule->options;
     char seconds[16];
     if (delivery->silent_s > 0) {
         snprintf(seconds, sizeof seconds, "%" PRIu32, delivery->silent_s);
@@ -142,13 +142,14 @@ static void publish(struct deferred_sender *sender, size_t place, struct pending
     const struct deferred_message *deferred = pending->message;
     sender->n_published++;
     put(&sender->places[place], pending);
-    if (pending->outbox != NULL) {
+    if (pending_is_handed(pending)) {
         (void)mosquitto_broker_publish_copy(pending->outbox->session->id, DEFERRED_TOPICS, 0, NULL, 0, false, NULL);
     }
     mosquitto_property *properties;
     if (text_buffer_join(&sender->topic, topic_of(place), deferred->text) && copy_properties(pending, &properties) &&
         mosquitto_broker_publish_copy(NULL, sender->topic.text, (int)deferred->payload_bytes,
-                                      deferred->text + deferred->topic_bytes + 1, deferred->qos, false,
+                                      deferred->text + deferred->topic_bytes + 1, pending_publish_qos(pending),
+                                      deferred->retain && sender->self_check->can_send_retained,
                                       properties) != MOSQ_ERR_SUCCESS) {
         mosquitto_property_free_all(&properties);
     }
@@ -181,7 +182,7 @@ static void go_on(struct deferred_sender *sender, size_t place, bool was_used) {
     if (sender->n_published == 0 || is_run_over(sender)) {
         return;
     }
-    struct pending *next = outbox_next(&sender->scheduler->outboxes);
+    struct pending *next = turns_next(&sender->scheduler->outboxes);
     if (next != NULL) {
         publish(sender, place, next);
     } else if (was_used || sender->places[1 - place] != NULL || scheduler_collect(sender->scheduler, sender->now_ms)) {
@@ -231,23 +232,24 @@ static void route_probe(struct deferred_sender *sender, struct pending *pending,
 static void route_copy(struct deferred_sender *sender, struct pending *pending,
                        const struct mosquitto_evt_acl_check *check) {
     struct schedule *schedule = pending->schedule;
-    struct subscription *receiver = pending == schedule->unsent ? outbox_receiver(schedule) : NULL;
+    struct subscription *receiver = pending == schedule->copies.unsent ? turns_receiver(schedule) : NULL;
     if (receiver == NULL) {
         return;
     }
+    uint8_t options = receiver->terms.options;
+    if (schedule->options->silent_s > 0) { /* the alarm is not a state to retain */
+        options &= (uint8_t)~MQTT_SUB_OPT_RETAIN_AS_PUBLISHED;
+    }
     if (!map_reserve(&schedule->outboxes->by_identity) ||
-        !route_to(sender, receiver, receiver->terms.options, quirk_writable_topic(check->topic))) {
+        !route_to(sender, receiver, options, quirk_writable_topic(check->topic))) {
         end_run(sender);
         return;
     }
-    throttle_sent(schedule->throttle, pending->key, sender->now_ms);
-    confirm_late(pending, receiver, check, ++sender->tracker->messages);
+    throttle_sent(schedule->throttle, pending->ticket.key, sender->now_ms);
+    ordering_send(pending, receiver, check, ++sender->tracker->messages);
 }
 
-void deferred_send_dispatch(struct deferred_sender *sender, const struct mosquitto_evt_acl_check *check) {
-    if (!marker_is_id(mosquitto_client_id(check->client)) || sender->n_published == 0) {
-        return; /* the route of the last client */
-    }
+static void dispatch(struct deferred_sender *sender, const struct mosquitto_evt_acl_check *check) {
     tracker_event(sender->tracker); /* the broker publishes this between two events */
     sender->tracker->late_topic = NULL;
     sender->now_ms = (uint64_t)clock_ms();
@@ -264,14 +266,21 @@ void deferred_send_dispatch(struct deferred_sender *sender, const struct mosquit
     if (was_used) {
         decoding_note_copy(pending->message->text + pending->message->topic_bytes + 1, check->payload);
     }
-    if (was_used && pending->outbox != NULL) {
+    if (was_used && pending_is_handed(pending)) {
         route_probe(sender, pending, quirk_writable_topic(check->topic));
     } else if (was_used) {
         route_copy(sender, pending, check);
-        outbox_enlist(pending->schedule);
+        turns_enlist(pending->schedule);
     }
     sender->is_writable = false;
     go_on(sender, place, was_used);
+}
+
+int deferred_send_dispatch(struct deferred_sender *sender, const struct mosquitto_evt_acl_check *check) {
+    if (marker_is_id(mosquitto_client_id(check->client)) && sender->n_published > 0) { /* not a client's old route */
+        dispatch(sender, check);
+    }
+    return check->retain ? QUIRK_DO_NOT_RETAIN : MOSQ_ERR_ACL_DENIED;
 }
 
 bool deferred_send_message_out(struct deferred_sender *sender, struct mosquitto_evt_message *event) {
@@ -283,17 +292,8 @@ bool deferred_send_message_out(struct deferred_sender *sender, struct mosquitto_
         end_probe(sender, PROBE_ALLOWED);
         return false;
     }
-    const struct subscriptions *subscriptions = sender->tracker->subscriptions;
-    uint32_t hash = mosquitto_client_id_hashv(event->client);
-    const struct session *session = client_set_may_have(subscriptions->clients, hash)
-                                        ? session_find(subscriptions, mosquitto_client_id(event->client), hash)
-                                        : NULL;
-    if (session == NULL || session->outbox == NULL) {
-        return true;
-    }
-    confirm_left(session->outbox, event);
     /* An acknowledgement has made room. A run that TICK begins could start 100 ms later. */
-    if (session->outbox->prev_active != NULL && sender->n_steps == 0 && sender->n_published == 0 &&
+    if (scheduler_left(sender->scheduler, event) && sender->n_steps == 0 && sender->n_published == 0 &&
         sender->dispatcher != NULL) {
         begin_run(sender);
     }

@@ -9,12 +9,15 @@
  * - publishes another copy. The broker goes on with it in the same *run* if one more is waiting in between
  *   (docs/broker.md, F43), so there are two places, and an empty message fills one that has no copy.
  *
+ * The message keeps its retain flag. The dispatcher answers with an error, which keeps the broker from retaining it (F60).
+ *
  * A *probe* takes the same way with QoS 0, and MESSAGE_OUT drops it (F44). If it does not get that far, access control has
  * denied it or the socket is full. An empty message directly before it, which needs no permission, tells which.
  */
 #ifndef PLUGIN_DEFERRED_SEND_H
 #define PLUGIN_DEFERRED_SEND_H
 
+#include "plugin/broker/self_check.h"
 #include "plugin/deliver/tracker.h"
 #include "plugin/options/scheduler.h"
 #include "plugin/store/markers.h"
@@ -33,6 +36,7 @@ struct deferred_sender {
     struct scheduler *scheduler;
     struct tracker *tracker;
     struct markers *markers;
+    const struct self_check *self_check;
     struct hidden_session *dispatcher; /* NULL: nothing was sent yet */
     struct pending *places[2];         /* NULL: an empty message, or one that is out of date */
     unsigned n_published;              /* messages that the dispatcher has yet to see */
@@ -57,8 +61,15 @@ static inline bool deferred_send_is_topic(const char *topic) {
     return strncmp(topic, DEFERRED_TOPICS, sizeof DEFERRED_TOPICS - 1) == 0;
 }
 
-/* READ on such a topic. The answer is no. */
-void deferred_send_dispatch(struct deferred_sender *sender, const struct mosquitto_evt_acl_check *check);
+/* READ on such a topic. Returns the answer, which is never yes. */
+int deferred_send_dispatch(struct deferred_sender *sender, const struct mosquitto_evt_acl_check *check);
+
+/* READ has allowed any message. */
+static inline void deferred_send_allowed(struct deferred_sender *sender, const struct mosquitto_evt_acl_check *check) {
+    if (check->topic != sender->probe_topic) { /* a probe takes no place in the queue */
+        scheduler_allowed(sender->scheduler, check, sender->tracker->messages);
+    }
+}
 
 /* MESSAGE_OUT, before get: changes the payload. false: drop the copy, which was only a probe. */
 bool deferred_send_message_out(struct deferred_sender *sender, struct mosquitto_evt_message *event)
@@ -66,7 +77,7 @@ bool deferred_send_message_out(struct deferred_sender *sender, struct mosquitto_
 
 /* Whether that is needed. */
 static inline bool deferred_send_needs_message_out(const struct deferred_sender *sender, const char *topic) {
-    return sender->scheduler->outboxes.by_identity.count > 0 || topic[0] == '$';
+    return scheduler_has_outboxes(sender->scheduler) || topic[0] == '$';
 }
 
 /* Remove the route. Call this first at each event that cannot come during a delivery. */

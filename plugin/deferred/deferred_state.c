@@ -22,6 +22,7 @@ struct snapshot {
     struct item *items;         /* NULL: they are only counted */
     size_t n, n_written;
     const struct schedule *schedule; /* whose messages are being added */
+    bool has_queued_alarms;          /* the file has them from the journal, but the broker saves them now */
 };
 
 static void add_item(void *user, const struct saved_message *saved) {
@@ -39,6 +40,7 @@ static void add_items(struct snapshot *snapshot, const struct session *sessions)
         snapshot->schedule = is_first_member ? s->section->schedule : s->schedule;
         if (snapshot->schedule != NULL) {
             schedule_save(snapshot->schedule, add_item, snapshot);
+            snapshot->has_queued_alarms |= snapshot->schedule->has_alarms && snapshot->schedule->copies.handed != NULL;
         }
     }
 }
@@ -72,7 +74,9 @@ void deferred_state_save(struct store *store) {
         return;
     }
     add_items(&snapshot, store->subscriptions.sessions);
-    snapshot.items = snapshot.n == 0 ? NULL : calloc(snapshot.n, sizeof *snapshot.items);
+    if (snapshot.n > 0 || snapshot.has_queued_alarms) {
+        snapshot.items = calloc(snapshot.n + 1, sizeof *snapshot.items);
+    }
     if (snapshot.items != NULL) { /* otherwise the file keeps the alarms, as after a crash */
         add_items(&snapshot, store->subscriptions.sessions);
         qsort(snapshot.items, snapshot.n, sizeof *snapshot.items, compare_items);
@@ -139,21 +143,17 @@ static void read_message(struct restoring *restoring, const json_t *waiting) {
 /* `subscription` may be NULL, or have another filter by now. */
 static void restore_for(struct restoring *restoring, struct subscription *subscription, const json_t *waiting) {
     struct delivery *delivery = restoring->delivery;
-    uint32_t left_ms = (uint32_t)json_integer_value(json_object_get(waiting, "left_ms"));
-    bool is_due = json_is_true(json_object_get(waiting, "due"));
-    bool keeps_time = json_is_true(json_object_get(waiting, "keeps_time"));
     if (subscription != NULL && deferred_json_has_filter(waiting, subscription->terms.filter)) {
         restoring->n_lost +=
             !scheduler_restore(&delivery->scheduler, subscription, delivery->tracker.alone.message.bound,
-                               &restoring->message, restoring->number, left_ms, is_due, keeps_time);
+                               &restoring->message, restoring->number, deferred_json_progress(waiting));
     }
 }
 
 static bool is_alarm_of(const struct section *group, const struct state_deferred *line) {
     const struct sf_delivery *options =
         group->members == NULL ? NULL : sf_filter_delivery(group->members->terms.filter);
-    return options != NULL && (options->has_becomes || options->silent_s > 0) &&
-           share_is_same(group->text, line->topic) &&
+    return options != NULL && sf_delivery_has_alarms(options) && share_is_same(group->text, line->topic) &&
            deferred_json_has_filter(line->waiting, group->members->terms.filter);
 }
 

@@ -3,37 +3,38 @@
 
 #include <utlist.h>
 
-void calendar_remove(struct calendar *calendar, struct schedule *schedule) {
-    if (schedule->list != NULL) {
-        DL_DELETE(*schedule->list, schedule);
+void calendar_remove(struct calendar *calendar, struct calendar_entry *entry) {
+    if (entry->list != NULL) {
+        DL_DELETE(*entry->list, entry);
         calendar->n_filed--;
-        schedule->list = NULL;
+        entry->list = NULL;
     }
 }
 
-static void move(struct calendar *calendar, struct schedule *schedule, struct schedule **list, uint64_t due_ms) {
-    calendar_remove(calendar, schedule);
-    DL_APPEND(*list, schedule);
+static void move(struct calendar *calendar, struct calendar_entry *entry, struct calendar_entry **list,
+                 uint64_t due_ms) {
+    calendar_remove(calendar, entry);
+    DL_APPEND(*list, entry);
     calendar->n_filed++;
-    schedule->list = list;
-    schedule->filed_ms = due_ms;
+    entry->list = list;
+    entry->filed_ms = due_ms;
 }
 
-void calendar_set_due(struct calendar *calendar, struct schedule *schedule) {
-    move(calendar, schedule, &calendar->due, 0);
+void calendar_set_due(struct calendar *calendar, struct calendar_entry *entry) {
+    move(calendar, entry, &calendar->due, 0);
 }
 
-void calendar_file(struct calendar *calendar, struct schedule *schedule, uint64_t due_ms) {
-    if (due_ms == THROTTLE_NEVER || (schedule->list != NULL && schedule->filed_ms <= due_ms)) {
+void calendar_file(struct calendar *calendar, struct calendar_entry *entry, uint64_t due_ms) {
+    if (due_ms == UINT64_MAX || (entry->list != NULL && entry->filed_ms <= due_ms)) {
         return;
     }
     uint64_t slot = due_ms / CALENDAR_SLOT_MS + 1;
     if (slot <= calendar->slot) {
-        calendar_set_due(calendar, schedule);
+        calendar_set_due(calendar, entry);
         return;
     }
     slot = slot > calendar->slot + N_CALENDAR_SLOTS ? calendar->slot + N_CALENDAR_SLOTS : slot;
-    move(calendar, schedule, &calendar->slots[slot % N_CALENDAR_SLOTS], due_ms);
+    move(calendar, entry, &calendar->slots[slot % N_CALENDAR_SLOTS], due_ms);
 }
 
 void calendar_advance(struct calendar *calendar, uint64_t now_ms) {
@@ -42,7 +43,7 @@ void calendar_advance(struct calendar *calendar, uint64_t now_ms) {
         calendar->slot = last - N_CALENDAR_SLOTS;
     }
     while (calendar->slot < last) {
-        struct schedule **slot = &calendar->slots[++calendar->slot % N_CALENDAR_SLOTS];
+        struct calendar_entry **slot = &calendar->slots[++calendar->slot % N_CALENDAR_SLOTS];
         while (*slot != NULL) {
             calendar_set_due(calendar, *slot);
         }

@@ -6,27 +6,35 @@
 #ifndef PLUGIN_CALENDAR_H
 #define PLUGIN_CALENDAR_H
 
-#include "plugin/options/pending.h"
+#include <stddef.h>
+#include <stdint.h>
 
 enum {
     CALENDAR_SLOT_MS = 10,
     N_CALENDAR_SLOTS = 2048, /* what is due later than they reach comes round again */
 };
 
+/* The part of a schedule that the calendar uses. Zeroed: no message is due at a time. */
+struct calendar_entry {
+    struct calendar_entry **list;       /* a slot, or calendar.due */
+    struct calendar_entry *prev, *next; /* utlist, in that list */
+    uint64_t filed_ms;                  /* no message is due earlier */
+};
+
 struct calendar {
-    struct schedule *due; /* a message may be due now; in turns */
-    struct schedule *slots[N_CALENDAR_SLOTS];
+    struct calendar_entry *due; /* a message may be due now; in turns */
+    struct calendar_entry *slots[N_CALENDAR_SLOTS];
     uint64_t slot;  /* the one that was looked at last */
     size_t n_filed; /* schedules in all these lists */
 };
 
-/* Look at a schedule at this time. If it is filed for an earlier one, it stays there. */
-void calendar_file(struct calendar *calendar, struct schedule *schedule, uint64_t due_ms);
+/* Look at a schedule at this time; UINT64_MAX: never. If it is filed for an earlier one, it stays there. */
+void calendar_file(struct calendar *calendar, struct calendar_entry *entry, uint64_t due_ms);
 
 /* Put a schedule at the end of `due`. */
-void calendar_set_due(struct calendar *calendar, struct schedule *schedule);
+void calendar_set_due(struct calendar *calendar, struct calendar_entry *entry);
 
-void calendar_remove(struct calendar *calendar, struct schedule *schedule);
+void calendar_remove(struct calendar *calendar, struct calendar_entry *entry);
 
 /* Move the schedules whose time has come to `due`. */
 void calendar_advance(struct calendar *calendar, uint64_t now_ms);

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * confirm: makes sure that what delivery options let through leaves the broker, and in order. Options hold back all
- * repeats of a message, so one loss would otherwise last for ever.
+ * confirm: finds out whether a handed copy has left the broker or is lost. Delivery options hold back all repeats of a
+ * message, so one loss would otherwise last for ever.
  *
  * MESSAGE_OUT confirms a copy. If it does not come at once, the copy is queued, dropped or denied, and the broker does
- * not say which (docs/broker.md, F42). Three things tell them apart:
+ * not say which (docs/broker.md, F42). These facts tell them apart:
  *
- * - The queue is in order. When a copy leaves it, those that were handed over earlier and have not left are lost. A copy
- *   for another subscription of the client shows that too (landmarks.h).
- * - A probe (deferred_send.h) shows whether access control denies a message.
- * - If a queue has moved and then stands still, it is probably empty. One copy is sent again to find out.
+ * - A probe (deferred_send.h) shows whether access control denies the message.
+ * - Only a full queue drops a copy, and the backlog (backlog.h) shows whether the queue could be full.
+ * - The queue is in order. When a message leaves it, the copies that were handed over earlier are lost (landmarks.h).
+ * - When a client returns, the broker lists its queue (F13). The copies that it does not name are lost.
+ *
+ * One case stays in *doubt*: the queue may have been full, and now stands still. One copy is sent again to find out.
  */
 #ifndef PLUGIN_CONFIRM_H
 #define PLUGIN_CONFIRM_H
@@ -20,29 +22,42 @@ struct mosquitto_evt_message;
 
 enum { CONFIRM_REVIEW_MS = 100 };
 
-/* ---- what the throttle has decided: each of these reads its ticket ---- */
+/* ---- copies ---- */
 
-/* READ: a message is to be delivered now. false: deny it, because it is sent later. */
-bool confirm_live(struct schedule *schedule, struct subscription *subscription, struct original *original,
-                  bool is_replay) __attribute__((warn_unused_result));
+/* The broker gets an unsent copy now. `receiver` has an outbox. Call map_reserve for by_identity first. */
+void confirm_hand_over(struct pending *pending, enum pending_state state, const struct subscription *receiver,
+                       const struct mosquitto_evt_acl_check *check, uint64_t order);
 
-/* READ: a message is held back as a repeat. It stands in if the copy that it repeats is lost. */
-void confirm_repeat(struct schedule *schedule, struct original *original);
-
-/* A message is due, or its repeat is. This takes over the reference. */
-void confirm_due(struct schedule *schedule, const struct throttle_ticket *ticket, struct deferred_message *message);
-
-/* Give up the copies with a key. */
-void confirm_cancel(struct schedule *schedule, uint64_t key);
-
-/* ---- what the broker does ---- */
-
-/* The broker gets an unsent copy now. Call map_reserve for by_identity first. */
-void confirm_late(struct pending *pending, const struct subscription *receiver,
-                  const struct mosquitto_evt_acl_check *check, uint64_t order);
+/* After a restart: the broker may have saved this unsent alarm in its queue. The client's return will show it. */
+void confirm_restored(struct pending *alarm);
 
 /* The copy that was handed over last has had its chance to leave at once. */
 void confirm_settle(struct outboxes *outboxes);
+
+/* Probe a handed copy that has a message. */
+void confirm_inquire(struct pending *pending);
+
+/* What a probe has shown about a handed copy. */
+enum probe_result { PROBE_ALLOWED, PROBE_DENIED, PROBE_CONGESTED };
+void confirm_probed(struct pending *pending, enum probe_result result, uint64_t now_ms);
+
+/* Access control may have denied a handed copy, and a probe cannot show that any more. */
+void confirm_doubt(struct pending *pending);
+
+/* Whether a handed copy was in the queue of an offline client, where its Message Expiry may have passed. */
+bool confirm_may_have_expired(const struct pending *pending);
+
+/* A handed copy is lost: send it again if it is owed, otherwise give it up. */
+void confirm_lose(struct pending *pending);
+
+/* The same for the handed copies of a schedule. NULL: of all schedules. */
+void confirm_lose_all(struct outbox *outbox, const struct schedule *schedule);
+
+/* Free a copy, and send those that have waited for it. confirm_give_up also lets the device's next report through. */
+void confirm_finish(struct pending *pending);
+void confirm_give_up(struct pending *pending);
+
+/* ---- the broker's queue ---- */
 
 /* MESSAGE_IN. `order` is the highest so far. */
 static inline void confirm_published(struct outboxes *outboxes, const char *topic, uint64_t order) {
@@ -51,35 +66,29 @@ static inline void confirm_published(struct outboxes *outboxes, const char *topi
     }
 }
 
-/* The same at READ, for a subscription without a filter. */
-static inline void confirm_plain_read(struct outboxes *outboxes, const char *topic, uint64_t order) {
-    if (outboxes->to_review != NULL) {
-        outboxes->landmarks.last_read = (struct landmark){topic, order};
-    }
-}
+/* READ has allowed a message for this client, for any of its subscriptions. */
+void confirm_allowed(struct outbox *outbox, const struct mosquitto_evt_acl_check *check,
+                     const struct backlog_entry *entry);
 
 /* MESSAGE_OUT, before get: changes the payload. */
-void confirm_left(struct outbox *outbox, struct mosquitto_evt_message *event);
-
-/* What a probe has shown about a handed copy. */
-enum probe_result { PROBE_ALLOWED, PROBE_DENIED, PROBE_CONGESTED };
-void confirm_probed(struct pending *pending, enum probe_result result, uint64_t now_ms);
+void confirm_left(struct outbox *outbox, const struct mosquitto_evt_message *event);
 
 /* TICK: look after the queues that stand still. */
 void confirm_review(struct outboxes *outboxes, uint64_t now_ms);
 
-/* ---- what the client does ---- */
+/* ---- the client ---- */
+
+/* An online client has got its first subscription with delivery options. */
+void confirm_begin(struct outbox *outbox);
 
 void confirm_offline(struct outbox *outbox);
 
-/* CONNECT. The broker has sent what it could of the queue. */
-void confirm_online(struct outbox *outbox, bool was_offline);
+/* A new connection takes the session over. The broker lists the queue next, and sends what it can. CONNECT comes last. */
+void confirm_returning(struct outbox *outbox);
+void confirm_online(struct outbox *outbox);
 
-/* Copies that were denied may be allowed now. */
+/* Access control may have changed. */
 void confirm_reload(struct outbox *outbox);
-
-/* Count the handed copies of a schedule (NULL: all) as lost. */
-void confirm_lose_all(struct outbox *outbox, const struct schedule *schedule);
 
 /* The session has ended. Free its outbox. */
 void confirm_end(struct outbox *outbox);

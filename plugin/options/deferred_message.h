@@ -5,6 +5,8 @@
 #ifndef PLUGIN_DEFERRED_MESSAGE_H
 #define PLUGIN_DEFERRED_MESSAGE_H
 
+#include "filter/base/text.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -24,6 +26,10 @@ struct deferred_message {
     bool retain;
     char text[]; /* the topic and a NUL, then the payload */
 };
+
+static inline struct sf_text deferred_message_payload(const struct deferred_message *message) {
+    return (struct sf_text){message->text + message->topic_bytes + 1, message->payload_bytes};
+}
 
 /* The message that the broker is delivering. It is copied for the first subscriber that needs it. */
 struct original {

@@ -1,36 +1,113 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * outbox: which pending copy (pending.h) goes to the broker next, and for which client. Clients take turns. Late copies
- * flow while they leave at once. Only a *window* of them may stay in the client's queue, so a burst cannot overflow it.
+ * outbox: the state of one client that uses delivery options, and what all such clients share. Each part names the module that
+ * writes it.
  */
 #ifndef PLUGIN_OUTBOX_H
 #define PLUGIN_OUTBOX_H
 
-#include "plugin/options/pending.h"
+#include "plugin/options/backlog.h"
+#include "plugin/options/landmarks.h"
+#include "throttle/throttle.h"
+#include "util/map.h"
+
+struct pending;
+struct schedule;
+struct session;
+struct subscription;
+
+/* The copies for a client. */
+struct pending_queue {
+    struct pending *handed;        /* in the order of the broker's queue */
+    struct pending *to_probe;      /* handed ones that access control may have denied */
+    struct pending *unsent_alarms; /* of all schedules with this alarm_outbox, in their order */
+    uint32_t n_in_window;          /* PENDING_HANDED_IN_WINDOW */
+};
+
+/* Follows the schedules with alarms, also during a delivery. Zeroed: nobody does. */
+struct alarm_observer {
+    /* An alarm has got or lost its message. NULL: the key was armed or disarmed; replacing its message does not count. */
+    void (*on_change)(void *user, struct schedule *schedule, uint64_t key, const struct pending *alarm);
+    void (*on_end)(void *user, struct schedule *schedule);
+    void *user;
+};
+
+/* What confirm.c knows about a client's queue in the broker. */
+struct queue_watch {
+    struct backlog backlog;
+    uint32_t n_departures;      /* QoS 1 and 2 messages that have left the queue */
+    uint32_t n_departures_seen; /* at the last review */
+    uint64_t quiet_since_ms;
+    uint64_t examined_ms;       /* when the copies in a quiet queue were last looked at */
+    uint32_t n_doublings;       /* of the time after which a copy is sent again */
+    uint32_t window;            /* how many copies may be PENDING_HANDED_IN_WINDOW */
+    bool is_congested;          /* the socket took nothing: wait for the next review */
+    struct outbox *prev, *next; /* utlist: outboxes.to_review; prev NULL: not in it */
+};
+
+/* What is on its way to one client. */
+struct outbox {
+    struct pending_queue copies;   /* pending.c */
+    struct queue_watch watch;      /* confirm.c */
+    struct throttle_budget budget; /* throttle/ and pending.c */
+    struct schedule *ready;        /* turns.c: those with unsent copies, in turns */
+
+    /* outbox.c writes the rest */
+    struct outboxes *outboxes;
+    struct session *session;
+    struct outbox *prev, *next; /* utlist: outboxes.active; prev NULL: not in it */
+};
+
+/* What all outboxes share. */
+struct outboxes {
+    /* scheduler.c */
+    struct throttle_host host;
+    struct throttle_budget client_limits;
+    struct queue_size queue_limit; /* zeros: not measured yet */
+    struct alarm_observer observer;
+
+    /* pending.c */
+    struct map by_key;      /* (schedule or alarm_outbox, key) -> the newest copy */
+    struct map by_identity; /* (outbox, identity) -> the copy that was handed over last */
+    struct pending *last;   /* was handed over just now, and may leave at once; NULL: none */
+    struct pending *spare;  /* memory for the next copy; NULL: none */
+
+    /* outbox.c */
+    size_t n;
+    struct outbox *active; /* those that may have something to send, in turns */
+    uint32_t n_in_turn;    /* what the first active one has sent */
+
+    /* confirm.c */
+    struct outbox *to_review; /* those with copies that did not leave at once */
+    uint64_t reviewed_ms;
+    struct outbox *returning; /* its client is connecting; NULL: none */
+    bool is_window_in_use;    /* the returning client may have unacknowledged messages */
+    bool has_long_queue;      /* a copy was behind more messages than queue_limit has */
+    enum { UPGRADE_UNKNOWN, UPGRADE_OFF, UPGRADE_ON } upgrade; /* upgrade_outgoing_qos, as copies have shown it */
+    struct landmarks landmarks;                                /* noted only while an outbox is to be reviewed */
+};
 
 /* The outbox of a session. A missing one is added. NULL: out of memory. */
 struct outbox *outbox_get(struct outboxes *outboxes, struct session *session) __attribute__((warn_unused_result));
 
-/* Free an outbox without handed copies. */
+/* Free an outbox without copies. */
 void outbox_free(struct outbox *outbox);
 
 /* The outbox may have something to send now. */
 void outbox_wake(struct outbox *outbox);
 
-/* Let a schedule wait for its turn, if it has unsent copies and somebody to send them to. */
-void outbox_enlist(struct schedule *schedule);
-void outbox_delist(struct schedule *schedule);
+/* The outbox has nothing to send. */
+void outbox_rest(struct outbox *outbox);
 
-/* The next copy to publish: an unsent one, or a handed one to probe. NULL: there is none. */
-struct pending *outbox_next(struct outboxes *outboxes);
+/* The first active outbox has sent a copy. After some of them the next client has its turn. */
+void outbox_count_sent(struct outbox *outbox);
 
-/* Who can get the first unsent copy of a schedule now. Members of a share group take turns. NULL: nobody. */
-struct subscription *outbox_receiver(struct schedule *schedule);
-
-/* Whether the client of a schedule is online, or any member of its group. */
-bool outbox_is_anybody_online(const struct schedule *schedule);
+/* Whether the outbox is waiting for its turn to send. */
+static inline bool outbox_is_active(const struct outbox *outbox) {
+    return outbox->prev != NULL;
+}
 
 /* The QoS with which a message leaves for a subscription. */
-uint8_t outbox_qos(const struct outboxes *outboxes, uint8_t qos, uint8_t max_qos);
+uint8_t outbox_qos(const struct outboxes *outboxes, uint8_t qos, const struct subscription *subscription);
 
 #endif

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/options/pending.h"
 
+#include "filter/host.h"
+#include "plugin/broker/broker.h"
 #include "plugin/broker/invariant.h"
+#include "plugin/store/subscriptions.h"
 
 #include <stdlib.h>
 
@@ -10,7 +13,7 @@
 /* ---- memory ---- */
 
 static void charge(struct schedule *schedule, size_t more, size_t less) {
-    schedule->pending_bytes += more - less;
+    schedule->copies.bytes += more - less;
     schedule->budget->waiting_bytes += more - less;
 }
 
@@ -24,11 +27,18 @@ bool pending_may_use(const struct schedule *schedule, size_t bytes) {
 
 /* ---- by key ---- */
 
+static struct pair key_pair(const struct schedule *schedule, uint64_t key) {
+    if (schedule->alarm_outbox != NULL) {
+        return pending_pair(schedule->alarm_outbox, key);
+    }
+    return pending_pair(schedule, key);
+}
+
 struct pending *pending_newest(const struct schedule *schedule, uint64_t key) {
-    if (schedule->pending_bytes == 0) {
+    if (schedule->copies.bytes == 0 && schedule->alarm_outbox == NULL) {
         return NULL;
     }
-    const struct pair pair = pending_pair(schedule, key);
+    const struct pair pair = key_pair(schedule, key);
     return map_get(&schedule->outboxes->by_key, pair.a, pair.b);
 }
 
@@ -48,30 +58,60 @@ static void unlink_key(struct pending *pending) {
     if (pending->newer != NULL) {
         pending->newer->older = pending->older;
     } else {
-        set(&pending->schedule->outboxes->by_key, pending_pair(pending->schedule, pending->key), pending->older);
+        set(&pending->schedule->outboxes->by_key, key_pair(pending->schedule, pending->ticket.key), pending->older);
     }
 }
 
 bool pending_covers(const struct pending *newer, const struct pending *older) {
-    return (older->fields & ~newer->fields) == 0 && (newer->is_mirrored || !older->is_mirrored);
+    return (older->ticket.fields & ~newer->ticket.fields) == 0 &&
+           (newer->ticket.is_mirrored || !older->ticket.is_mirrored);
 }
 
-static bool blocks(const struct pending *older, const struct pending *newer) {
+static uint8_t at_least(uint8_t qos, const struct subscription *subscription) {
+    uint8_t max_qos = MQTT_SUB_OPT_GET_QOS(subscription->terms.options);
+    return qos > max_qos ? qos : max_qos;
+}
+
+uint8_t pending_publish_qos(const struct pending *pending) {
+    const struct schedule *schedule = pending->schedule;
+    uint8_t qos = pending->message->qos;
+    if (!schedule->has_alarms) {
+        return qos;
+    }
+    if (schedule->group == NULL) {
+        return at_least(qos, schedule->subscription);
+    }
+    for (const struct subscription *member = schedule->group->members; member != NULL; member = member->next) {
+        qos = at_least(qos, member);
+    }
+    return qos;
+}
+
+bool pending_has_found_room(const struct pending *pending) {
+    INVARIANT(pending_is_handed(pending));
+    return queue_limit_has_room(pending->schedule->outboxes->queue_limit, pending->ahead);
+}
+
+static bool blocks(const struct pending *older, const struct pending *newer, uint8_t qos) {
     const struct schedule *schedule = older->schedule;
-    if (older->outbox == NULL || older->message == NULL) {
+    if (!pending_is_handed(older) || older->duty != PENDING_OWED) {
         return false;
     }
-    return schedule->has_alarms || (older->is_mirrored && !newer->is_mirrored) ||
-           (schedule->has_partial && !pending_covers(newer, older));
+    if (schedule->has_alarms) {
+        return qos == 0 || !pending_has_found_room(older); /* QoS 0 would overtake the queue */
+    }
+    bool is_irreplaceable = (older->ticket.is_mirrored && !newer->ticket.is_mirrored) ||
+                            (schedule->options->has_partial && !pending_covers(newer, older));
+    return is_irreplaceable && !pending_has_found_room(older);
 }
 
-bool pending_is_blocked(const struct pending *pending) {
+bool pending_is_blocked(const struct pending *pending, uint8_t qos) {
     if (pending->schedule->group != NULL) {
         return false; /* one member must not stop the others */
     }
     const struct pending *older = pending->older;
     for (size_t i = 0; older != NULL && i < MAX_OF_KEY; i++, older = older->older) {
-        if (blocks(older, pending)) {
+        if (blocks(older, pending, qos)) {
             return true;
         }
     }
@@ -85,9 +125,36 @@ void pending_report(struct schedule *schedule, uint64_t key, const struct pendin
     }
 }
 
+/* ---- unsent copies ---- */
+
+static void append_unsent(struct pending *pending) {
+    struct schedule *schedule = pending->schedule;
+    DL_APPEND(schedule->copies.unsent, pending);
+    if (schedule->alarm_outbox != NULL) {
+        DL_APPEND2(schedule->alarm_outbox->copies.unsent_alarms, pending, prev_queued, next_queued);
+    }
+}
+
+static void prepend_unsent(struct pending *pending) {
+    struct schedule *schedule = pending->schedule;
+    DL_PREPEND(schedule->copies.unsent, pending);
+    if (schedule->alarm_outbox != NULL) {
+        DL_PREPEND2(schedule->alarm_outbox->copies.unsent_alarms, pending, prev_queued, next_queued);
+    }
+}
+
+static void unlink_unsent(struct pending *pending) {
+    struct schedule *schedule = pending->schedule;
+    INVARIANT(pending->state == PENDING_UNSENT && pending->outbox == NULL && pending->prev_probe == NULL);
+    DL_DELETE(schedule->copies.unsent, pending);
+    if (schedule->alarm_outbox != NULL) {
+        DL_DELETE2(schedule->alarm_outbox->copies.unsent_alarms, pending, prev_queued, next_queued);
+    }
+}
+
 /* ---- handed copies ---- */
 
-/* What deferred_send.c has published for it is out of date. */
+/* The message that deferred_send.c has published for this copy is out of date. */
 static void withdraw(struct pending *pending) {
     if (pending->publication != NULL) {
         *pending->publication = NULL;
@@ -96,32 +163,24 @@ static void withdraw(struct pending *pending) {
 }
 
 void pending_set_probe(struct pending *pending, bool needs_probe) {
+    INVARIANT(!needs_probe || (pending_is_handed(pending) && pending->message != NULL));
     if (needs_probe && pending->prev_probe == NULL) {
-        DL_APPEND2(pending->outbox->to_probe, pending, prev_probe, next_probe);
+        DL_APPEND2(pending->outbox->copies.to_probe, pending, prev_probe, next_probe);
     } else if (!needs_probe && pending->prev_probe != NULL) {
-        DL_DELETE2(pending->outbox->to_probe, pending, prev_probe, next_probe);
+        DL_DELETE2(pending->outbox->copies.to_probe, pending, prev_probe, next_probe);
         pending->prev_probe = NULL;
     }
 }
 
-void pending_hand_over(struct pending *pending, struct outbox *outbox, uintptr_t identity) {
-    INVARIANT(pending->outbox == NULL);
-    withdraw(pending);
-    DL_DELETE(pending->schedule->unsent, pending);
-    DL_APPEND(pending->schedule->handed, pending);
-    DL_APPEND2(outbox->handed, pending, prev_handed, next_handed);
-    const struct pair pair = {outbox, (const void *)identity};
-    pending->outbox = outbox;
-    pending->identity = identity;
-    pending->earlier_equal = map_get(&outbox->outboxes->by_identity, pair.a, pair.b);
+static void link_identity(struct pending *pending) {
+    struct map *by_identity = &pending->outbox->outboxes->by_identity;
+    const struct pair pair = {pending->outbox, (const void *)pending->identity};
+    pending->earlier_equal = map_get(by_identity, pair.a, pair.b);
     pending->later_equal = NULL;
     if (pending->earlier_equal != NULL) {
         pending->earlier_equal->later_equal = pending;
     }
-    set(&outbox->outboxes->by_identity, pair, pending);
-    pending->n_left = outbox->n_left;
-    outbox->n_in_window += pending->is_in_window;
-    outbox->outboxes->last = pending;
+    set(by_identity, pair, pending);
 }
 
 static void unlink_identity(struct pending *pending) {
@@ -136,19 +195,63 @@ static void unlink_identity(struct pending *pending) {
     }
 }
 
+void pending_hand_over(struct pending *pending, enum pending_state state, struct outbox *outbox, uintptr_t identity) {
+    INVARIANT(state != PENDING_UNSENT);
+    withdraw(pending);
+    unlink_unsent(pending);
+    pending->state = state;
+    pending->outbox = outbox;
+    pending->identity = identity;
+    DL_APPEND(pending->schedule->copies.handed, pending);
+    DL_APPEND2(outbox->copies.handed, pending, prev_queued, next_queued);
+    link_identity(pending);
+    outbox->copies.n_in_window += state == PENDING_HANDED_IN_WINDOW;
+    outbox->outboxes->last = pending;
+}
+
 void pending_take_back(struct pending *pending) {
     struct outbox *outbox = pending->outbox;
+    INVARIANT(pending_is_handed(pending) && outbox != NULL);
     withdraw(pending);
     pending_set_probe(pending, false);
     unlink_identity(pending);
-    DL_DELETE2(outbox->handed, pending, prev_handed, next_handed);
-    DL_DELETE(pending->schedule->handed, pending);
-    DL_PREPEND(pending->schedule->unsent, pending);
-    outbox->n_in_window -= pending->is_in_window;
+    DL_DELETE2(outbox->copies.handed, pending, prev_queued, next_queued);
+    DL_DELETE(pending->schedule->copies.handed, pending);
+    outbox->copies.n_in_window -= pending->state == PENDING_HANDED_IN_WINDOW;
     if (outbox->outboxes->last == pending) {
         outbox->outboxes->last = NULL;
     }
+    pending->state = PENDING_UNSENT;
     pending->outbox = NULL;
+    prepend_unsent(pending);
+}
+
+/* ---- messages ---- */
+
+static size_t bytes_of(const struct pending *pending, const struct deferred_message *message) {
+    return message == NULL ? 0 : message->bytes + pending->schedule->name_bytes;
+}
+
+void pending_set_message(struct pending *pending, struct deferred_message *message, enum pending_duty duty) {
+    INVARIANT(message == NULL || duty != PENDING_NO_MESSAGE);
+    withdraw(pending);
+    pending_set_probe(pending, false);
+    charge(pending->schedule, bytes_of(pending, message), bytes_of(pending, pending->message));
+    deferred_message_unref(pending->message);
+    pending->message = message;
+    pending->duty = message == NULL ? PENDING_NO_MESSAGE : duty;
+    pending_report(pending->schedule, pending->ticket.key, pending);
+}
+
+void pending_drop_message(struct pending *pending) {
+    pending_set_message(pending, NULL, PENDING_NO_MESSAGE);
+}
+
+void pending_stop_owing(struct pending *pending) {
+    INVARIANT(pending_is_handed(pending));
+    if (pending->duty == PENDING_OWED) {
+        pending->duty = PENDING_KEPT;
+    }
 }
 
 /* ---- the whole ---- */
@@ -167,47 +270,26 @@ struct pending *pending_new(struct schedule *schedule, const struct throttle_tic
     }
     struct pending *pending = outboxes->spare;
     outboxes->spare = NULL;
-    *pending = (struct pending){
-        .schedule = schedule,
-        .older = pending_newest(schedule, ticket->key),
-        .key = ticket->key,
-        .fields = ticket->fields,
-        .is_event = ticket->is_event,
-        .is_mirrored = ticket->is_mirrored,
-        .is_keyless = throttle_is_keyless(ticket),
-    };
+    *pending =
+        (struct pending){.schedule = schedule, .ticket = *ticket, .older = pending_newest(schedule, ticket->key)};
+    INVARIANT(!ticket->is_repeat);
     if (pending->older != NULL) {
         pending->older->newer = pending;
     }
-    set(&outboxes->by_key, pending_pair(schedule, ticket->key), pending);
-    DL_APPEND(schedule->unsent, pending);
+    set(&outboxes->by_key, key_pair(schedule, ticket->key), pending);
+    append_unsent(pending);
     charge(schedule, sizeof *pending, 0);
     outboxes->host.all.waiting_bytes += sizeof *pending;
     return pending;
 }
 
-static size_t bytes_of(const struct pending *pending, const struct deferred_message *message) {
-    return message == NULL ? 0 : message->bytes + pending->schedule->name_bytes;
-}
-
-void pending_set_message(struct pending *pending, struct deferred_message *message) {
-    if (message == NULL) {
-        withdraw(pending);
-        pending_set_probe(pending, false);
-    }
-    charge(pending->schedule, bytes_of(pending, message), bytes_of(pending, pending->message));
-    deferred_message_unref(pending->message);
-    pending->message = message;
-    pending_report(pending->schedule, pending->key, pending);
-}
-
 void pending_free(struct pending *pending) {
     struct schedule *schedule = pending->schedule;
-    if (pending->outbox != NULL) {
+    if (pending_is_handed(pending)) {
         pending_take_back(pending);
     }
-    pending_set_message(pending, NULL);
-    DL_DELETE(schedule->unsent, pending);
+    pending_drop_message(pending);
+    unlink_unsent(pending);
     unlink_key(pending);
     charge(schedule, 0, sizeof *pending);
     schedule->outboxes->host.all.waiting_bytes -= sizeof *pending;

@@ -5,8 +5,9 @@
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
 #include "plugin/broker/invariant.h"
-#include "plugin/options/confirm.h"
-#include "plugin/options/outbox.h"
+#include "plugin/broker/quirks.h"
+#include "plugin/options/ordering.h"
+#include "plugin/options/turns.h"
 #include "plugin/store/subscriptions.h"
 #include "util/clock.h"
 
@@ -15,10 +16,13 @@
 
 enum { COLLECT_AT_ONCE = 8192, COLLECT_IN_TURN = 256 }; /* messages of all schedules, and of one */
 
+/* How many messages the queue limit is measured with: the broker's default, and more if a queue gets that long. */
+enum { USUAL_QUEUE = 1000, LONG_QUEUE = 50000 };
+
 /* ---- messages that are due ---- */
 
 static void refile(struct schedule *schedule) {
-    calendar_file(&schedule->scheduler->calendar, schedule, throttle_next_ms(schedule->throttle));
+    calendar_file(&schedule->scheduler->calendar, &schedule->calendar, throttle_next_ms(schedule->throttle));
 }
 
 /* Returns how many messages were due. */
@@ -29,7 +33,7 @@ static size_t collect(struct schedule *schedule, uint64_t now_ms) {
         if (message == NULL) {
             break;
         }
-        confirm_due(schedule, throttle_ticket(schedule->throttle), message);
+        ordering_due(schedule, throttle_ticket(schedule->throttle), message);
     }
     return n;
 }
@@ -38,11 +42,11 @@ bool scheduler_collect(struct scheduler *scheduler, uint64_t now_ms) {
     size_t n = 0;
     calendar_advance(&scheduler->calendar, now_ms);
     while (scheduler->calendar.due != NULL && n < COLLECT_AT_ONCE && pending_reserve(&scheduler->outboxes)) {
-        struct schedule *schedule = scheduler->calendar.due;
+        struct schedule *schedule = (struct schedule *)scheduler->calendar.due;
         n += collect(schedule, now_ms);
-        calendar_remove(&scheduler->calendar, schedule);
+        calendar_remove(&scheduler->calendar, &schedule->calendar);
         if (throttle_next_ms(schedule->throttle) <= now_ms) {
-            calendar_set_due(&scheduler->calendar, schedule);
+            calendar_set_due(&scheduler->calendar, &schedule->calendar);
         } else {
             refile(schedule);
         }
@@ -50,10 +54,22 @@ bool scheduler_collect(struct scheduler *scheduler, uint64_t now_ms) {
     return n > 0;
 }
 
+/* Only brokers whose clients use delivery options are measured, because the broker may log it. */
+static void measure_queue_limit(struct scheduler *scheduler) {
+    struct outboxes *outboxes = &scheduler->outboxes;
+    bool may_hold_more = outboxes->has_long_queue && outboxes->queue_limit.messages >= USUAL_QUEUE;
+    uint64_t wanted = may_hold_more ? LONG_QUEUE : USUAL_QUEUE;
+    if (outboxes->n > 0 && scheduler->measured_up_to < wanted) {
+        scheduler->measured_up_to = wanted;
+        outboxes->queue_limit = queue_limit_measure(wanted);
+    }
+}
+
 bool scheduler_tick(struct scheduler *scheduler) {
     uint64_t now_ms = (uint64_t)clock_ms();
     original_clear(&scheduler->original);
     scheduler->n_ticks++;
+    measure_queue_limit(scheduler);
     limit_warning_tick(&scheduler->warning, now_ms);
     confirm_settle(&scheduler->outboxes);
     confirm_review(&scheduler->outboxes, now_ms);
@@ -78,7 +94,7 @@ static struct schedule **place_of(struct subscription *subscription) {
 }
 
 static void send_early(void *schedule, const struct throttle_ticket *ticket, void *message) {
-    confirm_due(schedule, ticket, message);
+    ordering_due(schedule, ticket, message);
 }
 
 /* Very long names count against the limits. Otherwise one client could fill the disk with them. */
@@ -98,7 +114,7 @@ static struct schedule *new_schedule(struct scheduler *scheduler, struct subscri
         throttle_free(throttle);
         return NULL;
     }
-    const struct sf_delivery *delivery = sf_filter_delivery(filter);
+    const struct sf_delivery *options = sf_filter_delivery(filter);
     *schedule = (struct schedule){
         .throttle = throttle,
         .outboxes = &scheduler->outboxes,
@@ -106,11 +122,9 @@ static struct schedule *new_schedule(struct scheduler *scheduler, struct subscri
         .filter = sf_filter_ref(filter),
         .subscription = group == NULL ? subscription : NULL,
         .group = group,
-        .has_alarms = delivery->has_becomes || delivery->silent_s > 0,
-        .has_watchdogs = delivery->becomes_s > 0 || delivery->silent_s > 0,
-        .has_partial = delivery->has_partial,
-        .joins_topics =
-            sf_delivery_n(delivery, SF_LIST_PER) > 0 && !delivery->is_per_topic && !scheduler->outboxes.host.per_topic,
+        .options = options,
+        .alarm_outbox = group == NULL && sf_delivery_has_alarms(options) ? payer : NULL,
+        .has_alarms = sf_delivery_has_alarms(options),
         .name_bytes = name_bytes(group == NULL ? subscription : group->members),
         .scheduler = scheduler,
         .number = ++scheduler->n_made,
@@ -147,15 +161,15 @@ static void end_schedule(struct schedule *schedule) {
         observer->on_end(observer->user, schedule);
     }
     schedule->has_alarms = false; /* no more reports */
-    while (schedule->handed != NULL) {
-        outbox_wake(schedule->handed->outbox);
-        pending_free(schedule->handed);
+    while (schedule->copies.handed != NULL) {
+        outbox_wake(schedule->copies.handed->outbox);
+        pending_free(schedule->copies.handed);
     }
-    while (schedule->unsent != NULL) {
-        pending_free(schedule->unsent);
+    while (schedule->copies.unsent != NULL) {
+        pending_free(schedule->copies.unsent);
     }
-    outbox_delist(schedule);
-    calendar_remove(&schedule->scheduler->calendar, schedule);
+    turns_enlist(schedule);
+    calendar_remove(&schedule->scheduler->calendar, &schedule->calendar);
     throttle_free(schedule->throttle);
     sf_filter_unref(schedule->filter);
     free(schedule);
@@ -166,19 +180,19 @@ static void end_schedule(struct schedule *schedule) {
 /* A group counts against the limits of its first member. */
 static void charge_first_member(struct schedule *schedule) {
     struct outbox *payer = outbox_get(schedule->outboxes, schedule->group->members->session);
-    schedule->budget->waiting_bytes -= schedule->pending_bytes;
+    schedule->budget->waiting_bytes -= schedule->copies.bytes;
     schedule->budget = payer == NULL ? &schedule->scheduler->spare : &payer->budget;
-    schedule->budget->waiting_bytes += schedule->pending_bytes;
+    schedule->budget->waiting_bytes += schedule->copies.bytes;
     throttle_set_budget(schedule->throttle, schedule->budget);
 }
 
-/* A member has left, and others stay. They get what an ended session has taken along. */
+/* A member has left, and others stay. If its session has ended, send the copies in its queue to them. */
 static void member_left(struct schedule *schedule, const struct session *session) {
     charge_first_member(schedule);
     if (session->outbox != NULL && mosquitto_client(session->id) == NULL) {
         confirm_lose_all(session->outbox, schedule);
     }
-    outbox_enlist(schedule);
+    turns_enlist(schedule);
 }
 
 struct schedule *scheduler_leave_group(const struct subscription *member) {
@@ -193,9 +207,8 @@ struct schedule *scheduler_leave_group(const struct subscription *member) {
 
 static void copy_owed(struct schedule *schedule, const struct pending *list) {
     for (const struct pending *p = list; p != NULL; p = p->next) {
-        if (pending_is_owed(p)) {
-            const struct throttle_ticket ticket = {.key = p->key, .fields = p->fields, .is_event = p->is_event};
-            confirm_due(schedule, &ticket, deferred_message_ref(p->message));
+        if (p->duty == PENDING_OWED) {
+            ordering_due(schedule, &p->ticket, deferred_message_ref(p->message));
         }
     }
 }
@@ -208,8 +221,8 @@ static void merge(struct schedule *schedule, const struct schedule *from) {
     schedule->merged = from->number;
     schedule->merged_at = from->scheduler->n_ticks;
     throttle_merge(schedule->throttle, from->throttle, deferred_message_ref);
-    copy_owed(schedule, from->handed);
-    copy_owed(schedule, from->unsent);
+    copy_owed(schedule, from->copies.handed);
+    copy_owed(schedule, from->copies.unsent);
     refile(schedule);
     report_all(schedule);
 }
@@ -232,7 +245,7 @@ void scheduler_join_group(struct schedule *schedule, struct section *group) {
     schedule->is_moving = false;
     group->schedule = schedule;
     charge_first_member(schedule);
-    outbox_enlist(schedule);
+    turns_enlist(schedule);
 }
 
 /* ---- the whole ---- */
@@ -245,6 +258,7 @@ void scheduler_init(struct scheduler *scheduler, struct subscriptions *subscript
     struct throttle_host *host = &scheduler->outboxes.host;
     *host = (struct throttle_host){.copy = copy_original, .free = deferred_message_unref, .shares_copies = true};
     sf_hash_make_key(host->key);
+    scheduler->subscriptions = subscriptions;
     scheduler->original.budget = &host->all;
     scheduler_limit(scheduler, (struct scheduler_limits){0}, (struct scheduler_limits){0});
     calendar_advance(&scheduler->calendar, (uint64_t)clock_ms());
@@ -276,6 +290,17 @@ static bool is_mirror(const struct subscription *subscription) {
            !subscription->schedule->has_alarms;
 }
 
+static bool has_watchdogs(const struct schedule *schedule) {
+    return schedule->options->becomes_s > 0 || schedule->options->silent_s > 0;
+}
+
+/* Whether a broken connection can lose a message. A watchdog's alarm has the QoS of its subscription (pending_publish_qos). A member
+ * of a group may never return for its unacknowledged messages. */
+static bool is_losable(const struct schedule *schedule, const struct subscription *subscription, uint8_t qos) {
+    return (qos == 0 && !has_watchdogs(schedule)) || MQTT_SUB_OPT_GET_QOS(subscription->terms.options) == 0 ||
+           schedule->group != NULL;
+}
+
 /* The message as throttle/ needs it. What it has calculated for the last subscriber is still there for this one. */
 static struct throttle_message *describe(const struct schedule *schedule, const struct subscription *subscription,
                                          struct sf_message *content, const struct mosquitto_evt_acl_check *check,
@@ -301,20 +326,21 @@ static struct throttle_message *describe(const struct schedule *schedule, const 
     scheduler->original.check = check;
     message->copy_bytes = scheduler->original.bytes + schedule->name_bytes;
     message->is_mirrored = check->retain && is_mirror(subscription);
-    message->is_qos0 = check->qos == 0 || MQTT_SUB_OPT_GET_QOS(subscription->terms.options) == 0;
+    message->is_qos0 = is_losable(schedule, subscription, check->qos);
     return message;
 }
 
 /* Values that are on their way arrive before the deletion, unless per: gives them other keys and so no order. */
 static void retire(struct schedule *schedule, struct throttle_message *message) {
-    if (!schedule->has_alarms && sf_delivery_n(sf_filter_delivery(schedule->filter), SF_LIST_PER) == 0) {
+    if (!schedule->has_alarms && sf_delivery_n(schedule->options, SF_LIST_PER) == 0) {
         return;
     }
     for (uint64_t key; throttle_retire_key(schedule->throttle, message, &key);) {
-        confirm_cancel(schedule, key);
+        ordering_cancel(schedule, key);
         pending_report(schedule, key, NULL);
     }
-    confirm_cancel(schedule, message->topic_hash); /* an alarm can outlive its record */
+    ordering_cancel(schedule, sample_topic(schedule->options, &schedule->outboxes->host,
+                                           message)); /* an alarm can outlive its record */
 }
 
 /* Ask the throttle, and report what it has armed, disarmed or refused. */
@@ -344,22 +370,69 @@ bool scheduler_take(struct scheduler *scheduler, struct subscription *subscripti
     struct throttle_message *message = describe(schedule, subscription, content, check, number);
     if (throttle_retires(message)) {
         retire(schedule, message);
-    } else if (schedule->has_watchdogs && schedule->filed_ms <= scheduler->now_ms) {
+    } else if (has_watchdogs(schedule) && schedule->calendar.filed_ms <= scheduler->now_ms) {
         (void)collect(schedule, scheduler->now_ms); /* this message comes too late to stop them */
     }
     enum throttle_answer answer = ask(schedule, subscription, message, truth);
     if (answer == THROTTLE_DELIVER) {
-        return confirm_live(schedule, subscription, &scheduler->original, message->is_replay);
+        return ordering_live(schedule, subscription, &scheduler->original, message->is_replay) == ORDERING_DELIVER_NOW;
     }
     if (answer == THROTTLE_WAIT) {
         refile(schedule);
-    } else if (schedule->handed != NULL && throttle_ticket(schedule->throttle)->is_repeat) {
-        confirm_repeat(schedule, &scheduler->original);
+    } else if (schedule->copies.handed != NULL && throttle_ticket(schedule->throttle)->is_repeat) {
+        ordering_repeat(schedule, &scheduler->original);
     }
     return false;
 }
 
+/* ---- the broker's queues ---- */
+
+/* The outbox of a registered client. NULL: it has none. */
+static struct outbox *find_outbox(const struct scheduler *scheduler, const struct mosquitto *client) {
+    uint32_t hash = mosquitto_client_id_hashv(client);
+    if (!client_set_may_have(scheduler->subscriptions->clients, hash)) {
+        return NULL;
+    }
+    const struct session *session = session_find(scheduler->subscriptions, mosquitto_client_id(client), hash);
+    return session == NULL ? NULL : session->outbox;
+}
+
+void scheduler_expect_replays(struct scheduler *scheduler) {
+    scheduler->subscribed_at = scheduler->subscriptions->changes;
+}
+
+void scheduler_allowed(struct scheduler *scheduler, const struct mosquitto_evt_acl_check *check, uint64_t order) {
+    struct outbox *returning = scheduler->outboxes.returning;
+    bool is_listed = returning != NULL && !quirk_is_registered(check->client) &&
+                     strcmp(returning->session->id, mosquitto_client_id(check->client)) == 0;
+    struct outbox *outbox = is_listed ? returning : find_outbox(scheduler, check->client);
+    if (outbox == NULL) {
+        return;
+    }
+    uint64_t event = scheduler->subscriptions->changes;
+    const struct backlog_entry entry = {
+        .landmark = {check->topic, is_listed ? 0 : order},
+        .bytes = check->payloadlen,
+        .event = event,
+        .is_old = is_listed || (check->retain && event == scheduler->subscribed_at),
+    };
+    confirm_allowed(outbox, check, &entry);
+}
+
+bool scheduler_left(struct scheduler *scheduler, const struct mosquitto_evt_message *event) {
+    struct outbox *outbox = find_outbox(scheduler, event->client);
+    if (outbox == NULL) {
+        return false;
+    }
+    confirm_left(outbox, event);
+    return outbox_is_active(outbox);
+}
+
 /* ---- restarts ---- */
+
+void scheduler_observe(struct scheduler *scheduler, struct alarm_observer observer) {
+    scheduler->outboxes.observer = observer;
+}
 
 struct saving {
     schedule_save_fn *save;
@@ -371,44 +444,68 @@ static void save_waiting(void *user, uint64_t key, const void *copy, uint64_t le
     saving->save(saving->user, &(struct saved_message){.message = copy, .key = key, .left_ms = left_ms});
 }
 
-/* A value in the broker's queue is left to the broker, unless it would lose its retain flag. */
+/* The broker saves its queues itself. But a full one may have dropped an alarm or retained state, and a member of a group may not
+ * come back. */
+static bool must_be_saved(const struct pending *pending) {
+    const struct schedule *schedule = pending->schedule;
+    if (pending->duty != PENDING_OWED) {
+        return false;
+    }
+    if (!pending_is_handed(pending) || pending->qos == 0 || (schedule->has_alarms && schedule->group != NULL)) {
+        return true;
+    }
+    return (schedule->has_alarms || pending->ticket.is_mirrored) && !pending_has_found_room(pending);
+}
+
 static void save_pending(const struct pending *list, const struct saving *saving) {
     for (const struct pending *p = list; p != NULL; p = p->next) {
-        if (pending_is_owed(p) && (p->outbox == NULL || p->qos == 0 || p->needs_retain || p->schedule->has_alarms)) {
-            saving->save(saving->user, &(struct saved_message){.message = p->message, .key = p->key, .pending = p});
+        if (must_be_saved(p)) {
+            saving->save(saving->user,
+                         &(struct saved_message){.message = p->message, .key = p->ticket.key, .pending = p});
         }
     }
 }
 
 void schedule_save(const struct schedule *schedule, schedule_save_fn *save, void *user) {
     struct saving saving = {save, user};
-    save_pending(schedule->handed, &saving);
-    save_pending(schedule->unsent, &saving);
+    save_pending(schedule->copies.handed, &saving);
+    save_pending(schedule->copies.unsent, &saving);
     throttle_save(schedule->throttle, (uint64_t)clock_ms(), save_waiting, &saving);
 }
 
+/* false: it is lost. */
+static bool restore_due(struct schedule *schedule, const struct subscription *subscription,
+                        struct throttle_message *message, bool may_be_queued) {
+    struct scheduler *scheduler = schedule->scheduler;
+    throttle_restore_due(schedule->throttle, message, scheduler->now_ms);
+    struct throttle_ticket ticket = *throttle_ticket(schedule->throttle);
+    /* With QoS 1 or 2 it stands for a message in the broker's queue, which no newer one would replace. */
+    ticket.is_event |= outbox_qos(schedule->outboxes, scheduler->original.check->qos, subscription) > 0;
+    struct deferred_message *copy = original_copy(&scheduler->original);
+    struct pending *pending = copy == NULL ? NULL : ordering_due(schedule, &ticket, copy);
+    if (pending != NULL && may_be_queued && schedule->alarm_outbox != NULL) {
+        confirm_restored(pending);
+        turns_enlist(schedule);
+    }
+    return pending != NULL;
+}
+
 bool scheduler_restore(struct scheduler *scheduler, struct subscription *subscription, struct sf_message *content,
-                       const struct mosquitto_evt_acl_check *check, uint64_t number, uint64_t left_ms, bool is_due,
-                       bool keeps_time) {
+                       const struct mosquitto_evt_acl_check *check, uint64_t number, struct saved_progress progress) {
     struct schedule *schedule = subscription->remembers ? get_schedule(scheduler, subscription) : NULL;
     if (schedule == NULL) {
         return false;
     }
     const struct throttle_ticket *ticket = throttle_ticket(schedule->throttle);
     struct throttle_message *message = describe(schedule, subscription, content, check, number);
-    if (is_due) {
-        throttle_restore_due(schedule->throttle, message, scheduler->now_ms);
-        struct deferred_message *copy = original_copy(&scheduler->original);
-        if (copy != NULL) {
-            confirm_due(schedule, ticket, copy);
-        }
-        return copy != NULL;
+    if (progress.stage != SAVED_NOT_DUE) {
+        return restore_due(schedule, subscription, message, progress.stage == SAVED_MAY_BE_QUEUED);
     }
-    if (!throttle_restore(schedule->throttle, message, scheduler->now_ms, left_ms)) {
+    if (!throttle_restore(schedule->throttle, message, scheduler->now_ms, progress.left_ms)) {
         return false;
     }
-    if (keeps_time) {
-        throttle_set_due(schedule->throttle, ticket->key, scheduler->now_ms + left_ms);
+    if (progress.keeps_time) {
+        throttle_set_due(schedule->throttle, ticket->key, scheduler->now_ms + progress.left_ms);
     }
     pending_report(schedule, ticket->key, NULL);
     refile(schedule);
@@ -448,18 +545,22 @@ void scheduler_reset_counters(struct scheduler *scheduler, const struct session 
 
 /* ---- when the subscription changes ---- */
 
-void scheduler_subscribed(struct subscription *subscription) {
+void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subscription) {
+    struct session *session = subscription->session;
+    if (subscription->remembers && session->outbox == NULL && outbox_get(&scheduler->outboxes, session) != NULL) {
+        confirm_begin(session->outbox);
+    }
     struct schedule *schedule = *place_of(subscription);
     if (schedule != NULL && schedule->group == NULL) {
         throttle_forget(schedule->throttle);
     } else if (schedule != NULL) { /* others remember too; but they may all be offline */
-        outbox_enlist(schedule);
+        turns_enlist(schedule);
     }
 }
 
 /* With a subscription of QoS 0, the broker keeps nothing for an offline client. */
 static bool waits_for_client(const struct schedule *schedule) {
-    const struct pending *pending = schedule->handed;
+    const struct pending *pending = schedule->copies.handed;
     while (pending != NULL && (pending->message == NULL || pending->max_qos > 0)) {
         pending = pending->next;
     }
@@ -474,8 +575,8 @@ bool scheduler_end_every(struct subscription *subscription, bool is_ending) {
     schedule->is_ending = is_ending;
     bool is_due = throttle_end_every(schedule->throttle, is_ending);
     refile(schedule);
-    outbox_enlist(schedule);
-    return is_ending && (is_due || schedule->ready_in != NULL || waits_for_client(schedule));
+    turns_enlist(schedule);
+    return is_ending && (is_due || schedule->turn.outbox != NULL || waits_for_client(schedule));
 }
 
 /* The broker notices a dead connection after one and a half keepalives. What it has sent with QoS 0 since may be lost. */
@@ -492,8 +593,19 @@ static void change_connection(struct session *session, const struct mosquitto *c
             throttle_lost_since(schedule->throttle, dead_since_ms(client));
         }
         if (schedule != NULL) {
-            outbox_enlist(schedule);
+            turns_enlist(schedule);
         }
+    }
+}
+
+void scheduler_returning(struct scheduler *scheduler, struct session *session) {
+    const struct subscription *s = session->outbox == NULL ? session->subscriptions : NULL;
+    while (s != NULL && !s->remembers) {
+        s = s->next_of_session;
+    }
+    struct outbox *outbox = s == NULL ? session->outbox : outbox_get(&scheduler->outboxes, session);
+    if (outbox != NULL) {
+        confirm_returning(outbox);
     }
 }
 
@@ -501,7 +613,7 @@ void scheduler_connected(struct session *session, const struct mosquitto *client
     bool was_offline = session->is_offline;
     session->is_offline = false;
     if (session->outbox != NULL) {
-        confirm_online(session->outbox, was_offline);
+        confirm_online(session->outbox);
     }
     change_connection(session, client, !was_offline);
 }
@@ -517,7 +629,9 @@ void scheduler_disconnected(struct session *session, const struct mosquitto *cli
     change_connection(session, client, is_broken);
 }
 
-void scheduler_reload(struct session *sessions) {
+void scheduler_reload(struct scheduler *scheduler) {
+    struct session *sessions = scheduler->subscriptions->sessions;
+    scheduler->measured_up_to = 0;
     for (const struct session *session = sessions; session != NULL; session = session->hh.next) {
         if (session->outbox != NULL) {
             confirm_reload(session->outbox);

@@ -10,8 +10,9 @@
 #define PLUGIN_SCHEDULER_H
 
 #include "plugin/options/calendar.h"
+#include "plugin/options/confirm.h"
 #include "plugin/options/limit_warning.h"
-#include "plugin/options/pending.h"
+#include "plugin/options/schedule.h"
 #include "throttle/sample.h"
 
 #include <stdbool.h>
@@ -20,17 +21,21 @@
 
 struct mosquitto;
 struct mosquitto_evt_acl_check;
+struct mosquitto_evt_message;
 struct section;
 struct session;
 struct subscription;
 struct subscriptions;
 
 struct scheduler {
+    struct subscriptions *subscriptions;
     struct outboxes outboxes;
     struct throttle_budget spare; /* for a share group, if there is no memory for that of a member */
     struct calendar calendar;
     uint64_t n_made;
     uint64_t n_ticks;
+    uint64_t measured_up_to; /* the max_messages of queue_limit_measure; 0: the limit is not measured */
+    uint64_t subscribed_at;  /* subscriptions.changes after the last SUBSCRIBE */
 
     /* the message that was offered last, for its next subscriber */
     struct original original;
@@ -69,6 +74,25 @@ static inline bool scheduler_replace(struct scheduler *scheduler, const struct s
     return throttle_replace(&scheduler->outboxes.host, &scheduler->message, subscription);
 }
 
+/* Whether any client has an outbox. Otherwise the next two functions have nothing to do. */
+static inline bool scheduler_has_outboxes(const struct scheduler *scheduler) {
+    return scheduler->outboxes.n > 0;
+}
+
+/* READ has allowed a message, with or without a filter. `order` is the highest message number so far. */
+void scheduler_allowed(struct scheduler *scheduler, const struct mosquitto_evt_acl_check *check, uint64_t order);
+
+/* MESSAGE_OUT, before get: changes the payload. Returns whether the client's outbox has something to send now. */
+bool scheduler_left(struct scheduler *scheduler, const struct mosquitto_evt_message *event);
+
+/* MESSAGE_IN. `order` is the highest message number so far. */
+static inline void scheduler_published(struct scheduler *scheduler, const char *topic, uint64_t order) {
+    confirm_published(&scheduler->outboxes, topic, order);
+}
+
+/* After any SUBSCRIBE: until the next event, retained messages are replays. */
+void scheduler_expect_replays(struct scheduler *scheduler);
+
 /* TICK. Returns whether there may be something to send. */
 bool scheduler_tick(struct scheduler *scheduler);
 
@@ -78,7 +102,10 @@ bool scheduler_collect(struct scheduler *scheduler, uint64_t now_ms);
 /* In how many milliseconds to look again: about 100 at most. -1: nothing waits for a time. */
 int scheduler_next_ms(const struct scheduler *scheduler);
 
-/* ---- restarts: see also outboxes.observer ---- */
+/* ---- restarts ---- */
+
+/* Let `observer` follow all alarms from now on. */
+void scheduler_observe(struct scheduler *scheduler, struct alarm_observer observer);
 
 /* A message that the broker's own persistence would not bring to the subscriber. */
 struct saved_message {
@@ -90,11 +117,17 @@ struct saved_message {
 typedef void schedule_save_fn(void *user, const struct saved_message *saved);
 void schedule_save(const struct schedule *schedule, schedule_save_fn *save, void *user);
 
-/* Take such a message back. For a share group, `subscription` is any member. `keeps_time`: throttle_keeps_time was
- * true. false: it is lost. */
+/* How far such a message had come. */
+struct saved_progress {
+    enum { SAVED_NOT_DUE, SAVED_DUE, SAVED_MAY_BE_QUEUED } stage;
+    uint64_t left_ms;
+    bool keeps_time; /* throttle_keeps_time was true */
+};
+
+/* Take such a message back. For a share group, `subscription` is any member. false: it is lost. */
 bool scheduler_restore(struct scheduler *scheduler, struct subscription *subscription, struct sf_message *content,
-                       const struct mosquitto_evt_acl_check *check, uint64_t number, uint64_t left_ms, bool is_due,
-                       bool keeps_time) __attribute__((warn_unused_result));
+                       const struct mosquitto_evt_acl_check *check, uint64_t number, struct saved_progress progress)
+    __attribute__((warn_unused_result));
 
 /* ---- for operators ---- */
 
@@ -103,6 +136,11 @@ struct scheduler_limits {
     size_t topics, waiting_bytes;
 };
 void scheduler_limit(struct scheduler *scheduler, struct scheduler_limits client, struct scheduler_limits all);
+
+/* The counters of all subscriptions. */
+static inline const struct throttle_counts *scheduler_all_counts(const struct scheduler *scheduler) {
+    return &scheduler->outboxes.host.all.counts;
+}
 
 /* The counters of a subscription, or of its share group. NULL: it does not remember anything. */
 const struct throttle_counts *scheduler_counts(const struct subscription *subscription);
@@ -116,17 +154,20 @@ struct schedule *scheduler_leave_group(const struct subscription *member);
 void scheduler_join_group(struct schedule *schedule, struct section *group);
 
 /* The client has subscribed, perhaps again with the same text. */
-void scheduler_subscribed(struct subscription *subscription);
+void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subscription);
 
 /* The operator changes or takes away a filter (`is_ending` false: not after all). true: messages that have waited for
  * `every` are on their way, so call it again later. */
 bool scheduler_end_every(struct subscription *subscription, bool is_ending) __attribute__((warn_unused_result));
+
+/* A new connection takes over the session. The broker lists its queue next (docs/broker.md, F13). */
+void scheduler_returning(struct scheduler *scheduler, struct session *session);
 
 /* The client has connected, or its connection has ended. `is_broken`: without DISCONNECT. */
 void scheduler_connected(struct session *session, const struct mosquitto *client);
 void scheduler_disconnected(struct session *session, const struct mosquitto *client, bool is_broken);
 
 /* The broker reads its configuration again. */
-void scheduler_reload(struct session *sessions);
+void scheduler_reload(struct scheduler *scheduler);
 
 #endif

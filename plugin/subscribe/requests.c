@@ -372,7 +372,7 @@ static int commit_filter(struct requests *requests, struct mosquitto_evt_subscri
     if (is_node) {
         cluster_subscribed(event->client);
     }
-    scheduler_subscribed(subscription);
+    scheduler_subscribed(&requests->delivery->scheduler, subscription);
     if (subscription->section->shared != NULL) {
         char *text = mosquitto_strdup(subscription->section->text);
         if (text == NULL) {

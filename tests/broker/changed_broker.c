@@ -39,7 +39,7 @@ static int on_check(int event, void *event_data, void *user) {
     int answer = plugin_check(event, &check, user);
     is_in_read = false;
     free(copy);
-    return answer;
+    return is_false("F60") && answer == MOSQ_ERR_UNKNOWN ? MOSQ_ERR_ACL_DENIED : answer;
 }
 
 static int on_tick(int event, void *event_data, void *user) {

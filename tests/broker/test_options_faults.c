@@ -1,124 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The guarantees of docs/options.md when queues are full, clients are slow or away, access is denied and limits are
+ * The guarantees of docs/guarantees.md when queues are full, clients are slow or away, access is denied and limits are
  * reached. The broker's clocks stand still: time passes only by pass().
  */
 #include "tests/broker/admin.h"
 #include "tests/broker/edge.h"
+#include "tests/broker/faults.h"
 
 #include <stdio.h>
-
-#define SMALL_QUEUE "max_queued_messages 3\n"
-#define ACL         "acl_file @DIR@/acl\n"
-#define CONFIG      "plugin_opt_config_file @DIR@/config.json\n"
-#define HIDING      "topic write #\ntopic read open/#\ntopic read fence/#\n"
-#define DROPPING    "Outgoing messages are being dropped"
-
-enum { RETAIN_AS_PUBLISHED = 8 };
-
-static struct broker *broker;
-static struct client *writer;
-
-static void begin(const char *configuration) {
-    broker = broker_new(PLUGIN "%s", configuration);
-    broker_write_file(broker, "acl", HIDING);
-    broker_write_file(broker, "config.json", "{}");
-    broker_stop_clocks(broker);
-    broker_run(broker);
-    writer = client_open(broker, "writer");
-}
-
-/* Each round trip is a turn of the broker's loop. One TICK finds what is due, and the next turn sends it. */
-static void turns(void) {
-    for (int i = 0; i < 4; i++) {
-        REQUIRE(client_ping(writer), "the broker answers");
-    }
-}
-
-static void pass(int seconds) {
-    turns();
-    for (int i = 0; i < seconds; i++) {
-        broker_pass_time(broker, 1020); /* timers are rounded up */
-        turns();
-    }
-}
-
-static void reload(const char *file, const char *text) {
-    broker_write_file(broker, file, text);
-    broker_reload(broker);
-}
-
-static void report(const char *topic, const char *payload) {
-    publish(writer, topic, payload, 1, NULL);
-}
-
-static void retain(const char *topic, const char *payload) {
-    client_publish(writer,
-                   &(struct publish){.topic = topic, .payload = payload, .qos = 1, .retain = true});
-}
-
-static void report_many(const char *prefix, int n, const char *payload, bool is_retained) {
-    for (int i = 0; i < n; i++) {
-        char topic[32];
-        snprintf(topic, sizeof topic, "%s/%d", prefix, i);
-        client_publish(
-            writer,
-            &(struct publish){.topic = topic, .payload = payload, .qos = 1, .retain = is_retained});
-    }
-}
-
-static struct client *reader_of(const char *id, const char *subscription, int qos) {
-    struct client *reader = keep(broker, id);
-    subscribe(reader, subscription, qos);
-    return reader;
-}
-
-static void check_count(struct client *reader, size_t n) {
-    REQUIRE(client_await(reader, n), "%zu messages", n);
-    pass(3);
-    size_t got = count_arrived(reader, writer);
-    CHECK(got == n, "%zu messages instead of %zu", got, n);
-}
-
-/* ---- a client that acknowledges only when told ---- */
-
-static struct raw *slow_reader_of(const char *subscription, unsigned options) {
-    struct raw *raw =
-        raw_connect(broker, &(struct raw_options){.id = "slow", .receive_maximum = 1});
-    raw_subscribe_granted(raw, subscription, options);
-    raw_subscribe_granted(raw, "fill/#", 1);
-    return raw;
-}
-
-/* Its window of one is full, and `n_queued` more messages have come. */
-static struct raw *stalled(const char *subscription, unsigned options, int n_queued) {
-    struct raw *raw = slow_reader_of(subscription, options);
-    report_many("fill", 1 + n_queued, "x", false);
-    return raw;
-}
-
-struct drained {
-    size_t n, n_retained; /* without those on fill/ */
-};
-
-/* Acknowledge everything, until nothing has come for five seconds. */
-static struct drained drain(struct raw *raw) {
-    struct drained drained = {0};
-    for (int quiet_s = 0; quiet_s < 5;) {
-        struct raw_packet packet;
-        if (raw_ping(raw, &packet, 1) == 0) {
-            pass(1);
-            quiet_s++;
-            continue;
-        }
-        quiet_s = 0;
-        drained.n += strncmp(packet.topic, "fill/", 5) != 0;
-        drained.n_retained += packet.retain;
-        raw_ack(raw, RAW_PUBACK, packet.mid);
-        turns();
-    }
-    return drained;
-}
 
 /* ---- queues ---- */
 
@@ -126,7 +15,8 @@ static void test_states_that_a_replay_drops_arrive_with_the_next_report(void) {
     begin(NO_STATE);
     report_many("d", 1500, "on", true);
     struct client *reader = reader_of("reader", "d/%2B?changed", 1);
-    REQUIRE(client_await(reader, 1000) && broker_log_count(broker, DROPPING) == 1, "a full queue");
+    REQUIRE(client_await(reader, 1000) && broker_log_count(broker, DROPPING "reader") == 1,
+            "a full queue");
     report_many("d", 1500, "on", true);
     pass(4);
     check_count(reader, 1500);
@@ -242,7 +132,7 @@ static void test_a_burst_of_alarms_fits_the_smallest_queue(void) {
     report_many("f", 100, "cold", false);
     pass(2);
     size_t n = drain(raw).n;
-    CHECK(n == 100 && broker_log_count(broker, DROPPING) == 0, "%zu alarms", n);
+    CHECK(n == 100 && broker_log_count(broker, DROPPING "slow") == 0, "%zu alarms", n);
 }
 
 static void test_all_alarms_arrive_after_a_restart(void) {
@@ -331,17 +221,13 @@ static void test_a_value_that_expires_in_the_queue_is_not_sent_again(void) {
 
 static void test_the_newest_repeat_stands_in_for_a_lost_value(void) {
     begin(NO_STATE SMALL_QUEUE);
-    struct client *reader = reader_of("reader", "t?changed:$payload&by:5", 1);
-    subscribe(reader, "fill/#", 1);
-    client_disconnect(reader);
-    report_many("fill", 3, "x", false);
+    struct raw *raw = stalled("t?changed:$payload&by:5", 1, 10);
     report("t", "20");
-    client_reconnect(reader);
     report("t", "21");
     report("t", "24");
-    pass(4);
+    CHECK_DRAINED(raw, "24");
     report("t", "19");
-    CHECK_ARRIVED(reader, writer, "x x x 24 19");
+    CHECK_DRAINED(raw, "19");
 }
 
 static void test_a_lost_unreadable_message_causes_no_repeat(void) {
@@ -486,6 +372,7 @@ static void test_a_member_that_ends_takes_no_queued_alarm_along(void) {
     report_many("f", 10, "cold", false);
     pass(2);
     raw_drop(raw);
+    client_disconnect(client_open(broker, "slow")); /* Clean Start */
     pass(2);
     check_count(other, 10);
 }
@@ -763,7 +650,7 @@ static void test_an_unreadable_payload_stays_in_order_with_each_value_of_per(voi
     }
 }
 
-/* A limit of the broker, which docs/options.md states. */
+/* A limit of the broker, which docs/guarantees.md states. */
 static void test_a_message_that_waits_outlives_its_expiry(void) {
     begin(NO_STATE);
     struct client *reader = reader_of("reader", "t?every:4s", 1);

@@ -56,6 +56,25 @@ static void test_a_subscription_that_cannot_be_shortened(void) {
     CHECK(broker_log_count(broker, "another plugin") == 0, "no other plugin is blamed");
 }
 
+/* A deferred message would otherwise replace the retained message of its topic. */
+static void test_a_broker_that_would_retain_deferred_messages(void) {
+    for (int is_changed = 0; is_changed < 2; is_changed++) {
+        struct broker *broker = start_changed(is_changed ? "F60" : "none");
+        struct client *mirror = client_open(broker, "mirror");
+        client_subscribe_with(
+            mirror,
+            &(struct subscribe){.topic = "t?every:1s", .qos = 1, .retain_as_published = true});
+        for (int i = 0; i < 2; i++) {
+            client_publish(
+                mirror, &(struct publish){.topic = "t", .payload = "v", .qos = 1, .retain = true});
+        }
+        REQUIRE(client_await(mirror, 2), "the deferred message arrives");
+        CHECK(client_message(mirror, 1)->retain == !is_changed, "its flag");
+        CHECK(broker_log_count(broker, "without their retain flag") == (size_t)is_changed,
+              "the warning");
+    }
+}
+
 static void test_the_check_takes_no_client_its_place(void) {
     struct broker *broker = start_plugin("global_max_clients 1\n");
     struct client *only = client_open(broker, "only");
@@ -93,6 +112,7 @@ int main(int argc, char **argv) {
         TEST(test_even_the_first_filter_is_refused),
         TEST(test_hidden_sessions_that_expire),
         TEST(test_a_subscription_that_cannot_be_shortened),
+        TEST(test_a_broker_that_would_retain_deferred_messages),
         TEST(test_the_check_takes_no_client_its_place),
         TEST(test_healthy_brokers_pass),
     };

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/broker/queue_limit.h"
+
+#include "plugin/broker/log.h"
+
+/* The broker's log names the session if it drops a message. No client can have a control character in its identifier. */
+static const char id[] = "\x01" PLUGIN_NAME " (a test of the queue limits; no client is affected)";
+
+enum { MAX_BYTES = 1 << 27 }; /* the largest power of two that a payload can have */
+
+/* How many of `n` messages the empty queue accepts. The message only claims its size: the broker never reads it. */
+static uint64_t fill(uint64_t n, uint32_t bytes) {
+    struct mosquitto_base_msg message = {.store_id = PLUGIN_STORE_ID, .payloadlen = bytes, .qos = 1};
+    struct mosquitto_client_msg copy = {
+        .clientid = id,
+        .store_id = PLUGIN_STORE_ID,
+        .qos = 1,
+        .retain = true, /* exempt from allow_duplicate_messages */
+        .direction = mosq_bmd_out,
+    };
+    uint64_t n_accepted = 0;
+    message.topic = mosquitto_strdup(id);
+    if (message.topic == NULL || mosquitto_persist_base_msg_add(&message) != MOSQ_ERR_SUCCESS) {
+        return 0;
+    }
+    while (n_accepted < n && mosquitto_persist_client_msg_add(&copy) == MOSQ_ERR_SUCCESS) {
+        n_accepted++;
+    }
+    (void)mosquitto_persist_client_msg_clear(&copy);
+    (void)mosquitto_persist_base_msg_delete(PLUGIN_STORE_ID); /* if no queue has had it */
+    return n_accepted;
+}
+
+struct queue_size queue_limit_measure(uint64_t max_messages) {
+    NOT_DURING_DELIVERY();
+    struct queue_size limit = {0};
+    if (!broker_has_message_store()) {
+        return limit;
+    }
+    struct mosquitto_client session = {.clientid = mosquitto_strdup(id), .max_qos = 1};
+    if (mosquitto_persist_client_add(&session) != MOSQ_ERR_SUCCESS) {
+        return limit;
+    }
+    limit.messages = fill(max_messages, 0);
+    for (uint32_t bytes = 1; bytes <= MAX_BYTES && fill(2, bytes) == 2; bytes *= 2) {
+        limit.bytes = bytes;
+    }
+    (void)mosquitto_persist_client_delete(id);
+    return limit;
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * queue_limit: how much a client's queue holds. Plugins cannot read max_queued_messages and max_queued_bytes, so this
+ * module fills the queue of a hidden session (docs/broker.md, F61).
+ */
+#ifndef PLUGIN_QUEUE_LIMIT_H
+#define PLUGIN_QUEUE_LIMIT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct queue_size {
+    uint64_t messages;
+    uint64_t bytes; /* of payloads */
+};
+
+/* A lower bound for both limits, with at most `max_messages`. Zeros: they cannot be measured. If the broker reaches a limit,
+ * it logs a line, so do not call this during a delivery. */
+struct queue_size queue_limit_measure(uint64_t max_messages);
+
+/* Whether the broker accepts another message for a queue of this size. */
+static inline bool queue_limit_has_room(struct queue_size limit, struct queue_size size) {
+    return size.messages < limit.messages && size.bytes <= limit.bytes;
+}
+
+#endif

@@ -1,0 +1,309 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/options/ordering.h"
+
+#include "filter/host.h"
+#include "plugin/broker/broker.h"
+#include "plugin/options/confirm.h"
+#include "plugin/options/turns.h"
+#include "plugin/store/subscriptions.h"
+
+#include <string.h>
+
+/* ---- the copies of one key ---- */
+
+static bool overlap(const struct pending *older, const struct throttle_ticket *ticket) {
+    return (older->ticket.fields & ticket->fields) != 0;
+}
+
+/* A mirror retains the message that arrives last, whatever its fields. */
+static bool must_precede(const struct pending *older, const struct pending *newer) {
+    return overlap(older, &newer->ticket) || (older->ticket.is_mirrored && newer->ticket.is_mirrored);
+}
+
+/* The schedule's newest copy that has a field in common with a ticket. NULL: there is none. */
+static struct pending *find_related(const struct schedule *schedule, const struct throttle_ticket *ticket) {
+    struct pending *pending = pending_newest(schedule, ticket->key);
+    for (size_t i = 0; pending != NULL && i < MAX_OF_KEY; i++, pending = pending->older) {
+        if (pending->schedule == schedule && overlap(pending, ticket)) {
+            return pending;
+        }
+    }
+    return NULL;
+}
+
+/* Free the unsent copies that a new one makes obsolete. Returns whether it must wait behind one that stays. */
+static bool replace_unsent(struct pending *pending) {
+    bool has_room = pending_may_use(pending->schedule, 0), must_wait = false;
+    struct pending *older = pending->older;
+    for (size_t i = 0; older != NULL && i < MAX_OF_KEY; i++) {
+        struct pending *next = older->older;
+        if (!pending_is_handed(older) && must_precede(older, pending)) {
+            bool must_arrive = older->schedule != pending->schedule || (older->ticket.is_event && has_room);
+            if (pending_covers(pending, older) && !must_arrive) {
+                pending_free(older);
+            } else {
+                must_wait = true;
+            }
+        }
+        older = next;
+    }
+    /* There may be more unsent copies. Unsent alarms are the newest of their key, so the loop has seen one. */
+    return must_wait || (older != NULL && pending->schedule->alarm_outbox == NULL);
+}
+
+/* The broker gets a copy, so no older one may be sent after it. Those in the window keep their place there. */
+static void replace_older(struct pending *pending) {
+    struct pending *older = pending->older;
+    for (size_t i = 0; older != NULL; i++) {
+        struct pending *next = older->older;
+        uint64_t *fields = &older->ticket.fields;
+        if (pending_covers(pending, older) && older->state != PENDING_HANDED_IN_WINDOW) {
+            pending_free(older);
+        } else if (i >= MAX_OF_KEY || (!pending_is_handed(older) && must_precede(older, pending))) {
+            confirm_give_up(older);
+        } else if (must_precede(older, pending)) {
+            /* the throttle remembers nothing of a deletion or an unreadable message */
+            *fields = *fields == THROTTLE_ALL_FIELDS ? 0 : *fields & ~pending->ticket.fields;
+            pending_drop_message(older);
+        }
+        older = next;
+    }
+}
+
+/* The same for a client's alarms. Queued ones keep their messages for the journal: a crash can lose the broker's queue. */
+static void replace_older_alarms(struct pending *pending) {
+    struct pending *older = pending->older;
+    for (size_t i = 0; older != NULL && i < MAX_OF_KEY; i++) {
+        struct pending *next = older->older;
+        bool is_own = older->schedule == pending->schedule;
+        if (pending_is_handed(older)) {
+            pending_stop_owing(older);
+            older->ticket.fields = is_own ? 0 : older->ticket.fields;
+        } else if (is_own) { /* there was no memory to wait behind it */
+            pending_free(older);
+        }
+        older = next;
+    }
+}
+
+void ordering_cancel(struct schedule *schedule, uint64_t key) {
+    for (struct pending *pending = pending_newest(schedule, key), *older; pending != NULL; pending = older) {
+        older = pending->older;
+        if (pending->schedule == schedule) {
+            confirm_finish(pending);
+        }
+    }
+}
+
+/* ---- messages that may be about any key of their topic (throttle_ticket.topic_key) ---- */
+
+/* The broker gets such a message, so neither it nor an older one of its topic may be sent again. */
+static void stop_owing_topic(struct pending *keyless, const char *topic) {
+    pending_stop_owing(keyless); /* no newer copy would replace it */
+    if (keyless->outbox->session->is_offline && keyless->qos == 0) {
+        return; /* the broker drops it */
+    }
+    const struct pending *first = keyless->schedule->copies.handed;
+    struct pending *pending = keyless;
+    for (size_t i = 0; i < MAX_OF_KEY && pending != first; i++) {
+        pending = pending->prev;
+        if (pending->message != NULL && strcmp(pending->message->text, topic) == 0) {
+            pending_stop_owing(pending);
+        }
+    }
+}
+
+/* Whether a new copy must wait behind unsent copies with other keys. */
+static bool is_behind_other_keys(const struct schedule *schedule, const struct throttle_ticket *ticket) {
+    if (throttle_is_keyless(ticket)) {
+        return schedule->copies.unsent != NULL;
+    }
+    const struct pending *keyless = ticket->topic_key == 0 ? NULL : pending_newest(schedule, ticket->topic_key);
+    return keyless != NULL && !pending_is_handed(keyless);
+}
+
+/* ---- handing over ---- */
+
+static void hand_over(struct pending *pending, enum pending_state state, const struct subscription *receiver,
+                      const struct mosquitto_evt_acl_check *check, uint64_t order) {
+    confirm_hand_over(pending, state, receiver, check, order);
+    if (pending->schedule->alarm_outbox != NULL) {
+        replace_older_alarms(pending);
+    } else {
+        replace_older(pending);
+    }
+    if (throttle_is_keyless(&pending->ticket)) {
+        stop_owing_topic(pending, check->topic);
+    }
+    turns_enlist(pending->schedule);
+}
+
+void ordering_send(struct pending *pending, const struct subscription *receiver,
+                   const struct mosquitto_evt_acl_check *check, uint64_t order) {
+    enum pending_state state = receiver->session->is_offline ? PENDING_HANDED_OFFLINE : PENDING_HANDED_IN_WINDOW;
+    hand_over(pending, state, receiver, check, order);
+}
+
+/* ---- live messages ---- */
+
+/* Whether a copy for an offline client waits in the plugin: another member of its group can take it, or the broker would drop
+ * an alarm or a group's message that has QoS 0. */
+static bool must_keep_for_offline_client(const struct schedule *schedule, const struct subscription *subscription,
+                                         uint8_t qos) {
+    if (!subscription->session->is_offline || (!schedule->has_alarms && schedule->group == NULL)) {
+        return false;
+    }
+    return qos == 0 || turns_is_anybody_online(schedule);
+}
+
+/* What happens if a live copy is lost. `related`: find_related. */
+static enum pending_duty duty_of(const struct schedule *schedule, const struct throttle_ticket *ticket,
+                                 const struct pending *related, bool may_be_queued) {
+    if (ticket->is_owed || ticket->is_mirrored || (related != NULL && related->duty == PENDING_OWED)) {
+        return PENDING_OWED;
+    }
+    /* `changed` holds back the repeats of a queued copy. A probe shows that it is queued rather than denied. */
+    return schedule->options->has_changed && may_be_queued ? PENDING_KEPT : PENDING_NO_MESSAGE;
+}
+
+/* Whether a replayed retained message is older than a copy that is on its way. */
+static bool is_outdated(const struct schedule *schedule, const struct throttle_ticket *ticket,
+                        const struct pending *related) {
+    bool replaces_deferred = ticket->is_owed && !schedule->has_alarms;
+    return !replaces_deferred && related != NULL && related->duty == PENDING_OWED && !related->message->retain;
+}
+
+/* Whether a mirror gets the retained message of a key without a replay. */
+static bool owes_retained(const struct schedule *schedule, uint64_t key) {
+    const struct pending *pending = pending_newest(schedule, key);
+    for (size_t i = 0; pending != NULL && i < MAX_OF_KEY; i++, pending = pending->older) {
+        if (pending->duty == PENDING_OWED && pending->ticket.is_mirrored) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void keep_message(struct pending *pending, struct original *original, enum pending_duty duty) {
+    if (duty != PENDING_NO_MESSAGE && pending_may_use(pending->schedule, original->bytes)) {
+        pending_set_message(pending, original_copy(original), duty);
+    }
+}
+
+/* A new copy that can be handed over. NULL: out of memory. */
+static struct pending *new_live(struct schedule *schedule, const struct throttle_ticket *ticket,
+                                struct session *session) {
+    if (outbox_get(schedule->outboxes, session) == NULL || !map_reserve(&schedule->outboxes->by_identity)) {
+        return NULL;
+    }
+    return pending_new(schedule, ticket);
+}
+
+enum ordering_answer ordering_live(struct schedule *schedule, struct subscription *subscription,
+                                   struct original *original, bool is_replay) {
+    const struct throttle_ticket *ticket = throttle_ticket(schedule->throttle);
+    if (ticket->fields == 0) { /* the throttle remembers nothing of it */
+        return is_replay && owes_retained(schedule, ticket->key) ? ORDERING_HOLD_BACK : ORDERING_DELIVER_NOW;
+    }
+    const struct pending *related = find_related(schedule, ticket);
+    if (is_replay && is_outdated(schedule, ticket, related)) {
+        throttle_lost(schedule->throttle, ticket->key);
+        bool is_needed = ticket->is_mirrored && !owes_retained(schedule, ticket->key);
+        return is_needed ? ORDERING_DELIVER_NOW : ORDERING_HOLD_BACK;
+    }
+
+    bool is_online = !subscription->session->is_offline;
+    uint8_t qos = outbox_qos(schedule->outboxes, original->check->qos, subscription);
+    enum pending_duty duty = duty_of(schedule, ticket, related, is_online && qos > 0);
+    bool is_behind = is_behind_other_keys(schedule, ticket);
+    struct pending *pending = new_live(schedule, ticket, subscription->session);
+    if (pending == NULL) {
+        ordering_cancel(schedule, ticket->key);
+        throttle_lost(schedule->throttle, ticket->key);
+        return ORDERING_DELIVER_NOW;
+    }
+
+    bool must_wait = replace_unsent(pending) || is_behind || pending_is_blocked(pending, qos) ||
+                     must_keep_for_offline_client(schedule, subscription, qos);
+    keep_message(pending, original, must_wait ? PENDING_OWED : duty);
+    if (must_wait && pending->message != NULL) {
+        pending->ticket.is_event |= is_online || qos > 0; /* the broker would have delivered it */
+        turns_enlist(schedule);
+        return ORDERING_SEND_LATER;
+    }
+    hand_over(pending, is_replay ? PENDING_HANDED_REPLAY : PENDING_HANDED_LIVE, subscription, original->check,
+              original->number);
+    return ORDERING_DELIVER_NOW;
+}
+
+/* ---- repeats ---- */
+
+static bool has_topic(const struct pending *pending, const char *topic) {
+    return pending->message != NULL && strcmp(pending->message->text, topic) == 0;
+}
+
+/* The handed copy whose message a repeat replaces. NULL: none. An owed copy keeps its own message, unless the client may never
+ * get that: it has expired, its member is offline, or per: joins it with a topic that access control treats differently. */
+static struct pending *find_repeated(const struct schedule *schedule, const struct throttle_ticket *ticket,
+                                     const char *topic) {
+    struct pending *pending = find_related(schedule, ticket);
+    if (pending == NULL || !pending_is_handed(pending) || !turns_is_anybody_online(schedule)) {
+        return NULL;
+    }
+    bool keeps_own = pending->duty == PENDING_OWED && pending->content == PENDING_OWN_MESSAGE &&
+                     !confirm_may_have_expired(pending) && !pending->outbox->session->is_offline &&
+                     has_topic(pending, topic);
+    return keeps_own ? NULL : pending;
+}
+
+static void take_repeat(struct pending *pending, const struct throttle_ticket *ticket,
+                        struct deferred_message *repeat) {
+    const struct sf_delivery *options = pending->schedule->options;
+    bool is_same_topic = has_topic(pending, repeat->text);
+    bool needs_probe = !is_same_topic || pending->prev_probe != NULL;
+    bool is_exact = (pending->ticket.fields & ~ticket->fields) == 0 && options->by <= 0 && options->by_percent <= 0;
+    if (!is_same_topic && pending->evidence == PENDING_NO_EVIDENCE) {
+        confirm_doubt(pending);
+    }
+    pending_set_message(pending, repeat, PENDING_OWED);
+    pending->content = is_exact ? PENDING_REPEAT : PENDING_INEXACT_REPEAT;
+    pending->ticket.fields |= ticket->fields;
+    if (pending->outbox->session->is_offline) { /* another member of the group is online */
+        confirm_lose(pending);
+    } else if (needs_probe) {
+        confirm_inquire(pending);
+    }
+}
+
+void ordering_repeat(struct schedule *schedule, struct original *original) {
+    const struct throttle_ticket *ticket = throttle_ticket(schedule->throttle);
+    struct pending *pending = find_repeated(schedule, ticket, original->check->topic);
+    if (pending == NULL) {
+        return;
+    }
+    struct deferred_message *repeat = pending_may_use(schedule, original->bytes) ? original_copy(original) : NULL;
+    if (repeat != NULL) {
+        take_repeat(pending, ticket, repeat);
+    } else if (pending->duty != PENDING_OWED) {
+        confirm_give_up(pending);
+    }
+}
+
+/* ---- deferred messages ---- */
+
+struct pending *ordering_due(struct schedule *schedule, const struct throttle_ticket *ticket,
+                             struct deferred_message *message) {
+    struct pending *pending =
+        ticket->is_repeat ? find_repeated(schedule, ticket, message->text) : pending_new(schedule, ticket);
+    if (pending == NULL) {
+        deferred_message_unref(message);
+    } else if (ticket->is_repeat) {
+        take_repeat(pending, ticket, message);
+    } else {
+        pending_set_message(pending, message, PENDING_OWED);
+        (void)replace_unsent(pending);
+        turns_enlist(schedule);
+    }
+    pending_report(schedule, ticket->key, NULL);
+    return pending;
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * ordering: turns the throttle's decisions into pending copies (pending.h), and keeps the copies of a key in order. A new copy
+ * replaces the older ones that it makes obsolete, and waits behind the others. Once it is handed over, no older one is sent
+ * again.
+ */
+#ifndef PLUGIN_ORDERING_H
+#define PLUGIN_ORDERING_H
+
+#include "plugin/options/pending.h"
+
+struct subscription;
+
+enum ordering_answer {
+    ORDERING_DELIVER_NOW,
+    ORDERING_SEND_LATER, /* older copies come first, or the client is offline */
+    ORDERING_HOLD_BACK,  /* a replayed retained message is older than a copy that is on its way */
+};
+
+/* READ: the throttle has let a message through. This reads the throttle's ticket. */
+enum ordering_answer ordering_live(struct schedule *schedule, struct subscription *subscription,
+                                   struct original *original, bool is_replay) __attribute__((warn_unused_result));
+
+/* READ: the throttle has held a message back as a repeat. It is sent instead if the copy that it repeats is lost. This reads
+ * the throttle's ticket. */
+void ordering_repeat(struct schedule *schedule, struct original *original);
+
+/* A deferred message is due, or has turned out to be a repeat. This takes over the reference. Returns its copy. NULL: it has
+ * none. */
+struct pending *ordering_due(struct schedule *schedule, const struct throttle_ticket *ticket,
+                             struct deferred_message *message);
+
+/* The broker gets an unsent copy now, as a deferred message. Call map_reserve for by_identity first. */
+void ordering_send(struct pending *pending, const struct subscription *receiver,
+                   const struct mosquitto_evt_acl_check *check, uint64_t order);
+
+/* Free the copies of a schedule with this key. */
+void ordering_cancel(struct schedule *schedule, uint64_t key);
+
+#endif

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * schedule: the state of one subscription with delivery options, or of one share group. scheduler.c makes and ends it. Each
+ * part names the module that writes it.
+ */
+#ifndef PLUGIN_SCHEDULE_H
+#define PLUGIN_SCHEDULE_H
+
+#include "plugin/options/calendar.h"
+
+#include <stdbool.h>
+
+/* The copies of a schedule. */
+struct pending_lists {
+    struct pending *unsent; /* in their order */
+    struct pending *handed;
+    size_t bytes;
+};
+
+/* The place of a schedule among those that want to send. */
+struct schedule_turn {
+    struct outbox *outbox;        /* NULL: the schedule has nothing that it can send */
+    struct schedule *prev, *next; /* utlist: outbox->ready */
+    uint32_t member;              /* of a share group: counts whose turn it is */
+};
+
+struct schedule {
+    struct calendar_entry calendar;        /* calendar.c; first, so that an entry is its schedule */
+    struct pending_lists copies;           /* pending.c */
+    struct schedule_turn turn;             /* turns.c */
+    struct journal_entry *journal_entries; /* alarm_journal.c */
+
+    /* scheduler.c writes the rest */
+    struct scheduler *scheduler;
+    struct outboxes *outboxes;
+    struct throttle *throttle;
+    struct throttle_budget *budget;    /* of the client, or of the group's first member */
+    struct sf_filter *filter;          /* a reference */
+    const struct sf_delivery *options; /* of the filter */
+    struct subscription *subscription; /* NULL: the schedule belongs to `group` */
+    struct section *group;
+    /* A client's alarms keep their order across its subscriptions, so its outbox lists them. NULL: the schedule has no alarms,
+     * or belongs to a share group. */
+    struct outbox *alarm_outbox;
+    size_t name_bytes;  /* charged with each message: the state file repeats the names of its subscriber */
+    uint64_t number;    /* unique */
+    uint64_t merged;    /* the number of the schedule whose keys it has copied last */
+    uint64_t merged_at; /* scheduler.n_ticks at that time: other members bring the same keys */
+    bool has_alarms;    /* sf_delivery_has_alarms */
+    bool is_moving;     /* with the last member of its group */
+    bool is_ending;     /* scheduler_end_every */
+};
+
+#endif

@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/options/turns.h"
+
+#include "plugin/broker/broker.h"
+#include "plugin/store/subscriptions.h"
+
+#include <utlist.h>
+
+/* ---- receivers ---- */
+
+/* The copy that was handed over last does not count yet. Usually it leaves at once, and the client's turn goes on. */
+static bool is_open(const struct outbox *outbox) {
+    const struct pending *last = outbox->outboxes->last;
+    bool is_last_in_window = last != NULL && last->outbox == outbox && last->state == PENDING_HANDED_IN_WINDOW;
+    uint32_t n_queued = outbox->copies.n_in_window - is_last_in_window;
+    return outbox->session->is_offline || (!outbox->watch.is_congested && n_queued < outbox->watch.window);
+}
+
+/* How well a subscription can take the next copy. Higher is better. */
+enum fitness { UNFIT, OFFLINE, BUSY, READY };
+
+/* Whether older copies keep the first unsent copy of a schedule from being sent. */
+static bool is_behind(const struct schedule *schedule) {
+    const struct pending *first = schedule->copies.unsent;
+    if (schedule->is_ending || schedule->group != NULL) {
+        return false;
+    }
+    if (schedule->alarm_outbox != NULL && schedule->alarm_outbox->copies.unsent_alarms != first) {
+        return true;
+    }
+    return pending_is_blocked(first,
+                              outbox_qos(schedule->outboxes, pending_publish_qos(first), schedule->subscription));
+}
+
+/* Alarms wait here for an offline client, where no queue overflows. So does QoS 0 for a group: any member may return. */
+static enum fitness fitness_of(const struct schedule *schedule, const struct subscription *subscription) {
+    const struct outbox *outbox = outbox_get(schedule->outboxes, subscription->session);
+    if (outbox == NULL || is_behind(schedule)) {
+        return UNFIT;
+    }
+    if (!outbox->session->is_offline) {
+        return is_open(outbox) ? READY : BUSY;
+    }
+    bool is_qos0 = outbox_qos(schedule->outboxes, schedule->copies.unsent->message->qos, subscription) == 0;
+    bool waits = (schedule->has_alarms && !schedule->is_ending) || (schedule->group != NULL && is_qos0);
+    return waits ? UNFIT : OFFLINE;
+}
+
+static struct subscription *find_fittest(const struct schedule *schedule) {
+    const struct section *group = schedule->group;
+    if (group == NULL) {
+        return fitness_of(schedule, schedule->subscription) == UNFIT ? NULL : schedule->subscription;
+    }
+    struct subscription *member = group->members, *fittest = NULL;
+    for (uint32_t i = member == NULL ? 0 : schedule->turn.member % group->n_members; i > 0; i--) {
+        member = member->next;
+    }
+    enum fitness best = UNFIT;
+    for (uint32_t i = 0; member != NULL && i < group->n_members && best != READY; i++) {
+        enum fitness fitness = fitness_of(schedule, member);
+        if (fitness > best) {
+            best = fitness;
+            fittest = member;
+        }
+        member = member->next == NULL ? group->members : member->next;
+    }
+    return fittest;
+}
+
+struct subscription *turns_receiver(struct schedule *schedule) {
+    struct subscription *receiver = find_fittest(schedule);
+    schedule->turn.member++;
+    return receiver != NULL && is_open(receiver->session->outbox) ? receiver : NULL;
+}
+
+bool turns_is_anybody_online(const struct schedule *schedule) {
+    if (schedule->group == NULL) {
+        return !schedule->subscription->session->is_offline;
+    }
+    const struct subscription *member = schedule->group->members;
+    while (member != NULL && member->session->is_offline) {
+        member = member->next;
+    }
+    return member != NULL;
+}
+
+/* ---- turns ---- */
+
+static void delist(struct schedule *schedule) {
+    if (schedule->turn.outbox != NULL) {
+        DL_DELETE2(schedule->turn.outbox->ready, schedule, turn.prev, turn.next);
+        schedule->turn.outbox = NULL;
+    }
+}
+
+static void enlist(struct schedule *schedule) {
+    const struct subscription *receiver = schedule->copies.unsent == NULL ? NULL : find_fittest(schedule);
+    if (receiver == NULL) {
+        delist(schedule);
+        return;
+    }
+    struct outbox *outbox = receiver->session->outbox;
+    if (schedule->turn.outbox != outbox) {
+        delist(schedule);
+        DL_APPEND2(outbox->ready, schedule, turn.prev, turn.next);
+        schedule->turn.outbox = outbox;
+    }
+    if (is_open(outbox)) {
+        outbox_wake(outbox);
+    }
+}
+
+void turns_enlist(struct schedule *schedule) {
+    enlist(schedule);
+    const struct pending *alarm = schedule->alarm_outbox == NULL ? NULL : schedule->alarm_outbox->copies.unsent_alarms;
+    if (alarm != NULL && alarm->schedule != schedule) { /* it may have been behind a copy of this schedule */
+        enlist(alarm->schedule);
+    }
+}
+
+static struct pending *next_probe(const struct outbox *outbox) {
+    struct pending *pending =
+        outbox->session->is_offline || outbox->watch.is_congested ? NULL : outbox->copies.to_probe;
+    while (pending != NULL && pending->publication != NULL) {
+        pending = pending->next_probe;
+    }
+    return pending;
+}
+
+/* The subscriptions of a client take turns too. */
+static struct pending *next_unsent(struct outbox *outbox) {
+    while (outbox->ready != NULL && is_open(outbox)) {
+        struct schedule *schedule = outbox->ready;
+        struct pending *pending = schedule->copies.unsent;
+        while (pending != NULL && pending->publication != NULL) {
+            pending = pending->next;
+        }
+        delist(schedule);
+        if (pending != NULL) {
+            enlist(schedule);
+            return pending;
+        }
+    }
+    return NULL;
+}
+
+struct pending *turns_next(struct outboxes *outboxes) {
+    struct pending *pending = NULL;
+    while (pending == NULL && outboxes->active != NULL) {
+        struct outbox *outbox = outboxes->active;
+        pending = next_probe(outbox);
+        if (pending == NULL) {
+            pending = next_unsent(outbox);
+        }
+        if (pending == NULL) {
+            outbox_rest(outbox);
+        } else {
+            outbox_count_sent(outbox);
+        }
+    }
+    return pending;
+}
