@@ -160,8 +160,8 @@ Delivery options say which of the matching messages arrive, and when. They come 
 *per:*_fields_
 	Keep state for each value of these fields instead of for each topic. With *$topic* among them, for each topic and value.
 
-A time is a number and a unit: *90s*, *5m*, *2h*, *7d*, *1min*. Commas separate fields, which are written as in key-value expressions. Recipes and
-guarantees are in _/usr/share/doc/mosquitto-subscription-filter/docs/options.md_.
+A time is a number and a unit: *90s*, *5m*, *2h*, *7d*, *1min*. Commas separate fields, which are written as in key-value expressions. Recipes are
+in _/usr/share/doc/mosquitto-subscription-filter/docs/options.md_, and _guarantees.md_ is beside it.
 
 # LIMITS
 

@@ -456,7 +456,7 @@ static void test_settings_for_operators(void) {
 }
 
 static void test_recipes_for_options(void) {
-    check_document("docs/options.md", 11);
+    check_document("docs/options.md", 13);
     check_document("tests/cli/options.md", 4);
 }
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# The five promises of docs/options.md under faults: see judge.py.
+# The five promises of docs/guarantees.md under faults: see judge.py.
 
 test('promises', import('python').find_installation('python3'),
     args: files('judge.py'),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The five promises of docs/options.md, as checks of a record. They know nothing of how the plugin keeps them."""
+"""The five promises of docs/guarantees.md, as checks of a record. They know nothing of how the plugin keeps them."""
 from bisect import bisect_right
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
