@@ -39,7 +39,10 @@ struct cli {
     /* of grep */
     bool invert;
     bool count;
+    bool quiet;
+    bool line_numbers;
     bool plain;
+    uint64_t max_count; /* of selected lines in each file; UINT64_MAX: not given */
     enum { NAMES_IF_SEVERAL, NAMES_ALWAYS, NAMES_NEVER } file_names;
     /* of rules */
     const char *topic; /* one of the attributes too; NULL: not given, like the next two */
@@ -50,6 +53,11 @@ struct cli {
     char **arguments;      /* after the command */
     size_t n_arguments;
 };
+
+/* ---- help (help.c); `command` is the name of one, or NULL for all ---- */
+
+void help_print_usage(FILE *out, const char *command);
+void help_print(const char *command);
 
 /* ---- the first argument (subject.c) ---- */
 
@@ -117,8 +125,9 @@ void given_message_free(struct given_message *message);
 /* An sf_write_fn for notes on standard error. */
 void print_note(void *user, const char *text, size_t bytes);
 
-/* Say why a valid argument may not be what was meant. `all`: see sf_filter_write_notes. */
-void print_subject_notes(const struct subject *subject, bool all);
+/* Say why the topic filter or the filter of a valid argument may not be what was meant. `all`: see sf_filter_write_notes. */
+void print_topic_notes(const struct subject *subject);
+void print_filter_notes(const struct subject *subject, bool all);
 
 /* Say what the payload has in place of the fields that `message` lacks. */
 void write_missing(const struct sf_filter *filter, struct sf_message *message,
@@ -148,6 +157,9 @@ __attribute__((format(printf, 1, 2))) void complain(const char *format, ...);
 
 /* From now on, complaints begin with the name of this file (kept). NULL: no longer. */
 void complain_about(const char *path);
+
+/* The errno with which standard output has failed; 0: it has not. Call this soon after writing, while errno has it. */
+int output_error(void);
 
 /* Report it, and return CLI_NOMEM. */
 enum cli_exit out_of_memory(void);

@@ -28,10 +28,13 @@ void print_note(void *user, const char *text, size_t bytes) {
     complain("note: %.*s", (int)bytes, text);
 }
 
-void print_subject_notes(const struct subject *subject, bool all) {
+void print_topic_notes(const struct subject *subject) {
     if (subject->is_subscription) {
         topic_lint(subject->sent, true, print_note, NULL);
     }
+}
+
+void print_filter_notes(const struct subject *subject, bool all) {
     if (subject->filter) {
         sf_filter_write_notes(subject->filter, subject->text + subject->split.expression_offset,
                               subject->split.expression_bytes, all, print_note, NULL);
@@ -71,7 +74,8 @@ enum cli_exit command_check(const struct cli *cli) {
     if (result == CLI_OK) {
         puts(subject.filter ? "valid" : "valid, without a filter");
         subject_note_unsendable(&subject);
-        print_subject_notes(&subject, true);
+        print_topic_notes(&subject);
+        print_filter_notes(&subject, true);
     }
     subject_free(&subject);
     return result;
@@ -265,7 +269,8 @@ enum cli_exit command_match(const struct cli *cli) {
     }
     if (result == CLI_OK && subject.filter) {
         result = explain_match(subject.filter, message.content);
-        print_subject_notes(&subject, false); /* a filter can match more than was meant */
+        print_topic_notes(&subject);
+        print_filter_notes(&subject, false); /* a filter can match more than was meant */
         write_missing(subject.filter, message.content, &message.input, print_note, NULL);
         if (result == CLI_NO) {
             property_lint(subject.filter, message.content, has_property, cli, print_note, NULL);

@@ -69,6 +69,9 @@ static size_t length_of_recording(const char *text, size_t bytes) {
 static enum cli_exit search_line(void *user, const struct line *line) {
     struct search *search = user;
     struct line part = *line;
+    if (replay_is_complete(&search->replay)) {
+        return CLI_NO; /* the rest of the buffer is not needed */
+    }
     enum cli_exit result = search_message(search, line);
     if (result != CLI_DATA) {
         return result;
@@ -101,7 +104,9 @@ static ssize_t read_input(void *user, char *buffer, size_t bytes) {
         hint_if_it_takes_long(search);
     }
     replay_wait(&search->replay, search->fd);
-    return read(search->fd, buffer, bytes);
+    return replay_is_complete(&search->replay) || output_error() != 0
+               ? 0
+               : read(search->fd, buffer, bytes);
 }
 
 static enum cli_exit search_input(struct search *search) {
@@ -116,7 +121,10 @@ static enum cli_exit search_input(struct search *search) {
     if (search->n_left_out > MAX_NAMED) {
         complain("%zu lines are left out", search->n_left_out);
     }
-    return result == CLI_OK && search->is_wrong ? CLI_DATA : result;
+    if (result != CLI_OK && result != CLI_NO) {
+        return result;
+    }
+    return search->is_wrong ? CLI_DATA : CLI_OK;
 }
 
 static enum cli_exit search_file(const struct cli *cli, const struct subject *subject,
@@ -129,8 +137,12 @@ static enum cli_exit search_file(const struct cli *cli, const struct subject *su
         result = search_input(&search);
     }
     replay_end(&search.replay);
-    if (cli->count) {
+    if (cli->count && !cli->quiet) {
         printf("%s%s%zu\n", has_label ? name : "", has_label ? ":" : "", search.replay.n_selected);
+        (void)output_error(); /* it keeps the reason */
+    }
+    if (cli->quiet && search.replay.n_selected > 0) {
+        return CLI_OK;
     }
     return result == CLI_OK && search.replay.n_selected == 0 ? CLI_NO : result;
 }
@@ -152,12 +164,15 @@ static enum cli_exit search_path(const struct cli *cli, const struct subject *su
     return result;
 }
 
-/* As with grep, an error counts more than a match, and a match in any file is enough. */
+/* As with grep, an error counts more than a match, except with -q, and a match in any file is enough. */
 static enum cli_exit search_paths(const struct cli *cli, const struct subject *subject) {
     struct grep_notes notes = {0};
     enum cli_exit all = cli->n_arguments == 1 ? search_path(cli, subject, &notes, "-") : CLI_NO;
     for (size_t i = 1; i < cli->n_arguments; i++) {
         enum cli_exit result = search_path(cli, subject, &notes, cli->arguments[i]);
+        if (cli->quiet && result == CLI_OK) {
+            return CLI_OK;
+        }
         if (all == CLI_NO || result > CLI_NO) {
             all = result;
         }
@@ -170,6 +185,7 @@ enum cli_exit command_grep(const struct cli *cli) {
     struct subject subject = {0};
     enum cli_exit result = subject_compile(&subject, cli, CLI_BAD_FILTER);
     if (result == CLI_OK) {
+        print_filter_notes(&subject, false);
         result = search_paths(cli, &subject);
     }
     subject_free(&subject);

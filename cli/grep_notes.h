@@ -9,17 +9,18 @@
 
 /* Begin with zeros. */
 struct grep_notes {
-    bool told_length, told_binary, told_time, told_undecodable;
+    bool told_length, told_binary, told_time, told_undecodable, told_prefix;
     bool is_settled;     /* a message has matched, or the hint was given */
     bool is_spelt_right; /* a message had the filter's only field */
     unsigned n_examined;
-    char hint[512]; /* the field that was probably meant */
+    unsigned n_lists; /* messages that were examined because the filter reads a list in them */
+    char hint[512];   /* the field that was probably meant */
 };
 
 /* Look at the message that `replay` has just read. `is_recorded`: it is from a regular file. */
 void grep_notes_watch(struct grep_notes *notes, struct replay *replay, bool is_recorded);
 
-/* If nothing has matched so far, say what may be wrong with the filter. */
+/* If nothing has matched so far, say what may be wrong with the subscription. */
 void grep_notes_conclude(struct grep_notes *notes, const struct subject *subject);
 
 #endif

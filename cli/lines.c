@@ -52,16 +52,14 @@ enum cli_exit read_lines(FILE *in, take_line_fn *take, void *user) {
     size_t capacity = 0;
     enum cli_exit result = CLI_OK;
     ssize_t bytes;
-    errno = 0;
     /* stop if the output fails; main() reports that */
-    while (result == CLI_OK && !ferror(stdout) &&
+    while (result == CLI_OK && output_error() == 0 &&
            (bytes = getline(&line.text, &capacity, in)) >= 0) {
         line.number++;
         line.bytes = (size_t)bytes;
         result = take_line(&line, take, user);
-        errno = 0;
     }
-    if (result == CLI_OK && !ferror(stdout) && !feof(in)) {
+    if (result == CLI_OK && output_error() == 0 && !feof(in)) {
         complain("line %zu: %s", line.number + 1, strerror(errno));
         result = errno == ENOMEM ? CLI_NOMEM : CLI_IO;
     }

@@ -6,17 +6,19 @@
 #ifndef CLI_LOG_CLOCK_H
 #define CLI_LOG_CLOCK_H
 
-#include "filter/base/text.h"
+#include "cli/log_time.h"
 
 /* Begin with zeros. */
 struct log_clock {
-    bool is_live;     /* the last line */
-    uint64_t line_ms; /* its time */
-    int64_t read_ms;  /* when it was read: clock_ms */
+    bool is_live;          /* the last line */
+    uint64_t line_ms;      /* its time */
+    int64_t read_ms;       /* when it was read: clock_ms */
+    struct log_time stamp; /* the last one */
+    int64_t stamp_ms;      /* its time */
 };
 
-/* A line was read, and line_ms becomes its time. `stamp` has no data if it has none. False: that is not a time. */
-bool log_clock_set(struct log_clock *clock, struct sf_text stamp);
+/* A line was read, and line_ms becomes its time. `stamp` is TIME_NONE if it has none. */
+void log_clock_set(struct log_clock *clock, const struct log_time *stamp);
 
 uint64_t log_clock_now(const struct log_clock *clock);
 

@@ -4,6 +4,7 @@
 #include "cli/log_edit.h"
 
 #include "filter/base/buffer.h"
+#include "filter/base/utf8.h"
 #include "filter/host.h"
 
 #include <stddef.h>
@@ -72,27 +73,30 @@ static void add_silence(struct edit *edit, const struct log_record *record, unsi
 
 /* ---- the value that get: delivers ------------------------------------------------------------------------------ */
 
-struct value {
-    struct sf_buffer *json; /* a string as mosquitto_sub prints it: bytes that are not UTF-8 stay */
-    size_t bytes;           /* of the value */
-};
+/* Whether a character can end a line, command a terminal, or turn the text around it. */
+static bool is_control(uint32_t code) {
+    return code < ' ' || (code >= 0x7F && code < 0xA0) || (code >= 0x2028 && code <= 0x202E) ||
+           (code >= 0x2066 && code <= 0x2069);
+}
 
-static void add_escaped(void *user, const char *text, size_t bytes) {
+/* Add a value with its control characters escaped as in JSON: it was decoded, and a publisher has chosen it. In a string,
+ * quotes, backslashes and tabs are escaped too. Bytes that are not UTF-8 stay, as mosquitto_sub prints them. */
+static void add_escaped(struct sf_buffer *out, struct sf_text value, bool is_in_string) {
     static const char letters[] = {['\b'] = 'b', ['\t'] = 't', ['\n'] = 'n', ['\f'] = 'f',
                                    ['\r'] = 'r', ['"'] = '"',  ['\\'] = '\\'};
-    struct value *value = user;
-    for (size_t i = 0; i < bytes; i++) {
-        unsigned char c = (unsigned char)text[i];
-        if (c < sizeof letters && letters[c] != '\0') {
-            const char escape[] = {'\\', letters[c]};
-            sf_buffer_add(value->json, escape, sizeof escape);
-        } else if (c < ' ') {
-            sf_buffer_print(value->json, "\\u%04x", c);
+    for (size_t at = 0, bytes; at < value.bytes; at += bytes) {
+        uint32_t code = 0;
+        bytes = sf_utf8_next(value.data + at, value.bytes - at, &code);
+        bool is_escaped =
+            code == '"' || code == '\\' || code == '\t' ? is_in_string : is_control(code);
+        if (!is_escaped) {
+            sf_buffer_add(out, value.data + at, bytes);
+        } else if (code < sizeof letters && letters[code] != '\0') {
+            sf_buffer_add(out, (const char[]){'\\', letters[code]}, 2);
         } else {
-            sf_buffer_add_char(value->json, text[i]);
+            sf_buffer_print(out, "\\u%04x", (unsigned)code);
         }
     }
-    value->bytes += bytes;
 }
 
 static void add_plain(void *buffer, const char *text, size_t bytes) {
@@ -126,16 +130,19 @@ static void open_payload(struct edit *edit, const struct log_message *message) {
 /* Put the value of get: in the place of the payload. Returns the number of edits. */
 static size_t edit_payload(const struct log_message *message, const struct sf_filter *filter,
                            struct sf_message *content, struct edit edits[2]) {
-    if (message->form != FORM_RECORD) {
-        edits[0].old = message->payload;
-        return sf_write_payload(filter, content, add_plain, &edits[0].new) == SF_CONTENT_TEXT;
-    }
-    struct value value = {.json = &edits[0].new};
-    open_payload(&edits[0], message);
-    if (sf_write_payload(filter, content, add_escaped, &value) != SF_CONTENT_TEXT) {
+    struct sf_buffer value = {.arena = edits[0].new.arena};
+    if (sf_write_payload(filter, content, add_plain, &value) != SF_CONTENT_TEXT) {
         return 0;
     }
-    sf_buffer_add_char(value.json, '"');
+    edits[0].new.failed = value.failed;
+    if (message->form != FORM_RECORD) {
+        edits[0].old = message->payload;
+        add_escaped(&edits[0].new, sf_buffer_text(&value), false);
+        return 1;
+    }
+    open_payload(&edits[0], message);
+    add_escaped(&edits[0].new, sf_buffer_text(&value), true);
+    sf_buffer_add_char(&edits[0].new, '"');
     edits[1].old = message->record.values[LOG_PAYLOAD_BYTES].json;
     sf_buffer_print(&edits[1].new, "%zu", value.bytes);
     return edits[1].old.data ? 2 : 1;

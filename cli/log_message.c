@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#define _GNU_SOURCE /* memmem */
+
 #include "cli/log_message.h"
 
 #include "util/hex.h"
@@ -74,6 +76,7 @@ static enum cli_exit read_record(struct log_message *message) {
     const struct sf_text retain = values[LOG_RETAIN].text; /* version 2.0 prints 1 */
     message->form = FORM_RECORD;
     message->topic = values[LOG_TOPIC].text;
+    message->tst = values[LOG_TIME].text;
     message->is_retained = sf_text_is_word(retain, "true") || sf_text_is_word(retain, "1");
     if (!message->properties && !(message->properties = json_array())) {
         return out_of_memory();
@@ -93,14 +96,17 @@ static enum cli_exit read_record(struct log_message *message) {
     return CLI_OK;
 }
 
-/* A payload can have a member "topic" too, so the first record needs a second sign. */
+/* A payload can have members such as "topic", "tst" and "qos" too, as those of OwnTracks do. So the first record needs
+ * one that only records have. */
 static bool is_record(const struct log_message *message) {
-    size_t n_members = 0;
-    for (size_t i = 0; i < LOG_MEMBERS; i++) {
-        n_members += message->record.values[i].json.data != NULL;
+    static const enum log_record_member signs[] = {LOG_PAYLOAD,      LOG_PAYLOAD_BYTES,
+                                                   LOG_PAYLOAD_HEX,  LOG_USER_PROPERTIES,
+                                                   LOG_CONTENT_TYPE, LOG_RESPONSE_TOPIC};
+    bool has_sign = message->form == FORM_RECORD;
+    for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++) {
+        has_sign |= message->record.values[signs[i]].json.data != NULL;
     }
-    return log_record_is_string(&message->record.values[LOG_TOPIC]) &&
-           (n_members > 1 || message->form == FORM_RECORD);
+    return has_sign && log_record_is_string(&message->record.values[LOG_TOPIC]);
 }
 
 /* ---- the other forms ---- */
@@ -127,6 +133,17 @@ static size_t find_topic_end(struct sf_text text) {
     return (size_t)((is_object ? brace - 1 : space) - text.data);
 }
 
+/* The same for columns: if the time is followed by more than blanks, so is the topic. Without data: it is not. */
+static struct sf_text find_column(struct sf_text text, struct sf_text separator) {
+    const char *brace = memchr(text.data, '{', text.bytes);
+    const bool has_columns = sf_text_trim(separator).bytes > 0 || sf_text_has(separator, '\t');
+    const char *end = has_columns
+                          ? memmem(text.data, brace ? (size_t)(brace - text.data) : text.bytes,
+                                   separator.data, separator.bytes)
+                          : NULL;
+    return end ? (struct sf_text){text.data, (size_t)(end - text.data)} : (struct sf_text){0};
+}
+
 /* Whether a line is the rest of a record, a comment, or one of mosquitto_sub's own messages. Logs can begin with these. */
 static bool is_debris(struct sf_text text, struct sf_text topic) {
     return sf_text_has(text, '\r') || sf_text_has(topic, '#') || sf_text_has(topic, '"') ||
@@ -137,17 +154,28 @@ static bool is_debris(struct sf_text text, struct sf_text topic) {
 
 static bool read_verbose(struct log_message *message, struct sf_text text) {
     static const struct sf_text empty = {"(null)", 6};
-    const struct sf_text topic = {text.data, find_topic_end(text)};
+    const struct sf_text column = find_column(text, message->prefix.separator);
+    const struct sf_text topic = {text.data, column.data ? column.bytes : find_topic_end(text)};
+    const size_t start = topic.bytes + (column.data ? message->prefix.separator.bytes : 1);
     if (topic.bytes == 0 || (message->form == FORM_UNKNOWN && is_debris(text, topic))) {
         return false;
     }
-    struct sf_text payload = {text.data + topic.bytes + 1, text.bytes - topic.bytes - 1};
+    struct sf_text payload = {text.data + start, text.bytes - start};
     if (sf_text_equal(payload, empty)) {
         payload.bytes = 0;
     }
     message->topic = topic;
     message->n_verbose++;
     return take_payload(message, FORM_VERBOSE, payload) == CLI_OK;
+}
+
+/* 08:00:00 ON */
+static bool is_word_after_time(const struct log_message *message, struct sf_text text) {
+    size_t n = 0;
+    while (n < text.bytes && sf_is_letter(text.data[n])) {
+        n++;
+    }
+    return message->prefix.bytes > 0 && n == text.bytes;
 }
 
 /* ---- any line ---- */
@@ -169,17 +197,12 @@ static enum cli_exit refuse(struct log_message *message, bool is_json) {
     return CLI_DATA;
 }
 
-enum cli_exit log_message_read(struct log_message *message, const struct line *line) {
+/* Read what follows the prefix. */
+static enum cli_exit read_message(struct log_message *message, const struct line *rest) {
     const enum log_form form = message->form;
-    const struct sf_text text = line_content(line);
-    message->line = line;
-    message->topic = (struct sf_text){0};
-    message->is_retained = message->is_incomplete = message->is_cut_off = false;
-    json_array_clear(message->properties);
-    if (form == FORM_PLAIN) {
-        return take_payload(message, form, text);
-    }
-    enum cli_exit result = log_record_read(&message->record, line);
+    const struct sf_text text = line_content(rest);
+    const struct log_record_value *values = message->record.values;
+    enum cli_exit result = log_record_read(&message->record, rest);
     if (result == CLI_NOMEM) {
         return result;
     }
@@ -188,14 +211,43 @@ enum cli_exit log_message_read(struct log_message *message, const struct line *l
     }
     /* a title above JSON lines looks like a topic and a payload */
     bool follows_title = form == FORM_VERBOSE && text.data[0] == '{' && message->n_verbose == 1;
-    if (result == CLI_OK && (form == FORM_UNKNOWN || form == FORM_JSON || follows_title)) {
-        message->topic = message->record.values[LOG_TOPIC].text;
+    bool may_be_payload = form == FORM_UNKNOWN || form == FORM_JSON || follows_title;
+    if (may_be_payload && result == CLI_OK) {
+        message->topic = values[LOG_TOPIC].text;
+        if (message->topic.data && message->prefix.bytes == 0) {
+            message->tst = values[LOG_TIME].text;
+        }
+        return take_payload(message, FORM_JSON, text);
+    }
+    if (may_be_payload && is_word_after_time(message, text)) {
         return take_payload(message, FORM_JSON, text);
     }
     if ((form == FORM_UNKNOWN || form == FORM_VERBOSE) && read_verbose(message, text)) {
         return CLI_OK;
     }
     return refuse(message, result == CLI_OK);
+}
+
+enum cli_exit log_message_read(struct log_message *message, const struct line *line) {
+    message->line = line;
+    message->topic = message->tst = (struct sf_text){0};
+    message->is_retained = message->is_incomplete = message->is_cut_off = false;
+    json_array_clear(message->properties);
+    if (message->form == FORM_PLAIN) {
+        return take_payload(message, FORM_PLAIN, line_content(line));
+    }
+    message->prefix = log_prefix_read(line_content(line));
+    const size_t start = message->prefix.bytes;
+    return read_message(message,
+                        &(struct line){line->number, line->text + start, line->bytes - start});
+}
+
+bool log_message_time(const struct log_message *message, struct log_time *time_out) {
+    if (message->tst.data && log_time_read_member(message->tst, time_out)) {
+        return true;
+    }
+    *time_out = message->prefix.time;
+    return !message->tst.data || message->form != FORM_RECORD;
 }
 
 static void set_text(struct sf_message *content, const struct log_record_value *value,

@@ -5,10 +5,13 @@
  *     {"topic":"t","qos":0,"payload":"{\"v\":1}",…}     mosquitto_sub -F %j (log_record.h)
  *     t {"v":1}                                         mosquitto_sub -v
  *     {"v":1}                                           only the payload
+ *
+ * Each can have a time in front (log_prefix.h).
  */
 #ifndef CLI_LOG_MESSAGE_H
 #define CLI_LOG_MESSAGE_H
 
+#include "cli/log_prefix.h"
 #include "cli/log_record.h"
 #include "util/json_text.h"
 
@@ -25,6 +28,9 @@ struct log_message {
     enum log_form form;
     size_t n_verbose; /* lines in FORM_VERBOSE so far */
     const struct line *line;
+    struct log_prefix prefix;
+    struct sf_text
+        tst; /* the member of that name, if it is the message's time; otherwise without data */
     struct log_record record; /* has values only in FORM_RECORD */
     struct sf_text topic;     /* without data: there is none */
     struct sf_text payload;
@@ -39,6 +45,9 @@ struct log_message {
 
 /* Read a line (kept). CLI_OK; CLI_DATA: see `fault`; CLI_NOMEM, which was reported. */
 enum cli_exit log_message_read(struct log_message *message, const struct line *line);
+
+/* The time of the message, which may be TIME_NONE. False: a record has a "tst" that is not a time. */
+bool log_message_time(const struct log_message *message, struct log_time *time_out);
 
 /* Give filters everything but the payload. */
 void log_message_bind(const struct log_message *message, struct sf_message *content);

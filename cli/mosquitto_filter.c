@@ -22,63 +22,6 @@ static const struct command {
     {"rules", SIZE_MAX, command_rules}, {"split", 1, command_split},
 };
 
-/* clang-format off */
-static const char usage[] =
-    "usage: mosquitto_filter check   [OPTIONS] EXPRESSION\n"
-    "       mosquitto_filter explain [OPTIONS] EXPRESSION\n"
-    "       mosquitto_filter match   [OPTIONS] EXPRESSION [--payload TEXT] [NAME=VALUE...]\n"
-    "       mosquitto_filter match   [OPTIONS] --jsonl\n"
-    "       mosquitto_filter grep    [OPTIONS] EXPRESSION [FILE...]\n"
-    "       mosquitto_filter split   [OPTIONS] SUBSCRIPTION\n"
-    "       mosquitto_filter rules   FILE [--topic TOPIC [--user NAME] [--client ID]\n"
-    "                                [--write] [--payload TEXT] [NAME=VALUE...]]\n"
-    "       mosquitto_filter rules   FILE --subscribe TOPIC [--user NAME] [--client ID]\n";
-
-static const char help[] =
-    "\n"
-    "EXPRESSION is what follows the '?' of a subscription: .temperature>25 reads a JSON payload,\n"
-    "location=roomA a User Property. With a prefix it is sql:.amount > 100 AND region = 'BEIJING'\n"
-    "or tag:PAID||SHIPPED. Options stand before it: every:1m, changed:.state, get:.temperature.\n"
-    "The manual has more: man 7 mosquitto-subscription-filter, or filters.md, options.md and rules.md\n"
-    "in /usr/share/doc/mosquitto-subscription-filter/docs.\n"
-    "\n"
-    "  check    say whether an expression is valid, and where it is not\n"
-    "  explain  show how it is read: its program, and the fields that it reads\n"
-    "  match    say whether a message with this payload and these User Properties would be\n"
-    "           delivered, and why\n"
-    "  grep     print the lines that a subscriber would get, of JSON lines or of the output of\n"
-    "           mosquitto_sub -v or mosquitto_sub -V 5 -F %j\n"
-    "  split    show the parts of a whole subscription string\n"
-    "  rules    check a config_file of the plugin as the broker does; with --topic say whether its\n"
-    "           rules let a client read such a message, or with --write publish it, and which rule\n"
-    "           decides; with --subscribe say which filter a client gets that subscribes there\n"
-    "\n"
-    "  --subscription            EXPRESSION is a whole subscription string: topic?expression\n"
-    "  --tag-key NAME            the property that carries the tag (TAGS)\n"
-    "  --strict-integers         RocketMQ's rule for integer literals\n"
-    "  --dialects LIST           the dialects that may be used (kv,sql,tag)\n"
-    "  --max-expression-bytes N  longer expressions are refused (4096)\n"
-    "  --max-payload-bytes N     longer payloads are not read (65536)\n"
-    "  --per-topic               per: never joins topics\n"
-    "  --format sparkplug        grep, match: decode Sparkplug B\n"
-    "  -v, --invert-match        grep: print the lines that are held back\n"
-    "  -c, --count               grep: print only the number of lines\n"
-    "  -H, -h                    grep: always, or never, print the names of files\n"
-    "  --plain                   grep: each line is a payload, whatever it looks like\n"
-    "  --payload TEXT            match, rules: the payload of the message\n"
-    "  --payload-hex DIGITS      the same for a binary payload\n"
-    "  --attr NAME=VALUE         match, rules: a system attribute of the message, as in --attr qos=1:\n"
-    "                            topic, qos, retain, payload_bytes, content_type or response_topic\n"
-    "  --jsonl                   match: read lines of JSON from standard input, each with the members\n"
-    "                            expr and perhaps payload, props (a list of [name, value]) and attrs\n"
-    "                            ({\"$qos\": 1}); answer each with match, nomatch or invalid\n"
-    "  --help, --version         show this text, or the version, and do nothing else\n"
-    "\n"
-    "Exit status: 0 valid, match, allowed, or all lines answered; 1 invalid, no match, or denied;\n"
-    "2 match and grep: invalid filter, rules: invalid file; 64 wrong usage; 65 a bad line of input;\n"
-    "71 out of memory; 74 reading or writing failed.\n";
-/* clang-format on */
-
 /* ---- options ---- */
 
 static bool set_dialects(struct cli *cli, const char *list) {
@@ -107,6 +50,14 @@ static bool set_max_payload_bytes(struct cli *cli, const char *text) {
         return false;
     }
     cli->max_payload_bytes = (size_t)number;
+    return true;
+}
+
+static bool set_max_count(struct cli *cli, const char *text) {
+    if (!parse_number(text, INT64_MAX, &cli->max_count)) {
+        complain("-m: '%s' is not a number of lines", text);
+        return false;
+    }
     return true;
 }
 
@@ -207,6 +158,9 @@ static const struct option long_options[] = {
     {"plain", no_argument, NULL, OPTION_PLAIN},
     {"invert-match", no_argument, NULL, 'v'},
     {"count", no_argument, NULL, 'c'},
+    {"quiet", no_argument, NULL, 'q'},
+    {"max-count", required_argument, NULL, 'm'},
+    {"line-number", no_argument, NULL, 'n'},
     {"with-filename", no_argument, NULL, 'H'},
     {"no-filename", no_argument, NULL, 'h'},
     {"attr", required_argument, NULL, OPTION_ATTR},
@@ -265,6 +219,14 @@ static bool take_option(struct cli *cli, int option, char *argument) {
     case 'c':
         cli->count = true;
         return true;
+    case 'q':
+        cli->quiet = true;
+        return true;
+    case 'm':
+        return set_max_count(cli, argument);
+    case 'n':
+        cli->line_numbers = true;
+        return true;
     case 'H':
     case 'h':
         cli->file_names = option == 'H' ? NAMES_ALWAYS : NAMES_NEVER;
@@ -312,9 +274,11 @@ static const char *find_misuse(const struct cli *cli, const struct command *comm
         return "--jsonl works with match only";
     }
     bool is_grep = command->run == command_grep;
-    if ((cli->invert || cli->count || cli->plain || cli->file_names != NAMES_IF_SEVERAL) &&
-        !is_grep) {
-        return "-v, -c, -H, -h and --plain work with grep only";
+    bool has_grep_option = cli->invert || cli->count || cli->quiet ||
+                           cli->max_count != UINT64_MAX || cli->line_numbers || cli->plain ||
+                           cli->file_names != NAMES_IF_SEVERAL;
+    if (has_grep_option && !is_grep) {
+        return "-v, -c, -q, -m, -n, -H, -h and --plain work with grep only";
     }
     if (cli->format && !is_grep && (!is_match || cli->jsonl)) {
         return "--format works with grep, and with match without --jsonl; rules reads \"formats\" "
@@ -349,12 +313,11 @@ static const char *find_misuse(const struct cli *cli, const struct command *comm
                : NULL;
 }
 
-static enum cli_exit run_command(struct cli *cli) {
+static enum cli_exit run_command(struct cli *cli, const struct command *command) {
     if (cli->n_arguments == 0) {
         complain("a command is missing");
         return CLI_USAGE;
     }
-    const struct command *command = find_command(cli->arguments[0]);
     if (!command) {
         complain("unknown command '%s'", cli->arguments[0]);
         return CLI_USAGE;
@@ -369,25 +332,57 @@ static enum cli_exit run_command(struct cli *cli) {
     return command->run(cli);
 }
 
-/* Parse the options, which can be anywhere, and run the command. */
-static enum cli_exit run(int argc, char **argv) {
-    struct cli cli = {.options = SF_OPTIONS_INIT, .max_payload_bytes = SF_MAX_PAYLOAD_BYTES};
-    for (int option; (option = getopt_long(argc, argv, "vcHh", long_options, NULL)) != -1;) {
-        if (option == OPTION_HELP) {
-            printf("%s%s", usage, help);
-            return CLI_OK;
+/* What the command line asks for. */
+enum request { REQUEST_WRONG, REQUEST_COMMAND, REQUEST_HELP, REQUEST_VERSION };
+
+/* Parse the options, which can be anywhere. Those after --help or an error are skipped, to find the command. */
+static enum request read_options(struct cli *cli, int argc, char **argv) {
+    enum request request = REQUEST_COMMAND;
+    for (int option; (option = getopt_long(argc, argv, "vcqm:nHh", long_options, NULL)) != -1;) {
+        if (request != REQUEST_COMMAND) {
+            continue;
         }
-        if (option == OPTION_VERSION) {
-            printf("mosquitto_filter %s\n", sf_version());
-            return CLI_OK;
+        if (option == OPTION_HELP || option == OPTION_VERSION) {
+            request = option == OPTION_HELP ? REQUEST_HELP : REQUEST_VERSION;
+        } else if (!take_option(cli, option, optarg)) {
+            request = REQUEST_WRONG;
         }
-        if (!take_option(&cli, option, optarg)) {
-            return CLI_USAGE;
-        }
+        opterr = request == REQUEST_COMMAND;
     }
-    cli.arguments = argv + optind;
-    cli.n_arguments = (size_t)(argc - optind);
-    return run_command(&cli);
+    cli->arguments = argv + optind;
+    cli->n_arguments = (size_t)(argc - optind);
+    if (cli->n_arguments > 0 && strcmp(cli->arguments[0], "help") == 0) {
+        cli->arguments++;
+        cli->n_arguments--;
+        return REQUEST_HELP;
+    }
+    /* Only grep has another meaning for -h. */
+    bool is_grep = cli->n_arguments > 0 && strcmp(cli->arguments[0], "grep") == 0;
+    bool wants_help = cli->file_names == NAMES_NEVER && !is_grep;
+    return request == REQUEST_COMMAND && wants_help ? REQUEST_HELP : request;
+}
+
+static enum cli_exit run(int argc, char **argv) {
+    struct cli cli = {.options = SF_OPTIONS_INIT,
+                      .max_payload_bytes = SF_MAX_PAYLOAD_BYTES,
+                      .max_count = UINT64_MAX};
+    const enum request request = read_options(&cli, argc, argv);
+    const struct command *command = cli.n_arguments > 0 ? find_command(cli.arguments[0]) : NULL;
+    const char *name = command ? command->name : NULL;
+    if (request == REQUEST_HELP) {
+        help_print(name);
+        return CLI_OK;
+    }
+    if (request == REQUEST_VERSION) {
+        printf("mosquitto_filter %s\n", sf_version());
+        return CLI_OK;
+    }
+    enum cli_exit result = request == REQUEST_WRONG ? CLI_USAGE : run_command(&cli, command);
+    if (result == CLI_USAGE) {
+        help_print_usage(stderr, name);
+        fprintf(stderr, "Try mosquitto_filter %s --help for more.\n", name ? name : "COMMAND");
+    }
+    return result;
 }
 
 int main(int argc, char **argv) {
@@ -395,12 +390,10 @@ int main(int argc, char **argv) {
     /* write each line at once, also into a pipe */
     setvbuf(stdout, NULL, _IOLBF, BUFSIZ);
     enum cli_exit result = run(argc, argv);
-    if (result == CLI_USAGE) {
-        fprintf(stderr, "%sTry mosquitto_filter --help for more.\n", usage);
-    }
     /* An answer that was not written is an error. */
-    if (fflush(stdout) != 0 || ferror(stdout)) {
-        perror("mosquitto_filter: standard output");
+    fflush(stdout);
+    if (output_error() != 0) {
+        complain("standard output: %s", strerror(output_error()));
         return CLI_IO;
     }
     return (int)result;

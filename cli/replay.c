@@ -11,22 +11,32 @@
 
 /* ---- output ---- */
 
+bool replay_is_complete(const struct replay *replay) {
+    return replay->n_selected >= replay->cli->max_count ||
+           (replay->cli->quiet && replay->n_selected > 0);
+}
+
 /* The fate of a message is known. `text` is its line, without the line feed. */
-static void conclude(struct replay *replay, struct sf_text text, bool is_delivered) {
-    if (is_delivered == replay->cli->invert) {
+static void conclude(struct replay *replay, size_t line_number, struct sf_text text,
+                     bool is_delivered) {
+    if (is_delivered == replay->cli->invert || replay_is_complete(replay)) {
         return;
     }
     replay->n_selected++;
-    if (replay->cli->count) {
+    if (replay->cli->count || replay->cli->quiet) {
         return;
     }
     if (replay->label) {
         printf("%s:", replay->label);
     }
+    if (replay->cli->line_numbers) {
+        printf("%zu:", line_number);
+    }
     if (text.bytes > 0) {
         fwrite(text.data, 1, text.bytes, stdout);
     }
     putchar('\n');
+    (void)output_error(); /* it keeps the reason */
 }
 
 static struct sf_text whole_line(const struct replay *replay) {
@@ -37,6 +47,7 @@ static struct sf_text whole_line(const struct replay *replay) {
 /* The line of a message that delivery options let through, or defer. */
 struct copy {
     struct replay *replay;
+    size_t line_number;
     struct json_text text;
     bool is_delivered;
 };
@@ -55,7 +66,7 @@ static struct copy *new_copy(struct replay *replay, bool is_deferred) {
         replay->failed = true;
         return NULL;
     }
-    *copy = (struct copy){replay, text, .is_delivered = !is_deferred};
+    *copy = (struct copy){replay, replay->message.line->number, text, .is_delivered = !is_deferred};
     return copy;
 }
 
@@ -73,8 +84,8 @@ static void receive(void *user, void *copy, uint64_t at_ms) {
 static void end_copy(void *own) {
     struct copy *copy = own;
     if (copy) {
-        conclude(copy->replay, (struct sf_text){copy->text.bytes, copy->text.used},
-                 copy->is_delivered);
+        conclude(copy->replay, copy->line_number,
+                 (struct sf_text){copy->text.bytes, copy->text.used}, copy->is_delivered);
         free(copy->text.bytes);
         free(copy);
     }
@@ -133,8 +144,17 @@ static void publish(struct replay *replay) {
     if (answer == THROTTLE_DELIVER && options_of(replay)) {
         end_copy(new_copy(replay, false));
     } else if (answer != THROTTLE_WAIT) {
-        conclude(replay, whole_line(replay), answer == THROTTLE_DELIVER);
+        conclude(replay, message->line->number, whole_line(replay), answer == THROTTLE_DELIVER);
     }
+}
+
+static bool set_clock(struct replay *replay) {
+    struct log_time stamp;
+    if (!log_message_time(&replay->message, &stamp)) {
+        return false;
+    }
+    log_clock_set(&replay->clock, &stamp);
+    return true;
 }
 
 enum cli_exit replay_line(struct replay *replay, const struct line *line) {
@@ -142,9 +162,8 @@ enum cli_exit replay_line(struct replay *replay, const struct line *line) {
     if (result != CLI_OK) {
         return result;
     }
-    if (options_of(replay) &&
-        !log_clock_set(&replay->clock, replay->message.record.values[LOG_TIME].text)) {
-        replay->message.fault = "\"tst\" is not a time as mosquitto_sub prints it";
+    if (options_of(replay) && !set_clock(replay)) {
+        replay->message.fault = "\"tst\" is not a time";
         return CLI_DATA;
     }
     simulator_advance(&replay->simulator, replay->clock.line_ms);
@@ -158,7 +177,7 @@ enum cli_exit replay_line(struct replay *replay, const struct line *line) {
 void replay_wait(struct replay *replay, int fd) {
     struct pollfd input = {.fd = fd, .events = POLLIN};
     uint64_t due_ms;
-    while (replay->clock.is_live &&
+    while (replay->clock.is_live && !replay_is_complete(replay) &&
            (due_ms = simulator_next_ms(&replay->simulator)) != THROTTLE_NEVER) {
         uint64_t now_ms = log_clock_now(&replay->clock);
         uint64_t wait_ms = due_ms < now_ms ? 0 : due_ms - now_ms + 1;

@@ -33,7 +33,10 @@ enum cli_exit replay_begin(struct replay *replay, const struct cli *cli,
 /* The next line. CLI_DATA: message.fault says why it is left out. */
 enum cli_exit replay_line(struct replay *replay, const struct line *line);
 
-/* Return when `fd` has input. In a live pipe, deferred messages arrive meanwhile. */
+/* Whether all lines are selected that -m or -q asks for. */
+bool replay_is_complete(const struct replay *replay);
+
+/* Return when `fd` has input, or the replay is complete. In a live pipe, deferred messages arrive meanwhile. */
 void replay_wait(struct replay *replay, int fd);
 
 /* The log is over: what waits for every: arrives. Afterwards only n_selected can be read. */

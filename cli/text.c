@@ -8,6 +8,7 @@
 #include "cli/cli.h"
 #include "filter/base/visible.h"
 
+#include <errno.h>
 #include <locale.h>
 #include <stdarg.h>
 #include <string.h>
@@ -61,6 +62,14 @@ void complain(const char *format, ...) {
     }
     text_print(stderr, text, strlen(text));
     fputs(bytes < (int)sizeof text ? "\n" : "...\n", stderr);
+}
+
+int output_error(void) {
+    static int error;
+    if (error == 0 && ferror(stdout)) {
+        error = errno != 0 ? errno : EIO;
+    }
+    return error;
 }
 
 enum cli_exit out_of_memory(void) {

@@ -23,7 +23,7 @@ language is described in *mosquitto-subscription-filter*(7).
 
 _expression_ is what follows the question mark, with its dialect prefix if it has one. Put it in quotes for the shell: single quotes, or
 double quotes if it contains strings. If it begins with a dash, write *--* before it. A whole subscription such as *home/+/climate?.t>25* is
-recognized by a slash or wildcard before its question mark, or a dot or dollar sign after it; *kv:* in front prevents that.
+recognized by a slash or wildcard (also *%23* or *%2B*) before its question mark, or a dot or dollar sign after it; *kv:* in front prevents that.
 
 *check*
 	Say whether the expression is valid. If it is not, print the error, and the expression with a caret under the mistake. If it is valid
@@ -86,6 +86,15 @@ The first six should have the same values as in the broker's configuration.
 *-c*, *--count*
 	For *grep*: print only the number of selected lines of each file.
 
+*-q*, *--quiet*
+	For *grep*: print no lines, and stop at the first selected one. The exit status is then 0, even after an error.
+
+*-m* _n_, *--max-count* _n_
+	For *grep*: stop reading a file after _n_ selected lines.
+
+*-n*, *--line-number*
+	For *grep*: begin each line with its number in the file.
+
 *-H*, *--with-filename*, *-h*, *--no-filename*
 	For *grep*: always, or never, begin lines with the name of their file. The default is to do so for several files.
 
@@ -121,7 +130,8 @@ The first six should have the same values as in the broker's configuration.
 	For *rules*: the client publishes the message, instead of reading it.
 
 *--help*, *--version*
-	Print a summary, or the version, and do nothing else.
+	Print the options of the command, or the version, and do nothing else. Without a command, *--help* lists the commands. *help* and, except
+	with *grep*, *-h* do the same.
 
 # JSON LINES
 
@@ -159,17 +169,47 @@ Each file is a log of its own; join files with *cat* to read them as one. *-* is
 	The topic, a space, and a payload of one line. The topic may contain spaces only before a JSON object.
 
 JSON lines
-	Each line is a payload.
+	Each line is a payload. An object with *topic* is a payload too, and has that topic, unless it also has *payload*, *payloadlen*, *payloadHex*
+	or the *properties* of MQTT.
 
 Given a whole subscription, *grep* also selects by its topic filter. With *--subscription*, it ignores the topic filter.
 
-Delivery options take the time from *tst*, so a day passes in a moment. A message at the very end of a timer counts as before it. At the end, what still
-waits for *every:* is printed. With *get:*, the lines have the value as their payload.
+With *get:*, the lines have the value as their payload. Its control characters, except the tab, are written as in JSON, so a message stays one line.
 
-In a live pipe, timers also run between lines, so *silent:* is a watchdog for any broker. A pipe is live while its last line had no *tst*, or one
+Probable mistakes in the filter get a note on standard error. If nothing matches because a dot is missing or a name is misspelt, the note comes at the
+end, or in a pipe after three seconds.
+
+## Time
+
+A message has the time in its *tst*, or at the start of its line, as *mosquitto_sub -F '%I %t %p'* and *ts* write it. These spellings are read, with
+or without brackets and parts of a second:
+
+```
+2026-01-05T08:00:00+0100    05.01.2026 08:00:00    Jan  5 08:00:00
+2026-01-05 08:00:00         1/5/2026 8:00:00 AM    08:00:00
+1767600000 (also in milliseconds)      Mon Jan  5 08:00:00 CET 2026
+```
+
+Blanks, a tab or punctuation such as *;* can follow. Where a date is missing or has two readings, the one nearest to the line before counts, and a
+time of day that goes back by more than two hours is the next day's.
+
+Delivery options go by these times, so a day passes in a moment. A message at the very end of a timer counts as before it. At the end, what still
+waits for *every:* is printed.
+
+In a live pipe, timers also run between lines, so *silent:* is a watchdog for any broker. A pipe is live while its last line had no time, or one
 within a minute of this machine's clock.
 
-If nothing matches because a dot is missing or a name is misspelt, a note on standard error says so: at the end, or in a pipe after three seconds.
+## Other logs
+
+If lines seem to have other text before their message, a note says what was taken as topic and payload. Remove that text first, here for Tasmota's
+console and Zigbee2MQTT's log:
+
+```
+$ sed -n 's/ (retained)$//; s/ MQT: \\([^ ]*\\) =/ \\1/p' tasmota.log | mosquitto_filter grep changed
+$ sed -n "s/] .*MQTT publish: topic '\\(.*\\)', payload '\\(.*\\)'/] \\1 \\2/p" zigbee2mqtt.log | mosquitto_filter grep changed
+```
+
+## Binary payloads
 
 *mosquitto_sub -F %j* cuts a payload at its first NUL, and *changed* takes each such payload for a change. Record binary payloads, and always
 Sparkplug, like this. Begin before the births, from which *grep* learns the aliases.
@@ -181,6 +221,8 @@ $ mosquitto_filter grep --format sparkplug get:. plant.jsonl
 
 *-F %J* also works, but *mosquitto_sub* then leaves out payloads that are not JSON, and changes the white space
 and numbers of all others, for example 25.0 to 25.
+
+## Damaged lines
 
 A line that cannot be read is named on standard error and left out, and the exit status is 65. It stays 0 or 1 if the message is only cut off, as at
 the end of a log that is being written. If none of the first lines can be read, the rest of the file is skipped.
@@ -233,6 +275,12 @@ What would have arrived yesterday with one message a minute from each device?
 
 ```
 $ mosquitto_filter grep every:1m yesterday.jsonl
+```
+
+Wait in a script until a freezer has been silent for 15 minutes:
+
+```
+$ mosquitto_filter grep -m 1 silent:15m <(mosquitto_sub -v -t 'freezer/#')
 ```
 
 # SEE ALSO

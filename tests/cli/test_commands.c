@@ -373,6 +373,13 @@ static void test_help_and_version(void) {
         {{"--help"}, 0, "...usage: mosquitto_filter check "},
         {{"match", "--help", "nonsense"}, 0, "...Exit status: "},
         {{"--help"}, 0, "...man 7 mosquitto-subscription-filter"},
+        {{"-h"}, 0, "...  grep     print the lines"},
+        {{"help"}, 0, "...  grep     print the lines"},
+        {{"help", "rules"}, 0, "...usage: mosquitto_filter rules "},
+        {{"check", "-h"}, 0, "...0 valid; 1 invalid"},
+        {{"grep", "--help", "--nonsense"}, 0, "...usage: mosquitto_filter grep    [OPTIONS] EXPRESSION [FILE...]\n\n"},
+        {{"--help", "grep"}, 0, "...--max-count"},
+        {{"grep", "-h"}, 64, NULL, "...Try mosquitto_filter grep --help"},
         {{"--version"}, 0, "...mosquitto_filter "},
     };
     check_rows(rows, N_ROWS(rows));

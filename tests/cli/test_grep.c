@@ -137,8 +137,8 @@ static const struct row damaged[] = {
      "mosquitto_filter: line 1 is left out: a message must be on one line, as jq -c writes it\n"},
     {".t>0", "{\"tst\":\"today\",\"topic\":\"t\",\"payload\":{\"t\":1}}\n", 0, "{\"tst\":\"today\",\"topic\":\"t\",\"payload\":{\"t\":1}}\n"},
     {"every:1h", "{\"tst\":\"today\",\"topic\":\"t\",\"payload\":{\"t\":1}}\n" FIRST "\n", 65, FIRST "\n",
-     "mosquitto_filter: line 1 is left out: \"tst\" is not a time as mosquitto_sub prints it\n"},
-    {"every:1h", "{\"tst\":1797494400,\"topic\":\"t\",\"payload\":1}\n" FIRST "\n", 65, FIRST "\n", "...\"tst\" is not a time"},
+     "mosquitto_filter: line 1 is left out: \"tst\" is not a time\n"},
+    {"every:1h", "{\"tst\":-1,\"topic\":\"t\",\"payload\":1}\n" FIRST "\n", 65, FIRST "\n", "...\"tst\" is not a time"},
 };
 
 /* As in the broker, and in the answers of testFilter. */

@@ -59,6 +59,19 @@ static void test_files_and_flags(void) {
         {"L 1 2 3 4 | F grep -v every:1h", 0, "2\n3\n"},
         {"L 1 2 | F grep -v silent:1h", 0, "1\n2\n"},
         {"F check -v a=1", 64, NULL, "...work with grep only"},
+        {FILES "F grep -n '.t>25' a b", 0, "a:2:" WARM "\n"},
+        {"L 1 '' 2 3 | F grep -n every:1h", 0, "1:1\n4:3\n"},
+        {FILES "F grep -m 1 '.t>5' a b", 0, "a:" COLD "\nb:" COLD "\n"},
+        {FILES "F grep -c -m1 '.t>5' a", 0, "1\n"},
+        {FILES "F grep -m 0 '.t>5' a", 1},
+        {FILES "L oops >>a; F grep -vm 1 '.t>25' a", 0, COLD "\n"},
+        {"L 1 2 3 | F grep -m 1 every:1h", 0, "1\n"},
+        {"F grep -m x a=1", 64, NULL, "...'x' is not a number of lines"},
+        {FILES "F grep -qc '.t>25' b a none", 0},
+        {FILES "F grep -q '.t>25' b", 1},
+        {FILES "F grep -q '.t>25' none a", 0, NULL, "...none: No such file"},
+        {FILES "F grep '.t>25' a none >/dev/full", 74, NULL, "...standard output: No space left"},
+        {FILES "F grep -c '.t>25' a none >/dev/full", 74, NULL, "...standard output: No space left"},
     };
     check_rows(rows, N_ROWS(rows));
 }
@@ -91,7 +104,102 @@ static void test_forms_of_logs(void) {
         {"L ON OFF | F grep --plain '$payload=ON'", 0, "ON\n"},
         {"L ON | F grep '$payload=ON'", 65, NULL, "...--plain"},
         {"{ L 'Error: no' 'of it\"}'; R 08:00:00 a '\"payload\":1'; } | F grep -c changed", 65, "1\n", "...line 2 is left out"},
+        {"L '{\"tst\":1700000000,\"topic\":\"o/u/d\",\"batt\":15}' | F grep -c 'o/%23?.batt<20'", 0, "1\n"},
+        {"L '{\"topic\":\"a\",\"qos\":1,\"t\":1}' | F grep -c .t=1", 0, "1\n"},
         {"L 1 2 3 >a; F grep every:1h a", 0, "1\n3\n", "...these lines have no time"},
+    };
+    check_rows(rows, N_ROWS(rows));
+}
+
+/* Each row has three times: the second is 61 s after the first, and the third 59 s after that. */
+static void test_times_in_front(void) {
+    static const char *const times[][3] = {
+        {"2026-01-05T08:00:00+0000", "2026-01-05T09:01:01+0100", "2026-01-05T02:32:00-05:30"},
+        {"2026-01-05T08:00:00.900000Z", "2026-01-05T08:01:01.1Z", "2026-01-05T08:02:01.000Z"},
+        {"2026-01-05 08:00:00,900", "2026-01-05 08:01:01,100", "2026-01-05 08:02:01,000"},
+        {"[2025-12-31 23:59:59]", "[2026-01-01 00:01:00]", "[2026-01-01 00:01:59]"},
+        {"2026/01/05 08:00:00 +0000 ::", "2026/01/05 09:01:01 +0100 ::", "2026/01/05 08:02:00 UTC ::"},
+        {"2026-01-05_08:00:00", "2026-01-05_08:01:01", "2026-01-05_08:02:00"},
+        {"31.01.2026 23:59:59", "01.02.2026 00:01:00", "01.02.2026, 00:01:59"},
+        {"01/02/2026 23:59:59", "02/02/2026 00:01:00", "02/02/2026 00:01:59"},
+        {"1/2/26, 11:59:59 PM", "1/3/26, 12:01:00 AM", "1/3/26, 12:01:59 AM"},
+        {"01/12/2026 23:59:59", "01/13/2026 00:01:00", "01/13/2026 00:01:59"},
+        {"[05/Jan/2026:08:00:00 +0000]", "[05/Jan/2026:08:01:01 +0000]", "[05/Jan/2026:08:02:00 +0000]"},
+        {"Dec 31 23:58:00", "Dec 31 23:59:01", "Jan  1 00:00:00"},
+        {"Dec 31 23:59:59", "Jan 01 00:01:00", "Jan 01 00:01:59"},
+        {"Feb 28 23:58:00", "Feb 28 23:59:01", "Mar  1 00:00:00"},
+        {"Feb 29 23:59:59", "Mar  1 00:01:00", "Mar  1 00:01:59"},
+        {"5 Jan 08:00:00 -", "5 Jan 08:01:01 -", "5 Jan 08:02:00 -"},
+        {"Mon Jan  5 08:00:00 CET 2026", "Mon Jan  5 08:01:01 CET 2026", "Mon Jan  5 08:02:00 2026"},
+        {"Mon, 05 Jan 2026 08:00:00 GMT", "Mon, 05 Jan 2026 08:01:01 GMT", "Mon 05 Jan 2026 08:02:00 AM UTC"},
+        {"23:59:59.123", "00:01:00.123", "00:01:59.123"},
+        {"1767600000.900000000", "1767600061.100000000", "1767600121:"},
+        {"1767600000000", "1767600061000000", "1767600120000000000"},
+    };
+    for (size_t i = 0; i < N_ROWS(times); i++) {
+        char script[400];
+        snprintf(script, sizeof script,
+                 "L '%s f/1 {\"v\":1}' '%s f/1 {\"v\":2}' '%s f/1 {\"v\":3}' >a; "
+                 "F grep -n 'f/1?silent:1m&get:.v' a | sed 's/:.* f.1//'",
+                 times[i][0], times[i][1], times[i][2]);
+        check_rows(&(struct row){script, 0, "1 1\n"}, 1);
+    }
+}
+
+#define AT(time) "2026-01-05T" time "+0000"
+
+static void test_what_follows_a_time(void) {
+    static const struct row rows[] = {
+        {"L '" AT("08:00:00") " f/1 " WARM "' '" AT("08:00:01") " f/1 " WARM "' | F grep changed", 0, AT("08:00:00") " f/1 " WARM "\n"},
+        {"L '2026-01-05 08:00:00 :: " WARM "' '2026-01-05 08:00:02 :: " WARM "' | F grep -c changed:.t", 0, "1\n"},
+        {"L '08:00:00 z/Living room " WARM "' | F grep 'z/Living room?get:.t'", 0, "08:00:00 z/Living room 30\n"},
+        {"L '08:00:00 ON' '08:00:01 -5' '08:00:02 -5' | F grep -c changed", 0, "2\n"},
+        {"L '08:00:00 a ' '08:00:01 a (null)' | F grep -c \"sql:\\$topic = 'a' AND \\$payload = ''\"", 0, "2\n"},
+        {"for s in ';' , ' | ' '\t'; do L \"08:00:00${s}a b${s}1\"; done | F grep -c '$topic=a b&$payload=1'", 0, "4\n"},
+        {"R 08:00:00 a '\"payload\":" WARM "' | sed 's/^/Jan  5 08:00:00 /' | F grep get:.t", 0, "...08:00:00\",\"topic\":\"a\",\"payload\":\"30\"}"},
+        {"L '2026-01-05 08:00 a 1' '2026-01-05 08:02 b 1' | F grep silent:1m", 0, "2026-01-05 08:00 a 1\n"},
+        {"for t in 0 1700000000 '\"1700000061.5\"' 1700000100000; do L '{\"tst\":'$t',\"topic\":\"a\",\"payload\":1}'; done | F grep -c silent:1m", 0, "2\n"},
+        {"for t in 1700000000 1700000061; do L '{\"tst\":'$t',\"topic\":\"a\"}'; done >a; F grep -c silent:1m a", 0, "1\n"},
+        /* not times */
+        {"for t in 08:00:27:12:34:5a 2026-01-05T08:00:00/a 356938035643809 1/2/3 May sun/x; do L \"$t 1\" | F grep -c \"\\$topic=$t\"; done", 0, "1\n1\n1\n1\n1\n1\n"},
+        {"L '[1767600000, 21.5]' '[1767600000]' | F grep -c '[0]=1767600000'", 0, "2\n"},
+        {"L 1767600000 | F grep -c '$payload>5'", 0, "1\n"},
+        {"L '08:00:00 a 1' | F grep -c --plain '$payload=08:00:00 a 1'", 0, "1\n"},
+    };
+    check_rows(rows, N_ROWS(rows));
+}
+
+#define TASMOTA "L '08:00:00 MQT: tele/plug/SENSOR = " WARM "' '08:00:05 APP: Restarting' '08:05:00 MQT: tele/plug/SENSOR = " WARM "' >tasmota.log; "
+#define ZIGBEE "L \"[2026-01-05 08:00:00] info: \tz2m:mqtt: MQTT publish: topic 'z/Living room', payload '\"'" WARM "'\"'\" >zigbee2mqtt.log; "
+/* Run the line of the man page that has this text. */
+#define MANUAL(text) "eval \"$(sed -n '/" text "/s/^[$] //p' " TEST_SOURCE_DIR "/docs/mosquitto_filter.1.scd | sed 's/\\\\\\\\/\\\\/g; s/| mosquitto_filter.*//')\" | "
+
+static void test_other_text_in_front(void) {
+    static const struct row rows[] = {
+        {TASMOTA "F grep -c '.t>25' tasmota.log", 0, "2\n",
+         "mosquitto_filter: tasmota.log: note: line 1 is read as the topic \"MQT: tele/plug/SENSOR =\" and the payload \"" WARM "\". If "
+         "that is wrong, remove all but time, topic and payload; man mosquitto_filter has examples\n"},
+        {ZIGBEE "F grep 'z/%23?.t>25' zigbee2mqtt.log", 1, NULL, "...line 1 is read as the topic \"info:\""},
+        {"L 'INFO a/b " WARM "' | F grep -c .t=30", 0, "1\n", "...as the topic \"INFO a/b\""},
+        {"L 'INFO a/b 5' | F grep '$payload=5'", 1, NULL, "...and the payload \"a/b 5\""},
+        {"L 'a/b qos=0 " WARM " end' | F grep .t=30", 1, NULL, "...as the topic \"a/b\""},
+        {"L '20260105T080000 " WARM "' | F grep -c .t=30", 0, "1\n", "...as the topic \"20260105T080000\""},
+        {TASMOTA MANUAL("tasmota.log") "F grep 'tele/plug/SENSOR?changed'", 0, "08:00:00 tele/plug/SENSOR " WARM "\n"},
+        {ZIGBEE MANUAL("zigbee2mqtt.log") "F grep 'z/Living room?.t>25'", 0, "[2026-01-05 08:00:00] z/Living room " WARM "\n"},
+    };
+    check_rows(rows, N_ROWS(rows));
+}
+
+#define CONTROLS "a\\u001b[2J\\nb\\r\\u007f\\u009b\\u202e"
+
+/* What a publisher has escaped stays escaped: a message is one line, and does not command the terminal. */
+static void test_get_prints_text(void) {
+    static const struct row rows[] = {
+        {"L '{\"n\":\"" CONTROLS "\"}' | F grep get:.n", 0, CONTROLS "\n"},
+        {"L '08:00:00 t {\"n\":\"" CONTROLS "\"}' | F grep get:.n", 0, "08:00:00 t " CONTROLS "\n"},
+        {"L '{\"n\":\"" CONTROLS "\"}' | F grep --plain every:1h'&'get:.n", 0, CONTROLS "\n"},
+        {"R 08:00:00 t '\"payload\":{\"n\":\"" CONTROLS "\"}' | F grep get:.n", 0, "...\"payload\":\"" CONTROLS "\"}"},
+        {"L '{\"n\":\"C:\\\\a\\t\\\"\\u00e9\\\"\"}' | F grep get:.n", 0, "C:\\a\t\"\u00e9\"\n"},
     };
     check_rows(rows, N_ROWS(rows));
 }
@@ -124,6 +232,13 @@ static void test_hints(void) {
         {"F check 'home/#?.t>25'", 1, NULL, "...ends the connection; write %23"},
         {"F check '.colour=#fff'", 0, "valid\n", "...ends the connection; write %23"},
         {"F check 'sql:.a + 1 > 2'", 0, "valid\n", "...ends the connection; write %2B"},
+        {"L 'ota/a 1' | F grep -c '$topic!=ota/%23'", 0, "1\n", "...write sql:$topic NOT STARTSWITH 'ota/'"},
+        {"L 't {\"c\":\"a\"}' 't {\"c\":[\"no\"]}' 't {\"c\":[]}' | F grep -c '.c!=no'", 0, "3\n",
+         "mosquitto_filter: note: .c is a list, and is compared as one text; for its elements write .c[*]\n"},
+        {"L '{\"c\":[\"no\"]}' | F grep -c \"sql:.c NOT IN ('no')\"", 0, "1\n", "...write .c[*]"},
+        {"L '{\"c\":[\"no\"]}' | F grep .c=no", 1, NULL, "...write .c[*]"},
+        {"L '{\"c\":[\"no\"]}' '{\"c\":[\"a\"]}' | F grep -c '.c[*]!=no&.c!=[]'", 0, "1\n"},
+        {"L '/hfp/a " WARM "' | F grep -c '/hfp/%23?.t>5'", 0, "1\n"},
         {"F match 'kv:a/b?c=1' 'a/b?c=1'", 0, "...match"},
     };
     check_rows(rows, N_ROWS(rows));
@@ -135,7 +250,11 @@ static void test_hints(void) {
 static void test_timers_run_in_a_live_pipe(void) {
     static const struct row rows[] = {
         {LIVE("L 'a 1' 'a 2'", "F grep every:1s", 2), 0, "a 1\na 2\n"},
-        {LIVE("date '+{\"tst\":\"%FT%T%z\",\"topic\":\"a\"}'", "F grep silent:1s", 1), 0, "...{\"silent\":\"1\"}"},
+        {LIVE("date '+{\"tst\":\"%FT%T%z\",\"topic\":\"a\",\"payload\":1}'", "F grep silent:1s", 1), 0, "...{\"silent\":\"1\"}"},
+        {LIVE("date '+%b %d %T a 1'", "F grep silent:1s", 1), 0, "... a 1\n"},
+        {"export TZ=ABC-5; " LIVE("date '+%F %T a 1'", "F grep silent:1s", 1), 0, "... a 1\n"},
+        {LIVE("L 'a 1'; printf 'cut'", "{ F grep -m 1 silent:1s; echo $?; }", 2), 0, "a 1\n0\n"},
+        {LIVE("L 'a 1'", "{ F grep -q changed; echo $?; }", 1), 0, "0\n"},
         {LIVE("L '" WARM "'", "F grep 't>25' 2>&1", 1), 0, "...its payload has .t"},
     };
     check_rows(rows, N_ROWS(rows));
@@ -144,7 +263,7 @@ static void test_timers_run_in_a_live_pipe(void) {
 /* The second line is written when a live timer of the same length has ended. */
 static void test_a_recorded_log_may_come_slowly(void) {
     static const struct row row = {
-        "{ R 08:00:00 b '\"qos\":0' 08:00:00.9 a '\"qos\":0'; " LIVE("L 1", "F grep silent:1s", 1) " >/dev/null; "
+        "{ R 08:00:00 b '\"payloadlen\":0' 08:00:00.9 a '\"qos\":0'; " LIVE("L 1", "F grep silent:1s", 1) " >/dev/null; "
         "R 08:00:00.95 b '\"qos\":0'; } | F grep silent:1s", 1};
     check_rows(&row, 1);
 }
@@ -187,6 +306,10 @@ int main(int argc, char **argv) {
         TEST(test_files_and_flags),
         TEST(test_settings_of_the_broker),
         TEST(test_forms_of_logs),
+        TEST(test_times_in_front),
+        TEST(test_what_follows_a_time),
+        TEST(test_other_text_in_front),
+        TEST(test_get_prints_text),
         TEST(test_what_mosquitto_sub_prints),
         TEST(test_hints),
         TEST(test_timers_run_in_a_live_pipe),

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "cli/log_prefix.h"
+
+static bool is_one_of(char c, const char *set) {
+    return c != '\0' && strchr(set, c) != NULL;
+}
+
+/* The first position from `at` on whose character is not in `set`. */
+static size_t skip(struct sf_text text, size_t at, const char *set) {
+    while (at < text.bytes && is_one_of(text.data[at], set)) {
+        at++;
+    }
+    return at;
+}
+
+/* ---- a time ---- */
+
+/* Colons and dashes count only before a blank: 08:00:27:12:34:56 is a topic, and -5 a payload. */
+static size_t skip_separator(struct sf_text line, size_t at) {
+    at = skip(line, at, " \t,;|");
+    const size_t word_end = skip(line, at, ":-=>");
+    const size_t end = skip(line, word_end, " \t");
+    return end > word_end ? end : at;
+}
+
+struct log_prefix log_prefix_read(struct sf_text line) {
+    const bool has_brackets = sf_text_starts_with(line, "[");
+    const struct sf_text stamp = {line.data + has_brackets, line.bytes - has_brackets};
+    struct log_prefix prefix = {0};
+    size_t end = log_time_read_prefix(stamp, &prefix.time);
+    if (end == 0 || end == stamp.bytes || (has_brackets && stamp.data[end] != ']')) {
+        return (struct log_prefix){0};
+    }
+    end += has_brackets ? strlen("[]") : 0;
+    prefix.bytes = skip_separator(line, end);
+    prefix.separator = (struct sf_text){line.data + end, prefix.bytes - end};
+    const bool is_apart = has_brackets || prefix.separator.bytes > 0;
+    return is_apart && prefix.bytes < line.bytes ? prefix : (struct log_prefix){0};
+}
+
+/* ---- other text ---- */
+
+/* 08:00, 20260105T080000 */
+static bool is_like_a_time(struct sf_text topic) {
+    return topic.bytes >= strlen("08:00") && skip(topic, 0, "0123456789") < topic.bytes &&
+           skip(topic, 0, "0123456789:.-_+TZ ") == topic.bytes;
+}
+
+bool log_prefix_is_suspected(struct sf_text topic, struct sf_text payload) {
+    const char *slash = memchr(topic.data, '/', topic.bytes);
+    const struct sf_text start = sf_text_trim(payload);
+    const bool is_json = sf_text_starts_with(start, "{") || sf_text_starts_with(start, "[");
+    const bool has_word_in_front = slash && memchr(topic.data, ' ', (size_t)(slash - topic.data));
+    const bool has_punctuation =
+        is_one_of(topic.data[0], "[(<") || is_one_of(topic.data[topic.bytes - 1], ":=]>|,;-'");
+    const bool hides_json = !is_json && sf_text_has(start, '{');
+    const bool hides_topic =
+        !is_json && !slash && sf_text_has(start, '/') && sf_text_has(start, ' ');
+    return has_word_in_front || has_punctuation || hides_json || hides_topic ||
+           is_like_a_time(topic);
+}

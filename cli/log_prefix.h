@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * What loggers put before a message. A time is read; anything else can only be noticed.
+ */
+#ifndef CLI_LOG_PREFIX_H
+#define CLI_LOG_PREFIX_H
+
+#include "cli/log_time.h"
+
+struct log_prefix {
+    struct log_time time;     /* TIME_NONE: the line does not begin with one */
+    struct sf_text separator; /* after the time, such as " " or ";" */
+    size_t bytes;             /* of both; something follows them */
+};
+
+struct log_prefix log_prefix_read(struct sf_text line);
+
+/* Whether a topic and its payload look as if they contained other text, as in `MQT: tele/plug = {"a":1}`. */
+bool log_prefix_is_suspected(struct sf_text topic, struct sf_text payload);
+
+#endif

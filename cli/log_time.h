@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The time stamps that programs write into logs. Timers need only the time from one stamp to the next, so a stamp may
+ * lack its zone, its year or its whole date.
+ */
+#ifndef CLI_LOG_TIME_H
+#define CLI_LOG_TIME_H
+
+#include "filter/base/text.h"
+
+enum log_time_kind {
+    TIME_NONE,
+    TIME_OF_DAY,  /* 08:00:00 */
+    TIME_OF_YEAR, /* Jan  5 08:00:00 */
+    TIME_WITH_DATE,
+};
+
+struct log_time {
+    enum log_time_kind kind;
+    bool has_zone;
+    /* Since 1970, in two readings: 01/02/2026 with the day or the month first, and Mar 1 in a leap year or another one.
+     * Most stamps have only one, so both are equal. */
+    int64_t ms[2];
+};
+
+/* Read the stamp at the start of a line. Returns its length; 0: there is none. */
+size_t log_time_read_prefix(struct sf_text text, struct log_time *time_out);
+
+/* Read the value of "tst". There, any number is a time. False: it is something else. */
+bool log_time_read_member(struct sf_text text, struct log_time *time_out);
+
+/* The milliseconds from one stamp to the next, in the reading that makes them fewest. */
+int64_t log_time_between(const struct log_time *from, const struct log_time *to);
+
+/* Whether a stamp is within `tolerance_ms` of this machine's clock. Without a zone, it can be UTC or local time. */
+bool log_time_is_now(const struct log_time *time, int64_t tolerance_ms);
+
+#endif
