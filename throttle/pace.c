@@ -3,7 +3,7 @@
 
 #include "throttle/peers.h"
 
-enum { MAX_SHAPES = 16 }; /* that wait for one key with `partial` */
+enum { MAX_SHAPES = 16 }; /* deferred for one key with `partial` */
 
 /* ---- comparing --------------------------------------------------------------------------------------------------- */
 
@@ -36,15 +36,15 @@ static bool is_event(const struct throttle *throttle, const struct record *recor
                : has_any(sample->words + first, n);
 }
 
-/* Whether a message says nothing about the fields of `changed` that wait, and contradicts no others. */
-static bool is_unrelated(const struct throttle *throttle, const struct waiting *waiting,
+/* Whether a message lacks the `changed` fields of a deferred message, and has no other value that differs from it. */
+static bool is_unrelated(const struct throttle *throttle, const struct deferred *deferred,
                          const struct sample *sample) {
     if (!throttle->delivery->has_changed || throttle->delivery->has_partial) {
         return false;
     }
     for (size_t i = 0; i < throttle->records.n_words; i++) {
-        bool is_in_both = sample->words[i] != WORD_MISSING && waiting->words[i] != WORD_MISSING;
-        if (is_in_both && (i < throttle->n_changed || sample->words[i] != waiting->words[i])) {
+        bool is_in_both = sample->words[i] != WORD_MISSING && deferred->words[i] != WORD_MISSING;
+        if (is_in_both && (i < throttle->n_changed || sample->words[i] != deferred->words[i])) {
             return false;
         }
     }
@@ -54,24 +54,24 @@ static bool is_unrelated(const struct throttle *throttle, const struct waiting *
 /* Whether the only deferred message of a record can arrive after a new one. A mirror would then retain the older. */
 static bool may_overtake(const struct throttle *throttle, const struct record *record,
                          const struct throttle_message *message, const struct sample *sample) {
-    const struct waiting *waiting = record->waiting;
-    return waiting->newer == NULL && !(waiting->is_mirrored && message->is_mirrored) &&
-           is_unrelated(throttle, waiting, sample);
+    const struct deferred *deferred = record->deferred;
+    return deferred->newer == NULL && !(deferred->is_mirrored && message->is_mirrored) &&
+           is_unrelated(throttle, deferred, sample);
 }
 
-/* ---- messages that wait ------------------------------------------------------------------------------------------ */
+/* ---- deferred messages ------------------------------------------------------------------------------------------- */
 
 void *pace_take_due(struct throttle *throttle, struct record *record,
                     struct throttle_ticket *ticket_out, uint64_t now_ms) {
-    const struct waiting *waiting = record->waiting;
-    *ticket_out = due_ticket(throttle, record->key, waiting->fields);
-    ticket_out->is_mirrored = waiting->is_mirrored;
-    /* it has no values if it could not be read after a restart */
-    if (has_changed(throttle, record, waiting->words, waiting->is_mirrored, now_ms) ||
-        !has_any(waiting->words, throttle->n_changed)) {
+    const struct deferred *deferred = record->deferred;
+    *ticket_out = due_ticket(throttle, record->key, deferred->fields);
+    ticket_out->is_mirrored = deferred->is_mirrored;
+    /* a restored message has no values if it could not be read */
+    if (has_changed(throttle, record, deferred->words, deferred->is_mirrored, now_ms) ||
+        !has_any(deferred->words, throttle->n_changed)) {
         COUNT(throttle, late);
-        remember(throttle, record, waiting->words, waiting->is_qos0, now_ms);
-        record->is_mirrored = waiting->is_mirrored;
+        remember(throttle, record, deferred->words, deferred->is_losable, now_ms);
+        record->is_mirrored = deferred->is_mirrored;
     } else {
         COUNT(throttle, unchanged);
         ticket_out->is_repeat = true;
@@ -89,8 +89,8 @@ void pace_release_topic(struct throttle *throttle, uint64_t topic, uint64_t now_
     struct records *records = &throttle->records;
     for (struct record *record = records_find_topic(records, topic); record != NULL;
          record = records_next_of_topic(records, record)) {
-        if (record->waiting != NULL) {
-            record->waiting->due_ms = 0; /* the heap puts them in their order */
+        if (record->deferred != NULL) {
+            record->deferred->due_ms = 0; /* the heap puts them in their order */
             records_move(records, record, PLACE_TIMED);
         }
     }
@@ -99,14 +99,14 @@ void pace_release_topic(struct throttle *throttle, uint64_t topic, uint64_t now_
     }
 }
 
-/* A message that is delivered now takes the place of one that waits. Those with other fields arrive before it. */
-static void replace_waiting(struct throttle *throttle, struct record *record,
-                            const struct throttle_message *message, const struct sample *sample,
-                            uint64_t now_ms) {
-    while (record->waiting != NULL) {
-        if (place_for(throttle, record, message, sample) == &record->waiting &&
+/* A message that is delivered now replaces a deferred one. Those with other fields arrive before it. */
+static void replace_deferred(struct throttle *throttle, struct record *record,
+                             const struct throttle_message *message, const struct sample *sample,
+                             uint64_t now_ms) {
+    while (record->deferred != NULL) {
+        if (place_for(throttle, record, message, sample) == &record->deferred &&
             (sample->fields == THROTTLE_ALL_FIELDS ||
-             !is_unrelated(throttle, record->waiting, sample))) {
+             !is_unrelated(throttle, record->deferred, sample))) {
             throttle->ticket.is_owed = true;
             throttle->records.host->free(records_take(&throttle->records, record));
         } else {
@@ -116,8 +116,8 @@ static void replace_waiting(struct throttle *throttle, struct record *record,
 }
 
 /* A birth or death replaces nothing: the last values before it arrive first. */
-static void release_waiting(struct throttle *throttle, struct record *record, uint64_t now_ms) {
-    while (record->waiting != NULL) {
+static void release_deferred(struct throttle *throttle, struct record *record, uint64_t now_ms) {
+    while (record->deferred != NULL) {
         struct throttle_ticket ticket;
         void *copy = pace_take_due(throttle, record, &ticket, now_ms);
         ticket.is_event = true;
@@ -125,30 +125,30 @@ static void release_waiting(struct throttle *throttle, struct record *record, ui
     }
 }
 
-static size_t count_waiting(const struct record *record) {
+static size_t count_deferred(const struct record *record) {
     size_t n = 0;
-    for (const struct waiting *each = record->waiting; each != NULL; each = each->newer) {
+    for (const struct deferred *each = record->deferred; each != NULL; each = each->newer) {
         n++;
     }
     return n;
 }
 
-/* Let a message wait for the end of the interval. False: a limit is reached. */
+/* Defer a message to the end of the interval. False: a limit is reached. */
 static bool defer(struct throttle *throttle, struct record *record,
                   const struct throttle_message *message, const struct sample *sample,
                   uint64_t now_ms) {
-    bool joins_others = throttle->delivery->has_partial && record->waiting != NULL;
+    bool joins_others = throttle->delivery->has_partial && record->deferred != NULL;
     /* an event may have begun a later interval since the older message came */
-    uint64_t due_ms = record->waiting != NULL ? record->waiting->due_ms : record->until_ms;
-    if (!hold(throttle, record, message, sample, due_ms)) {
+    uint64_t due_ms = record->deferred != NULL ? record->deferred->due_ms : record->until_ms;
+    if (!defer_until(throttle, record, message, sample, due_ms)) {
         return false;
     }
     const struct records *records = &throttle->records;
-    if (records->subscriber != NULL && record->waiting->newer == NULL && !message->is_replay) {
-        peers_add(&records->host->peers, record->waiting, message, records->subscriber,
+    if (records->subscriber != NULL && record->deferred->newer == NULL && !message->is_replay) {
+        peers_add(&records->host->peers, record->deferred, message, records->subscriber,
                   throttle->filter);
     }
-    if (joins_others && count_waiting(record) > MAX_SHAPES) {
+    if (joins_others && count_deferred(record) > MAX_SHAPES) {
         send_oldest(throttle, record, now_ms);
     }
     return true;
@@ -159,23 +159,23 @@ static bool defer(struct throttle *throttle, struct record *record,
 static enum throttle_answer deliver(struct throttle *throttle, struct record *record,
                                     const struct throttle_message *message,
                                     const struct sample *sample, uint64_t now_ms) {
-    if (record->waiting != NULL && !may_overtake(throttle, record, message, sample)) {
-        replace_waiting(throttle, record, message, sample, now_ms);
+    if (record->deferred != NULL && !may_overtake(throttle, record, message, sample)) {
+        replace_deferred(throttle, record, message, sample, now_ms);
     }
-    remember(throttle, record, sample->words, message->is_qos0, now_ms);
+    remember(throttle, record, sample->words, message->is_losable, now_ms);
     record->is_mirrored = message->is_mirrored;
     return THROTTLE_DELIVER;
 }
 
-/* Whether a message waits for the end of an interval. One without news does not push out the news of other fields. */
-static bool must_wait(const struct throttle *throttle, const struct record *record,
-                      const struct throttle_message *message, const struct sample *sample,
-                      uint64_t now_ms) {
-    if (record->waiting == NULL) {
+/* Whether a message is deferred to the end of an interval. An unchanged one does not replace a change of other fields. */
+static bool must_defer(const struct throttle *throttle, const struct record *record,
+                       const struct throttle_message *message, const struct sample *sample,
+                       uint64_t now_ms) {
+    if (record->deferred == NULL) {
         return is_running(throttle, record, now_ms) && !throttle->is_ending;
     }
     return has_interval(throttle, record) &&
-           (record->waiting->newer != NULL || !is_unrelated(throttle, record->waiting, sample) ||
+           (record->deferred->newer != NULL || !is_unrelated(throttle, record->deferred, sample) ||
             has_changed(throttle, record, sample->words, message->is_mirrored, now_ms));
 }
 
@@ -184,8 +184,8 @@ static enum throttle_answer pace(struct throttle *throttle, struct record *recor
                                  bool is_urgent, uint64_t now_ms) {
     const bool is_birth_or_death = role_of(throttle, message) != FORMAT_OTHER;
     if (is_birth_or_death) {
-        release_waiting(throttle, record, now_ms);
-    } else if (!is_urgent && must_wait(throttle, record, message, sample, now_ms)) {
+        release_deferred(throttle, record, now_ms);
+    } else if (!is_urgent && must_defer(throttle, record, message, sample, now_ms)) {
         if (defer(throttle, record, message, sample, now_ms)) {
             return THROTTLE_WAIT;
         }
@@ -199,28 +199,28 @@ static enum throttle_answer pace(struct throttle *throttle, struct record *recor
     }
     COUNT(throttle, unchanged);
     throttle->ticket.is_repeat = true;
-    if (throttle->records.is_evictable && record->waiting == NULL) {
-        records_move(&throttle->records, record, PLACE_IDLE); /* it was used just now */
+    if (throttle->records.is_evictable && record->deferred == NULL) {
+        records_move(&throttle->records, record, PLACE_IDLE); /* evict it last */
     }
     return THROTTLE_DROP;
 }
 
-/* Whether a retained message that is replayed may be older than the one that waits. */
+/* Whether a retained message that is replayed may be older than the deferred one. */
 static bool is_behind(const struct throttle *throttle, const struct record *record) {
-    const struct waiting *waiting = record == NULL ? NULL : record->waiting;
-    while (waiting != NULL && waiting->newer != NULL) {
-        waiting = waiting->newer;
+    const struct deferred *deferred = record == NULL ? NULL : record->deferred;
+    while (deferred != NULL && deferred->newer != NULL) {
+        deferred = deferred->newer;
     }
-    return waiting != NULL && !waiting->is_replay &&
-           (!waiting->is_retained || throttle->records.has_topics);
+    return deferred != NULL && !deferred->is_replay &&
+           (!deferred->is_retained || throttle->records.has_topics);
 }
 
 static bool defers_retained(const struct record *record) {
-    const struct waiting *waiting = record->waiting;
-    while (waiting != NULL && !waiting->is_retained) {
-        waiting = waiting->newer;
+    const struct deferred *deferred = record->deferred;
+    while (deferred != NULL && !deferred->is_retained) {
+        deferred = deferred->newer;
     }
-    return waiting != NULL;
+    return deferred != NULL;
 }
 
 /* The payload is unreadable. Deliver it after the key's deferred messages, and treat the next as changed. */
@@ -231,7 +231,7 @@ static enum throttle_answer take_unreadable(struct throttle *throttle, struct re
     throttle->ticket.fields = sample->fields;
     throttle->ticket.is_event = throttle->delivery->has_partial;
     if (record != NULL) {
-        replace_waiting(throttle, record, message, sample, now_ms);
+        replace_deferred(throttle, record, message, sample, now_ms);
         record->is_delivered = false;
     }
     return THROTTLE_DELIVER;

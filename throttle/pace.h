@@ -14,7 +14,7 @@ enum throttle_answer pace_take(struct throttle *throttle, struct throttle_messag
 void *pace_take_due(struct throttle *throttle, struct record *record,
                     struct throttle_ticket *ticket_out, uint64_t now_ms);
 
-/* With per:, send all that waits on the topic with this hash early. */
+/* With per:, send all deferred messages of the topic with this hash early. */
 void pace_release_topic(struct throttle *throttle, uint64_t topic, uint64_t now_ms);
 
 #endif

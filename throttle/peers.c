@@ -4,7 +4,7 @@
 /* ---- links ------------------------------------------------------------------------------------------------------- */
 
 /* Either may be NULL. */
-static void join(struct waiting *first, struct waiting *second) {
+static void join(struct deferred *first, struct deferred *second) {
     if (first != NULL) {
         peer_of(first)->next = second;
     }
@@ -13,7 +13,7 @@ static void join(struct waiting *first, struct waiting *second) {
     }
 }
 
-static bool waits_for(const struct throttle_peers *peers, const struct sf_filter *filter) {
+static bool has_deferred_for(const struct throttle_peers *peers, const struct sf_filter *filter) {
     for (size_t i = 0; i < peers->n_filters; i++) {
         if (peers->filters[i] == filter) {
             return true;
@@ -22,55 +22,56 @@ static bool waits_for(const struct throttle_peers *peers, const struct sf_filter
     return false;
 }
 
-void peers_add(struct throttle_peers *peers, struct waiting *waiting,
+void peers_add(struct throttle_peers *peers, struct deferred *deferred,
                const struct throttle_message *message, const void *subscriber,
                const struct sf_filter *filter) {
-    struct peer *peer = peer_of(waiting);
+    struct peer *peer = peer_of(deferred);
     if (peers->number != message->number) {
         peers->number = message->number;
         peers->n_filters = 0;
-    } else if (peers->last != NULL && peers->last != waiting && peers->last != peer->prev) {
+    } else if (peers->last != NULL && peers->last != deferred && peers->last != peer->prev) {
         join(peer->prev, NULL);
         join(NULL, peer_of(peers->last)->next);
-        join(peers->last, waiting);
+        join(peers->last, deferred);
     }
-    if (peers->n_filters < THROTTLE_PEER_FILTERS && !waits_for(peers, filter)) {
+    if (peers->n_filters < THROTTLE_PEER_FILTERS && !has_deferred_for(peers, filter)) {
         peers->filters[peers->n_filters++] = filter;
     }
     peer->subscriber = subscriber;
     peer->filter = filter;
-    peers->last = waiting;
+    peers->last = deferred;
 }
 
-void peers_remove(struct throttle_peers *peers, struct waiting *waiting) {
-    const struct peer *peer = peer_of(waiting);
+void peers_remove(struct throttle_peers *peers, struct deferred *deferred) {
+    const struct peer *peer = peer_of(deferred);
     join(peer->prev, peer->next);
-    if (peers->last == waiting) {
+    if (peers->last == deferred) {
         peers->last = NULL;
     }
 }
 
 /* ---- replacing --------------------------------------------------------------------------------------------------- */
 
-/* Whether `message` can replace `waiting` by changing only `copy` and `order`. is_qos0 is ignored: it matters only to
+/* Whether `message` can replace `deferred` by changing only `copy` and `order`. is_losable is ignored: it matters only to
  * throttles that compare values. Most payloads vary a little in size, so the new one may be slightly smaller. The old
  * size then stays charged, because updating the budgets would take two more cache misses. */
-static bool is_alike(const struct waiting *waiting, const struct throttle_message *message) {
-    return waiting->is_retained == message->is_retained && message->copy_bytes <= waiting->bytes &&
-           waiting->bytes - message->copy_bytes <= waiting->bytes / 8;
+static bool is_alike(const struct deferred *deferred, const struct throttle_message *message) {
+    return deferred->is_retained == message->is_retained &&
+           message->copy_bytes <= deferred->bytes &&
+           deferred->bytes - message->copy_bytes <= deferred->bytes / 8;
 }
 
 bool throttle_replace(struct throttle_host *host, const struct throttle_message *message,
                       const void *subscriber) {
     struct throttle_peers *peers = &host->peers;
     bool has_begun = peers->number == message->number && peers->last != NULL;
-    struct waiting *waiting = has_begun ? peer_of(peers->last)->next : NULL;
-    if (waiting == NULL) {
+    struct deferred *deferred = has_begun ? peer_of(peers->last)->next : NULL;
+    if (deferred == NULL) {
         return false;
     }
-    const struct peer *peer = peer_of(waiting);
-    if (peer->subscriber != subscriber || !waits_for(peers, peer->filter) ||
-        waiting->order <= peers->forgotten || !is_alike(waiting, message)) {
+    const struct peer *peer = peer_of(deferred);
+    if (peer->subscriber != subscriber || !has_deferred_for(peers, peer->filter) ||
+        deferred->order <= peers->forgotten || !is_alike(deferred, message)) {
         return false;
     }
     if (peer->next != NULL) { /* load it while the host moves on to its next subscriber */
@@ -81,9 +82,9 @@ bool throttle_replace(struct throttle_host *host, const struct throttle_message 
     if (copy == NULL) {
         return false;
     }
-    host->free(waiting->copy);
-    waiting->copy = copy;
-    waiting->order = ++host->n_held;
-    peers->last = waiting;
+    host->free(deferred->copy);
+    deferred->copy = copy;
+    deferred->order = ++host->last_order;
+    peers->last = deferred;
     return true;
 }

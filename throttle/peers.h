@@ -14,28 +14,28 @@
 #ifndef THROTTLE_PEERS_H
 #define THROTTLE_PEERS_H
 
+#include "throttle/deferred.h"
 #include "throttle/throttle.h"
-#include "throttle/waiting.h"
 
-/* Stored in waiting.words, which is unused because throttles with peers compare no values. */
+/* Stored in deferred.words, which is unused because throttles with peers compare no values. */
 struct peer {
-    struct waiting *next;
+    struct deferred *next;
     const void *subscriber; /* NULL: only throttle_take may replace it */
     const struct sf_filter *filter;
-    struct waiting *prev;
+    struct deferred *prev;
 };
 
-static inline struct peer *peer_of(struct waiting *waiting) {
-    return (struct peer *)waiting->words;
+static inline struct peer *peer_of(struct deferred *deferred) {
+    return (struct peer *)deferred->words;
 }
 
-/* Link `waiting` as the next peer, after throttle_take has stored `message` in it. It must be the only deferred
+/* Link `deferred` as the next peer, after throttle_take has stored `message` in it. It must be the only deferred
  * message of its record. */
-void peers_add(struct throttle_peers *peers, struct waiting *waiting,
+void peers_add(struct throttle_peers *peers, struct deferred *deferred,
                const struct throttle_message *message, const void *subscriber,
                const struct sf_filter *filter);
 
-/* Call this before `waiting` is freed. */
-void peers_remove(struct throttle_peers *peers, struct waiting *waiting);
+/* Call this before `deferred` is freed. */
+void peers_remove(struct throttle_peers *peers, struct deferred *deferred);
 
 #endif

@@ -18,14 +18,14 @@ static size_t words_bytes(const struct records *records) {
     return records->n_words * sizeof(uint64_t);
 }
 
-static size_t waiting_size(const struct records *records) {
-    return sizeof(struct waiting) +
+static size_t deferred_size(const struct records *records) {
+    return sizeof(struct deferred) +
            (records->subscriber != NULL ? sizeof(struct peer) : words_bytes(records));
 }
 
-/* What a message that waits costs all clients together. */
+/* What a deferred message costs all clients together. */
 static size_t common_bytes(const struct records *records, size_t bytes) {
-    return records->host->shares_copies && bytes > 0 ? waiting_size(records) : bytes;
+    return records->host->shares_copies && bytes > 0 ? deferred_size(records) : bytes;
 }
 
 static bool has_room(const struct throttle_budget *budget, size_t more, size_t less) {
@@ -49,7 +49,7 @@ static void use_bytes(struct records *records, size_t more, size_t less) {
     records->waiting_bytes += more - less;
 }
 
-static void count_waiting(struct records *records, uint64_t more, uint64_t less) {
+static void count_deferred(struct records *records, uint64_t more, uint64_t less) {
     records->counts.waiting += more - less;
     records->budget->counts.waiting += more - less;
     records->host->all.counts.waiting += more - less;
@@ -256,8 +256,8 @@ static bool is_before(const struct record *a, const struct record *b) {
 }
 
 static void set_heap_key(struct record *record) {
-    record->heap_ms = record->waiting->due_ms;
-    record->heap_order = record->waiting->order;
+    record->heap_ms = record->deferred->due_ms;
+    record->heap_order = record->deferred->order;
 }
 
 static void put(struct records *records, uint32_t at, struct record *record) {
@@ -291,7 +291,7 @@ static void sink(struct records *records, uint32_t at, struct record *record) {
 
 /* Most messages replace one that is due at the same time. The heap learns their order only here. */
 struct record *records_first(struct records *records) {
-    while (records->heap[0]->heap_order != records->heap[0]->waiting->order) {
+    while (records->heap[0]->heap_order != records->heap[0]->deferred->order) {
         set_heap_key(records->heap[0]);
         sink(records, 0, records->heap[0]);
     }
@@ -306,7 +306,7 @@ static void untime(struct records *records, uint32_t at) {
     }
 }
 
-/* Make room for one more message that waits. False: out of memory. */
+/* Make room for one more deferred message. False: out of memory. */
 static bool reserve(struct records *records) {
     if (records->counts.waiting < records->heap_size) {
         return true;
@@ -339,7 +339,7 @@ void records_move(struct records *records, struct record *record, enum place pla
         unlist(records, record);
         set_heap_key(record);
         rise(records, records->n_timed++, record);
-    } else if (record->heap_ms != record->waiting->due_ms) {
+    } else if (record->heap_ms != record->deferred->due_ms) {
         set_heap_key(record);
         rise(records, record->place - PLACE_TIMED, record);
         sink(records, record->place - PLACE_TIMED, record);
@@ -414,82 +414,82 @@ void records_set_budget(struct records *records, struct throttle_budget *budget)
     }
 }
 
-/* ---- messages that wait ---------------------------------------------------------------------------------------- */
+/* ---- deferred messages ------------------------------------------------------------------------------------------- */
 
 /* NULL: out of memory. */
-static struct waiting *new_waiting(struct records *records) {
-    return reserve(records) ? calloc(1, waiting_size(records)) : NULL;
+static struct deferred *new_deferred(struct records *records) {
+    return reserve(records) ? calloc(1, deferred_size(records)) : NULL;
 }
 
 /* Keep a copy of a message in `waiting`, instead of the one that is there. False: a limit is reached. */
 static bool keep_copy(struct records *records, const struct throttle_message *message,
-                      struct waiting *waiting) {
-    bool fits = may_use_bytes(records, message->copy_bytes, waiting->bytes);
+                      struct deferred *deferred) {
+    bool fits = may_use_bytes(records, message->copy_bytes, deferred->bytes);
     void *copy = fits ? records->host->copy(message->own) : NULL;
     if (copy == NULL) {
         return false;
     }
-    if (waiting->copy != NULL) {
-        records->host->free(waiting->copy);
+    if (deferred->copy != NULL) {
+        records->host->free(deferred->copy);
     }
-    use_bytes(records, message->copy_bytes, waiting->bytes);
-    waiting->copy = copy;
-    waiting->bytes = message->copy_bytes;
-    waiting->is_qos0 = message->is_qos0;
-    waiting->is_retained = message->is_retained;
-    waiting->is_mirrored = message->is_mirrored;
-    waiting->is_replay = message->is_replay;
+    use_bytes(records, message->copy_bytes, deferred->bytes);
+    deferred->copy = copy;
+    deferred->bytes = message->copy_bytes;
+    deferred->is_losable = message->is_losable;
+    deferred->is_retained = message->is_retained;
+    deferred->is_mirrored = message->is_mirrored;
+    deferred->is_replay = message->is_replay;
     return true;
 }
 
 /* Move the message at `place` to the end of its list. */
-static void make_newest(struct waiting **place) {
-    struct waiting *waiting = *place;
-    *place = waiting->newer;
+static void make_newest(struct deferred **place) {
+    struct deferred *deferred = *place;
+    *place = deferred->newer;
     while (*place != NULL) {
         place = &(*place)->newer;
     }
-    waiting->newer = NULL;
-    *place = waiting;
+    deferred->newer = NULL;
+    *place = deferred;
 }
 
-bool records_hold(struct records *records, struct record *record, struct waiting **place,
-                  const struct throttle_message *message, uint64_t fields, const uint64_t *words,
-                  uint64_t due_ms) {
+bool records_defer(struct records *records, struct record *record, struct deferred **place,
+                   const struct throttle_message *message, uint64_t fields, const uint64_t *words,
+                   uint64_t due_ms) {
     bool is_new = *place == NULL;
-    struct waiting *waiting = is_new ? new_waiting(records) : *place;
-    if (waiting == NULL || !keep_copy(records, message, waiting)) {
-        free(is_new ? waiting : NULL);
+    struct deferred *deferred = is_new ? new_deferred(records) : *place;
+    if (deferred == NULL || !keep_copy(records, message, deferred)) {
+        free(is_new ? deferred : NULL);
         return false;
     }
-    count_waiting(records, is_new ? 1 : 0, 0);
-    *place = waiting;
+    count_deferred(records, is_new ? 1 : 0, 0);
+    *place = deferred;
     if (records->subscriber != NULL) {
-        peer_of(record->waiting)->subscriber = NULL; /* until peers_add */
+        peer_of(record->deferred)->subscriber = NULL; /* until peers_add */
     }
-    if (waiting->newer != NULL) {
+    if (deferred->newer != NULL) {
         make_newest(place);
     }
-    waiting->fields = fields;
-    memcpy(waiting->words, words, words_bytes(records));
-    record->waiting->due_ms = due_ms;
-    record->waiting->order = ++records->host->n_held;
+    deferred->fields = fields;
+    memcpy(deferred->words, words, words_bytes(records));
+    record->deferred->due_ms = due_ms;
+    record->deferred->order = ++records->host->last_order;
     records_move(records, record, PLACE_TIMED);
     return true;
 }
 
 void *records_take(struct records *records, struct record *record) {
-    struct waiting *oldest = record->waiting;
+    struct deferred *oldest = record->deferred;
     void *copy = oldest->copy;
     use_bytes(records, 0, oldest->bytes);
-    count_waiting(records, 0, 1);
+    count_deferred(records, 0, 1);
     if (oldest->newer == NULL) {
         records_move(records, record, PLACE_IDLE);
     } else {
         oldest->newer->due_ms = oldest->due_ms;
         oldest->newer->order = oldest->order;
     }
-    record->waiting = oldest->newer;
+    record->deferred = oldest->newer;
     if (records->subscriber != NULL) {
         peers_remove(&records->host->peers, oldest);
     }
@@ -498,27 +498,27 @@ void *records_take(struct records *records, struct record *record) {
 }
 
 void records_drop(struct records *records, struct record *record) {
-    while (record->waiting != NULL) {
+    while (record->deferred != NULL) {
         records->host->free(records_take(records, record));
     }
 }
 
 /* Give an idle record the same messages as a list has. False: a limit is reached. */
-static bool copy_waiting(struct records *records, struct record *record,
-                         const struct waiting *original, void *(*share)(void *copy)) {
-    for (struct waiting **end = &record->waiting; original != NULL; original = original->newer) {
-        struct waiting *waiting =
-            may_use_bytes(records, original->bytes, 0) ? new_waiting(records) : NULL;
-        if (waiting == NULL) {
+static bool copy_deferred(struct records *records, struct record *record,
+                          const struct deferred *original, void *(*share)(void *copy)) {
+    for (struct deferred **end = &record->deferred; original != NULL; original = original->newer) {
+        struct deferred *deferred =
+            may_use_bytes(records, original->bytes, 0) ? new_deferred(records) : NULL;
+        if (deferred == NULL) {
             return false;
         }
-        memcpy(waiting, original, sizeof *waiting + words_bytes(records));
-        waiting->copy = share(waiting->copy);
-        waiting->newer = NULL;
-        *end = waiting;
-        end = &waiting->newer;
-        use_bytes(records, waiting->bytes, 0);
-        count_waiting(records, 1, 0);
+        memcpy(deferred, original, sizeof *deferred + words_bytes(records));
+        deferred->copy = share(deferred->copy);
+        deferred->newer = NULL;
+        *end = deferred;
+        end = &deferred->newer;
+        use_bytes(records, deferred->bytes, 0);
+        count_deferred(records, 1, 0);
         records_move(records, record, PLACE_TIMED);
     }
     return true;
@@ -534,9 +534,9 @@ struct record *records_add_copy(struct records *records, struct record *original
         return NULL;
     }
     memcpy(record, original, sizeof *record + words_bytes(records));
-    record->waiting = NULL;
+    record->deferred = NULL;
     insert(records, record, topic_of(records, original));
-    if (!copy_waiting(records, record, original->waiting, share)) {
+    if (!copy_deferred(records, record, original->deferred, share)) {
         records_remove(records, record);
         return NULL;
     }

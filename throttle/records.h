@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The records of a throttle: one for each key, in a hash table, each with the messages that wait. This module alone
+ * The records of a throttle: one for each key, in a hash table, each with the deferred messages. This module alone
  * knows the limits: it counts what is used for the client and for all clients. Each record is in one of two places:
  *
  *     timed    its message is due at a time; the first is found at once (a heap)
- *     idle     no message waits; the one used longest ago comes first */
+ *     idle     it has no deferred message; the one used longest ago comes first */
 #ifndef THROTTLE_RECORDS_H
 #define THROTTLE_RECORDS_H
 
+#include "throttle/deferred.h"
 #include "throttle/throttle.h"
-#include "throttle/waiting.h"
 
 /* There may be a million of these. 64 bytes, 8 for each value, and 24 more with per:. */
 struct record {
@@ -21,21 +21,21 @@ struct record {
             struct record *newer;
         };
         struct {                 /* if it is timed: what the heap is sorted by */
-            uint64_t heap_ms;    /* waiting->due_ms */
-            uint64_t heap_order; /* waiting->order, or an earlier value of it (records_first) */
+            uint64_t heap_ms;    /* deferred->due_ms */
+            uint64_t heap_order; /* deferred->order, or an earlier value of it (records_first) */
         };
     };
-    struct waiting *waiting; /* the oldest; NULL: none */
-    uint64_t until_ms;       /* every: the interval ends */
-    uint64_t delivered_ms;   /* the last one */
-    unsigned epoch : 27;     /* of the throttle at that time; 0: nothing was delivered */
-    bool is_delivered : 1;   /* and not lost since */
-    bool is_qos0 : 1;        /* what was delivered last */
-    bool is_mirrored : 1;    /* the same */
-    bool has_retained : 1;   /* becomes: the retained message satisfies the expression … */
-    bool has_ended : 1;      /* … but a newer message does not */
-    uint32_t place;          /* PLACE_IDLE, or PLACE_TIMED + the index in the heap */
-    uint64_t words[];        /* of what was delivered last (sample.h) */
+    struct deferred *deferred; /* the oldest; NULL: none */
+    uint64_t until_ms;         /* every: the interval ends */
+    uint64_t delivered_ms;     /* the last one */
+    unsigned epoch : 27;       /* of the throttle at that time; 0: nothing was delivered */
+    bool is_delivered : 1;     /* and not lost since */
+    bool is_losable : 1;       /* what was delivered last */
+    bool is_mirrored : 1;      /* the same */
+    bool has_retained : 1;     /* becomes: the retained message satisfies the expression … */
+    bool has_ended : 1;        /* … but a newer message does not */
+    uint32_t place;            /* PLACE_IDLE, or PLACE_TIMED + the index in the heap */
+    uint64_t words[];          /* of what was delivered last (sample.h) */
 };
 
 enum { MAX_EPOCH = (1 << 27) - 1 };
@@ -67,7 +67,7 @@ struct records {
     } rings[N_SCOPES];
 };
 
-/* Forget all records, and free what waits. */
+/* Forget all records, and free the deferred messages. */
 void records_deinit(struct records *records);
 
 /* NULL: there is none. */
@@ -98,19 +98,19 @@ void records_set_budget(struct records *records, struct throttle_budget *budget)
 /* Forget a record, and free its message. */
 void records_remove(struct records *records, struct record *record);
 
-/* Let a message with these values wait as the newest. `place` is a link of the record's list: the message there is
+/* Defer a message with these values, as the newest. `place` is a link of the record's list: the message there is
  * replaced, or it is the end. All are due at `due_ms`. False: a limit is reached, and nothing has changed. */
-SF_MUST_CHECK bool records_hold(struct records *records, struct record *record,
-                                struct waiting **place, const struct throttle_message *message,
-                                uint64_t fields, const uint64_t *words, uint64_t due_ms);
+SF_MUST_CHECK bool records_defer(struct records *records, struct record *record,
+                                 struct deferred **place, const struct throttle_message *message,
+                                 uint64_t fields, const uint64_t *words, uint64_t due_ms);
 
-/* Take out the oldest message that waits. After the last one the record is idle. */
+/* Take out the oldest deferred message. After the last one the record is idle. */
 SF_MUST_CHECK void *records_take(struct records *records, struct record *record);
 
-/* Free all messages that wait. */
+/* Free all deferred messages. */
 void records_drop(struct records *records, struct record *record);
 
-/* Move a record. PLACE_TIMED goes by waiting->due_ms; PLACE_IDLE: it was used just now. */
+/* Move a record. PLACE_TIMED goes by deferred->due_ms; PLACE_IDLE: it was used just now. */
 void records_move(struct records *records, struct record *record, enum place place);
 
 /* When the first record is due. One must be timed. */

@@ -17,11 +17,11 @@ struct throttle {
     size_t n_changed; /* how many of the words are those of `changed` */
     throttle_early_fn *send_early;
     void *user;
-    /* To forget is to begin a new epoch. Values count only in their own, and intervals from `first_epoch` on. */
+    /* Forgetting begins a new epoch. A record's values count only in its epoch, and its interval from `first_epoch` on. */
     uint32_t epoch;
     uint32_t first_epoch;
-    bool has_qos0;  /* something was delivered with QoS 0 since throttle_lost_since */
-    bool is_ending; /* throttle_end_every */
+    bool has_losable; /* a losable message was delivered since throttle_lost_since */
+    bool is_ending;   /* throttle_end_every */
 };
 
 /* Add 1 to a member of throttle_counts, for the subscription, the client and all clients. */
@@ -59,7 +59,7 @@ static inline bool is_running(const struct throttle *throttle, const struct reco
 }
 
 static inline bool is_alarm(const struct throttle *throttle) {
-    return throttle->delivery->has_becomes || throttle->delivery->silent_s > 0;
+    return sf_delivery_has_alarms(throttle->delivery);
 }
 
 /* Whether the next message would be treated the same without this idle record. */
@@ -99,7 +99,7 @@ static inline struct record *get_record(struct throttle *throttle, struct thrott
     if (record != NULL) {
         return record;
     }
-    /* Two go for each new one, so the table shrinks again when topics come and go. */
+    /* Remove two useless records for each new one, so the table shrinks again when topics come and go. */
     for (size_t i = 0; i < 2; i++) {
         if (records->oldest != NULL && is_useless(throttle, records->oldest, now_ms)) {
             records_remove(records, records->oldest);
@@ -108,11 +108,11 @@ static inline struct record *get_record(struct throttle *throttle, struct thrott
     return records_add(records, key, topic_hash_of(throttle, message));
 }
 
-/* The link to the waiting message that a new one would replace. It leads to NULL if there is none. */
-static inline struct waiting **place_for(const struct throttle *throttle, struct record *record,
-                                         const struct throttle_message *message,
-                                         const struct sample *sample) {
-    struct waiting **place = &record->waiting;
+/* The link to the deferred message that a new one would replace. It leads to NULL if there is none. */
+static inline struct deferred **place_for(const struct throttle *throttle, struct record *record,
+                                          const struct throttle_message *message,
+                                          const struct sample *sample) {
+    struct deferred **place = &record->deferred;
     while (*place != NULL &&
            ((*place)->is_mirrored != message->is_mirrored ||
             (throttle->delivery->has_partial && (*place)->fields != sample->fields))) {
@@ -121,14 +121,14 @@ static inline struct waiting **place_for(const struct throttle *throttle, struct
     return place;
 }
 
-static inline bool hold(struct throttle *throttle, struct record *record,
-                        const struct throttle_message *message, const struct sample *sample,
-                        uint64_t due_ms) {
-    return records_hold(&throttle->records, record, place_for(throttle, record, message, sample),
-                        message, sample->fields, sample->words, due_ms);
+static inline bool defer_until(struct throttle *throttle, struct record *record,
+                               const struct throttle_message *message, const struct sample *sample,
+                               uint64_t due_ms) {
+    return records_defer(&throttle->records, record, place_for(throttle, record, message, sample),
+                         message, sample->fields, sample->words, due_ms);
 }
 
-/* The ticket of an alarm, or of a message that has waited. */
+/* The ticket of an alarm, or of a deferred message. */
 static inline struct throttle_ticket due_ticket(const struct throttle *throttle, uint64_t key,
                                                 uint64_t fields) {
     return (struct throttle_ticket){
@@ -137,7 +137,7 @@ static inline struct throttle_ticket due_ticket(const struct throttle *throttle,
 
 /* Remember what is delivered now. Fields that the message lacks keep their old values. */
 static inline void remember(struct throttle *throttle, struct record *record, const uint64_t *words,
-                            bool is_qos0, uint64_t now_ms) {
+                            bool is_losable, uint64_t now_ms) {
     bool keeps_old = is_known(throttle, record);
     for (size_t i = 0; i < throttle->records.n_words; i++) {
         if (words[i] != WORD_MISSING || !keeps_old) {
@@ -150,9 +150,9 @@ static inline void remember(struct throttle *throttle, struct record *record, co
     record->delivered_ms = now_ms;
     record->epoch = throttle->epoch & MAX_EPOCH;
     record->is_delivered = true;
-    record->is_qos0 = is_qos0;
-    throttle->has_qos0 |= is_qos0;
-    if (record->waiting == NULL) {
+    record->is_losable = is_losable;
+    throttle->has_losable |= is_losable;
+    if (record->deferred == NULL) {
         records_move(&throttle->records, record, PLACE_IDLE);
     }
 }

@@ -4,12 +4,12 @@
  * as every:1m and changed:.temperature. This module has no clock and knows no broker. The host says what time it is,
  * in milliseconds of any clock that never goes back, and hands over each message with the verdict of the filter.
  *
- *     throttle_take      a message has come: deliver it now, drop it, or it waits
+ *     throttle_take      a message has come: deliver it now, hold it back, or defer it
  *     throttle_next_ms   when the host should call throttle_due
- *     throttle_due       a message that has waited and is to be delivered now
+ *     throttle_due       a deferred message that is due
  *
  * What is remembered belongs to a *key*: the topic of the message, or with per: the values of these fields. Each key
- * has one record, with at most one message that waits, or with `partial` one of each shape. A Sparkplug
+ * has one record, with at most one deferred message, or with `partial` one of each shape. A Sparkplug
  * birth or death counts as a message on the DATA topic of its node or device, but is never deferred by `every`.
  *
  * A message counts as delivered once the host has it. A host that can lose it afterwards reads its ticket, and either
@@ -24,11 +24,11 @@
 
 /* ---- what the throttles of a host share -------------------------------------------------------------------------- */
 
-/* Numbers for operators. */
+/* Numbers for operators, with the names that they have in $SYS. */
 struct throttle_counts {
-    uint64_t waiting;      /* messages that wait now */
+    uint64_t waiting;      /* deferred messages now */
     uint64_t unchanged;    /* messages that `changed` has held back */
-    uint64_t late;         /* messages that were delivered after they had waited */
+    uint64_t late;         /* deferred messages that were delivered */
     uint64_t beyond_limit; /* messages that a limit has kept from being remembered */
 };
 
@@ -47,15 +47,15 @@ enum { THROTTLE_PEER_FILTERS = 16 };
 
 /* The current message's position in its list of peers (peers.h). */
 struct throttle_peers {
-    uint64_t number;      /* of the message */
-    struct waiting *last; /* the peer that it was last stored in; NULL: that was freed */
-    /* n_held at the last throttle_forget. throttle_replace refuses peers that are not newer. */
+    uint64_t number;       /* of the message */
+    struct deferred *last; /* the peer that it was last stored in; NULL: that was freed */
+    /* last_order at the last throttle_forget. throttle_replace refuses peers that are not newer. */
     uint64_t forgotten;
     size_t n_filters;
     const struct sf_filter *filters[THROTTLE_PEER_FILTERS]; /* that have deferred the message */
 };
 
-/* How the host keeps messages that wait. */
+/* How the host keeps deferred messages. */
 struct throttle_host {
     /* Copy the message throttle_message.own. NULL: there is no memory. */
     void *(*copy)(const void *own);
@@ -67,7 +67,7 @@ struct throttle_host {
     struct throttle_budget all;    /* of all clients */
     uint64_t key[2];               /* random, for hashes: sf_hash_make_key */
     /* The host zeroes these at the start. */
-    uint64_t n_held; /* messages that have waited so far */
+    uint64_t last_order; /* sequence number of the newest deferred message */
     struct throttle_peers peers;
 };
 
@@ -85,10 +85,10 @@ struct throttle_message {
     const void *own;            /* for throttle_host.copy */
     size_t copy_bytes;          /* the memory that a copy takes */
     uint64_t number;            /* unique and not 0; only needed after throttle_set_subscriber */
-    bool is_qos0;               /* a connection that breaks can take it along */
+    bool is_losable;            /* a broken connection can lose it */
     bool is_retained;           /* it was published with the retain flag */
-    bool
-        is_mirrored; /* the subscriber retains it too, as a bridge does: only another such message replaces it */
+    /* The subscriber retains it too, as a bridge does. Only another such message replaces it. */
+    bool is_mirrored;
     bool is_replay;             /* it is retained, and comes because of a SUBSCRIBE */
     struct sample_cache *cache; /* cleared for this message (sample.h); NULL: no work is shared */
     /* Calculated for the first subscription that needs them. The host sets them to 0. */
@@ -107,7 +107,7 @@ static inline bool throttle_retires(const struct throttle_message *message) {
 enum throttle_answer {
     THROTTLE_DROP,    /* do not deliver it */
     THROTTLE_DELIVER, /* deliver it now */
-    THROTTLE_WAIT,    /* do not deliver it now: a copy waits */
+    THROTTLE_WAIT,    /* do not deliver it now: it is deferred */
 };
 
 /* ---- one subscription, or one share group ---------------------------------------------------------------------- */
@@ -118,7 +118,7 @@ struct throttle;
 SF_MUST_CHECK struct throttle *throttle_new(struct sf_filter *filter, struct throttle_host *host,
                                             struct throttle_budget *budget);
 
-/* Forget everything, and free what waits. NULL is allowed. */
+/* Forget everything, and free the deferred messages. NULL is allowed. */
 void throttle_free(struct throttle *throttle);
 
 /* A message has come, and `truth` is what the filter says. Call it for each message that the filter has judged, also if
@@ -137,11 +137,11 @@ SF_MUST_CHECK bool throttle_replace(struct throttle_host *host,
  * subscriber later starts or stops mirroring (is_mirrored), call throttle_forget. */
 void throttle_set_subscriber(struct throttle *throttle, const void *subscriber);
 
-/* When the next message is due. THROTTLE_NEVER: none waits for a time. */
+/* When the next message is due. THROTTLE_NEVER: none is deferred. */
 #define THROTTLE_NEVER UINT64_MAX
 uint64_t throttle_next_ms(const struct throttle *throttle);
 
-/* Take out a message that is due and to be delivered now. It counts as delivered, and the caller frees it. Call this
+/* Take out a deferred message that is due. It counts as delivered, and the caller frees it. Call this
  * until it returns NULL: nothing more is due. */
 SF_MUST_CHECK void *throttle_due(struct throttle *throttle, uint64_t now_ms);
 
@@ -152,13 +152,13 @@ SF_MUST_CHECK void *throttle_due(struct throttle *throttle, uint64_t now_ms);
 /* What a message means for its subscriber. */
 struct throttle_ticket {
     uint64_t key;
-    /* A bit for each thing that it tells. A newer message of the key with all these bits makes it obsolete. Messages with
+    /* One bit for each compared field that the message has. A newer message of the key with all these bits makes it obsolete. Messages with
      * a bit in common must stay in order. 0: it has no key. */
     uint64_t fields;
     /* With per:, a deletion or an unreadable message may be about any key of its topic, and must stay in order with all
      * of them. Such messages have this key. 0: there are none. */
     uint64_t topic_key;
-    bool is_event;    /* it counts by itself, as an alarm does: a newer one should not replace it */
+    bool is_event;    /* a newer message should not replace it: it is an alarm, for example */
     bool is_mirrored; /* as in struct throttle_message */
     bool is_owed;     /* send it again if it is lost: no later message may make up for it */
     bool is_repeat;   /* it is held back only because an earlier one counts as delivered */
@@ -180,13 +180,13 @@ SF_MUST_CHECK void *throttle_due_or_repeat(struct throttle *throttle, uint64_t n
 typedef void throttle_early_fn(void *user, const struct throttle_ticket *ticket, void *copy);
 void throttle_on_early(struct throttle *throttle, throttle_early_fn *send, void *user);
 
-/* The host needed until now to send a message with this key, so its interval begins now. */
+/* The host has sent a deferred message with this key only now, so the interval begins now. */
 void throttle_sent(struct throttle *throttle, uint64_t key, uint64_t now_ms);
 
 /* A message with this key will not arrive, so the next one is not a repeat. */
 void throttle_lost(struct throttle *throttle, uint64_t key);
 
-/* The same for all keys whose last message was delivered with QoS 0, at this time or later. */
+/* The same for all keys whose last message was losable, and delivered at this time or later. */
 void throttle_lost_since(struct throttle *throttle, uint64_t since_ms);
 
 /* Forget one key of the topic that `message` retires. False: none is left. throttle_take forgets them all. */
@@ -195,15 +195,15 @@ bool throttle_retire_key(struct throttle *throttle, struct throttle_message *mes
 
 /* ---- when the subscription changes ------------------------------------------------------------------------------- */
 
-/* The client subscribes again: forget what `every` and `changed` have delivered, and when. What waits stays, and so does
- * what `becomes` and `silent` know. This takes no longer with many topics. */
+/* The client subscribes again: forget what `every` and `changed` have delivered, and when. Deferred messages stay, and so does
+ * the state of `becomes` and `silent`. This takes no longer with many topics. */
 void throttle_forget(struct throttle *throttle);
 
 /* The same, but the intervals of `every` go on. */
 void throttle_forget_values(struct throttle *throttle);
 
-/* The filter will end soon, but its client does not know and must not miss anything. So what waits for `every` is due now,
- * and nothing begins to wait for it. Returns whether anything is due. `is_ending` false: the filter stays after all. */
+/* The filter will end soon, but its client does not know and must not miss anything. All that `every` has deferred is due now,
+ * and it defers nothing more. Returns whether anything is due. `is_ending` false: the filter stays after all. */
 bool throttle_end_every(struct throttle *throttle, bool is_ending);
 
 /* Charge everything to another client, even beyond its limits. */
@@ -216,17 +216,17 @@ void throttle_merge(struct throttle *throttle, const struct throttle *from,
 
 /* ---- restarts ---------------------------------------------------------------------------------------------------- */
 
-/* The message that waits with this key. NULL: none. */
-const void *throttle_waiting(const struct throttle *throttle, uint64_t key);
+/* The deferred message with this key. NULL: none. */
+const void *throttle_deferred(const struct throttle *throttle, uint64_t key);
 
-/* Receives a message that waits, and the time that is left until it is due. */
+/* Receives a deferred message, and the time that is left until it is due. */
 typedef void throttle_save_fn(void *user, uint64_t key, const void *copy, uint64_t left_ms);
 
-/* Call `save` for all messages that wait. Those of one key come in their order. */
+/* Call `save` for all deferred messages. Those of one key come in their order. */
 void throttle_save(const struct throttle *throttle, uint64_t now_ms, throttle_save_fn *save,
                    void *user);
 
-/* Let a message wait again. silent: and becomes:<time> begin their time anew. False: it cannot wait, because of a
+/* Defer a saved message again. silent: and becomes:<time> begin their time anew. False: it cannot be deferred, because of a
  * limit or because the options have changed. */
 SF_MUST_CHECK bool throttle_restore(struct throttle *throttle, struct throttle_message *message,
                                     uint64_t now_ms, uint64_t left_ms);
@@ -246,7 +246,7 @@ void throttle_restore_due(struct throttle *throttle, struct throttle_message *me
 
 const struct throttle_counts *throttle_counts(const struct throttle *throttle);
 
-/* Begin to count anew. Messages that wait go on to count. */
+/* Begin to count anew. `waiting` stays. */
 void throttle_reset_counts(struct throttle *throttle);
 
 #endif

@@ -29,7 +29,7 @@ static const struct deferred_message *message_of(const struct journal_entry *ent
     if (entry->schedule == NULL) {
         return NULL;
     }
-    return entry->alarm == NULL ? throttle_waiting(entry->schedule->throttle, entry->key) : entry->alarm->message;
+    return entry->alarm == NULL ? throttle_deferred(entry->schedule->throttle, entry->key) : entry->alarm->message;
 }
 
 static void set_changed(struct alarm_journal *journal, struct journal_entry *entry, bool is_changed) {

@@ -97,7 +97,7 @@ static struct pending *take(struct pending **place) {
     return pending;
 }
 
-/* A copy was published in vain. It gets another turn. */
+/* The dispatcher has not seen the message of this copy, so give the copy another turn. */
 static void put_back(struct pending *pending) {
     if (pending != NULL && pending_is_handed(pending)) {
         outbox_wake(pending->outbox);
@@ -108,7 +108,7 @@ static void put_back(struct pending *pending) {
 
 /* ---- publishing ---- */
 
-/* The properties of a late copy. false: out of memory. */
+/* The properties that a copy is published with. false: out of memory. */
 static bool copy_properties(const struct pending *pending, mosquitto_property **copy_out) {
     const struct deferred_message *deferred = pending->message;
     const struct sf_delivery *delivery = pending->schedule->options;

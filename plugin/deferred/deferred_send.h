@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * deferred_send: sends a late copy to exactly one subscription. It must go through the broker's own delivery, with access
+ * deferred_send: sends a deferred message to exactly one subscription. It must go through the broker's own delivery, with access
  * control, rules, queues and the Subscription Identifier, but nobody else may get it. So it is published on a topic that
  * no client can have, $lat<0x01>/<place>/<topic>. Only a hidden session subscribes there, the *dispatcher*. Its READ
  *
  * - gives the client a *route*, a subscription behind its own, which is removed when another client is next;
  * - moves the real topic to the front of the broker's buffer, so that everybody sees only that from now on;
- * - publishes another copy. The broker goes on with it in the same *run* if one more is waiting in between
+ * - publishes another copy. The broker goes on with it in the same *run* if another comes in between
  *   (docs/broker.md, F43), so there are two places, and an empty message fills one that has no copy.
  *
  * The message keeps its retain flag. The dispatcher answers with an error, which keeps the broker from retaining it (F60).

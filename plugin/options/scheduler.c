@@ -198,7 +198,7 @@ static void member_left(struct schedule *schedule, const struct session *session
 struct schedule *scheduler_leave_group(const struct subscription *member) {
     struct section *group = member->section;
     struct schedule *schedule = group->schedule;
-    if (schedule != NULL && group->n_members == 1) { /* it must not end with its last member */
+    if (schedule != NULL && group->n_members == 1) { /* keep the schedule: the group ends with this member */
         schedule->is_moving = true;
         group->schedule = NULL;
     }
@@ -326,11 +326,12 @@ static struct throttle_message *describe(const struct schedule *schedule, const 
     scheduler->original.check = check;
     message->copy_bytes = scheduler->original.bytes + schedule->name_bytes;
     message->is_mirrored = check->retain && is_mirror(subscription);
-    message->is_qos0 = is_losable(schedule, subscription, check->qos);
+    message->is_losable = is_losable(schedule, subscription, check->qos);
     return message;
 }
 
-/* Values that are on their way arrive before the deletion, unless per: gives them other keys and so no order. */
+/* A deletion cancels the alarms of its topic. Pending values arrive before it, unless per: gives them other keys: they could
+ * follow it, so they are cancelled too. */
 static void retire(struct schedule *schedule, struct throttle_message *message) {
     if (!schedule->has_alarms && sf_delivery_n(schedule->options, SF_LIST_PER) == 0) {
         return;
@@ -371,7 +372,7 @@ bool scheduler_take(struct scheduler *scheduler, struct subscription *subscripti
     if (throttle_retires(message)) {
         retire(schedule, message);
     } else if (has_watchdogs(schedule) && schedule->calendar.filed_ms <= scheduler->now_ms) {
-        (void)collect(schedule, scheduler->now_ms); /* this message comes too late to stop them */
+        (void)collect(schedule, scheduler->now_ms); /* this message must not stop alarms that are due */
     }
     enum throttle_answer answer = ask(schedule, subscription, message, truth);
     if (answer == THROTTLE_DELIVER) {
@@ -439,7 +440,7 @@ struct saving {
     void *user;
 };
 
-static void save_waiting(void *user, uint64_t key, const void *copy, uint64_t left_ms) {
+static void save_deferred(void *user, uint64_t key, const void *copy, uint64_t left_ms) {
     const struct saving *saving = user;
     saving->save(saving->user, &(struct saved_message){.message = copy, .key = key, .left_ms = left_ms});
 }
@@ -470,7 +471,7 @@ void schedule_save(const struct schedule *schedule, schedule_save_fn *save, void
     struct saving saving = {save, user};
     save_pending(schedule->copies.handed, &saving);
     save_pending(schedule->copies.unsent, &saving);
-    throttle_save(schedule->throttle, (uint64_t)clock_ms(), save_waiting, &saving);
+    throttle_save(schedule->throttle, (uint64_t)clock_ms(), save_deferred, &saving);
 }
 
 /* false: it is lost. */
@@ -553,7 +554,7 @@ void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subs
     struct schedule *schedule = *place_of(subscription);
     if (schedule != NULL && schedule->group == NULL) {
         throttle_forget(schedule->throttle);
-    } else if (schedule != NULL) { /* others remember too; but they may all be offline */
+    } else if (schedule != NULL) { /* a group keeps its state, and may have waited for an online member */
         turns_enlist(schedule);
     }
 }

@@ -99,7 +99,7 @@ bool scheduler_tick(struct scheduler *scheduler);
 /* Pass messages that are due on to the outboxes, for a few milliseconds at most. Returns whether there were any. */
 bool scheduler_collect(struct scheduler *scheduler, uint64_t now_ms);
 
-/* In how many milliseconds to look again: about 100 at most. -1: nothing waits for a time. */
+/* In how many milliseconds to look again: about 100 at most. -1: nothing is deferred. */
 int scheduler_next_ms(const struct scheduler *scheduler);
 
 /* ---- restarts ---- */
@@ -156,8 +156,8 @@ void scheduler_join_group(struct schedule *schedule, struct section *group);
 /* The client has subscribed, perhaps again with the same text. */
 void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subscription);
 
-/* The operator changes or takes away a filter (`is_ending` false: not after all). true: messages that have waited for
- * `every` are on their way, so call it again later. */
+/* The operator changes or takes away a filter (`is_ending` false: not after all). true: messages that `every` has
+ * deferred are on their way, so call it again later. */
 bool scheduler_end_every(struct subscription *subscription, bool is_ending) __attribute__((warn_unused_result));
 
 /* A new connection takes over the session. The broker lists its queue next (docs/broker.md, F13). */
