@@ -229,7 +229,7 @@ static void print_options(struct sf_filter *filter, struct sf_message *message) 
         puts("the message has none of the fields that the options need");
         return;
     }
-    if (answer == THROTTLE_WAIT) {
+    if (answer == THROTTLE_DEFER) {
         puts("it arrives when the time of the options is over");
     }
     const struct sf_delivery *delivery = sf_filter_delivery(filter);

@@ -143,7 +143,7 @@ static void publish(struct replay *replay) {
     replay->has_matched |= answer != THROTTLE_DROP;
     if (answer == THROTTLE_DELIVER && options_of(replay)) {
         end_copy(new_copy(replay, false));
-    } else if (answer != THROTTLE_WAIT) {
+    } else if (answer != THROTTLE_DEFER) {
         conclude(replay, message->line->number, whole_line(replay), answer == THROTTLE_DELIVER);
     }
 }

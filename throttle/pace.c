@@ -187,7 +187,7 @@ static enum throttle_answer pace(struct throttle *throttle, struct record *recor
         release_deferred(throttle, record, now_ms);
     } else if (!is_urgent && must_defer(throttle, record, message, sample, now_ms)) {
         if (defer(throttle, record, message, sample, now_ms)) {
-            return THROTTLE_WAIT;
+            return THROTTLE_DEFER;
         }
         COUNT(throttle, beyond_limit);
         return deliver(throttle, record, message, sample, now_ms);

@@ -107,7 +107,7 @@ static inline bool throttle_retires(const struct throttle_message *message) {
 enum throttle_answer {
     THROTTLE_DROP,    /* do not deliver it */
     THROTTLE_DELIVER, /* deliver it now */
-    THROTTLE_WAIT,    /* do not deliver it now: it is deferred */
+    THROTTLE_DEFER,   /* do not deliver it now: it is deferred */
 };
 
 /* ---- one subscription, or one share group ---------------------------------------------------------------------- */

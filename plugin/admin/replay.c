@@ -44,7 +44,7 @@ struct ticket {
 /* Append a result and return it, borrowed. `at_ms` THROTTLE_NEVER: it has no time. NULL: out of memory. */
 static json_t *report(const struct ticket *ticket, enum throttle_answer state, uint64_t at_ms) {
     static const char *const names[] = {
-        [THROTTLE_DROP] = "held back", [THROTTLE_DELIVER] = "delivered", [THROTTLE_WAIT] = "waits"};
+        [THROTTLE_DROP] = "held back", [THROTTLE_DELIVER] = "delivered", [THROTTLE_DEFER] = "waits"};
     json_t *result = json_pack("{sI, ss}", "index", ticket->index, "state", names[state]);
     bool done =
         json_array_append_new(ticket->replay->results, result) == 0 &&
@@ -93,7 +93,7 @@ static void forecast(void *user, uint64_t key, const void *copy, uint64_t left_m
     const struct filter_replay *replay = user;
     const struct ticket *ticket = copy;
     if (ticket->index >= replay->n_messages - N_FORECAST) {
-        report(ticket, THROTTLE_WAIT, replay->simulator.now_ms + left_ms);
+        report(ticket, THROTTLE_DEFER, replay->simulator.now_ms + left_ms);
     }
 }
 

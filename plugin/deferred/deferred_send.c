@@ -293,7 +293,7 @@ bool deferred_send_message_out(struct deferred_sender *sender, struct mosquitto_
         return false;
     }
     /* An acknowledgement has made room. A run that TICK begins could start 100 ms later. */
-    if (scheduler_left(sender->scheduler, event) && sender->n_steps == 0 && sender->n_published == 0 &&
+    if (traffic_left(sender->scheduler, event) && sender->n_steps == 0 && sender->n_published == 0 &&
         sender->dispatcher != NULL) {
         begin_run(sender);
     }

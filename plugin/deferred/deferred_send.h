@@ -19,7 +19,7 @@
 
 #include "plugin/broker/self_check.h"
 #include "plugin/deliver/tracker.h"
-#include "plugin/options/scheduler.h"
+#include "plugin/options/traffic.h"
 #include "plugin/store/markers.h"
 #include "util/text_buffer.h"
 
@@ -67,7 +67,7 @@ int deferred_send_dispatch(struct deferred_sender *sender, const struct mosquitt
 /* READ has allowed any message. */
 static inline void deferred_send_allowed(struct deferred_sender *sender, const struct mosquitto_evt_acl_check *check) {
     if (check->topic != sender->probe_topic) { /* a probe takes no place in the queue */
-        scheduler_allowed(sender->scheduler, check, sender->tracker->messages);
+        traffic_allowed(sender->scheduler, check, sender->tracker->messages);
     }
 }
 
@@ -77,7 +77,7 @@ bool deferred_send_message_out(struct deferred_sender *sender, struct mosquitto_
 
 /* Whether that is needed. */
 static inline bool deferred_send_needs_message_out(const struct deferred_sender *sender, const char *topic) {
-    return scheduler_has_outboxes(sender->scheduler) || topic[0] == '$';
+    return traffic_is_watched(sender->scheduler) || topic[0] == '$';
 }
 
 /* Remove the route. Call this first at each event that cannot come during a delivery. */

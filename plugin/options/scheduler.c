@@ -5,7 +5,7 @@
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
 #include "plugin/broker/invariant.h"
-#include "plugin/broker/quirks.h"
+#include "plugin/options/confirm.h"
 #include "plugin/options/ordering.h"
 #include "plugin/options/turns.h"
 #include "plugin/store/subscriptions.h"
@@ -91,6 +91,10 @@ int scheduler_next_ms(const struct scheduler *scheduler) {
 
 static struct schedule **place_of(struct subscription *subscription) {
     return subscription->section->shared == NULL ? &subscription->schedule : &subscription->section->schedule;
+}
+
+struct schedule *scheduler_find(struct subscription *subscription) {
+    return *place_of(subscription);
 }
 
 static void send_early(void *schedule, const struct throttle_ticket *ticket, void *message) {
@@ -378,55 +382,12 @@ bool scheduler_take(struct scheduler *scheduler, struct subscription *subscripti
     if (answer == THROTTLE_DELIVER) {
         return ordering_live(schedule, subscription, &scheduler->original, message->is_replay) == ORDERING_DELIVER_NOW;
     }
-    if (answer == THROTTLE_WAIT) {
+    if (answer == THROTTLE_DEFER) {
         refile(schedule);
     } else if (schedule->copies.handed != NULL && throttle_ticket(schedule->throttle)->is_repeat) {
         ordering_repeat(schedule, &scheduler->original);
     }
     return false;
-}
-
-/* ---- the broker's queues ---- */
-
-/* The outbox of a registered client. NULL: it has none. */
-static struct outbox *find_outbox(const struct scheduler *scheduler, const struct mosquitto *client) {
-    uint32_t hash = mosquitto_client_id_hashv(client);
-    if (!client_set_may_have(scheduler->subscriptions->clients, hash)) {
-        return NULL;
-    }
-    const struct session *session = session_find(scheduler->subscriptions, mosquitto_client_id(client), hash);
-    return session == NULL ? NULL : session->outbox;
-}
-
-void scheduler_expect_replays(struct scheduler *scheduler) {
-    scheduler->subscribed_at = scheduler->subscriptions->changes;
-}
-
-void scheduler_allowed(struct scheduler *scheduler, const struct mosquitto_evt_acl_check *check, uint64_t order) {
-    struct outbox *returning = scheduler->outboxes.returning;
-    bool is_listed = returning != NULL && !quirk_is_registered(check->client) &&
-                     strcmp(returning->session->id, mosquitto_client_id(check->client)) == 0;
-    struct outbox *outbox = is_listed ? returning : find_outbox(scheduler, check->client);
-    if (outbox == NULL) {
-        return;
-    }
-    uint64_t event = scheduler->subscriptions->changes;
-    const struct backlog_entry entry = {
-        .landmark = {check->topic, is_listed ? 0 : order},
-        .bytes = check->payloadlen,
-        .event = event,
-        .is_old = is_listed || (check->retain && event == scheduler->subscribed_at),
-    };
-    confirm_allowed(outbox, check, &entry);
-}
-
-bool scheduler_left(struct scheduler *scheduler, const struct mosquitto_evt_message *event) {
-    struct outbox *outbox = find_outbox(scheduler, event->client);
-    if (outbox == NULL) {
-        return false;
-    }
-    confirm_left(outbox, event);
-    return outbox_is_active(outbox);
 }
 
 /* ---- restarts ---- */
@@ -578,56 +539,6 @@ bool scheduler_end_every(struct subscription *subscription, bool is_ending) {
     refile(schedule);
     turns_enlist(schedule);
     return is_ending && (is_due || schedule->turn.outbox != NULL || waits_for_client(schedule));
-}
-
-/* The broker notices a dead connection after one and a half keepalives. What it has sent with QoS 0 since may be lost. */
-static uint64_t dead_since_ms(const struct mosquitto *client) {
-    uint64_t now_ms = (uint64_t)clock_ms();
-    uint64_t dead_ms = (uint64_t)mosquitto_client_keepalive(client) * 2 * 1000;
-    return dead_ms == 0 || dead_ms > now_ms ? 0 : now_ms - dead_ms;
-}
-
-static void change_connection(struct session *session, const struct mosquitto *client, bool is_broken) {
-    for (struct subscription *s = session->subscriptions; s != NULL; s = s->next_of_session) {
-        struct schedule *schedule = s->state == SUBSCRIPTION_HELD ? *place_of(s) : NULL;
-        if (schedule != NULL && is_broken) {
-            throttle_lost_since(schedule->throttle, dead_since_ms(client));
-        }
-        if (schedule != NULL) {
-            turns_enlist(schedule);
-        }
-    }
-}
-
-void scheduler_returning(struct scheduler *scheduler, struct session *session) {
-    const struct subscription *s = session->outbox == NULL ? session->subscriptions : NULL;
-    while (s != NULL && !s->remembers) {
-        s = s->next_of_session;
-    }
-    struct outbox *outbox = s == NULL ? session->outbox : outbox_get(&scheduler->outboxes, session);
-    if (outbox != NULL) {
-        confirm_returning(outbox);
-    }
-}
-
-void scheduler_connected(struct session *session, const struct mosquitto *client) {
-    bool was_offline = session->is_offline;
-    session->is_offline = false;
-    if (session->outbox != NULL) {
-        confirm_online(session->outbox);
-    }
-    change_connection(session, client, !was_offline);
-}
-
-void scheduler_disconnected(struct session *session, const struct mosquitto *client, bool is_broken) {
-    if (session->is_offline) {
-        return;
-    }
-    session->is_offline = true;
-    if (session->outbox != NULL) {
-        confirm_offline(session->outbox);
-    }
-    change_connection(session, client, is_broken);
 }
 
 void scheduler_reload(struct scheduler *scheduler) {

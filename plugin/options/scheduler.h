@@ -10,18 +10,15 @@
 #define PLUGIN_SCHEDULER_H
 
 #include "plugin/options/calendar.h"
-#include "plugin/options/confirm.h"
 #include "plugin/options/limit_warning.h"
-#include "plugin/options/schedule.h"
+#include "plugin/options/pending.h"
 #include "throttle/sample.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-struct mosquitto;
 struct mosquitto_evt_acl_check;
-struct mosquitto_evt_message;
 struct section;
 struct session;
 struct subscription;
@@ -35,7 +32,7 @@ struct scheduler {
     uint64_t n_made;
     uint64_t n_ticks;
     uint64_t measured_up_to; /* the max_messages of queue_limit_measure; 0: the limit is not measured */
-    uint64_t subscribed_at;  /* subscriptions.changes after the last SUBSCRIBE */
+    uint64_t subscribed_at;  /* traffic.c: subscriptions.changes after the last SUBSCRIBE */
 
     /* the message that was offered last, for its next subscriber */
     struct original original;
@@ -52,6 +49,9 @@ void scheduler_init(struct scheduler *scheduler, struct subscriptions *subscript
 
 /* End all schedules. A zeroed struct is allowed. */
 void scheduler_deinit(struct scheduler *scheduler, const struct session *sessions);
+
+/* The schedule of a subscription, or of its share group. NULL: it has none yet. */
+struct schedule *scheduler_find(struct subscription *subscription);
 
 /* READ: whether a message goes out now. `truth` is what the filter of the subscription says, and `content` has the whole
  * message. `number` is the same for all copies of a message. */
@@ -73,25 +73,6 @@ static inline bool scheduler_replace(struct scheduler *scheduler, const struct s
     scheduler->original.check = check;
     return throttle_replace(&scheduler->outboxes.host, &scheduler->message, subscription);
 }
-
-/* Whether any client has an outbox. Otherwise the next two functions have nothing to do. */
-static inline bool scheduler_has_outboxes(const struct scheduler *scheduler) {
-    return scheduler->outboxes.n > 0;
-}
-
-/* READ has allowed a message, with or without a filter. `order` is the highest message number so far. */
-void scheduler_allowed(struct scheduler *scheduler, const struct mosquitto_evt_acl_check *check, uint64_t order);
-
-/* MESSAGE_OUT, before get: changes the payload. Returns whether the client's outbox has something to send now. */
-bool scheduler_left(struct scheduler *scheduler, const struct mosquitto_evt_message *event);
-
-/* MESSAGE_IN. `order` is the highest message number so far. */
-static inline void scheduler_published(struct scheduler *scheduler, const char *topic, uint64_t order) {
-    confirm_published(&scheduler->outboxes, topic, order);
-}
-
-/* After any SUBSCRIBE: until the next event, retained messages are replays. */
-void scheduler_expect_replays(struct scheduler *scheduler);
 
 /* TICK. Returns whether there may be something to send. */
 bool scheduler_tick(struct scheduler *scheduler);
@@ -159,13 +140,6 @@ void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subs
 /* The operator changes or takes away a filter (`is_ending` false: not after all). true: messages that `every` has
  * deferred are on their way, so call it again later. */
 bool scheduler_end_every(struct subscription *subscription, bool is_ending) __attribute__((warn_unused_result));
-
-/* A new connection takes over the session. The broker lists its queue next (docs/broker.md, F13). */
-void scheduler_returning(struct scheduler *scheduler, struct session *session);
-
-/* The client has connected, or its connection has ended. `is_broken`: without DISCONNECT. */
-void scheduler_connected(struct session *session, const struct mosquitto *client);
-void scheduler_disconnected(struct session *session, const struct mosquitto *client, bool is_broken);
 
 /* The broker reads its configuration again. */
 void scheduler_reload(struct scheduler *scheduler);

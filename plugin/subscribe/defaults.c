@@ -14,7 +14,7 @@
 void defaults_set(struct defaults *defaults, struct default_filters *default_filters) {
     default_filters_free(defaults->default_filters);
     defaults->default_filters = default_filters;
-    defaults->is_told = false;
+    defaults->has_logged_missing = false;
 }
 
 void defaults_deinit(struct defaults *defaults) {
@@ -33,8 +33,8 @@ void defaults_missing(struct defaults *defaults, const struct mosquitto *client,
                       uint16_t default_number, const char *why) {
     char shown_id[LOG_TEXT_BYTES], shown[LOG_TEXT_BYTES];
     defaults->missing++;
-    if (!defaults->is_told) {
-        defaults->is_told = true;
+    if (!defaults->has_logged_missing) {
+        defaults->has_logged_missing = true;
         log_warning(
             "client %s gets every message of its subscription '%s', without the filter of \"%s\": %s. Further cases "
             "are only counted.",

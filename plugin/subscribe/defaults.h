@@ -28,7 +28,7 @@ struct defaults {
     bool is_unfinished; /* defaults_compare must come again */
     unsigned n_ticks;   /* since that began, or a client came back */
     int64_t compared_ms;
-    bool is_told; /* the log has the first of these since the last SIGHUP */
+    bool has_logged_missing; /* since the last SIGHUP */
 };
 
 /* Replace the list, which `defaults` owns from now on. Then call defaults_compare. */

@@ -140,7 +140,7 @@ static void take_message(const char *text, size_t bytes) {
     enum throttle_answer answer = throttle_take(run.throttle, &message, truth, run.now_ms);
     must(answer != THROTTLE_DELIVER || truth == SF_TRUE,
          "delivered although the filter does not hold");
-    must(answer != THROTTLE_WAIT || run.n_copies > 0, "it waits, but there is no copy");
+    must(answer != THROTTLE_DEFER || run.n_copies > 0, "it waits, but there is no copy");
     must(run.n_copies <= n_before + 1, "two copies of one message");
     must(run.budget.n_topics <= MAX_TOPICS && run.budget.waiting_bytes <= MAX_WAITING_BYTES,
          "beyond the limit");

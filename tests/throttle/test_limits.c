@@ -92,7 +92,7 @@ static void test_a_million_topics(void) {
             snprintf(topic, sizeof topic, "%d", i);
             world->got[0] = '\0';
             enum throttle_answer answer = world_send(world, topic, round == 0 ? "1" : "2");
-            if (answer != (round == 0 ? THROTTLE_DELIVER : THROTTLE_WAIT)) {
+            if (answer != (round == 0 ? THROTTLE_DELIVER : THROTTLE_DEFER)) {
                 CHECK(false, "topic %d: %d", i, answer);
                 return;
             }

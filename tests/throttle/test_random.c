@@ -106,7 +106,7 @@ static void test_random_silence(void) {
         unsigned i = (unsigned)(test_random(&random) % N);
         snprintf(topic, sizeof topic, "%u", i);
         sent_ms[i] = end_ms;
-        CHECK(world_send(world, topic, "1") == THROTTLE_WAIT, "it does not wait");
+        CHECK(world_send(world, topic, "1") == THROTTLE_DEFER, "it does not wait");
     }
 }
 

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * traffic: passes the broker's events about messages and connections on to the outboxes and schedules that they concern. A
+ * client's queue has the messages of all its subscriptions, so those without a filter count too.
+ */
+#ifndef PLUGIN_TRAFFIC_H
+#define PLUGIN_TRAFFIC_H
+
+#include "plugin/options/confirm.h"
+#include "plugin/options/scheduler.h"
+
+struct mosquitto;
+
+/* ---- messages ---- */
+
+/* Whether any client has an outbox. Otherwise the next two functions have nothing to do. */
+static inline bool traffic_is_watched(const struct scheduler *scheduler) {
+    return scheduler->outboxes.n > 0;
+}
+
+/* READ has allowed a message, with or without a filter. `order` is the highest message number so far. */
+void traffic_allowed(struct scheduler *scheduler, const struct mosquitto_evt_acl_check *check, uint64_t order);
+
+/* MESSAGE_OUT, before get: changes the payload. Returns whether the client's outbox has something to send now. */
+bool traffic_left(struct scheduler *scheduler, const struct mosquitto_evt_message *event);
+
+/* MESSAGE_IN. `order` is the highest message number so far. */
+static inline void traffic_published(struct scheduler *scheduler, const char *topic, uint64_t order) {
+    confirm_published(&scheduler->outboxes, topic, order);
+}
+
+/* After any SUBSCRIBE: until the next event, retained messages are replays. */
+void traffic_expect_replays(struct scheduler *scheduler);
+
+/* ---- connections ---- */
+
+/* A new connection takes over the session. The broker lists its queue next (docs/broker.md, F13). */
+void traffic_returning(struct scheduler *scheduler, struct session *session);
+
+/* The client has connected, or its connection has ended. `is_broken`: without DISCONNECT. */
+void traffic_connected(struct session *session, const struct mosquitto *client);
+void traffic_disconnected(struct session *session, const struct mosquitto *client, bool is_broken);
+
+#endif
