@@ -88,6 +88,11 @@ def list_rules(run: Run, n: int) -> None:
     assert len(responses) == n and len(responses[0]["data"]["rules"]) == run.n_rules
 
 
+def search(run: Run) -> None:
+    run.client.subscribe([f"{i}{'a' * 60000}?x=1" for i in range(10)])
+    assert run.ask([{"command": "listFilters", "search": "A" * 30000 + "b"}])[0]["data"]["totalCount"] == 0
+
+
 def set_enabled(run: Run) -> None:
     assert run.ask([{"command": "setEnabled", "enabled": "deliver"}])[0]["data"] == {"enabled": "deliver"}
 
@@ -104,6 +109,7 @@ ROWS: dict[str, tuple[int, Callable[[Run], None], str]] = {
     "subscribe-topics": (200, lambda run: subscribe(run, "$share/g/z/+/t{}"), "the same with 100 topic filters"),
     "list": (50, lambda run: list_rules(run, 1), "listRules"),
     "list-100": (50, lambda run: list_rules(run, 100), "100 listRules in one message"),
+    "search": (50, search, "listFilters: 30 KB that nearly match ten topics of 60 KB"),
     "set-enabled": (50, set_enabled, "setEnabled"),
     "reload": (50, lambda run: reload(run, 0), "SIGHUP with these share groups, the file is unchanged"),
     "reload-changed": (400, lambda run: reload(run, 1), "the same, a rule has changed"),

@@ -36,9 +36,9 @@ typedef int compare_fn(const void *a, const void *b);
 struct filter_list {
     struct subscriptions *subscriptions;
     const struct defaults *defaults;
-    const char *client;  /* NULL: all */
-    const char *search;  /* "": everything */
-    compare_fn *compare; /* NULL: in the order of the subscriptions */
+    const char *client;   /* NULL: all */
+    struct search search; /* for "": everything */
+    compare_fn *compare;  /* NULL: in the order of the subscriptions */
     json_int_t offset;
     size_t to_skip;
     size_t count;
@@ -195,16 +195,15 @@ static bool add_unsorted(struct filter_list *list, const struct row *row) {
 
 /* Whether the search finds the row, which is counted then. */
 static bool is_found(struct filter_list *list, const struct row *row) {
-    bool found = search_finds(row->client, list->search) || search_finds(row->topic, list->search) ||
-                 search_finds(row->expression, list->search) ||
-                 (row->default_name != NULL && search_finds(row->default_name, list->search));
+    bool found = search_finds(&list->search, row->client) || search_finds(&list->search, row->topic) ||
+                 search_finds(&list->search, row->expression) || search_finds(&list->search, row->default_name);
     list->total += found ? 1 : 0;
     return found;
 }
 
 /* false: out of memory. */
 static bool look_at(struct filter_list *list, const struct subscription *subscription) {
-    bool has_search = list->search[0] != '\0';
+    bool has_search = list->search.part_bytes > 0;
     if (!has_search && list->to_skip > 0) {
         list->to_skip--;
         return true;
@@ -238,7 +237,7 @@ static bool look_at(struct filter_list *list, const struct subscription *subscri
 
 /* Whether the rest of the pass cannot change the answer. */
 static bool is_complete(const struct filter_list *list) {
-    return list->compare == NULL && list->search[0] == '\0' && (list->full || list->n == list->count);
+    return list->compare == NULL && list->search.part_bytes == 0 && (list->full || list->n == list->count);
 }
 
 /* NULL: the pass is over. */
@@ -260,7 +259,7 @@ enum filter_list_state filter_list_go_on(struct filter_list *list, int64_t until
             return FILTER_LIST_UNFINISHED;
         }
     }
-    return FILTER_LIST_READY;
+    return list->search.failed ? FILTER_LIST_NO_MEMORY : FILTER_LIST_READY;
 }
 
 /* ---- from the command to the answer ---- */
@@ -293,7 +292,7 @@ struct filter_list *filter_list_new(struct subscriptions *subscriptions, const s
     list->subscriptions = subscriptions;
     list->defaults = defaults;
     list->client = client;
-    list->search = search;
+    search_init(&list->search, search);
     list->compare = sort == NULL ? NULL : find_order(sort);
     list->offset = offset;
     list->to_skip = (size_t)offset;
@@ -310,6 +309,7 @@ struct filter_list *filter_list_new(struct subscriptions *subscriptions, const s
 void filter_list_free(struct filter_list *list) {
     if (list != NULL) {
         cut_rows(list, 0);
+        search_deinit(&list->search);
         list->subscriptions->walk = NULL;
         text_buffer_deinit(&list->topic);
         free(list);

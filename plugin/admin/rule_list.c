@@ -11,24 +11,27 @@
 struct query {
     const char *topic;               /* NULL: any */
     const char *username, *clientid; /* NULL: not given */
-    const char *search;              /* NULL: everything */
+    struct search search;            /* for "": everything */
     int only_hiding;
     json_int_t count, offset;
 };
 
+/* If this succeeds, call search_deinit. */
 static bool read_query(json_t *command, struct query *query, const char **error) {
+    const char *search = "";
     *query = (struct query){.count = RULES_MAX};
     if (json_unpack(command, "{s?s, s?s, s?s}", "topic", &query->topic, "username", &query->username, "clientid",
                     &query->clientid) != 0) {
         *error = "topic, username and clientid are strings";
         return false;
     }
-    if (json_unpack(command, "{s?s, s?b, s?I, s?I}", "search", &query->search, "onlyHiding", &query->only_hiding,
-                    "count", &query->count, "offset", &query->offset) != 0 ||
+    if (json_unpack(command, "{s?s, s?b, s?I, s?I}", "search", &search, "onlyHiding", &query->only_hiding, "count",
+                    &query->count, "offset", &query->offset) != 0 ||
         query->count < 0 || query->offset < 0) {
         *error = "count and offset are numbers from 0, search is a string, and onlyHiding is true or false";
         return false;
     }
+    search_init(&query->search, search);
     return true;
 }
 
@@ -36,20 +39,19 @@ static bool hides(const struct rules *rules, const struct rule *rule, const stru
     return rules_can_hide(rules, rule, query->username, query->clientid == NULL ? "" : query->clientid);
 }
 
-static bool is_found(const struct rule *rule, const char *search) {
+static bool is_found(const struct rule *rule, struct search *search) {
     static const char *const keys[] = {"name", "topic", "read", "write"};
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
-        const char *text = json_string_value(json_object_get(rule->source, keys[i]));
-        if (text != NULL && search_finds(text, search)) {
+        if (search_finds(search, json_string_value(json_object_get(rule->source, keys[i])))) {
             return true;
         }
     }
     return false;
 }
 
-static bool matches(const struct rules *rules, const struct rule *rule, const struct query *query) {
+static bool matches(const struct rules *rules, const struct rule *rule, struct query *query) {
     return (query->topic == NULL || rule_is_for(rule, query->topic)) &&
-           (query->search == NULL || is_found(rule, query->search)) &&
+           (query->search.part_bytes == 0 || is_found(rule, &query->search)) &&
            (!query->only_hiding || hides(rules, rule, query));
 }
 
@@ -72,22 +74,14 @@ static bool add_row(struct json_text *rows, const struct permissions *permission
            json_text_add_number(rows, denials->write.count) && json_text_add_characters(rows, "}");
 }
 
-enum rule_list_state rule_list_go_on(struct rule_list *list, const struct permissions *permissions, json_t *command,
-                                     int64_t until_ms, const char **error) {
+static enum rule_list_state add_rows(struct rule_list *list, const struct permissions *permissions, struct query *query,
+                                     int64_t until_ms) {
     const struct rules *rules = permissions->rules;
-    struct query query;
-    if (!read_query(command, &query, error)) {
-        return RULE_LIST_FAILED;
-    }
-    if (list->n_loads != permissions->n_loads) {
-        rule_list_clear(list);
-        list->n_loads = permissions->n_loads;
-    }
     while (rules != NULL && list->next < rules->n) {
         size_t index = list->next++;
-        if (matches(rules, &rules->list[index], &query)) {
-            json_int_t place = (json_int_t)list->total++ - query.offset;
-            if (place >= 0 && place < query.count && !add_row(&list->rows, permissions, index, &query)) {
+        if (matches(rules, &rules->list[index], query)) {
+            json_int_t place = (json_int_t)list->total++ - query->offset;
+            if (place >= 0 && place < query->count && !add_row(&list->rows, permissions, index, query)) {
                 return RULE_LIST_FAILED;
             }
         }
@@ -96,6 +90,22 @@ enum rule_list_state rule_list_go_on(struct rule_list *list, const struct permis
         }
     }
     return RULE_LIST_READY;
+}
+
+enum rule_list_state rule_list_go_on(struct rule_list *list, const struct permissions *permissions, json_t *command,
+                                     int64_t until_ms, const char **error) {
+    struct query query;
+    if (!read_query(command, &query, error)) {
+        return RULE_LIST_FAILED;
+    }
+    if (list->n_loads != permissions->n_loads) {
+        rule_list_clear(list);
+        list->n_loads = permissions->n_loads;
+    }
+    enum rule_list_state state = add_rows(list, permissions, &query, until_ms);
+    bool has_failed = query.search.failed;
+    search_deinit(&query.search);
+    return has_failed ? RULE_LIST_FAILED : state;
 }
 
 void rule_list_clear(struct rule_list *list) {

@@ -1,26 +1,27 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * search: the key "search" of listFilters and listRules.
+ * search: the key "search" of listFilters and listRules. ASCII letters match in any case. The time is linear in the
+ * length of the text, which clients choose.
  */
 #ifndef PLUGIN_SEARCH_H
 #define PLUGIN_SEARCH_H
 
-#include "filter/base/text.h"
+#include "util/text_buffer.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Whether `text` contains `part`, with ASCII letters in any case. */
-static inline bool search_finds(const char *text, const char *part) {
-    for (;; text++) {
-        size_t i = 0;
-        while (part[i] != '\0' && sf_to_lower(text[i]) == sf_to_lower(part[i])) {
-            i++;
-        }
-        if (part[i] == '\0' || *text == '\0') {
-            return part[i] == '\0';
-        }
-    }
-}
+struct search {
+    struct text_buffer part, text; /* in lower case */
+    size_t part_bytes;
+    bool failed; /* out of memory: something may not have been found */
+};
+
+/* Look for `part` from now on. Call search_deinit in any case. */
+void search_init(struct search *search, const char *part);
+void search_deinit(struct search *search);
+
+/* Whether `text` contains the part. NULL does not. */
+bool search_finds(struct search *search, const char *text);
 
 #endif

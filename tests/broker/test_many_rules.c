@@ -186,6 +186,25 @@ static void test_set_enabled_hides_no_change_from_sighup(void) {
           "the file counts again");
 }
 
+/* A search that tried each place in turn would take minutes. */
+static void test_a_long_search_that_nearly_matches(void) {
+    static char topic[60100], request[31000];
+    start("", 1, 0);
+    struct client *admin = admin_open(broker, "admin");
+    memset(topic, 'a', 60000);
+    for (int i = 0; i < 20; i++) {
+        sprintf(topic + 60000, "%c?x=1", 'b' + i);
+        subscribe(admin, topic, 1);
+    }
+    sprintf(request, "{\"commands\":[{\"command\":\"listFilters\",\"search\":\"%.30000sB\"}]}",
+            topic);
+    const json_t *answer =
+        admin_send(admin, &(struct publish){.topic = CONTROL_TOPIC, .payload = request});
+    const json_t *data =
+        json_object_get(json_array_get(json_object_get(answer, "responses"), 0), "data");
+    CHECK(number_in(data, "totalCount") == 1, "%ld", number_in(data, "totalCount"));
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_parts_of_the_list),
@@ -193,6 +212,7 @@ int main(int argc, char **argv) {
         TEST(test_members_take_turns_if_they_may_read_the_same),
         TEST(test_removed_rules_leave_no_topics),
         TEST(test_set_enabled_hides_no_change_from_sighup),
+        TEST(test_a_long_search_that_nearly_matches),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
