@@ -57,8 +57,11 @@ static json_t *parse_file(const char *path, const struct config_text *text, char
     json_t *object = json_loadb(text->data, text->bytes, JSON_REJECT_DUPLICATES, &where);
     if (object == NULL) {
         char shown[LOG_TEXT_BYTES];
+        enum json_error_code code = json_error_code(&where);
+        bool is_nul = code == json_error_null_character || code == json_error_null_byte_in_key;
         snprintf(error, SETTINGS_ERROR_BYTES, "config_file '%s', line %d: %s%s", path, where.line,
-                 log_text(shown, where.text), hint(text->data, text->bytes, &where));
+                 is_nul ? "a NUL (\\u0000) is not allowed" : log_text(shown, where.text),
+                 hint(text->data, text->bytes, &where));
     } else if (!json_is_object(object)) {
         snprintf(error, SETTINGS_ERROR_BYTES, "config_file '%s': it is not a JSON object", path);
         json_decref(object);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/admin/control_try.h"
 
+#include "dryrun/as_sent.h"
 #include "dryrun/topic_lint.h"
 #include "filter/host.h"
 #include "plugin/access/provenance.h"
@@ -83,7 +84,10 @@ static void note_missing(const struct sf_filter *filter, struct sf_message *mess
 static enum sf_status compile_subscription(struct trial *trial, const struct sf_options *options, char *text,
                                            const json_t *sent, struct sf_subscription *split, struct sf_error *why) {
     size_t bytes = json_string_length(sent);
-    enum sf_status status = sf_subscription_reorder(text, bytes, &bytes, why);
+    enum sf_status status = as_sent_check(text, bytes, why);
+    if (status == SF_OK) {
+        status = sf_subscription_reorder(text, bytes, &bytes, why);
+    }
     if (status != SF_OK) {
         return status;
     }

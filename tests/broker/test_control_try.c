@@ -52,7 +52,7 @@ static void test_test_filter_answers(void) {
         {"'expression':'v>5','properties':{'v':'x'}", "unknown", "v"},
         {"'expression':'v>5','properties':{}", "unknown", "v"},
         {"'expression':'v>5'", "unknown", "v"},
-        {"'subscription':'a/+?v>5','properties':{'v':'6'}", "true", "v"},
+        {"'subscription':'a/%2B?v>5','properties':{'v':'6'}", "true", "v"},
         {"'subscription':'$share/g?v>5/t','properties':{'v':'6'}", "true", "v"},
         {"'subscription':'a%23b?v>5','properties':{'v':'6'}", NULL, ""},
         {"'subscription':'$share/g/a%2B?v>5'", NULL, ""},
@@ -448,6 +448,35 @@ static void test_rules_say_from_whom_they_hide(void) {
     }
 }
 
+/* The broker is the judge. */
+static void test_test_filter_refuses_what_closes_the_connection(void) {
+    static const struct {
+        const char *subscription;
+        long offset; /* -1: it is valid */
+    } rows[] = {
+        {"t?a=1\x1B[201~", 5},   {"t?sql:a = 1\nOR b = 1", 11},
+        {"t?a=\x7F", 4},         {"t?a=\xC2\x9B", 4},
+        {"t?a=\xEF\xBF\xBF", 4}, {"t\x01?a=1", 1},
+        {"t/+?a=1", 2},          {"t/#?a=1", 2},
+        {"t?sql:a + 1 > 2", 8},  {"t?a=%1B", -1},
+        {"+/t?a=\xC2\xA0x", -1}, {"$share/g?a=1/#", -1},
+    };
+    struct broker *broker = start("");
+    struct client *admin = admin_open(broker, "admin");
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        const char *text = rows[i].subscription;
+        bool is_valid = rows[i].offset < 0;
+        struct raw *raw = raw_connect(broker, &(struct raw_options){.id = "raw"});
+        raw_subscribe(raw, 1, text, strlen(text), 1);
+        (void)raw_expect(raw, is_valid ? RAW_SUBACK : RAW_DISCONNECT);
+        json_t *data =
+            ask(admin, json_pack("{ss, ss}", "command", "testFilter", "subscription", text));
+        CHECK(json_is_true(json_object_get(data, "valid")) == is_valid &&
+                  number_in(data, "offset") == rows[i].offset,
+              "row %zu: %s", i, text_in(data, "text"));
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_test_filter_notes),
@@ -462,6 +491,7 @@ int main(int argc, char **argv) {
         TEST(test_per_topic_and_the_retain_flag_count),
         TEST(test_other_rules),
         TEST(test_rules_say_from_whom_they_hide),
+        TEST(test_test_filter_refuses_what_closes_the_connection),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -234,6 +234,8 @@ static void test_errors_are_plain_text(void) {
         {"{\"rules\":[{\"name\":\"a\",\"x" SIXTY("é") "\":1}]}", "\"x" SIXTY("é") "\" is not name"},
         {"{\"rules\":[{\"name\":\"a\",\"\\u001b[2J\\nb\":1}]}", "\"<U+001B>[2J<U+000A>b\" is not"},
         {"{\"subscriptions\":[{\"name\":\"a\",\"\\u009b\":1}]}", "\"<U+009B>\" is not"},
+        {"{\"comment\":\"\\u0000\"}", "line 1: a NUL (\\u0000) is not allowed"},
+        {"{\"\\u0000\":1}", "line 1: a NUL (\\u0000) is not allowed"},
         {"{\"formats\":[{\"\\r\":1}]}", "\"<U+000D>\" is not"},
         {"{\"rules\":[{\"name\":\"" SIXTY("🌡") "\",\"" SIXTY("🌡") "\":1}]}", "🌡"},
         {"{\"rules\":[{\"name\":\"" SIXTY("🌡") "\",\"x" SIXTY("🌡") "\":1}]}", "🌡"},
