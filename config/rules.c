@@ -52,6 +52,7 @@ static bool read_rule(struct entry_reader *reader, struct rules *rules) {
     }
     rule->read_needs_payload = needs_payload(rule->read);
     rule->write_needs_payload = needs_payload(rule->write);
+    rule->write_needs_username = rule->write != NULL && strstr(sf_filter_text(rule->write, NULL), "$username") != NULL;
     rules->has_read |= rule->read != NULL;
     rules->has_write |= rule->write != NULL;
     return rule->read != NULL || rule->write != NULL || entry_refuse(reader, "it needs a \"read\" or a \"write\"");

@@ -32,6 +32,7 @@ struct rule {
     struct sf_filter *write; /* … or write */
     bool read_needs_payload;
     bool write_needs_payload;
+    bool write_needs_username;
     json_t *notes; /* for its author: a list of sentences (notes.h) */
 };
 

@@ -60,6 +60,7 @@ bool permissions_set(struct permissions *permissions, struct rules *rules) {
     free_rules(permissions);
     permissions->rules = rules;
     permissions->n_loads++;
+    permissions->by_username = NULL;
     permissions->has_read = rules->has_read;
     permissions->has_write = rules->has_write;
     permissions->denials = denials;
@@ -75,7 +76,8 @@ bool permissions_set(struct permissions *permissions, struct rules *rules) {
 void permissions_deinit(struct permissions *permissions) {
     free_rules(permissions);
     json_decref(permissions->removed);
-    permissions->removed = NULL;
+    json_decref(permissions->nameless_bridges);
+    permissions->removed = permissions->nameless_bridges = NULL;
     content_deinit(&permissions->content);
     text_buffer_deinit(&permissions->topic);
     struct kicked_client *client, *next;
@@ -101,12 +103,14 @@ static void find_conditions(struct permissions *permissions, const char *topic) 
     permissions->is_bound = false;
     permissions->read = (struct conditions){.list = permissions->read.list};
     permissions->write = (struct conditions){.list = permissions->write.list};
+    permissions->by_username = NULL;
     size_t n = rules_find(permissions->rules, topic);
     for (size_t i = 0; i < n; i++) {
         const struct rule *rule = permissions->rules->found[i];
         struct rule_denials *denials = &permissions->denials[rule - permissions->rules->list];
         add_condition(&permissions->read, rule->read, rule->read_needs_payload, denials);
         add_condition(&permissions->write, rule->write, rule->write_needs_payload, denials);
+        permissions->by_username = rule->write_needs_username ? rule : permissions->by_username;
     }
 }
 
@@ -218,6 +222,27 @@ bool rules_may_write(struct permissions *permissions, const struct mosquitto_evt
     return may;
 }
 
+/* Operators expect remote_username in $username. A rule that keeps that name out would let the bridge through. */
+static void warn_of_nameless_bridge(struct permissions *permissions, const struct mosquitto *client) {
+    const struct rule *rule = permissions->by_username;
+    const char *id = mosquitto_client_id(client);
+    if (rule == NULL || id == NULL || mosquitto_client_username(client) != NULL ||
+        mosquitto_client_address(client) != NULL /* not a bridge (docs/broker.md, F39) */ ||
+        json_object_get(permissions->nameless_bridges, id) != NULL) {
+        return;
+    }
+    if (permissions->nameless_bridges == NULL) {
+        permissions->nameless_bridges = json_object();
+    }
+    if (json_object_set_new(permissions->nameless_bridges, id, json_true()) == 0) {
+        char shown[LOG_TEXT_BYTES];
+        log_warning(
+            "rule \"%s\" reads $username, but the bridge %s has none: remote_username does not count. Give it a "
+            "local_username.",
+            rule->name, log_text(shown, id));
+    }
+}
+
 bool rules_may_come_in(struct permissions *permissions, const struct mosquitto_evt_message *event) {
     bool was_asked = permissions->written.client == event->client && permissions->written.topic == event->topic &&
                      permissions->written.payload == event->payload;
@@ -232,8 +257,12 @@ bool rules_may_come_in(struct permissions *permissions, const struct mosquitto_e
         .retain = event->retain,
         .properties = event->properties,
     };
-    return was_asked || (permissions->is_in_cluster && cluster_is_bridge(event->client)) ||
-           is_allowed(permissions, &check, &permissions->write);
+    if (was_asked || (permissions->is_in_cluster && cluster_is_bridge(event->client))) {
+        return true;
+    }
+    bool may = is_allowed(permissions, &check, &permissions->write);
+    warn_of_nameless_bridge(permissions, event->client);
+    return may;
 }
 
 /* ---- events ---- */

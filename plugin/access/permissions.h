@@ -69,6 +69,7 @@ struct permissions {
     bool has_payload; /* both include the payload */
     struct conditions read;
     struct conditions write;
+    const struct rule *by_username; /* one of `write` that reads $username; NULL: none */
     struct text_buffer topic;
 
     /* the message that ACL_CHECK(WRITE) has just allowed; the addresses are only compared */
@@ -78,6 +79,7 @@ struct permissions {
         const void *payload;
     } written;
 
+    json_t *nameless_bridges;        /* an object whose keys are those that the log has named; NULL: none yet */
     const struct mosquitto *resumed; /* a client that is connecting, and rules have denied a part of its queue */
     struct kicked_client *to_kick;   /* by next */
 };

@@ -49,6 +49,7 @@ broker_tests = [
     'retained',
     'rules',
     'rules_random',
+    'rules_reach',
     'sessions',
     'settings',
     'share',

@@ -23,6 +23,8 @@ static struct rules *read_text(const char *text, char error[RULES_ERROR_BYTES]) 
     return rules;
 }
 
+#define NAME_64 "äöüßäöüßäöüßäöüß0123456789abcdef0123456789abcdef0123456789abcdef"
+
 static void test_bad_rules(void) {
     static const struct {
         const char *rules, *error;
@@ -32,6 +34,11 @@ static void test_bad_rules(void) {
         {"[{'topic': 't', 'read': 'TRUE'}]", "rule 1: it needs a \"name\""},
         {"[{'name': 'a/b', 'topic': 't', 'read': 'TRUE'}]", "rule 1: it needs a \"name\""},
         {"[{'name': '+', 'topic': 't', 'read': 'TRUE'}]", "rule 1: it needs a \"name\""},
+        {"[{'name': 'a#', 'topic': 't', 'read': 'TRUE'}]", "rule 1: it needs a \"name\""},
+        {"[{'name': '', 'topic': 't', 'read': 'TRUE'}]", "rule 1: it needs a \"name\""},
+        {"[{'name': '" NAME_64 "x'}]", "rule 1: it needs a \"name\""},
+        {"[{'name': '" NAME_64 "'}]", "rule \"" NAME_64 "\": it needs a \"topic\""},
+        {"[{'name': 'a', 'topic': 't', 'read': 'changed:.v'}]", "rule \"a\": \"read\", offset "},
         {"[{'name': 'a', 'read': 'TRUE'}]", "rule \"a\": it needs a \"topic\""},
         {"[{'name': 'a', 'topic': 5, 'read': 'TRUE'}]", "rule \"a\": it needs a \"topic\""},
         {"[{'name': 'a', 'topic': '', 'read': 'TRUE'}]", "rule \"a\": it needs a \"topic\""},

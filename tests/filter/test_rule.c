@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "filter/host.h"
 #include "tests/support/engine.h"
 #include "tests/support/runner.h"
 
@@ -266,6 +267,51 @@ static void check_texts(const char *text, const struct sf_filter *rule,
     }
 }
 
+/* With and without the cache, hashes are equal exactly if the texts are. */
+static void check_rests(const char *text, const struct sf_filter *rule, struct sf_message *client) {
+    static const char *const users[] = {"a", "b", "B", "ab", "c", "d", "cd", NULL, "a", "B", NULL};
+    struct engine_text texts[N_ROWS(users)] = {0};
+    struct sf_rule_rest rests[N_ROWS(users)];
+    struct sf_rule_cache *cache = NULL;
+    REQUIRE(sf_message_reset(client) == SF_OK, "memory");
+    for (size_t i = 0; i < N_ROWS(users); i++) {
+        bool has_clientid = false;
+        set_client(client, users[i], "c");
+        REQUIRE(sf_rule_find_rest(rule, client, &cache, &rests[i]) == SF_OK &&
+                    sf_rule_write_for(rule, users[i], "c", engine_write, &texts[i],
+                                      &has_clientid) == SF_OK,
+                "memory");
+        CHECK(rests[i].allows_all == (strcmp(texts[i].text, "sql:TRUE") == 0), "%s for %s", text,
+              users[i]);
+        for (size_t k = 0; k < i; k++) {
+            CHECK((memcmp(rests[i].hash, rests[k].hash, sizeof rests[i].hash) == 0) ==
+                      (strcmp(texts[i].text, texts[k].text) == 0),
+                  "%s for %s and %s", text, users[i], users[k]);
+        }
+    }
+    for (size_t i = 0; i < N_ROWS(users); i++) {
+        free(texts[i].text);
+    }
+    sf_rule_cache_free(cache);
+}
+
+/* The first condition decides, and there are more than the cache has bits for. */
+static void test_a_rule_with_many_conditions_about_the_client(void) {
+    char text[MAX_RULE] = "x > 5 OR $username = 'b'";
+    for (int i = 0; i < 40; i++) {
+        sprintf(text + strlen(text), " OR $username = '%d'", i);
+        if (i >= 29) {
+            struct sf_schema *schema = sf_schema_new();
+            struct sf_filter *rule = compile(schema, text);
+            struct sf_message *client = sf_message_new(schema);
+            check_rests(text, rule, client);
+            sf_message_free(client);
+            sf_filter_unref(rule);
+            sf_schema_free(schema);
+        }
+    }
+}
+
 static void test_random_rules(void) {
     random_state = test_seed();
     for (int i = 0; i < N_RULES && !test_has_failed(); i++) {
@@ -275,6 +321,7 @@ static void test_random_rules(void) {
         struct sf_filter *rule = compile(schema, text);
         struct sf_message *message = sf_message_new(schema);
         check_texts(text, rule, message);
+        check_rests(text, rule, message);
         sf_message_free(message);
         sf_filter_unref(rule);
         sf_schema_free(schema);
@@ -288,6 +335,7 @@ int main(int argc, char **argv) {
         TEST(test_filters_cannot_read_the_client),
         TEST(test_spots_count_in_the_text_as_written),
         TEST(test_what_a_rule_comes_to_for_one_client),
+        TEST(test_a_rule_with_many_conditions_about_the_client),
         TEST(test_random_rules),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
