@@ -77,13 +77,14 @@ void deferred_state_save(struct store *store) {
     if (snapshot.n > 0 || snapshot.has_queued_alarms) {
         snapshot.items = calloc(snapshot.n + 1, sizeof *snapshot.items);
     }
-    if (snapshot.items != NULL) { /* otherwise the file keeps the alarms, as after a crash */
+    if (snapshot.items != NULL) {
         add_items(&snapshot, store->subscriptions.sessions);
         qsort(snapshot.items, snapshot.n, sizeof *snapshot.items, compare_items);
         state_file_replace_source(store->file, &snapshot.source);
+    } else if (snapshot.n > 0) {
+        log_error("out of memory at this stop: only watchdogs and alarms are saved, as in a crash.");
     }
-    state_file_close(store->file);
-    store->file = NULL;
+    store_close_file(store, snapshot.n);
     free(snapshot.items);
 }
 

@@ -55,6 +55,7 @@ struct state_file {
     bool is_started;
 
     struct state_source *source; /* NULL: none */
+    bool is_source_new;          /* the file has the lines of another one */
     bool is_source_left;         /* the new file lacks some of its lines */
     int64_t source_second;       /* in which … */
     size_t source_bytes;         /* … its changes have taken so much */
@@ -203,11 +204,14 @@ static int end_sync(struct sync *sync) {
     return error;
 }
 
-static void await_sync(struct sync *sync) {
+/* Returns 0 or an errno value. */
+static int await_sync(struct sync *sync) {
     const struct aiocb *const requests[] = {&sync->request};
-    while (sync->is_running && end_sync(sync) == EINPROGRESS) {
+    int error = 0;
+    while (sync->is_running && (error = end_sync(sync)) == EINPROGRESS) {
         (void)aio_suspend(requests, 1, NULL);
     }
+    return error;
 }
 
 /* ---- rewriting ---- */
@@ -561,7 +565,7 @@ void state_file_start(struct state_file *file, struct state_source *source) {
 void state_file_replace_source(struct state_file *file, struct state_source *source) {
     state_file_flush(file);
     file->source = source;
-    file->error = ESTALE;
+    file->is_source_new = true;
 }
 
 static void close_if_open(int fd) {
@@ -579,26 +583,48 @@ static bool is_needlessly_new(const struct state_file *file) {
     return file->format > (subscription == NULL ? FORMAT_1 : FORMAT_2);
 }
 
-void state_file_close(struct state_file *file) {
-    if (file == NULL) {
-        return;
-    }
-    await_sync(&file->sync);
-    await_sync(&file->new_sync);
+/* Bring the last changes to the disk, and give up a rewriting. */
+static void finish_changes(struct state_file *file) {
+    int error = await_sync(&file->sync);
+    (void)await_sync(&file->new_sync); /* that file is discarded */
     if (file->fd >= 0) {
         state_file_flush(file);
     }
+    if (error == 0 && file->error == 0 && file->synced_bytes != file->bytes && fdatasync(file->fd) != 0) {
+        error = errno;
+    }
+    file->error = file->error == 0 ? error : file->error;
     discard_new(file);
     close_if_open(file->old_fd);
     file->old_fd = -1;
-    if (file->is_started &&
-        (file->error != 0 || is_needlessly_new(file))) { /* it may still have filters that clients gave up */
+}
+
+static enum state_file_loss write_last(struct state_file *file) {
+    enum state_file_loss loss = STATE_FILE_LACKS_NOTHING;
+    if (file->error != 0) {
+        loss = STATE_FILE_LACKS_CHANGES;
+    } else if (file->is_source_new) {
+        loss = STATE_FILE_LACKS_SOURCE;
+    }
+    if (loss != STATE_FILE_LACKS_NOTHING || is_needlessly_new(file)) {
         write_first(file);
     }
+    return file->error == 0 ? STATE_FILE_LACKS_NOTHING : loss;
+}
+
+enum state_file_loss state_file_close(struct state_file *file) {
+    if (file == NULL) {
+        return STATE_FILE_LACKS_NOTHING;
+    }
+    finish_changes(file);
+    enum state_file_loss loss = file->is_started ? write_last(file) : STATE_FILE_LACKS_NOTHING;
+    int error = file->error;
     close_if_open(file->fd);
     close_if_open(file->old_fd);
     free(file->path);
     free(file->new_path);
     free(file->lines.bytes);
     free(file);
+    errno = error;
+    return loss;
 }

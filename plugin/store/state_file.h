@@ -107,8 +107,15 @@ void state_file_start(struct state_file *file, struct state_source *source);
 /* Directly before state_file_close: let that write the file anew, with the lines of another source. */
 void state_file_replace_source(struct state_file *file, struct state_source *source);
 
-/* Close it; NULL is allowed. If it is failing, this tries to write it once more. */
-void state_file_close(struct state_file *file);
+/* What the file lacks when it is closed. */
+enum state_file_loss {
+    STATE_FILE_LACKS_NOTHING,
+    STATE_FILE_LACKS_SOURCE,  /* the lines of state_file_replace_source; it has those of the first source */
+    STATE_FILE_LACKS_CHANGES, /* these too, and all changes since it began to fail */
+};
+
+/* Close it; NULL is allowed. If it is failing, this tries to write it once more. If it lacks something, errno says why. */
+enum state_file_loss state_file_close(struct state_file *file);
 
 /* Write the present state of a subscription, and set its record_bytes. false: it is not written, and the file is
  * failing. If the caller then undoes the change, it need not write again. While the file is failing, make only changes

@@ -40,6 +40,9 @@ struct store {
 bool store_init(struct store *store, char *path, const char *folder, char error[STATE_FILE_ERROR_BYTES])
     __attribute__((warn_unused_result));
 
+/* The broker stops: close the state file, and log what it lacks. It should have `n_deferred` messages and watchdogs. */
+void store_close_file(struct store *store, size_t n_deferred);
+
 /* Free everything, but leave the hidden sessions in the broker (markers_deinit). */
 void store_deinit(struct store *store);
 
@@ -90,6 +93,10 @@ void store_take_away(struct store *store, struct subscription *subscription);
 
 /* The client's subscription with a filter to this topic filter or share group. NULL: it has none. */
 struct subscription *store_find(const struct store *store, const struct mosquitto *client, const char *plain);
+
+/* Whether that subscription has the filter of `terms`. Then store_subscribe succeeds even if the state file is failing. */
+bool store_has_filter(const struct store *store, const struct mosquitto *client, const char *plain,
+                      const struct terms *terms);
 
 /* The client unsubscribes, and the broker is about to remove the subscription. `subscription` may be freed. */
 void store_unsubscribe(struct store *store, struct subscription *subscription);

@@ -60,9 +60,16 @@ static bool is_ready(const struct requests *requests, struct sf_error *error) {
     if (requests->self_check->failure != NULL) {
         return refuse(error, "the plugin's self-check has failed: see the broker's log");
     }
+    return true;
+}
+
+/* Whether the filter of `terms` would survive a restart. Many clients repeat their subscriptions when they connect. */
+static bool can_save(const struct requests *requests, const struct mosquitto *client, const char *topic,
+                     const struct terms *terms, struct sf_error *error) {
     int failure = state_file_error(requests->store->file);
-    return failure == 0 || refuse(error, "the state file cannot be written (%s); the plugin tries again every second",
-                                  strerror(failure));
+    return failure == 0 || store_has_filter(requests->store, client, topic, terms) ||
+           refuse(error, "the state file cannot be written (%s); the plugin tries again every second",
+                  strerror(failure));
 }
 
 /* Whether the markers for one more topic filter can be placed. */
@@ -191,8 +198,9 @@ static struct sf_filter *read_entry(struct requests *requests, const struct mosq
         return NULL;
     }
     struct sf_filter *filter = compile(requests, text, error);
-    if (filter != NULL && !(read_topic(text, error) && is_within_limits(requests, client, text, filter, error) &&
-                            may_share(requests, client, text, error))) {
+    if (filter != NULL &&
+        !(read_topic(text, error) && can_save(requests, client, text, &(struct terms){.filter = filter}, error) &&
+          is_within_limits(requests, client, text, filter, error) && may_share(requests, client, text, error))) {
         sf_filter_unref(filter);
         return NULL;
     }
@@ -419,7 +427,7 @@ static bool commit_default(struct requests *requests, struct mosquitto_evt_subsc
     if (!defaults_find(requests->defaults, event->client, topic, &terms)) {
         return false;
     }
-    bool is_done = is_ready(requests, &error) &&
+    bool is_done = is_ready(requests, &error) && can_save(requests, event->client, topic, &terms, &error) &&
                    has_room_for_markers(requests, marker_maker(session, true), topic, &error) &&
                    (commit_filter(requests, event, terms.filter, terms.default_number) == MOSQ_ERR_SUCCESS ||
                     refuse(&error, "it could not be stored"));

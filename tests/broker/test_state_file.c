@@ -202,7 +202,11 @@ static struct broker *broker_with_large_state(struct client **large_out) {
     static char text[PADDING + 64];
     signal(SIGXFSZ, SIG_IGN); /* inherited: write(2) fails, instead of the broker being killed */
     test_defer(restore_signal, NULL);
-    struct broker *broker = broker_start(PLUGIN PERSISTENT OTHER("command"));
+    struct broker *broker =
+        broker_new(PLUGIN "plugin_opt_config_file @DIR@/config.json\n" PERSISTENT OTHER("command"));
+    broker_write_file(broker, "config.json",
+                      "{\"subscriptions\":[{\"name\":\"n\",\"topic\":\"d\",\"filter\":\"x=1\"}]}");
+    broker_run(broker);
     struct client *large = keep(broker, "large");
     for (int i = 0; i < 60; i++) {
         int used = snprintf(text, sizeof text, "s%d?sql:x = '1' AND x <> '", i);
@@ -262,6 +266,69 @@ static void test_what_is_removed_while_the_disk_is_full_stays_so(void) {
     CHECK_ARRIVED(large, writer, "s01 s31");
 }
 
+/* Some clients also number their subscriptions anew for each connection. */
+static void test_clients_repeat_their_subscriptions_while_the_disk_is_full(void) {
+    static const char *const subscriptions[] = {"t?x=1", "$share/g/u?x=1", "d", "$share/g/v"};
+    struct client *large;
+    struct broker *broker = broker_with_large_state(&large);
+    struct client *writer = client_open(broker, "writer");
+    struct client *reader = keep(broker, "reader");
+    for (uint32_t round = 0; round < 3; round++) {
+        for (size_t i = 0; i < N_ROWS(subscriptions); i++) {
+            const struct subscribe again = {.topic = subscriptions[i], .qos = 1, .id = round / 2};
+            CHECK(client_subscribe_with(reader, &again) == 1, "round %u: %s", round, again.topic);
+        }
+        publish_pairs(writer, "t u d v");
+        CHECK_ARRIVED(reader, writer, "t1 u1 d1 v1 v2");
+        if (round == 0) {
+            limit_files(broker, file_bytes(broker, STATE_FILE) / 2);
+            subscribe(large, "s1", 1);
+            REQUIRE(broker_await_log(broker, "cannot be written: File too large"), "log");
+        }
+        client_disconnect(reader);
+        client_reconnect(reader);
+    }
+    subscribe_refused(broker, reader, "t?x=2", "the state file cannot be written");
+
+    /* A new member without a filter takes turns with the others. */
+    subscribe(large, "$share/g/v", 1);
+    publish_pairs(writer, "v");
+    CHECK(count_arrived(reader, writer) == 1 && count_arrived(large, writer) == 1, "one each");
+}
+
+#define AT_THE_STOP "could not be written at this stop: "
+
+static void test_the_log_says_what_a_stop_could_not_save(void) {
+    struct client *large;
+    struct broker *broker = broker_with_large_state(&large);
+    subscribe(large, "w?silent:1h", 1);
+    limit_files(broker, file_bytes(broker, STATE_FILE) / 2);
+    publish(large, "w", "alive", 1, NULL);
+    REQUIRE(broker_await_log(broker, "cannot be written: File too large"), "log");
+    broker_stop(broker);
+    CHECK(broker_log_count(broker, AT_THE_STOP) == 1 &&
+              broker_log_count(broker, "Up to 1 deferred messages and watchdogs are lost") == 1,
+          "a full disk");
+
+    /* The file can grow, but no new one can be made. Lines of the log are messages too. */
+    for (int is_blocked = 0; is_blocked < 2; is_blocked++) {
+        broker = broker_start(PLUGIN PERSISTENT "log_dest topic\n");
+        struct client *reader = keep(broker, "reader");
+        subscribe(reader, "$SYS/broker/log/E", 0);
+        subscribe(reader, "t?every:1h", 1);
+        subscribe(reader, "w?silent:1h", 1);
+        publish_pairs(reader, "t w");
+        REQUIRE(!is_blocked || mkdir(path_of(broker, STATE_FILE ".new"), 0700) == 0, "mkdir");
+        CHECK(broker_stop(broker) == 0, "it ends in order");
+        CHECK(broker_log_count(broker, AT_THE_STOP) == (size_t)is_blocked, "blocked: %d",
+              is_blocked);
+        CHECK(count_lines(broker, STATE_FILE, "\"waiting\":") == (is_blocked ? 1 : 2), "saved");
+    }
+    CHECK(broker_log_count(broker, "Of 2 deferred messages and watchdogs, only watchdogs") == 1,
+          "a folder that is read-only");
+    REQUIRE(rmdir(path_of(broker, STATE_FILE ".new")) == 0, "rmdir");
+}
+
 /* A line that was cut off for lack of room: what follows must not be appended to it. */
 static void test_a_line_that_did_not_fit(void) {
     struct client *large;
@@ -317,6 +384,8 @@ int main(int argc, char **argv) {
         TEST(test_the_file_is_private),
         TEST(test_a_full_disk),
         TEST(test_what_is_removed_while_the_disk_is_full_stays_so),
+        TEST(test_clients_repeat_their_subscriptions_while_the_disk_is_full),
+        TEST(test_the_log_says_what_a_stop_could_not_save),
         TEST(test_a_line_that_did_not_fit),
         TEST(test_the_file_does_not_grow_without_bound),
     };

@@ -276,7 +276,7 @@ bool world_change(void) {
     default:
         return state_file_write(
             world.file, world_set(client, topic, expressions[world_pick(N_ROWS(expressions))],
-                                  (uint8_t)world_pick(64), (uint32_t)world_pick(9)));
+                                  (uint8_t)(world_pick(12) << 2 | 1), (uint32_t)world_pick(9)));
     }
 }
 

@@ -115,7 +115,7 @@ static void test_any_text_survives(void) {
     world_set("c \"\\ \xC3\xA4\xE2\x82\xAC\xF0\x9F\x98\x80",
               "$share/workers\x02"
               "amount>5/orders",
-              "a%20b=\"x y\"", 0x2D, UINT32_MAX);
+              "a%20b=\"x y\"", 0x2D, 268435455);
     world_set("", "/", "sql:a LIKE '%25\"%25' AND b = 'it''s'", 0, 0);
     char *topic = malloc(LONG_TOPIC_BYTES + 1);
     REQUIRE(topic != NULL, "memory");
