@@ -79,12 +79,13 @@ static const struct text details[] = {
     {"check explain grep match",
                 "  --subscription            EXPRESSION is a whole subscription string: topic?expression\n"},
     {"check explain grep match rules", "\n"},
-    {NULL,      "Set these as in the broker:\n"
+    {NULL,      "As in the broker's configuration:\n"
+                "  --max-payload-bytes N     longer payloads are not read (65536)\n"},
+    {"check explain grep match split",
+                "  --max-expression-bytes N  longer expressions are refused (4096)\n"
                 "  --tag-key NAME            the property that carries the tag (TAGS)\n"
                 "  --strict-integers         RocketMQ's rule for integer literals\n"
-                "  --dialects LIST           the dialects that may be used (kv,sql,tag)\n"
-                "  --max-expression-bytes N  longer expressions are refused (4096)\n"
-                "  --max-payload-bytes N     longer payloads are not read (65536)\n"},
+                "  --dialects LIST           the dialects that may be used (kv,sql,tag)\n"},
     {"grep",    "  --per-topic               per: never joins topics\n"},
     {"check explain split", "\nExit status: 0 valid; 1 invalid;\n"},
     {"match",   "\nExit status: 0 match, or all lines answered; 1 no match; 2 invalid filter; 65 a bad line of input;\n"},

@@ -17,7 +17,7 @@ void log_clock_set(struct log_clock *clock, const struct log_time *stamp) {
         return;
     }
     clock->stamp_ms = clock->stamp.kind == TIME_NONE
-                          ? stamp->ms[0]
+                          ? (int64_t)clock->line_ms
                           : clock->stamp_ms + log_time_between(&clock->stamp, stamp);
     clock->stamp = *stamp;
     bool was_set_back = clock->is_live && clock->stamp_ms + PRESENT_MS < (int64_t)clock->line_ms;

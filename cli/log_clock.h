@@ -11,7 +11,7 @@
 /* Begin with zeros. */
 struct log_clock {
     bool is_live;          /* the last line */
-    uint64_t line_ms;      /* its time */
+    uint64_t line_ms;      /* its time, since the first line */
     int64_t read_ms;       /* when it was read: clock_ms */
     struct log_time stamp; /* the last one */
     int64_t stamp_ms;      /* its time */

@@ -148,8 +148,8 @@ static struct sf_text find_column(struct sf_text text, struct sf_text separator)
 static bool is_debris(struct sf_text text, struct sf_text topic) {
     return sf_text_has(text, '\r') || sf_text_has(topic, '#') || sf_text_has(topic, '"') ||
            sf_text_has(topic, '{') || sf_text_has(text, '}') != sf_text_has(text, '{') ||
-           sf_text_starts_with(text, "Error: ") || sf_text_starts_with(text, "Client ") ||
-           sf_text_starts_with(text, "Subscribed (");
+           sf_text_starts_with(text, "// ") || sf_text_starts_with(text, "Error: ") ||
+           sf_text_starts_with(text, "Client ") || sf_text_starts_with(text, "Subscribed (");
 }
 
 static bool read_verbose(struct log_message *message, struct sf_text text) {

@@ -156,18 +156,26 @@ static const char *read_date(const char *text, const struct date *date, struct l
     return end;
 }
 
+/* Most lines of a log without times fail here, which is much quicker than trying each format. */
+static bool has_clock(const char *text) {
+    const char *colon = strchr(text, ':');
+    return colon && colon != text && sf_is_digit(colon[-1]) && sf_is_digit(colon[1]);
+}
+
 static const char *read_calendar(const char *text, struct log_time *time) {
     struct tm ignored = {0};
+    if (!has_clock(text)) {
+        return NULL;
+    }
     const char *after_weekday = sf_is_letter(*text) ? strptime(text, "%a", &ignored) : NULL;
     const bool has_weekday = after_weekday && strspn(after_weekday, ", ") > 0;
     if (has_weekday) {
         text = after_weekday + strspn(after_weekday, ", ");
     }
-    if (!sf_is_digit(*text) && !strptime(text, "%b", &ignored)) {
-        return NULL;
-    }
     for (size_t i = 0; i < sizeof dates / sizeof dates[0]; i++) {
-        const char *end = read_date(text, &dates[i], time);
+        const bool begins_with_month = strncmp(dates[i].format, "%b", 2) == 0;
+        const char *end =
+            begins_with_month != sf_is_digit(*text) ? read_date(text, &dates[i], time) : NULL;
         if (end) {
             return has_weekday ? skip_zone_name_and_year(end) : end;
         }

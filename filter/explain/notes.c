@@ -411,8 +411,8 @@ static void note_option(struct noter *noter) {
 /* ---- all -------------------------------------------------------------------------------------------------------- */
 
 static void note_tree(struct noter *noter, const struct sf_node *root) {
-    noter->has_wildcard_note =
-        sf_notes_on_wildcards(root, sf_filter_dialect(noter->filter), &noter->arena, &noter->notes);
+    noter->has_wildcard_note = sf_notes_on_wildcards(root, sf_filter_dialect(noter->filter),
+                                                     noter->text, &noter->arena, &noter->notes);
     switch (sf_filter_dialect(noter->filter)) {
     case SF_DIALECT_KV:
         note_option(noter);

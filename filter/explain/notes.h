@@ -31,8 +31,9 @@ void sf_notes_write_option_field(struct sf_buffer *text, const struct sf_field *
 /* ---- wildcard_notes.c ---- */
 
 /* Write a note for each condition of a tree that compares a wildcard as text. False: there is none. */
-bool sf_notes_on_wildcards(const struct sf_node *node, enum sf_dialect dialect,
-                           struct sf_arena *arena, const struct sf_notes *notes);
+bool sf_notes_on_wildcards(const struct sf_node *root, enum sf_dialect dialect,
+                           struct sf_text written, struct sf_arena *arena,
+                           const struct sf_notes *notes);
 
 /* ---- name_notes.c ---- */
 

@@ -11,12 +11,19 @@
 /* In a pattern, this stands for any text. No literal contains it. */
 #define ANY '\0'
 
+struct search {
+    enum sf_dialect dialect;
+    bool has_star; /* as it was written: who writes %2A means a star */
+    struct sf_arena *arena;
+    const struct sf_notes *notes;
+};
+
 /* A condition that compares a field with one literal. */
 struct comparison {
+    const struct search *search;
     const struct sf_node *node;
     const struct sf_field *field;
     struct sf_text text;
-    enum sf_dialect dialect;
 };
 
 /* ---- finding wildcards ---- */
@@ -47,13 +54,13 @@ static bool is_wild_star(const struct comparison *comparison, size_t at) {
         return !sf_text_has(text, '%');
     }
     if (has_only_stars(text)) {
-        return text.bytes == 1 && comparison->dialect == SF_DIALECT_KV;
+        return text.bytes == 1 && comparison->search->dialect == SF_DIALECT_KV;
     }
-    return at == 0 || at + 1 == text.bytes || comparison->dialect == SF_DIALECT_TAG ||
+    return at == 0 || at + 1 == text.bytes || comparison->search->dialect == SF_DIALECT_TAG ||
            is_topic(comparison->field);
 }
 
-/* Whether the character at `at` is meant as a wildcard, but is none. */
+/* Whether the character at `at` is meant as a wildcard, but is not one. */
 static bool is_false_wildcard(const struct comparison *comparison, size_t at) {
     const bool is_like = comparison->node->type == SF_NODE_LIKE;
     const bool is_level = is_whole_level(comparison->text, at);
@@ -64,7 +71,7 @@ static bool is_false_wildcard(const struct comparison *comparison, size_t at) {
     case '%':
         return is_topic(comparison->field) && is_level && !is_like;
     case '*':
-        return is_wild_star(comparison, at);
+        return comparison->search->has_star && is_wild_star(comparison, at);
     default:
         return false;
     }
@@ -140,7 +147,7 @@ static void write_condition(struct sf_buffer *condition, struct sf_buffer *patte
 static const char *reason_for(char wildcard) {
     switch (wildcard) {
     case '*':
-        return "* is compared as text, it is not a wildcard here;";
+        return "* is compared as text here, and is not a wildcard;";
     case '%':
         return "% is a wildcard only after LIKE;";
     default:
@@ -148,50 +155,54 @@ static const char *reason_for(char wildcard) {
     }
 }
 
-static bool note_comparison(const struct comparison *comparison, struct sf_arena *arena,
-                            const struct sf_notes *notes) {
+static bool note_comparison(const struct comparison *comparison) {
+    const struct search *search = comparison->search;
     const char wildcard = find_false_wildcard(comparison);
-    struct sf_buffer pattern = {.arena = arena};
-    struct sf_buffer condition = {.arena = arena};
+    struct sf_buffer pattern = {.arena = search->arena};
+    struct sf_buffer condition = {.arena = search->arena};
     if (wildcard == '\0') {
         return false;
     }
     write_pattern(&pattern, comparison);
     if (!pattern.failed) {
         write_condition(&condition, &pattern, comparison->node);
-        sf_note_sql(notes, comparison->dialect, reason_for(wildcard), comparison->field,
+        sf_note_sql(search->notes, search->dialect, reason_for(wildcard), comparison->field,
                     &condition);
     }
     return true;
 }
 
 /* Note the first literal of a condition that has such a wildcard. */
-static bool note_condition(const struct sf_node *node, enum sf_dialect dialect,
-                           struct sf_arena *arena, const struct sf_notes *notes) {
-    struct comparison comparison = {node, &node->first->field, node->text, dialect};
+static bool note_condition(const struct search *search, const struct sf_node *node) {
+    struct comparison comparison = {search, node, &node->first->field, node->text};
     if (node->type == SF_NODE_LIKE || node->type == SF_NODE_TEXT) {
-        return node->escape.data == NULL && note_comparison(&comparison, arena, notes);
+        return node->escape.data == NULL && note_comparison(&comparison);
     }
     for (const struct sf_node *literal = node->first->next; literal != NULL;
          literal = literal->next) {
         comparison.text = literal->text;
-        if (literal->type == SF_NODE_STRING && note_comparison(&comparison, arena, notes)) {
+        if (literal->type == SF_NODE_STRING && note_comparison(&comparison)) {
             return true;
         }
     }
     return false;
 }
 
-bool sf_notes_on_wildcards(const struct sf_node *node, enum sf_dialect dialect,
-                           struct sf_arena *arena, const struct sf_notes *notes) {
+static bool note_tree(const struct search *search, const struct sf_node *node) {
     const bool compares_text = node->type == SF_NODE_COMPARE || node->type == SF_NODE_IN ||
                                node->type == SF_NODE_LIKE || node->type == SF_NODE_TEXT;
     if (compares_text && node->first->type == SF_NODE_FIELD) {
-        return note_condition(node, dialect, arena, notes);
+        return note_condition(search, node);
     }
     bool is_noted = false;
     for (const struct sf_node *child = node->first; child != NULL; child = child->next) {
-        is_noted |= sf_notes_on_wildcards(child, dialect, arena, notes);
+        is_noted |= note_tree(search, child);
     }
     return is_noted;
+}
+
+bool sf_notes_on_wildcards(const struct sf_node *root, enum sf_dialect dialect,
+                           struct sf_text written, struct sf_arena *arena,
+                           const struct sf_notes *notes) {
+    return note_tree(&(struct search){dialect, sf_text_has(written, '*'), arena, notes}, root);
 }

@@ -405,6 +405,8 @@ static void test_right_filters_have_no_notes(void) {
         "sql:$topic = '1' AND .x IS NULL",
         "tag:A||B",
         "tag:*",
+        "tag:five%2A",
+        ".key=%2A",
         ".size=1920*1080&.level=50%&.colour=%23fff&.phone=%2B49",
         "sql:.scope = '*' OR .pin = '****' OR .text LIKE '%*%' OR .text CONTAINS '*'",
         "sql:$topic LIKE 'home/%/set' AND $topic NOT STARTSWITH 'ota/'",

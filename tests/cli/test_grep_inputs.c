@@ -160,6 +160,8 @@ static void test_what_follows_a_time(void) {
         {"L '2026-01-05 08:00 a 1' '2026-01-05 08:02 b 1' | F grep silent:1m", 0, "2026-01-05 08:00 a 1\n"},
         {"for t in 0 1700000000 '\"1700000061.5\"' 1700000100000; do L '{\"tst\":'$t',\"topic\":\"a\",\"payload\":1}'; done | F grep -c silent:1m", 0, "2\n"},
         {"for t in 1700000000 1700000061; do L '{\"tst\":'$t',\"topic\":\"a\"}'; done >a; F grep -c silent:1m a", 0, "1\n"},
+        {"L 'a 1' '" AT("08:00:00") " a 1' | F grep silent:1h", 1},
+        {"L '// export' '" AT("08:00:00") " a 1' | F grep -c changed", 65, "1\n", "...line 1 is left out"},
         /* not times */
         {"for t in 08:00:27:12:34:5a 2026-01-05T08:00:00/a 356938035643809 1/2/3 May sun/x; do L \"$t 1\" | F grep -c \"\\$topic=$t\"; done", 0, "1\n1\n1\n1\n1\n1\n"},
         {"L '[1767600000, 21.5]' '[1767600000]' | F grep -c '[0]=1767600000'", 0, "2\n"},

@@ -21,7 +21,7 @@ project('user', 'c')
 executable('lines', 'lines.c', dependencies: dependency('subfilter', version: '>= 1.2'))
 executable('by_variable', 'lines.c', dependencies: subproject('subfilter').get_variable('subfilter_dep'))
 MESON
-    PKG_CONFIG_LIBDIR=/nonexistent meson setup build user --prefix "$PWD/prefix" --libdir lib --buildtype plain
+    PKG_CONFIG_LIBDIR=/nonexistent meson setup build user --prefix "$PWD/prefix" --libdir lib --buildtype plain --werror
     meson install -C build
     expect "$(printf '{"t":19}\n{"t":26}\n' | build/lines '.t>25')" '{"t":26}'
     expect "$(find prefix -type f -printf '%P\n' | LC_ALL=C sort | xargs)" \
