@@ -5,7 +5,7 @@
 #ifndef SUBFILTER_HOST_H
 #define SUBFILTER_HOST_H
 
-#include "filter/base/value.h"
+#include "filter/base/text.h"
 #include "filter/subfilter.h"
 
 /* ---- fields ---------------------------------------------------------------------------------------------------- */
@@ -135,33 +135,48 @@ void sf_rule_cache_free(struct sf_rule_cache *cache);
 
 /* ---- guards ---------------------------------------------------------------------------------------------------- */
 
-/* A guard shows that a filter is false without running it. It is a text that one value of the message must be equal to.
- * Most filters have one. A host with many filters keeps each guard next to its own data for the filter, so it rarely
- * has to read the filter itself. */
+/* A guard shows that a filter is false without running it. It is a set of values of which one field must have one: a
+ * range, or a list. Most filters have guards. A host with many filters reads each field once for each message, as a
+ * key. It keeps a guard next to its own data for the filter, so it rarely has to read the filter itself. */
 
-/* The value must have this length and these first eight bytes. */
-struct sf_guard {
-    uint64_t word; /* sf_text_word of the text */
-    uint32_t slot; /* SF_NO_SLOT: the filter has no guard */
-    uint32_t bytes;
+/* A value in the form that guards compare. Different values may have the same key. */
+struct sf_key {
+    uint64_t order; /* in a range: the hash of a text, or sf_number_order */
+    uint64_t bits;  /* in a list: these bits are set … */
+    uint32_t word;  /* … in this word, modulo the number of words */
 };
 
-/* The guard of a filter, valid as long as the filter lives. NULL is allowed and has no guard. */
-struct sf_guard sf_filter_guard(const struct sf_filter *filter);
+struct sf_guard {
+    uint32_t key_id;  /* guards with the same id compare the same key; 0: there is no guard */
+    uint16_t n_words; /* of a list, a power of two; 0: it is a range */
+    uint8_t number;   /* among the guards of its filter */
+    union {
+        struct {
+            uint64_t low;
+            uint64_t high;
+        };
+        const uint64_t *words; /* a Bloom filter */
+    };
+};
 
-/* The values of a message for sf_guard_excludes, until the message is bound again. NULL: guards cannot be used for
- * it. */
-const struct sf_value *sf_message_values(const struct sf_message *message);
+/* A guard of a filter, valid as long as the filter lives. After its last guard, `number` starts again with the first.
+ * NULL is allowed and has no guard. */
+struct sf_guard sf_filter_guard(const struct sf_filter *filter, unsigned number);
 
-/* True: sf_eval would give SF_FALSE for the filter. False: ask sf_eval. */
-static inline bool sf_guard_excludes(const struct sf_guard *guard, const struct sf_value *values) {
-    if (guard->slot == SF_NO_SLOT) {
-        return false;
+/* The key ids of all living filters are below this number. */
+size_t sf_schema_n_key_ids(const struct sf_schema *schema);
+
+/* Read the key with this id, which is not 0. False: there is none, because the value is missing or repeated, for
+ * example. */
+bool sf_message_key(struct sf_message *message, uint32_t key_id, struct sf_key *key_out);
+
+/* `key` is that of a message for guard->key_id. True: sf_eval would give SF_FALSE. False: ask sf_eval. */
+static inline bool sf_guard_excludes(const struct sf_guard *guard, const struct sf_key *key) {
+    if (guard->n_words == 0) {
+        /* one branch: whether a key is below or above is unpredictable */
+        return key->order - guard->low > guard->high - guard->low;
     }
-    const struct sf_value *value = &values[guard->slot];
-    /* if the value is missing, the filter is unknown; if there are several, another one may be equal */
-    return (value->state & (SF_VALUE_ABSENT | SF_VALUE_EARLIER)) == 0 &&
-           (value->word != guard->word || value->bytes != guard->bytes);
+    return (guard->words[key->word & (guard->n_words - 1u)] & key->bits) != key->bits;
 }
 
 #endif

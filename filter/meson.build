@@ -44,6 +44,7 @@ subfilter_sources = files(
     'parse/parse_tag.c',
     'compile/compile.c',
     'compile/emit.c',
+    'compile/guard.c',
     'compile/program.c',
     'compile/set.c',
     'eval/digest.c',

@@ -226,6 +226,10 @@ static uint64_t ordered_bits(double real) {
     return (bits & sign_bit) != 0 ? ~bits : bits | sign_bit;
 }
 
+uint64_t sf_number_order(struct sf_number number) {
+    return ordered_bits(sf_number_to_real(number));
+}
+
 static double from_ordered_bits(uint64_t ordered) {
     uint64_t bits = (ordered & sign_bit) != 0 ? ordered ^ sign_bit : ~ordered;
     double real;

@@ -41,6 +41,12 @@ static inline bool sf_relation_is_equality(enum sf_relation relation) {
     return relation == SF_EQUAL || relation == (SF_LESS | SF_GREATER);
 }
 
+/* The same comparison with its sides swapped. */
+static inline enum sf_relation sf_relation_mirrored(enum sf_relation relation) {
+    return (relation & SF_EQUAL) | (relation & SF_LESS ? SF_GREATER : 0) |
+           (relation & SF_GREATER ? SF_LESS : 0);
+}
+
 /* A number in the form in which it is compared: the part before the point, and the rest. The rest is a double as an
  * integer in the same order. Both parts are exact; ranks are ordered by `whole`, then by `rest`. If a double is
  * beyond the integers, `whole` is the nearest integer and `rest` the double itself. */
@@ -112,6 +118,9 @@ static inline enum sf_relation sf_number_compare(struct sf_number left, struct s
 
 /* A number, which is not SF_NUMBER_NONE, as a double. */
 double sf_number_to_real(struct sf_number number);
+
+/* The same as an integer that sorts like the double. A larger number never has a smaller order. */
+uint64_t sf_number_order(struct sf_number number);
 
 /* LANGUAGE, operands. SF_NUMBER_NONE if an operand is not a number, or if there is no result. */
 struct sf_number sf_number_add(struct sf_number left, struct sf_number right);

@@ -207,11 +207,6 @@ static struct sf_instruction *emit_field(struct compiler *c, enum sf_opcode opco
 
 /* ---- comparisons ----------------------------------------------------------------------------------------------- */
 
-static enum sf_relation mirrored(enum sf_relation relation) {
-    return (relation & SF_EQUAL) | (relation & SF_LESS ? SF_GREATER : 0) |
-           (relation & SF_GREATER ? SF_LESS : 0);
-}
-
 /* The states of a value in which it cannot be compared with a number at once. */
 static unsigned special_states_of_number(const struct compiler *c, const struct sf_node *name,
                                          const struct sf_node *literal) {
@@ -258,7 +253,7 @@ static void emit_number_comparison(struct compiler *c, const struct sf_node *lef
     } else if (left->type == SF_NODE_FIELD && right->is_constant) {
         emit_slot_comparison(c, left, right, relation, false, group);
     } else if (right->type == SF_NODE_FIELD && left->is_constant) {
-        emit_slot_comparison(c, right, left, mirrored(relation), false, group);
+        emit_slot_comparison(c, right, left, sf_relation_mirrored(relation), false, group);
     } else {
         emit_number(c, left, 0);
         emit_number(c, right, 1);
@@ -304,12 +299,7 @@ static void emit_digits_comparison(struct compiler *c, const struct sf_node *fie
 static struct sf_instruction *emit_equal(struct compiler *c, const struct sf_node *field,
                                          struct sf_text text, bool accepted,
                                          struct sf_group *group) {
-    struct sf_instruction *equal =
-        emit_text(c, SF_OP_EQUAL_LONG, SF_OP_EQUAL, field, text, accepted, group);
-    if (accepted) {
-        sf_group_guard(&c->out, group);
-    }
-    return equal;
+    return emit_text(c, SF_OP_EQUAL_LONG, SF_OP_EQUAL, field, text, accepted, group);
 }
 
 static void emit_text_equality(struct compiler *c, const struct sf_node *left,
@@ -695,11 +685,14 @@ enum sf_status sf_compile_tree(struct sf_arena *arena, struct sf_fields *fields,
                                struct sf_compiled *compiled_out) {
     struct compiler c = start(arena, fields, strict_integers);
     const struct sf_program *program = compile(&c, root);
-    if (program == NULL) {
+    if (program == NULL ||
+        sf_guards_find(arena, root, strict_integers, &compiled_out->guards) != SF_OK) {
         sf_emit_release_slots(&c.out);
         return SF_E_NOMEM;
     }
-    *compiled_out = (struct sf_compiled){program, c.out.slots, c.out.n_slots};
+    compiled_out->program = program;
+    compiled_out->slots = c.out.slots;
+    compiled_out->n_slots = c.out.n_slots;
     return SF_OK;
 }
 

@@ -5,6 +5,7 @@
 #define SUBFILTER_COMPILE_H
 
 #include "filter/base/arena.h"
+#include "filter/compile/guard.h"
 #include "filter/compile/program.h"
 #include "filter/model/ast.h"
 
@@ -14,6 +15,7 @@ struct sf_compiled {
      * caller must give back a reference to each. */
     uint32_t *slots;
     uint32_t n_slots;
+    struct sf_guards guards;
 };
 
 /* Compile `root`; this sets `slot` and `is_costly` in the tree. SF_OK or SF_E_NOMEM: then there are no references to

@@ -152,12 +152,6 @@ struct sf_instruction *sf_group_emit(struct sf_emitter *emitter, struct sf_group
     return condition;
 }
 
-void sf_group_guard(struct sf_emitter *emitter, const struct sf_group *group) {
-    if (group->depth == 0 && group->deciding == SF_FALSE && emitter->guard == 0) {
-        emitter->guard = (uint16_t)group->last;
-    }
-}
-
 void sf_group_emit_constant(struct sf_emitter *emitter, struct sf_group *group,
                             enum sf_truth truth) {
     uint8_t decided = (uint8_t)truth == group->deciding ? SF_DECIDED : 0;
@@ -250,7 +244,6 @@ const struct sf_program *sf_emit_program(struct sf_emitter *emitter) {
     program->n_depths = emitter->n_depths;
     program->n_numbers = emitter->n_numbers;
     program->n_truths = emitter->n_truths;
-    program->guard = emitter->guard;
     memcpy(program->code, emitter->code, code_bytes);
     for (size_t i = 0; i < n; i++) {
         struct sf_instruction *ip = &program->code[i];

@@ -27,7 +27,6 @@ struct sf_emitter {
     uint16_t n_depths;
     uint16_t n_numbers;
     uint16_t n_truths;
-    uint16_t guard; /* see struct sf_program */
 };
 
 /* The conditions of an AND or OR while they are emitted. */
@@ -65,10 +64,6 @@ struct sf_group sf_group_inside(struct sf_emitter *emitter, enum sf_truth decidi
 /* Add a condition to the group. With `accepted` false it is negated. */
 struct sf_instruction *sf_group_emit(struct sf_emitter *emitter, struct sf_group *group,
                                      enum sf_opcode opcode, bool accepted);
-
-/* The latest condition of the group is an equality with a text. If the whole filter depends on it, it becomes the
- * guard (host.h). */
-void sf_group_guard(struct sf_emitter *emitter, const struct sf_group *group);
 
 /* Add a condition that has the same truth for all messages. */
 void sf_group_emit_constant(struct sf_emitter *emitter, struct sf_group *group,

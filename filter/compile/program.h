@@ -184,8 +184,6 @@ struct sf_program {
     uint16_t n_depths;  /* of nested groups, at least 1 */
     uint16_t n_numbers; /* registers for numbers */
     uint16_t n_truths;  /* registers for truths */
-    /* 1 + the index of an EQUAL or EQUAL_LONG without which the filter is false; 0: none */
-    uint16_t guard;
     struct sf_instruction code[];
 };
 

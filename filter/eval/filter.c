@@ -171,13 +171,23 @@ static enum sf_status make_key(struct source *source, const char *tag_key, struc
     return buffer.failed ? SF_E_NOMEM : SF_OK;
 }
 
-/* Make one block of memory for the filter, its program and its slots. NULL: out of memory. */
+/* Where the guards of a filter with this program begin. */
+static size_t guards_offset(const struct sf_program *program) {
+    size_t bytes = sizeof(struct sf_filter) + sf_program_bytes(program);
+    return bytes + -bytes % _Alignof(struct sf_guard);
+}
+
+static const struct sf_guard *guards_of(const struct sf_filter *filter) {
+    const void *guards = (const char *)filter + guards_offset(sf_filter_program(filter));
+    return guards;
+}
+
+/* Make one block of memory for the filter, its program, guards and slots. NULL: out of memory. */
 static struct sf_filter *make_filter(struct sf_schema *schema, const struct source *source,
                                      const struct sf_compiled *compiled) {
     size_t slots_bytes = compiled->n_slots * sizeof *compiled->slots;
-    size_t program_bytes = sf_program_bytes(compiled->program);
-    size_t slots_offset = sizeof(struct sf_filter) + program_bytes;
-    slots_offset += -slots_offset % sizeof *compiled->slots;
+    const struct sf_guards *guards = &compiled->guards;
+    size_t slots_offset = guards_offset(compiled->program) + sf_guards_bytes(guards->at, guards->n);
     char *block = malloc(slots_offset + slots_bytes);
     if (block == NULL) {
         return NULL;
@@ -193,9 +203,11 @@ static struct sf_filter *make_filter(struct sf_schema *schema, const struct sour
         .n_operators = (uint16_t)source->n_operators,
         .n_searches = (uint16_t)source->n_searches,
         .dialect = (uint8_t)source->dialect,
+        .n_guards = guards->n,
         .strict_integers = source->strict_integers,
     };
-    memcpy(filter + 1, compiled->program, program_bytes);
+    memcpy(filter + 1, compiled->program, sf_program_bytes(compiled->program));
+    sf_guards_copy((void *)(block + guards_offset(compiled->program)), guards->at, guards->n);
     if (slots_bytes > 0) {
         memcpy(slots, compiled->slots, slots_bytes);
     }
@@ -423,7 +435,8 @@ size_t sf_filter_bytes(const struct sf_filter *filter) {
     size_t options_bytes = delivery == NULL ? 0
                                             : sizeof *delivery + delivery->starts[SF_N_LISTS] *
                                                                      sizeof *delivery->slots;
-    return sizeof *filter + sf_program_bytes(sf_filter_program(filter)) +
+    return guards_offset(sf_filter_program(filter)) +
+           sf_guards_bytes(guards_of(filter), filter->n_guards) +
            filter->n_slots * sizeof *filter->slots + sf_intern_entry_bytes(entry->bytes) +
            options_bytes;
 }
@@ -435,13 +448,15 @@ struct sf_text sf_filter_field_name(const struct sf_filter *filter, uint32_t slo
     return field.name;
 }
 
-struct sf_guard sf_filter_guard(const struct sf_filter *filter) {
-    const struct sf_program *program = filter == NULL ? NULL : sf_filter_program(filter);
-    if (program == NULL || program->guard == 0) {
-        return (struct sf_guard){.slot = SF_NO_SLOT};
+struct sf_guard sf_filter_guard(const struct sf_filter *filter, unsigned number) {
+    if (filter == NULL || filter->n_guards == 0) {
+        return (struct sf_guard){0};
     }
-    const struct sf_instruction *equal = &program->code[program->guard - 1];
-    return (struct sf_guard){.word = equal->word, .slot = equal->slot, .bytes = equal->bytes};
+    return guards_of(filter)[number < filter->n_guards ? number : 0];
+}
+
+size_t sf_schema_n_key_ids(const struct sf_schema *schema) {
+    return sf_key_id(sf_fields_n_slots(&schema->fields), 0);
 }
 
 struct sf_node *sf_filter_parse(const struct sf_filter *filter, struct sf_arena *arena) {

@@ -9,7 +9,7 @@
 #include "filter/model/ast.h"
 #include "filter/model/schema.h"
 
-/* One block of memory: this struct, the program, and the slots. */
+/* One block of memory: this struct, the program, the guards, and the slots. */
 struct sf_filter {
     struct sf_schema *schema;
     /* of all fields that it reads except attributes, in order of first appearance, with a reference to each */
@@ -21,6 +21,7 @@ struct sf_filter {
     uint16_t n_operators;
     uint16_t n_searches;
     uint8_t dialect;
+    uint8_t n_guards;
     bool strict_integers;
 };
 

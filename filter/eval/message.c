@@ -318,7 +318,3 @@ void sf_message_set_username(struct sf_message *message, const char *text, size_
 void sf_message_set_clientid(struct sf_message *message, const char *text, size_t bytes) {
     set_attribute(message, SF_ATTRIBUTE_CLIENTID, text, bytes, sf_number_none());
 }
-
-const struct sf_value *sf_message_values(const struct sf_message *message) {
-    return sf_message_is_bound(message) ? message->values : NULL;
-}

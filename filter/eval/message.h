@@ -74,8 +74,8 @@ void sf_message_write_fault(struct sf_message *message, struct sf_buffer *out);
 unsigned sf_message_unreadable(struct sf_message *message);
 
 /* The way to read values[at]. Work that was put off until somebody needs the value is done here: reading the payload,
- * calculating a function, and with SF_VALUE_UNCONVERTED in `states` converting a text to a number. Only guards and
- * eval_steps.c read values directly, and they leave values in such states alone. */
+ * calculating a function, and with SF_VALUE_UNCONVERTED in `states` converting a text to a number. Only
+ * eval_steps.c reads values directly, and it leaves values in such states alone. */
 static inline const struct sf_value *sf_message_value(struct sf_message *message, uint32_t at,
                                                       unsigned states) {
     const struct sf_value *value = &message->values[at];

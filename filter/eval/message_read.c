@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "filter/compile/guard.h"
 #include "filter/eval/elements.h"
 #include "filter/eval/filter.h"
 #include "filter/model/function.h"
@@ -313,6 +314,30 @@ enum sf_content sf_read_json(struct sf_message *message, uint32_t field, const c
     *text_out = text.data;
     *bytes_out = text.bytes;
     return content;
+}
+
+/* ---- keys for guards ------------------------------------------------------------------------------------------- */
+
+bool sf_message_key(struct sf_message *message, uint32_t key_id, struct sf_key *key_out) {
+    static const uint8_t states_without_key[SF_N_KEY_TYPES] = {
+        [SF_KEY_TEXT] = SF_VALUE_ABSENT,
+        [SF_KEY_NUMBER] = SF_VALUE_NOT_NUMBER,
+        [SF_KEY_INTEGER] = SF_VALUE_NOT_NUMBER | SF_VALUE_REAL,
+        [SF_KEY_JSON_NUMBER] = SF_VALUE_NOT_NUMBER | SF_VALUE_TEXT,
+    };
+    if (!sf_message_is_bound(message)) {
+        return false;
+    }
+    const uint32_t slot = sf_key_slot(key_id);
+    const enum sf_key_type type = sf_key_type(key_id);
+    const struct sf_value *value =
+        sf_message_value(message, slot, type == SF_KEY_TEXT ? 0 : SF_VALUE_UNCONVERTED);
+    if ((value->state & (states_without_key[type] | SF_VALUE_EARLIER)) != 0) {
+        return false;
+    }
+    *key_out = type == SF_KEY_TEXT ? sf_key_of_text(sf_message_text(message, slot))
+                                   : sf_key_of_number(sf_message_number(message, slot));
+    return true;
 }
 
 /* ---- several values -------------------------------------------------------------------------------------------- */

@@ -48,6 +48,12 @@ enum replay {
     REPLAY_TO_NODE,  /* those, and what another node of the cluster cannot get elsewhere */
 };
 
+/* What guards compare (host.h). It is read once for each message. */
+struct message_key {
+    uint64_t message; /* its number */
+    struct sf_key key;
+};
+
 struct delivery {
     struct tracker tracker;
     const struct client_set *clients;
@@ -58,6 +64,8 @@ struct delivery {
     const struct subscription *allowed_by; /* whose filter let the last copy through; READ sets it to NULL before */
     uint64_t *answers; /* by filter id: number of the message << ANSWER_BITS | what evaluate returned */
     size_t n_answers;
+    struct message_key *keys; /* by key id */
+    size_t n_keys;
     enum replay replay;
     struct retained_budget retained_budget;
     struct slips *slips;           /* not used before a subscription is `watched` */
@@ -71,7 +79,7 @@ bool delivery_init(struct delivery *delivery, struct store *store, struct sf_sch
 /* Free everything. A zeroed struct is allowed. */
 void delivery_deinit(struct delivery *delivery);
 
-/* Make room for the answers of `filter`. Call this before a subscription uses it. false: out of memory, nothing has
+/* Make room for the answers and keys of `filter`. Call this before a subscription uses it. false: out of memory, nothing has
  * changed. */
 bool delivery_reserve(struct delivery *delivery, const struct sf_filter *filter) __attribute__((warn_unused_result));
 
@@ -102,7 +110,8 @@ static inline int delivery_read(struct delivery *delivery, const struct mosquitt
     bool is_delivered;
     if (tracker_is_expected(tracker, check, hash)) {
         struct recipient *recipient = now->next;
-        if (now->values != NULL && sf_guard_excludes(&recipient->guard, now->values)) {
+        const struct message_key *key = &delivery->keys[recipient->guard.key_id];
+        if (key->message == now->number && sf_guard_excludes(&recipient->guard, &key->key)) {
             now->next++;
             recipient->dropped += is_allowed;
             delivery->counts.dropped += is_allowed;

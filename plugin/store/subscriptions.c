@@ -190,59 +190,99 @@ static void leave_group(struct subscriptions *subscriptions, struct subscription
 
 /* ---- recipients ---- */
 
+#define NOT_LISTED UINT32_MAX
+
 /* Move what the recipients have counted to their subscriptions. */
 static void collect_dropped(struct section *section) {
-    for (uint32_t i = 0; section->recipients != NULL && i < section->n_members; i++) {
+    for (uint32_t i = 0; i < section->n_listed; i++) {
         section->listed[i]->dropped += section->recipients[i].dropped;
         section->recipients[i].dropped = 0;
     }
     section->n_messages = 0;
 }
 
-bool section_list_recipients(struct section *section) {
-    uint32_t n = section->n_members;
-    if (++section->n_messages == UINT8_MAX) {
-        collect_dropped(section);
-    }
-    if (section->recipients != NULL || n == 0) {
-        return section->recipients != NULL;
-    }
-    struct recipient *recipients = &section->members->recipient;
-    struct subscription **listed = &section->members;
-    if (n > 1) {
-        recipients = malloc(n * (sizeof *recipients + sizeof *listed));
-        listed = (struct subscription **)(recipients + n);
-    }
+/* What READ can ask first. becomes must know of each message for which the filter is false. */
+static struct sf_guard guard_of(const struct sf_filter *filter) {
+    const struct sf_delivery *delivery = filter == NULL ? NULL : sf_filter_delivery(filter);
+    return sf_filter_guard(delivery != NULL && delivery->has_becomes ? NULL : filter, 0);
+}
+
+/* List the members that have come since the last message. false: out of memory. */
+static bool list_newcomers(struct section *section) {
+    struct recipient *recipients = realloc(section->recipients, section->n_members * sizeof *recipients);
     if (recipients == NULL) {
         return false;
     }
-    uint32_t place = 0;
-    for (struct subscription *member = section->members; member != NULL; member = member->next, place++) {
-        const struct session *session = member->session;
-        recipients[place] =
-            (struct recipient){.client = session->client, .hash = session->hash, .guard = member->recipient.guard};
-        listed[place] = member;
-        member->place = place;
-    }
     section->recipients = recipients;
+    struct subscription **listed = realloc(section->listed, section->n_members * sizeof *listed);
+    if (listed == NULL) {
+        return false;
+    }
     section->listed = listed;
+    struct subscription *member = section->n_listed == 0 ? section->members : listed[section->n_listed - 1]->next;
+    for (; member != NULL; member = member->next) {
+        const struct session *session = member->session;
+        member->place = section->n_listed++;
+        listed[member->place] = member;
+        recipients[member->place] = (struct recipient){
+            .client = session->client, .hash = session->hash, .guard = guard_of(member->terms.filter)};
+    }
     return true;
+}
+
+bool section_list_recipients(struct section *section) {
+    section->n_removed = 0;
+    if (++section->n_messages == UINT16_MAX) {
+        collect_dropped(section);
+    }
+    return section->n_members > 0 && (section->n_listed == section->n_members || list_newcomers(section));
 }
 
 /* Its recipient in the array. NULL: there is none. */
 static struct recipient *find_recipient(const struct subscription *subscription) {
-    struct recipient *recipients = subscription->state == SUBSCRIPTION_HELD ? subscription->section->recipients : NULL;
-    return recipients == NULL ? NULL : &recipients[subscription->place];
+    const struct section *section = subscription->section;
+    if (subscription->place == NOT_LISTED || section->n_listed == 0) {
+        return NULL;
+    }
+    uint32_t place = subscription->place < section->n_listed ? subscription->place : section->n_listed - 1;
+    while (section->listed[place] != subscription) {
+        place--;
+    }
+    return &section->recipients[place];
 }
 
-/* A member is about to come or go. */
-static void free_recipients(struct subscriptions *subscriptions, struct section *section) {
-    subscriptions->changes++;
-    collect_dropped(section);
-    if (section->n_members > 1) {
-        free(section->recipients);
+struct recipient *subscription_recipient(struct subscription *member) {
+    struct recipient *recipient = find_recipient(member);
+    if (recipient != NULL) {
+        member->place = (uint32_t)(recipient - member->section->recipients);
     }
+    return recipient;
+}
+
+static void free_recipients(struct section *section) {
+    collect_dropped(section);
+    free(section->recipients);
+    free(section->listed);
     section->recipients = NULL;
+    section->listed = NULL;
+    section->n_listed = 0;
+}
+
+/* A member is about to go. The others move down. If many go between two messages, it is cheaper to list the rest again. */
+static void remove_recipient(struct subscription *member) {
+    enum { MAX_REMOVED = 16 };
+    struct section *section = member->section;
+    struct recipient *recipient = subscription_recipient(member);
+    if (section->n_members == 1 || (recipient != NULL && ++section->n_removed > MAX_REMOVED)) {
+        free_recipients(section);
+    } else if (recipient != NULL) {
+        struct subscription **listed = &section->listed[member->place];
+        size_t n_after = --section->n_listed - member->place;
+        member->dropped += recipient->dropped;
+        memmove(recipient, recipient + 1, n_after * sizeof *recipient);
+        memmove(listed, listed + 1, n_after * sizeof *listed);
+    }
+    member->place = NOT_LISTED;
 }
 
 uint64_t subscription_dropped(const struct subscription *subscription) {
@@ -325,7 +365,7 @@ static void forget(const struct subscriptions *subscriptions, struct schedule **
 /* Add a subscription to the list for its state. */
 static void enlist(struct subscriptions *subscriptions, struct subscription *subscription) {
     if (subscription->state == SUBSCRIPTION_HELD) {
-        free_recipients(subscriptions, subscription->section);
+        subscriptions->changes++;
         DL_APPEND(subscription->section->members, subscription);
         count_held(subscriptions, subscription, 1);
     } else {
@@ -336,7 +376,8 @@ static void enlist(struct subscriptions *subscriptions, struct subscription *sub
 
 static void delist(struct subscriptions *subscriptions, struct subscription *subscription) {
     if (subscription->state == SUBSCRIPTION_HELD) {
-        free_recipients(subscriptions, subscription->section);
+        subscriptions->changes++;
+        remove_recipient(subscription);
         DL_DELETE(subscription->section->members, subscription);
         count_held(subscriptions, subscription, -1);
         forget(subscriptions, &subscription->schedule);
@@ -366,7 +407,7 @@ struct subscription *subscription_new(struct subscriptions *subscriptions, struc
         free(subscription);
         return NULL;
     }
-    subscription->recipient.guard = sf_filter_guard(NULL);
+    subscription->place = NOT_LISTED;
     DL_PREPEND2(session->subscriptions, subscription, prev_of_session, next_of_session);
     enlist(subscriptions, subscription);
     section->n_users++;
@@ -378,12 +419,6 @@ struct subscription *subscription_new(struct subscriptions *subscriptions, struc
 
 bool filter_is_always_true(const struct sf_filter *filter) {
     return strcmp(sf_filter_text(filter, NULL), ALWAYS_TRUE) == 0;
-}
-
-/* What READ can ask first. becomes must know of each message for which the filter is false. */
-static struct sf_guard guard_of(const struct sf_filter *filter) {
-    const struct sf_delivery *delivery = filter == NULL ? NULL : sf_filter_delivery(filter);
-    return sf_filter_guard(delivery != NULL && delivery->has_becomes ? NULL : filter);
 }
 
 /* Whether it is a shared subscription without a filter. */
@@ -420,10 +455,9 @@ void subscription_set_terms(struct subscriptions *subscriptions, struct subscrip
     sf_filter_unref(old);
     subscription->filter_id = filter == NULL ? 0 : sf_filter_id(filter);
     subscription->remembers = sf_filter_remembers(filter);
-    subscription->recipient.guard = guard_of(filter);
     struct recipient *recipient = find_recipient(subscription);
     if (recipient != NULL) {
-        recipient->guard = subscription->recipient.guard;
+        recipient->guard = guard_of(filter);
     }
     subscriptions->changes++;
     subscription->takes_all = takes_all(subscription);

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Which filters have a guard, and for which messages it can answer. Whether its answers are right is checked in
- * tests/support/engine.c, for every evaluation in the tests. */
+ * Guards exclude what ordinary filters are false for, and nothing else. tests/support/engine.c checks the second part
+ * for every evaluation in the tests too. */
 #include "filter/host.h"
 
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
-#include "filter/base/text.h"
-#include "filter/model/schema.h"
+#include "tests/support/engine.h"
 #include "tests/support/runner.h"
 
 static struct sf_schema *schema;
@@ -19,128 +20,264 @@ static void close_fixture(void *user) {
     sf_message_free(message);
     sf_filter_unref(filter);
     sf_schema_free(schema);
-    message = NULL;
+}
+
+static void open_fixture(void) {
     filter = NULL;
-    schema = NULL;
-}
-
-static void compile(const char *expression) {
-    close_fixture(NULL);
-    struct sf_error error = {.text = "no schema"};
     schema = sf_schema_new();
-    bool ok = schema != NULL &&
-              sf_compile(schema, NULL, expression, strlen(expression), &filter, &error) == SF_OK;
-    REQUIRE(ok, "%s: %s", expression, error.text);
+    message = schema == NULL ? NULL : sf_message_new(schema);
+    test_defer(close_fixture, NULL);
+    REQUIRE(message != NULL, "%s", "memory");
 }
 
-static void test_which_filters_have_one(void) {
+static bool compile(const char *expression, bool strict_integers) {
+    const struct sf_options options = {.strict_integers = strict_integers,
+                                       .max_expression_bytes = SIZE_MAX};
+    sf_filter_unref(filter);
+    return sf_compile(schema, &options, expression, strlen(expression), &filter, NULL) == SF_OK;
+}
+
+/* `text`: a JSON object, or User Properties as in "a=1,b=2". It must live while the message is used. */
+static void bind(const char *text) {
+    REQUIRE(sf_message_reset(message) == SF_OK, "%s", "memory");
+    while (*text != '\0' && *text != '{') {
+        size_t name = strcspn(text, "="), both = strcspn(text, ",");
+        sf_message_add(message, text, name, text + name + 1, both - name - 1);
+        text += both + (text[both] == ',');
+    }
+    (void)sf_message_set_payload(message, text, strlen(text));
+}
+
+static void test_what_they_exclude(void) {
     static const struct {
         const char *expression;
-        const char *name; /* NULL: none */
-        const char *text;
+        const char *excluded[4];
+        const char *asked[4];
     } rows[] = {
-        {"a=x", "a", "x"},
-        {"v>5&a=x&b=y", "a", "x"},
-        {"a=longer than a word", "a", "longer than a word"},
-        {"tag:PAID", "TAGS", "PAID"},
-        {"sql:a = 'x'", "a", "x"},
-        {"sql:'x' = a", "a", "x"},
-        {"sql:a = ''", "a", ""},
-        {"sql:a IN ('x')", "a", "x"},
-        {"sql:NOT (a <> 'x' OR b = 'y')", "a", "x"},
-        {"sql:(b = 'y' OR v > 5) AND a = 'x'", "a", "x"},
-        {"sql:a = 'x' AND (b = 'y' AND v > 5)", "a", "x"},
-        {"v>5", NULL, NULL},
-        {"tag:PAID||SHIPPED", NULL, NULL},
-        {"tag:*", NULL, NULL},
-        {"sql:a = 5", NULL, NULL},
-        {"sql:a <> 'x'", NULL, NULL},
-        {"sql:NOT (a = 'x')", NULL, NULL},
-        {"sql:a = b", NULL, NULL},
-        {"sql:a = 'x' OR v > 5", NULL, NULL},
-        {"sql:NOT (a <> 'x' AND b <> 'y')", NULL, NULL},
-        {"sql:(a = 'x' OR b = 'y') AND v > 5", NULL, NULL},
-        {"sql:(a = 'x') = (b = 'y')", NULL, NULL},
-        {"sql:(a = 'x') IS NULL", NULL, NULL},
-        {"sql:a IN ('x', 'y')", NULL, NULL},
-        {"sql:a STARTSWITH 'x'", NULL, NULL},
+        {"a=x", {"a=y", "a="}, {"a=x", "b=x", "a=x,a=y", "a=y,a=x"}},
+        {"a=vehicle-00000007", {"a=vehicle-00000008", "a=vehicle-0000000"}, {"a=vehicle-00000007"}},
+        {"a=x&v>5&b=y", {"a=y", "v=5", "b=x"}, {"a=x,v=6,b=y", ""}},
+        {".a=7", {"{\"a\":8}", "{\"a\":7.5}"}, {"{\"a\":7.0}", "{\"a\":\"8\"}", "{\"a\":null}"}},
+        {".a>=7&.b=1&.a<8", {"{\"a\":8}", "{\"a\":\"6.9\"}"}, {"{\"a\":7}", "{\"a\":7.9}", "{}"}},
+        {"a>0", {"a=0", "a=-0.0", "a=-1"}, {"a=1e-300", "a=x"}},
+        {"a>9007199254740992", {"a=9007199254740990"}, {"a=9007199254740993"}},
+        {"tag:PAID||SHIPPED", {"TAGS=NEW"}, {"TAGS=PAID", "TAGS=SHIPPED", "TAGS=PAID,TAGS=NEW"}},
+        {"tag:PAID||*", {NULL}, {"TAGS=NEW"}},
+        {"sql:'x' = a", {"a=y"}, {"a=x"}},
+        {"sql:5 < a", {"a=5"}, {"a=6"}},
+        {"sql:a IN (1, 3.5, -7)", {"a=2", "a=7"}, {"a=1.0", "a=-7", "a=x"}},
+        {"sql:a IN (1, 'x')", {NULL}, {"a=1", "a=x"}},
+        {"sql:a BETWEEN -1.5 AND 2 * 2", {"a=-2", "a=4.1"}, {"a=-1.5", "a=4"}},
+        {"sql:a NOT BETWEEN 1 AND 2", {NULL}, {"a=0", "a=3"}},
+        {"sql:a = 'x' OR a = 'y' AND v > 5", {"a=z"}, {"a=x", "a=y"}},
+        {"sql:a = 'x' OR b = 'y'", {NULL}, {"a=y,b=y", "a=x,b=x"}},
+        {"sql:NOT (a <> 'x' OR v < 5)", {"a=y", "v=4"}, {"a=x,v=5"}},
+        {"sql:LOWER(a) = 'a longer text'", {"a=A LONGER TEST"}, {"a=A LONGER TEXT"}},
+        {"sql:LENGTH(a) > 1", {"a=x"}, {"a=xx", ""}},
+        {".a[*]=1", {NULL}, {"{\"a\":[1,2]}"}},
     };
-    test_defer(close_fixture, NULL);
+    open_fixture();
     for (size_t i = 0; i < N_ROWS(rows); i++) {
-        compile(rows[i].expression);
-        struct sf_guard guard = sf_filter_guard(filter);
-        if (rows[i].name == NULL) {
-            CHECK(guard.slot == SF_NO_SLOT, "%s: has a guard", rows[i].expression);
-            continue;
+        REQUIRE(compile(rows[i].expression, false), "%s", rows[i].expression);
+        for (size_t k = 0; k < 8; k++) {
+            const char *text = k < 4 ? rows[i].excluded[k] : rows[i].asked[k - 4];
+            if (text != NULL) {
+                bind(text);
+                CHECK(engine_guards_exclude(filter, message) == (k < 4), "%s: %s",
+                      rows[i].expression, text);
+            }
         }
-        struct sf_text name = {rows[i].name, strlen(rows[i].name)};
-        CHECK(guard.slot == sf_fields_find_property(&schema->fields, name), "%s: the slot",
-              rows[i].expression);
-        CHECK(guard.bytes == strlen(rows[i].text) &&
-                  guard.word == sf_text_word(rows[i].text, strlen(rows[i].text)),
-              "%s: the text", rows[i].expression);
     }
-    CHECK(sf_filter_guard(NULL).slot == SF_NO_SLOT, "%s", "no filter");
-}
-
-static void test_what_it_excludes(void) {
-    static const struct {
-        const char *what;
-        const char *values[4]; /* of a */
-        bool excluded;
-    } rows[] = {
-        {"missing", {NULL}, false},
-        {"the text", {"longer than a word"}, false},
-        {"shorter", {"longer than a wor"}, true},
-        {"longer", {"longer than a words"}, true},
-        {"empty", {""}, true},
-        {"other beginning", {"Longer than a word"}, true},
-        {"other end", {"longer than a worD"}, false},
-        {"two values, the last equal", {"x", "longer than a word"}, false},
-        {"two values, the first equal", {"longer than a word", "x"}, false},
-        {"two values, none equal", {"x", "y"}, false},
-    };
-    test_defer(close_fixture, NULL);
-    compile("a=longer than a word");
-    message = sf_message_new(schema);
-    REQUIRE(message != NULL, "%s", "memory");
-    const struct sf_guard guard = sf_filter_guard(filter);
-    const struct sf_guard none = sf_filter_guard(NULL);
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
-        CHECK(sf_message_reset(message) == SF_OK, "%s", rows[i].what);
-        for (const char *const *value = rows[i].values; *value != NULL; value++) {
-            sf_message_add(message, "a", 1, *value, strlen(*value));
-        }
-        const struct sf_value *values = sf_message_values(message);
-        REQUIRE(values != NULL, "%s: not bound", rows[i].what);
-        CHECK(sf_guard_excludes(&guard, values) == rows[i].excluded, "%s", rows[i].what);
-        CHECK(!sf_guard_excludes(&none, values), "%s: no guard", rows[i].what);
-    }
+    CHECK(sf_filter_guard(NULL, 0).key_id == 0, "%s", "no filter");
 }
 
 static void test_messages_that_no_filter_is_to_look_at(void) {
-    test_defer(close_fixture, NULL);
-    compile("a=x");
-    message = sf_message_new(schema);
-    REQUIRE(message != NULL, "%s", "memory");
-    for (size_t i = 0; i <= SF_MAX_PROPERTIES; i++) {
-        CHECK(sf_message_values(message) != NULL, "%zu properties", i);
-        sf_message_add(message, "b", 1, "y", 1);
-    }
-    CHECK(sf_message_values(message) == NULL, "%s", "too many properties");
-    CHECK(sf_message_reset(message) == SF_OK && sf_message_values(message) != NULL, "%s",
-          "the next one");
+    open_fixture();
+    REQUIRE(compile("a=x", false), "%s", "memory");
+    bind("a=y");
     struct sf_filter *other = NULL;
     REQUIRE(sf_compile(schema, NULL, "c=z", 3, &other, NULL) == SF_OK, "%s", "memory");
-    CHECK(sf_message_values(message) == NULL, "%s", "bound before there was a name more");
+    CHECK(!engine_guards_exclude(filter, message), "%s", "bound before there was a name more");
     sf_filter_unref(other);
+}
+
+/* ---- generated filters ----------------------------------------------------------------------- */
+
+static uint64_t random_state;
+
+struct text {
+    char at[8192];
+    size_t bytes;
+};
+
+__attribute__((format(printf, 2, 3))) static void add(struct text *text, const char *format, ...) {
+    va_list arguments;
+    va_start(arguments, format);
+    int bytes = vsnprintf(text->at + text->bytes, sizeof text->at - text->bytes, format, arguments);
+    va_end(arguments);
+    text->bytes += (size_t)bytes;
+    REQUIRE(text->bytes < sizeof text->at, "%s", "too long");
+}
+
+static void test_lists_of_any_length(void) {
+    enum { N_OTHERS = 5000 };
+    static const int lengths[] = {2, 3, 20, 24, 200, SF_MAX_LIST};
+    open_fixture();
+    for (size_t i = 0; i < 2 * N_ROWS(lengths); i++) {
+        const char *quote = i % 2 == 0 ? "'" : "";
+        int length = lengths[i / 2], n_asked = 0;
+        struct text list = {.bytes = 0};
+        for (int k = 0; k < length; k++) {
+            add(&list, "%s%s%d%s", k == 0 ? "sql:a IN (" : ",", quote, k, quote);
+        }
+        add(&list, ")");
+        REQUIRE(compile(list.at, false), "%s", list.at);
+        for (int k = 0; k < length + N_OTHERS; k++) {
+            char text[16];
+            snprintf(text, sizeof text, "a=%d", k);
+            bind(text);
+            bool is_asked = !engine_guards_exclude(filter, message);
+            CHECK(is_asked || k >= length, "%d of %d is excluded", k, length);
+            n_asked += is_asked;
+        }
+        CHECK(n_asked - length < N_OTHERS / 100, "a list of %d lets %d pass", length, n_asked);
+    }
+}
+
+static unsigned below(size_t n) {
+    return (unsigned)(test_random(&random_state) % n);
+}
+
+#define PICK(array) (array)[below(N_ROWS(array))]
+
+/* Few values, so that they meet; neighbours, where keys are not exact. */
+static const char *const numbers[][4] = {
+    {"0", "-0.0", "1e-320", "-1e-320"},
+    {"7", "7.0", "8", "7.000000000000001"},
+    {"-7", "-7.5", "-8", "7"},
+    {"9007199254740991", "9007199254740992", "9007199254740993", "9007199254740992.0"},
+    {"-9007199254740991", "-9007199254740992", "-9007199254740993", "-9007199254740994"},
+    {"9223372036854775807", "9223372036854775806", "9223372036854775808",
+     "9.223372036854775808e18"},
+    {"89490200001234567890", "89490200001234567891", "8.949020000123457e19", "1e308"},
+};
+static const char *const texts[] = {"x", "X", "true", "vehicle-00000007", "vehicle-00000008"};
+static size_t family; /* of numbers */
+
+static const char *any_number(void) {
+    return PICK(numbers[family]);
+}
+
+static const char *any_value(void) {
+    return below(3) == 0 ? PICK(texts) : any_number();
+}
+
+static void add_literal(struct text *out, bool is_number) {
+    if (is_number) {
+        add(out, "%s", any_number());
+    } else {
+        add(out, "'%s'", any_value());
+    }
+}
+
+static void add_sql(struct text *out, unsigned depth) {
+    static const char *const fields[] = {"a", "a", "a", ".a", ".a", "b", "LOWER(a)", ".b[*]"};
+    static const char *const relations[] = {"=", "=", "<>", "<", "<=", ">", ">="};
+    const char *field = PICK(fields), *relation = PICK(relations);
+    const char *negation = below(5) == 0 ? "NOT " : "";
+    bool is_number = strpbrk(relation, "=<") != relation || below(2) == 0;
+    switch (below(depth == 0 ? 4 : 9)) {
+    case 0:
+        add(out, "%s%s %s ", negation, field, relation);
+        add_literal(out, is_number);
+        break;
+    case 1:
+        add_literal(out, is_number);
+        add(out, " %s %s", relation, field);
+        break;
+    case 2:
+        add(out, "%s %sBETWEEN %s AND %s", field, negation, any_number(), any_number());
+        break;
+    case 3:
+        add(out, "%s %sIN (", field, negation);
+        for (unsigned n = 1 + below(3); n > 0; n--) {
+            add_literal(out, is_number != (below(10) == 0));
+            add(out, n > 1 ? "," : ")");
+        }
+        break;
+    default:
+        add(out, "%s(", negation);
+        for (unsigned n = 2 + below(2); n > 0; n--) {
+            add_sql(out, depth - 1);
+            add(out, n == 1 ? ")" : below(2) == 0 ? " AND " : " OR ");
+        }
+    }
+}
+
+static void add_expression(struct text *out) {
+    static const char *const keys[] = {"a", ".a", "b", ".b[*]"};
+    static const char *const relations[] = {"=", "=", "=", "!=", "<", "<=", ">", ">="};
+    unsigned dialect = below(8);
+    add(out, dialect == 0 ? "tag:" : dialect < 4 ? "" : "sql:");
+    for (unsigned n = dialect < 4 ? 1 + below(3) : 0; n > 0; n--) {
+        if (dialect == 0) {
+            add(out, "%s%s", any_value(), n > 1 ? "||" : "");
+        } else {
+            add(out, "%s%s%s%s", PICK(keys), PICK(relations), any_value(), n > 1 ? "&" : "");
+        }
+    }
+    if (dialect >= 4) {
+        add_sql(out, 2);
+    }
+}
+
+/* Each field is missing, there once, or repeated. */
+static void add_message(struct text *out) {
+    static const char *const names[] = {"a", "a", "b", "TAGS"};
+    for (unsigned n = below(5); n > 0; n--) {
+        add(out, "%s=%s,", PICK(names), any_value());
+    }
+    add(out, "{");
+    for (unsigned n = below(3); n > 0; n--) {
+        const char *quote = below(3) == 0 ? "\"" : "";
+        add(out, "\"a\":%s%s%s,", quote, *quote != '\0' ? any_value() : any_number(), quote);
+    }
+    add(out, "\"b\":[%s,%s]%s", any_number(), any_number(), below(20) == 0 ? "" : "}");
+}
+
+static void test_random_filters_are_false_for_what_is_excluded(void) {
+    static struct text expression, text;
+    unsigned long n_false = 0, n_excluded = 0;
+    random_state = test_seed();
+    open_fixture();
+    for (long i = 0; i < (test_long() ? 1000000 : 20000) && !test_has_failed(); i++) {
+        bool is_strict = below(4) == 0;
+        family = below(N_ROWS(numbers));
+        expression.bytes = 0;
+        add_expression(&expression);
+        for (int k = compile(expression.at, is_strict) ? 16 : 0; k > 0; k--) {
+            text.bytes = 0;
+            add_message(&text);
+            bind(text.at);
+            bool is_excluded = engine_guards_exclude(filter, message);
+            bind(text.at); /* the filter reads all values itself */
+            bool is_false = sf_eval(filter, message) == SF_FALSE;
+            CHECK(is_false || !is_excluded, "%s%s: %s", expression.at,
+                  is_strict ? " (strict_integers)" : "", text.at);
+            n_false += is_false;
+            n_excluded += is_excluded;
+        }
+    }
+    test_note("%lu false, %lu of them excluded", n_false, n_excluded);
+    CHECK(n_excluded > n_false / 3, "%s", "guards are hardly used");
 }
 
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
-        TEST(test_which_filters_have_one),
-        TEST(test_what_it_excludes),
+        TEST(test_what_they_exclude),
         TEST(test_messages_that_no_filter_is_to_look_at),
+        TEST(test_lists_of_any_length),
+        TEST(test_random_filters_are_false_for_what_is_excluded),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { N_READERS = 8 };
+enum { N_READERS = 8, MAX_READERS = 64 };
 
 static struct world {
     struct sf_schema *schema;
@@ -18,7 +18,7 @@ static struct world {
     size_t n_reads;   /* for readers */
     size_t change_at; /* of them */
     void (*change)(void);
-    char delivered[N_READERS + 1]; /* the numbers of the readers that got the message */
+    char delivered[MAX_READERS + 1]; /* the numbers of the readers that got the message */
 } world;
 
 static int on_read(int event, void *event_data, void *user) {
@@ -42,11 +42,11 @@ static void after_read(const struct leaf *leaf, const struct mosquitto_evt_acl_c
     }
 }
 
-/* `k`: the filter is k=<k>. */
+/* `k`: the filter is all=1&k=<k>. */
 static void subscribe(struct mosquitto *client, const char *topic, int k) {
-    char text[16];
+    char text[32];
     struct sf_filter *filter = NULL;
-    int bytes = snprintf(text, sizeof text, "k=%d", k);
+    int bytes = snprintf(text, sizeof text, "all=1&k=%d", k);
     REQUIRE(sf_compile(world.schema, NULL, text, (size_t)bytes, &filter, NULL) == SF_OK &&
                 delivery_reserve(&world.delivery, filter),
             "%s", text);
@@ -91,7 +91,7 @@ static void open_world(void) {
 /* Who gets a message with k=1. */
 static const char *publish(void) {
     const struct mosquitto_evt_acl_check message =
-        message_new("t", (const char *const[]){"k", "1", NULL});
+        message_new("t", (const char *const[]){"all", "1", "k", "1", NULL});
     world.delivered[0] = '\0';
     world.n_reads = 0;
     broker_publish(NULL, &message);
@@ -132,19 +132,79 @@ static void test_members_that_come_and_go(void) {
 static void test_copies_are_counted_beyond_32_bits(void) {
     open_world();
     publish();
-    const struct subscription *odd = store_find(&world.store, reader(1), "t");
-    odd->section->recipients[odd->place].dropped = UINT32_MAX - 500;
-    for (int i = 0; i < 1000; i++) {
+    struct subscription *odd = store_find(&world.store, reader(3), "t");
+    subscription_recipient(odd)->dropped = UINT32_MAX - 70000;
+    const uint64_t before = subscription_dropped(odd);
+    for (int i = 0; i < 80000; i++) {
         publish();
     }
-    CHECK(subscription_dropped(odd) == UINT32_MAX + 500ULL, "%llu",
+    CHECK(subscription_dropped(odd) == before + 80000, "%llu",
           (unsigned long long)subscription_dropped(odd));
+    close_world();
+}
+
+/* The first guard of all filters is satisfied by every message. */
+static void test_a_guard_that_does_not_help_is_replaced(void) {
+    open_world();
+    publish();
+    publish();
+    struct subscription *odd = store_find(&world.store, reader(5), "t");
+    uint64_t by_filter = odd->dropped;
+    for (int i = 0; i < 10; i++) {
+        CHECK(strcmp(publish(), "0246") == 0, "%s", world.delivered);
+    }
+    CHECK(odd->dropped == by_filter && subscription_dropped(odd) == 12, "the filter was asked");
+    close_world();
+}
+
+/* What a reader has: the filter k=<k>, or none if that is 0. */
+struct model {
+    int k;
+    uint64_t dropped;
+};
+
+static void change_reader(int number, int k, struct model *model) {
+    if (k != 0) {
+        subscribe(reader(number), "t", k);
+    } else if (model->k != 0) {
+        store_unsubscribe(&world.store, store_find(&world.store, reader(number), "t"));
+        (void)mosquitto_subscription_delete(reader(number)->id, "t");
+    }
+    *model = (struct model){k, k == model->k ? model->dropped : 0};
+}
+
+/* None, a few, or most of them between two messages. */
+static void test_deliveries_and_counters_while_members_change(void) {
+    static const unsigned n_changes[] = {0, 1, 1, 2, 3, 10, 150};
+    struct model models[MAX_READERS] = {{0}};
+    uint64_t state = test_seed();
+    open_world();
+    for (int i = 0; i < N_READERS; i++) {
+        models[i].k = 1 + i % 2;
+    }
+    for (int round = 0; round < 1000 && !test_has_failed(); round++) {
+        for (unsigned n = n_changes[test_random(&state) % N_ROWS(n_changes)]; n > 0; n--) {
+            int i = (int)(test_random(&state) % MAX_READERS);
+            change_reader(i, (int)(test_random(&state) % 4), &models[i]);
+        }
+        publish();
+        for (int i = 0; i < MAX_READERS; i++) {
+            CHECK((strchr(world.delivered, '0' + i) != NULL) == (models[i].k == 1),
+                  "round %d, reader %d", round, i);
+            models[i].dropped += models[i].k > 1;
+            CHECK(models[i].k == 0 || models[i].dropped == subscription_dropped(store_find(
+                                                               &world.store, reader(i), "t")),
+                  "round %d, the counter of reader %d", round, i);
+        }
+    }
     close_world();
 }
 
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_members_that_come_and_go),
+        TEST(test_a_guard_that_does_not_help_is_replaced),
+        TEST(test_deliveries_and_counters_while_members_change),
         TEST(test_copies_are_counted_beyond_32_bits),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));

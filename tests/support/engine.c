@@ -202,6 +202,18 @@ static const char *check_lines(const struct engine_text *text, const char *what)
     return NULL;
 }
 
+bool engine_guards_exclude(const struct sf_filter *filter, struct sf_message *message) {
+    bool excludes = false;
+    struct sf_guard guard = sf_filter_guard(filter, 0);
+    do {
+        struct sf_key key;
+        excludes |= guard.key_id != 0 && sf_message_key(message, guard.key_id, &key) &&
+                    sf_guard_excludes(&guard, &key);
+        guard = sf_filter_guard(filter, guard.number + 1u);
+    } while (guard.number != 0);
+    return excludes;
+}
+
 const char *engine_check_truth(const struct sf_filter *filter, struct sf_message *message,
                                enum sf_truth *truth_out) {
     *truth_out = sf_eval(filter, message);
@@ -209,9 +221,7 @@ const char *engine_check_truth(const struct sf_filter *filter, struct sf_message
     if (again != *truth_out) {
         return fault("%s, and then %s", engine_truth_name(*truth_out), engine_truth_name(again));
     }
-    const struct sf_value *values = sf_message_values(message);
-    const struct sf_guard guard = sf_filter_guard(filter);
-    if (values != NULL && sf_guard_excludes(&guard, values) && *truth_out != SF_FALSE) {
+    if (engine_guards_exclude(filter, message) && *truth_out != SF_FALSE) {
         return fault("its guard excludes it, but it is %s", engine_truth_name(*truth_out));
     }
     struct engine_text reasons = {NULL, 0, 0};

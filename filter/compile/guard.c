@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * A walk over the tree finds what each condition needs: a set of keys of one field, outside which the condition is
+ * false. An AND needs what any of its operands needs, and an OR what all of them need. A set may be too large, which
+ * only costs time. It must never be too small. */
+#include "filter/compile/guard.h"
+
+#include "filter/base/buffer.h"
+#include "filter/base/hash.h"
+
+/* With these, a Bloom filter takes less than one key in 500 for a member. */
+enum { BITS_OF_KEY = 6, KEYS_IN_WORD = 3 };
+
+/* ---- keys ------------------------------------------------------------------------------------------------------ */
+
+static uint64_t hash(struct sf_text text) {
+    enum { MAX_BYTES = 256 };
+    /* Not secret: a collision only makes a filter run. */
+    static const uint64_t key[2] = {1, 2};
+    text.bytes = text.bytes < MAX_BYTES ? text.bytes : MAX_BYTES;
+    return sf_hash(key, text);
+}
+
+static struct sf_key make_key(uint64_t order, uint64_t hashed) {
+    struct sf_key key = {.order = order};
+    for (int i = 0; i < BITS_OF_KEY; i++, hashed /= 64) {
+        key.bits |= UINT64_C(1) << hashed % 64;
+    }
+    key.word = (uint32_t)hashed;
+    return key;
+}
+
+struct sf_key sf_key_of_text(struct sf_text text) {
+    uint64_t hashed = hash(text);
+    return make_key(hashed, hashed);
+}
+
+struct sf_key sf_key_of_number(struct sf_number number) {
+    uint64_t order = sf_number_order(number);
+    return make_key(order, hash((struct sf_text){(const char *)&order, sizeof order}));
+}
+
+/* ---- what conditions need -------------------------------------------------------------------------------------- */
+
+/* A range of keys. If it is a list, only walk.keys[first] to walk.keys[end - 1] are in the set. */
+struct need {
+    uint32_t key_id;
+    bool is_list;
+    uint64_t low;
+    uint64_t high;
+    size_t first;
+    size_t end;
+};
+
+/* Each has another key id. */
+struct needs {
+    struct need at[SF_MAX_GUARDS];
+    uint8_t n;
+};
+
+struct walk {
+    struct sf_buffer keys; /* struct sf_key, of all equalities so far */
+    bool strict_integers;
+};
+
+static uint64_t least(uint64_t a, uint64_t b) {
+    return a < b ? a : b;
+}
+
+static uint64_t most(uint64_t a, uint64_t b) {
+    return a > b ? a : b;
+}
+
+static struct need *find(struct needs *needs, uint32_t key_id) {
+    for (size_t i = 0; i < needs->n; i++) {
+        if (needs->at[i].key_id == key_id) {
+            return &needs->at[i];
+        }
+    }
+    return NULL;
+}
+
+/* `needs` becomes what an AND of both needs. */
+static void add_and(struct needs *needs, const struct needs *other) {
+    for (const struct need *need = other->at; need < other->at + other->n; need++) {
+        struct need *same = find(needs, need->key_id);
+        if (same == NULL && needs->n < SF_MAX_GUARDS) {
+            needs->at[needs->n++] = *need;
+        } else if (same != NULL && need->is_list) {
+            *same = *need;
+        } else if (same != NULL) {
+            same->low = most(same->low, need->low);
+            same->high = least(same->high, need->high);
+        }
+    }
+}
+
+/* The same for an OR. `other` is of a later condition. */
+static void add_or(struct needs *needs, struct needs *other) {
+    uint8_t n = 0;
+    for (size_t i = 0; i < needs->n; i++) {
+        struct need need = needs->at[i];
+        const struct need *same = find(other, need.key_id);
+        if (same != NULL) {
+            need.is_list = need.is_list && same->is_list;
+            need.low = least(need.low, same->low);
+            need.high = most(need.high, same->high);
+            need.end = same->end;
+            needs->at[n++] = need;
+        }
+    }
+    needs->n = n;
+}
+
+static void need_key(struct walk *walk, uint32_t key_id, struct sf_key key, struct needs *out) {
+    size_t n = walk->keys.bytes / sizeof key;
+    sf_buffer_add(&walk->keys, (const char *)&key, sizeof key);
+    out->at[out->n++] = (struct need){key_id, true, key.order, key.order, n, n + 1};
+}
+
+static void need_text(struct walk *walk, const struct sf_node *field, struct sf_text text,
+                      bool is_clause, struct needs *out) {
+    bool may_be_number = is_clause && sf_field_is_path(&field->field);
+    struct sf_number number = may_be_number ? sf_number_parse(text) : sf_number_none();
+    if (number.kind == SF_NUMBER_NONE) {
+        need_key(walk, sf_key_id(field->slot, SF_KEY_TEXT), sf_key_of_text(text), out);
+    } else { /* .a=25 also holds for 25.0 */
+        need_key(walk, sf_key_id(field->slot, SF_KEY_JSON_NUMBER), sf_key_of_number(number), out);
+    }
+}
+
+static void need_number(struct walk *walk, const struct sf_node *field, enum sf_relation relation,
+                        struct sf_number number, struct needs *out) {
+    bool is_strict = sf_node_is_strict(field, walk->strict_integers);
+    uint32_t key_id = sf_key_id(field->slot, is_strict ? SF_KEY_INTEGER : SF_KEY_NUMBER);
+    if (relation == SF_EQUAL) {
+        need_key(walk, key_id, sf_key_of_number(number), out);
+        return;
+    }
+    /* From 2^53 on, the neighbours of an integer may have the same order. */
+    bool is_exact = fabs(sf_number_to_real(number)) < 0x1p53;
+    uint64_t step = is_exact && (relation & SF_EQUAL) == 0 ? 1 : 0;
+    uint64_t order = sf_number_order(number);
+    out->at[out->n++] = (struct need){
+        .key_id = key_id,
+        .low = (relation & SF_LESS) != 0 ? 0 : order + step,
+        .high = (relation & SF_GREATER) != 0 ? UINT64_MAX : order - step,
+    };
+}
+
+/* `is_clause`: it is of the dialect kv or tag. */
+static void of_comparison(struct walk *walk, const struct sf_node *left, enum sf_relation relation,
+                          const struct sf_node *right, bool is_clause, struct needs *out) {
+    out->n = 0;
+    if (left->type != SF_NODE_FIELD || relation == (SF_LESS | SF_GREATER)) {
+        return;
+    }
+    bool is_number = right->type == SF_NODE_NUMBER || right->is_constant;
+    if (right->type == SF_NODE_STRING && relation == SF_EQUAL) {
+        need_text(walk, left, right->text, is_clause, out);
+    } else if (is_number && right->number.kind != SF_NUMBER_NONE) {
+        need_number(walk, left, relation, right->number, out);
+    }
+}
+
+static void of_compare(struct walk *walk, const struct sf_node *node, bool negated,
+                       struct needs *out) {
+    const struct sf_node *left = node->first;
+    enum sf_relation relation = negated ? node->relation ^ SF_ANY_RELATION : node->relation;
+    if (left->type == SF_NODE_FIELD) {
+        of_comparison(walk, left, relation, left->next, node->any, out);
+    } else {
+        of_comparison(walk, left->next, sf_relation_mirrored(relation), left, node->any, out);
+    }
+}
+
+static void of_between(struct walk *walk, const struct sf_node *operand, struct needs *out) {
+    struct needs upper;
+    of_comparison(walk, operand, SF_GREATER | SF_EQUAL, operand->next, false, out);
+    of_comparison(walk, operand, SF_LESS | SF_EQUAL, operand->next->next, false, &upper);
+    add_and(out, &upper);
+}
+
+static void of_in(struct walk *walk, const struct sf_node *node, struct needs *out) {
+    const struct sf_node *left = node->first;
+    of_comparison(walk, left, SF_EQUAL, left->next, node->any, out);
+    for (const struct sf_node *literal = left->next->next; literal != NULL;
+         literal = literal->next) {
+        struct needs own;
+        of_comparison(walk, left, SF_EQUAL, literal, node->any, &own);
+        add_or(out, &own);
+    }
+}
+
+static void of_condition(struct walk *walk, const struct sf_node *node, bool negated,
+                         struct needs *out);
+
+static void of_junction(struct walk *walk, const struct sf_node *node, bool negated,
+                        struct needs *out) {
+    of_condition(walk, node->first, negated, out);
+    for (const struct sf_node *child = node->first->next; child != NULL; child = child->next) {
+        struct needs own;
+        of_condition(walk, child, negated, &own);
+        if ((node->type == SF_NODE_AND) != negated) {
+            add_and(out, &own);
+        } else {
+            add_or(out, &own);
+        }
+    }
+}
+
+static void of_condition(struct walk *walk, const struct sf_node *node, bool negated,
+                         struct needs *out) {
+    out->n = 0;
+    if (sf_node_elements(node) != NULL) {
+        return; /* a field with [*] has no single value */
+    }
+    if (node->type == SF_NODE_AND || node->type == SF_NODE_OR) {
+        of_junction(walk, node, negated, out);
+    } else if (node->type == SF_NODE_NOT) {
+        of_condition(walk, node->first, !negated, out);
+    } else if (node->type == SF_NODE_COMPARE) {
+        of_compare(walk, node, negated, out);
+    } else if (node->type == SF_NODE_BETWEEN && negated == node->negated) {
+        of_between(walk, node->first, out);
+    } else if (node->type == SF_NODE_IN && negated == node->negated) {
+        of_in(walk, node, out);
+    }
+}
+
+/* ---- guards ---------------------------------------------------------------------------------------------------- */
+
+/* Put the keys of a list into a Bloom filter. False: out of memory. */
+static bool make_list(const struct walk *walk, const struct need *need, struct sf_guard *guard) {
+    guard->n_words = 1;
+    while ((size_t)guard->n_words * KEYS_IN_WORD < need->end - need->first &&
+           guard->n_words <= UINT16_MAX / 2) {
+        guard->n_words *= 2;
+    }
+    uint64_t *words = sf_arena_alloc(walk->keys.arena, guard->n_words * sizeof *words);
+    if (words == NULL) {
+        return false;
+    }
+    memset(words, 0, guard->n_words * sizeof *words);
+    for (size_t i = need->first; i < need->end; i++) {
+        struct sf_key key;
+        memcpy(&key, walk->keys.data + i * sizeof key, sizeof key);
+        words[key.word & (guard->n_words - 1u)] |= key.bits;
+    }
+    guard->words = words;
+    return true;
+}
+
+enum sf_status sf_guards_find(struct sf_arena *arena, const struct sf_node *root,
+                              bool strict_integers, struct sf_guards *guards_out) {
+    struct walk walk = {.keys = {.arena = arena}, .strict_integers = strict_integers};
+    struct needs needs;
+    of_condition(&walk, root, false, &needs);
+    if (walk.keys.failed) {
+        return SF_E_NOMEM;
+    }
+    guards_out->n = needs.n;
+    for (uint8_t i = 0; i < needs.n; i++) {
+        const struct need *need = &needs.at[i];
+        struct sf_guard *guard = &guards_out->at[i];
+        *guard = (struct sf_guard){
+            .key_id = need->key_id, .number = i, .low = need->low, .high = need->high};
+        if (need->is_list && need->low < need->high && !make_list(&walk, need, guard)) {
+            return SF_E_NOMEM;
+        }
+    }
+    return SF_OK;
+}
+
+size_t sf_guards_bytes(const struct sf_guard *guards, size_t n) {
+    size_t bytes = n * sizeof *guards;
+    for (size_t i = 0; i < n; i++) {
+        bytes += guards[i].n_words * sizeof *guards[i].words;
+    }
+    return bytes;
+}
+
+void sf_guards_copy(struct sf_guard *to, const struct sf_guard *guards, size_t n) {
+    void *after = to + n;
+    uint64_t *words = after;
+    for (size_t i = 0; i < n; i++) {
+        to[i] = guards[i];
+        if (guards[i].n_words > 0) {
+            to[i].words = memcpy(words, guards[i].words, guards[i].n_words * sizeof *words);
+            words += guards[i].n_words;
+        }
+    }
+}

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Finds the guards of a tree (host.h), and makes the keys that they are compared with. */
+#ifndef SUBFILTER_GUARD_H
+#define SUBFILTER_GUARD_H
+
+#include "filter/base/arena.h"
+#include "filter/host.h"
+#include "filter/model/ast.h"
+
+enum { SF_MAX_GUARDS = 4 }; /* of one filter */
+
+/* How a value becomes a key. It has a key only if the conditions that read it this way are true or false. */
+enum sf_key_type {
+    SF_KEY_TEXT,
+    SF_KEY_NUMBER,
+    SF_KEY_INTEGER,     /* with strict_integers, 2.5 has no key */
+    SF_KEY_JSON_NUMBER, /* for .a=25, the string "26" has no key */
+    SF_N_KEY_TYPES,
+};
+
+/* A key id stands for a slot and a type. */
+static inline uint32_t sf_key_id(uint32_t slot, enum sf_key_type type) {
+    return (slot + 1) * SF_N_KEY_TYPES + type;
+}
+
+static inline uint32_t sf_key_slot(uint32_t id) {
+    return id / SF_N_KEY_TYPES - 1;
+}
+
+static inline enum sf_key_type sf_key_type(uint32_t id) {
+    return (enum sf_key_type)(id % SF_N_KEY_TYPES);
+}
+
+struct sf_key sf_key_of_text(struct sf_text text);
+struct sf_key sf_key_of_number(struct sf_number number);
+
+struct sf_guards {
+    struct sf_guard at[SF_MAX_GUARDS]; /* their Bloom filters are in the arena */
+    uint8_t n;
+};
+
+/* Find the guards of a tree that was compiled. SF_OK or SF_E_NOMEM. */
+SF_MUST_CHECK enum sf_status sf_guards_find(struct sf_arena *arena, const struct sf_node *root,
+                                            bool strict_integers, struct sf_guards *guards_out);
+
+/* The size of a copy, with the Bloom filters. */
+size_t sf_guards_bytes(const struct sf_guard *guards, size_t n);
+
+/* Copy guards into a block of that size. */
+void sf_guards_copy(struct sf_guard *to, const struct sf_guard *guards, size_t n);
+
+#endif
