@@ -57,7 +57,7 @@ class ActiveMQ(System):
             client = self.connect()
             client.request(f"SUBSCRIBE\nid:1\ndestination:/topic/in\nselector:device = '{key(i)}'")
             self.subscribers.append(client)
-        for _ in range(20):  # until Java has compiled its code
+        for _ in range(20 * N_KEYS // n + 4):  # until Java has compiled its code
             self.publish([self.message(i) for i in range(5000)])
             self.expect(5000 * n // N_KEYS)
 
@@ -153,7 +153,6 @@ TASKS: dict[str, Callable[[ExitStack, argparse.Namespace], Iterator[Contender]]]
     "select_100": partial(select, 100),
     "select_1000": partial(select, 1000),
     "throttle_1000": partial(throttle, 1000, False),
-    "throttle_shared_100": partial(throttle, 100, True),
     "throttle_shared_1000": partial(throttle, 1000, True),
 }
 
@@ -166,7 +165,7 @@ def main() -> None:
     for name in arguments.names:
         with ExitStack() as stack:
             contenders = list(TASKS[name](stack, arguments))
-            rounds = 1 if arguments.smoke else 7 if contenders[0].is_throttled else 21  # short rounds vary more
+            rounds = 1 if arguments.smoke else 3 if contenders[0].is_throttled else 7  # short rounds vary more
             for contender in contenders * rounds:
                 contender.run()
             for contender in contenders:

@@ -46,8 +46,7 @@ def count_in_broker(load: shapes.Load, mosquitto: str, plugin: str) -> float:
         broker.connect("start").request(rig.UNSUBSCRIBE, b"\0\1\0" + rig.text("start"), rig.UNSUBACK)
         broker.publish(load.messages)
         broker.expect(load.copies * len(load.messages))
-        broker.processes[0].terminate()
-        broker.processes[0].wait()
+        broker.stop()
         instructions = total(out)
     assert instructions > 0, "no instruction was seen in on_acl_check"
     return instructions / len(load.messages)

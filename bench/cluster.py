@@ -12,17 +12,15 @@ import argparse
 import contextlib
 import json
 import math
-import os
-import random
 import select
 import signal
 import socket
 import statistics
-import subprocess
 import sys
-import tempfile
 import time
 from typing import Callable
+
+from rig import Client, System, packet, text
 
 N_PUBLISHERS = 50  # at each broker; each sends one message of QoS 1 and waits for the answer
 BRIDGE = """packet_buffer_size 1
@@ -42,75 +40,28 @@ topic # both 2
 """
 
 
-def text(value: str) -> bytes:
-    return len(value).to_bytes(2, "big") + value.encode()
-
-
-def packet(first: int, body: bytes) -> bytes:
-    assert len(body) < 128
-    return bytes([first, len(body)]) + body
-
-
 def publish(topic: str, payload: bytes) -> bytes:
     return packet(0x32, text(topic) + b"\0\1\0" + payload)
 
 
-def reserve_port() -> tuple[int, socket.socket]:
-    """A free port, until the socket is closed. As tests/support/ports.c does it."""
-    for port in random.sample(range(10240, 32768), 1000):
-        lock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-        with contextlib.suppress(OSError), socket.socket() as listener:
-            lock.bind(f"\0subfilter-test-port-{port}")
-            listener.bind(("127.0.0.1", port))
-            return port, lock
-        lock.close()
-    raise SystemExit("no port is free")
-
-
-class Broker:
-    def __init__(self, name: str) -> None:
+class Broker(System):
+    def __init__(self, stack: contextlib.ExitStack, name: str) -> None:
+        super().__init__(stack)
         self.name = name
-        self.port, self.lock = reserve_port()
-        self.folder = tempfile.TemporaryDirectory()
-        self.subscribers: list[socket.socket] = []
 
-    def start(self, mosquitto: str, lines: str) -> None:
-        config = os.path.join(self.folder.name, "mosquitto.conf")
-        with open(config, "w", encoding="ascii") as file:
-            file.write("log_dest none\nlog_type none\nsys_interval 0\nset_tcp_nodelay true\nmax_queued_messages 0\n" +
-                       ("user root\n" if os.geteuid() == 0 else "") + lines +
-                       f"listener {self.port} 127.0.0.1\nallow_anonymous true\n")
-        self.process = subprocess.Popen([mosquitto, "-c", config], stderr=subprocess.DEVNULL)
-        for _ in range(500):
-            with socket.socket() as probe:
-                if probe.connect_ex(("127.0.0.1", self.port)) == 0:
-                    return
-            time.sleep(0.01)
-        raise SystemExit("a broker does not start")
+    def run(self, mosquitto: str, lines: str) -> None:
+        self.start([mosquitto, "-c", self.write_config([lines])])
 
-    def connect(self, name: str, topic: str | None = None) -> socket.socket:
-        client = socket.create_connection(("127.0.0.1", self.port))
-        client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        client.sendall(packet(0x10, text("MQTT") + b"\5\2\0\0\0" + text(name)))
-        assert client.recv(1024)[3] == 0, "connection refused"
-        if topic is not None:
-            client.sendall(packet(0x82, b"\0\1\0" + text(topic) + b"\0"))
-            assert client.recv(1024)[-1] == 0, "subscription refused"
-        return client
+    def connect(self, name: str, *topics: str) -> socket.socket:
+        client = Client(self.port, name, persistent=False)
+        self.stack.callback(client.close)
+        client.subscribe(topics)
+        return client.socket
 
     def open_clients(self, n_subscribers: int) -> None:
         self.publishers = [self.connect(f"publisher {i}") for i in range(N_PUBLISHERS)]
         self.end = self.connect("end", "end")
-        self.subscribers = [self.connect(f"subscriber {i}", "t") for i in range(n_subscribers)]
-
-    def cpu_ns(self) -> int:
-        """The clock of another process, as clock_getcpuclockid makes it."""
-        return time.clock_gettime_ns((~self.process.pid << 3) | 2)
-
-    def stop(self) -> None:
-        self.process.send_signal(signal.SIGKILL)
-        self.process.wait()
-        self.folder.cleanup()
+        self.readers = [self.connect(f"subscriber {i}", "t") for i in range(n_subscribers)]
 
 
 def drain(sockets: list[socket.socket]) -> None:
@@ -129,7 +80,7 @@ def publish_end(brokers: list[Broker], payload: Callable[[Broker], bytes]) -> No
 def send(brokers: list[Broker], n_messages: int) -> None:
     """Publish so many messages, spread over the brokers, and wait until all have arrived."""
     message = publish("t", b"0123456789abcdef0123456789abcdef")
-    subscribers = [client for broker in brokers for client in broker.subscribers]
+    subscribers = [client for broker in brokers for client in broker.readers]
     for _ in range(0, n_messages, N_PUBLISHERS * len(brokers)):
         for broker in brokers:
             for client in broker.publishers:
@@ -160,37 +111,34 @@ def await_bridges(brokers: list[Broker]) -> None:
                 waiting -= {(a.name, broker.name) for a in brokers if f"<{a.name}>".encode() in got}
 
 
-def start(mosquitto: str, plugin: str, kind: str, n: int) -> tuple[list[Broker], list[Broker]]:
+def start(stack: contextlib.ExitStack, mosquitto: str, plugin: str, kind: str, n: int) -> tuple[list[Broker], list[Broker]]:
     """Returns the brokers that have clients, and all."""
-    brokers = [Broker(name) for name in "abcdef"[:n]]
-    hub = [Broker("hub")] if kind == "star" else []
+    brokers = [Broker(stack, name) for name in "abcdef"[:n]]
+    hub = [Broker(stack, "hub")] if kind == "star" else []
     for broker in hub:
-        broker.start(mosquitto, "")
+        broker.run(mosquitto, "")
     for broker in brokers:
         peers = hub or [peer for peer in brokers if peer is not broker]
         lines = "" if hub or n == 1 else f"global_plugin {plugin}\nplugin_opt_state_file none\nplugin_opt_cluster {broker.name}\n"
-        broker.start(mosquitto, lines + "".join((BRIDGE + (TO_HUB if hub else TO_NODE)).format(
+        broker.run(mosquitto, lines + "".join((BRIDGE + (TO_HUB if hub else TO_NODE)).format(
             peer=peer.name, port=peer.port, name=broker.name) for peer in peers))
     return brokers, brokers + hub
 
 
 def measure(arguments: argparse.Namespace, kind: str, n: int, deliveries: int) -> list[float]:
     """Nanoseconds of the busiest broker for each message: of several blocks."""
-    brokers, everyone = start(arguments.mosquitto, arguments.plugin, kind, n)
-    try:
+    with contextlib.ExitStack() as stack:
+        brokers, everyone = start(stack, arguments.mosquitto, arguments.plugin, kind, n)
         for i, broker in enumerate(brokers):
             broker.open_clients(len(range(i, deliveries, n)))
         await_bridges(brokers)
         n_messages = 300 if arguments.smoke else 30000 // (deliveries + 15) // 300 * 300 + 300
         blocks = []
         for _ in range(2 if arguments.smoke else 5):
-            before = [broker.cpu_ns() for broker in everyone]
+            before = [broker.cpu_us() for broker in everyone]
             send(brokers, n_messages)
-            blocks.append(max(broker.cpu_ns() - was for broker, was in zip(everyone, before)) / n_messages)
+            blocks.append(max(broker.cpu_us() - was for broker, was in zip(everyone, before)) * 1000 / n_messages)
         return blocks
-    finally:
-        for broker in everyone:
-            broker.stop()
 
 
 def main() -> None:

@@ -29,46 +29,21 @@ if get_option('cli')
 endif
 
 if get_option('plugin')
-    bench_plugins = []
-    foreach name : ['pass', 'deny', 'one_in']
-        bench_plugins += shared_module('bench_' + name, 'plugins' / name + '.c',
-            name_prefix: '',
-            include_directories: mosquitto_inc,
-            # the broker's own header leaves the entry points without prototypes
-            c_args: ['-Wno-missing-prototypes'],
-        )
-    endforeach
-    foreach name : ['broker', 'pauses']
-        broker_bench = executable(name, name + '.c', 'wire.c', '../tests/support/mqtt_fields.c', '../tests/support/ports.c',
-            include_directories: root_inc,
-            c_args: [
-                '-DBENCH_BROKER="' + (broker_prefix == '' ? '/usr' : broker_prefix) / 'sbin' / 'mosquitto"',
-                '-DBENCH_FILTER="' + plugin_module.full_path() + '"',
-                '-DBENCH_PASS="' + bench_plugins[0].full_path() + '"',
-                '-DBENCH_DENY="' + bench_plugins[1].full_path() + '"',
-                '-DBENCH_RULE="' + meson.current_source_dir() / 'rule.json' + '"',
-            ],
-        )
-        benchmark(name, broker_bench, timeout: 1200, depends: [plugin_module] + bench_plugins)
-        test(
-            'bench-' + name + '-smoke',
-            import('python').find_installation('python3'),
-            args: [files('smoke.py'), broker_bench, '--smoke', '--json'],
-            depends: [plugin_module] + bench_plugins,
-            suite: 'bench',
-            timeout: 300,
-        )
-    endforeach
-endif
-
-if get_option('plugin')
+    empty_plugin = shared_module('bench_one_in', 'one_in.c',
+        name_prefix: '',
+        include_directories: mosquitto_inc,
+        # the broker's own header leaves the entry points without prototypes
+        c_args: ['-Wno-missing-prototypes'],
+    )
     bench_broker = '@0@/sbin/mosquitto'.format(broker_prefix == '' ? '/usr' : broker_prefix)
     foreach name, some : {
         'alternatives': ['select_100'],
+        'crowd': [],
+        'pauses': ['filters', 'clients'],
         'shapes': ['get_elsewhere', 'lists_collide', 'reconnect_clean', 'backlog'],
         'stalls': ['subscribe', 'list-100', 'set-enabled', 'reload-users'],
     }
-        command = [files(name + '.py'), '--mosquitto', bench_broker, '--plugin', plugin_module, '--floor', bench_plugins[2]]
+        command = [files(name + '.py'), '--mosquitto', bench_broker, '--plugin', plugin_module, '--floor', empty_plugin]
         benchmark(name, import('python').find_installation('python3'), args: command, timeout: 1200)
         test('bench-' + name + '-smoke', import('python').find_installation('python3'), args: command + ['--smoke'] + some,
             suite: 'bench', timeout: 300)

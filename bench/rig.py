@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Processes and MQTT clients for shapes.py and alternatives.py. Everything listens on loopback."""
+"""Processes and MQTT clients for all benchmarks with a real broker. Everything listens on loopback."""
 import argparse
 import contextlib
 import json
 import os
+import random
 import resource
 import signal
 import socket
+import struct
 import subprocess
 import sys
 import tempfile
@@ -14,10 +16,8 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
-from cluster import reserve_port, text
-
 ROOT = Path(__file__).resolve().parent.parent
-TIMEOUT_S = 120
+TIMEOUT_S = 300
 CONNECT, CONNACK, PUBLISH, SUBSCRIBE, SUBACK, UNSUBSCRIBE, UNSUBACK, PINGREQ, PINGRESP = 0x10, 0x20, 0x30, 0x82, 0x90, 0xA2, 0xB0, 0xC0, 0xD0
 
 Properties = Sequence[tuple[str, str]]
@@ -29,7 +29,7 @@ def prepare(description: str, names: Sequence[str]) -> argparse.Namespace:
     parser.add_argument("names", nargs="*", default=names, metavar="NAME", help="run only these: " + ", ".join(names))
     parser.add_argument("--mosquitto", default=ROOT / ".deps/mosquitto/sbin/mosquitto")
     parser.add_argument("--plugin", default=ROOT / "build/plugin/mosquitto_subscription_filter.so")
-    parser.add_argument("--floor", default=ROOT / "build/bench/bench_one_in.so", help="the empty plugin of alternatives.py")
+    parser.add_argument("--floor", default=ROOT / "build/bench/bench_one_in.so", help="the empty plugin")
     parser.add_argument("--smoke", action="store_true", help="a short run that checks the deliveries, but no times")
     arguments = parser.parse_args()
     for name in set(arguments.names) - set(names):
@@ -38,6 +38,22 @@ def prepare(description: str, names: Sequence[str]) -> argparse.Namespace:
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(most, 20000), most))
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the brokers are stopped
     return arguments
+
+
+def reserve_port() -> tuple[int, socket.socket]:
+    """A free port, until the socket is closed. As tests/support/ports.c does it."""
+    for port in random.sample(range(10240, 32768), 1000):
+        lock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+        with contextlib.suppress(OSError), socket.socket() as listener:
+            lock.bind(f"\0subfilter-test-port-{port}")
+            listener.bind(("127.0.0.1", port))
+            return port, lock
+        lock.close()
+    raise SystemExit("no port is free")
+
+
+def text(value: str) -> bytes:
+    return len(value).to_bytes(2, "big") + value.encode()
 
 
 def with_length(data: bytes) -> bytes:
@@ -53,10 +69,19 @@ def compact(value: object) -> bytes:
     return json.dumps(value, separators=(",", ":")).encode()
 
 
+def packet(kind: int, body: bytes) -> bytes:
+    return bytes([kind]) + with_length(body)
+
+
+def subscription(topics: Sequence[str]) -> bytes:
+    """The body of a SUBSCRIBE with QoS 0."""
+    return b"\0\1\0" + b"".join(text(topic) + b"\0" for topic in topics)
+
+
 def message(topic: str, payload: object, properties: Properties = (), retain: bool = False) -> bytes:
     """A PUBLISH with QoS 0."""
     pairs = b"".join(b"\x26" + text(name) + text(value) for name, value in properties)
-    return bytes([PUBLISH | retain]) + with_length(text(topic) + with_length(pairs) + compact(payload))
+    return packet(PUBLISH | retain, text(topic) + with_length(pairs) + compact(payload))
 
 
 def reading(number: int, **fields: object) -> dict[str, object]:
@@ -68,6 +93,7 @@ class Connection:
     def __init__(self, port: int) -> None:
         self.socket = socket.create_connection(("127.0.0.1", port), TIMEOUT_S)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))  # leaves no port in TIME_WAIT
         self.input = self.socket.makefile("rb")
         self.received = 0
 
@@ -83,12 +109,16 @@ class Connection:
 class Client(Connection):
     def __init__(self, port: int, name: str, persistent: bool) -> None:
         super().__init__(port)
-        flags, expiry = (b"\x80", b"\x11\0\1\0\0") if persistent else (b"\x82", b"")
+        flags, expiry = (b"\x80", b"\x11\xff\xff\xff\xff") if persistent else (b"\x82", b"")
         body = text("MQTT") + b"\5" + flags + b"\0\0" + with_length(expiry) + text(name) + text(name)
         assert self.request(CONNECT, body, CONNACK)[1] == 0, "connection refused"
 
     def request(self, kind: int, body: bytes, answer: int) -> bytes:
-        self.socket.sendall(bytes([kind]) + with_length(body))
+        self.socket.sendall(packet(kind, body))
+        return self.receive(answer)
+
+    def receive(self, answer: int) -> bytes:
+        """The body of the next packet of this kind. Messages before it are counted."""
         while head := self.input.read(2):
             length, last, shift = head[1] & 127, head[1], 7
             while last > 127:
@@ -103,8 +133,7 @@ class Client(Connection):
 
     def subscribe(self, topics: Sequence[str]) -> None:
         for i in range(0, len(topics), 100):
-            body = b"\0\1\0" + b"".join(text(topic) + b"\0" for topic in topics[i:i + 100])
-            assert not any(self.request(SUBSCRIBE, body, SUBACK)[3:]), f"refused: {topics[i]}"
+            assert not any(self.request(SUBSCRIBE, subscription(topics[i:i + 100]), SUBACK)[3:]), f"refused: {topics[i]}"
 
     def sync(self) -> None:
         self.request(PINGREQ, b"", PINGRESP)
@@ -134,6 +163,14 @@ class System:
             if process.poll() is not None or time.monotonic() > end:
                 raise SystemExit(f"{command[0]} does not start:\n{log.read_text()}")
             time.sleep(0.01)
+
+    def write_config(self, lines: Sequence[str]) -> Path:
+        """For a Mosquitto on this port."""
+        path = self.folder / "mosquitto.conf"
+        path.write_text("\n".join([
+            "connection_messages false", "sys_interval 0", "max_queued_messages 0", "set_tcp_nodelay true", *["user root"] * (os.geteuid() == 0),
+            *lines, f"listener {self.port} 127.0.0.1", "allow_anonymous true", ""]))
+        return path
 
     def is_listening(self) -> bool:
         with socket.socket() as probe:
@@ -175,24 +212,34 @@ class System:
 
 
 class Mosquitto(System):
-    """It has a subscriber for each list in `subscriptions`."""
+    """It has a subscriber for each list in `subscriptions`. `settings` are further lines of its configuration."""
 
     def __init__(self, stack: contextlib.ExitStack, command: Sequence[object], plugin: str | None,
                  subscriptions: Sequence[Sequence[str]] = (), config: object = None, settings: Sequence[str] = ()) -> None:
         super().__init__(stack)
-        lines = ["connection_messages false", "sys_interval 0", "max_queued_messages 0", "set_tcp_nodelay true"]
-        if os.geteuid() == 0:
-            lines += ["user root"]
+        lines = [f"persistence_location {self.folder}"]
         if plugin:
-            lines += [f"global_plugin {os.path.abspath(plugin)}", f"plugin_opt_state_file {self.folder}/state", *settings]
+            lines += [f"global_plugin {os.path.abspath(plugin)}"]
         if config:
             (self.folder / "config.json").write_bytes(compact(config))
             lines += [f"plugin_opt_config_file {self.folder}/config.json"]
-        lines += [f"listener {self.port} 127.0.0.1", "allow_anonymous true"]
-        (self.folder / "mosquitto.conf").write_text("\n".join(lines) + "\n")
-        self.start([*command, "-c", self.folder / "mosquitto.conf"])
+        self.command = [*command, "-c", self.write_config([*lines, *settings])]
+        self.start(self.command)
         self.publisher = self.connect("publisher")
         self.subscribers = [self.connect(f"c{i}", topics) for i, topics in enumerate(subscriptions)]
+
+    def stop(self) -> None:
+        """In an orderly way."""
+        process = self.processes.pop()
+        process.terminate()
+        process.wait()
+
+    def restart(self) -> float:
+        """Returns the CPU time until it answers again."""
+        self.stop()
+        self.start(self.command)
+        self.publisher = self.connect("publisher")
+        return self.cpu_us()
 
     def connect(self, name: str, topics: Sequence[str] = (), persistent: bool = False) -> Client:
         client = Client(self.port, name, persistent)

@@ -25,10 +25,11 @@ class Load:
     messages: Sequence[bytes]
     config: object = None
     copies: int = 0  # of each message, from the second round on
+    settings: Sequence[str] = ()
 
     def start(self, stack: ExitStack, command: Sequence[object], plugin: str) -> Mosquitto:
         """Start a broker, and run the first round. One more client shows that filters do let something through."""
-        broker = Mosquitto(stack, command, plugin, [*self.subscriptions, ["alive?a=1"]], self.config)
+        broker = Mosquitto(stack, command, plugin, [*self.subscriptions, ["alive?a=1"]], self.config, self.settings)
         broker.publish([message("alive", 0, [("a", value)]) for value in "12"])
         broker.expect(1)
         broker.publish(self.messages)
@@ -59,6 +60,10 @@ def default_filter(expression: str) -> object:
 def get_many(hard: bool, topic: str = "home/d{}/state") -> Load:
     return Load([[topic.format(i) for i in range(2000)]], [message(f"home/d{i * 37 % 2000}/state", reading(i)) for i in range(400)],
                 default_filter("get:.humidity" if hard else ".humidity>1"), copies=1)
+
+
+def get_copy(hard: bool) -> Load:
+    return Load(each(200, "t?get:.temperature" if hard else "t?.humidity>1"), readings(30), copies=200)
 
 
 def get_elsewhere(hard: bool) -> Load:
@@ -94,6 +99,15 @@ def changed_object(hard: bool) -> Load:
 
 def except_mixed(hard: bool) -> Load:
     return Load([[f"t?changed&except:.seq,.f{i % 4}&.seq>{i}"] for i in range(500)], readings(50, 5000 if hard else 0))
+
+
+def rule_readers(hard: bool) -> Load:
+    rules = [{"name": "a", "topic": "t", "read": "location = $username"}]
+    return Load(each(1000, "t" if hard else "t?location=c{}"), readings(300, properties=PROPERTIES), {"rules": rules} if hard else None)
+
+
+def publisher(hard: bool) -> Load:
+    return Load(each(1, "t"), readings(3000, properties=PROPERTIES), copies=1, settings=["plugin_opt_publisher true"] * hard)
 
 
 def rule_elsewhere(hard: bool) -> Load:
@@ -146,6 +160,17 @@ def messages(make: Callable[[bool], Load]) -> Side:
             return cost
         return measure
     return side
+
+
+def unused(run: Run, hard: bool) -> Callable[[], float]:
+    broker = run.broker(each(1, "t"), plugin=hard)
+    burst = readings(3000, properties=PROPERTIES)
+
+    def measure() -> float:
+        cost = broker.publish(burst)
+        broker.expect(len(burst))
+        return cost
+    return measure
 
 
 def defer(run: Run, n_clients: int, n_topics: int) -> tuple[float, int]:
@@ -231,6 +256,9 @@ def reconnect(run: Run, hard: bool, persistent: bool = False, with_status: bool 
 
 # name: limit, rounds, side, what is divided
 SHAPES: dict[str, tuple[float, int, Side, str]] = {
+    "unused": (1.3, 21, unused, "one subscriber, no filter anywhere: plugin / no plugin"),
+    "publisher": (1.3, 21, messages(publisher), "one subscriber: with / without plugin_opt_publisher"),
+    "get_copy": (1.3, 21, messages(get_copy), "200 subscribers: get: / a filter that passes"),
     "get_many": (2, 7, messages(get_many), "one client, 2,000 subscriptions: get: / a filter that passes"),
     "get_wildcards": (2, 7, messages(partial(get_many, topic="home/d{}/+")), "the same with wildcards"),
     "get_elsewhere": (2, 7, messages(get_elsewhere), "999 filters: with / without a get: on another topic"),
@@ -245,6 +273,7 @@ SHAPES: dict[str, tuple[float, int, Side, str]] = {
     "every_late": (2.5, 1, every_late, "a deferred copy, two clients: 10,000 subscriptions each / 1"),
     "changed_object": (1.6, 7, messages(changed_object), "500 x changed:, an object of 5 KB / a number"),
     "except_mixed": (1.6, 7, messages(except_mixed), "500 different filters with four lists of except:, 5 KB / 85 bytes"),
+    "rule_readers": (4, 7, messages(rule_readers), "1,000 readers, five User Properties: a rule denies / their filters hold back"),
     "rule_elsewhere": (1.6, 7, messages(rule_elsewhere), "500 readers of 30 KB: with / without a payload rule on another topic"),
     "rules_many": (3, 7, messages(rules_many), "one rule applies: 1,000 rules / 10"),
     "rules_wildcards": (3, 7, messages(partial(rules_many, n=10000, first="+")), "the same with 10,000 that begin with +"),
@@ -283,27 +312,6 @@ def backlog(run: Run) -> bool:
     return rate >= 50000 and longest <= 0.05
 
 
-def retained(run: Run) -> None:
-    """The pause for one SUBSCRIBE whose filter reads 100 MB of retained messages, or as much as its budget allows."""
-    broker = run.broker(config={"retained": "filter"})
-    n = 10 if run.arguments.smoke else 1700
-    for description, payload, expression in [
-        ("an equality, one long string", reading(0, text="x" * 60000), ".id=d7"),
-        ("an equality, 700 readings", {"id": "none", "all": [reading(i) for i in range(700)]}, ".id=d7"),
-        ("an equality, 6,000 names", {f"f{i}": 1 for i in range(6000)}, ".id=d7"),
-        ("16 x LIKE", {"text": "a" * 60000}, "sql:" + " OR ".join(f".text LIKE '%25{'a_' * 20}{i}%25'" for i in range(16))),
-        ("16 paths with [*]", {"all": [1] * 30000}, "sql:" + " OR ".join(f".all[*].f{i} = 1" for i in range(16))),
-        ("only:, 30,000 numbers", {"all": [1] * 30000}, "every:1h&only:.id&partial&get:.all[0]"),
-    ]:
-        broker.publish([message(f"t/{i}", payload, retain=True) for i in range(n)])
-        client = broker.connect("reader")
-        start = broker.cpu_us()
-        client.subscribe(["t/%23?" + expression])
-        client.sync()
-        print(f"{'retained':20} {(broker.cpu_us() - start) / 1000:5.0f} ms, {client.received} copies: {description}", flush=True)
-        client.close()
-
-
 def check(run: Run, name: str) -> bool:
     limit, rounds, side, description = SHAPES[name]
     measure_hard, measure_easy = side(run, True), side(run, False)
@@ -316,14 +324,12 @@ def check(run: Run, name: str) -> bool:
 
 
 def main() -> None:
-    arguments = prepare(__doc__, [*SHAPES, "backlog", "retained"])
+    arguments = prepare(__doc__, [*SHAPES, "backlog"])
     failed = []
     for name in arguments.names:
         with ExitStack() as stack:
             run = Run(stack, arguments)
-            if name == "retained":
-                retained(run)
-            elif not (backlog(run) if name == "backlog" else check(run, name)):
+            if not (backlog(run) if name == "backlog" else check(run, name)):
                 failed.append(name)
     if failed and not arguments.smoke:
         sys.exit("beyond the limit: " + ", ".join(failed))

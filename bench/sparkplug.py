@@ -62,8 +62,7 @@ class Load:
             broker = Mosquitto(stack, command, plugin, filters or [["+/plant/DDATA/%23?$qos=1", "other?.a=1"]], self.config)
             broker.publish([as_sparkplug(0, "DBIRTH"), *(as_sparkplug(i) if self.is_sparkplug else as_json(i) for i in range(n))])
             broker.expect(self.readers)
-            broker.processes[0].terminate()
-            broker.processes[0].wait()
+            broker.stop()
             report = counts.read()
         return int(re.findall(r"^totals: (\d+)", report, re.MULTILINE)[0])
 

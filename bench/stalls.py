@@ -17,25 +17,13 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
-from cluster import text
-from rig import PUBLISH, SUBACK, SUBSCRIBE, Client, Mosquitto, compact, message, prepare, with_length
+from rig import PUBLISH, SUBACK, SUBSCRIBE, Mosquitto, compact, message, packet, prepare, subscription
 
 CONTROL = "$CONTROL/subscription-filter/v1"
 READS = {
     "equal": "tenant = $username",
     "different": "$username IN ('admin', 'user{0}') OR level > {0}",
 }
-
-
-def receive(client: Client, kind: int) -> bytes:
-    """The next packet of this kind."""
-    head = client.input.read(1)[0]
-    length = shift = 0
-    while (byte := client.input.read(1)[0]) > 127:
-        length |= (byte & 127) << shift
-        shift += 7
-    assert head == kind, f"packet {head:#x}"
-    return client.input.read(length | byte << shift)
 
 
 class Run:
@@ -63,9 +51,9 @@ class Run:
             self.cpu_ms, self.wait_ms = max((self.cpu_ms, self.wait_ms), ((cpu - before[1]) / 1000, (wall - before[0]) * 1000))
         self.grown_mb = self.peak_mb() - peak
 
-    def send(self, packet: bytes, answer: int) -> bytes:
-        self.watch(lambda: self.client.socket.sendall(packet), lambda: select.select([self.client.socket], [], [], 0)[0])
-        return receive(self.client, answer)
+    def send(self, request: bytes, answer: int) -> bytes:
+        self.watch(lambda: self.client.socket.sendall(request), lambda: select.select([self.client.socket], [], [], 0)[0])
+        return self.client.receive(answer)
 
     def ask(self, commands: list[dict[str, object]]) -> Any:
         body = self.send(message(CONTROL, {"commands": commands}), PUBLISH)
@@ -79,8 +67,8 @@ class Run:
 
 
 def subscribe(run: Run, topic: str) -> None:
-    entries = b"".join(text(topic.format(i)) + b"\0" for i in range(100))
-    assert run.send(bytes([SUBSCRIBE]) + with_length(b"\0\1\0" + entries), SUBACK)[3:] == bytes(100), "refused"
+    request = packet(SUBSCRIBE, subscription([topic.format(i) for i in range(100)]))
+    assert run.send(request, SUBACK)[3:] == bytes(100), "refused"
 
 
 def list_rules(run: Run, n: int) -> None:

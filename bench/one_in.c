@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The empty plugin of alternatives.py. It reads no messages, and allows one copy in N (plugin_opt_one_in).
+ * The empty plugin. It reads no messages, and allows one copy in N (plugin_opt_one_in). With plugin_opt_step, only
+ * every so many subscribers get copies.
  */
 #include <mosquitto.h>
 #include <mosquitto/broker.h>
@@ -13,7 +14,7 @@ MOSQUITTO_PLUGIN_DECLARE_VERSION(5);
 
 enum { PRIME = 37 };
 
-static unsigned long one_in;
+static unsigned long one_in, step = 1;
 
 static int on_acl_check(int event, void *event_data, void *user) {
     (void)event, (void)user;
@@ -25,7 +26,7 @@ static int on_acl_check(int event, void *event_data, void *user) {
     bool is_chosen = place == chosen;
     if (++place == one_in) {
         place = 0;
-        chosen = (chosen + PRIME) % one_in; /* spread the copies over the subscribers */
+        chosen = (chosen + PRIME * step) % one_in; /* spread the copies over the subscribers */
     }
     return is_chosen ? MOSQ_ERR_PLUGIN_IGNORE : MOSQ_ERR_ACL_DENIED;
 }
@@ -36,6 +37,8 @@ int mosquitto_plugin_init(mosquitto_plugin_id_t *identifier, void **userdata,
     for (int i = 0; i < option_count; i++) {
         if (strcmp(options[i].key, "one_in") == 0) {
             one_in = strtoul(options[i].value, NULL, 10);
+        } else if (strcmp(options[i].key, "step") == 0) {
+            step = strtoul(options[i].value, NULL, 10);
         }
     }
     if (one_in == 0) {

@@ -1,0 +1,169 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Thousands of subscribers on one topic, each with a filter of its own. Each message is for one of them.
+
+  filters  10,000 subscribers: ordinary filters beside the cheapest. The exit status is 1 if one costs 25 % more.
+  growth   100 to 50,000 subscribers: a message, subscribing, and a start from mosquitto.db.
+  memory   100,000 subscriptions on many topics.
+
+The brokers take turns, and the median round counts. Figures are their CPU time. In a round, each of 200 subscribers must get
+exactly one message. The others only listen; beyond 10,000 they are persistent sessions that are offline.
+"""
+import argparse
+import statistics
+import subprocess
+import sys
+import uuid
+from collections.abc import Callable, Sequence
+from contextlib import ExitStack
+from dataclasses import dataclass, replace
+
+from rig import Client, Mosquitto, message, prepare, reading
+
+LIMIT = 1.25
+BURST, N_READERS, MOST_CONNECTED = 10, 200, 10000
+
+
+@dataclass
+class Shape:
+    subscription: Callable[[int], str]  # of subscriber k
+    message: Callable[[int], bytes]  # for subscriber k
+    plugin: str | None = "plugin"  # the argument that has its path
+    has_churn: bool = False  # a subscriber is replaced before each burst
+
+
+def by_device(expression: Callable[[int], str], device: Callable[[int], object]) -> Shape:
+    return Shape(lambda k: "t?" + expression(k), lambda k: message("t", reading(k, device=device(k))))
+
+
+def equal(device: Callable[[int], object]) -> Shape:
+    return by_device(lambda k: f".device={device(k)}", device)
+
+
+def watch_list(k: int) -> str:
+    return "sql:.device IN (" + ",".join(f"'S{20 * k + i}'" for i in range(20)) + ")"
+
+
+TOPIC = Shape("t/d{}".format, lambda k: message(f"t/d{k}", reading(k, device=f"d{k}")), plugin=None)
+CHEAPEST = equal("d{}".format)
+EMPTY = replace(CHEAPEST, subscription=lambda k: "t", plugin="floor")
+FILTERS = {
+    "short text": CHEAPEST,
+    "long text": equal("vehicle-{:08}".format),
+    "UUID": equal(lambda k: str(uuid.uuid5(uuid.NAMESPACE_OID, str(k)))),
+    "number": equal(int),
+    "digits as text": equal(lambda k: str(356938030000000 + k)),
+    "range": by_device(lambda k: f".device>={k}&.device<{k + 1}", int),
+    "list of 2": by_device("sql:.device IN ('d{}','all')".format, "d{}".format),
+    "list of 20": by_device(watch_list, lambda k: f"S{20 * k + k % 19}"),
+    "two tags": Shape("t?tag:d{}||all".format, lambda k: message("t", reading(k), [("TAGS", f"d{k}")])),
+    "second clause": by_device(".state=ON&.device=d{}".format, "d{}".format),
+    "churn": replace(CHEAPEST, has_churn=True),
+}
+
+
+class Crowd:
+    def __init__(self, stack: ExitStack, arguments: argparse.Namespace, shape: Shape, n: int, persistent: bool = False) -> None:
+        self.shape, self.n_replaced = shape, 0
+        step = max(1, n // N_READERS)
+        settings = [f"plugin_opt_one_in {n}", f"plugin_opt_step {step}"] * (shape is EMPTY) + ["persistence true"] * persistent
+        self.broker = Mosquitto(stack, [arguments.mosquitto], shape.plugin and getattr(arguments, shape.plugin), settings=settings)
+        self.readers: dict[int, Client] = {}
+        listeners = []
+        start = self.broker.cpu_us()
+        for k in range(n):
+            if k % step == 0:
+                self.readers[k] = self.broker.connect(f"c{k}", [shape.subscription(k)], persistent)
+                continue
+            listeners.append(Client(self.broker.port, f"c{k}", persistent))
+            listeners[-1].subscribe([shape.subscription(k)])
+            if k % -(-n // MOST_CONNECTED) != 0:
+                listeners.pop().close()
+        self.subscribing_s = (self.broker.cpu_us() - start) / 1e6
+        # Another process keeps them open, because this one may not have enough files for all brokers.
+        stack.enter_context(subprocess.Popen(["cat"], stdin=subprocess.PIPE, pass_fds=[client.socket.fileno() for client in listeners]))
+        for client in listeners:
+            client.close()
+        self.messages = [shape.message(k) for k in self.readers]
+
+    def replace_reader(self, k: int) -> None:
+        self.n_replaced += 1
+        self.readers[k].close()
+        self.readers[k] = self.broker.connect(f"new{self.n_replaced}", [self.shape.subscription(k)])
+
+    def round(self) -> float:
+        """Returns the CPU time for each message."""
+        keys = list(self.readers)
+        start = self.broker.cpu_us()
+        for i in range(0, len(keys), BURST):
+            if self.shape.has_churn:
+                self.replace_reader(keys[i + self.n_replaced * BURST // len(keys) % BURST])
+            self.broker.publish(self.messages[i:i + BURST])
+        cost = (self.broker.cpu_us() - start) / len(keys)
+        for k, reader in self.readers.items():
+            reader.sync()
+            assert reader.received == 1, f"{self.shape.subscription(k)} has got {reader.received} messages"
+            reader.received = 0
+        return cost
+
+
+def take_turns(crowds: Sequence[Crowd], rounds: int) -> list[tuple[float, ...]]:
+    """The costs of each crowd, without its first round."""
+    return list(zip(*[[crowd.round() for crowd in crowds] for _ in range(1 + rounds)][1:]))
+
+
+def filters(arguments: argparse.Namespace) -> None:
+    shapes = {"key in the topic": TOPIC, "empty plugin": EMPTY, **FILTERS}
+    with ExitStack() as stack:
+        crowds = [Crowd(stack, arguments, shape, 20 if arguments.smoke else 10000) for shape in shapes.values()]
+        costs = dict(zip(shapes, take_turns(crowds, 1 if arguments.smoke else 21)))
+    print(f"{'10,000 subscribers':18}       µs  / short text (quartiles)")
+    failed = []
+    for name, own in costs.items():
+        ratios = sorted(cost / max(cheapest, 1e-9) for cost, cheapest in zip(own, costs["short text"]))
+        low, ratio, high = (ratios[len(ratios) * quarter // 4] for quarter in (1, 2, 3))
+        print(f"{name:18} {statistics.median(own):8.1f}  {ratio:5.2f} ({low:.2f} to {high:.2f})", flush=True)
+        failed += [name] * (ratio > LIMIT)
+    if failed and not arguments.smoke:
+        sys.exit("beyond the limit: " + ", ".join(failed))
+
+
+def growth(arguments: argparse.Namespace) -> None:
+    print("subscribers; then µs for a message, s to subscribe, s to start: key in the topic, empty plugin, plugin")
+    for n in [20] if arguments.smoke else [100, 1000, 10000, 50000]:
+        with ExitStack() as stack:
+            crowds = [Crowd(stack, arguments, shape, n, persistent=True) for shape in (TOPIC, EMPTY, CHEAPEST)]
+            figures = [statistics.median(costs) for costs in take_turns(crowds, 1 if arguments.smoke else 11)]
+            figures += [crowd.subscribing_s for crowd in crowds] + [crowd.broker.restart() / 1e6 for crowd in crowds]
+        print(f"{n:6}", *(f"{figure:8.2f}" for figure in figures), flush=True)
+
+
+def memory(arguments: argparse.Namespace) -> None:
+    n_clients = 2 if arguments.smoke else 1000
+    print("each of 100,000 subscriptions: bytes, µs to subscribe")
+    for name, pattern in {"100 expressions": "plant/{site}/sensor/{k}?location=room{k}",
+                          "all different": "plant/{site}/sensor/{i}/{k}?location=room{i}-{k}"}.items():
+        for plugin in None, arguments.plugin:
+            with ExitStack() as stack:
+                broker = Mosquitto(stack, [arguments.mosquitto], plugin)
+                clients = [broker.connect(f"c{i}") for i in range(n_clients)]
+                topics = [[(pattern if plugin else pattern.split("?")[0]).format(site=i % 70, i=i, k=k) for k in range(100)] for i in range(n_clients)]
+                before, start = broker.memory_mb(), broker.cpu_us()
+                for client, own in zip(clients, topics):
+                    client.subscribe(own)
+                cost = (broker.cpu_us() - start) / (100 * n_clients)
+                if plugin:  # the first message on a topic needs memory too
+                    broker.publish([message(topic, 0) for topic in {text.split("?")[0] for own in topics for text in own}])
+                grown = (broker.memory_mb() - before) * 2**20 / (100 * n_clients)
+            print(f"{name:16} {'plugin' if plugin else 'no plugin':10} {grown:6.0f} {cost:6.1f}", flush=True)
+
+
+def main() -> None:
+    parts = {"growth": growth, "memory": memory, "filters": filters}
+    arguments = prepare(__doc__, list(parts))
+    for name in arguments.names:
+        parts[name](arguments)
+
+
+if __name__ == "__main__":
+    main()
