@@ -39,12 +39,15 @@ def packet(first_byte: int, body: bytes = b'') -> bytes:
     return bytes([first_byte]) + sized(body)
 
 
+def numbered(number: int) -> bytes:
+    """A message's number travels as the User Property n, so that payloads can be equal."""
+    return sized(bytes([USER_PROPERTY]) + string('n') + string(str(number)))
+
+
 def publish_packets(topic: str, payload: bytes, qos: int, retain: bool, number: int) -> bytes:
-    """The number travels as the User Property n, so that payloads can be equal."""
     packet_id = struct.pack('!H', number % 65535 + 1) if qos else b''
-    properties = sized(bytes([USER_PROPERTY]) + string('n') + string(str(number)))
     release = packet(PUBREL | 2, packet_id) if qos == 2 else b''
-    return packet(PUBLISH | qos << 1 | retain, string(topic) + packet_id + properties + payload) + release
+    return packet(PUBLISH | qos << 1 | retain, string(topic) + packet_id + numbered(number) + payload) + release
 
 
 def read_varint(data: bytes, at: int) -> tuple[int, int]:
@@ -79,7 +82,7 @@ def read_publish(flags: int, body: bytes) -> Received:
 
 
 class Connection:
-    def __init__(self, path: str, name: str, user: str, window: int = 20, expiry_s: int = YEAR_S):
+    def __init__(self, path: str, name: str, user: str, window: int = 20, expiry_s: int = YEAR_S, will: tuple[str, bytes, int, int] | None = None):
         self.socket = socket.socket(socket.AF_UNIX)
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, struct.pack('ll', PATIENCE_S, 0))
         self.socket.connect(path)
@@ -88,8 +91,13 @@ class Connection:
         self.inbox: list[Received] = []
         self.completions = b''
         properties = struct.pack('!BIBH', SESSION_EXPIRY, expiry_s, RECEIVE_MAXIMUM, window)
-        header = string('MQTT') + b'\5\x80\0\0'  # with a user name, without Clean Start and Keep Alive
-        answer = self.ask(packet(CONNECT, header + sized(properties) + string(name) + string(user)), CONNACK)
+        flags, will_fields = 0x80, b''  # with a user name, without Clean Start
+        if will:
+            topic, payload, qos, number = will
+            flags |= 4 | qos << 3
+            will_fields = numbered(number) + string(topic) + struct.pack('!H', len(payload)) + payload
+        header = string('MQTT') + bytes([5, flags, 0, 0])  # without Keep Alive
+        answer = self.ask(packet(CONNECT, header + sized(properties) + string(name) + will_fields + string(user)), CONNACK)
         if answer[1] != 0:
             raise ConnectionError(f'{name} is refused with {answer[1]:#x}')
 
@@ -144,7 +152,7 @@ class Connection:
             self.socket.sendall(answers)
         return taken
 
-    def disconnect(self, expiry_s: int = YEAR_S) -> None:
-        self.socket.sendall(packet(DISCONNECT, b'\0' + sized(struct.pack('!BI', SESSION_EXPIRY, expiry_s))))
+    def disconnect(self, expiry_s: int = YEAR_S, with_will: bool = False) -> None:
+        self.socket.sendall(packet(DISCONNECT, bytes([4 * with_will]) + sized(struct.pack('!BI', SESSION_EXPIRY, expiry_s))))
         while self.socket.recv(1 << 16):
             pass

@@ -37,6 +37,7 @@ class History:
     queue: int = 1000
     per_topic: bool = False
     is_busy: bool = False  # clients get other messages all the time
+    is_plant: bool = False  # the devices speak Sparkplug (plant.py)
 
     def only(self, name: str) -> 'History':
         """Without the other subscribers, but at the same times."""
@@ -127,8 +128,7 @@ def random_subscribers(random: Random, values: list[Job], alarms: list[Job]) -> 
     yield subscriber('plain', jobs.PLAIN)
 
 
-def random_steps(random: Random, weights: dict[str, int], clients: list[str], largest_burst: int) -> Iterator[Step]:
-    devices = Devices(random, largest_burst)
+def random_steps(random: Random, weights: dict[str, int], clients: list[str], devices: Devices) -> Iterator[Step]:
     for name in random.choices(list(weights), list(weights.values()), k=250):
         if name == 'publish':
             burst = devices.burst()
@@ -165,7 +165,7 @@ def random_history(mix: str, seed: int, store: str, left_out: list[str], largest
         subscribers = [replace(s, jobs=(random.choice(its_jobs),)) if s.name.startswith('client') else s for s in subscribers]
     if has_secrets:
         subscribers.append(Subscriber('curious', (Job('.vv>30', truth=lambda m: None, topics=SECRET),)))
-    steps = list(random_steps(random, weights, [name for s in subscribers for name in s.clients()], largest_burst))
+    steps = list(random_steps(random, weights, [name for s in subscribers for name in s.clients()], Devices(random, largest_burst)))
     per_topic = has_secrets and any('per:.id' in job.filter for s in subscribers for job in s.jobs)
     return History(store, subscribers, steps, SMALL_QUEUE if 'noise' in weights else 1000, per_topic, mix == 'busy')
 

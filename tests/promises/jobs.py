@@ -44,6 +44,10 @@ class Message:
     def value(self) -> int | None:
         return self.v if self.is_readable else None
 
+    @property
+    def needs_birth(self) -> bool:
+        return False
+
     def __str__(self) -> str:
         fields = f'id={self.id} v={self.v} state={self.state} rssi={self.rssi}' + ' action' * self.action + ' unreadable' * (not self.is_readable)
         return f'{self.topic} QoS {self.qos}{" retained" * self.retain}: {"empty" if self.is_empty else fields}'

@@ -12,6 +12,7 @@ import sys
 from itertools import count, groupby
 from typing import Iterator
 
+import plant
 from history import MIXES, SECRET, History, fixed_histories, random_history
 from process import STORES
 from promises import Breach, check, compare
@@ -23,13 +24,14 @@ TWIN_RULE = 0
 
 def judge(history: History, plugin: str, promise: int | None = None) -> tuple[Record, list[Breach]]:
     """With `promise`, leave out the runs that only other promises need."""
-    record = World(history, plugin).play()
+    world = plant.Plant if history.is_plant else World
+    record = world(history, plugin).play()
     breaches = list(check(record))
     if promise in (None, 5) and any(offer.message.topic == SECRET for s in record.subscriptions for offer in s.offers):
         breaches += compare(record, World(history, plugin, with_secrets=False).play(), 5, 'hidden messages change')
     plain = history.only('plain')
     if promise in (None, TWIN_RULE) and plain.subscribers:
-        breaches += compare(record, World(plain, None).play(), TWIN_RULE, 'the plugin changes')
+        breaches += compare(record, world(plain, None).play(), TWIN_RULE, 'the plugin changes')
     return record, breaches
 
 
@@ -85,6 +87,9 @@ def histories(arguments: argparse.Namespace) -> Iterator[tuple[str, History]]:
         for name in [*fixed, *MIXES]:
             if name in arguments.names or not arguments.names:
                 yield f'{name} --seed {seed} ({store})', fixed.get(name) or random_history(name, seed, store, arguments.without, arguments.burst)
+        for name in plant.MIXES:
+            if (name in arguments.names or not arguments.names) and plant.has_encoder():
+                yield f'{name} --seed {seed} ({store})', plant.random_history(name, seed, store, arguments.burst)
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -99,7 +104,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument('--plugin', default=os.environ['TEST_PLUGIN'], help='another module')
     parser.add_argument('--without', nargs='+', default=[], metavar='TEXT', help='no filters that contain this, for older modules')
     arguments = parser.parse_args()
-    known = [*fixed_histories(''), *MIXES]
+    known = [*fixed_histories(''), *MIXES, *plant.MIXES]
     if not set(arguments.names) <= set(known):
         parser.error('the kinds of history are ' + ', '.join(known))
     return arguments
@@ -107,6 +112,8 @@ def parse_arguments() -> argparse.Namespace:
 
 def main() -> int:
     arguments = parse_arguments()
+    if not plant.has_encoder():
+        print('# no Sparkplug histories: scripts/setup has not installed sparkplug-payload')
     played = failed = published = delivered = 0
     for played, (name, history) in enumerate(histories(arguments), 1):
         print('# playing', name, flush=True)

@@ -89,9 +89,10 @@ def streams(subscription: Subscription) -> dict[Hashable, Stream]:
 # ---- each copy by itself ----
 
 def right_payloads(stream: Stream, copy: Copy) -> list[bytes]:
-    """A queued copy arrives whole if its subscription with get: has ended."""
+    """A queued copy arrives whole if its subscription with get: has ended, or a restart has lost its Sparkplug birth."""
     m = copy.offer.message
-    return [stream.job.payload(m)] + [m.payload] * bool(stream.during(copy.offer.time, copy.time, Fault.DISSOLVED))
+    faults = [Fault.DISSOLVED, *STARTS] if m.needs_birth else [Fault.DISSOLVED]
+    return [stream.job.payload(m)] + [m.payload] * bool(stream.during(copy.offer.time, copy.time, *faults))
 
 
 def right_flags(stream: Stream, copy: Copy) -> list[bool]:

@@ -28,6 +28,8 @@ class Client:
 
 
 class World:
+    PLUGIN_LINES = ''
+
     def __init__(self, history: History, plugin: str | None, with_secrets: bool = True):
         self.history = history
         self.has_plugin = plugin is not None
@@ -49,7 +51,7 @@ class World:
         lines = f'max_queued_messages {history.queue}\n'
         if plugin:
             lines += f'global_plugin {plugin}\nplugin_opt_retained filter\nplugin_opt_max_payload_bytes {MAX_PAYLOAD_BYTES}\n'
-            lines += 'plugin_opt_per_topic true\n' * history.per_topic
+            lines += 'plugin_opt_per_topic true\n' * history.per_topic + self.PLUGIN_LINES
         self.broker = Broker(lines, history.store)
 
     def play(self) -> Record:
@@ -143,6 +145,9 @@ class World:
                 subscription.offers += offers
         for client in self.clients.values():
             self.count_queued(client, len(offers))
+        self.send(offers)
+
+    def send(self, offers: list[Offer]) -> None:
         self.publisher.ping(b''.join(publish_packets(m.topic, m.payload, m.qos, m.retain, number)
                                      for _, number, m, *_ in offers if self.with_secrets or m.topic != SECRET))
 
