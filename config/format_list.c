@@ -2,6 +2,7 @@
 #include "config/format_list.h"
 
 #include "config/entries.h"
+#include "config/rule_lint.h"
 #include "util/log_text.h"
 
 #include <stdio.h>
@@ -20,7 +21,7 @@ static bool read_format(const struct entry_reader *reader, const json_t *entry) 
            entry_refuse(reader, "\"%s\" is not a format; there is \"" FORMAT_SPARKPLUG "\"", log_text(shown, name));
 }
 
-bool format_list_read(struct rules *rules, const json_t *value, char error[RULES_ERROR_BYTES]) {
+static bool read_list(struct rules *rules, const json_t *value, char error[RULES_ERROR_BYTES]) {
     static const char *const members[] = {"topic", "format", "comment"};
     if (value == NULL) {
         return true;
@@ -46,6 +47,14 @@ bool format_list_read(struct rules *rules, const json_t *value, char error[RULES
         }
         topics->filters[topics->n++] = topic;
     }
+    return true;
+}
+
+bool format_list_read(struct rules *rules, const json_t *value, char error[RULES_ERROR_BYTES]) {
+    if (!read_list(rules, value, error)) {
+        return false;
+    }
+    rule_lint_formats(rules, &rules->formats);
     return true;
 }
 

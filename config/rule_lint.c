@@ -3,6 +3,7 @@
 
 #include "config/entries.h"
 #include "filter/base/utf8.h"
+#include "filter/host.h"
 #include "util/topics.h"
 
 #include <stdio.h>
@@ -188,4 +189,63 @@ json_t *rule_lint(const struct rule *rule, struct sf_message *empty) {
     note_part(&notes, "read", rule->read);
     note_part(&notes, "write", rule->write);
     return notes.list;
+}
+
+/* ---- formats ---- */
+
+static bool reads_field(const struct sf_filter *filter, const char *start) {
+    uint32_t slot;
+    for (size_t i = 0; filter != NULL && (slot = sf_filter_field(filter, i)) != SF_NO_SLOT; i++) {
+        bool is_property;
+        if (sf_text_starts_with(sf_filter_field_name(filter, slot, &is_property), start) && !is_property) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The Sparkplug topics among those of a rule, as a new string. NULL: there are none, or out of memory. */
+static json_t *sparkplug_topics(const char *topic) {
+    const char *name = strstr(topic, "spBv1.0/");
+    if (name != NULL) {
+        return strstr(name, "/STATE/") == NULL ? json_string(topic) : NULL;
+    }
+    if (strcmp(topic, "#") == 0) {
+        return json_string("spBv1.0/#");
+    }
+    const bool has_some = topic[0] == '+' && (strstr(topic, "DATA/") != NULL || strstr(topic, "BIRTH/") != NULL ||
+                                              strstr(topic, "CMD/") != NULL || topic[strspn(topic, "+/#")] == '\0');
+    return has_some ? json_sprintf("spBv1.0%s", topic + 1) : NULL;
+}
+
+static bool is_decoded(const struct format_topics *formats, const char *topic) {
+    for (size_t i = 0; i < formats->n; i++) {
+        if (topic_filter_is_within(topic, formats->filters[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Where a rule is only for Sparkplug, every field counts. Elsewhere most are those of JSON payloads. */
+static void note_format(const struct rule *rule, const struct format_topics *formats) {
+    const char *field = strstr(rule->topic, "spBv1.0/") != NULL ? "." : ".metrics";
+    if (!reads_field(rule->read, field) && !reads_field(rule->write, field)) {
+        return;
+    }
+    json_t *topics = sparkplug_topics(rule->topic);
+    const char *topic = json_string_value(topics);
+    if (topic != NULL && !is_decoded(formats, topic)) {
+        entry_note(rule->notes,
+                   "it reads fields of Sparkplug messages, which are all missing without a format, so IS NULL allows "
+                   "everything; add {\"topic\": \"%.*sspBv1.0/#\", \"format\": \"sparkplug\"} to \"formats\"",
+                   (int)(strstr(topic, "spBv1.0/") - topic), topic);
+    }
+    json_decref(topics);
+}
+
+void rule_lint_formats(struct rules *rules, const struct format_topics *formats) {
+    for (size_t i = 0; i < rules->n; i++) {
+        note_format(&rules->list[i], formats);
+    }
 }

@@ -2,6 +2,7 @@
  *
  * How rules are read: what is refused, what is read as it was meant, and the notes for their author. Advice is taken out of the
  * notes and tried. */
+#include "config/rule_lint.h"
 #include "config/rules.h"
 #include "tests/support/runner.h"
 
@@ -180,12 +181,46 @@ static void test_notes(void) {
     }
 }
 
+static void test_notes_about_formats(void) {
+    static const struct {
+        const char *topic, *part, *format, *advice; /* NULL: no format; "": no note */
+    } rows[] = {
+        {"spBv1.0/#", "'read': '.metrics.Secret IS NULL'", NULL, "spBv1.0/#"},
+        {"spBv1.0/+/DCMD/#", "'write': '.count = 1'", NULL, "spBv1.0/#"},
+        {"site/+/spBv1.0/#", "'read': '.metrics.a IS NULL'", "spBv1.0/#", "site/+/spBv1.0/#"},
+        {"spBv1.0/#", "'read': '.metrics.a IS NULL'", "spBv1.0/north/#", "spBv1.0/#"},
+        {"#", "'read': '.metrics.a IS NULL'", NULL, "spBv1.0/#"},
+        {"+/+/DDATA/#", "'read': '.metrics.a IS NULL'", NULL, "spBv1.0/#"},
+        {"+/+/#", "'read': '.metrics.a IS NULL'", NULL, "spBv1.0/#"},
+        {"#", "'read': '.metrics.a IS NULL'", "spBv1.0/#", ""},
+        {"spBv1.0/g/#", "'read': '.metrics.a IS NULL'", "#", ""},
+        {"#", "'read': '.secret IS NULL'", NULL, ""},
+        {"+/stats", "'read': '.metrics.cpu > 1'", NULL, ""},
+        {"servers/#", "'read': '.metrics.cpu > 1'", NULL, ""},
+        {"spBv1.0/STATE/#", "'read': '.online'", NULL, ""},
+        {"spBv1.0/#", "'read': '$qos = 0'", NULL, ""},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        char text[200], format[40], advice[80], error[RULES_ERROR_BYTES] = "";
+        snprintf(text, sizeof text, "[{'name': 'a', 'topic': '%s', %s}]", rows[i].topic,
+                 rows[i].part);
+        snprintf(format, sizeof format, "%s", rows[i].format == NULL ? "" : rows[i].format);
+        snprintf(advice, sizeof advice, "add {\"topic\": \"%s\"", rows[i].advice);
+        struct rules *rules = read_text(text, error);
+        REQUIRE(rules != NULL, "%s: %s", text, error);
+        rule_lint_formats(rules,
+                          &(struct format_topics){rows[i].format != NULL, (char *[]){format}});
+        const char *notes = notes_of(rules);
+        CHECK(rows[i].advice[0] == '\0' ? notes[0] == '\0' : strstr(notes, advice) != NULL,
+              "%s: %s", text, notes);
+        rules_free(rules);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
-        TEST(test_bad_rules),
-        TEST(test_topics_are_read_as_they_look),
-        TEST(test_advice_for_topics),
-        TEST(test_notes),
+        TEST(test_bad_rules), TEST(test_topics_are_read_as_they_look), TEST(test_advice_for_topics),
+        TEST(test_notes),     TEST(test_notes_about_formats),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
