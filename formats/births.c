@@ -99,8 +99,8 @@ static bool applies(const struct birth *birth, const struct sparkplug_message *m
     if (birth->is_disputed || is_from_rival(birth, message) || message->topic.verb == SPARKPLUG_BIRTH) {
         return false;
     }
-    if (message->topic.verb != SPARKPLUG_DATA) {
-        return true;
+    if (message->topic.verb != SPARKPLUG_DATA) { /* no event says when a will arrives, so it never has a birth */
+        return !sparkplug_is_node_death(&message->topic);
     }
     if (message->retain) {
         return false;

@@ -44,13 +44,14 @@ bool format_topics_overlap(const struct format_topics *topics, const char *topic
     return false;
 }
 
-/* false: it is not a Sparkplug message. */
+/* false: it is not a Sparkplug message. An empty one is not, except for a death, which says enough by its topic. */
 static bool read_message(const struct format_input *input, struct sparkplug_message *message_out) {
-    message_out->payload = input->payload;
+    message_out->payload = input->payload.bytes > 0 ? input->payload : (struct sf_text){"", 0};
     message_out->publisher = input->publisher;
     message_out->retain = input->retain;
     message_out->qos = input->qos;
-    return input->payload.bytes > 0 && sparkplug_read_topic(input->topic, &message_out->topic);
+    return sparkplug_read_topic(input->topic, &message_out->topic) &&
+           (input->payload.bytes > 0 || (message_out->topic.verb == SPARKPLUG_DEATH && !input->retain));
 }
 
 bool formats_cover(const struct format_input *input) {
@@ -89,7 +90,7 @@ struct birth *formats_learn(const struct format_input *input) {
         return NULL;
     }
     if (message.topic.verb != SPARKPLUG_BIRTH) {
-        return is_too_long(input) ? NULL : births_use(births, &message);
+        return is_too_long(input) || input->payload.bytes == 0 ? NULL : births_use(births, &message);
     }
     if (format_topics_overlap(input->formats->topics, input->topic)) {
         births_learn(births, &message);
@@ -111,8 +112,10 @@ static void decode(const struct format_input *input, const struct alias_table *t
     struct formats *formats = input->formats;
     struct last_decoded *last = formats->last;
     text_buffer_remember(&last->topic, input->topic);
-    last->payload =
-        (struct sf_text){memcpy(last->room, input->payload.data, input->payload.bytes), input->payload.bytes};
+    last->payload = (struct sf_text){last->room, input->payload.bytes};
+    if (input->payload.bytes > 0) {
+        memcpy(last->room, input->payload.data, input->payload.bytes);
+    }
     last->birth = birth;
     last->retain = input->retain;
     last->result.used = 0;
@@ -139,14 +142,21 @@ static bool allocate_last(struct formats *formats) {
     return true;
 }
 
+/* Nobody may miss a death, so get:. delivers an empty object for it (sf_decode_fn). */
+static const char *refuse(const struct format_input *input, const char *reason, struct sf_text *json_out) {
+    struct sparkplug_topic topic;
+    const bool is_death = sparkplug_read_topic(input->topic, &topic) && topic.verb == SPARKPLUG_DEATH;
+    *json_out = is_death ? (struct sf_text){"{}", 2} : (struct sf_text){"", 0};
+    return reason;
+}
+
 const char *formats_decode_with(const struct format_input *input, const struct birth *birth, struct sf_text *json_out) {
     struct formats *formats = input->formats;
-    *json_out = (struct sf_text){"", 0};
     if (is_too_long(input)) {
-        return "the payload is too long for filters";
+        return refuse(input, "the payload is too long for filters", json_out);
     }
     if (formats->last == NULL && !allocate_last(formats)) {
-        return "out of memory";
+        return refuse(input, "out of memory", json_out);
     }
     const struct alias_table *table = birth == NULL ? NULL : birth->table;
     const uint64_t number = table == NULL ? 0 : birth->number;
@@ -155,7 +165,7 @@ const char *formats_decode_with(const struct format_input *input, const struct b
     }
     const struct json_writer *result = &formats->last->result;
     if (result->fault.is_set) {
-        return result->fault.reason;
+        return refuse(input, result->fault.reason, json_out);
     }
     *json_out = (struct sf_text){result->text, result->used};
     return NULL;

@@ -69,8 +69,8 @@ void formats_announce(const struct format_input *input);
  * message belongs to, or NULL. Decoding never changes births. */
 struct birth *formats_learn(const struct format_input *input);
 
-/* Decode a covered message as if it arrived now. Returns NULL and the JSON, or the reason why there is none. Both are
- * UTF-8, and valid until the next message is decoded. The last result is kept, so asking again is cheap. */
+/* Decode a covered message as if it arrived now. Returns NULL and the JSON, or the reason why there is none (as
+ * sf_decode_fn does). Both are UTF-8, and valid until the next message is decoded. The last result is kept, so asking again is cheap. */
 const char *formats_decode(const struct format_input *input, struct sf_text *json_out)
     __attribute__((warn_unused_result));
 

@@ -9,6 +9,7 @@ formats_sources = files(
     'formats.c',
     'json_writer.c',
     'sparkplug.c',
+    'sparkplug_command.c',
     'sparkplug_json.c',
     'sparkplug_value.c',
 )

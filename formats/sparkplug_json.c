@@ -3,6 +3,7 @@
  * One pass over the metrics writes "metrics". The few messages that have "quality" or "history" take another for each. */
 #include "formats/sparkplug_json.h"
 
+#include "formats/sparkplug_command.h"
 #include "formats/sparkplug_value.h"
 #include "util/log_text.h"
 
@@ -14,6 +15,7 @@ struct decoder {
     const struct sparkplug_message *message;
     const struct alias_table *table;
     bool is_command;
+    bool is_node_death;
     bool has_quality;
     bool has_history;
     bool is_in_history;
@@ -87,11 +89,33 @@ static void check_command(const struct decoder *decoder, const struct sparkplug_
     }
 }
 
+static bool has_one_metric(struct sf_text payload, struct fault *fault) {
+    struct sparkplug_metric metric;
+    return sparkplug_next_metric(&payload, 0, &metric, fault) && !sparkplug_next_metric(&payload, 0, &metric, fault);
+}
+
+/* A node's death is read without its birth. But some nodes leave out the name or the type of bdSeq. */
+static void complete_bdseq(const struct decoder *decoder, struct sparkplug_metric *metric) {
+    static const struct sf_text name = {"bdSeq", sizeof "bdSeq" - 1};
+    if (metric->value.number != VALUE_INT && metric->value.number != VALUE_LONG) {
+        return;
+    }
+    if (metric->name.bytes == 0 && has_one_metric(decoder->message->payload, &decoder->out->fault)) {
+        metric->name = name;
+    }
+    if (metric->type == TYPE_UNKNOWN && sf_text_equal(metric->name, name)) {
+        metric->type = TYPE_UINT64;
+    }
+}
+
 /* Go to the next metric. false: there is none, or a fault. */
 static bool advance(const struct decoder *decoder, struct cursor *cursor) {
     struct sparkplug_metric *metric = &cursor->metric;
     if (!sparkplug_next_metric(&cursor->rest, cursor->depth, metric, &decoder->out->fault)) {
         return false;
+    }
+    if (decoder->is_node_death && cursor->depth == 0) {
+        complete_bdseq(decoder, metric);
     }
     const struct definition *definition = find_definition(decoder, cursor);
     cursor->member_scope = SCOPE_UNKNOWN;
@@ -212,8 +236,9 @@ static void write_history(struct decoder *decoder, const struct cursor *parent) 
 
 /* ---- the message ---- */
 
-static void write_header(struct json_writer *out, struct sf_text payload) {
-    const struct sparkplug_header header = sparkplug_read_header(payload, &out->fault);
+static void write_header(struct decoder *decoder) {
+    struct json_writer *out = decoder->out;
+    const struct sparkplug_header header = sparkplug_read_header(decoder->message->payload, &out->fault);
     if (header.timestamp.number != 0) {
         writer_next(out, "\"timestamp\":");
         writer_add_unsigned(out, header.timestamp.bits);
@@ -229,14 +254,16 @@ static void write_header(struct json_writer *out, struct sf_text payload) {
     if (header.body.number != 0) {
         writer_next(out, "\"body\":");
         writer_add_base64(out, header.body.content);
+        decoder->count += decoder->is_command && header.body.content.bytes > 0; /* ".count = 1" must mean one thing */
     }
 }
 
 void sparkplug_write_json(struct json_writer *out, const struct sparkplug_message *message,
                           const struct alias_table *table) {
-    struct decoder decoder = {out, message, table, .is_command = message->topic.verb == SPARKPLUG_CMD};
+    struct decoder decoder = {out, message, table, .is_command = message->topic.verb == SPARKPLUG_CMD,
+                              .is_node_death = sparkplug_is_node_death(&message->topic)};
     writer_add(out, "{");
-    write_header(out, message->payload);
+    write_header(&decoder);
     writer_next(out, "\"metrics\":");
     write_metrics(&decoder, NULL);
     if (decoder.has_quality) {
@@ -252,4 +279,7 @@ void sparkplug_write_json(struct json_writer *out, const struct sparkplug_messag
     writer_next(out, "\"count\":");
     writer_add_unsigned(out, decoder.count);
     writer_add(out, "}");
+    if (decoder.is_command) {
+        sparkplug_refuse_hidden_parts(message->payload, &out->fault);
+    }
 }

@@ -141,10 +141,8 @@ static bool decode(json_t *described) {
     const char *reason = formats_decode(&input, &json);
     formats->n_decoded = n_decoded;
     formats->n_undecodable = n_undecodable;
-    if (reason != NULL) {
-        return json_object_set_new(described, "undecodable", json_string(reason)) == 0;
-    }
-    return json_object_set_new(described, "decoded", json_stringn(json.data, json.bytes)) == 0;
+    return (reason == NULL || json_object_set_new(described, "undecodable", json_string(reason)) == 0) &&
+           (json.bytes == 0 || json_object_set_new(described, "decoded", json_stringn(json.data, json.bytes)) == 0);
 }
 
 static const char *give_decoded(void *described, struct sf_text *json_out) {

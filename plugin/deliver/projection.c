@@ -186,6 +186,7 @@ void projection_replace(struct projection *projection, struct mosquitto_evt_mess
         .payload = event->payload,
         .payloadlen = event->payloadlen,
         .properties = event->properties,
+        .retain = event->retain && event->payloadlen == 0, /* a deletion is not an empty Sparkplug death */
     };
     struct sf_text value;
     /* Without a value, the copy was queued before the client asked for it. It cannot be dropped here (F10). */

@@ -76,7 +76,8 @@ static void test_topics(void) {
     begin(0);
     for (size_t i = 0; i < N_ROWS(covered); i++) {
         CHECK(formats_cover(&(struct format_input){&formats, covered[i], {"x", 1}}), "%s", covered[i]);
-        CHECK(!formats_cover(&(struct format_input){&formats, covered[i]}), "%s without a payload", covered[i]);
+        CHECK(!formats_cover(&(struct format_input){&formats, covered[i], .retain = i == 0}), "%s without a payload",
+              covered[i]);
     }
     for (size_t i = 0; i < N_ROWS(others); i++) {
         CHECK(!formats_cover(&(struct format_input){&formats, others[i], {"x", 1}}), "%s", others[i]);
@@ -154,12 +155,47 @@ static void test_a_command_means_the_same_to_rule_and_device(void) {
         {"2{2:1 15:'7'}", "does not fit"},
         {"2{2:1 18{}}", "does not fit"},
         {"2{2:2 14:4294967296}", "does not fit"},
+        {"2{1:'M' 18{2{1:'a' 14:1} 3{1:'MaxRpm' 2:3 3:99999}}}", "has template parameters"},
+        {"2{1:'M' 18{2{1:'a' 18{3{1:'p'}}}}}", "has template parameters"},
+        {"2{1:'M' 18{5:1}}", "has a template definition"},
+        {"2{2:2 14:1 9{1:'engHigh' 2{3:9}} 9{}}", "has properties"},
+        {"2{1:'M' 18{2{1:'a' 14:1 8{5:'file'}}}}", "has metadata"},
+        {"2{2:2 14:1} 6:'more'", "has an extension"},
+        {"2{2:2 14:1 99:0}", "has an extension"},
+        {"2{1:'D' 17{2:'a' 3:1 4{1{1:1 7{}}}}}", "has an extension"},
+        {"2{1:'D' 17{2:'a' 3:1 4{1{1:1} 2:1}}}", "has an extension"},
+        {"2{1:'D' 17{1:1 2:'a' 3:1 4{1{1:1}}}}", "{\"D\":[{\"a\":1}]}"},
+        {"1:5 3:0 2{2:2 3:5 5:0 6:0 7:0 8{} 9{} 14:1} 5:''", "{\"Stop\":true},\"count\":1"},
+        {"2{1:'M' 18{1:'v1' 4:'Motor' 5:0 2{1:'a' 14:1}}}", "{\"M\":{\"a\":true}}"},
+        {"2{2:2 14:1} 5:'more'", "\"count\":2"},
     };
     begin(0);
     learn(BIRTH, "2{1:'Speed' 2:1 4:2} 2{1:'Stop' 2:2 4:11}");
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         check(COMMAND, rows[i][0], rows[i][1]);
     }
+}
+
+static void test_a_node_death_needs_no_birth(void) {
+    static const char *const rows[][2] = {
+        {"2{1:'bdSeq' 4:4 11:3}", "{\"bdSeq\":3}"},
+        {"2{1:'bdSeq' 11:3}", "{\"bdSeq\":3}"},
+        {"2{1:'bdSeq' 10:3} 2{1:'Online' 14:0}", "{\"bdSeq\":3,\"Online\":false}"},
+        {"1:5 2{2:1 11:3}", "{\"bdSeq\":3}"},
+        {"2{2:1 4:8 11:3}", "{\"bdSeq\":3}"},
+        {"", "{\"metrics\":{},\"count\":0}"},
+        {"2{2:1 11:3} 2{2:2 11:4}", NO_BIRTH},
+        {FIVE, NO_BIRTH},
+        {"2{1:'Temp' 11:3}", "the type of a metric is not known"},
+    };
+    begin(0);
+    learn(NODE_BIRTH, IS_TEMP "2{1:'bdSeq' 2:2 4:4}");
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        check("spBv1.0/plant/NDEATH/gw1", rows[i][0], rows[i][1]);
+    }
+    learn(BIRTH, IS_TEMP);
+    check("spBv1.0/plant/DDEATH/gw1/press1", FIVE, "Temp");
+    check("spBv1.0/plant/DDEATH/gw1/unborn", "2{2:1 11:3}", NO_BIRTH);
 }
 
 static void test_limits(void) {
@@ -324,6 +360,7 @@ int main(int argc, char **argv) {
         TEST(test_topics),
         TEST(test_values),
         TEST(test_a_command_means_the_same_to_rule_and_device),
+        TEST(test_a_node_death_needs_no_birth),
         TEST(test_limits),
         TEST(test_a_birth_that_cannot_be_read_ends_the_last_one),
         TEST(test_what_a_birth_defines),

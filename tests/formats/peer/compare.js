@@ -89,6 +89,17 @@ function define(depth) {
     });
 }
 
+// The JSON leaves out parameters, metadata and properties. A command that has any must be refused.
+function sendsMore(verb, json) {
+    if (verb === 'CMD' && below(12) > 0) {
+        return false;
+    }
+    if (verb === 'CMD') {
+        json.isRefused = true;
+    }
+    return true;
+}
+
 function template(members, verb, json) {
     const seen = {};
     const metrics = choose(members, verb).map((member) => {
@@ -96,7 +107,8 @@ function template(members, verb, json) {
         seen[member.name] = value;
         return sent;
     });
-    return [{metrics, templateRef: 'Motor', isDefinition: false, parameters: [{name: 'p', type: 'String', value: text()}]}, seen];
+    const parameters = sendsMore(verb, json) ? [{name: 'p', type: 'String', value: text()}] : undefined;
+    return [{metrics, templateRef: 'Motor', isDefinition: false, parameters}, seen];
 }
 
 const choose = (definitions, verb) => definitions.filter(() => verb === 'BIRTH' || below(3) > 0);
@@ -110,7 +122,7 @@ function metric({name, alias, type, members}, verb, json) {
         pair = values[type]();
     }
     const identity = verb === 'BIRTH' || alias === undefined ? {name, alias} : pick([{alias}, {alias}, {name}, {name, alias}]);
-    const unread = pick([{}, {isTransient: true}, {metadata: {fileName: text()}}]);
+    const unread = below(3) === 0 && sendsMore(verb, json) ? {metadata: {fileName: text()}} : pick([{}, {isTransient: true}]);
     return [{...identity, ...unread, type, value: pair[0], timestamp: below(1e9)}, pair[1]];
 }
 
@@ -139,7 +151,7 @@ function message(device, definitions, verb) {
     }
     for (const definition of choose(definitions, verb)) {
         const [sent, value] = metric(definition, verb, json);
-        const quality = pick([undefined, undefined, 192, 0, 500, -2147483135]);
+        const quality = below(3) > 0 && sendsMore(verb, json) ? pick([192, 0, 500, -2147483135]) : undefined;
         const isHistorical = verb === 'DATA' && below(8) === 0;
         payload.metrics.push({...sent, isHistorical, properties: quality === undefined ? undefined : properties(quality)});
         if (isHistorical) {
@@ -151,6 +163,7 @@ function message(device, definitions, verb) {
             (json.quality ??= {})[definition.name] = exactly(quality);
         }
     }
+    json.count += verb === 'CMD' && payload.body?.length > 0;
     let encoded = tahu.encodePayload(payload);
     if (verb !== 'BIRTH' && below(2) === 0) {
         encoded = Payload.encode(removeTypes(Payload.decode(encoded))).finish();
@@ -194,7 +207,8 @@ const messages = times(isLong ? 100000 : 3000, () => {
 const lines = messages.map(({topic, encoded}) => `${topic} ${Buffer.from(encoded).toString('hex')}\n`);
 const answers = execFileSync(process.argv[2], {input: lines.join(''), encoding: 'utf8', maxBuffer: 2 ** 30}).split('\n');
 messages.forEach(({json}, i) => {
-    const isRight = json ? answers[i][0] === '{' && agrees(parse(answers[i]), json) : answers[i].includes('is not Sparkplug B');
+    const refusal = json ? json.isRefused && 'which rules cannot see' : 'is not Sparkplug B';
+    const isRight = refusal ? answers[i].includes(refusal) : answers[i][0] === '{' && agrees(parse(answers[i]), json);
     assert(isRight, isRight || `${lines[i]}gives ${answers[i]}\nnot   ${JSON.stringify(json)}`);
 });
 process.stdout.write(`${messages.length} payloads agree\n`);
