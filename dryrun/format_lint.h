@@ -10,4 +10,7 @@
 void format_lint(const struct format_topics *topics, const char *topic_filter, const struct sf_filter *filter,
                  sf_write_fn *write, void *user);
 
+/* The same for a filter that remembers messages, if the broker has plugin_opt_per_topic. */
+void format_lint_per_topic(const char *topic_filter, const struct sf_filter *filter, sf_write_fn *write, void *user);
+
 #endif

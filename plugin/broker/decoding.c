@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/broker/decoding.h"
 
+#include "plugin/broker/load_order.h"
 #include "plugin/broker/log.h"
 #include "util/map.h"
 
@@ -30,6 +31,7 @@ static struct {
     struct arrival *by_age;
     uint64_t last_number;
     time_t logged_at_s;
+    bool has_ticked;
 } state;
 
 /* ---- arrivals ---- */
@@ -231,7 +233,17 @@ void decoding_set_topics(const struct format_topics *topics) {
     }
 }
 
-void decoding_tick(time_t now_s) {
+/* docs/broker.md, F67 */
+static void warn_of_sparkplug_aware(void) {
+    if (load_order_has_plugin("sparkplug_aware.so")) {
+        log_warning(
+            "mosquitto_sparkplug_aware.so is loaded. In Mosquitto 2.1.2, it crashes the broker when a birth has "
+            "an MQTT 5 property; plugin_opt_publisher and plugin_opt_cluster add one. Remove it, and ask nodes "
+            "for a rebirth instead (docs/sparkplug.md).");
+    }
+}
+
+static void log_lost_births(time_t now_s) {
     struct births *births = &state.formats.births;
     if (births->n_lost == 0 || (now_s >= state.logged_at_s && now_s - state.logged_at_s < LOG_INTERVAL_S)) {
         return;
@@ -240,4 +252,12 @@ void decoding_tick(time_t now_s) {
                 births->n_lost == 1 ? "birth" : "births, the first", births->first_lost);
     births->n_lost = 0;
     state.logged_at_s = now_s;
+}
+
+void decoding_tick(time_t now_s) {
+    if (!state.has_ticked) { /* all plugins are loaded by now */
+        state.has_ticked = true;
+        warn_of_sparkplug_aware();
+    }
+    log_lost_births(now_s);
 }

@@ -60,7 +60,7 @@ json_t *decoding_save(const char *topic, struct sf_text payload) __attribute__((
 /* A saved message was read. `saved` is from decoding_save, or NULL; a reference is kept. */
 void decoding_restore(const char *topic, struct sf_text payload, json_t *saved);
 
-/* Log births that were lost. */
+/* Log births that were lost, and at first a plugin that is dangerous beside Sparkplug. */
 void decoding_tick(time_t now_s);
 
 /* The slow part of decoding_bind. */

@@ -58,6 +58,15 @@ bool load_order_other_plugin(char path[LOG_TEXT_BYTES]) {
     return search.found;
 }
 
+static int has_name(struct dl_phdr_info *info, size_t size, void *name) {
+    (void)size;
+    return info->dlpi_name != NULL && strstr(info->dlpi_name, name) != NULL;
+}
+
+bool load_order_has_plugin(const char *name) {
+    return dl_iterate_phdr(has_name, (void *)(uintptr_t)name) != 0;
+}
+
 static bool broker_is_new_enough(void) {
     return mosquitto_plugin_set_info != NULL && mosquitto_client != NULL && mosquitto_client_id_hashv != NULL &&
            mosquitto_persist_client_add != NULL && mosquitto_persist_client_delete != NULL &&

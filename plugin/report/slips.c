@@ -5,6 +5,7 @@
 #include "dryrun/property_lint.h"
 #include "dryrun/topic_lint.h"
 #include "filter/host.h"
+#include "plugin/access/cluster.h"
 #include "plugin/broker/broker.h"
 #include "plugin/broker/decoding.h"
 #include "plugin/broker/log.h"
@@ -229,10 +230,16 @@ void slips_note_missed_default(struct slips *slips, const struct default_filters
     }
 }
 
+/* It must subscribe with a filter, which holds back nothing that it needs. */
+static bool is_other_node(const struct slips *slips, const struct subscription *subscription) {
+    return slips->settings->cluster != NULL && cluster_is_node(mosquitto_client(subscription->session->id));
+}
+
 static void note_format(struct slips *slips, const struct subscription *subscription) {
     const struct format_topics *topics = decoding_formats()->topics;
     const char *topic = section_topic(subscription->section);
-    if (subscription->takes_all || !format_topics_overlap(topics, topic) || ++slips->n_tips > MOST_TIPS) {
+    if (subscription->takes_all || !format_topics_overlap(topics, topic) || is_other_node(slips, subscription) ||
+        ++slips->n_tips > MOST_TIPS) {
         return;
     }
     char *entry = entry_of(subscription);
@@ -241,6 +248,9 @@ static void note_format(struct slips *slips, const struct subscription *subscrip
                         .entry = entry,
                         .audience = subscription->terms.default_number == 0 ? EVERYBODY : NOTE_FOR_OPERATOR};
     format_lint(topics, topic, subscription->terms.filter, add_note, &slip);
+    if (slips->settings->per_topic && subscription->remembers) {
+        format_lint_per_topic(topic, subscription->terms.filter, add_note, &slip);
+    }
     free(entry);
 }
 
