@@ -4,9 +4,9 @@
 #include "plugin/broker/broker.h"
 #include "plugin/broker/log.h"
 #include "plugin/broker/user_property.h"
+#include "util/text_buffer.h"
 #include "util/text_hash.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define MARK          "cluster"
@@ -66,10 +66,13 @@ static const mosquitto_property *find_mark(const mosquitto_property *properties)
 /* Whether we have a bridge to a node. persist-sqlite also brings back the session of a bridge that was removed, but without a
  * protocol version (docs/broker.md, F30). */
 static bool is_known(const char *node) {
-    char bridge[256];
-    int bytes = snprintf(bridge, sizeof bridge, BRIDGE_PREFIX "%s", node);
-    const struct mosquitto *client = mosquitto_client(bridge);
-    return bytes >= (int)sizeof bridge || (client != NULL && mosquitto_client_protocol_version(client) != 0);
+    struct text_buffer id = {0};
+    if (!text_buffer_join(&id, BRIDGE_PREFIX, node)) {
+        return true; /* as without memory for its mark */
+    }
+    const struct mosquitto *bridge = mosquitto_client(id.text);
+    text_buffer_deinit(&id);
+    return bridge != NULL && mosquitto_client_protocol_version(bridge) != 0;
 }
 
 /* The node where a message with a mark was published. Free it with mosquitto_free. NULL: no mark, or out of memory. */

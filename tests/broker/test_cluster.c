@@ -23,7 +23,7 @@ struct cluster {
     int ports[N_NODES][N_NODES]; /* [a][b]: where a finds b; 0: at its own port */
 };
 
-static const char *const names[N_NODES] = {"a", "b", "c"};
+static const char *names[N_NODES] = {"a", "b", "c"};
 
 /* ---- nodes ---- */
 
@@ -565,6 +565,18 @@ static void test_retained_messages_outlive_their_node(void) {
     CHECK_ARRIVED(c, c, "from b");
 }
 
+static void restore_name(void *user) {
+    (void)user;
+    names[1] = "b";
+}
+
+static void test_retained_messages_outlive_a_node_with_a_long_name(void) {
+    static char name[300];
+    names[1] = memset(name, 'b', sizeof name - 1);
+    test_defer(restore_name, NULL);
+    test_retained_messages_outlive_their_node();
+}
+
 /* ---- the example ---- */
 
 static void test_the_example(void) {
@@ -695,6 +707,7 @@ int main(int argc, char **argv) {
         TEST(test_the_queue_of_a_node_was_full),
         TEST(test_a_replaced_node_brings_nothing_old),
         TEST(test_retained_messages_outlive_their_node),
+        TEST(test_retained_messages_outlive_a_node_with_a_long_name),
         TEST(test_a_node_recovers_only_once),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
