@@ -308,7 +308,7 @@ static enum sf_status check_share(const struct topic *topic, size_t *start_out) 
     return SF_OK;
 }
 
-static enum sf_status check_topic(const struct topic *topic, size_t decoded_bytes) {
+static enum sf_status check_topic(const struct topic *topic, size_t decoded_bytes, size_t most) {
     struct sf_text text = topic->text;
     size_t valid = sf_utf8_valid_bytes(text.data, text.bytes);
     if (valid < text.bytes) {
@@ -323,7 +323,7 @@ static enum sf_status check_topic(const struct topic *topic, size_t decoded_byte
     if (decoded_bytes == 0) {
         return refuse(topic, 0, 0, "the topic filter is empty");
     }
-    if (decoded_bytes > MAX_TOPIC_BYTES) {
+    if (decoded_bytes > most) {
         return refuse(topic, 0, text.bytes, "a topic filter has at most 65535 bytes");
     }
     size_t start = 0;
@@ -342,12 +342,22 @@ static size_t decoded_length(struct sf_text text) {
     return n;
 }
 
-enum sf_status sf_topic_decode(char *text, size_t bytes, size_t *decoded_bytes_out,
-                               struct sf_error *error) {
+static enum sf_status decode_topic(char *text, size_t bytes, size_t most, size_t *decoded_bytes_out,
+                                   struct sf_error *error) {
     const struct topic topic = {.text = {text, bytes}, .error = error};
-    enum sf_status status = check_topic(&topic, decoded_length(topic.text));
+    enum sf_status status = check_topic(&topic, decoded_length(topic.text), most);
     if (status == SF_OK) {
         *decoded_bytes_out = sf_escape_decode_wildcards(topic.text, text);
     }
     return status;
+}
+
+enum sf_status sf_topic_decode(char *text, size_t bytes, size_t *decoded_bytes_out,
+                               struct sf_error *error) {
+    return decode_topic(text, bytes, MAX_TOPIC_BYTES, decoded_bytes_out, error);
+}
+
+enum sf_status sf_topic_decode_mounted(char *text, size_t bytes, size_t *decoded_bytes_out,
+                                       struct sf_error *error) {
+    return decode_topic(text, bytes, SIZE_MAX, decoded_bytes_out, error);
 }

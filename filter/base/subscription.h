@@ -14,4 +14,9 @@ enum sf_dialect sf_dialect_of(struct sf_text expression, size_t *body_out);
  * of `topic`: there is none. `has_escapes`: %2B and %23 are wildcards too. */
 size_t sf_topic_wrong_wildcard(struct sf_text topic, bool has_escapes);
 
+/* sf_topic_decode for a text of any length: a broker may have put a mount point before it. */
+SF_MUST_CHECK enum sf_status sf_topic_decode_mounted(char *text, size_t bytes,
+                                                     size_t *decoded_bytes_out,
+                                                     struct sf_error *error);
+
 #endif
