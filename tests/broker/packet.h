@@ -17,6 +17,7 @@ struct mqtt_connect {
     uint16_t receive_maximum; /* MQTT 5; 0: none is sent */
     const struct publish *will;
     uint32_t will_delay_s; /* MQTT 5 */
+    unsigned listener;     /* for wire_connect: number of the port, from 1 (also 0) */
 };
 
 /* Append a CONNECT, without keep alive: nothing here depends on the clock. */

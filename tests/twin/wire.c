@@ -12,18 +12,14 @@
 #include <unistd.h>
 
 void wire_init(struct wire *wire) {
-    *wire = (struct wire){
-        .fd = -1,
-        .in = malloc(WIRE_BUFFER_BYTES),
-    };
-    REQUIRE(wire->in != NULL, "out of memory");
+    *wire = (struct wire){.fd = -1};
 }
 
 void wire_deinit(struct wire *wire) {
     if (wire->fd >= 0) {
         close(wire->fd);
     }
-    free(wire->in);
+    fields_free(&wire->in);
     fields_free(&wire->out);
     free(wire->received);
     *wire = (struct wire){.fd = -1};
@@ -89,14 +85,22 @@ static bool read_publish(struct wire *wire, unsigned flags, struct rest rest) {
     message->retain = (flags & 1) != 0;
     size_t topic_bytes;
     const char *topic = take_text(&rest, &topic_bytes);
-    if (rest.bad || topic_bytes >= WIRE_TOPIC_BYTES) {
-        return false;
-    }
-    memcpy(message->topic, topic, topic_bytes);
+    struct wire_content content = {.topic = {(const unsigned char *)topic, topic_bytes}};
     if (message->qos > 0) {
         message->mid = take_u16(&rest);
     }
-    if (wire->protocol == 5 && !read_id(take_properties(&rest), &message->id)) {
+    if (wire->protocol == 5) {
+        content.properties = take_properties(&rest);
+    }
+    content.payload = rest;
+    if (rest.bad || !read_id(content.properties, &message->id)) {
+        return false;
+    }
+    if (wire->on_message != NULL) {
+        wire->on_message(wire, message, &content);
+    } else if (topic_bytes < WIRE_TOPIC_BYTES) {
+        memcpy(message->topic, topic, topic_bytes);
+    } else {
         return false;
     }
     char payload[16] = "";
@@ -105,7 +109,7 @@ static bool read_publish(struct wire *wire, unsigned flags, struct rest rest) {
     if (!wire->deaf || message->qos == 0) {
         acknowledge(wire, message);
     }
-    return !rest.bad;
+    return true;
 }
 
 static struct wire_answer *note_answer(struct wire *wire, enum raw_type type, uint16_t mid,
@@ -168,20 +172,20 @@ static bool read_packet(struct wire *wire, unsigned first_byte, struct rest rest
 static bool read_packets(struct wire *wire) {
     size_t used = 0;
     bool good = true;
-    while (good && wire->in_bytes - used >= 2) {
-        struct rest rest = {.at = wire->in + used + 1, .left = wire->in_bytes - used - 1};
+    while (good && wire->in.n - used >= 2) {
+        struct rest rest = {.at = wire->in.bytes + used + 1, .left = wire->in.n - used - 1};
         struct rest body = rest;
         size_t bytes = take_varint(&body);
         if (body.bad || body.left < bytes) {
             break; /* not all of it is there */
         }
-        unsigned first_byte = wire->in[used];
-        used += (size_t)(body.at - wire->in) - used + bytes;
+        unsigned first_byte = wire->in.bytes[used];
+        used += (size_t)(body.at - wire->in.bytes) - used + bytes;
         body.left = bytes;
         good = read_packet(wire, first_byte, body);
     }
-    wire->in_bytes -= used;
-    memmove(wire->in, wire->in + used, wire->in_bytes);
+    wire->in.n -= used;
+    memmove(wire->in.bytes, wire->in.bytes + used, wire->in.n);
     if (wire->out.n > 0) {
         (void)wire_flush(wire); /* a connection that is closed shows when it is read */
     }
@@ -194,10 +198,10 @@ static int receive(struct wire *wire, int64_t deadline_ms) {
         if (wire->fd < 0) {
             return WIRE_CLOSED;
         }
-        ssize_t got = recv(wire->fd, wire->in + wire->in_bytes, WIRE_BUFFER_BYTES - wire->in_bytes,
-                           MSG_DONTWAIT);
+        static unsigned char part[1 << 16];
+        ssize_t got = recv(wire->fd, part, sizeof part, MSG_DONTWAIT);
         if (got > 0) {
-            wire->in_bytes += (size_t)got;
+            put(&wire->in, part, (size_t)got);
             return read_packets(wire) ? 0 : WIRE_GARBLED;
         }
         if (got == 0 || (errno != EAGAIN && errno != EINTR)) {
@@ -277,10 +281,10 @@ int wire_connect(struct wire *wire, struct broker *broker, const struct mqtt_con
     wire->protocol = options->protocol;
     wire->disconnect_code = 0;
     wire->n_answers = 0;
-    wire->in_bytes = 0;
+    wire->in.n = 0;
     wire->out.n = 0;
     *present_out = false;
-    wire->fd = packet_socket(broker, 1);
+    wire->fd = packet_socket(broker, options->listener == 0 ? 1 : options->listener);
     if (wire->fd < 0) {
         wire_lose(wire);
         return WIRE_CLOSED;

@@ -39,6 +39,13 @@ struct wire_message {
     char topic[WIRE_TOPIC_BYTES];
 };
 
+/* The parts of a PUBLISH, borrowed. */
+struct wire_content {
+    struct rest topic;
+    struct rest properties;
+    struct rest payload;
+};
+
 /* An answer that has come and that nobody has asked for yet. */
 struct wire_answer {
     enum raw_type type;
@@ -47,7 +54,7 @@ struct wire_answer {
     int codes[WIRE_ENTRIES]; /* SUBACK: all, code is the first */
 };
 
-enum { WIRE_ANSWERS = 32, WIRE_BUFFER_BYTES = 1 << 16 };
+enum { WIRE_ANSWERS = 32 };
 
 /* A client; all zero but for fd is one that was never connected. */
 struct wire {
@@ -62,9 +69,12 @@ struct wire {
     size_t capacity;
     struct wire_answer answers[WIRE_ANSWERS];
     size_t n_answers;
-    unsigned char *in; /* WIRE_BUFFER_BYTES */
-    size_t in_bytes;
+    struct fields in;  /* what has come and is not dealt with yet */
     struct fields out; /* what wire_flush sends */
+
+    /* If set, this is called for each message. Topics can have any length then, and are not in `received`. */
+    void (*on_message)(struct wire *wire, const struct wire_message *message,
+                       const struct wire_content *content);
 };
 
 void wire_init(struct wire *wire);
