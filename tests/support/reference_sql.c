@@ -208,10 +208,11 @@ static struct ref_node *parse_primary(struct ref_parser *parser) {
         return parse_constant_keyword(parser);
     case REF_TOKEN_SYMBOL:
     case REF_TOKEN_END:
-        if (!take_symbol(parser, "(")) {
+        if (!is_token(parser, REF_TOKEN_SYMBOL, "(")) {
             stop_unexpected(parser, true);
         }
         enter(parser);
+        ref_advance(parser);
         node = parse_or(parser);
         close_parenthesis(parser);
         parser->nesting--;
