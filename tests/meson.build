@@ -33,9 +33,6 @@ subdir('released')
 subdir('cli')
 subdir('throttle')
 subdir('formats')
-if fs.exists('fuzz/meson.build')
-    subdir('fuzz')
-endif
 if get_option('plugin')
     subdir('util')
     subdir('config')
@@ -45,6 +42,9 @@ if get_option('plugin')
     subdir('promises')
     subdir('web')
     subdir('install')
+endif
+if fs.exists('fuzz/meson.build')
+    subdir('fuzz')
 endif
 
 # Only in long runs; rabbitmq only where RabbitMQ 4 is installed.

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Runs a fuzz target over its seeds (seeds.py), whole and cut at each byte: the corpus as an ordinary test.
+ * Runs a fuzz target over its seeds (seeds.py), whole and cut in up to CUTS places: the corpus as an ordinary test.
  *
- *     corpus_subscription tests/fuzz/seeds/subscription.txt
+ *     corpus_subscription tests/fuzz/seeds/subscription.txt 400
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,9 +12,7 @@
 #include "tests/support/runner.h"
 
 static const char *path;
-
-/* Longer seeds are not cut at every byte. */
-#define MAX_CUTS 400
+static size_t max_cuts;
 
 /* Replace each %HH of a line by its byte. Returns the new length. */
 static size_t decode(char *line) {
@@ -32,7 +30,7 @@ static size_t decode(char *line) {
 }
 
 static void run_seed(const uint8_t *data, size_t size, size_t line) {
-    size_t step = size / MAX_CUTS + 1;
+    size_t step = size / max_cuts + 1;
     for (size_t cut = 0; cut <= size; cut += step) {
         /* copied, so that a sanitizer sees reads beyond the end */
         uint8_t *copy = malloc(cut > 0 ? cut : 1);
@@ -60,8 +58,8 @@ static void test_corpus(void) {
 
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {TEST(test_corpus)};
-    if (argc != 2) {
-        fprintf(stderr, "usage: %s FILE\n", argv[0]);
+    if (argc != 3 || (max_cuts = strtoul(argv[2], NULL, 10)) == 0) {
+        fprintf(stderr, "usage: %s FILE CUTS\n", argv[0]);
         return 2;
     }
     path = argv[1];

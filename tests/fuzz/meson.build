@@ -3,11 +3,13 @@
 # The fuzzers. Their corpora run as ordinary tests; with -Dfuzz=true (and CC=clang) the libFuzzer targets are built too,
 # sanitizers included:
 #
-#   CC=clang meson setup build-fuzz -Dfuzz=true -Dplugin=false -Dexamples=false && ninja -C build-fuzz
+#   CC=clang meson setup build-fuzz -Dfuzz=true -Dmosquitto_prefix="$(cat build/broker-prefix)"
+#   ninja -C build-fuzz fuzzers
 #   tests/fuzz/seeds.py unpack tests/fuzz/seeds/subscription.txt build-fuzz/corpus
 #   build-fuzz/tests/fuzz/fuzz_subscription -max_total_time=300 -dict=tests/fuzz/filter.dict build-fuzz/corpus
 #
-# filter.dict is for subscriptions, options, rules, messages and logs, json.dict for JSON. What a fuzzer finds goes into the corpus once it is mended.
+# filter.dict is for subscriptions, options, rules, messages and logs, json.dict for JSON, and plugin.dict for the state file,
+# the config_file and control requests. What a fuzzer finds goes into the corpus once it is mended.
 
 fuzz_wrap = '-Wl,--wrap=puts' # the answers of match --jsonl go to the target
 
@@ -25,39 +27,33 @@ if get_option('cli')
     }
 endif
 
+# These start the whole plugin for each input, so their seeds are cut in fewer places.
+plugin_targets = get_option('plugin') ? ['config_file', 'control', 'state_file'] : []
+foreach name : plugin_targets
+    fuzz_targets += {name: [files('fuzz.c', 'plugin_world.c', 'fuzz_' + name + '.c'), []]}
+endforeach
+
+fuzzers = []
 foreach name, parts : fuzz_targets
+    common = {'link_args': parts[1], 'dependencies': [reference_dep, config_dep, dryrun_dep]}
+    if name in plugin_targets
+        common += {
+            'objects': plugin_module.extract_all_objects(recursive: false),
+            'dependencies': [small_broker_dep, plugin_parts_dep, threads_dep],
+        }
+    endif
     test('fuzz-' + name,
         executable('corpus_' + name, parts[0], 'corpus.c',
-            link_args: parts[1],
-            dependencies: [test_support_dep, reference_dep, config_dep, dryrun_dep],
-        ),
-        args: meson.current_source_dir() / 'seeds' / name + '.txt',
+            kwargs: common + {'dependencies': common['dependencies'] + test_support_dep}),
+        args: [meson.current_source_dir() / 'seeds' / name + '.txt', name in plugin_targets ? '8' : '400'],
         suite: 'fuzz',
         protocol: 'tap',
         timeout: 120,
     )
-endforeach
-
-if get_option('fuzz')
-    if cc.get_id() != 'clang'
-        error('option fuzz needs clang: CC=clang meson setup ...')
+    if get_option('fuzz')
+        fuzzers += executable('fuzz_' + name, parts[0], kwargs: common + {'link_args': parts[1] + '-fsanitize=fuzzer'})
     endif
-    fuzz_flags = ['-fsanitize=fuzzer,address,undefined', '-fno-sanitize-recover=undefined']
-    # The product is compiled again, with what tells the fuzzer where it has been.
-    instrumented = static_library('instrumented',
-        subfilter_sources, throttle_sources, util_sources, formats_sources, config_sources, dryrun_sources,
-        reference_sources,
-        c_args: fuzz_flags + ['-DSF_VERSION="fuzz"'],
-        include_directories: root_inc,
-        dependencies: jansson_dep,
-    )
-    foreach name, parts : fuzz_targets
-        executable('fuzz_' + name, parts[0],
-            c_args: fuzz_flags,
-            link_args: fuzz_flags + parts[1],
-            link_with: instrumented,
-            include_directories: root_inc,
-            dependencies: [jansson_dep, m_dep, threads_dep],
-        )
-    endforeach
+endforeach
+if get_option('fuzz')
+    alias_target('fuzzers', fuzzers)
 endif

@@ -77,7 +77,8 @@ int mosquitto_plugin_set_info(mosquitto_plugin_id_t *id, const char *name, const
 
 int mosquitto_broker_publish_copy(const char *id, const char *topic, int bytes, const void *payload,
                                   int qos, bool retain, mosquitto_property *properties) {
-    (void)id, (void)qos, (void)retain, (void)properties;
+    (void)id, (void)qos, (void)retain;
+    mosquitto_property_free_all(&properties);
     if (strncmp(topic, "$chk\x01/", 6) == 0) {
         snprintf(broker.self_check, sizeof broker.self_check, "%s", topic);
     } else if (broker.on_publish != NULL) {
@@ -86,7 +87,8 @@ int mosquitto_broker_publish_copy(const char *id, const char *topic, int bytes, 
     return MOSQ_ERR_SUCCESS;
 }
 
-void mosquitto_log_printf(int level, const char *format, ...) {
+__attribute__((format(printf, 2, 3))) void mosquitto_log_printf(int level, const char *format,
+                                                                ...) {
     (void)level;
     size_t used = strlen(broker.log);
     va_list arguments;
