@@ -70,21 +70,21 @@ test_packages_prefer_a_later_suite_to_a_download() {
 
 test_packages_prefer_a_download_to_an_old_broker() {
     make_world 2.1.2 2.1.4
-    expect "$(steps package)" 2.1.4-0
-    [ -e build/packages/mosquitto_2.1.4-0.deb ]
+    expect "$(steps package)" 2.1.4-0.1
+    [ -e build/packages/mosquitto_2.1.4-0.1.deb ]
 }
 
 test_packages_do_not_depend_on_the_download() {
     make_world 2.1.2 2.1.4
-    expect "$(BROKEN=2.1.4-0 steps package)" '2.1.4-0 warning 2.1.2-3'
+    expect "$(BROKEN=2.1.4-0.1 steps package)" '2.1.4-0.1 warning 2.1.2-3'
     [ -e build/packages/mosquitto_2.1.2-3.deb ]
 }
 
 test_packages_of_a_given_source() {
     make_world 2.1.2 2.1.4
     make_source 2.1.7 given
-    expect "$(MOSQUITTO_SOURCE=given steps package)" 2.1.7-0
-    expect "$(MOSQUITTO_SOURCE=given BROKEN=2.1.7-0 steps package)" 2.1.7-0
+    expect "$(MOSQUITTO_SOURCE=given steps package)" 2.1.7-0.1
+    expect "$(MOSQUITTO_SOURCE=given BROKEN=2.1.7-0.1 steps package)" 2.1.7-0.1
     MOSQUITTO_SOURCE=missing refused 'is not a folder with the source' scripts/package
 }
 
@@ -130,7 +130,7 @@ test_apt_names_the_hole_and_the_listeners() {
     installing 2.1.2-3~bookworm > said
     grep 'WebSockets of Mosquitto 2.1.2-3~bookworm have a critical security hole' said
     expect "$(sed -n 's/^WARNING: \(.*\) has such a listener.$/\1/p' said)" "$PWD/etc/conf.d/web.conf"
-    expect "$(installing 2.1.4-0~bookworm | grep -c WARNING)" 0
+    expect "$(installing 2.1.4-0.1~bookworm | grep -c WARNING)" 0
 }
 
 test_apt_asks_for_the_link_until_it_is_there() {
