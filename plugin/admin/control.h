@@ -27,7 +27,7 @@ struct control_queue {
 };
 
 /* Run the commands of one message in order, and publish one answer for all on CONTROL_TOPIC/response. An invalid
- * message gets an answer too. If the commands take longer than about 20 ms, control_go_on finishes them. */
+ * message gets an answer too. If the commands take longer than about 10 ms, control_go_on finishes them. */
 void control_handle(struct control_queue *queue, const struct control *control,
                     const struct mosquitto_evt_control *event);
 

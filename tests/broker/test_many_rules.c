@@ -112,7 +112,6 @@ static void test_one_list_is_whole_and_a_hundred_are_too_many(void) {
           "the log is not flooded");
 }
 
-/* The texts of these rules together are longer than a topic filter can be. */
 static void test_members_take_turns_if_they_may_read_the_same(void) {
     static const char *const users[] = {"admin", "admin", "user1", "user1", "user2", "eve"};
     static const size_t expected[] = {3, 3, 1, 1, 2, 0};
@@ -151,6 +150,8 @@ static void test_removed_rules_leave_no_topics(void) {
     broker_reload(broker);
     REQUIRE(client_await(watcher, 2 * (N - N_KEPT)), "the changes");
     CHECK(client_count_payload(watcher, "") == N - N_KEPT, "deletions");
+    CHECK(broker_await_line(broker, "read: rule", "\" added, and more.\n"),
+          "the list of changes is cut");
     struct client *late = client_open(broker, "late");
     subscribe(late, SYS_RULES "#", 0);
     CHECK(client_fence(late, late) == 2 * N, "%zu retained", client_count(late));
@@ -205,6 +206,18 @@ static void test_a_long_search_that_nearly_matches(void) {
     CHECK(number_in(data, "totalCount") == 1, "%ld", number_in(data, "totalCount"));
 }
 
+static void test_set_enabled_refuses_rules_that_the_other_settings_forbid(void) {
+    static const char text[] =
+        "{\"rules\":[{\"name\":\"r\",\"topic\":\"t\",\"write\":\"publisher = 1\"}]}";
+    start("plugin_opt_publisher true\n", 1, 0);
+    broker_write_file(broker, "rules.json", text);
+    const json_t *answer =
+        admin_ask(admin_open(broker, "admin"), "{'command':'setEnabled','enabled':false}");
+    CHECK(strstr(text_in(answer, "error"), "reads publisher") != NULL, "%s",
+          text_in(answer, "error"));
+    CHECK(strcmp(read_file(broker, "rules.json"), text) == 0, "the file is as it was");
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_parts_of_the_list),
@@ -213,6 +226,7 @@ int main(int argc, char **argv) {
         TEST(test_removed_rules_leave_no_topics),
         TEST(test_set_enabled_hides_no_change_from_sighup),
         TEST(test_a_long_search_that_nearly_matches),
+        TEST(test_set_enabled_refuses_rules_that_the_other_settings_forbid),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -4,6 +4,7 @@
  * come in the middle of others, and when memory runs out. Built twice, like test_message. */
 #include "config/rule_readers.h"
 #include "plugin/access/permissions.h"
+#include "plugin/admin/rule_list.h"
 #include "tests/support/failing_memory.h"
 #include "tests/support/runner.h"
 #include "tests/support/small_broker.h"
@@ -157,6 +158,57 @@ static void test_no_memory(void) {
     CHECK(n_denied > 0, "memory never ran out");
 }
 
+static void load_two(const char *first, const char *second) {
+    char error[RULES_ERROR_BYTES] = "";
+    json_t *list = json_pack("[{ss, ss, ss}, {ss, ss, ss}]", "name", first, "topic", "t", "read",
+                             "x", "name", second, "topic", "t", "read", "x");
+    struct rules *rules = rules_read(list, 65536, error);
+    json_decref(list);
+    REQUIRE(rules != NULL && permissions_set(&permissions, rules), "%s", error);
+}
+
+/* With a deadline in the past, each call lists one rule. */
+static void test_a_list_of_rules_begins_again_after_a_reload(void) {
+    struct rule_list list = {0};
+    const char *error = NULL;
+    json_t *command = json_object();
+    start("TRUE");
+    load_two("old1", "old2");
+    CHECK(rule_list_go_on(&list, &permissions, command, 0, &error) == RULE_LIST_UNFINISHED,
+          "a part");
+    load_two("new1", "new2");
+    while (rule_list_go_on(&list, &permissions, command, 0, &error) == RULE_LIST_UNFINISHED) {
+    }
+    json_text_write(&list.rows, "", 1);
+    CHECK(list.total == 2 && strstr(list.rows.bytes, "old") == NULL &&
+              strstr(list.rows.bytes, "new1") != NULL,
+          "%s", list.rows.bytes);
+    rule_list_clear(&list);
+    json_decref(command);
+}
+
+/* A member must never be put into the group of others. */
+static void test_a_member_is_described_rightly_or_not_at_all(void) {
+    const struct rule *rule = NULL;
+    start("$username = 'acme' OR x = 1");
+    char *expected = rules_describe_member(permissions.rules, "t/1", "f", "eves", "c", &rule);
+    undo(NULL);
+    bool has_run_out = true;
+    for (size_t n = 0; has_run_out; n++) {
+        start("$username = 'acme' OR x = 1");
+        memory_arm_one(n);
+        char *first = rules_describe_member(permissions.rules, "t/1", "f", "eves", "c", &rule);
+        has_run_out = memory_disarm();
+        char *second = rules_describe_member(permissions.rules, "t/1", "f", "eves", "c", &rule);
+        CHECK((first == NULL || strcmp(first, expected) == 0) && strcmp(second, expected) == 0,
+              "allocation %zu", n);
+        free(first);
+        free(second);
+        undo(NULL);
+    }
+    free(expected);
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_memory_that_is_used_again),
@@ -165,6 +217,8 @@ int main(int argc, char **argv) {
         TEST(test_a_message_with_many_properties_is_bound_once),
         TEST(test_what_describes_a_member_is_short),
         TEST(test_no_memory),
+        TEST(test_a_list_of_rules_begins_again_after_a_reload),
+        TEST(test_a_member_is_described_rightly_or_not_at_all),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

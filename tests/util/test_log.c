@@ -150,12 +150,25 @@ static void test_log_text_survives_random_bytes(void) {
     }
 }
 
+static void test_a_finished_message_is_made_safe(void) {
+    static const char *const rows[][2] = {
+        {"größe 🌡", "größe 🌡"}, {"a\x1B[2J\n\x7F", "a?[2J??"},
+        {"a\xC2\x9Bz", "a??z"},           {"a\xFFz", "a?z"},
+        {"a\xF0\x9F\x8C", "a"},           {"", ""},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        char message[32];
+        snprintf(message, sizeof message, "%s", rows[i][0]);
+        log_make_safe(message);
+        CHECK(strcmp(message, rows[i][1]) == 0, "row %zu: %s", i, message);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
-        TEST(test_log_text_escapes_other_bytes),
-        TEST(test_log_text_shows_a_nul),
-        TEST(test_log_text_is_cut_between_characters),
-        TEST(test_log_text_survives_random_bytes),
+        TEST(test_log_text_escapes_other_bytes),       TEST(test_log_text_shows_a_nul),
+        TEST(test_log_text_is_cut_between_characters), TEST(test_log_text_survives_random_bytes),
+        TEST(test_a_finished_message_is_made_safe),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

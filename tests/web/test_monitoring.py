@@ -173,6 +173,13 @@ def test_a_broker_that_starts_without_the_plugin() -> None:
     monitored.client.publish([('sensors/1', '{}')])
     monitored.check_alerts()
 
+    # Empty messages delete the topics of a removed rule. They come before the next value of another.
+    monitored.reload(json.dumps({'rules': RULES[1:]}))
+    monitored.client.send()
+    monitored.client.publish([('sensors/1', '{}')])
+    samples = monitored.scrape_until(lambda text: by_topic(text).get('$SYS/broker/subscription-filter/rules/tenants/denied') == 3)
+    check(any('plausible values' in name for name in samples), 'the exporter keeps their last values')
+
 
 if __name__ == '__main__':
     sys.exit(run_cases(globals(), [name for name in ('promtool', 'prometheus-mqtt-exporter') if not shutil.which(name)]))
