@@ -128,8 +128,9 @@ static size_t find_topic_end(struct sf_text text) {
     if (!space || space == text.data) {
         return 0;
     }
-    text = sf_text_trim(text);
-    bool is_object = brace && brace > space && brace[-1] == ' ' && text.data[text.bytes - 1] == '}';
+    const struct sf_text trimmed = sf_text_trim(text);
+    bool is_object =
+        brace && brace > space && brace[-1] == ' ' && trimmed.data[trimmed.bytes - 1] == '}';
     return (size_t)((is_object ? brace - 1 : space) - text.data);
 }
 

@@ -99,6 +99,7 @@ static void test_forms_of_logs(void) {
         {"L '{\"topic\":\"a\",\"t\":1}' | F grep -c .t=1", 0, "1\n"},
         {"L '{\"topic\":\"a\",\"payload\":1}' | F grep -c --plain .payload=1", 0, "1\n"},
         {"L 'z/Living room " WARM "  ' | F grep -c .t=30", 0, "1\n"},
+        {"L 'a 1' '\t " WARM "' | F grep -c .t=30", 0, "1\n"},
         {"L 'my export' '{\"t\": 1}' | F grep -c .t=1", 0, "1\n"},
         {"printf 'a 1\\ra 2\\r' | F grep changed", 65, NULL, "...carriage return"},
         {"L ON OFF | F grep --plain '$payload=ON'", 0, "ON\n"},
