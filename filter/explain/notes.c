@@ -77,16 +77,14 @@ static struct sf_text field_text(struct noter *noter, const struct sf_field *fie
     return text.failed ? (struct sf_text){"", 0} : sf_buffer_text(&text);
 }
 
-/* A filter in kv or tag belongs to a subscription, where # and + must be escaped; one in SQL can also be a rule, which has
- * no escapes. */
-void sf_note_sql(const struct sf_notes *notes, enum sf_dialect dialect, const char *why,
+void sf_note_sql(const struct sf_notes *notes, bool is_escaped, const char *why,
                  const struct sf_field *field, const struct sf_buffer *condition) {
     struct sf_buffer plain = {.arena = condition->arena};
     struct sf_buffer escaped = {.arena = condition->arena};
     sf_canonical_write_field(&plain, field);
     sf_buffer_add(&plain, condition->data, condition->bytes);
     sf_canonical_escape(&escaped, sf_buffer_text(&plain));
-    const struct sf_buffer *sql = dialect == SF_DIALECT_SQL ? &plain : &escaped;
+    const struct sf_buffer *sql = is_escaped ? &escaped : &plain;
     if (!condition->failed && !plain.failed && !escaped.failed) {
         sf_note(notes, "%s write sql:%.*s", why, (int)sql->bytes, sql->data);
     }
@@ -96,7 +94,8 @@ static void note_sql(struct noter *noter, const char *why, const struct sf_field
                      struct sf_text condition) {
     struct sf_buffer text = {.arena = &noter->arena};
     sf_buffer_add(&text, condition.data, condition.bytes);
-    sf_note_sql(&noter->notes, sf_filter_dialect(noter->filter), why, field, &text);
+    sf_note_sql(&noter->notes, sf_filter_dialect(noter->filter) != SF_DIALECT_SQL, why, field,
+                &text);
 }
 
 /* ---- values ----------------------------------------------------------------------------------------------------- */

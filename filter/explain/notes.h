@@ -17,8 +17,9 @@ struct sf_notes {
 void sf_note(const struct sf_notes *notes, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Write `why`, and the SQL that is needed instead: `field`, followed by `condition`. */
-void sf_note_sql(const struct sf_notes *notes, enum sf_dialect dialect, const char *why,
+/* Write `why`, and the SQL that is needed instead: `field`, followed by `condition`. `is_escaped`: it is for a
+ * subscription, where # and + are escaped. That is certain for kv and tag; SQL can also be a rule, which has no escapes. */
+void sf_note_sql(const struct sf_notes *notes, bool is_escaped, const char *why,
                  const struct sf_field *field, const struct sf_buffer *condition);
 
 /* Write a field as the author of an expression in this dialect should write it. */

@@ -402,7 +402,7 @@ static bool note_length(struct search *search, enum sf_dialect dialect, struct s
         const struct sf_field list = sf_field_of_payload(sf_buffer_text(&parent));
         struct sf_buffer condition = {.arena = &search->arena};
         sf_buffer_add_string(&condition, "[*] IS NOT NULL");
-        sf_note_sql(notes, dialect,
+        sf_note_sql(notes, dialect != SF_DIALECT_SQL,
                     "a list has no field with its length; for one that is not empty", &list,
                     &condition);
     } else if (is_string) {

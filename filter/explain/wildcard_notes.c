@@ -4,6 +4,7 @@
  * condition in SQL that does what was meant. */
 #include <string.h>
 
+#include "filter/base/escape.h"
 #include "filter/base/like.h"
 #include "filter/explain/notes.h"
 #include "filter/model/operator.h"
@@ -13,7 +14,8 @@
 
 struct search {
     enum sf_dialect dialect;
-    bool has_star; /* as it was written: who writes %2A means a star */
+    bool has_star;   /* as it was written: who writes %2A means a star */
+    bool is_escaped; /* see sf_note_sql */
     struct sf_arena *arena;
     const struct sf_notes *notes;
 };
@@ -24,6 +26,7 @@ struct comparison {
     const struct sf_node *node;
     const struct sf_field *field;
     struct sf_text text;
+    struct sf_text real_stars; /* a part of `text` */
 };
 
 /* ---- finding wildcards ---- */
@@ -39,30 +42,39 @@ static bool is_whole_level(struct sf_text text, size_t at) {
            (at + 1 == text.bytes || text.data[at + 1] == '/');
 }
 
-static bool has_only_stars(struct sf_text text) {
-    size_t n = 0;
-    while (n < text.bytes && (text.data[n] == '*' || text.data[n] == ' ')) {
-        n++;
+static struct sf_text trim_stars(struct sf_text text) {
+    while (text.bytes > 0 && text.data[0] == '*') {
+        text.data++;
+        text.bytes--;
     }
-    return n == text.bytes;
+    while (text.bytes > 0 && text.data[text.bytes - 1] == '*') {
+        text.bytes--;
+    }
+    return text;
 }
 
-/* Values such as 1920*1080, or the * of a keypad, are meant as they are. */
-static bool is_wild_star(const struct comparison *comparison, size_t at) {
-    const struct sf_text text = comparison->text;
+/* The part of the literal in which a star is meant as it is, as in 1920*1080 or a masked ****. */
+static struct sf_text find_real_stars(const struct comparison *comparison) {
+    const struct sf_text all = comparison->text;
+    const struct sf_text none = {all.data, 0};
+    const struct sf_text inner = trim_stars(all);
+    const enum sf_dialect dialect = comparison->search->dialect;
+    if (!comparison->search->has_star) {
+        return all;
+    }
     if (comparison->node->type == SF_NODE_LIKE) {
-        return !sf_text_has(text, '%');
+        return sf_text_has(all, '%') ? all : none;
     }
-    if (has_only_stars(text)) {
-        return text.bytes == 1 && comparison->search->dialect == SF_DIALECT_KV;
+    if (inner.bytes == 0) {
+        return all.bytes == 1 && dialect == SF_DIALECT_KV ? none : all;
     }
-    return at == 0 || at + 1 == text.bytes || comparison->search->dialect == SF_DIALECT_TAG ||
-           is_topic(comparison->field);
+    return dialect == SF_DIALECT_TAG || is_topic(comparison->field) ? none : inner;
 }
 
 /* Whether the character at `at` is meant as a wildcard, but is not one. */
 static bool is_false_wildcard(const struct comparison *comparison, size_t at) {
     const bool is_like = comparison->node->type == SF_NODE_LIKE;
+    const struct sf_text real = comparison->real_stars;
     const bool is_level = is_whole_level(comparison->text, at);
     switch (comparison->text.data[at]) {
     case '#':
@@ -71,7 +83,8 @@ static bool is_false_wildcard(const struct comparison *comparison, size_t at) {
     case '%':
         return is_topic(comparison->field) && is_level && !is_like;
     case '*':
-        return comparison->search->has_star && is_wild_star(comparison, at);
+        return comparison->text.data + at < real.data ||
+               comparison->text.data + at >= real.data + real.bytes;
     default:
         return false;
     }
@@ -129,8 +142,10 @@ static void write_condition(struct sf_buffer *condition, struct sf_buffer *patte
                                   pattern->bytes - is_open_before - is_open_after};
     sf_buffer_add_string(condition, is_negated ? " NOT" : "");
     if (sf_text_has(inner, ANY)) {
-        for (char *any; (any = memchr(pattern->data, ANY, pattern->bytes)) != NULL;) {
-            *any = '%';
+        for (size_t at = 0; at < pattern->bytes; at++) {
+            if (pattern->data[at] == ANY) {
+                pattern->data[at] = '%';
+            }
         }
         sf_buffer_add_string(condition, " LIKE ");
         sf_buffer_add_quoted(condition, sf_buffer_text(pattern), '\'');
@@ -155,18 +170,20 @@ static const char *reason_for(char wildcard) {
     }
 }
 
-static bool note_comparison(const struct comparison *comparison) {
-    const struct search *search = comparison->search;
-    const char wildcard = find_false_wildcard(comparison);
+static bool note_literal(const struct search *search, const struct sf_node *node,
+                         struct sf_text text) {
+    struct comparison comparison = {search, node, &node->first->field, text};
+    comparison.real_stars = find_real_stars(&comparison);
+    const char wildcard = find_false_wildcard(&comparison);
     struct sf_buffer pattern = {.arena = search->arena};
     struct sf_buffer condition = {.arena = search->arena};
     if (wildcard == '\0') {
         return false;
     }
-    write_pattern(&pattern, comparison);
+    write_pattern(&pattern, &comparison);
     if (!pattern.failed) {
-        write_condition(&condition, &pattern, comparison->node);
-        sf_note_sql(search->notes, search->dialect, reason_for(wildcard), comparison->field,
+        write_condition(&condition, &pattern, node);
+        sf_note_sql(search->notes, search->is_escaped, reason_for(wildcard), comparison.field,
                     &condition);
     }
     return true;
@@ -174,14 +191,12 @@ static bool note_comparison(const struct comparison *comparison) {
 
 /* Note the first literal of a condition that has such a wildcard. */
 static bool note_condition(const struct search *search, const struct sf_node *node) {
-    struct comparison comparison = {search, node, &node->first->field, node->text};
     if (node->type == SF_NODE_LIKE || node->type == SF_NODE_TEXT) {
-        return node->escape.data == NULL && note_comparison(&comparison);
+        return node->escape.data == NULL && note_literal(search, node, node->text);
     }
     for (const struct sf_node *literal = node->first->next; literal != NULL;
          literal = literal->next) {
-        comparison.text = literal->text;
-        if (literal->type == SF_NODE_STRING && note_comparison(&comparison)) {
+        if (literal->type == SF_NODE_STRING && note_literal(search, node, literal->text)) {
             return true;
         }
     }
@@ -204,5 +219,10 @@ static bool note_tree(const struct search *search, const struct sf_node *node) {
 bool sf_notes_on_wildcards(const struct sf_node *root, enum sf_dialect dialect,
                            struct sf_text written, struct sf_arena *arena,
                            const struct sf_notes *notes) {
-    return note_tree(&(struct search){dialect, sf_text_has(written, '*'), arena, notes}, root);
+    struct search search = {dialect, sf_text_has(written, '*'), dialect != SF_DIALECT_SQL, arena,
+                            notes};
+    for (size_t at = 0; at < written.bytes; at++) {
+        search.is_escaped |= sf_escape_is_wildcard(written, at);
+    }
+    return note_tree(&search, root);
 }

@@ -306,6 +306,7 @@ static void test_wildcards_and_other_languages(void) {
         {"tag:order*", "write sql:", "order-paid", "reorder"},
         {"tag:x||*paid", "write sql:", "order-paid", "paid-not"},
         {".a=*err*", "write sql:", "an error", "fine"},
+        {"sql:.a = '%2B49**'", "write sql:", "+4930", "49"},
         {".a!=test*", "write sql:", "prod", "test1"},
         {"sql:.a LIKE 'a*z'", "write sql:", "abcz", "abc"},
         {"sql:hasPrefix(.a, 'x')", "as in ", "xy", "yx"},
@@ -332,6 +333,7 @@ static void test_wildcards_and_other_languages(void) {
         CHECK(!strstr(output, "%25"), "%s: %s", rows[i].filter, output);
         take(rows[i].filter, output, rows[i].before, NULL, advice);
         snprintf(better, sizeof better, "sql:%s", advice);
+        CHECK(!strpbrk(better, "#+"), "%s cannot be sent", better);
         CHECK((!rows[i].delivered || matches(better, rows[i].delivered)) &&
                   (!rows[i].held_back || !matches(better, rows[i].held_back)),
               "%s: %s", rows[i].filter, better);
