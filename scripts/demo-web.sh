@@ -39,6 +39,8 @@ web_subscriptions=(
     'database | home/+/climate?every:1m&changed:.temperature'
     'oil-alarm | spBv1.0/%23?becomes&get:.metrics.Temp&.metrics.Temp>80'
     'panel | home/+/climate'
+    'night-light | stat/+/POWER?$payload=ON'
+    'door-alarm | zigbee2mqtt/door?becomes&.contact=false'
     'washroom-fan | home/bathroom/climate?humidity>65'
     'new-app | home/+/climate?.temperature=>25'
 )
@@ -51,6 +53,13 @@ web_payloads() {
     done
 }
 
+# Print the payloads $1 and $2 in turn, as a switch or a door does.
+web_states() {
+    while printf '%s\n' "$1" && sleep "$((RANDOM % 4 + 2))"; do
+        set -- "$2" "$1"
+    done
+}
+
 # Publish them on topic $1 with the User Properties that follow.
 web_publish() {
     local topic=$1 property options=()
@@ -59,6 +68,19 @@ web_publish() {
         options+=(-D publish user-property "${property%%=*}" "${property#*=}")
     done
     exec "$bin/mosquitto_pub" -V 5 -h 127.0.0.1 -p "$port" -q 1 -l -t "$topic" "${options[@]}" 2> /dev/null
+}
+
+# Payloads that are not JSON objects: a number, a list, broken JSON, long text, binary data, and nothing.
+web_oddities() {
+    local publish=("$bin/mosquitto_pub" -h 127.0.0.1 -p "$port" -q 1)
+    "${publish[@]}" -r -t meter/power -m 412.5
+    "${publish[@]}" -r -t zigbee2mqtt/bridge/groups -m '["ground floor","garden"]'
+    "${publish[@]}" -r -t garden/soil -m '{"moisture":nan,"battery":'
+    "${publish[@]}" -r -t garden/log -m "$(printf 'Watered bed %d for ten minutes. ' {1..100})"
+    printf '\xff\xd8\xff\xe0\x00\x10JFIF\x00' | "${publish[@]}" -r -t door/camera -s
+    while "${publish[@]}" -t door/bell -n; do
+        sleep 10
+    done
 }
 
 # Print a Protobuf varint, as escapes for printf.
@@ -108,6 +130,12 @@ show_page() {
     pids+=($!)
     web_publish orders/created region=Oslo TAGS=open < <(web_payloads "$order" 300 9) &
     pids+=($!)
+    web_publish stat/lamp/POWER < <(web_states ON OFF) &
+    pids+=($!)
+    web_publish zigbee2mqtt/door < <(web_states '{"contact":true}' '{"contact":false}') &
+    pids+=($!)
+    web_oddities 2> /dev/null &
+    pids+=($!)
     sparkplug_device &
     pids+=($!)
     cat <<TEXT
@@ -116,7 +144,7 @@ Open this address in your browser:
 
     http://localhost:$((port + 2))/#topic=home/%2B/climate&filter=.temperature%3E22
 
-For a Sparkplug B device, try the topic spBv1.0/# with the filter .metrics.Temp>80.
+The topic # shows all messages. For a Sparkplug B device, try the topic spBv1.0/# with the filter .metrics.Temp>80.
 
 If your browser is on another computer, run this there first:
 
