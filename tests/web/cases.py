@@ -14,9 +14,10 @@ def check(value: object, what: object) -> None:
         raise AssertionError(what)
 
 
-def run(case: Callable[[], None]) -> bool:
+def run(case: Callable[[], None], finish: Callable[[], object]) -> bool:
     try:
         case()
+        finish()
         return True
     except Exception:  # whatever it is, the next case can run
         print(re.sub('^', '# ', traceback.format_exc(), flags=re.MULTILINE))
@@ -26,8 +27,9 @@ def run(case: Callable[[], None]) -> bool:
             to_close.pop()()
 
 
-def run_cases(names: dict[str, Any], missing: list[str], prepare: Callable[[], object] = lambda: None) -> bool:
-    """Whether a case has failed. With `missing` programs all are skipped."""
+def run_cases(names: dict[str, Any], missing: list[str], prepare: Callable[[], object] = lambda: None,
+              finish: Callable[[], object] = lambda: None) -> bool:
+    """Whether a case has failed. With `missing` programs all are skipped. `finish` has checks for the end of every case."""
     if missing:
         print(f'1..0 # SKIP not installed: {", ".join(missing)}')
         return False
@@ -36,7 +38,7 @@ def run_cases(names: dict[str, Any], missing: list[str], prepare: Callable[[], o
     print(f'1..{len(cases)}')
     for number, (name, case) in enumerate(cases.items(), 1):
         prepare()
-        good = run(case)
+        good = run(case, finish)
         failed |= not good
         print('ok' if good else 'not ok', number, '-', name, flush=True)
     return failed

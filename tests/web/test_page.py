@@ -22,7 +22,7 @@ from random import Random
 
 from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Broker, Client
 from cases import check, run_cases, to_close
-from webdriver import ENTER, Browser, missing
+from webdriver import DOWN, END, ENTER, HOME, LEFT, RIGHT, TAB, UP, Browser, missing
 
 SOURCE = os.environ['TEST_SOURCE_DIR']
 READY = "document.querySelector('#summary:not(:empty), #shown:not(:empty), #rules tr') != null"  # the plugin has answered, so messages come too
@@ -64,9 +64,23 @@ def try_filter(topic, filter):
     browser.run('location.hash = new URLSearchParams({topic: arguments[0], filter: arguments[1]})', topic, filter)
 
 
-def check_errors():
-    errors = browser.errors()
+def check_errors(but=None):
+    errors = browser.errors(but)
     check(not errors, errors)
+
+
+def finish():
+    """An error of the page fails every case. Only connections may fail: some cases stop the broker, or lack a listener."""
+    check_errors(but='network')
+
+
+def snippet(name):
+    return browser.wait(f'document.querySelector(`[data-name="{name}"] pre`)?.textContent')
+
+
+def open_snippets():
+    browser.wait('!document.querySelector("#uses-details").hidden')
+    browser.click('#uses-details summary')
 
 
 # ---- try a filter ----
@@ -79,7 +93,7 @@ def test_filter_while_typing():
     says('#summary', 'a second operator')
     check(browser.run('return document.querySelector("#underlined mark").textContent') == '>', 'offsets are bytes')
     check(browser.run('return document.querySelector("#filter").ariaInvalid') == 'true', 'invalid')
-    check(browser.text('#uses') == '', 'there is nothing to copy')
+    check(browser.text('#result') + browser.text('#uses-details') == '', 'there is nothing to copy')
     browser.type('#filter', '𝄞>=5&')  # two units of JavaScript
     browser.wait('document.querySelector("#underlined mark")?.previousSibling.data == "𝄞>=5&"')
     browser.type('#filter', "x='1'")
@@ -103,7 +117,7 @@ def test_message_that_is_edited():
 def test_whole_subscription_in_the_topic_field():
     open_page(start().address + '#topic=t&filter=')
     browser.type('#topic', 'a/%23?.temperature>20')
-    says('#uses dd', 'a/%23?.temperature>20')
+    says('#result', 'a/%23?.temperature>20')
     check(browser.run('return [document.querySelector("#topic").value, document.querySelector("#filter").value]')
           == ['a/#', '.temperature>20'], 'it is split')
     browser.type('#topic', 'a/b?.temperature>25')  # there is a filter already
@@ -121,11 +135,11 @@ def test_whole_subscription_in_the_topic_field():
 def test_whole_subscription_in_the_filter_field():
     open_page(start().address + '#topic=t&filter=')
     browser.type('#filter', 'home/+/climate?.temperature>20')
-    says('#uses dd', 'home/+/climate?.temperature>20')
+    says('#result', 'home/+/climate?.temperature>20')
     browser.type('#filter', '?.temperature>21')  # copied with the question mark
     check(browser.run('return document.querySelector("#filter").value') == '.temperature>21', 'no question mark')
     browser.type('#filter', "sql:.note = 'a?b'")
-    says('#uses dd', "home/+/climate?sql:.note = 'a?b'")
+    says('#result', "home/+/climate?sql:.note = 'a?b'")
 
 
 def test_pasted_subscription_with_the_filter_in_its_share_name():
@@ -194,7 +208,7 @@ def test_does_a_client_get_this_message():
 def test_live_messages():
     broker = start()
     open_page(broker.address + '#topic=t/%23&filter=room%3Da')
-    says('#messages', 'No message has arrived yet.')
+    says('#no-messages', 'No message has arrived yet.')
     payload = '{"list":[1.50,{}],"text":"a:b, {c}"}'
     broker.publish('t/1', payload, room='a')
     broker.publish('t/2', b'\xff\x00', room='b')
@@ -202,7 +216,7 @@ def test_live_messages():
     broker.publish('t/4', '\ufeff\0' + 'x' * 200000, room='a')
     says('#delivered', 'Of 4 messages in the last')
     says('#delivered', ', 2 would be delivered.')
-    says('#messages li:nth-child(3)', '2 bytes')
+    says('#messages li:nth-child(3)', '2 bytes, not text: ff 00 room=b')
     check(browser.run('return [...document.querySelectorAll("#messages button")].map(b => b.innerText.includes("✓"))')
           == [True, False, False, True], browser.text('#messages'))
     browser.send('POST', f'/element/{browser.find("#messages li:nth-child(4) button")}/value', {'text': ENTER})
@@ -256,7 +270,7 @@ def test_what_arrives_when_and_how():
     rows = [re.sub(r'\d\d:\d\d:\d\d', 'TIME', row).split('\n')
             for row in browser.run('return [...document.querySelectorAll("#messages button")].map(b => b.innerText)')]
     check([(row[0], row[-1]) for row in rows] == [
-        ('…', '3 (arrives at TIME)'), ('–', 'v: 2'), ('–', 'v: 0'), ('✓', '1.50')], rows)
+        ('…', '3 (arrives at TIME)'), ('–', '.v=2'), ('–', '.v=0'), ('✓', '1.50')], rows)
     check(all('TIME' in row for row in rows), rows)
     browser.click('#messages li:nth-child(4) button')
     says('#value', 'The client gets 1.50')
@@ -278,23 +292,22 @@ def test_subscription_works_as_copied():
     broker = start()
     open_page(broker.address + '#topic=t/%23&filter=')
     browser.type('#filter', "sql:.n + 1 > 2 AND note = 'it''s #1'")
-    says('#uses dd', "%231'")
-    subscription = browser.text('#uses dd')
+    says('#result', "%231'")
+    subscription = snippet('Subscription')
     check(subscription == "t/%23?sql:.n %2B 1 > 2 AND note = 'it''s %231'", subscription)
     open_page(browser.run('return location.href'))  # sent to a colleague
     check(browser.run('return document.querySelector("#filter").value').endswith("note = 'it''s #1'"), 'in the address')
-    says('#uses', 'mosquitto_sub -V 5')
     check_programs(broker)
 
 
 def check_programs(broker, **environment):
-    for row, interpreter, library in (
-            (2, ['sh', '-c'], 'true'),
-            (3, ['node', '-e'], 'require("mqtt")'),
-            (4, ['python3', '-uc'], 'import paho.mqtt.client'),
-            (4, ['/usr/bin/python3', '-uc'], 'import paho.mqtt.client')):  # Debian's, which has Debian's library
+    for name, interpreter, library in (
+            ('mosquitto_sub', ['sh', '-c'], 'true'),
+            ('MQTT.js', ['node', '-e'], 'require("mqtt")'),
+            ('Python', ['python3', '-uc'], 'import paho.mqtt.client'),
+            ('Python', ['/usr/bin/python3', '-uc'], 'import paho.mqtt.client')):  # Debian's, which has Debian's library
         if works([*interpreter, library]):
-            check_program([*interpreter, browser.text(f'#uses div:nth-child({row}) pre')], broker, environment)
+            check_program([*interpreter, snippet(name)], broker, environment)
         else:
             print('# not installed:', interpreter[0], library)
 
@@ -320,9 +333,10 @@ def check_program(command, broker, environment):
 def test_entry_works_as_copied():
     open_page(start().address + '#topic=t/%2B&filter=')
     browser.type('#filter', """sql:."n" + 1 > 2""")
+    open_snippets()
     browser.type('#snippet-user', "o'brien")
-    says('#uses div:last-child', "o''brien")
-    settings = '{"subscriptions": [%s]}' % browser.text('#uses div:last-child pre')
+    says('#uses', "o''brien")
+    settings = '{"subscriptions": [%s]}' % snippet('Default filter')
     broker = start(plugin_options='plugin_opt_retained filter\nplugin_opt_config_file {folder}/given\n', files=[('given', settings)])
     Client(broker).publish([('t/1', '{"n":1}'), ('t/2', '{"n":2}')], retain=True)
     check(broker.run('mosquitto_sub', '-u', "o'brien", '-t', 't/1', '-t', 't/2', '-C', '1') == '{"n":2}\n', settings)
@@ -345,7 +359,7 @@ def test_tree_and_plot():
     check(all(a[1] > b[1] for a, b in zip(dots, dots[1:])), 'the temperature rises')
     browser.click('#as-tree')
     check(texts('#messages .name') == ['▾ home/', 'bath', 'door', '▸ plant/'], texts('#messages .name'))
-    check(texts('#messages .content') == ['t: 23, battery: 90', 'open'], 'the last values; first the field that the filter reads')
+    check(texts('#messages .content')[1:3] == ['.t=23  .battery=90', '$payload=open'], 'the last values; first the field that the filter reads')
     browser.click('#messages [aria-expanded=false]')
     browser.click('#messages li:last-child button')  # more
     check(texts('#messages .name')[4:] == [str(i) for i in range(60)], texts('#messages .name'))
@@ -375,10 +389,220 @@ def test_sparkplug_keeps_its_names():
     try_filter('spBv1.0/#', '.metrics.Flow>80')
     says('#caveats', 'Counted as unreadable: 1 message')
     says('#delivered', ', 1 would be delivered')
-    rows = [re.split(',|: a new', row)[0] for row in texts('#messages .content')]
-    check(rows == ['metrics.Flow: 84', 'metrics.Flow: 72', 'not decoded', 'metrics.Temp: 84'], rows)
+    rows = [re.split('  |: a new', row)[0] for row in texts('#messages .content')]
+    check(rows == ['.metrics.Flow=84', '.metrics.Flow=72', 'not decoded', '.metrics.Temp=84'], rows)
     browser.type('#message-payload', '{"metrics":{"Flow":81}}')
     says('#verdict', 'delivered')
+    browser.click('#publish')  # the edited JSON is not what a device would understand
+    says('#published', 'does not publish Sparkplug')
+
+
+# ---- any message ----
+
+# A payload, how its row begins, and the filters that a click offers.
+PAYLOADS = [
+    ('ON', '$payload=ON', ['$payload=ON']),
+    ('{"contact":false}', '.contact=false', ['.contact=false']),
+    ('21.5', '$payload=21.5', ['$payload>=21.5']),
+    ('', 'empty', []),
+    (b'\xff\xd8\x00', '3 bytes, not text: ff d8 00', []),
+    ('["a",{"b":null},[true]]', '[0]=a  [1].b=null', ['[0]=a', '[2][0]=true']),
+    ('{"t":nan,"h":', '$payload={"t":nan,"h":', ['$payload={"t":nan,"h":']),
+    ('Lorem ipsum. ' * 3000, '$payload=Lorem ipsum.', []),
+    ('[' * 20000 + ']' * 20000, '$payload=[[[', []),
+    ('{}', '$payload={}', None),
+    ('null', '$payload=null', None),
+    ('"ON"', '$payload="ON"', None),
+    ('OFF\r\n', '$payload=OFF', ['$payload=OFF']),
+    (' 007\n', '$payload=007', None),
+    ('\u00a05', '$payload= 5', None),
+    ('\ufeff{"a":NaN,"b":-Infinity}\r\n\0', '.a=NaN', ['.a=NaN', '.b=-Infinity']),
+    ('{"a":"first","a":"last"}', '.a=', None),
+    ('{"":1,"\\ud800":"\\udc00","n":"a\\u007fb\\u0085\\ufffe","%zz":"50%","e":1e400,"x":"+1 #2"}', '.=1', None),
+]
+
+
+def test_any_message():
+    """A subscriber says which verdict is right. Every filter that is offered must deliver its message."""
+    broker = start()
+    open_page(broker.address + '#topic=t/%2B&filter=$payload%3DON')
+    for i, (payload, _, _) in enumerate(PAYLOADS):
+        broker.publish(f't/{i}', payload)
+    says('#delivered', f'Of {len(PAYLOADS)} messages')
+    for i, (payload, beginning, expected) in enumerate(PAYLOADS):
+        row = f'#messages li:nth-child({len(PAYLOADS) - i})'
+        browser.run('document.querySelector(arguments[0]).click()', row + ' button')
+        browser.wait(f'document.querySelector("#message-topic").value == "t/{i}" && !document.querySelector("#reason").hidden')
+        check(browser.text('#verdict') == ('✓ delivered' if payload == 'ON' else '– held back'), (i, browser.text('#message-card')))
+        check(texts(row + ' .content')[0].startswith(beginning), texts(row + ' .content'))
+        check(texts('#plot-card:not([hidden])') == [], 'there is nothing to plot')
+        offered = texts('#fields a')
+        check(expected in (None, offered), offered)
+        for filter in offered:
+            subscriber = Client(broker)
+            subscriber.subscribe('other?' + filter.replace('+', '%2B').replace('#', '%23'))
+            subscriber.publish([('other', payload)])
+            subscriber.send()
+            check(subscriber.n_live == 1, f'{filter} does not deliver {payload!r}')
+
+
+def test_plot_ends_at_a_message_without_a_number():
+    broker = start()
+    open_page(broker.address + '#topic=t&filter=.v>1')
+    Client(broker).publish([('t', '{"v":1}'), ('t', '{"v":2}'), ('t', 'offline')])
+    says('#delivered', 'Of 3 messages')
+    browser.wait('!document.querySelector("#plot-card").hidden')
+    browser.click('#messages button')
+    browser.wait('document.querySelector("#plot-card").hidden')
+    says('#verdict', 'held back')
+
+
+def test_a_bug_is_an_error_of_the_page():
+    open_page(start().address)
+    browser.run('showPlot = () => null.value')
+    says('#notice', 'The console has a bug')
+    browser.send('POST', '/url', {'url': 'about:blank'})
+    check(any('TypeError' in error for error in browser.errors(but='network')), 'the other cases would not notice it')
+
+
+# ---- from an empty broker to a subscription ----
+
+def copy(name):
+    """Click a button Copy, and return what can then be pasted."""
+    browser.click(f'[data-name="{name}"] button')
+    says(f'[data-name="{name}"] button', 'Copied')
+    browser.run('document.body.append(Object.assign(document.createElement("textarea"), {id: "elsewhere"}))')
+    browser.paste('#elsewhere')
+    return browser.run('const field = document.getElementById("elsewhere"); field.remove(); return field.value')
+
+
+def put_in_clipboard(text):
+    browser.run('document.body.append(Object.assign(document.createElement("textarea"), {id: "elsewhere", value: arguments[0]}))', text)
+    browser.click('#elsewhere')
+    browser.command('Input.dispatchKeyEvent', type='keyDown', commands=['selectAll', 'copy'])
+    browser.run('document.getElementById("elsewhere").remove()')
+
+
+def publish_in_console(topic, payload):
+    browser.type('#message-topic', topic)
+    browser.type('#message-payload', payload)
+    browser.click('#publish')
+    says('#published', 'Published')
+
+
+def test_recipes_of_the_manual():
+    manual = Path(SOURCE, 'docs/filters.md').read_text() + Path(SOURCE, 'docs/clients.md').read_text()
+    for recipe, topic, wanted, unwanted in (
+            ('stat/+/POWER?$payload=ON', 'stat/lamp/POWER', 'ON', 'OFF'),
+            ('tele/+/SENSOR?.AM2301.Temperature>25', 'tele/attic/SENSOR', '{"AM2301":{"Temperature":26.1}}', '{"AM2301":{"Temperature":null}}'),
+            ('zigbee2mqtt/%2B?sql:.battery < 20 OR .battery_low = TRUE', 'zigbee2mqtt/door', '{"battery_low":true}', '{"contact":false}'),
+            ('$share/warm?.value>25/sensor/+/temperature', 'sensor/1/temperature', '{"value":26.5}', '{"value":19}')):
+        check(recipe in manual, recipe)
+        broker = start()
+        open_page(broker.address)
+        says('#message-title', 'An example')
+        put_in_clipboard(recipe)
+        browser.paste('#topic')  # beside the # that is there
+        browser.wait('feed.topic != "#" && replay?.feed == feed && document.querySelector("#filter").value != ""')
+        open_snippets()
+        subscribers = [Client(broker), Client(broker)]
+        subscribers[0].subscribe(copy('Subscription'))
+        subscribers[1].subscribe(copy('Node-RED').replace('$share/warm', '$share/other'))
+        for payload, verdict in ((unwanted, 'held back'), (wanted, 'delivered')):
+            publish_in_console(topic, payload)
+            says('#verdict', verdict)
+        says('#delivered', 'Of 2 messages')
+        says('#delivered', ', 1 would be delivered')
+        for subscriber in subscribers:
+            subscriber.send()
+            check(subscriber.n_live == 1, (recipe, subscriber.n_live))
+
+
+def test_spelling_for_node_red():
+    """Its nodes are one client. Each gets its own copy, also beside a node without a filter."""
+    broker = start()
+    open_page(broker.address)
+    client = Client(broker)
+    client.subscribe('a/b')
+    for topic, filter, ending in (('a/b', '.unit=m/s', '?.unit=m%2Fs/a/b'), ('a/b', '.unit=m%2Fs', '?.unit=m%2Fs/a/b'),
+                                  ('#', '.v>1', '?.v>1/+/#'), ('a/+', "sql:.id LIKE '%2F%'", "?sql:.id LIKE '%252F%'/a/+")):
+        try_filter(topic, filter)
+        says('#result', filter)
+        check(re.fullmatch(r'\$share/node-\w+' + re.escape(ending), snippet('Node-RED')), snippet('Node-RED'))
+        client.subscribe(snippet('Node-RED'))
+    client.publish([('a/b', '{"unit":"m/s","v":2,"id":"12F4"}'), ('a/b', '{"id":"1/4"}')])
+    client.send()
+    check(client.n_live == 2 + 4, client.n_live)
+
+
+def test_publish():
+    broker = start(ANONYMOUS + WEBSOCKETS + 'max_packet_size 5000\n')
+    broker.subscribe('witness', 'copy')
+    open_page(broker.address)
+    browser.click('#publish')  # the example, as it is
+    says('#messages', 'sensor/1/temperature .temperature=26.5 location=roomA')
+    says('#message-title', 'This message')
+    check(texts('#messages .property') == ['location=roomA', 'value=26.5'] and texts('#payload-fields a') == ['.temperature>=26.5'], 'apart')
+    Path(broker.folder, 'binary').write_bytes(b'\xff\r\n')
+    broker.run('mosquitto_pub', '-r', '-t', 'raw', '-f', f'{broker.folder}/binary', '-D', 'publish', 'content-type', 'image/png',
+               '-D', 'publish', 'user-property', 'a=b', 'c')
+    says('#messages', 'not text')
+    browser.click('#messages button')
+    for topic, text in (('a/#', 'Write a topic without'), ('copy', 'Published')):
+        browser.type('#message-topic', topic)
+        browser.click('#publish')
+        says('#published', text)
+    got = broker.run('mosquitto_sub', '-i', 'witness', '-c', '-t', 'copy', '-C', '1', '-F', '%x %C %P')
+    check(got == 'ff0d0a image/png a=b:c\n', got)
+    check(broker.run('mosquitto_sub', '-t', 'copy', '-t', 'raw', '-C', '1', '-F', '%t') == 'raw\n', 'the copy is not retained')
+    for field, value, text in (('payload', 'x' * 5000, 'too large'), ('properties', 'a=\tb', 'control character')):
+        browser.run('const field = document.getElementById(arguments[0]); field.value = arguments[1]; field.dispatchEvent(new Event("input", {bubbles: true}))',
+                    'message-' + field, value)
+        browser.click('#publish')
+        says('#published', text)
+
+
+def test_commands_contain_only_text():
+    broker = start()
+    open_page(broker.address)
+    for topic, filter in (('t', 'a=1\x1b[201~\x15echo hit\x0f'), ('t', "sql:a = '\x7f'"), ('t\x1b', ''), ('t\t', 'a=1'), ('t', 'a=\x9b')):
+        try_filter('t', 'a=1')
+        says('#result', 't?a=1')
+        try_filter(topic, filter)
+        browser.wait('document.querySelector("#result").hidden && document.querySelector("#uses-details").hidden')
+    # A user name is not part of the subscription, and the broker accepts characters that reverse the text.
+    user, value = "\x1b[201~\x15'$(echo hit)\x0f\x7f\x9b", '\u202e"`echo hit`\\'
+    browser.run('document.querySelector("#snippet-user").value = arguments[0]', user)
+    try_filter('t', 'a=' + value)
+    says('#result', 'echo hit')
+    for name in ('mosquitto_sub', 'MQTT.js', 'Python', 'Default filter'):
+        check(snippet(name).replace('\n', '').isprintable(), ascii(snippet(name)))
+    words = subprocess.run(['sh', '-c', snippet('mosquitto_sub').replace('mosquitto_sub', "printf '%s\\n'")],
+                           env=PROGRAMS | {'MQTT_PASSWORD': 'secret'}, capture_output=True, check=True).stdout.decode().split('\n')
+    check(words[-7:-1] == ['-u', user, '-P', 'secret', '-t', 't?a=' + value], words)
+    check(json.loads(snippet('Default filter'))['filter'] == 'a=' + value, snippet('Default filter'))
+
+
+def test_keyboard():
+    def focused():
+        return browser.run('return document.activeElement.closest("[id]").id + ": " + (document.activeElement.querySelector(".name") ?? document.activeElement).textContent')
+
+    broker = start()
+    open_page(broker.address + '#topic=%23&filter=.a>57')
+    Client(broker).publish([(f'{"xy"[i % 2]}/{i}', '{"a":%d,"b":2,"c":3}' % i) for i in range(60)])
+    says('#delivered', 'Of 60 messages')
+    check(browser.run('return document.querySelector("#list-card").offsetHeight > 0.9 * innerHeight'), "the list has the window's height")
+    browser.click('#filter')
+    for keys, place in ((TAB, 'result: Copy Subscription'), (TAB * 5, 'messages: y/59'), (DOWN * 3 + UP, 'messages: y/57'),
+                        (TAB, 'payload-fields: .a>=57'), (RIGHT, 'payload-fields: .b>=2'), (TAB, 'message-topic: ')):
+        browser.press(keys)
+        check(focused() == place, (place, focused()))
+    browser.click('#as-tree')
+    check(texts('#messages .content') == ['1 of 30 topics matches'] * 2, texts('#messages .content'))
+    for keys, place in ((TAB * 2 + END, 'messages: ▸ y/'), (HOME + RIGHT + DOWN * 2, 'messages: 2'), (LEFT, 'messages: ▾ x/'), (LEFT, 'messages: ▸ x/')):
+        browser.press(keys)
+        check(focused() == place, (place, focused()))
+    says('#reason', ".a is '2'")
 
 
 # ---- at real size ----
@@ -432,7 +656,9 @@ def test_counts_with_other_settings():
     says_counts(100, 100, client)
     says('#caveats', 'With "plugin_opt_retained filter", 10 would be delivered. Not counted: 1 message too large')
     browser.click('#delivered-only')
-    says('#messages li', 'zz/1 battery: 19')
+    says('#messages li', 'zz/1 .battery=19')
+    browser.click('#as-tree')
+    says('#messages .branch', '11 of 101 topics match')  # the others arrive only because they are retained
 
 
 def test_counts_on_unusual_brokers():
@@ -476,7 +702,7 @@ def test_tree_has_the_last_value_of_many_topics():
     check(texts('#messages .name') == ['▾ t/', *map(str, range(50)), 'Show more'], texts('#messages .name'))
     broker.publish('t/0', 'x' * 9900)
     says('#caveats', 'Not counted: 1 message too large')
-    says('#messages .content', 'xxx')
+    says('#messages li:nth-child(2)', 'xxx')
 
 
 def test_new_filter_after_old_messages_are_forgotten():
@@ -564,7 +790,17 @@ def test_filters_that_the_operator_gives():
     for payload in '12':
         broker.publish('home/bath', payload)
     says('#filters', 'given by once a minute · 1 waiting')
-    says('header', '1 waiting')
+    says('header', '2 held back, 1 waiting')
+
+
+def test_deferred_message_counts_once():
+    broker = start()
+    subscriber = Client(broker)
+    subscriber.subscribe('t?every:1s&$payload>0')
+    Client(broker).publish([('t', '1'), ('t', '0'), ('t', '2')])
+    open_page(broker.address + '#filters')
+    says('header', '2 passed, 1 held back')
+    says('#filters', ' 2 1 67 %')
 
 
 def test_refused_and_rules():
@@ -606,6 +842,24 @@ def test_rules_are_tried_and_named():
     says('#access-reason', 'rule "new"')
 
 
+def test_many_rules_are_not_fetched():
+    rules = [{'name': f'zone {i}', 'topic': f'z/{i}/#', 'read': f'.level < {i}'} for i in range(10000)]
+    broker = start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/rules\n', files=[('rules', json.dumps({'rules': rules}))])
+    open_page(broker.address + '#topic=%23')
+    browser.run('''const receive = mqtt.onmessage;
+        window.sizes = [];
+        mqtt.onmessage = message => (sizes.push(message.payload.length), receive(message))''')
+    try_filter('z/#', '.v>1')
+    says('#result', '.v>1')
+    says('#hidden-messages', 'In all, 10,000 rules can hide')
+    browser.click('[data-view=rules]')
+    says('#rules-shown', 'The first 100 of 10,000')
+    for search, text in (('ZONE 9999', '1 rule'), ('attic', 'No rule contains this.')):
+        browser.type('#rule-search', search)
+        says('#rules-shown', text)
+    check(max(browser.run('return sizes')) < 20000, 'a large answer')
+
+
 def test_notes_on_rules():
     rule = '{"rules": [{"name": "own", "topic": "s/%u/#", "read": "FALSE"}]}'
     broker = start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/rules\n', files=[('rules', rule)])
@@ -632,7 +886,8 @@ def test_nothing_that_clients_send_is_more_than_text():
     browser.wait(f'document.querySelector("#message-payload").value == {HOSTILE!r}')
     broker.publish('a\u202eb', json.dumps({HOSTILE: 1, '__proto__': {'toString': 1}}))
     browser.click('#as-tree')
-    says('#messages', f'a\\u202eb {HOSTILE}: 1, __proto__.toString: 1')
+    says('#messages', 'a\\u202eb .%3Cimg%20src%3Dx%20onerror%3D%22hacked%3D1%22%3E')
+    says('#messages', '.__proto__.toString=1')
     check(browser.run('return window.hacked === undefined && document.querySelector("img") === null'), 'a script ran')
     check_errors()
 
@@ -692,8 +947,9 @@ def test_configuration_in_the_documentation():
     with open(os.path.join(SOURCE, 'docs/console.md'), encoding='utf-8') as file:
         section = file.read()
     listeners, acl = (re.sub('^    ', '', block, flags=re.MULTILINE) for block in re.findall('(?:^    .*\n)+', section, re.MULTILINE))
-    for number, name in (('1883', '{port}'), ('9001', '{websockets}'), ('8080', '{http}')):
-        listeners = listeners.replace(f'listener {number}', f'listener {name} 127.0.0.1')
+    for old, new in (('1883', '{port} 127.0.0.1'), ('9001 127.0.0.1', '{websockets} 127.0.0.1'), ('8080 127.0.0.1', '{http} 127.0.0.1')):
+        check(f'listener {old}\n' in listeners, 'only MQTT is open to the network')
+        listeners = listeners.replace(old, new)
     listeners = re.sub('http_dir .*', 'http_dir {page}', listeners)
     broker = start('allow_anonymous false\npassword_file {folder}/users\nacl_file {folder}/acl\n', listeners=listeners,
                    files=[('acl', acl + 'topic write t\n'), ('users', USERS)])
@@ -705,6 +961,9 @@ def test_configuration_in_the_documentation():
     browser.wait(READY)
     broker.publish('t', 'for everybody')
     says('#messages', 'for everybody')
+    browser.type('#message-topic', 'forbidden')
+    browser.click('#publish')
+    says('#published', 'does not let this user publish')
 
 
 def test_another_user_learns_nothing():
@@ -747,11 +1006,13 @@ def test_example_with_tls_and_logins():
     log_in('admin', 'secret')
     browser.wait(READY)
     browser.send('POST', '/refresh')
-    says('#uses', "-u 'admin'")
+    open_snippets()
+    says('#uses', '-u admin')
     check('secret' not in browser.text('#uses') and browser.text('#open-to-all') == '', browser.text('main'))
     check_programs(broker, MQTT_PASSWORD='secret', SSL_CERT_FILE=certificate, NODE_EXTRA_CA_CERTS=certificate)
     browser.click('#log-out')
     says('#problem', 'This broker asks for a user name')
+    check(browser.run('return location.href') == broker.address.replace('http:', 'https:'), 'the address is cleared')
 
 
 class QuietHandler(http.server.SimpleHTTPRequestHandler):
@@ -791,7 +1052,64 @@ def test_broker_restarts():
     says('#notice', 'This user may not use the control API')
 
 
+def test_dead_connection():
+    """The test is the timer for the pings."""
+    broker = start()
+    open_page(f'file://{SOURCE}/web/index.html#topic=t&filter=.v>1', '!document.getElementById("login").hidden')
+    browser.run("""const real = setInterval;
+        setInterval = (action, ms) => (ms == PING_MS ? ((window.ping = action), 0) : real(action, ms))""")
+    browser.type('[name=address]', f'localhost:{broker.websockets}')
+    log_in('', '')
+    says('#verdict', 'held back')
+    is_same = browser.run("""const first = mqtt;
+        return (async () => { for (let i = 0; i < 10; i++) { ping(); await ask('getStats'); } return mqtt == first; })()""")
+    check(is_same, 'a broker that answers stays connected')
+    broker.process.send_signal(signal.SIGSTOP)
+    to_close.append(lambda: broker.process.send_signal(signal.SIGCONT))
+    os.waitpid(broker.process.pid, os.WUNTRACED)
+    browser.run('for (let ms = PING_MS; ms < ANSWER_MS; ms += PING_MS) ping()')  # before a question would blame access rights
+    says('#notice', 'The connection to the broker is lost.')
+    check(browser.text('#verdict') + browser.text('#result') == '', 'they would not follow the filter')
+    broker.process.send_signal(signal.SIGCONT)
+    browser.wait('document.getElementById("notice").hidden')
+    says('#verdict', 'held back')
+
+
+def test_warns_of_a_vulnerable_broker():
+    """It learns the version from $SYS or, without that, over HTTP."""
+    version = re.search(r'version (\S+)', subprocess.run([os.environ['MOSQUITTO'], '-h'], capture_output=True, text=True).stdout)[1]
+    for options, is_served in (('', False), ('sys_interval 0\n', True)):
+        broker = start(ANONYMOUS + WEBSOCKETS + options)
+        if is_served:
+            open_page(broker.address)
+        else:
+            open_page(f'file://{SOURCE}/web/index.html', '!document.getElementById("login").hidden')
+            browser.type('[name=address]', f'localhost:{broker.websockets}')
+            log_in('', '')
+        if version in ('2.1.0', '2.1.1', '2.1.2'):
+            says('#vulnerable', f'Mosquitto {version} has a critical security hole if WebSockets are built in')
+    for version, warns in (('2.1.0', True), ('2.1.3', False), ('2.1.2', True), ('2.1.10', False), ('2.1.20', False), ('12.1.1', False)):
+        browser.run('showVersion(arguments[0])', 'mosquitto version ' + version)
+        check(bool(browser.text('#vulnerable')) == warns, version)
+
+
 # ---- the demo, and its pictures ----
+
+def check_accessibility():
+    axe = Path(SOURCE, '.deps/axe/node_modules/axe-core/axe.min.js')
+    if not axe.exists():
+        return print('# not installed: axe-core')
+    if not browser.run('return "axe" in window'):
+        browser.command('Runtime.evaluate', expression=axe.read_text())
+    found = browser.run("""return axe.run({resultTypes: ['violations'], preload: false}).then(({violations}) =>
+        violations.map(({id, nodes}) => [id, nodes[0].html, nodes[0].failureSummary]))""")
+    check(not found, found)
+
+
+def test_login_is_accessible():
+    open_page(f'file://{SOURCE}/web/index.html', '!document.getElementById("login").hidden')
+    check_accessibility()
+
 
 def test_demo():
     """What scripts/demo --web shows, which is also in the README."""
@@ -803,10 +1121,21 @@ def test_demo():
     browser.wait('[...document.querySelectorAll("#messages button")].some(row => row.innerText.includes("office") && (row.click(), true))')
     says('#reason', '.temperature is')
     folder = os.environ['TEST_PICTURES']
+    browser.run('showVersion("2.1.4")')  # the pictures are not about the broker that the tests have
     for theme in ('light', 'dark'):
-        browser.look(1240, 860, theme)
+        browser.look(1366, 1150, theme)
         browser.wait('document.querySelector("#plot line")?.x2.baseVal.value < document.querySelector("#plot").clientWidth')
         browser.save_picture(f'{folder}/page-{theme}.png')
+    browser.run('showVersion("2.1.2")')
+    try_filter('#', '.temperature>22')
+    open_snippets()
+    browser.click('#as-tree')
+    for text in ('$payload=O', '.contact=', '$payload=412.5', '[0]=ground floor', '$payload={"moisture', '$payload=Watered', 'not text'):
+        says('#messages', text)
+    check_accessibility()
+    browser.click('#as-list')
+    browser.look(375, 940)
+    check_accessibility()
     for width in (1240, 375):
         browser.look(width, 940)
         check(browser.run('return document.documentElement.scrollWidth <= innerWidth'), f'too wide for {width}')
@@ -815,6 +1144,8 @@ def test_demo():
             browser.click(f'[data-view={view}]')
             browser.wait(f'document.querySelector("#{view} td")')
             check(browser.run('return document.documentElement.scrollWidth <= innerWidth'), f'{view}: too wide for {width}')
+            if width == 1240:
+                check_accessibility()
         browser.click('[data-view=try]')
     browser.look(1240, 940)
     browser.click('[data-view=filters]')
@@ -827,4 +1158,4 @@ if __name__ == '__main__':
     if missing():
         sys.exit(run_cases({}, missing()))
     with contextlib.closing(Browser()) as browser:
-        sys.exit(run_cases(globals(), [], prepare))
+        sys.exit(run_cases(globals(), [], prepare, finish))

@@ -16,7 +16,7 @@ ARGUMENTS = ['--headless', '--disable-gpu', '--disable-dev-shm-usage', '--disabl
              '--disable-background-networking', '--disable-component-update', '--disable-sync', '--hide-scrollbars',
              '--host-resolver-rules=MAP *:9001 ~NOTFOUND']  # the console's default port may belong to another broker
 
-ENTER = '\ue007'
+TAB, ENTER, END, HOME, LEFT, UP, RIGHT, DOWN = list('\ue004\ue007\ue010\ue011\ue012\ue013\ue014\ue015')
 
 
 def missing():
@@ -87,13 +87,22 @@ class Browser:
         self.send('POST', f'/element/{self.find(selector)}/clear')
         self.send('POST', f'/element/{self.find(selector)}/value', {'text': text})
 
+    def press(self, keys):
+        """Press keys, wherever the focus is."""
+        actions = [{'type': kind, 'value': key} for key in keys for kind in ('keyDown', 'keyUp')]
+        self.send('POST', '/actions', {'actions': [{'type': 'key', 'id': 'keyboard', 'actions': actions}]})
+
+    def paste(self, selector):
+        self.click(selector)
+        self.command('Input.dispatchKeyEvent', type='keyDown', commands=['paste'])
+
     def text(self, selector):
         """What a user can read there."""
         return self.send('GET', f'/element/{self.find(selector)}/text')
 
-    def errors(self):
-        """What the page has written to the browser's console since the last call."""
-        return [line['message'] for line in self.send('POST', '/se/log', {'type': 'browser'})]
+    def errors(self, but=None):
+        """What the page has written to the browser's console since the last call. `but` is a source to leave out."""
+        return [line['message'] for line in self.send('POST', '/se/log', {'type': 'browser'}) if line['source'] != but]
 
     def look(self, width, height, theme='light'):
         """Give the page this size and colour scheme."""

@@ -7,7 +7,7 @@
 const API = '$CONTROL/subscription-filter/v1';
 const ANSWERS = API + '/response';
 const FIRST_ANSWER_MS = 10000;
-const ANSWER_MS = 30000; /* it may be queued behind thousands of messages */
+const ANSWER_MS = 30000; /* it may be queued behind thousands of messages. A dead connection is noticed sooner */
 const MAX_REQUEST_BYTES = 1 << 20;
 const ENVELOPE_BYTES = 200; /* of a request, without the text of a filter and messages */
 
@@ -42,7 +42,7 @@ const requestRoom = () => Math.min(mqtt?.maxPacketBytes ?? Infinity, MAX_REQUEST
 const jsonBytes = value => bytesOf(JSON.stringify(value)).length;
 
 /**
- * Send one command. Only this connection gets the answer. Rejects with an Error that says what is wrong.
+ * Send one command. Only this connection gets the answer. Rejects with a Failure that says what is wrong.
  * @template {keyof Answers} Command
  * @param {Command} command
  * @param {object} [details]
@@ -53,11 +53,11 @@ async function ask(command, details, patienceMs = ANSWER_MS) {
     const connection = mqtt;
     const correlationData = String(++nQuestions);
     const payload = bytesOf(JSON.stringify({private: true, commands: [{command, correlationData, ...details}]}));
-    if (!connection) throw Error(LOST);
-    if (payload.length + API.length + 10 > requestRoom() + ENVELOPE_BYTES) throw Error(TOO_LARGE);
+    if (!connection) throw new Failure(LOST);
+    if (payload.length + API.length + 10 > requestRoom() + ENVELOPE_BYTES) throw new Failure(TOO_LARGE);
     let timer = 0;
     return new Promise((resolve, reject) => {
-        const fail = (/** @type {string} */ text) => reject(Error(text));
+        const fail = (/** @type {string} */ text) => reject(new Failure(text));
         questions.set(correlationData, {resolve, fail});
         timer = setTimeout(fail, patienceMs, `The plugin does not answer. May this user read ${ANSWERS}?`);
         connection.publish(API, payload).then(code => {
@@ -94,10 +94,10 @@ async function findOpenFilter() {
     return OPEN_FILTERS[0];
 }
 
-class NoListener extends Error {}
+class NoListener extends Failure {}
 
 /**
- * Log in. Throws an Error that says what is missing.
+ * Log in. Throws a Failure that says what is missing.
  * @param {string} address @param {string} user @param {string} password
  * @param {{onmessage: (message: Publish) => void, onclose: () => void}} events
  */
@@ -109,11 +109,11 @@ async function connect(address, user, password, {onmessage, onclose}) {
         throw new NoListener(
             `Nothing answers at ${address}. The broker needs a listener for WebSockets there` +
                 (address.startsWith('wss:') ? ', with a certificate that this browser trusts' : '') +
-                ':\n\nlistener 9001\nprotocol websockets',
+                ':\n\nlistener 9001 127.0.0.1\nprotocol websockets',
         );
     if (code == 0x86 || code == 0x87)
-        throw Error(user ? 'The user name or the password is wrong.' : 'This broker asks for a user name and a password.');
-    if (code) throw Error(`The broker refuses the connection (reason code 0x${code.toString(16)}).`);
+        throw new Failure(user ? 'The user name or the password is wrong.' : 'This broker asks for a user name and a password.');
+    if (code) throw new Failure(`The broker refuses the connection (reason code 0x${code.toString(16)}).`);
     mqtt = connection;
     connection.subscribe(ANSWERS, 0).then(code => code >= 128 && questions.forEach(question => question.fail(FORBIDDEN)));
     try {

@@ -49,12 +49,12 @@ interface Rule extends Counters<'deniedReads' | 'deniedWrites'> {
 interface Answers {
     getStats: Counters<'subscriptions' | 'refused' | 'noted'> &
         Record<'enabled' | 'deliver' | 'stateFileWell' | 'configRejected' | 'selfCheckFailed' | 'controlUsers', boolean> & {
-            messages: Counters<'passed' | 'dropped' | 'waiting'>;
+            messages: Counters<'passed' | 'dropped' | 'waiting' | 'late'>;
         };
     listFilters: {totalCount: number; filters: ListedFilter[]};
     listRefused: {refused: Problem[]};
     listNotes: {noted: Problem[]};
-    listRules: {rules: Rule[]};
+    listRules: {totalCount: number; rules: Rule[]};
     replayFilter: {results: ReplayResult[]; filtersRetained: boolean; more?: true};
     testFilter: ({valid: true} & Verdict) | ({valid: false; text: string} & Spot);
     testRules: {allowed: boolean; rule?: string; reason?: string; notes?: string[]};

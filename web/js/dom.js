@@ -16,12 +16,14 @@ const input = id => /** @type {HTMLInputElement} */ ($(id));
 /** @param {string} selector */
 const all = selector => /** @type {HTMLElement[]} */ ([...document.querySelectorAll(selector)]);
 
-/** Spell out characters that are invisible or reverse the text around them. @param {Child} child */
-function nodeOf(child) {
-    if (typeof child != 'string') return child;
-    const hidden = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u061c\u200b\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
-    return new Text(child.replace(hidden, c => '\\u' + c.charCodeAt(0).toString(16).padStart(4, '0')));
-}
+/* Characters that control a terminal, are invisible or incomplete, or reverse the text around them. */
+const HIDDEN = /[\p{Cc}\p{Cs}\p{Bidi_Control}\u200b\u2028\u2029\ufeff]/gu;
+
+/** As JSON, JavaScript and Python write it. @param {string} character one of HIDDEN */
+const spelledOut = character => '\\u' + character.charCodeAt(0).toString(16).padStart(4, '0');
+
+/** @param {Child} child */
+const nodeOf = child => (typeof child == 'string' ? new Text(child.replace(HIDDEN, c => (/[\t\n\r]/.test(c) ? c : spelledOut(c)))) : child);
 
 /**
  * A new element: make('td.number', {title: 'x'}, child, …), or make('svg:circle').
@@ -110,14 +112,24 @@ function soon(ms, action) {
 /** @param {number} ms */
 const sleep = ms => new Promise(resolve => setTimeout(resolve, ms));
 
-/** @param {unknown} error */
-const textOf = error => (error instanceof Error ? error.message : String(error));
+/** An error that the console expects, with a text for the user. */
+class Failure extends Error {}
+
+/** Any other error than a Failure is a bug, and also goes to the browser's log. @param {unknown} error */
+function textOf(error) {
+    if (error instanceof Failure) return error.message;
+    reportError(error);
+    return `The console has a bug, so what it shows may be wrong: ${error}`;
+}
 
 const count = new Intl.NumberFormat('en').format;
 const clockOf = new Intl.DateTimeFormat('en-GB', {timeStyle: 'medium'}).format;
 
 /** "1 topic", "2,000 topics". @param {number} n @param {string} noun */
 const counted = (n, noun) => `${count(n)} ${noun}${n == 1 ? '' : 's'}`;
+
+/** The size of a list, of which a part may be shown. @param {number} shown @param {number} total @param {string} noun */
+const howMany = (shown, total, noun) => (shown < total ? `The first ${shown} of ${count(total)}` : counted(total, noun));
 
 /** @param {number} share from 0 to 1 */
 const shareBar = share => make('span.share', make('i', {style: `width: ${100 * share}%`}));

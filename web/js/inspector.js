@@ -37,35 +37,57 @@ function choose(message) {
     chosen = message;
     chosenAs = 'received';
     verdict = undefined;
+    show($('published'));
     fillEditor();
     refreshSoon();
 }
 
-/** The user has clicked a message. On a phone its card is below the list. @param {Message} message */
+/** The user has chosen a message. On a phone its card is below the list. @param {Message} message */
 function inspect(message) {
     choose(message);
     showMessages();
     const card = $('message-card');
-    if (card.getBoundingClientRect().top > innerHeight - 100) card.scrollIntoView({behavior: 'smooth'});
+    const {top} = card.getBoundingClientRect();
+    const isByKeyboard = $('messages').querySelector(':focus-visible') != null;
+    if (top < 0 || (top > innerHeight - 100 && !isByKeyboard)) card.scrollIntoView({behavior: 'smooth'});
 }
 
-/** @param {Event} event */
+/** Only what was edited changes: the editor cannot show everything as it is. @param {Event} event */
 function editMessage({target}) {
-    const pairs = [...input('message-properties').value.matchAll(/^(.*?)=(.*)$/gm)];
-    chosen = {...chosen, topic: input('message-topic').value, properties: pairs.map(([, name, value]) => [name, value])};
-    if (target == $('message-payload')) {
-        const payload = input('message-payload').value;
-        if (chosen.decoded !== undefined) chosen.decoded = payload;
-        else Object.assign(chosen, {payload, payloadHex: undefined, undecodable: undefined, bytes: bytesOf(payload).length});
-    }
+    const {id, value} = /** @type {HTMLInputElement} */ (target);
+    chosen = {...chosen};
+    if (id == 'message-topic') chosen.topic = value;
+    else if (id == 'message-properties') chosen.properties = [...value.matchAll(/^(.*?)=(.*)$/gm)].map(([, name, text]) => [name, text]);
+    else if (chosen.decoded !== undefined) chosen.decoded = value;
+    else Object.assign(chosen, {payload: value, payloadHex: undefined, undecodable: undefined, bytes: bytesOf(value).length});
     chosenAs = 'edited';
+    show($('published'));
     refreshSoon();
 }
 
-/** Links to filters that the chosen message satisfies. @param {number} most */
-function fieldLinks(most) {
-    const filters = fieldsFor(chosen, input('filter').value).map(filterFor).filter(Boolean).slice(0, most);
-    return filters.map(filter => make('a.code', {href: addressOf(input('topic').value, filter)}, filter));
+/** The fields of the chosen message, each with a filter that it satisfies. */
+const suggestions = () =>
+    fieldsFor(chosen, input('filter').value)
+        .map(field => ({...field, filter: filterFor(field)}))
+        .filter(({filter}) => filter);
+
+/** @param {{filter: string}} suggestion */
+const filterLink = ({filter}) => make('a.code', {href: addressOf(input('topic').value, filter)}, filter);
+
+function showFields() {
+    const found = suggestions();
+    const payload = found.filter(({isProperty}) => !isProperty).slice(0, 100);
+    const properties = found.filter(({isProperty}) => isProperty).slice(0, 100);
+    showItems($('payload-fields'), payload.map(filterLink));
+    showItems($('property-fields'), properties.map(filterLink));
+    $('payload-group').hidden = payload.length == 0;
+    $('property-group').hidden = properties.length == 0;
+    $('fields').hidden = found.length == 0;
+}
+
+function chosenTitle() {
+    if (chosen == example) return 'An example: edit it';
+    return chosenAs == 'edited' ? 'Your message' : 'This message';
 }
 
 /** @returns {Fate | undefined} */
@@ -79,9 +101,10 @@ function chosenFate() {
 
 function showChosen() {
     const topicFilter = input('topic').value;
-    show($('fields'), ...fieldLinks(100));
+    show($('message-title'), chosenTitle());
+    showFields();
     show($('payload-kind'), chosen.decoded ? `Payload, decoded from ${counted(chosen.bytes, 'byte')}` : 'Payload');
-    input('message-payload').placeholder = counted(chosen.bytes, 'byte');
+    input('message-payload').placeholder = payloadRemark(chosen);
     $('value').hidden = true;
     if (isTopicFilter(topicFilter) && !isFor(topicFilter, chosen.topic)) {
         showVerdict('verdict', false, '– another topic');
@@ -93,7 +116,7 @@ function showChosen() {
     showSentences('reason', [
         (input('filter').value.trim() && verdict?.reason) || chosen.undecodable,
         verdict?.match && fate?.state == 'held back' && 'The delivery options hold it back.',
-        verdict?.match === false && fate?.state == 'delivered' && replay?.nUnfiltered && 'It arrives because it is retained.',
+        fate?.isUnfiltered && 'It arrives because it is retained.',
     ]);
     $('value').hidden = fate?.payload === undefined || fate.state == 'held back';
     show($('value'), 'The client gets ', make('code', fate?.payload ?? ''));
@@ -101,7 +124,7 @@ function showChosen() {
 
 /** The chosen message, for a command. */
 function describeChosen() {
-    if (!isWhole(chosen)) throw Error('This message is too large to try.');
+    if (!isWhole(chosen)) throw new Failure('This message is too large to try.');
     return described(chosen);
 }
 
@@ -145,8 +168,7 @@ function triedItem({topic, expression, match, reason = '', remembers, notes = []
 }
 
 $('message-card').oninput = editMessage;
-$('client').onfocus = async () => {
-    const {filters} = await ask('listFilters', {sort: 'clientid'});
-    suggest('clients', new Set(filters.map(({clientid}) => clientid)));
-};
+$('payload-fields').onkeydown = $('property-fields').onkeydown = event => void moveFocus(event, 'ArrowLeft', 'ArrowRight');
+$('client').onfocus = () =>
+    ask('listFilters', {sort: 'clientid'}).then(({filters}) => suggest('clients', new Set(filters.map(({clientid}) => clientid))), textOf);
 fillEditor();

@@ -25,10 +25,18 @@ function showList(mayMove) {
     const isPaused = !isTree && listed.length > 0 && (isInUse($('messages')) || $('messages').scrollTop > 0);
     if (!isTree && (mayMove || !isPaused)) listed = candidates().slice(-nRows - 1).reverse();
     const rows = isTree ? treeRows() : listRows();
-    let none = feed.end > 0 ? 'No message would be delivered.' : 'No message has arrived yet.';
-    if (feed.end > 0 && replay?.end == 0) none = 'Counting …';
-    show($('messages'), ...(rows.length ? rows : [make('li.soft.none', none)]));
-    show($('list-hint'), isPaused ? 'Paused while you read' : 'Click one to see why');
+    showItems($('messages'), rows);
+    $('messages').role = isTree ? 'tree' : 'listbox';
+    $('messages').hidden = rows.length == 0;
+    showSentences('no-messages', rows.length ? [] : whyEmpty());
+    let hint = isPaused ? 'Paused while you read' : 'Choose one to see why';
+    if (isTree && feed.latest.hasForgotten) hint = 'Only the most recent topics are shown';
+    show($('list-hint'), rows.length ? hint : '');
+}
+
+function whyEmpty() {
+    if (feed.end == 0) return ['No message has arrived yet.', 'Wait for your devices, or edit the example and publish it.'];
+    return [replay?.end == 0 ? 'Counting …' : 'No message would be delivered.'];
 }
 
 /** The oldest first. */
@@ -63,8 +71,16 @@ function firstByName(children, n) {
 function treeRows() {
     if (input('delivered-only').checked)
         return branchOf(new Map(candidates().map(message => [message.topic, message])).values(), '', 0);
-    const rows = branchOf([...feed.latest.values()].map(lastAnswered), '', 0);
-    return feed.latest.hasForgotten ? [make('li.no.none', 'Only the most recent topics are shown.'), ...rows] : rows;
+    return branchOf([...feed.latest.values()].map(lastAnswered), '', 0);
+}
+
+/** "3 of 12 topics match". @param {Message[]} messages the last one of each topic */
+function matchesAmong(messages) {
+    const topics = counted(messages.length, 'topic');
+    if (!replay || input('filter').value.trim() == '') return topics;
+    const {fates} = replay;
+    const matches = messages.map(message => fates.get(message)).filter(fate => fate && fate.state != 'held back' && !fate.isUnfiltered);
+    return `${count(matches.length)} of ${topics} ${matches.length == 1 ? 'matches' : 'match'}`;
 }
 
 /**
@@ -85,7 +101,7 @@ function branchOf(messages, prefix, depth) {
         const path = prefix + name;
         const isOpen = Boolean(branchRows.get(path) ?? (children.size == 1 || Math.max(children.size, below.length) <= OPEN_TOPICS));
         const toggle = () => branchRows.set(path, isOpen ? 0 : PAGE_ROWS);
-        const row = actionRow(toggle, {'aria-expanded': isOpen}, (isOpen ? '▾ ' : '▸ ') + name, counted(below.length, 'topic'), depth);
+        const row = actionRow(toggle, {'aria-expanded': isOpen}, (isOpen ? '▾ ' : '▸ ') + name, matchesAmong(below), depth);
         return isOpen ? [row, ...branchOf(below, path, depth + 1)] : [row];
     });
     if (children.size > limit) rows.push(actionRow(() => branchRows.set(prefix, 2 * limit), {}, 'Show more', '', depth));
@@ -93,7 +109,12 @@ function branchOf(messages, prefix, depth) {
 }
 
 /** @param {number} depth @param {Element} button */
-const rowOf = (depth, button) => make('li', {style: `--indent: ${Math.min(depth, 8) * 16}px`}, button);
+function rowOf(depth, button) {
+    const isTree = input('as-tree').checked;
+    button.role = isTree ? 'treeitem' : 'option';
+    if (isTree) button.ariaLevel = String(depth + 1);
+    return make('li', {role: 'none', style: `--indent: ${Math.min(depth, 8) * 16}px`}, button);
+}
 
 /**
  * A row that changes what the list shows.
@@ -101,7 +122,7 @@ const rowOf = (depth, button) => make('li', {style: `--indent: ${Math.min(depth,
  * @param {string} name @param {string} detail @param {number} depth
  */
 function actionRow(action, attributes, name, detail, depth) {
-    const cells = [make('span.code.name', name.slice(0, 200)), make('span.code.soft.time', detail)];
+    const cells = [make('span.code.name', name.slice(0, 200)), make('span.code.soft.content', detail)];
     const button = make('button.branch', {type: 'button', ...attributes}, ...cells);
     return rowOf(depth, clickable(() => (action(), showList(true)), button));
 }
@@ -115,7 +136,7 @@ function messageRow(message, name, depth) {
     if (isLate) content.splice(1, 0, ' ', make('span.late', `(${text})`));
     const button = make(
         fate?.state == 'delivered' ? 'button' : 'button.dropped',
-        {type: 'button', 'aria-pressed': message == chosen},
+        {type: 'button', 'aria-selected': message == chosen},
         make('span.sign', make('span', {'aria-hidden': true}, sign), make('span.only-heard', text)),
         make('span.code.soft.time', message.isStored ? 'retained' : clockOf(message.time)),
         make('span.code.name', make('bdi', {dir: 'ltr'}, name.slice(-200))),
@@ -123,6 +144,20 @@ function messageRow(message, name, depth) {
     );
     return rowOf(depth, clickable(() => inspect(message), button));
 }
+
+/** Right opens a branch. Left closes it, or goes to the branch above. @param {HTMLElement} row @param {boolean} isRight */
+function moveInTree(row, isRight) {
+    if (row.ariaExpanded == String(!isRight)) return row.click();
+    const rows = itemsOf($('messages'));
+    const above = rows.slice(0, rows.indexOf(row)).filter(({ariaLevel}) => Number(ariaLevel) < Number(row.ariaLevel));
+    if (!isRight) above.at(-1)?.focus();
+}
+
+$('messages').onkeydown = event => {
+    const row = moveFocus(event, 'ArrowUp', 'ArrowDown');
+    if (row?.ariaSelected == 'false') row.click();
+    if (/^Arrow(Left|Right)$/.test(event.key) && event.target instanceof HTMLElement) moveInTree(event.target, event.key == 'ArrowRight');
+};
 
 $('list-options').onchange = () => {
     $('messages').scrollTop = 0;

@@ -19,7 +19,8 @@ function readAddress() {
     for (const element of all('main > [data-view]')) element.hidden = element.dataset.view != viewNow();
     for (const link of all('nav a')) link.ariaCurrent = link.dataset.view == viewNow() ? 'page' : null;
     /* The message is the same for filters and for rules. */
-    document.querySelector(`main > [data-view=${viewNow()}] > .columns`)?.append($('message-card'));
+    const side = document.querySelector(`main > [data-view=${viewNow()}] .side`);
+    if (side && !side.contains($('message-card'))) side.prepend($('message-card'));
     if (topic !== null) $(given.has('client') ? 'client-card' : 'filter').scrollIntoView({block: 'nearest'});
     adaptExample(input('topic').value);
     $('try-link').setAttribute('href', tryAddress());
@@ -28,7 +29,7 @@ function readAddress() {
 
 /** @param {Answers['getStats']} stats */
 function showStats(stats) {
-    const {passed, dropped, waiting} = stats.messages;
+    const {passed, dropped, waiting} = countedOnce(stats.messages);
     show($('n-filters'), count(stats.subscriptions));
     show($('n-refused'), stats.refused + stats.noted ? count(stats.refused + stats.noted) : '');
     show($('passed'), count(passed));
@@ -44,6 +45,27 @@ function showStats(stats) {
             !stats.deliver &&
             'Filters are switched off: in new subscriptions "?" is an ordinary character, and clients that send a filter get nothing.',
     ]);
+}
+
+const BROKER_VERSION = '$SYS/broker/version';
+
+/** @param {string} text that ends with the broker's version */
+function showVersion(text) {
+    const [version = ''] = /(?<![\d.])2\.1\.[0-2]$/.exec(text.trim()) ?? [];
+    show($('version'), version);
+    $('vulnerable').hidden = version == '';
+}
+
+/** $SYS may be off, or hidden from this user. A broker that serves the console also tells its version over HTTP. */
+function askVersion() {
+    mqtt?.subscribe(BROKER_VERSION, 0);
+    if (findListener('httpapi', false)) fetch('api/v1/version').then(answer => answer.text()).then(showVersion, () => {});
+}
+
+/** @param {Publish} publish */
+function takeMessage(publish) {
+    if (publish.topic == BROKER_VERSION) showVersion(new TextDecoder().decode(publish.payload));
+    receiveMessage(publish);
 }
 
 let isRefreshing = false;
@@ -87,7 +109,9 @@ function tabStorage() {
 async function start() {
     const [address, user, password] = LOGIN_FIELDS;
     if (!address.value.includes('://')) address.value = `${location.protocol == 'https:' ? 'wss' : 'ws'}://${address.value}`;
-    await connect(address.value, user.value, password.value, {onmessage: receiveMessage, onclose: reconnect});
+    await connect(address.value, user.value, password.value, {onmessage: takeMessage, onclose: reconnect});
+    askVersion();
+    $('app').classList.remove('is-lost');
     $('login').hidden = true;
     $('app').hidden = false;
     readAddress();
@@ -96,6 +120,7 @@ async function start() {
 /** The broker may be restarting. */
 async function reconnect() {
     stopWatching();
+    $('app').classList.add('is-lost');
     showSentences('notice', [LOST]);
     while (!mqtt) {
         await sleep(2000);
@@ -123,7 +148,7 @@ async function logIn(event) {
 $('login').onsubmit = logIn;
 $('log-out').onclick = () => {
     tabStorage()?.removeItem(LOGIN_KEY);
-    location.reload();
+    location.replace(location.href.split('#')[0]); /* the address has the last topic, filter and client */
 };
 onhashchange = readAddress;
 setInterval(tick, 1000);

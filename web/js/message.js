@@ -18,7 +18,7 @@
  * @property {number} time of its arrival here, in milliseconds
  * @property {boolean} [isStored] the broker had retained it before the subscription
  */
-/** @typedef {{path: string, label: string, value: string, isNull?: boolean}} Field `path` is for key-value filters */
+/** @typedef {{path: string, value: string, isNull?: boolean, isProperty?: boolean}} Field `path` is as in key-value filters */
 
 const MAX_FIELDS = 1000;
 const MAX_DEPTH = 32;
@@ -52,22 +52,32 @@ const isWhole = ({payload, payloadHex}) => (payload ?? payloadHex) !== undefined
 const weightOf = ({topic, properties, attributes: {$content_type = '', $response_topic = ''}, payload = '', payloadHex = ''}) =>
     [topic, payload, $content_type, $response_topic, ...properties.flat()].reduce((sum, text) => sum + 32 + text.length, 3 * payloadHex.length);
 
-/** @param {string} text */
-function isJsonDocument(text) {
+/** Without the white space that the plugin ignores. trim() knows more kinds. @param {string} text */
+const trimmed = text => /[^ \t-\r](.*[^ \t-\r])?/s.exec(text)?.[0] ?? '';
+
+/**
+ * The JSON object or list in a payload. Like the plugin, this accepts a byte order mark, NULs at the end, NaN and Infinity.
+ * @param {string} text
+ * @returns {string | undefined} undefined: there is none, or it is too long
+ */
+function jsonIn(text) {
+    if (text.length > MAX_PARSED_LENGTH) return undefined;
+    const [, json] = /^\ufeff?[ \t\n\r]*([{[].*[}\]])[ \t\n\r\0]*$/s.exec(text) ?? [];
     try {
-        return text.length <= MAX_PARSED_LENGTH && JSON.parse(text.trim()) instanceof Object;
+        return json && JSON.parse(json.replace(/\b(NaN|Infinity)\b/g, '0')) && json;
     } catch {
-        return false;
+        return undefined;
     }
 }
 
 /** Indent JSON, and change nothing else: 25.0 stays 25.0. @param {string} text */
 function readable(text) {
-    if (!isJsonDocument(text)) return text;
+    const json = jsonIn(text);
+    if (!json) return text;
     let depth = 0;
     let result = '';
     let last = '';
-    for (const [token, word, colon] of text.matchAll(JSON_TOKEN)) {
+    for (const [token, word, colon] of json.matchAll(JSON_TOKEN)) {
         const isOpening = last == '{' || last == '[';
         const isClosing = token == '}' || token == ']';
         if (isClosing) depth--;
@@ -82,10 +92,14 @@ function readable(text) {
 /** @typedef {string | {[name: string]: Tree}} Tree JSON whose values are still as they were written */
 
 /** @param {string} text @param {RegExp} special */
-const escapeKv = (text, special) => text.replace(special, c => '%' + HEX[c.charCodeAt(0)].toUpperCase());
+const escapeKv = (text, special) => text.replace(special, c => Array.from(bytesOf(c), byte => '%' + HEX[byte].toUpperCase()).join(''));
 
+/* \p{C} and \p{Z} are control characters, other invisible ones, and spaces. */
 /** @param {string} name */
-const escapeName = name => escapeKv(name, /[\0- .[\]"&=<>%!,:|]|^[${]/g);
+const escapeName = name => escapeKv(name, /[\p{C}\p{Z}.[\]"&=<>%!,:|]|^[${]/gu);
+
+/** @param {string} value */
+const escapeValue = value => escapeKv(value, /[\p{C}\p{Z}&=<>%]/gu);
 
 /** @param {string} token @returns {string} */
 const unquoted = token => (token[0] == '"' ? JSON.parse(token) : token);
@@ -105,7 +119,7 @@ function addFields(fields, tree, path, depth) {
     if (fields.length >= MAX_FIELDS || depth > MAX_DEPTH) return;
     if (/\[(\w+):[^\]]*]\.\1$/.test(path)) return; /* [n:temp].n says nothing new */
     if (typeof tree == 'string') {
-        fields.push({path, label: decodeURIComponent(path).replace(/^\./, ''), value: unquoted(tree), isNull: tree == 'null'});
+        fields.push({path, value: unquoted(tree), isNull: tree == 'null'});
         return;
     }
     const steps = Array.isArray(tree) ? stepsInto(tree) : Object.keys(tree).map(name => '.' + escapeName(name));
@@ -116,12 +130,13 @@ function addFields(fields, tree, path, depth) {
 function fieldsOf({properties, payload = '', undecodable, decoded = undecodable ? '' : payload}) {
     /** @type {Field[]} */
     const fields = [];
-    if (isJsonDocument(decoded)) {
-        const quoted = decoded.trim().replace(JSON_TOKEN, (token, word, colon) => (word && !colon ? JSON.stringify(word) : token));
+    const json = jsonIn(decoded);
+    if (json) {
+        const quoted = json.replace(JSON_TOKEN, (token, word, colon) => (word && !colon ? JSON.stringify(word) : token));
         addFields(fields, JSON.parse(quoted), '', 0);
     }
-    if (fields.length == 0 && decoded != '') fields.push({path: '$payload', label: '', value: decoded});
-    return fields.concat(properties.slice(0, MAX_FIELDS).map(([name, value]) => ({path: escapeName(name), label: name, value})));
+    if (fields.length == 0 && decoded != '') fields.push({path: '$payload', value: trimmed(decoded)});
+    return fields.concat(properties.slice(0, MAX_FIELDS).map(([name, value]) => ({path: escapeName(name), value, isProperty: true})));
 }
 
 /** Without the quotes, escapes and list indexes in which spellings of a path differ. @param {string} text */
@@ -138,23 +153,32 @@ function fieldsFor(message, filter) {
 }
 
 /** NaN if the field is not a number. @param {Field} field */
-const numberIn = ({value}) => (/^\s*-?\d+(\.\d+)?(e[+-]?\d\d?)?\s*$/i.test(value) && value.length < 40 ? Number(value) : NaN);
+const numberIn = ({value}) => (value.length < 40 && /^-?\d+(\.\d+)?(e[+-]?\d\d?)?$/i.test(trimmed(value)) ? Number(value) : NaN);
 
 /** A filter that a field satisfies; '' if there is no short one. @param {Field} field */
 function filterFor(field) {
     const {path, value, isNull} = field;
     if (isNull || value == '' || value.length > 60 || value.includes('\0')) return '';
     if (/%00|^$|\.($|[.[])/.test(path)) return ''; /* a name with NUL, or an empty one */
-    return isNaN(numberIn(field)) ? `${path}=${escapeKv(value, /[\0- &=<>%]/g)}` : `${path}>=${value.trim()}`;
+    return isNaN(numberIn(field)) ? `${path}=${escapeValue(value)}` : `${path}>=${value.trim()}`;
 }
 
-/** A message in one line. @param {Message} message @param {string} filter @returns {Child[]} */
+/** What to say instead of a payload that cannot be shown; '' if it can. @param {Message} message */
+function payloadRemark({payload, payloadHex, decoded, undecodable, bytes}) {
+    if (undecodable) return `not decoded: ${undecodable}`;
+    if (payload || decoded) return '';
+    if (payloadHex) return `${counted(bytes, 'byte')}, not text: ${payloadHex.slice(0, 32).replace(/..(?!$)/g, '$& ')}${bytes > 16 ? ' …' : ''}`;
+    return bytes ? `${counted(bytes, 'byte')}, too large to show` : 'empty';
+}
+
+/** A message in one line, with its fields as a filter names them. @param {Message} message @param {string} filter @returns {Child[]} */
 function summaryOf(message, filter) {
-    const parts = fieldsFor(message, filter).slice(0, 12).map(({label, value, isRead}) => {
-        const text = ((label && label + ': ') + value).slice(0, 200).replace(/\s+/g, ' ');
-        return isRead ? make('b', text) : text;
+    const parts = fieldsFor(message, filter).slice(0, 12).map(({path, value, isRead, isProperty}) => {
+        const text = [make('span.soft', path.slice(0, 200) + '='), value.slice(0, 200).replace(/\s+/g, ' ')];
+        const name = isRead ? 'b' : 'span';
+        return isProperty ? make(name + '.property', {title: 'User Property'}, ...text) : make(name, ...text);
     });
-    if (message.undecodable) parts.push(`not decoded: ${message.undecodable}`);
-    else if (!message.payload && !message.decoded) parts.push(counted(message.bytes, 'byte'));
-    return parts.flatMap((part, i) => (i ? [', ', part] : [part]));
+    const remark = payloadRemark(message);
+    if (remark) parts.unshift(make('i', remark));
+    return parts.flatMap((part, i) => (i ? ['  ', part] : [part]));
 }

@@ -23,6 +23,9 @@ const [SUBSCRIBE, SUBACK, UNSUBSCRIBE, UNSUBACK, PINGREQ] = [8, 9, 10, 11, 12];
 /* Subscription options. */
 const [QOS_2, RETAIN_AS_PUBLISHED, WITHOUT_RETAINED] = [0x02, 0x08, 0x20];
 
+const PING_MS = 5000;
+const MAX_SILENCE_MS = 20000; /* after the first ping without an answer */
+
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', {fatal: true, ignoreBOM: true});
 
@@ -44,6 +47,18 @@ const string = text => join([number16(bytesOf(text).length), bytesOf(text)]);
 
 /** @param {number} number @returns {number[]} */
 const variable = number => (number < 128 ? [number] : [(number % 128) + 128, ...variable(Math.floor(number / 128))]);
+
+/** @param {Properties} properties */
+function publishProperties({user, contentType, responseTopic}) {
+    const parts = user.flatMap(([name, value]) => [[0x26], string(name), string(value)]);
+    if (contentType !== undefined) parts.push([0x03], string(contentType));
+    if (responseTopic !== undefined) parts.push([0x08], string(responseTopic));
+    const bytes = join(parts);
+    return join([variable(bytes.length), bytes]);
+}
+
+/** Whether MQTT can carry a text. The broker closes the connection for any other. @param {string} text */
+const isMqttString = text => !/[\p{Cc}\p{Noncharacter_Code_Point}]/u.test(text) && bytesOf(text).length <= 65535;
 
 /** Reads a packet from its beginning to its end. */
 class Reader {
@@ -97,8 +112,10 @@ class Reader {
     }
 }
 
+const randomName = () => crypto.getRandomValues(new BigUint64Array(1))[0].toString(36);
+
 class Mqtt {
-    id = 'filters-page-' + crypto.getRandomValues(new BigUint64Array(1))[0].toString(36);
+    id = 'filters-page-' + randomName();
     maxPacketBytes = Infinity;
     /** @type {(message: Publish) => void} its payload is borrowed */
     onmessage = () => {};
@@ -107,11 +124,14 @@ class Mqtt {
     #socket;
     /** @type {Uint8Array} the beginning of a packet */
     #received = new Uint8Array();
-    /** @type {Map<number, (code: number) => void>} by packet identifier; 0 is for CONNACK */
+    /** @type {Map<number, (code: number) => void>} by packet identifier */
     #waiting = new Map();
+    /** @type {(code: number | undefined) => void} */
+    #onconnack = () => {};
     #lastId = 0;
     #maxQos = 2;
     #pings = 0;
+    #silentMs = 0; /* counted in pings: while the browser sleeps, it cannot hear the broker */
     /** @type {number[]} acknowledgements: a frame for each would cost more than its message */
     #acks = [];
 
@@ -129,20 +149,34 @@ class Mqtt {
             } catch {
                 return resolve(undefined);
             }
-            this.#waiting.set(0, resolve);
+            this.#onconnack = resolve;
             this.#socket.binaryType = 'arraybuffer';
             this.#socket.onopen = () => this.#send(CONNECT << 4, string('MQTT'), [5, flags, 0, 60], properties, ...names);
             this.#socket.onmessage = event => this.#receive(new Uint8Array(event.data));
-            this.#socket.onclose = () => {
-                clearInterval(this.#pings);
-                resolve(undefined);
-                this.onclose();
-            };
+            this.#socket.onclose = () => this.close();
+            this.#pingEvery(PING_MS);
         });
     }
 
+    /** Does not wait for the broker, which may never answer. */
     close() {
-        this.#socket?.close();
+        if (!this.#socket) return;
+        this.#socket.onclose = null;
+        this.#socket.close();
+        this.#socket = undefined;
+        clearInterval(this.#pings);
+        this.#onconnack(undefined);
+        this.onclose();
+    }
+
+    /** Keep the connection alive, and close it if the broker is silent. @param {number} ms */
+    #pingEvery(ms) {
+        clearInterval(this.#pings);
+        this.#pings = setInterval(() => {
+            if (this.#silentMs >= MAX_SILENCE_MS) return this.close();
+            this.#silentMs += ms;
+            this.#send(PINGREQ << 4);
+        }, ms);
     }
 
     /** @param {string} topic @param {number} options @param {number} [id] Subscription Identifier */
@@ -154,10 +188,13 @@ class Mqtt {
     unsubscribe(topic) {
         return this.#request(UNSUBSCRIBE, [], [0], string(topic));
     }
-    /** With QoS 1 if the broker allows it, to learn of a refusal. @param {string} topic @param {Bytes} payload */
-    async publish(topic, payload) {
-        if (this.#maxQos > 0) return this.#request(PUBLISH, string(topic), [0], payload);
-        this.#send(PUBLISH << 4, string(topic), [0], payload);
+    /**
+     * With QoS 1 if the broker allows it, to learn of a refusal.
+     * @param {string} topic @param {Bytes} payload @param {Properties} [properties]
+     */
+    async publish(topic, payload, properties = {user: []}) {
+        if (this.#maxQos > 0) return this.#request(PUBLISH, string(topic), publishProperties(properties), payload);
+        this.#send(PUBLISH << 4, string(topic), publishProperties(properties), payload);
         return 0;
     }
 
@@ -191,6 +228,7 @@ class Mqtt {
 
     /** @param {Uint8Array} bytes */
     #receive(bytes) {
+        this.#silentMs = 0;
         this.#received = this.#received.length ? join([this.#received, bytes]) : bytes;
         for (;;) {
             const reader = new Reader(this.#received);
@@ -216,8 +254,8 @@ class Mqtt {
             const {maxPacketBytes = Infinity, maxQos = 2, keepAlive} = packet.properties();
             this.#maxQos = maxQos;
             this.maxPacketBytes = maxPacketBytes;
-            this.#pings = setInterval(() => this.#send(PINGREQ << 4), (keepAlive || 60) * 500);
-            this.#waiting.get(0)?.(code);
+            if (keepAlive) this.#pingEvery(Math.min(PING_MS, keepAlive * 500));
+            this.#onconnack(code);
         } else if (type == PUBREL) {
             this.#acknowledge(PUBCOMP, packet);
         } else if (type == PUBACK || type == SUBACK || type == UNSUBACK) {

@@ -25,6 +25,8 @@ function valueAt(message, path) {
 
 function showPlot() {
     const paths = fieldsFor(chosen, input('filter').value).filter(field => !isNaN(numberIn(field))).map(({path}) => path);
+    $('plot-card').hidden ||= paths.length == 0;
+    if (paths.length == 0) return;
     const path = paths.includes(wantedPath) ? wantedPath : paths[0];
     const points = [...feed.log.values()]
         .filter(message => message.topic == chosen.topic && replay?.fates.has(message))

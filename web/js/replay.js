@@ -10,6 +10,7 @@
  * @property {ReplayResult['state']} state
  * @property {number} [arrives] in seconds since 1970
  * @property {string} [payload] what get: delivers
+ * @property {boolean} [isUnfiltered] it arrives although it does not match, because it is retained
  */
 /** @typedef {{message: Message, isStored: boolean}} Entry */
 
@@ -142,13 +143,11 @@ class Replay {
             this.isStopped ||= isTooLate; /* count again */
         }
         if (message.undecodable == OUTDATED) this.nOutdated++;
-        if (isStored && !filtersRetained && result.state != 'delivered') {
-            this.nUnfiltered++;
-            result.state = 'delivered';
-        }
+        const isUnfiltered = isStored && !filtersRetained && result.state != 'delivered';
+        if (isUnfiltered) this.nUnfiltered++;
         (isStored ? this.stored : this.live).all++;
         this.latest.set(message.topic, message);
-        this.#record(result, message, isStored);
+        this.#record(isUnfiltered ? {...result, state: 'delivered', isUnfiltered} : result, message, isStored);
     }
 
     /** There is news of a message that waits. @param {ReplayResult} result @param {boolean} isStored */
@@ -160,12 +159,12 @@ class Replay {
         this.#record({payload: message && this.fates.get(message)?.payload, ...result}, message, isStored);
     }
 
-    /** @param {ReplayResult} result @param {Message | undefined} message @param {boolean} isStored */
-    #record({index, state, arrives, payload}, message, isStored) {
+    /** @param {ReplayResult & Fate} result @param {Message | undefined} message @param {boolean} isStored */
+    #record({index, state, arrives, payload, isUnfiltered}, message, isStored) {
         (isStored ? this.stored : this.live)[state]++;
         if (state == 'waits') this.#waiting.set(index, isStored);
         if (!message) return;
-        this.fates.set(message, {state, arrives, payload});
+        this.fates.set(message, {state, arrives, payload, isUnfiltered});
         if (state == 'waits') this.#waitingMessages.set(index, message);
         if (state == 'delivered') this.delivered.set(index, message);
     }

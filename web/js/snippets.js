@@ -6,10 +6,17 @@
 
 /** @typedef {{host: string, port: number, tls: boolean, user: string, subscription: string}} Target */
 
-const quoted = JSON.stringify;
+/* No command contains a HIDDEN character: a terminal would act on it while the command is pasted. */
 
-/** @param {string} text */
-const inShell = text => `'${text.replaceAll("'", "'\\''")}'`;
+/** A string of JSON, JavaScript and Python. @param {string} text */
+const quoted = text => JSON.stringify(text).replace(HIDDEN, spelledOut);
+
+/** One word of a POSIX shell. @param {string} text */
+function inShell(text) {
+    if (/^[\w.:-]+$/.test(text)) return text;
+    const printed = (/** @type {string} */ c) => `'"$(printf '${Array.from(bytesOf(c), byte => '\\' + byte.toString(8)).join('')}')"'`;
+    return `'${text.replaceAll("'", "'\\''").replace(HIDDEN, printed)}'`;
+}
 
 /** @param {string} separator @param {(string | false)[]} parts */
 const joinPresent = (separator, parts) => parts.filter(Boolean).join(separator);
@@ -17,7 +24,7 @@ const joinPresent = (separator, parts) => parts.filter(Boolean).join(separator);
 /** @param {Target} target */
 const shellSnippet = ({host, port, tls, user, subscription}) =>
     joinPresent(' ', [
-        `mosquitto_sub -V 5 -v -h ${host}`,
+        `mosquitto_sub -V 5 -v -h ${inShell(host)}`,
         port != 1883 && `-p ${port}`,
         tls && '--tls-use-os-certs',
         user && `-u ${inShell(user)} -P "\${MQTT_PASSWORD:?}"`,
@@ -28,7 +35,7 @@ const shellSnippet = ({host, port, tls, user, subscription}) =>
 const nodeSnippet = ({host, port, tls, user, subscription}) =>
     joinPresent('\n', [
         "const client = require('mqtt').connect({",
-        `    protocol: '${tls ? 'mqtts' : 'mqtt'}', host: '${host}', port: ${port}, protocolVersion: 5,`,
+        `    protocol: '${tls ? 'mqtts' : 'mqtt'}', host: ${quoted(host)}, port: ${port}, protocolVersion: 5,`,
         user && `    username: ${quoted(user)}, password: process.env.MQTT_PASSWORD,`,
         '});',
         "client.on('message', (topic, payload) => console.log(topic, payload.toString()));",
@@ -45,7 +52,7 @@ const pythonSnippet = ({host, port, tls, user, subscription}) =>
         user && `client.username_pw_set(${quoted(user)}, os.environ['MQTT_PASSWORD'])`,
         `client.on_connect = lambda *_: client.subscribe(${quoted(subscription)})`,
         "client.on_message = lambda client, data, message: print(message.topic, message.payload.decode(errors='replace'))",
-        `client.connect('${host}', ${port})`,
+        `client.connect(${quoted(host)}, ${port})`,
         'client.loop_forever()',
     ]);
 
@@ -56,6 +63,21 @@ function entrySnippet({topic, expression}, user) {
     return `{"name": ${quoted(name)}, "for": ${quoted(who)}, "topic": ${quoted(topic)}, "filter": ${quoted(expression)}}`;
 }
 
+/* Nodes with one share name would take turns, or replace each other's subscription. So each subscription gets a new name. */
+let share = {text: '', name: ''};
+
+/** Node-RED compares topics with its subscription, so the filter must be in the share name. @param {Subscription} subscription */
+function nodeRedSnippet(subscription) {
+    const {topic, isPlain, text} = subscription;
+    if (share.text != text) share = {text, name: 'node-' + randomName().slice(-6)};
+    return isPlain ? topic : withFilterInFront(subscription, share.name);
+}
+
+const NODE_RED_HELP =
+    'For the Topic of an "mqtt in" node, with the protocol MQTT V5. Give each node its own name after $share/. ' +
+    'A shared subscription gets no retained messages. ';
+const ENTRY_HELP = 'For Home Assistant and other programs that cannot write a filter. Add it to "subscriptions" in the config_file. ';
+
 /** @param {Subscription} subscription */
 function showSnippets(subscription) {
     const {topic, isPlain, text} = subscription;
@@ -63,27 +85,39 @@ function showSnippets(subscription) {
     const isSecure = protocol == 'wss:';
     const {port = 1883, tls = false} = findListener('mqtt', isSecure) ?? (isSecure ? {port: 8883, tls: true} : {});
     const user = input('snippet-user').value;
-    const target = {host: hostname.replace(/[[\]]/g, ''), port, tls, user, subscription: isPlain && !topic.includes('?') ? topic : text};
-    const rows = [
-        snippetRow('Subscription', target.subscription),
+    const host = hostname.replace(/[[\]]/g, '');
+    const target = {host, port: Number(port), tls, user, subscription: isPlain && !topic.includes('?') ? topic : text};
+    show($('result'), snippetRow('Subscription', target.subscription));
+    const rows = [];
+    /* Node-RED would not recognize a topic that has escapes. */
+    if (!/\?|%(23|2b|3f|25)/i.test(topic))
+        rows.push(snippetRow('Node-RED', nodeRedSnippet(subscription), isPlain ? [] : [NODE_RED_HELP, manualLink('clients.md#node-red')]));
+    if (!isPlain && topic == withoutGroup(topic))
+        rows.push(snippetRow('Default filter', entrySnippet(subscription, user || 'homeassistant'), [ENTRY_HELP, manualLink('subscriptions.md')]));
+    rows.push(
         snippetRow('mosquitto_sub', shellSnippet(target)),
-        snippetRow('MQTT.js', nodeSnippet(target)),
         snippetRow('Python', pythonSnippet(target)),
-    ];
-    $('entry-help').hidden = isPlain || topic != withoutGroup(topic);
-    if (!$('entry-help').hidden) rows.push(snippetRow('Default filter', entrySnippet(subscription, user || 'homeassistant')));
+        snippetRow('MQTT.js', nodeSnippet(target)),
+    );
     show($('uses'), ...rows);
 }
 
-/** @param {string} name @param {string} text */
-function snippetRow(name, text) {
-    const button = make('button', {type: 'button', 'aria-label': `Copy the text for ${name}`}, 'Copy');
-    return make('div', make('dt', name), make('dd', make('pre', new Text(text))), button);
+/** @param {string} page */
+const manualLink = page => make('a', {href: 'manual.html#' + page, target: 'manual'}, 'Manual');
+
+let copied = '';
+
+/** @param {string} name @param {string} text @param {Child[]} [help] */
+function snippetRow(name, text, help = []) {
+    const button = make('button', {type: 'button'}, text == copied ? 'Copied' : 'Copy', make('span.only-heard', ` ${name}`));
+    const value = make('dd', make('pre', new Text(text)), button, make('p.label', ...help));
+    return make('div', {'data-name': name}, make('dt', name), value);
 }
 
 /* navigator.clipboard is missing on pages that come over plain HTTP. */
-$('uses').onclick = ({target}) => {
-    if (!(target instanceof HTMLButtonElement && target.previousSibling?.firstChild)) return;
-    getSelection()?.selectAllChildren(target.previousSibling.firstChild);
-    if (document.execCommand('copy')) target.textContent = 'Copied';
+$('result').onclick = $('uses').onclick = ({target}) => {
+    if (!(target instanceof HTMLButtonElement && target.previousSibling)) return;
+    getSelection()?.selectAllChildren(target.previousSibling);
+    if (document.execCommand('copy')) copied = target.previousSibling.textContent ?? '';
+    refresh();
 };

@@ -50,6 +50,17 @@ function withFilterAtEnd(text) {
     return topic === undefined ? text : `${group && `$share/${group}/`}${topic}?${filter.replace(/%2f/gi, '/')}`;
 }
 
+/**
+ * Write topic?filter as $share/group?filter/topic.
+ * @param {Subscription} subscription @param {string} group for a subscription that has none
+ */
+function withFilterInFront({topic, expression}, group) {
+    const [, ownGroup = group] = /^\$share\/([^/]*)\//.exec(topic) ?? [];
+    /* In SQL, %2F is not an escape, so it must not become a slash. */
+    const kept = expression.replace(/(^|&)\s*sql:.*/is, sql => sql.replace(/%(?=2f)/gi, '%25'));
+    return `$share/${ownGroup}?${kept.replaceAll('/', '%2F')}/${withoutGroup(topic).replace(/^#$/, '+/#')}`;
+}
+
 /** @param {string} topicFilter */
 const withoutGroup = topicFilter => topicFilter.replace(/^\$share\/[^/]*\//, '');
 
@@ -91,7 +102,7 @@ function isTopicFilter(topic) {
         levels.length <= 200 &&
         levels.every((level, i) => level == '+' || (level == '#' && i == levels.length - 1) || !/[+#]/.test(level)) &&
         levels[0] != '$share' &&
-        !/[\0-\x1f\x7f-\x9f]/.test(topic)
+        isMqttString(topic)
     );
 }
 

@@ -9,30 +9,39 @@ let order = 'dropped';
 let decided = new Map();
 let decidedAt = 0;
 
+/**
+ * The API counts a deferred message as dropped, and again as passed when it arrives. Here each message counts once.
+ * @template {{dropped: number, waiting?: number, late?: number}} Counts
+ * @param {Counts} counts
+ */
+const countedOnce = counts => ({...counts, dropped: Math.max(0, counts.dropped - (counts.waiting ?? 0) - (counts.late ?? 0))});
+
 /** Messages a second, since the last call. @param {ListedFilter[]} filters */
 function ratesOf(filters) {
     const [before, seconds] = [decided, (performance.now() - decidedAt) / 1000];
     decided = new Map();
     decidedAt = performance.now();
-    return filters.map(({clientid, topic, passed, dropped}) => {
+    return filters.map(({clientid, topic, passed, dropped, waiting = 0}) => {
         const key = JSON.stringify([clientid, topic]);
-        decided.set(key, passed + dropped);
-        return Math.max(0, passed + dropped - (before.get(key) ?? Infinity)) / seconds;
+        decided.set(key, passed + dropped + waiting);
+        return Math.max(0, passed + dropped + waiting - (before.get(key) ?? Infinity)) / seconds;
     });
 }
 
-/** @param {number} shown @param {number} total @param {string} search */
-function howMany(shown, total, search) {
-    if (total == 0) return search ? 'No filter contains this.' : 'No client has subscribed with a filter yet.';
-    return shown < total ? `The first ${shown} of ${count(total)}` : counted(total, 'filter');
-}
+/** @param {ListedFilter} filter */
+const heldBackShare = ({passed, dropped}) => dropped / (passed + dropped || 1);
 
 async function showFilters() {
     const search = input('search').value;
-    const {filters, totalCount} = await ask('listFilters', {sort: order, search, count: 100});
+    const {filters: listed, totalCount} = await ask('listFilters', {sort: order, search, count: 100});
+    /* The members of a group have their own `dropped`, but the group's `waiting` and `late`. */
+    const filters = listed.map(filter => (filter.topic == withoutGroup(filter.topic) ? countedOnce(filter) : filter));
+    if (order == 'dropped') filters.sort((a, b) => b.dropped - a.dropped);
+    if (order == 'share') filters.sort((a, b) => heldBackShare(b) - heldBackShare(a));
     const rates = ratesOf(filters);
     const direction = /passed|dropped/.test(order) ? 'descending' : 'ascending';
-    show($('shown'), howMany(filters.length, totalCount, search));
+    const none = search ? 'No filter contains this.' : 'No client has subscribed with a filter yet.';
+    show($('shown'), totalCount ? howMany(filters.length, totalCount, 'filter') : none);
     $('filters-table').hidden = totalCount == 0;
     for (const cell of all('[data-order]')) cell.ariaSort = cell.dataset.order == order ? direction : null;
     if (!isInUse($('filters'))) show($('filters'), ...filters.map((filter, i) => filterRow(filter, rates[i])));
@@ -41,8 +50,8 @@ async function showFilters() {
 /** @param {ListedFilter} filter */
 function shareCell({passed, dropped, waiting}) {
     const share = passed / (passed + dropped);
-    if (passed + dropped == 0) return make('td.soft.whole', 'no messages');
     if (passed == 0 && waiting) return make('td.soft.whole', 'nothing yet');
+    if (passed + dropped == 0) return make('td.soft.whole', 'no messages');
     if (passed == 0) return make('td.never.whole', 'never matched');
     return make('td.whole', shareBar(share), `${(100 * share).toFixed(share < 0.1 ? 1 : 0)} %`);
 }
@@ -52,7 +61,7 @@ const detailsOf = ({given, waiting, late, unchanged, beyondLimit}) =>
     [
         given && `given by ${given}`,
         waiting && `${count(waiting)} waiting`,
-        late && `${count(late)} came late`,
+        late && `${count(late)} passed after waiting`,
         unchanged && `${count(unchanged)} unchanged`,
         beyondLimit && `${count(beyondLimit)} beyond a limit`,
     ]

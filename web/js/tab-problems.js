@@ -18,7 +18,7 @@ const problemRow = problem =>
         'tr',
         make('td.whole', new Date(problem.time * 1000).toLocaleString(undefined, {dateStyle: 'medium', timeStyle: 'medium'})),
         make('td', problem.client),
-        make('td.code', ...subscriptionLink(problem)),
+        problem.subscription ? make('td.code', ...subscriptionLink(problem)) : make('td.soft', 'unknown'),
         make('td', problem.text),
     );
 

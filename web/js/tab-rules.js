@@ -21,8 +21,12 @@ const ruleRow = ({name, topic, read, write, deniedReads, deniedWrites, notes = [
     );
 
 async function showRules() {
-    const [{rules}] = await Promise.all([ask('listRules'), showAccess()]);
+    const search = input('rule-search').value;
+    const [{rules, totalCount}] = await Promise.all([ask('listRules', {search, count: 100}), showAccess()]);
     showRows('rules', rules.map(ruleRow));
+    $('no-rules').hidden ||= search != '';
+    $('rules-bar').hidden = !$('no-rules').hidden;
+    show($('rules-shown'), totalCount ? howMany(rules.length, totalCount, 'rule') : 'No rule contains this.');
 }
 
 async function showAccess() {
@@ -43,4 +47,4 @@ async function showAccess() {
     }
 }
 
-$('access-card').oninput = () => refreshSoon();
+$('access-card').oninput = $('rule-search').oninput = () => refreshSoon();

@@ -6,6 +6,7 @@
 
 const TYPING_MS = 600; /* until a topic filter counts as complete */
 const DRAWING_SHARE = 0.1; /* of the time between refreshes, so that a slow machine keeps up with counting */
+const MAX_HIDING_RULES = 3; /* that are named */
 
 let feed = new Feed('');
 /** @type {Replay | undefined} undefined: the filter is not valid */
@@ -87,10 +88,12 @@ async function showTry() {
 
 /** Say which rules hide messages from the user of the console. */
 async function showHiding() {
-    const {rules} = await ask('listRules', {topic: feed.topic || '#', clientid: mqtt?.id, username: input('user').value || undefined});
+    const who = {clientid: mqtt?.id, username: input('user').value || undefined};
+    const {rules, totalCount} = await ask('listRules', {topic: feed.topic || '#', ...who, onlyHiding: true, count: MAX_HIDING_RULES});
     showSentences('hidden-messages', [
         feed.isRefused && `The broker has refused this user's subscription to ${feed.topic}.`,
         ...rules.map(({hides, name, read}) => hides && `Rule ${name} shows you only messages with ${read}.`),
+        totalCount > rules.length && `In all, ${count(totalCount)} rules can hide messages from you.`,
     ]);
 }
 
@@ -106,11 +109,11 @@ function showValidity(answer, subscription) {
     const [from, to] = answer.valid ? [] : spotOf(pieces, answer).map(i => i - [...topic].length - 1);
     $('topic').ariaInvalid = String(from < 0);
     $('filter').ariaInvalid = String(from >= 0);
-    $('uses-card').hidden = !answer.valid;
+    $('result').hidden = $('uses-details').hidden = !answer.valid || !isMqttString(subscription.text);
     show($('underlined'), ...(from >= 0 ? underline([...filter], [from, to]) : [filter]), '\n');
     if (!answer.valid) return show($('summary'), make('span.bad', answer.text));
     const notes = [...topicNotes(topic), ...(answer.notes ?? [])].join(' · ');
-    const offers = fieldLinks(3).flatMap((link, i) => [i ? ' or ' : 'Try ', link]);
+    const offers = suggestions().slice(0, 3).flatMap((suggestion, i) => [i ? ' or ' : 'Try ', filterLink(suggestion)]);
     if (isPlain && !notes) show($('summary'), 'Without a filter everything is delivered. ', ...offers);
     else show($('summary'), make('span.only-heard', 'This filter is valid. '), make('span.no', notes));
     showSnippets(subscription);
@@ -184,7 +187,9 @@ function changeSubscription() {
 
 /* A whole subscription string in one of the two fields is for both. */
 $('topic').oninput = event => {
-    const parts = splitTyped(input('topic').value, event);
+    /* What the field had before, such as the # of a new page, is not part of a pasted subscription. */
+    const pasted = isPasted(event) ? splitTyped(/** @type {InputEvent} */ (event).data?.trim() ?? '', event) : undefined;
+    const parts = pasted?.[0] ? pasted : splitTyped(input('topic').value, event);
     if (parts && (input('filter').value == '' || isPasted(event))) {
         [input('topic').value, input('filter').value] = parts;
         $('filter').focus();

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The button "Publish": it sends the chosen message to the broker's subscribers, without the retain flag.
+ */
+'use strict';
+
+const MAX_HEADER_BYTES = 9; /* of a PUBLISH, without topic and properties */
+
+/** @type {Record<number, string>} by the reason code of PUBACK */
+const REFUSALS = {
+    0x87: 'Access control or a rule does not let this user publish the message.',
+    0x95: 'The message is too large for this broker.',
+};
+
+/** @param {Message} message */
+function payloadBytes({payload = '', payloadHex}) {
+    return payloadHex ? Uint8Array.from(payloadHex.match(/../g) ?? [], pair => parseInt(pair, 16)) : bytesOf(payload);
+}
+
+/** Throws a Failure, also instead of sending what would make the broker close the connection. */
+async function publishChosen() {
+    const {topic, properties: user, attributes} = chosen;
+    const properties = {user, contentType: attributes.$content_type, responseTopic: attributes.$response_topic};
+    const payload = payloadBytes(chosen);
+    if (!mqtt) throw new Failure(LOST);
+    if (!isWhole(chosen)) throw new Failure('The console has not kept this payload, because it is too large.');
+    if (chosen.decoded !== undefined) throw new Failure('The console does not publish Sparkplug messages.');
+    if (!isTopicFilter(topic) || /[+#]/.test(topic)) throw new Failure('Write a topic without #, + and control characters.');
+    if (!user.flat().every(isMqttString)) throw new Failure('A User Property is too long, or has a control character such as a tab.');
+    if (MAX_HEADER_BYTES + bytesOf(topic).length + publishProperties(properties).length + payload.length > mqtt.maxPacketBytes)
+        throw new Failure(REFUSALS[0x95]);
+    const code = await mqtt.publish(topic, payload, properties);
+    if (code >= 128) throw new Failure(REFUSALS[code] ?? `The broker refuses the message (reason code 0x${code.toString(16)}).`);
+}
+
+$('publish').onclick = async () => {
+    show($('published'));
+    try {
+        await publishChosen();
+        show($('published'), make('span.soft', `Published at ${clockOf(Date.now())}.`));
+    } catch (error) {
+        show($('published'), make('span.bad', textOf(error)));
+    }
+};
