@@ -222,7 +222,8 @@ bool rules_may_write(struct permissions *permissions, const struct mosquitto_evt
     return may;
 }
 
-/* Operators expect remote_username in $username. A rule that keeps that name out would let the bridge through. */
+/* Operators expect remote_username in $username (docs/broker.md, F73). A rule that keeps that name out would let the bridge
+ * through. */
 static void warn_of_nameless_bridge(struct permissions *permissions, const struct mosquitto *client) {
     const struct rule *rule = permissions->by_username;
     const char *id = mosquitto_client_id(client);
