@@ -4,6 +4,7 @@
  */
 #include "plugin/subscribe/requests.h"
 
+#include "filter/base/subscription.h"
 #include "filter/host.h"
 #include "plugin/access/cluster.h"
 #include "plugin/broker/broker.h"
@@ -131,7 +132,7 @@ static bool read_topic(char *text, struct sf_error *error) {
     struct sf_subscription split;
     sf_subscription_split(text, strlen(text), &split);
     size_t bytes = 0;
-    if (sf_topic_decode(text, split.topic_bytes, &bytes, error) != SF_OK) {
+    if (sf_topic_decode_mounted(text, split.topic_bytes, &bytes, error) != SF_OK) {
         return false;
     }
     text[bytes] = '\0';

@@ -22,15 +22,19 @@ static struct client *mounted(const char *id) {
     return client_connect(broker, &(struct client_options){.id = id, .listener = 2});
 }
 
-static void start(const char *config_file) {
-    broker =
-        broker_new(LISTENER("1") LISTENER("2") "mount_point " MOUNT "\n" PLUGIN NO_STATE CONTROL
-                                               "plugin_opt_config_file @DIR@/config.json\n");
+static void start_with(const char *store, const char *config_file) {
+    broker = broker_new(LISTENER("1") LISTENER("2") "mount_point " MOUNT "\n" PLUGIN CONTROL
+                                                    "plugin_opt_config_file @DIR@/config.json\n%s",
+                        store);
     broker_write_file(broker, "config.json", config_file);
     broker_stop_clocks(broker);
     broker_run(broker);
     reader = mounted("reader");
     writer = mounted("writer");
+}
+
+static void start(const char *config_file) {
+    start_with(NO_STATE, config_file);
 }
 
 /* `head`, as many letters as fit, and `tail`. */
@@ -65,6 +69,15 @@ static void test_retained_and_live_messages(void) {
     check_one_arrived(topic, "yes");
 }
 
+static void test_the_longest_subscription_string(void) {
+    start("{}");
+    const char *entry = longest("", "/%2B?x=1"), *topic = longest("", "/1234567");
+    subscribe(reader, entry, 1);
+    publish(writer, topic, "no", 1, "2");
+    publish(writer, topic, "yes", 1, "1");
+    check_one_arrived(topic, "yes");
+}
+
 static void test_a_deferred_message(void) {
     start("{}");
     const char *topic = longest("t/", "");
@@ -72,6 +85,26 @@ static void test_a_deferred_message(void) {
     publish(writer, topic, "first", 1, NULL);
     publish(writer, topic, "second", 1, NULL);
     check_one_arrived(topic, "first");
+    broker_pass_time(broker, 11000);
+    CHECK(client_await(reader, 1), "the deferred message");
+    check_one_arrived(topic, "second");
+}
+
+/* mosquitto.db would cut the topic of a queued message. */
+static void test_a_deferred_message_over_a_restart(void) {
+    start_with(SQLITE, "{}");
+    const char *topic = longest("t/", "");
+    reader = client_connect(
+        broker, &(struct client_options){"kept", .keep = true, .expiry_s = 3600, .listener = 2});
+    subscribe(reader, "t/%23?every:10s", 1);
+    publish(writer, topic, "first", 1, NULL);
+    publish(writer, topic, "second", 1, NULL);
+    check_one_arrived(topic, "first");
+    client_disconnect(reader);
+    REQUIRE(broker_stop(broker) == 0, "an orderly stop");
+    broker_run(broker);
+    writer = mounted("writer");
+    client_reconnect(reader);
     broker_pass_time(broker, 11000);
     CHECK(client_await(reader, 1), "the deferred message");
     check_one_arrived(topic, "second");
@@ -123,7 +156,9 @@ static void test_sparkplug(void) {
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_retained_and_live_messages),
+        TEST(test_the_longest_subscription_string),
         TEST(test_a_deferred_message),
+        TEST(test_a_deferred_message_over_a_restart),
         TEST(test_topic_filters_that_differ_only_at_the_end),
         TEST(test_rules),
         TEST(test_sparkplug),
