@@ -77,7 +77,8 @@ def list_rules(run: Run, n: int) -> None:
 
 
 def search(run: Run) -> None:
-    run.client.subscribe([f"{i}{'a' * 60000}?x=1" for i in range(10)])
+    for i in range(10):  # the broker limits the size of a SUBSCRIBE
+        run.client.subscribe([f"{i}{'a' * 60000}?x=1"])
     assert run.ask([{"command": "listFilters", "search": "A" * 30000 + "b"}])[0]["data"]["totalCount"] == 0
 
 
