@@ -102,7 +102,8 @@ uint64_t sf_digest_shape(const struct sf_message *message, const uint64_t key[2]
 
 enum { SF_REASON_BYTES = 320 };
 
-/* Returns NULL and the payload as JSON, or the reason why it cannot be decoded. The engine copies both. */
+/* Returns NULL and the payload as JSON, or the reason why it cannot be decoded. The engine copies both. JSON
+ * that comes with a reason is only for get:. to deliver; all fields are unknown. */
 typedef const char *sf_decode_fn(void *user, struct sf_text *json_out);
 
 /* Paths read what `decode` makes of the payload, and are unknown if it fails. $payload stays as it was sent. `decode` is

@@ -60,13 +60,14 @@ __attribute__((noinline)) static void keep_undecoded(struct sf_message *message)
 
 __attribute__((noinline)) static void decode_payload(struct sf_message *message) {
     const struct sf_paths *paths = &message->schema->fields.paths;
-    struct sf_text json;
+    struct sf_text json = {"", 0};
     keep_undecoded(message);
     const char *reason = message->decode(message->decode_user, &json);
-    if (reason == NULL && json.bytes > message->schema->max_payload_bytes) {
+    if (json.bytes > message->schema->max_payload_bytes) {
         reason = "the payload is too long as JSON";
+        json.bytes = 0;
     }
-    sf_json_load(&message->json, reason == NULL ? json : (struct sf_text){"", 0});
+    sf_json_load(&message->json, json);
     if (reason != NULL) {
         snprintf(message->reason, sizeof message->reason, "%s", reason);
         message->payload_fault = message->reason;

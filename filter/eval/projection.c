@@ -40,6 +40,22 @@ static void write_object(const struct sf_delivery *delivery, struct sf_message *
     write(user, "}", 1);
 }
 
+/* A subscriber who asks for values cannot read a payload that was not decoded. Only get:. may have a substitute. */
+static enum sf_content write_substitute(const struct sf_filter *filter, struct sf_message *message,
+                                        sf_write_fn *write, void *user) {
+    const struct sf_delivery *delivery = filter->delivery;
+    bool is_property;
+    const struct sf_text name =
+        sf_filter_field_name(filter, delivery->slots[delivery->starts[SF_LIST_GET]], &is_property);
+    if (sf_delivery_n(delivery, SF_LIST_GET) > 1 || is_property ||
+        !sf_text_equal(name, (struct sf_text){".", 1}) || !message->has_read_payload ||
+        message->json.bytes == 0) {
+        return SF_CONTENT_MISSING;
+    }
+    write(user, message->json.text, message->json.bytes);
+    return SF_CONTENT_TEXT;
+}
+
 enum sf_content sf_write_payload(const struct sf_filter *filter, struct sf_message *message,
                                  sf_write_fn *write, void *user) {
     const struct sf_delivery *delivery = filter->delivery;
@@ -54,7 +70,7 @@ enum sf_content sf_write_payload(const struct sf_filter *filter, struct sf_messa
                                                                               : SF_CONTENT_TEXT;
     }
     if (found == SF_CONTENT_UNREADABLE && n > 0 && message->decode != NULL) {
-        return SF_CONTENT_MISSING; /* a subscriber who asks for values cannot read the bytes either */
+        return write_substitute(filter, message, write, user);
     }
     if (found == SF_CONTENT_TEXT && n == 1) {
         write(user, text.data, text.bytes);

@@ -144,6 +144,9 @@ static void test_a_death_always_arrives(void) {
         {"2{1:'bdSeq' 11:3}", bdseq},
         {"2{2:1 11:3}", bdseq},
         {"", "{\"metrics\":{},\"count\":0}"},
+        {"2{2:1 11:3} 2{2:2 14:0}", "{}"},
+        {"4:'SPBV1.0_COMPRESSED' 5:x789c", "{}"},
+        {"!6f66666c696e65" /* offline */, "{}"},
     };
     struct broker *broker = with_formats(broker_new(WITH_FILE NO_STATE));
     broker_run(broker);
