@@ -201,7 +201,7 @@ static void note_lost(struct births *births, const char *topic, const char *reas
 static void keep_limit(struct births *births) {
     while (births->max_bytes != 0 && births->bytes > births->max_bytes) {
         struct birth *birth = births->by_use;
-        if (birth->device == SF_NO_ID) {
+        if (!births_is_last(birth)) {
             drop_table(births, birth);
         } else {
             note_lost(births, sf_intern_at(&births->devices, birth->device)->text,

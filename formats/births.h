@@ -78,6 +78,10 @@ struct birth *births_find(const struct births *births, const struct sparkplug_me
 /* The same for a message that does arrive. Its birth becomes the last one to be dropped. */
 struct birth *births_use(struct births *births, const struct sparkplug_message *message);
 
+static inline bool births_is_last(const struct birth *birth) {
+    return birth->device != SF_NO_ID;
+}
+
 /* Keep a birth beyond the next one of its device. It can still lose its table. */
 static inline void births_hold(struct birth *birth) {
     birth->n_holders++;

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/broker/decoding.h"
 
+#include "plugin/broker/backlogs.h"
 #include "plugin/broker/load_order.h"
 #include "plugin/broker/log.h"
+#include "util/clock.h"
 #include "util/map.h"
 
 #include <inttypes.h>
@@ -10,9 +12,13 @@
 
 #include <utlist.h>
 
-/* No event says that a message is gone. But its address is soon used again, so there are only many arrivals if many
- * messages wait. Beyond this number the oldest loses its birth. */
-enum { MAX_ARRIVALS = 250000, LOG_INTERVAL_S = 10 };
+/* No event says that a message is gone. Mostly the next one gets its address, which ends its arrival. After a long
+ * queue that does not happen, so a sweep removes the arrivals that are in no backlog. */
+enum {
+    MAX_ARRIVALS = 250000, /* beyond it, the oldest loses its birth */
+    SWEPT_EACH_S = 10000,
+    LOG_INTERVAL_S = 10,
+};
 
 struct arrival {
     const void *payload; /* may have been freed */
@@ -20,6 +26,9 @@ struct arrival {
     uint64_t hash;
     struct birth *birth; /* held; NULL: the message is from before a restart … */
     json_t *saved;       /* … and this string has its JSON */
+    uint64_t read_as;    /* its number for backlogs.h; 0: no copy was allowed yet */
+    uint8_t qos;         /* as READ has it */
+    bool is_retained;    /* the broker keeps it outside the queues */
     struct arrival *prev, *next;
 };
 
@@ -29,7 +38,11 @@ static struct {
     struct formats formats;
     struct map by_address;
     struct arrival *by_age;
+    struct arrival *next_to_sweep;
+    struct backlogs backlogs;
     uint64_t last_number;
+    uint64_t last_read;
+    time_t swept_at_s;
     time_t logged_at_s;
     bool has_ticked;
 } state;
@@ -56,11 +69,18 @@ static void release_meaning(const struct arrival *arrival) {
     }
 }
 
+static void unlist(struct arrival *arrival) {
+    if (state.next_to_sweep == arrival) {
+        state.next_to_sweep = arrival->next;
+    }
+    DL_DELETE(state.by_age, arrival);
+    release_meaning(arrival);
+}
+
 static void forget_arrival(struct arrival *arrival) {
     if (arrival != NULL) {
         map_remove(&state.by_address, arrival->payload, NULL);
-        DL_DELETE(state.by_age, arrival);
-        release_meaning(arrival);
+        unlist(arrival);
         free(arrival);
     }
 }
@@ -70,8 +90,7 @@ static void note_arrival(struct arrival noted) {
     struct arrival *arrival = find_arrival(noted.payload);
     hold_meaning(&noted);
     if (arrival != NULL) {
-        DL_DELETE(state.by_age, arrival);
-        release_meaning(arrival);
+        unlist(arrival);
     } else {
         arrival = malloc(sizeof *arrival);
         if (arrival == NULL || !map_put(&state.by_address, noted.payload, NULL, arrival)) {
@@ -122,7 +141,8 @@ void decoding_message_in(const struct mosquitto_evt_message *message) {
     if (birth == NULL) {
         forget_arrival(find_arrival(message->payload));
     } else {
-        note_arrival((struct arrival){message->payload, ++state.last_number, hash_of(&input), birth});
+        note_arrival((struct arrival){message->payload, ++state.last_number, hash_of(&input), birth,
+                                      .is_retained = message->retain});
     }
 }
 
@@ -133,6 +153,10 @@ void decoding_note_copy(const void *from, const void *to) {
     } else {
         note_arrival((struct arrival){to, original->number, original->hash, original->birth, original->saved});
     }
+}
+
+void decoding_forget_copy(const void *payload) {
+    forget_arrival(find_arrival(payload));
 }
 
 /* NULL: none was noted, or it was that of another message at this address. */
@@ -148,6 +172,50 @@ static const char *decode_as(const struct arrival *arrival, const struct format_
     }
     *json_out = (struct sf_text){json_string_value(arrival->saved), json_string_length(arrival->saved)};
     return NULL;
+}
+
+/* ---- messages that are gone ---- */
+
+void decoding_copy_allowed(const struct mosquitto_evt_acl_check *check) {
+    struct arrival *arrival = find_arrival(check->payload);
+    if (arrival == NULL || arrival->is_retained) {
+        return;
+    }
+    if (arrival->read_as == 0) {
+        arrival->read_as = ++state.last_read;
+        arrival->qos = check->qos;
+    }
+    backlogs_read(&state.backlogs, check->client, arrival->read_as, check->qos);
+}
+
+void decoding_copy_written(const struct mosquitto_evt_message *message) {
+    const struct arrival *arrival = find_arrival(message->payload);
+    if (arrival != NULL && arrival->read_as != 0) {
+        backlogs_written(&state.backlogs, message->client, arrival->read_as, arrival->qos, message->qos);
+    }
+}
+
+void decoding_client_offline(const struct mosquitto *client) {
+    backlogs_offline(&state.backlogs, client);
+}
+
+/* A message that is only probably gone keeps its birth while that costs little, because it is its device's last one. */
+static bool is_gone(const struct arrival *arrival, struct backlog_bounds bounds) {
+    const bool holds_old_birth = arrival->birth != NULL && !births_is_last(arrival->birth);
+    return arrival->read_as != 0 && arrival->read_as < (holds_old_birth ? bounds.probably : bounds.certainly);
+}
+
+static void sweep(void) {
+    const struct backlog_bounds bounds = backlogs_review(&state.backlogs, clock_ms());
+    struct arrival *arrival = state.next_to_sweep != NULL ? state.next_to_sweep : state.by_age;
+    for (size_t i = 0; i < SWEPT_EACH_S && arrival != NULL; i++) {
+        struct arrival *next = arrival->next;
+        if (is_gone(arrival, bounds)) {
+            forget_arrival(arrival);
+        }
+        arrival = next;
+    }
+    state.next_to_sweep = arrival;
 }
 
 /* ---- restarts ---- */
@@ -218,6 +286,7 @@ void decoding_deinit(void) {
         forget_arrival(state.by_age);
     }
     map_deinit(&state.by_address);
+    backlogs_deinit(&state.backlogs);
     formats_deinit(&state.formats);
     decoding_version = 0;
 }
@@ -238,7 +307,7 @@ static void warn_of_sparkplug_aware(void) {
     if (load_order_has_plugin("sparkplug_aware.so")) {
         log_warning(
             "mosquitto_sparkplug_aware.so is loaded. In Mosquitto 2.1.2, it crashes the broker when a birth has "
-            "an MQTT 5 property; plugin_opt_publisher and plugin_opt_cluster add one. Remove it, and ask nodes "
+            "a User Property; plugin_opt_publisher and plugin_opt_cluster add one. Remove it, and ask nodes "
             "for a rebirth instead (docs/sparkplug.md).");
     }
 }
@@ -258,6 +327,10 @@ void decoding_tick(time_t now_s) {
     if (!state.has_ticked) { /* all plugins are loaded by now */
         state.has_ticked = true;
         warn_of_sparkplug_aware();
+    }
+    if (state.last_read != 0 && now_s != state.swept_at_s) {
+        state.swept_at_s = now_s;
+        sweep();
     }
     log_lost_births(now_s);
 }

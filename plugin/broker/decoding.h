@@ -54,13 +54,22 @@ void decoding_message_in(const struct mosquitto_evt_message *message);
 /* The payload at `from` was copied to `to`. The copy keeps its birth. */
 void decoding_note_copy(const void *from, const void *to);
 
+/* Such a copy is freed. */
+void decoding_forget_copy(const void *payload);
+
+/* For READ that the plugin has allowed, MESSAGE_OUT before any payload is replaced, and CLIENT_OFFLINE. With these
+ * events, old births are freed when their messages have gone. Pass on all of them from the start, or none. */
+void decoding_copy_allowed(const struct mosquitto_evt_acl_check *check);
+void decoding_copy_written(const struct mosquitto_evt_message *message);
+void decoding_client_offline(const struct mosquitto *client);
+
 /* The JSON of a message that depends on a birth, to save with it. New. NULL: there is none, or out of memory. */
 json_t *decoding_save(const char *topic, struct sf_text payload) __attribute__((warn_unused_result));
 
 /* A saved message was read. `saved` is from decoding_save, or NULL; a reference is kept. */
 void decoding_restore(const char *topic, struct sf_text payload, json_t *saved);
 
-/* Log births that were lost, and at first a plugin that is dangerous beside Sparkplug. */
+/* Free what old messages have left, and log lost births. The first call warns of a dangerous plugin. */
 void decoding_tick(time_t now_s);
 
 /* The slow part of decoding_bind. */

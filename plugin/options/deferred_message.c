@@ -76,6 +76,7 @@ void deferred_message_unref(void *deferred) {
         mosquitto_property *properties = message->properties;
         mosquitto_property_free_all(&properties);
         message->budget->waiting_bytes -= message->bytes;
+        decoding_forget_copy(message->text + message->topic_bytes + 1);
         free(message);
     }
 }

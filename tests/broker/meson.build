@@ -55,6 +55,7 @@ broker_tests = [
     'share',
     'share_restart',
     'sparkplug',
+    'sparkplug_memory',
     'sparkplug_page',
     'sparkplug_state',
     'spelling',

@@ -59,7 +59,7 @@ void put_connect(struct fields *out, const struct mqtt_connect *options) {
     put_string(&body, "MQTT");
     put_byte(&body, (unsigned)options->protocol);
     put_byte(&body, connect_flags(options));
-    put_u16(&body, 0);
+    put_u16(&body, options->keepalive_s);
     if (options->protocol == 5) {
         struct fields properties = {.n = 0};
         if (options->expiry_s > 0) {

@@ -18,9 +18,10 @@ struct mqtt_connect {
     const struct publish *will;
     uint32_t will_delay_s; /* MQTT 5 */
     unsigned listener;     /* for wire_connect: number of the port, from 1 (also 0) */
+    uint16_t keepalive_s;
 };
 
-/* Append a CONNECT, without keep alive: nothing here depends on the clock. */
+/* Append a CONNECT. */
 void put_connect(struct fields *out, const struct mqtt_connect *options);
 
 /* Append a PUBLISH with this packet identifier (not sent with QoS 0). */

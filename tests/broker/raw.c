@@ -250,7 +250,8 @@ struct raw *raw_connect(struct broker *broker, const struct raw_options *options
                                                 .clean = !options->keep,
                                                 .expiry_s = options->expiry_s,
                                                 .receive_maximum = options->receive_maximum,
-                                                .will = options->will});
+                                                .will = options->will,
+                                                .keepalive_s = options->keepalive_s});
     bool sent = send_fields(raw, &packet);
     REQUIRE(sent, "the connection is closed");
     const struct raw_packet *connack = raw_expect(raw, RAW_CONNACK);
