@@ -41,7 +41,8 @@ class Stream:
         return end
 
     def has_qos_0(self, offer: Offer) -> bool:
-        return min(self.subscription.qos, offer.message.qos) == 0
+        is_deferred_alarm = self.job.kind != 'values' and self.job.time  # it has the subscription's QoS
+        return self.subscription.qos == 0 or offer.message.qos == 0 and not is_deferred_alarm
 
     def is_retired(self, offer: Offer, until: int) -> bool:
         return any(o.message.is_empty and offer.number < o.number and o.time <= until for o in self.offers)
@@ -128,10 +129,11 @@ def may_be_sent_again(stream: Stream, copy: Copy) -> bool:
     """Only then can the plugin not know whether the first copy has arrived."""
     faults = [Fault.FULL, Fault.DENIED]
     if stream.job.kind != 'values':
-        faults += STARTS
+        faults += [Fault.KILL]
     if stream.subscription.role == 'group':
-        faults += [Fault.BROKEN]
-    return bool(stream.during(copy.offer.time, copy.time, *faults))
+        faults += [Fault.AWAY, Fault.BROKEN, *STARTS]
+    is_queue_unknown = len(stream.during(copy.offer.time, copy.time, *STARTS)) > 1  # after a start, until the client returns
+    return is_queue_unknown or bool(stream.during(copy.offer.time, copy.time, *faults))
 
 
 def check_exactly_once(stream: Stream) -> Iterator[Breach]:
@@ -149,8 +151,9 @@ def check_order_across(subscriptions: list[Subscription]) -> Iterator[Breach]:
     newest: Counter[Hashable] = Counter()
     for (offer, stream), copy in sorted(firsts.items(), key=lambda item: item[1].place):
         series = copy.client, copy.topic, copy.qos
-        if offer.number < newest[series] and not stream.during(offer.time, copy.time, Fault.FULL, Fault.DENIED):
-            yield Breach(1, 'two subscriptions swap their messages', stream, offer)
+        faults = [Fault.FULL, Fault.DENIED] + [Fault.AWAY] * (stream.subscription.role == 'group')  # it was another member's turn
+        if offer.number < newest[series] and not stream.during(offer.time, copy.time, *faults):
+            yield Breach(1, 'messages of one topic are swapped', stream, offer)
         newest[series] = max(newest[series], offer.number)
 
 
@@ -189,8 +192,9 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
         old = copies[before - 1] if before else None
         is_urgent = offer.message.is_readable and job.urgent((old.offer if old else offer).message, offer.message)
         duration = job.time + SLACK if job.time and not is_urgent else 0
-        is_queued_at_once = not duration and not stream.has_qos_0(offer)
-        if stream.during(old.offer.time if old else 0, offer.time, *HOLD_UPS):
+        since = old.offer.time if old else 0
+        is_queued_at_once = not (duration or stream.has_qos_0(offer) or stream.during(since, offer.time, Fault.FULL, Fault.DENIED))
+        if stream.during(since, offer.time, *HOLD_UPS):
             duration += DOUBT
         deadline = stream.deadline(offer.time, duration)
         newer_at = NEVER if is_queued_at_once or deadline == offer.time else known_at  # nothing replaces a message that may not wait
