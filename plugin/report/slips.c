@@ -27,9 +27,8 @@ enum {
     LEAST_WORK = 1000, /* for a short payload */
     FIRST_MS =
         3000, /* messages that come so early may be retained ones, and another may follow that satisfies the filter */
-    MOST_REPLACED = 20, /* filters of one client between two TICKs that it is told about */
-    MOST_TIPS = 100,    /* of all clients between two TICKs */
-    ENOUGH = 20,        /* messages without a value, until the operator is told */
+    MOST_TIPS = 100, /* of all clients between two TICKs */
+    ENOUGH = 20,     /* messages without a value, until the operator is told */
     EVERYBODY = NOTE_FOR_CLIENT | NOTE_FOR_OPERATOR,
     SILENCE_MS = 10000, /* without a message on the topic */
 };
@@ -138,77 +137,6 @@ void slips_note_plain(struct slips *slips, const char *client_id, const char *en
         topic_lint(entry, false, add_note, &slip);
     } else if (looks_like_filter && why != NULL) {
         write_note(&slip, "%s", why);
-    }
-}
-
-/* A client can replace thousands of filters at once, and writing a note takes longer than all the rest. It is told about the
- * first ones. */
-static bool has_replaced_many(struct slips *slips, const struct mosquitto *client) {
-    slips->n_replaced = slips->replacing == client ? slips->n_replaced + 1 : 1;
-    slips->replacing = client;
-    return slips->n_replaced > MOST_REPLACED;
-}
-
-static void note_replaced(struct slips *slips, const struct subscription *subscription, const struct sf_filter *old) {
-    static const char replaced[] = "it has replaced the client's other filter for this topic filter. To have both,";
-    const char *plain = subscription->section->text;
-    bool is_shared = subscription->section->shared != NULL;
-    char *entry = entry_of(subscription);
-    char *a = is_shared ? NULL : subscription_entry("a", plain, sf_filter_text(old, NULL));
-    char *b = is_shared ? NULL : subscription_entry("b", plain, sf_filter_text(subscription->terms.filter, NULL));
-    struct slip slip = {.slips = slips, .client_id = subscription->session->id, .entry = entry, .audience = EVERYBODY};
-    if (a != NULL && b != NULL && strlen(a) + strlen(b) < NOTE_BYTES - 200) {
-        write_note(&slip, "%s subscribe to %s and %s, with names instead of a and b that no other client uses",
-                   replaced, a, b);
-    } else {
-        write_note(&slip, "%s join them with OR", replaced);
-    }
-    free(entry);
-    free(a);
-    free(b);
-}
-
-/* The client has subscribed to `text` with `filter` and without one. `replaced` names the subscription that is gone. */
-static void note_replaced_plain(struct slip *slip, const char *replaced, const char *text,
-                                const struct sf_filter *filter) {
-    char *apart = share_topic_offset(text) != 0 ? NULL : subscription_entry("a", text, sf_filter_text(filter, NULL));
-    if (apart != NULL && strlen(apart) < NOTE_BYTES - 250) {
-        write_note(slip,
-                   "it has replaced the client's %s for this topic filter. To have both, write the filter as %s, with "
-                   "a name instead of a that no other client uses",
-                   replaced, apart);
-    } else {
-        write_note(slip,
-                   "it has replaced the client's %s for this topic filter. To have both, give each its own share name",
-                   replaced);
-    }
-    free(apart);
-}
-
-/* A filter of the client may have replaced another one, or a subscription without a filter. */
-static void note_replacement(struct slips *slips, const struct subscription *subscription, const char *text,
-                             const struct sf_filter *replaced) {
-    const struct mosquitto *client = subscription->session->client;
-    bool was_plain = unfiltered_remove(&slips->unfiltered, client, text);
-    if ((replaced == NULL && !was_plain) || has_replaced_many(slips, client)) {
-        return;
-    }
-    if (replaced != NULL) {
-        note_replaced(slips, subscription, replaced);
-        return;
-    }
-    char *entry = entry_of(subscription);
-    struct slip slip = {.slips = slips, .client_id = subscription->session->id, .entry = entry, .audience = EVERYBODY};
-    note_replaced_plain(&slip, "unfiltered subscription", text, subscription->terms.filter);
-    free(entry);
-}
-
-void slips_begin_plain(struct slips *slips, const struct mosquitto *client, const char *text,
-                       const struct sf_filter *replaced) {
-    struct slip slip = {.slips = slips, .client_id = mosquitto_client_id(client), .entry = text, .audience = EVERYBODY};
-    unfiltered_add(&slips->unfiltered, client, text);
-    if (replaced != NULL && !has_replaced_many(slips, client)) {
-        note_replaced_plain(&slip, "filter", text, replaced);
     }
 }
 
@@ -329,14 +257,10 @@ static void look_at(struct slips *slips, struct newcomer *newcomer) {
     free(entry);
 }
 
-void slips_begin(struct slips *slips, struct subscription *subscription, const char *text,
-                 const struct sf_filter *replaced) {
+void slips_begin(struct slips *slips, struct subscription *subscription) {
     bool is_own = subscription->terms.default_number == 0; /* the client has written the filter */
     subscription->watched = is_own ? SLIPS_WATCHED : 0;
     subscription->unjudged = (uint32_t)subscription_dropped(subscription);
-    if (is_own && !subscription->takes_all) {
-        note_replacement(slips, subscription, text, replaced);
-    }
     note_format(slips, subscription);
     if (slips->readers[subscription->session->hash % SLIPS_READERS]) {
         give_tip(slips, subscription);
@@ -477,7 +401,7 @@ void slips_watch(struct slips *slips, struct subscription *subscription, struct 
 }
 
 void slips_tick(struct slips *slips, time_t now_s) {
-    slips->replacing = NULL;
+    replacements_tick(&slips->replacements);
     slips->work = 0;
     slips->n_tips = 0;
     look_at(slips, &slips->newcomers[slips->looked_at++ % SLIPS_NEWCOMERS]);

@@ -12,7 +12,7 @@
 #include "config/settings.h"
 #include "filter/subfilter.h"
 #include "plugin/report/note_queue.h"
-#include "plugin/report/unfiltered.h"
+#include "plugin/report/replacements.h"
 
 #include <stddef.h>
 
@@ -35,11 +35,9 @@ struct newcomer {
 
 struct slips {
     struct note_queue notes;
-    struct unfiltered unfiltered;
+    struct replacements replacements;
     const struct settings *settings;
     const struct subscriptions *subscriptions;
-    const struct mosquitto *replacing; /* the client that replaced a filter last, since the last TICK; only compared */
-    unsigned n_replaced;               /* by it */
     struct newcomer newcomers[SLIPS_NEWCOMERS]; /* a ring; each TICK looks at one */
     unsigned next_newcomer;
     unsigned looked_at;
@@ -57,14 +55,8 @@ void slips_note_filter(struct slips *slips, const char *client_id, const char *e
 /* A client subscribes without a filter. `why` a '?' in `entry` does not begin one. */
 void slips_note_plain(struct slips *slips, const char *client_id, const char *entry, const char *why);
 
-/* The client has this subscription to `text` from now on. It has `replaced` another filter of the client, which may still
- * be wanted (NULL: it has not). */
-void slips_begin(struct slips *slips, struct subscription *subscription, const char *text,
-                 const struct sf_filter *replaced);
-
-/* The client has subscribed to `text` without a filter. It has `replaced` a filter of the client (NULL: it has not). */
-void slips_begin_plain(struct slips *slips, const struct mosquitto *client, const char *text,
-                       const struct sf_filter *replaced);
+/* The client has this subscription from now on. */
+void slips_begin(struct slips *slips, struct subscription *subscription);
 
 /* The client has got no default filter for `text`. Tell the operator if it would get one for a part of these topics. */
 void slips_note_missed_default(struct slips *slips, const struct default_filters *default_filters,

@@ -357,7 +357,10 @@ static struct subscription *add(struct requests *requests, const struct mosquitt
     struct subscription *subscription = store_subscribe(requests->store, &wanted);
     if (subscription != NULL) {
         subscription->connection = subscription->session->connection;
-        slips_begin(requests->slips, subscription, plain, replaced);
+        if (default_number == 0 && !subscription->takes_all) {
+            replacements_subscribed(&requests->slips->replacements, event->client, plain, filter, replaced);
+        }
+        slips_begin(requests->slips, subscription);
     }
     sf_filter_unref(replaced);
     free(group_filter);
@@ -450,7 +453,7 @@ static int commit(struct requests *requests, struct mosquitto_evt_subscribe *eve
     }
     if (requests->pending.buffer == NULL) { /* the client has written no filter */
         struct sf_filter *replaced = find_replaced(requests, event, NULL);
-        slips_begin_plain(requests->slips, event->client, text, replaced);
+        replacements_subscribed(&requests->slips->replacements, event->client, text, NULL, replaced);
         sf_filter_unref(replaced);
     }
     if (filter != NULL || !commit_default(requests, event)) {
@@ -504,7 +507,7 @@ int requests_unsubscribe(struct requests *requests, struct mosquitto_evt_unsubsc
         mosquitto_free(topic);
     }
     char *text = event->data.topic_filter;
-    (void)unfiltered_remove(&requests->slips->unfiltered, event->client, text);
+    replacements_unsubscribed(&requests->slips->replacements, event->client, text);
     struct subscription *held = store_find(requests->store, event->client, text);
     if (held != NULL && held->section->shared != NULL && !set_text(event, mosquitto_strdup(held->section->text))) {
         return MOSQ_ERR_NOMEM;
