@@ -66,6 +66,24 @@ void report_many(const char *prefix, int n, const char *payload, bool is_retaine
     }
 }
 
+void play(const char *topic, const char *payloads, int qos) {
+    char word[64];
+    for (int n; sscanf(payloads, "%63s%n", word, &n) == 1; payloads += n) {
+        char *flag = strstr(word, "(r)");
+        if (flag != NULL) {
+            *flag = '\0';
+        }
+        if (strcmp(word, ".") == 0) {
+            pass(2);
+        } else {
+            client_publish(
+                writer, &(struct publish){
+                            .topic = topic, .payload = word, .qos = qos, .retain = flag != NULL});
+        }
+    }
+    turns();
+}
+
 struct client *reader_of(const char *id, const char *subscription, int qos) {
     struct client *reader = keep(broker, id);
     subscribe(reader, subscription, qos);
@@ -146,4 +164,10 @@ struct drained drain_for(struct raw *raw, int seconds) {
 
 struct drained drain(struct raw *raw) {
     return drain_for(raw, 5);
+}
+
+void check_row(struct raw *raw, const char *expected, size_t row) {
+    const struct drained got = drain(raw);
+    CHECK(strcmp(got.payloads, expected) == 0, "row %zu: '%s' arrived, not '%s'", row, got.payloads,
+          expected);
 }

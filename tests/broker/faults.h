@@ -36,6 +36,9 @@ void report(const char *topic, const char *payload);
 void retain(const char *topic, const char *payload);
 void report_many(const char *prefix, int n, const char *payload, bool is_retained);
 
+/* Publish the words of `payloads` in turn. "(r)" after one sets the retain flag, and a "." lets two seconds pass. */
+void play(const char *topic, const char *payloads, int qos);
+
 /* A client with a persistent session and this subscription. */
 struct client *reader_of(const char *id, const char *subscription, int qos);
 
@@ -61,6 +64,9 @@ struct drained {
 /* Acknowledge everything, until nothing has come for so many seconds. drain waits for five. */
 struct drained drain_for(struct raw *raw, int seconds);
 struct drained drain(struct raw *raw);
+
+/* That these payloads arrive: in a row of a table, or by themselves. */
+void check_row(struct raw *raw, const char *expected, size_t row);
 
 #define CHECK_DRAINED(raw, expected)                                                               \
     do {                                                                                           \

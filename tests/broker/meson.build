@@ -38,6 +38,7 @@ broker_tests = [
     'options_memory',
     'options_queues',
     'options_random',
+    'options_state',
     'overlaps',
     'payloads',
     'pipes',

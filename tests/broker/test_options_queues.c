@@ -5,31 +5,10 @@
  */
 #include "tests/broker/faults.h"
 
-#include <stdio.h>
-
 #define DOOR_OPEN   "door?becomes&$payload>0"
 #define DOOR_CLOSED "%2B?becomes&$payload<0"
 
 enum { MIRROR = 1 | RETAIN_AS_PUBLISHED, MIRROR_QOS_2 = 2 | RETAIN_AS_PUBLISHED };
-
-/* Publish the words of `payloads` in turn. "(r)" after one sets the retain flag, and a "." lets two seconds pass. */
-static void play(const char *topic, const char *payloads, int qos) {
-    char word[64];
-    for (int n; sscanf(payloads, "%63s%n", word, &n) == 1; payloads += n) {
-        char *flag = strstr(word, "(r)");
-        if (flag != NULL) {
-            *flag = '\0';
-        }
-        if (strcmp(word, ".") == 0) {
-            pass(2);
-        } else {
-            client_publish(
-                writer, &(struct publish){
-                            .topic = topic, .payload = word, .qos = qos, .retain = flag != NULL});
-        }
-    }
-    turns();
-}
 
 static void away(const char *subscription, unsigned options) {
     raw_disconnect(slow_reader_of(subscription, options));
@@ -40,12 +19,6 @@ static void pause_for(int seconds) {
         broker_pass_time(broker, 10000);
         turns();
     }
-}
-
-static void check_row(struct raw *raw, const char *expected, size_t row) {
-    const struct drained got = drain(raw);
-    CHECK(strcmp(got.payloads, expected) == 0, "row %zu: '%s' arrived, not '%s'", row, got.payloads,
-          expected);
 }
 
 /* ---- clients that are away ---- */

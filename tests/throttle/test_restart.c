@@ -90,11 +90,41 @@ static void test_values_that_cannot_be_read_any_more_still_arrive(void) {
     }
 }
 
+static void *share(void *copy) {
+    return copy;
+}
+
+/* New rules give a member another share group, whose throttle has been through other reloads. */
+static void test_a_merged_throttle_goes_on(void) {
+    struct world *world = world_open("changed");
+    world_run(world, "0 !reload; 0 a 1");
+    struct throttle *old = world->throttle;
+    world->throttle = throttle_new(world->filter, &world->host, &world->budget);
+    throttle_merge(world->throttle, old, share);
+    throttle_free(old);
+    const char *got = world_run(world, "1 a 1; 2 a 2");
+    CHECK(strcmp(got, "2 a 2") == 0, "%s", got);
+}
+
+/* The host could send a message only at 50 seconds. */
+static void test_times_count_from_when_a_message_was_sent(void) {
+    static const char *const filters[] = {"every:1m", "changed&refresh:1m"};
+    for (size_t i = 0; i < N_ROWS(filters); i++) {
+        struct world *world = world_open(filters[i]);
+        world_run(world, "0 a 1");
+        throttle_sent(world->throttle, throttle_ticket(world->throttle)->key, 50000);
+        const char *got = world_run(world, i == 0 ? "70 a 1; 110" : "70 a 1; 110 a 1");
+        CHECK(strcmp(got, "110 a 1") == 0, "%s: %s", filters[i], got);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
-        TEST(test_values_that_cannot_be_read_any_more_still_arrive),
         TEST(test_restart),
         TEST(test_an_unreadable_message_is_not_lost),
+        TEST(test_values_that_cannot_be_read_any_more_still_arrive),
+        TEST(test_a_merged_throttle_goes_on),
+        TEST(test_times_count_from_when_a_message_was_sent),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

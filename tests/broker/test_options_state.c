@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * What delivery options remember across restarts and new rules, and what the operator learns at their limits.
+ */
+#include "tests/broker/faults.h"
+
+#define SPLIT "{\"rules\":[{\"name\":\"r\",\"topic\":\"f/#\",\"read\":\"x = $clientid\"}]}"
+
+static bool contains(const struct raw_packet *packet, const char *bytes, size_t n) {
+    size_t at = 0;
+    while (at + n <= packet->bytes && memcmp(packet->body + at, bytes, n) != 0) {
+        at++;
+    }
+    return at + n <= packet->bytes;
+}
+
+/* ---- restarts ---- */
+
+static void test_a_deferred_message_keeps_all_properties_and_its_flag(void) {
+    /* topic t; Payload Format Indicator 1, Content Type "c", Correlation Data 00 ff, Response Topic "r"; payload "2" */
+    static const char body[] = "\0\1t"
+                               "\17"
+                               "\1\1"
+                               "\3\0\1c"
+                               "\11\0\2\0\377"
+                               "\10\0\1r"
+                               "2";
+    begin(PERSISTENT);
+    raw_disconnect(slow_reader_of("t?every:3s", RETAIN_AS_PUBLISHED));
+    report("t", "1");
+    struct raw *device = raw_connect(broker, &(struct raw_options){.id = "device"});
+    raw_send_packet(device, RAW_PUBLISH | 1, body, sizeof body - 1);
+    raw_disconnect(device);
+    stop_and_start();
+    struct raw *raw = slow_connect();
+    pass(4);
+    const struct raw_packet *packet = raw_expect(raw, RAW_PUBLISH);
+    CHECK(packet->retain && contains(packet, body, sizeof body - 1),
+          "the packet is as it was sent");
+}
+
+static void test_the_log_counts_what_a_lower_limit_leaves_out(void) {
+    begin(PERSISTENT);
+    raw_disconnect(slow_reader_of("f/%2B?silent:2s", 1));
+    report_many("f", 5, "cold", false);
+    broker_configure(broker, PLUGIN PERSISTENT "plugin_opt_max_topics 2\n");
+    stop_and_start();
+    CHECK(broker_log_count(broker, ": 3 deferred messages and watchdogs were not restored") == 1,
+          "the warning");
+    CHECK_DRAINED(slow_connect(), "cold cold");
+}
+
+static void test_a_replay_after_a_restart_repeats_no_alarm(void) {
+    begin(PERSISTENT);
+    raw_disconnect(slow_reader_of("t?silent:1s", 1));
+    play("t", "cold(r) .", 1);
+    stop_and_start();
+    struct raw *raw = slow_connect();
+    CHECK_DRAINED(raw, "cold");
+    raw_subscribe_granted(raw, "t?silent:1s", 1);
+    CHECK_DRAINED(raw, "");
+}
+
+/* ---- share groups ---- */
+
+static void test_watchdogs_of_a_group_that_rules_have_changed_survive_a_crash(void) {
+    static const char *const rules[][2] = {{"{}", SPLIT}, {SPLIT, "{}"}};
+    for (size_t i = 0; i < N_ROWS(rules); i++) {
+        begin(SQLITE CONFIG);
+        reload("config.json", rules[i][0]);
+        client_disconnect(reader_of("a", "$share/g/f/%2B?silent:5s", 1));
+        client_disconnect(reader_of("b", "$share/g/f/%2B?silent:5s", 1));
+        publish(writer, "f/a", "a", 1, "a");
+        publish(writer, "f/b", "b", 1, "b");
+        reload("config.json", rules[i][1]);
+        pass(1);
+        save(broker, writer);
+        kill_and_start();
+        struct client *a = keep(broker, "a"), *b = keep(broker, "b");
+        pass(6);
+        size_t n = count_arrived(a, writer) + count_arrived(b, writer);
+        CHECK(n == 2, "row %zu: %zu alarms", i, n);
+    }
+}
+
+static void test_members_that_move_together_bring_an_alarm_once(void) {
+    begin(NO_STATE CONFIG);
+    for (char id[] = "a"; id[0] < 'e'; id[0]++) {
+        client_disconnect(reader_of(id, "$share/g/f/%2B?silent:1s", 1));
+    }
+    publish(writer, "f/a", "cold", 1, "a");
+    pass(2);
+    reload("config.json", "{\"rules\":[{\"name\":\"r\",\"topic\":\"f/#\",\"read\":\"x = 'a'\"}]}");
+    check_count(keep(broker, "a"), 1);
+}
+
+/* ---- repeats ---- */
+
+static void test_a_deferred_repeat_replaces_a_dropped_value(void) {
+    begin(NO_STATE SMALL_QUEUE);
+    struct raw *raw = stalled("t?every:1s&changed:.v&get:.n", 1, 10);
+    play("t", "{\"v\":1,\"n\":1} {\"v\":1,\"n\":2} .", 1);
+    CHECK_DRAINED(raw, "2");
+}
+
+/* ---- limits ---- */
+
+static void test_the_warning_names_the_client_that_reached_a_limit_first(void) {
+    begin(NO_STATE "plugin_opt_max_topics_per_client 1\n");
+    (void)reader_of("first", "f/%2B?silent:1h", 1);
+    (void)reader_of("second", "f/%2B?silent:1h", 1);
+    report_many("f", 2, "cold", false);
+    pass(1);
+    CHECK(broker_log_count(broker, "client first: its filters") == 1, "the first");
+}
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_a_deferred_message_keeps_all_properties_and_its_flag),
+        TEST(test_the_log_counts_what_a_lower_limit_leaves_out),
+        TEST(test_a_replay_after_a_restart_repeats_no_alarm),
+        TEST(test_watchdogs_of_a_group_that_rules_have_changed_survive_a_crash),
+        TEST(test_members_that_move_together_bring_an_alarm_once),
+        TEST(test_a_deferred_repeat_replaces_a_dropped_value),
+        TEST(test_the_warning_names_the_client_that_reached_a_limit_first),
+    };
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}
