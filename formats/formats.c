@@ -62,8 +62,7 @@ bool formats_cover(const struct format_input *input) {
 enum format_role formats_role(const struct formats *formats, const char *topic,
                               char data_topic_out[BIRTH_TOPIC_BYTES]) {
     struct sparkplug_topic read;
-    if (formats->topics == NULL || formats->topics->n == 0 || !formats_may_cover(topic) ||
-        !sparkplug_read_topic(topic, &read) || read.is_certificate ||
+    if (!formats_may_cover(topic) || !sparkplug_read_topic(topic, &read) || read.is_certificate ||
         (read.verb != SPARKPLUG_BIRTH && read.verb != SPARKPLUG_DEATH) ||
         !format_topics_overlap(formats->topics, topic) ||
         sparkplug_write_topic(&read, SPARKPLUG_DATA, data_topic_out, BIRTH_TOPIC_BYTES).bytes == 0) {

@@ -47,6 +47,10 @@ void formats_init(struct formats *formats, size_t max_payload_bytes, size_t max_
 /* A zeroed struct is allowed. */
 void formats_deinit(struct formats *formats);
 
+static inline bool formats_has_any(const struct formats *formats) {
+    return formats->topics != NULL && formats->topics->n > 0;
+}
+
 /* A quick test that rules out most other topics: those of Sparkplug have "spBv1.0". */
 static inline bool formats_may_cover(const char *topic) {
     return strchr(topic, 'B') != NULL;

@@ -180,12 +180,10 @@ static bool must_defer(const struct throttle *throttle, const struct record *rec
 }
 
 static enum throttle_answer pace(struct throttle *throttle, struct record *record,
-                                 struct throttle_message *message, const struct sample *sample,
-                                 bool is_urgent, uint64_t now_ms) {
-    const bool is_birth_or_death = role_of(throttle, message) != FORMAT_OTHER;
-    if (is_birth_or_death) {
-        release_deferred(throttle, record, now_ms);
-    } else if (!is_urgent && must_defer(throttle, record, message, sample, now_ms)) {
+                                 const struct throttle_message *message,
+                                 const struct sample *sample, bool is_urgent, uint64_t now_ms) {
+    if (!is_urgent && must_defer(throttle, record, message, sample, now_ms) &&
+        !skips_interval(throttle, message)) {
         if (defer(throttle, record, message, sample, now_ms)) {
             return THROTTLE_DEFER;
         }
@@ -193,8 +191,7 @@ static enum throttle_answer pace(struct throttle *throttle, struct record *recor
         return deliver(throttle, record, message, sample, now_ms);
     }
     if (is_urgent || has_changed(throttle, record, sample->words, message->is_mirrored, now_ms)) {
-        throttle->ticket.is_event =
-            is_urgent || (is_birth_or_death && throttle->delivery->every_s > 0);
+        throttle->ticket.is_event = is_urgent || skips_interval(throttle, message);
         return deliver(throttle, record, message, sample, now_ms);
     }
     COUNT(throttle, unchanged);
@@ -243,6 +240,9 @@ enum throttle_answer pace_take(struct throttle *throttle, struct throttle_messag
     if (message->is_replay && is_behind(throttle, record)) {
         /* A mirror needs the retained message too. What is deferred follows it. */
         return message->is_mirrored && !defers_retained(record) ? THROTTLE_DELIVER : THROTTLE_DROP;
+    }
+    if (record != NULL && record->deferred != NULL && skips_interval(throttle, message)) {
+        release_deferred(throttle, record, now_ms);
     }
     if (!is_readable || !sample_values(throttle->filter, throttle->records.host, message, sample)) {
         return take_unreadable(throttle, record, message, sample, now_ms);

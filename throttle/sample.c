@@ -57,14 +57,48 @@ static uint64_t hash_payload(const struct throttle_host *host, struct throttle_m
     return message->payload_hash;
 }
 
-void sample_read_topic(const struct throttle_host *host, struct throttle_message *message) {
+/* ---- topics ---------------------------------------------------------------------------------------------------- */
+
+/* Whether two topics may share a key. Access control may hide one of them (docs/guarantees.md, promise 5). */
+static bool may_join_topics(const struct sf_delivery *delivery, const struct throttle_host *host) {
+    return !delivery->is_per_topic && !host->per_topic;
+}
+
+static bool has_formats(const struct throttle_host *host) {
+    return host->formats != NULL && formats_has_any(host->formats);
+}
+
+enum format_role sample_role(const struct sf_delivery *delivery, const struct throttle_host *host,
+                             const struct throttle_message *message) {
     char data_topic[BIRTH_TOPIC_BYTES];
-    message->topic_hash = hash(host, 0, message->topic, message->topic_bytes);
-    message->role = host->formats == NULL ? FORMAT_OTHER
-                                          : formats_role(host->formats, message->topic, data_topic);
-    if (message->role != FORMAT_OTHER) {
-        message->data_topic_hash = hash(host, 0, data_topic, strlen(data_topic));
+    if (!has_formats(host) || !may_join_topics(delivery, host)) {
+        return FORMAT_OTHER;
     }
+    return formats_role(host->formats, message->topic, data_topic);
+}
+
+/* The result for a birth or death depends on the options, so it is not kept. Not inline: the buffer is large. */
+__attribute__((noinline)) static uint64_t
+hash_topic_with_formats(const struct sf_delivery *delivery, const struct throttle_host *host,
+                        struct throttle_message *message) {
+    char data_topic[BIRTH_TOPIC_BYTES];
+    const bool is_birth_or_death =
+        formats_role(host->formats, message->topic, data_topic) != FORMAT_OTHER;
+    if (is_birth_or_death && may_join_topics(delivery, host)) {
+        return hash(host, 0, data_topic, strlen(data_topic));
+    }
+    const uint64_t result = hash(host, 0, message->topic, message->topic_bytes);
+    message->topic_hash = is_birth_or_death ? 0 : result;
+    return result;
+}
+
+uint64_t sample_hash_topic(const struct sf_delivery *delivery, const struct throttle_host *host,
+                           struct throttle_message *message) {
+    if (has_formats(host)) {
+        return hash_topic_with_formats(delivery, host, message);
+    }
+    message->topic_hash = hash(host, 0, message->topic, message->topic_bytes);
+    return message->topic_hash;
 }
 
 /* ---- the key --------------------------------------------------------------------------------------------------- */
@@ -72,8 +106,7 @@ void sample_read_topic(const struct throttle_host *host, struct throttle_message
 bool sample_key(const struct sf_delivery *delivery, const struct throttle_host *host,
                 struct throttle_message *message, uint64_t *key_out) {
     uint64_t key = 0;
-    bool is_whole =
-        sf_delivery_n(delivery, SF_LIST_PER) > 0 && sample_may_join_topics(delivery, host);
+    bool is_whole = sf_delivery_n(delivery, SF_LIST_PER) > 0 && may_join_topics(delivery, host);
     for (size_t i = delivery->starts[SF_LIST_PER]; i < delivery->starts[SF_LIST_PER + 1]; i++) {
         struct sf_text text;
         enum sf_content content =

@@ -57,32 +57,20 @@ static inline struct sample_cache *sample_cache_clear(struct sample_cache *cache
 size_t sample_n_changed(const struct sf_delivery *delivery);
 size_t sample_n_words(const struct sf_delivery *delivery);
 
-/* Calculate topic_hash, role and data_topic_hash of a message. */
-void sample_read_topic(const struct throttle_host *host, struct throttle_message *message);
-
-/* Whether two topics may share a key. Access control may hide one of them (docs/guarantees.md, promise 5). */
-static inline bool sample_may_join_topics(const struct sf_delivery *delivery,
-                                          const struct throttle_host *host) {
-    return !delivery->is_per_topic && !host->per_topic;
-}
-
 /* Whether these options treat the message as a birth or death. */
-static inline enum format_role sample_role(const struct sf_delivery *delivery,
-                                           const struct throttle_host *host,
-                                           struct throttle_message *message) {
-    if (message->topic_hash == 0) {
-        sample_read_topic(host, message);
-    }
-    return message->role != FORMAT_OTHER && sample_may_join_topics(delivery, host) ? message->role
-                                                                                   : FORMAT_OTHER;
-}
+enum format_role sample_role(const struct sf_delivery *delivery, const struct throttle_host *host,
+                             const struct throttle_message *message);
+
+/* The slow part of sample_topic. */
+uint64_t sample_hash_topic(const struct sf_delivery *delivery, const struct throttle_host *host,
+                           struct throttle_message *message);
 
 /* The hash of the topic, or for a birth or death that of its DATA topic. Without per: this is the key. */
 static inline uint64_t sample_topic(const struct sf_delivery *delivery,
                                     const struct throttle_host *host,
                                     struct throttle_message *message) {
-    return sample_role(delivery, host, message) == FORMAT_OTHER ? message->topic_hash
-                                                                : message->data_topic_hash;
+    return message->topic_hash != 0 ? message->topic_hash
+                                    : sample_hash_topic(delivery, host, message);
 }
 
 /* Find out to which key a message belongs. False: the payload cannot be read. */

@@ -32,8 +32,16 @@ struct throttle {
 /* ---- messages -------------------------------------------------------------------------------------------------- */
 
 static inline enum format_role role_of(const struct throttle *throttle,
-                                       struct throttle_message *message) {
-    return sample_role(throttle->delivery, throttle->records.host, message);
+                                       const struct throttle_message *message) {
+    return message->topic_hash != 0
+               ? FORMAT_OTHER
+               : sample_role(throttle->delivery, throttle->records.host, message);
+}
+
+/* `every` defers no birth or death. */
+static inline bool skips_interval(const struct throttle *throttle,
+                                  const struct throttle_message *message) {
+    return throttle->delivery->every_s > 0 && role_of(throttle, message) != FORMAT_OTHER;
 }
 
 static inline uint64_t topic_hash_of(const struct throttle *throttle,

@@ -92,9 +92,7 @@ struct throttle_message {
     bool is_replay;             /* it is retained, and comes because of a SUBSCRIBE */
     struct sample_cache *cache; /* cleared for this message (sample.h); NULL: no work is shared */
     /* Calculated for the first subscription that needs them. The host sets them to 0. */
-    uint64_t topic_hash;
-    enum format_role role;    /* comes with topic_hash */
-    uint64_t data_topic_hash; /* of a birth or death */
+    uint64_t topic_hash; /* stays 0 for a birth or death */
     uint64_t payload_hash;
     const struct sf_filter *has_values_for; /* of get: */
 };

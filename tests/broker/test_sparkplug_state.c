@@ -38,6 +38,7 @@ static const struct history histories[] = {
 
     /* deaths */
     {"every:1m" GET, "NBIRTH/n=1 NDATA/n=2 NDEATH/n=3 NBIRTH/n=4 NDEATH/n=5 NBIRTH/n=6", "1 2 3 4 5 6"},
+    {"every:1m&changed:.metrics.T" GET, "NDATA/n=1 NDATA/n=2 NDEATH/n NBIRTH/n=3", "1 2 3"},
     {"silent:1m" GET, "DBIRTH/n/a=1 DDATA/n/a=2 +40 DDEATH/n/a=3 +10 DDATA/n/b=4", "2 4"},
     {"silent:1m" GET, "NBIRTH/n=1 NDEATH/n=2 +40 NBIRTH/n=3 +40 NDATA/n=4", "4"},
     {"becomes:1m" HOT, "NDATA/n=90 NDEATH/n", "90"},
