@@ -106,14 +106,11 @@ static bool has_right_payload(const struct twin_client *client, const struct rec
                               const struct received_copy *copy) {
     const bool is_whole = is_equal(&plain->payload, &copy->payload);
     const bool is_value = copy->payload.n == 1 && copy->payload.bytes[0] == '1';
-    switch (client->gets_value ? run.messages[copy->message].payload : TOO_LONG) {
-    case READABLE:
-        return is_value;
-    case MAYBE_READABLE:
+    const struct sent_message *message = &run.messages[copy->message];
+    if (client->gets_value && message->payload == MAYBE_READABLE) {
         return is_value || is_whole;
-    default:
-        return is_whole;
     }
+    return client->gets_value && message->payload == READABLE ? is_value : is_whole;
 }
 
 /* NULL: none. */

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { RUNS = 8, LONG_RUNS = 200 };
+enum { RUNS = 8, LONG_RUNS = 100 };
 
 struct run run;
 

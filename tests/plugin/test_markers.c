@@ -75,6 +75,20 @@ static void test_patterns(void) {
     CHECK(n_matches > 1000, "only %zu matched", n_matches);
 }
 
+/* Another plugin may subscribe a hidden session to anything. */
+static void test_a_topic_filter_that_is_longer_than_all_markers(void) {
+    static char topic[1000] = "a/";
+    char pattern[100];
+    start();
+    read_pattern("a/+/b", pattern);
+    for (size_t bytes = 3; bytes < sizeof topic; bytes++) {
+        topic[bytes - 1] = bytes == 500 ? '/' : 'b';
+        const char *written = marker_topic_filter(&markers, bytes < 500 ? "" : "//+", topic);
+        CHECK(written[0] == '\0' || strcmp(written, topic) == 0, "%zu bytes give '%s'", bytes,
+              written);
+    }
+}
+
 static size_t count_sessions(void) {
     broker_tick(1); /* those that have ended go */
     size_t n = 0;
@@ -140,6 +154,7 @@ static void test_room(void) {
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_patterns),
+        TEST(test_a_topic_filter_that_is_longer_than_all_markers),
         TEST(test_hidden_sessions),
         TEST(test_hidden_sessions_that_others_end),
         TEST(test_room),

@@ -209,6 +209,22 @@ static void test_a_member_is_described_rightly_or_not_at_all(void) {
     free(expected);
 }
 
+/* The conditions of the last topic are kept. Without memory for its name they must not count for the one before. */
+static void test_no_memory_for_a_topic(void) {
+    start("tenant = $username");
+    const char *const properties[] = {"tenant", users[1], NULL};
+    struct mosquitto_evt_acl_check ruled = message_new("t/1", properties);
+    struct mosquitto_evt_acl_check unruled =
+        message_new("a much longer topic without any rule", properties);
+    CHECK(!ask(ruled, 0), "before");
+    memory_arm(0);
+    CHECK(ask(unruled, 0), "the other topic");
+    CHECK(memory_disarm(), "memory never ran out");
+    CHECK(!ask(ruled, 0), "afterwards");
+    message_free(&ruled);
+    message_free(&unruled);
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_memory_that_is_used_again),
@@ -217,6 +233,7 @@ int main(int argc, char **argv) {
         TEST(test_a_message_with_many_properties_is_bound_once),
         TEST(test_what_describes_a_member_is_short),
         TEST(test_no_memory),
+        TEST(test_no_memory_for_a_topic),
         TEST(test_a_list_of_rules_begins_again_after_a_reload),
         TEST(test_a_member_is_described_rightly_or_not_at_all),
     };

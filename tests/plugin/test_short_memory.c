@@ -7,6 +7,8 @@
 #include "tests/support/failing_memory.h"
 #include "tests/support/runner.h"
 
+#include <string.h>
+
 enum { NONE = -1 }; /* no subscription */
 
 static void publish_all(void) {
@@ -125,10 +127,45 @@ static void test_a_new_session_gets_nothing_that_a_repair_left_out(void) {
     }
 }
 
+static int n_delivered[N_CLIENTS];
+
+static void count_delivered(const struct leaf *leaf, const struct mosquitto_evt_acl_check *message,
+                            bool delivered) {
+    (void)message;
+    if (delivered && leaf->client->id[0] == 'c') {
+        n_delivered[leaf->client->id[1] - '0']++;
+    }
+}
+
+/* The tracker has no memory to remember the topic of the first message. */
+static void test_a_topic_that_is_longer_than_all_before(void) {
+    enum { ALL = 4, BELOW_A = 5 }; /* texts */
+    static char topic[70000] = "a/";
+    memset(topic + 2, 'b', sizeof topic - 3);
+    world_load(NULL, NULL);
+    for (int c = 0; c < 2; c++) {
+        set(c, ALL, c + 1);
+        set(c, BELOW_A, c + 1);
+    }
+    publish_all();
+    broker.after_read = count_delivered;
+    for (int k = 1; k <= 2; k++) {
+        const struct mosquitto_evt_acl_check message =
+            message_new(topic, (const char *const[]){"k", k == 1 ? "1" : "2", NULL});
+        memory_arm_one(k == 1 ? 0 : SIZE_MAX);
+        broker_publish(NULL, &message);
+        CHECK(memory_disarm() == (k == 1), "whether memory ran out for k=%d", k);
+        CHECK(n_delivered[0] == 2 && n_delivered[1] == 2 * (k - 1), "%d and %d copies after k=%d",
+              n_delivered[0], n_delivered[1], k);
+        message_free(&message);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_changes),
         TEST(test_repairs),
+        TEST(test_a_topic_that_is_longer_than_all_before),
         TEST(test_a_new_session_gets_nothing_that_a_repair_left_out),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
