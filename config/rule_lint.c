@@ -219,7 +219,7 @@ static json_t *sparkplug_topics(const char *topic) {
 }
 
 static bool is_decoded(const struct format_topics *formats, const char *topic) {
-    for (size_t i = 0; i < formats->n; i++) {
+    for (size_t i = 0; formats != NULL && i < formats->n; i++) {
         if (topic_filter_is_within(topic, formats->filters[i])) {
             return true;
         }

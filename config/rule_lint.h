@@ -10,7 +10,7 @@
  * out of memory. `empty` is a message of the rule's schema, without content. */
 json_t *rule_lint(const struct rule *rule, struct sf_message *empty) __attribute__((warn_unused_result));
 
-/* Add a note to each rule that reads Sparkplug metrics on topics that `formats` lack. */
+/* Add a note to each rule that reads Sparkplug metrics on topics that `formats` (NULL: none) lack. */
 void rule_lint_formats(struct rules *rules, const struct format_topics *formats);
 
 /* Add notes about the topic filter of a rule or another entry (entries.h). `sent`: as its author wrote it. `place`: where

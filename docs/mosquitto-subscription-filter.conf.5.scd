@@ -88,7 +88,7 @@ The configuration of a new installation sets *mqtt3* and *retained* to *filter*.
 
 *plugin_opt_per_topic* true | false
 	With *true*, *per:.id* keeps topics apart, like *per:$topic,.id*. Set this if an ACL hides topics from subscribers: otherwise a hidden
-	message can hold back a visible one. Default: false.
+	message can hold back a visible one. It also keeps Sparkplug births and data apart (_sparkplug.md_). Default: false.
 
 *plugin_opt_notes* filters | messages
 	With *filters*, notes for a client depend only on what it has sent. With *messages*, it also gets notes that are drawn from messages,

@@ -74,7 +74,7 @@ The first six should have the same values as in the broker's configuration.
 	Filters do not read longer payloads; 65536 unless given (*plugin_opt_max_payload_bytes*).
 
 *--per-topic*
-	*per:* never joins topics (*plugin_opt_per_topic*).
+	Topics never share the state of delivery options (*plugin_opt_per_topic*).
 
 *--format sparkplug*
 	For *grep* and *match*: decode Sparkplug B on Sparkplug's topics. *rules* follows *formats* in its file. Only *grep* sees births, so

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/admin/control_try.h"
 
+#include "config/rule_lint.h"
 #include "dryrun/as_sent.h"
 #include "dryrun/topic_lint.h"
 #include "filter/host.h"
@@ -9,6 +10,7 @@
 #include "plugin/admin/timeline.h"
 #include "plugin/admin/trial.h"
 #include "plugin/broker/broker.h"
+#include "plugin/broker/decoding.h"
 #include "plugin/store/subscription_text.h"
 
 #include <stdlib.h>
@@ -227,6 +229,7 @@ json_t *control_try_rules(const struct status *status, json_t *command, const ch
         *error = why;
     } else {
         data = decide(rules, command, username, clientid, is_write, error);
+        rule_lint_formats(rules, decoding_formats()->topics);
         note_rules(rules, data);
     }
     rules_free(rules);

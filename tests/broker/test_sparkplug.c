@@ -205,6 +205,24 @@ static void test_watchdogs_per_metric_survive_restarts(void) {
     }
 }
 
+/* Without formats, each topic has a watchdog, as in version 1.2.0. */
+static void test_saved_watchdogs_of_one_device_become_one(void) {
+    start("{}", "");
+    struct client *reader = reader_of("reader", "spBv1.0/%23?silent:1m");
+    report(BIRTH, NAMED("Temp"));
+    report(DATA, VALUE(5));
+    report("spBv1.0/plant/DDEATH/gw1/press1", "1:8");
+    client_disconnect(reader);
+    client_disconnect(node);
+    broker_write_file(broker, "config.json", "{" FORMATS "}");
+    restart(broker);
+    client_reconnect(reader);
+    broker_pass_time(broker, 61000);
+    CHECK(client_await(reader, 1), "the alarm");
+    CHECK_ARRIVED(reader, reader, RAW_FIVE);
+    CHECK(broker_log_count(broker, "were not restored") == 0, "nothing is lost");
+}
+
 static void test_retained_data_is_only_read_by_name(void) {
     start("{" FORMATS "}", "");
     report(BIRTH, NAMED("Temp"));
@@ -418,6 +436,10 @@ static void test_the_control_api_tries_binary_payloads(void) {
         {TRY("testFilter", DATA, "12") ",'expression':'x=1'}", "undecodable", "at offset 0"},
         {TRY("testFilter", "plain", "FF01") ",'expression':'get:$payload'}", "payloadHex", "ff01"},
         {TRY("testRules", DATA, HEX_FIVE) ",'access':'read'}", "decoded", "{\"Temp\":5}"},
+        {TRY("testFilter", "spBv1.0/plant/NDEATH/gw1", "12") ",'expression':'get:.'}", "payload",
+         "{}"},
+        {TRY("testRules", "spBv1.0/plant/NDEATH/gw1", "12") ",'access':'read'}", "reason",
+         "not Sparkplug B"},
         {TRY("testRules", DATA, "7b7d") ",'access':'read'}", "reason", "not Sparkplug B"},
         {TRY("testDelivery", DATA, HEX_FIVE) ",'clientid':'reader'}", "result", "delivered"},
         {TRY("testDelivery", DATA, HEX_FIVE) ",'clientid':'reader'}", "decoded", "{\"Temp\":5}"},
@@ -430,6 +452,10 @@ static void test_the_control_api_tries_binary_payloads(void) {
         const char *text = text_in(admin_data(admin, rows[i][0]), rows[i][1]);
         CHECK(strstr(text, rows[i][2]) != NULL, "%s: %s is %s", rows[i][0], rows[i][1], text);
     }
+    const json_t *tried =
+        admin_data(admin, "{'command':'testRules','topic':'t','access':'read','rules':[{'name':'r',"
+                          "'topic':'site/spBv1.0/#','read':'.count=1'}]}");
+    CHECK(json_array_size(json_object_get(tried, "notes")) == 1, "the rule has no format");
     const json_t *answer = admin_ask(admin, TRY("testFilter", DATA, "123") ",'expression':'x=1'}");
     CHECK(strstr(text_in(answer, "error"), "payloadHex") != NULL, "half a byte");
     CHECK(admin_stat(admin, "undecodable") == 0, "only real messages are counted");
@@ -443,6 +469,7 @@ int main(int argc, char **argv) {
         TEST(test_a_deferred_message_keeps_its_names),
         TEST(test_only_deferred_messages_keep_their_names_over_a_restart),
         TEST(test_watchdogs_per_metric_survive_restarts),
+        TEST(test_saved_watchdogs_of_one_device_become_one),
         TEST(test_retained_data_is_only_read_by_name),
         TEST(test_a_hub_learns_births_that_it_missed_from_certificates),
         TEST(test_overtaken_data_gets_no_new_names),

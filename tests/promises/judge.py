@@ -87,8 +87,8 @@ def histories(arguments: argparse.Namespace) -> Iterator[tuple[str, History]]:
         for name in [*fixed, *MIXES]:
             if name in arguments.names or not arguments.names:
                 yield f'{name} --seed {seed} ({store})', fixed.get(name) or random_history(name, seed, store, arguments.without, arguments.burst)
-        for name in plant.MIXES:
-            if (name in arguments.names or not arguments.names) and plant.has_encoder():
+        for name in plant.MIXES:  # unless they are named, they take turns
+            if name in (arguments.names or [list(plant.MIXES)[(seed + 1) // 2 % 2]]) and plant.has_encoder():
                 yield f'{name} --seed {seed} ({store})', plant.random_history(name, seed, store, arguments.burst)
 
 
