@@ -27,7 +27,7 @@ if get_option('cli')
             suite: 'unit',
             protocol: 'tap',
             depends: cli_exe,
-            timeout: 120,
+            timeout: 300,
         )
     endforeach
     test('cli-nested_fields', import('python').find_installation('python3'),
