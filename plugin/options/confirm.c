@@ -163,6 +163,7 @@ void confirm_settle(struct outboxes *outboxes) {
 
 static void note_allowed(struct pending *pending, uint64_t now_ms) {
     pending_set_probe(pending, false);
+    pending_set_standby(pending, NULL);
     if (pending->evidence == PENDING_NO_EVIDENCE) {
         pending->evidence = PENDING_ALLOWED;
         pending->outbox->watch.quiet_since_ms = now_ms;
@@ -176,6 +177,9 @@ void confirm_probed(struct pending *pending, enum probe_result result, uint64_t 
     if (result == PROBE_CONGESTED) {
         pending->outbox->watch.is_congested = true;
         confirm_inquire(pending);
+    } else if (result == PROBE_DENIED && pending->standby != NULL) {
+        pending_set_repeat(pending, deferred_message_ref(pending->standby), true);
+        confirm_lose(pending);
     } else if (result == PROBE_DENIED) {
         confirm_give_up(pending);
     } else if (!may_be_queued(pending)) {

@@ -113,9 +113,12 @@ static void stop_owing_topic(struct pending *keyless, const char *topic) {
     }
 }
 
-/* Whether a new copy must wait behind unsent copies with other keys. */
+/* Whether a new copy must wait behind unsent copies with other keys. With per:, they may have the same topic. */
 static bool is_behind_other_keys(const struct schedule *schedule, const struct throttle_ticket *ticket) {
-    if (throttle_is_keyless(ticket)) {
+    if (schedule->alarm_outbox != NULL) {
+        return schedule->alarm_outbox->has_alarms_with_per && schedule->alarm_outbox->copies.unsent_alarms != NULL;
+    }
+    if (throttle_is_keyless(ticket) || (schedule->has_alarms && schedule_has_per(schedule))) {
         return schedule->copies.unsent != NULL;
     }
     const struct pending *keyless = ticket->topic_key == 0 ? NULL : pending_newest(schedule, ticket->topic_key);
@@ -258,19 +261,22 @@ static struct pending *find_repeated(const struct schedule *schedule, const stru
 
 static void take_repeat(struct pending *pending, const struct throttle_ticket *ticket,
                         struct deferred_message *repeat) {
-    const struct sf_delivery *options = pending->schedule->options;
     bool is_same_topic = has_topic(pending, repeat->text);
-    bool needs_probe = !is_same_topic || pending->prev_probe != NULL;
-    bool is_exact = (pending->ticket.fields & ~ticket->fields) == 0 && options->by <= 0 && options->by_percent <= 0;
-    if (!is_same_topic && pending->evidence == PENDING_NO_EVIDENCE) {
+    bool awaits_probe = pending->prev_probe != NULL;
+    bool has_all_fields = (pending->ticket.fields & ~ticket->fields) == 0;
+    bool is_offline = pending->outbox->session->is_offline;
+    if (!is_same_topic && pending->evidence == PENDING_NO_EVIDENCE) { /* access control may deny only the first topic */
+        if (awaits_probe && has_all_fields && !is_offline) {
+            pending_set_standby(pending, repeat);
+            return;
+        }
         confirm_doubt(pending);
     }
-    pending_set_message(pending, repeat, PENDING_OWED);
-    pending->content = is_exact ? PENDING_REPEAT : PENDING_INEXACT_REPEAT;
+    pending_set_repeat(pending, repeat, has_all_fields);
     pending->ticket.fields |= ticket->fields;
-    if (pending->outbox->session->is_offline) { /* another member of the group is online */
+    if (is_offline) { /* another member of the group is online */
         confirm_lose(pending);
-    } else if (needs_probe) {
+    } else if (!is_same_topic || awaits_probe) {
         confirm_inquire(pending);
     }
 }

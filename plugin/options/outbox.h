@@ -51,6 +51,7 @@ struct outbox {
     struct queue_watch watch;      /* confirm.c */
     struct throttle_budget budget; /* throttle/ and pending.c */
     struct schedule *ready;        /* turns.c: those with unsent copies, in turns */
+    bool has_alarms_with_per;      /* scheduler.c: a schedule with this alarm_outbox has had per: */
 
     /* outbox.c writes the rest */
     struct outboxes *outboxes;

@@ -196,8 +196,7 @@ static void unlink_identity(struct pending *pending) {
 }
 
 void pending_hand_over(struct pending *pending, enum pending_state state, struct outbox *outbox, uintptr_t identity) {
-    INVARIANT(state != PENDING_UNSENT);
-    withdraw(pending);
+    INVARIANT(state != PENDING_UNSENT && pending->publication == NULL);
     unlink_unsent(pending);
     pending->state = state;
     pending->outbox = outbox;
@@ -214,6 +213,7 @@ void pending_take_back(struct pending *pending) {
     INVARIANT(pending_is_handed(pending) && outbox != NULL);
     withdraw(pending);
     pending_set_probe(pending, false);
+    pending_set_standby(pending, NULL);
     unlink_identity(pending);
     DL_DELETE2(outbox->copies.handed, pending, prev_queued, next_queued);
     DL_DELETE(pending->schedule->copies.handed, pending);
@@ -245,6 +245,19 @@ void pending_set_message(struct pending *pending, struct deferred_message *messa
 
 void pending_drop_message(struct pending *pending) {
     pending_set_message(pending, NULL, PENDING_NO_MESSAGE);
+}
+
+void pending_set_repeat(struct pending *pending, struct deferred_message *repeat, bool has_all_fields) {
+    const struct sf_delivery *options = pending->schedule->options;
+    bool is_exact = has_all_fields && options->by <= 0 && options->by_percent <= 0;
+    pending_set_message(pending, repeat, PENDING_OWED);
+    pending->content = is_exact ? PENDING_REPEAT : PENDING_INEXACT_REPEAT;
+}
+
+void pending_set_standby(struct pending *pending, struct deferred_message *repeat) {
+    INVARIANT(pending_is_handed(pending));
+    deferred_message_unref(pending->standby);
+    pending->standby = repeat;
 }
 
 void pending_stop_owing(struct pending *pending) {

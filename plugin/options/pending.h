@@ -68,7 +68,8 @@ struct pending {
 
     /* while it is handed */
     struct outbox *outbox;
-    struct pending *prev_probe, *next_probe;     /* utlist: outbox->copies.to_probe; prev_probe NULL: not in it */
+    struct deferred_message *standby;        /* a reference: a repeat that is sent if the probe is denied; NULL: none */
+    struct pending *prev_probe, *next_probe; /* utlist: outbox->copies.to_probe; prev_probe NULL: not in it */
     struct pending *earlier_equal, *later_equal; /* with the same identity */
     uintptr_t identity;                          /* by which MESSAGE_OUT recognizes it */
 
@@ -124,6 +125,12 @@ bool pending_is_blocked(const struct pending *pending, uint8_t qos);
 /* Replace the message. The copy takes over the reference. NULL leaves it with PENDING_NO_MESSAGE. */
 void pending_set_message(struct pending *pending, struct deferred_message *message, enum pending_duty duty);
 void pending_drop_message(struct pending *pending);
+
+/* Replace the message by a repeat, which is owed. `has_all_fields`: it has all the fields of the copy's ticket. */
+void pending_set_repeat(struct pending *pending, struct deferred_message *repeat, bool has_all_fields);
+
+/* Replace the standby of a handed copy. The copy takes over the reference. */
+void pending_set_standby(struct pending *pending, struct deferred_message *repeat);
 
 /* A handed copy must not be sent again. */
 void pending_stop_owing(struct pending *pending);

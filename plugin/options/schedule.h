@@ -6,6 +6,7 @@
 #ifndef PLUGIN_SCHEDULE_H
 #define PLUGIN_SCHEDULE_H
 
+#include "filter/host.h"
 #include "plugin/options/calendar.h"
 
 #include <stdbool.h>
@@ -50,5 +51,9 @@ struct schedule {
     bool is_moving;     /* with the last member of its group */
     bool is_ending;     /* scheduler_end_every */
 };
+
+static inline bool schedule_has_per(const struct schedule *schedule) {
+    return sf_delivery_n(schedule->options, SF_LIST_PER) > 0;
+}
 
 #endif

@@ -133,6 +133,7 @@ static struct schedule *new_schedule(struct scheduler *scheduler, struct subscri
         .scheduler = scheduler,
         .number = ++scheduler->n_made,
     };
+    payer->has_alarms_with_per |= schedule->alarm_outbox != NULL && schedule_has_per(schedule);
     throttle_on_early(throttle, send_early, schedule);
     if (group == NULL && schedule->name_bytes == 0) { /* scheduler_replace cannot charge for long names */
         throttle_set_subscriber(throttle, subscription);
@@ -337,7 +338,7 @@ static struct throttle_message *describe(const struct schedule *schedule, const 
 /* A deletion cancels the alarms of its topic. Pending values arrive before it, unless per: gives them other keys: they could
  * follow it, so they are cancelled too. */
 static void retire(struct schedule *schedule, struct throttle_message *message) {
-    if (!schedule->has_alarms && sf_delivery_n(schedule->options, SF_LIST_PER) == 0) {
+    if (!schedule->has_alarms && !schedule_has_per(schedule)) {
         return;
     }
     for (uint64_t key; throttle_retire_key(schedule->throttle, message, &key);) {

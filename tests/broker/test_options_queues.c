@@ -193,6 +193,15 @@ static void test_an_alarm_with_qos_0_overtakes_no_queued_one(void) {
     CHECK_DRAINED(raw, "1 -2");
 }
 
+/* The first alarm has QoS 0, so it waits in the plugin for its client. */
+static void test_alarms_of_a_topic_keep_their_order_with_per(void) {
+    begin(NO_STATE);
+    away("t?becomes&per:$payload", 1);
+    play("t", "1", 0);
+    play("t", "2", 1);
+    CHECK_DRAINED(slow_connect(), "1 2");
+}
+
 static void test_an_expired_alarm_does_not_follow_its_all_clear(void) {
     begin(NO_STATE);
     struct raw *raw = door_reader(1);
@@ -401,19 +410,29 @@ static void test_rules_see_the_retain_flag_of_a_deferred_message(void) {
     }
 }
 
-/* Both come in one turn of the broker, so the repeat is there before a probe could show that the first was denied. */
-static void test_a_repeat_on_another_topic_replaces_a_denied_message(void) {
-    begin(NO_STATE ACL);
-    struct raw *raw = slow_reader_of("%2B/x?changed:.id&per:.id&get:.id", 1);
-    turns();
-    freeze(broker);
-    client_publish_later(writer,
-                         &(struct publish){.topic = "secret/x", .payload = "{\"id\":7}", .qos = 1});
-    client_publish_later(writer,
-                         &(struct publish){.topic = "open/x", .payload = "{\"id\":7}", .qos = 1});
-    unfreeze(broker);
-    REQUIRE(client_flush(writer), "published");
-    CHECK_DRAINED(raw, "7");
+/* Both come in one turn of the broker, so the repeat is there before a probe could show whether the first was denied. */
+static void test_a_repeat_on_another_topic_arrives_only_if_the_first_is_denied(void) {
+    static const char *const subscriptions[] = {"%2B/x?changed:.id&per:.id&get:.n",
+                                                "%2B/x?becomes&per:.id&get:.n"};
+    for (size_t i = 0; i < 2 * N_ROWS(subscriptions); i++) {
+        bool is_denied = i % 2 == 0;
+        begin(is_denied ? NO_STATE ACL : NO_STATE);
+        struct raw *raw = stalled(subscriptions[i / 2], 1, 1);
+        turns();
+        freeze(broker);
+        client_publish_later(
+            writer,
+            &(struct publish){.topic = "secret/x", .payload = "{\"id\":7,\"n\":1}", .qos = 1});
+        client_publish_later(
+            writer,
+            &(struct publish){.topic = "open/x", .payload = "{\"id\":7,\"n\":2}", .qos = 1});
+        unfreeze(broker);
+        REQUIRE(client_flush(writer), "published");
+        raw_ack(raw, RAW_PUBACK, raw_expect(raw, RAW_PUBLISH)->mid);
+        pass(5);
+        play("open/x", "{\"id\":7,\"n\":2}", 1);
+        check_row(raw, is_denied ? "2" : "1", i);
+    }
 }
 
 /* The client's socket is full, so the plugin cannot probe the denied alarm before the right is granted. */
@@ -561,6 +580,7 @@ int main(int argc, char **argv) {
         TEST(test_a_crash_loses_no_queued_alarm_and_keeps_their_order),
         TEST(test_an_old_queue_does_not_have_the_last_word),
         TEST(test_an_alarm_with_qos_0_overtakes_no_queued_one),
+        TEST(test_alarms_of_a_topic_keep_their_order_with_per),
         TEST(test_an_expired_alarm_does_not_follow_its_all_clear),
         TEST(test_alarms_go_on_when_the_subscription_before_them_ends),
         TEST(test_a_deferred_alarm_has_the_qos_of_its_subscription),
@@ -575,7 +595,7 @@ int main(int argc, char **argv) {
         TEST(test_alarms_get_their_share_of_a_queue_that_stays_long),
         TEST(test_no_dropped_value_follows_an_unreadable_message_or_a_deletion),
         TEST(test_rules_see_the_retain_flag_of_a_deferred_message),
-        TEST(test_a_repeat_on_another_topic_replaces_a_denied_message),
+        TEST(test_a_repeat_on_another_topic_arrives_only_if_the_first_is_denied),
         TEST(test_an_alarm_arrives_soon_after_sighup_has_allowed_it),
         TEST(test_a_deferred_message_is_not_retained),
         TEST(test_a_retained_event_replaces_no_retained_value),
