@@ -507,7 +507,7 @@ def test_recipes_of_the_manual():
         open_snippets()
         subscribers = [Client(broker), Client(broker)]
         subscribers[0].subscribe(copy('Subscription'))
-        subscribers[1].subscribe(copy('Node-RED').replace('$share/warm', '$share/other'))
+        subscribers[1].subscribe(copy('Node-RED').replace('$share/warm', '$share/other'))  # else the two would take turns
         for payload, verdict in ((unwanted, 'held back'), (wanted, 'delivered')):
             publish_in_console(topic, payload)
             says('#verdict', verdict)
@@ -533,6 +533,9 @@ def test_spelling_for_node_red():
     client.publish([('a/b', '{"unit":"m/s","v":2,"id":"12F4"}'), ('a/b', '{"id":"1/4"}')])
     client.send()
     check(client.n_live == 2 + 4, client.n_live)
+    try_filter('a/b', 'every:1m&get:.v')
+    open_snippets()
+    says('#uses', 'Give this node its own broker node')
 
 
 def test_publish():
@@ -542,7 +545,7 @@ def test_publish():
     browser.click('#publish')  # the example, as it is
     says('#messages', 'sensor/1/temperature .temperature=26.5 location=roomA')
     says('#message-title', 'This message')
-    check(texts('#messages .property') == ['location=roomA', 'value=26.5'] and texts('#payload-fields a') == ['.temperature>=26.5'], 'apart')
+    check(texts('#messages .property') == ['location=roomA'] and texts('#payload-fields a') == ['.temperature>=26.5'], 'apart')
     Path(broker.folder, 'binary').write_bytes(b'\xff\r\n')
     broker.run('mosquitto_pub', '-r', '-t', 'raw', '-f', f'{broker.folder}/binary', '-D', 'publish', 'content-type', 'image/png',
                '-D', 'publish', 'user-property', 'a=b', 'c')

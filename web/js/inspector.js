@@ -7,7 +7,7 @@
 /** @type {Message} shown until there is a real one */
 const example = {
     topic: 'sensor/1/temperature',
-    properties: [['location', 'roomA'], ['value', '26.5']],
+    properties: [['location', 'roomA']],
     attributes: {},
     payload: '{"temperature":26.5}',
     bytes: 20,

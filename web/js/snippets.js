@@ -73,9 +73,14 @@ function nodeRedSnippet(subscription) {
     return isPlain ? topic : withFilterInFront(subscription, share.name);
 }
 
-const NODE_RED_HELP =
-    'For the Topic of an "mqtt in" node, with the protocol MQTT V5. Give each node its own name after $share/. ' +
-    'A shared subscription gets no retained messages. ';
+/** @param {Subscription} subscription */
+const nodeRedHelp = ({expression}) => [
+    'For the Topic of an "mqtt in" node, with the protocol MQTT V5. Give each node its own name after $share/. ',
+    'A shared subscription gets no retained messages. ',
+    /(^|&)\s*get:/i.test(expression) ? make('span.no', 'Give this node its own broker node: get: also affects the other nodes on these topics. ') : '',
+    manualLink('clients.md#node-red'),
+];
+
 const ENTRY_HELP = 'For Home Assistant and other programs that cannot write a filter. Add it to "subscriptions" in the config_file. ';
 
 /** @param {Subscription} subscription */
@@ -91,7 +96,7 @@ function showSnippets(subscription) {
     const rows = [];
     /* Node-RED would not recognize a topic that has escapes. */
     if (!/\?|%(23|2b|3f|25)/i.test(topic))
-        rows.push(snippetRow('Node-RED', nodeRedSnippet(subscription), isPlain ? [] : [NODE_RED_HELP, manualLink('clients.md#node-red')]));
+        rows.push(snippetRow('Node-RED', nodeRedSnippet(subscription), isPlain ? [] : nodeRedHelp(subscription)));
     if (!isPlain && topic == withoutGroup(topic))
         rows.push(snippetRow('Default filter', entrySnippet(subscription, user || 'homeassistant'), [ENTRY_HELP, manualLink('subscriptions.md')]));
     rows.push(
