@@ -105,6 +105,16 @@ static void test_a_deferred_repeat_replaces_a_dropped_value(void) {
 
 /* ---- limits ---- */
 
+static void test_alarms_for_an_absent_client_count_against_its_limit(void) {
+    static char payload[10000];
+    memset(payload, 'x', sizeof payload - 1);
+    begin(NO_STATE "plugin_opt_max_waiting_bytes_per_client 50000\n");
+    raw_disconnect(slow_reader_of("f/%2B?becomes&per:$topic", 0));
+    report_many("f", 20, payload, false);
+    size_t n = drain(slow_connect()).n;
+    CHECK(n > 0 && n <= 5, "%zu alarms were kept", n);
+}
+
 static void test_the_warning_names_the_client_that_reached_a_limit_first(void) {
     begin(NO_STATE "plugin_opt_max_topics_per_client 1\n");
     (void)reader_of("first", "f/%2B?silent:1h", 1);
@@ -122,6 +132,7 @@ int main(int argc, char **argv) {
         TEST(test_watchdogs_of_a_group_that_rules_have_changed_survive_a_crash),
         TEST(test_members_that_move_together_bring_an_alarm_once),
         TEST(test_a_deferred_repeat_replaces_a_dropped_value),
+        TEST(test_alarms_for_an_absent_client_count_against_its_limit),
         TEST(test_the_warning_names_the_client_that_reached_a_limit_first),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
