@@ -191,6 +191,15 @@ static void test_so_does_one_whose_connection_is_dead(void) {
     }
 }
 
+static void test_so_does_one_that_is_slow_with_messages_of_the_last_birth(void) {
+    start("");
+    struct raw *reader = new_reader(NAMES, KEEPALIVE_S);
+    send_message((struct publish){.topic = DATA, .qos = 1}, FIVE);
+    (void)count_births_later(reader);
+    raw_drop(reader);
+    check_names(connect_reader(KEEPALIVE_S), 0, 1);
+}
+
 static void test_so_does_one_with_queued_qos_0(void) {
     start("queue_qos0_messages true\n");
     struct raw *reader = new_reader(NAMES, KEEPALIVE_S);
@@ -205,7 +214,8 @@ static void test_so_does_one_with_queued_qos_0(void) {
 static void test_so_do_retained_commands_and_unreleased_messages(void) {
     start("");
     struct client *reader = client_open(broker, "reader");
-    subscribe(reader, "spBv1.0/plant/NCMD/gw1", 0);
+    subscribe(reader, "spBv1.0/plant/+/gw1", 0);
+    send_message((struct publish){.topic = DATA}, FIVE);
     send_message((struct publish){.topic = "spBv1.0/plant/NCMD/gw1", .retain = true}, FIVE);
     struct raw *slow = raw_connect(broker, &(struct raw_options){.id = "slow"});
     const struct sf_text five = protobuf(FIVE);
@@ -228,6 +238,7 @@ int main(int argc, char **argv) {
         TEST(test_clients_with_qos_0_keep_none),
         TEST(test_a_client_that_does_not_acknowledge_keeps_its_names),
         TEST(test_so_does_one_whose_connection_is_dead),
+        TEST(test_so_does_one_that_is_slow_with_messages_of_the_last_birth),
         TEST(test_so_does_one_with_queued_qos_0),
         TEST(test_so_do_retained_commands_and_unreleased_messages),
     };
