@@ -24,11 +24,12 @@ struct arrival {
     const void *payload; /* may have been freed */
     uint64_t number;
     uint64_t hash;
-    struct birth *birth; /* held; NULL: the message is from before a restart … */
-    json_t *saved;       /* … and this string has its JSON */
-    uint64_t read_as;    /* its number for backlogs.h; 0: no copy was allowed yet */
-    uint8_t qos;         /* as READ has it */
-    bool is_retained;    /* the broker keeps it outside the queues */
+    struct birth *birth;  /* held; NULL: the message is from before a restart … */
+    json_t *saved;        /* … and this string has its JSON */
+    uint64_t read_as;     /* its number for backlogs.h; 0: no copy was allowed yet */
+    uint8_t qos;          /* as READ has it */
+    bool is_retained;     /* the broker keeps it outside the queues */
+    bool may_wait_unread; /* it waits for PUBREL, or is deferred */
     struct arrival *prev, *next;
 };
 
@@ -45,6 +46,7 @@ static struct {
     time_t swept_at_s;
     time_t logged_at_s;
     bool has_ticked;
+    bool follows_copies;
 } state;
 
 /* ---- arrivals ---- */
@@ -142,7 +144,7 @@ void decoding_message_in(const struct mosquitto_evt_message *message) {
         forget_arrival(find_arrival(message->payload));
     } else {
         note_arrival((struct arrival){message->payload, ++state.last_number, hash_of(&input), birth,
-                                      .is_retained = message->retain});
+                                      .is_retained = message->retain, .may_wait_unread = message->qos == 2});
     }
 }
 
@@ -151,7 +153,8 @@ void decoding_note_copy(const void *from, const void *to) {
     if (original == NULL || to == NULL) {
         forget_arrival(find_arrival(to));
     } else {
-        note_arrival((struct arrival){to, original->number, original->hash, original->birth, original->saved});
+        note_arrival((struct arrival){to, original->number, original->hash, original->birth, original->saved,
+                                      .may_wait_unread = true});
     }
 }
 
@@ -175,6 +178,11 @@ static const char *decode_as(const struct arrival *arrival, const struct format_
 }
 
 /* ---- messages that are gone ---- */
+
+bool decoding_follow_copies(void) {
+    state.follows_copies = formats_has_any(&state.formats);
+    return state.follows_copies;
+}
 
 void decoding_copy_allowed(const struct mosquitto_evt_acl_check *check) {
     struct arrival *arrival = find_arrival(check->payload);
@@ -201,8 +209,11 @@ void decoding_client_offline(const struct mosquitto *client) {
 
 /* A message that is only probably gone keeps its birth while that costs little, because it is its device's last one. */
 static bool is_gone(const struct arrival *arrival, struct backlog_bounds bounds) {
+    if (arrival->read_as == 0) {
+        return !arrival->is_retained && !arrival->may_wait_unread;
+    }
     const bool holds_old_birth = arrival->birth != NULL && !births_is_last(arrival->birth);
-    return arrival->read_as != 0 && arrival->read_as < (holds_old_birth ? bounds.probably : bounds.certainly);
+    return arrival->read_as < (holds_old_birth ? bounds.probably : bounds.certainly);
 }
 
 static void sweep(void) {
@@ -328,7 +339,7 @@ void decoding_tick(time_t now_s) {
         state.has_ticked = true;
         warn_of_sparkplug_aware();
     }
-    if (state.last_read != 0 && now_s != state.swept_at_s) {
+    if (state.follows_copies && now_s != state.swept_at_s) {
         state.swept_at_s = now_s;
         sweep();
     }

@@ -57,8 +57,11 @@ void decoding_note_copy(const void *from, const void *to);
 /* Such a copy is freed. */
 void decoding_forget_copy(const void *payload);
 
-/* For READ that the plugin has allowed, MESSAGE_OUT before any payload is replaced, and CLIENT_OFFLINE. With these
- * events, old births are freed when their messages have gone. Pass on all of them from the start, or none. */
+/* Call this once, at the start. true: there are formats, and the caller must pass on the next three events. With them,
+ * old births are freed when their messages have gone. */
+bool decoding_follow_copies(void);
+
+/* READ that the plugin has allowed; MESSAGE_OUT, before any payload is replaced; CLIENT_OFFLINE. */
 void decoding_copy_allowed(const struct mosquitto_evt_acl_check *check);
 void decoding_copy_written(const struct mosquitto_evt_message *message);
 void decoding_client_offline(const struct mosquitto *client);

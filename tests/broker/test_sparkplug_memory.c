@@ -7,10 +7,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define BIRTH "spBv1.0/plant/NBIRTH/gw1"
-#define DATA  "spBv1.0/plant/NDATA/gw1"
-#define NAMES DATA "?get:.metrics"
-#define FIVE  "2{2:1 10:5}"
+#define BIRTH   "spBv1.0/plant/NBIRTH/gw1"
+#define DATA    "spBv1.0/plant/NDATA/gw1"
+#define NAMES   DATA "?get:.metrics"
+#define FIVE    "2{2:1 10:5}"
+#define FORMATS "{\"formats\":[{\"topic\":\"spBv1.0/#\",\"format\":\"sparkplug\"}]}"
 
 enum { N_BIRTHS = 10, DATA_EACH = 10, N_DATA = N_BIRTHS * DATA_EACH, WINDOW = 5, KEEPALIVE_S = 60 };
 
@@ -63,8 +64,7 @@ static long count_births_later(struct raw *reader) {
 
 static void start(const char *settings) {
     broker = broker_new(PERSISTENT PLUGIN "plugin_opt_config_file @DIR@/config.json\n%s", settings);
-    broker_write_file(broker, "config.json",
-                      "{\"formats\":[{\"topic\":\"spBv1.0/#\",\"format\":\"sparkplug\"}]}");
+    broker_write_file(broker, "config.json", FORMATS);
     broker_write_file(
         broker, "acl",
         "topic readwrite #\ntopic read $SYS/#\nuser guest\ntopic read spBv1.0/+/NCMD/#\n");
@@ -200,6 +200,20 @@ static void test_so_does_one_that_is_slow_with_messages_of_the_last_birth(void) 
     check_names(connect_reader(KEEPALIVE_S), 0, 1);
 }
 
+static void test_formats_that_come_with_a_reload_keep_names_too(void) {
+    start("");
+    broker_write_file(broker, "config.json", "{}");
+    client_disconnect(node);
+    restart(broker);
+    node = client_open(broker, "node");
+    broker_write_file(broker, "config.json", FORMATS);
+    broker_reload(broker);
+    raw_disconnect(new_reader(NAMES, KEEPALIVE_S));
+    report_under_many_births(1);
+    CHECK_BIRTHS(NULL, N_BIRTHS);
+    check_names(connect_reader(KEEPALIVE_S), 0, N_DATA);
+}
+
 static void test_so_does_one_with_queued_qos_0(void) {
     start("queue_qos0_messages true\n");
     struct raw *reader = new_reader(NAMES, KEEPALIVE_S);
@@ -239,6 +253,7 @@ int main(int argc, char **argv) {
         TEST(test_a_client_that_does_not_acknowledge_keeps_its_names),
         TEST(test_so_does_one_whose_connection_is_dead),
         TEST(test_so_does_one_that_is_slow_with_messages_of_the_last_birth),
+        TEST(test_formats_that_come_with_a_reload_keep_names_too),
         TEST(test_so_does_one_with_queued_qos_0),
         TEST(test_so_do_retained_commands_and_unreleased_messages),
     };
