@@ -169,7 +169,7 @@ static void note_part(struct notes *notes, const char *part, const struct sf_fil
     if (filter == NULL) {
         return;
     }
-    bool is_write = filter == notes->rule->write;
+    bool is_write = strcmp(part, "write") == 0; /* equal texts are one filter */
     notes->part = part;
     sf_filter_write_notes(filter, json_string_value(source), json_string_length(source), false, pass_on, notes);
     note_client(notes, filter);

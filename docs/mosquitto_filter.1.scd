@@ -280,7 +280,7 @@ $ mosquitto_filter grep every:1m yesterday.jsonl
 Wait in a script until a freezer has been silent for 15 minutes:
 
 ```
-$ mosquitto_filter grep -m 1 silent:15m <(mosquitto_sub -v -t 'freezer/#')
+$ mosquitto_filter grep -m 1 silent:15m <(mosquitto_sub -F %j -t 'freezer/#')
 ```
 
 # SEE ALSO

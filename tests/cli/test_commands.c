@@ -480,6 +480,8 @@ static void test_rules(void) {
          "{\"rules\": [{\"name\": \"a\", \"topic\": \"t\", \"read\": \"x =\"}]}"},
         {{"rules", "/dev/stdin"}, 0, "valid, 1 rule\n", "...note: rule \"a\" on t: clients without a user name can read nothing there",
          "{\"rules\": [{\"name\": \"a\", \"topic\": \"t\", \"read\": \"x = $username\"}]}"},
+        {{"rules", "/dev/stdin"}, 0, "valid, 1 rule\n", "...clients without a user name can read nothing there",
+         "{\"rules\": [{\"name\": \"a\", \"topic\": \"t\", \"read\": \"x = $username\", \"write\": \"x = $username\"}]}"},
         {{"rules", "/dev/stdin"}, 0, "valid, 1 rule\n", NULL,
          "{\"rules\": [{\"name\": \"a\", \"topic\": \"t\", \"read\": \"FALSE\", \"write\": \"FALSE\"}]}"},
         {{"rules", "/dev/stdin", "--topic", "u"}, 0, "allowed\nno rule applies\n", NULL,
