@@ -6,7 +6,8 @@
  * belongs to, because clocks can stand still or go back. But the broker keeps a payload at one address from MESSAGE_IN
  * until its last copy is sent (docs/broker.md, F51). So each arrival is noted by address, with its birth. A hash of topic
  * and payload guards against a message that got the address without MESSAGE_IN. Such a message has no birth, like those
- * from before a restart. Deferred messages are therefore saved with their JSON.
+ * from before a restart. Deferred messages are therefore saved with their JSON. backlogs.h says when an arrival
+ * can be forgotten.
  *
  * Every module that reads payloads needs this state, so it is not passed around. */
 #ifndef PLUGIN_DECODING_H
