@@ -353,16 +353,28 @@ static void test_a_replay_of_a_queued_message_causes_no_duplicate(void) {
 
 /* ---- full queues ---- */
 
+/* They are quick again once the client has kept up, or has reconnected. */
 static void test_tries_become_rarer_while_a_queue_stays_full(void) {
-    begin(NO_STATE "max_queued_messages 30\n");
-    struct raw *raw = stalled("t?becomes&$payload=1", 1, 30);
-    play("t", "1", 1); /* it takes the place that is kept for the message in flight */
-    for (int i = 0; i < 12; i++) {
-        raw_ack(raw, RAW_PUBACK, raw_expect(raw, RAW_PUBLISH)->mid);
-        pass(5);
+    for (size_t reconnects = 0; reconnects < 2; reconnects++) {
+        begin(NO_STATE "max_queued_messages 30\n");
+        struct raw *raw = stalled("t?becomes&$payload>0", 1, 30);
+        play("t", "1", 1); /* it takes the place that is kept for the message in flight */
+        for (int i = 0; i < 12; i++) {
+            raw_ack(raw, RAW_PUBACK, raw_expect(raw, RAW_PUBLISH)->mid);
+            pass(5);
+        }
+        size_t n = drain(raw).n;
+        CHECK(n >= 1 && n <= 3, "%zu copies", n);
+        if (reconnects) {
+            raw = slow_connect();
+        } else {
+            play("t", "0 2", 1);
+            check_row(raw, "2", reconnects);
+        }
+        report_many("fill", 40, "x", false);
+        play("t", "0 3", 1);
+        check_row(raw, "3", reconnects);
     }
-    size_t n = drain(raw).n;
-    CHECK(n >= 1 && n <= 3, "%zu copies", n);
 }
 
 static void test_alarms_get_their_share_of_a_queue_that_stays_long(void) {
@@ -451,6 +463,10 @@ static void test_an_alarm_arrives_soon_after_sighup_has_allowed_it(void) {
     play("t", "1", 1);
     reload("acl", "topic readwrite #\n");
     play("t", "1", 1);
+    /* Empty the socket without a PINGREQ: the broker would drop its answer too. */
+    while (strcmp(raw_expect(raw, RAW_PUBLISH)->topic, "fill/end") != 0) {
+        publish(writer, "fill/end", "", 0, NULL);
+    }
     CHECK_DRAINED(raw, "1");
 }
 

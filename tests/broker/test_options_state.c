@@ -4,6 +4,8 @@
  */
 #include "tests/broker/faults.h"
 
+#include <stdio.h>
+
 #define SPLIT "{\"rules\":[{\"name\":\"r\",\"topic\":\"f/#\",\"read\":\"x = $clientid\"}]}"
 
 static bool contains(const struct raw_packet *packet, const char *bytes, size_t n) {
@@ -66,7 +68,7 @@ static void test_a_replay_after_a_restart_repeats_no_alarm(void) {
 static void test_watchdogs_of_a_group_that_rules_have_changed_survive_a_crash(void) {
     static const char *const rules[][2] = {{"{}", SPLIT}, {SPLIT, "{}"}};
     for (size_t i = 0; i < N_ROWS(rules); i++) {
-        begin(SQLITE CONFIG);
+        begin(CONFIG SQLITE);
         reload("config.json", rules[i][0]);
         client_disconnect(reader_of("a", "$share/g/f/%2B?silent:5s", 1));
         client_disconnect(reader_of("b", "$share/g/f/%2B?silent:5s", 1));
@@ -78,8 +80,12 @@ static void test_watchdogs_of_a_group_that_rules_have_changed_survive_a_crash(vo
         kill_and_start();
         struct client *a = keep(broker, "a"), *b = keep(broker, "b");
         pass(6);
-        size_t n = count_arrived(a, writer) + count_arrived(b, writer);
-        CHECK(n == 2, "row %zu: %zu alarms", i, n);
+        (void)client_fence(a, writer);
+        (void)client_fence(b, writer);
+        for (char payload[] = "a"; payload[0] <= 'b'; payload[0]++) {
+            size_t n = client_count_payload(a, payload) + client_count_payload(b, payload);
+            CHECK(n == 1, "row %zu: %zu alarms for %s", i, n, payload);
+        }
     }
 }
 
@@ -90,7 +96,9 @@ static void test_members_that_move_together_bring_an_alarm_once(void) {
     }
     publish(writer, "f/a", "cold", 1, "a");
     pass(2);
-    reload("config.json", "{\"rules\":[{\"name\":\"r\",\"topic\":\"f/#\",\"read\":\"x = 'a'\"}]}");
+    reload(
+        "config.json",
+        "{\"rules\":[{\"name\":\"r\",\"topic\":\"f/#\",\"read\":\"x = 'a' OR $clientid = 'd'\"}]}");
     check_count(keep(broker, "a"), 1);
 }
 
@@ -104,6 +112,16 @@ static void test_a_deferred_repeat_replaces_a_dropped_value(void) {
 }
 
 /* ---- limits ---- */
+
+static void test_a_repeat_replaces_a_denied_message_that_was_too_large_to_keep(void) {
+    char large[4000];
+    snprintf(large, sizeof large, "{\"id\":7,\"pad\":\"%03000d\"}", 0);
+    begin(NO_STATE ACL "plugin_opt_max_waiting_bytes_per_client 3000\n");
+    struct raw *raw = slow_reader_of("%2B/x?changed:.id&per:.id&get:.id", 1);
+    report("secret/x", large);
+    report("open/x", "{\"id\":7}");
+    CHECK_DRAINED(raw, "7");
+}
 
 static void test_alarms_for_an_absent_client_count_against_its_limit(void) {
     static char payload[10000];
@@ -132,6 +150,7 @@ int main(int argc, char **argv) {
         TEST(test_watchdogs_of_a_group_that_rules_have_changed_survive_a_crash),
         TEST(test_members_that_move_together_bring_an_alarm_once),
         TEST(test_a_deferred_repeat_replaces_a_dropped_value),
+        TEST(test_a_repeat_replaces_a_denied_message_that_was_too_large_to_keep),
         TEST(test_alarms_for_an_absent_client_count_against_its_limit),
         TEST(test_the_warning_names_the_client_that_reached_a_limit_first),
     };
