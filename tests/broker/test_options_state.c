@@ -66,15 +66,16 @@ static void test_a_replay_after_a_restart_repeats_no_alarm(void) {
 /* ---- share groups ---- */
 
 static void test_watchdogs_of_a_group_that_rules_have_changed_survive_a_crash(void) {
-    static const char *const rules[][2] = {{"{}", SPLIT}, {SPLIT, "{}"}};
-    for (size_t i = 0; i < N_ROWS(rules); i++) {
+    for (size_t i = 0; i < 2; i++) {
         begin(CONFIG SQLITE);
-        reload("config.json", rules[i][0]);
         client_disconnect(reader_of("a", "$share/g/f/%2B?silent:5s", 1));
         client_disconnect(reader_of("b", "$share/g/f/%2B?silent:5s", 1));
         publish(writer, "f/a", "a", 1, "a");
+        reload("config.json", SPLIT);
         publish(writer, "f/b", "b", 1, "b");
-        reload("config.json", rules[i][1]);
+        if (i == 1) { /* the two groups become one again */
+            reload("config.json", "{}");
+        }
         pass(1);
         save(broker, writer);
         kill_and_start();
