@@ -389,6 +389,10 @@ static void check_status(const struct broker *broker) {
 bool broker_try_run(struct broker *broker) {
     REQUIRE(broker->pid == 0, "it is running already");
     check_status(broker);
+    if (broker->clocks != NULL) {
+        /* The broker numbers messages by this clock, and drops one that has the number of a restored message. */
+        broker_step_wall_clock(broker, 1);
+    }
     int life[2];
     int log = open_log(broker);
     REQUIRE(pipe(life) == 0, "pipe: %s", strerror(errno));
