@@ -107,6 +107,10 @@ static void test_each_subscription_prints_what_the_page_shows(void) {
     }
     CHECK(n >= 5, "%zu examples", n);
     restart_a_node(broker);
+    for (int i = 0; i < 2;
+         i++) { /* the interval of every: begins when a birth's value has been sent */
+        REQUIRE(broker_await_log(broker, NBIRTH "', ... (2 bytes)"), "birth %d", i);
+    }
     broker_pass_time(broker, 301000);
     for (size_t i = 0; i < n; i++) {
         check_output(subscribers[i], commands[i]);

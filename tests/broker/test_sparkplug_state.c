@@ -14,7 +14,7 @@
 #define GET     "&get:.metrics.T"
 #define HOT     GET "&.metrics.T>80"
 
-enum { MAX_STEPS = 12, END_S = 200, TEXT_BYTES = 4096 };
+enum { MAX_STEPS = 12, END_S = 200, MAX_JUMPS = 100, TEXT_BYTES = 4096 };
 
 /* Steps are TYPE/node=value, or +seconds. The value of a death is also called T, so that it shows. */
 struct history {
@@ -120,10 +120,13 @@ static void run_in_broker(const struct history *history) {
         const struct sf_text bytes = protobuf(steps[i].payload);
         client_publish(node, &(struct publish){steps[i].topic, bytes.data, bytes.bytes, .qos = 1});
     }
-    broker_pass_time(broker, 1000L * END_S);
     size_t n_expected = 1;
     for (const char *at = history->expected; *at != '\0'; at++) {
         n_expected += *at == ' ';
+    }
+    /* If a released value is sent only after the clock has moved, its interval begins then. */
+    for (int i = 0; i == 0 || (i < MAX_JUMPS && client_fence(reader, node) < n_expected); i++) {
+        broker_pass_time(broker, 1000L * END_S);
     }
     CHECK(client_await(reader, n_expected), "%s on %s", history->filter, history->steps);
     check_result(history, arrived(reader, node));
