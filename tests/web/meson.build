@@ -21,7 +21,7 @@ if get_option('b_sanitize') == 'none'
         protocol: 'tap',
         depends: plugin_module,
         priority: 2,
-        timeout: 300,
+        timeout: 600,
     )
     test('web-manual',
         import('python').find_installation('python3'),

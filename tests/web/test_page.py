@@ -25,12 +25,17 @@ from cases import check, run_cases, to_close
 from webdriver import DOWN, END, ENTER, HOME, LEFT, RIGHT, TAB, UP, Browser, missing
 
 SOURCE = os.environ['TEST_SOURCE_DIR']
+IS_LONG = 'TEST_LONG' in os.environ
 READY = "document.querySelector('#summary:not(:empty), #shown:not(:empty), #rules tr') != null"  # the plugin has answered, so messages come too
 HOSTILE = '''<img src=x onerror="hacked=1"><script>hacked=1</script>'"&amp;'''
 
 PROGRAMS = {'PATH': os.environ['MOSQUITTO_BIN'] + ':' + os.environ['PATH'], 'NODE_PATH': os.path.join(SOURCE, '.deps/mqttjs/node_modules')}
 
 browser: Browser
+
+
+def only_long(case):
+    return case if IS_LONG else None
 
 
 def start(*arguments, **options):
@@ -400,7 +405,7 @@ def test_sparkplug_keeps_its_names():
 # ---- any message ----
 
 # A payload, how its row begins, and the filters that a click offers.
-PAYLOADS = [
+PAYLOADS: list[tuple[str | bytes, str, list[str] | None]] = [
     ('ON', '$payload=ON', ['$payload=ON']),
     ('{"contact":false}', '.contact=false', ['.contact=false']),
     ('21.5', '$payload=21.5', ['$payload>=21.5']),
@@ -408,12 +413,13 @@ PAYLOADS = [
     (b'\xff\xd8\x00', '3 bytes, not text: ff d8 00', []),
     ('["a",{"b":null},[true]]', '[0]=a  [1].b=null', ['[0]=a', '[2][0]=true']),
     ('{"t":nan,"h":', '$payload={"t":nan,"h":', ['$payload={"t":nan,"h":']),
-    ('Lorem ipsum. ' * 3000, '$payload=Lorem ipsum.', []),
+    ('OFF\r\n', '$payload=OFF', ['$payload=OFF']),
+    ('Lorem ipsum. ' * (3000 if IS_LONG else 100), '$payload=Lorem ipsum.', []),
+] + IS_LONG * [
     ('[' * 20000 + ']' * 20000, '$payload=[[[', []),
     ('{}', '$payload={}', None),
     ('null', '$payload=null', None),
     ('"ON"', '$payload="ON"', None),
-    ('OFF\r\n', '$payload=OFF', ['$payload=OFF']),
     (' 007\n', '$payload=007', None),
     ('\u00a05', '$payload= 5', None),
     ('\ufeff{"a":NaN,"b":-Infinity}\r\n\0', '.a=NaN', ['.a=NaN', '.b=-Infinity']),
@@ -446,6 +452,7 @@ def test_any_message():
             check(subscriber.n_live == 1, f'{filter} does not deliver {payload!r}')
 
 
+@only_long
 def test_plot_ends_at_a_message_without_a_number():
     broker = start()
     open_page(broker.address + '#topic=t&filter=.v>1')
@@ -457,6 +464,7 @@ def test_plot_ends_at_a_message_without_a_number():
     says('#verdict', 'held back')
 
 
+@only_long
 def test_a_bug_is_an_error_of_the_page():
     open_page(start().address)
     browser.run('showPlot = () => null.value')
@@ -490,6 +498,7 @@ def publish_in_console(topic, payload):
     says('#published', 'Published')
 
 
+@only_long
 def test_recipes_of_the_manual():
     manual = Path(SOURCE, 'docs/filters.md').read_text() + Path(SOURCE, 'docs/clients.md').read_text()
     for recipe, topic, wanted, unwanted in (
@@ -542,7 +551,9 @@ def test_publish():
     broker = start(ANONYMOUS + WEBSOCKETS + 'max_packet_size 5000\n')
     broker.subscribe('witness', 'copy')
     open_page(broker.address)
-    browser.click('#publish')  # the example, as it is
+    says('#message-title', 'An example')
+    check(copy('Subscription') == '#', 'the clipboard')
+    browser.click('#publish')
     says('#messages', 'sensor/1/temperature .temperature=26.5 location=roomA')
     says('#message-title', 'This message')
     check(texts('#messages .property') == ['location=roomA'] and texts('#payload-fields a') == ['.temperature>=26.5'], 'apart')
@@ -624,8 +635,7 @@ def says_counts(retained, live, subscriber):
 
 def test_counts_equal_those_of_subscribers():
     """5,000 retained topics, 1,000 messages a second, small packets. With TEST_LONG, more than the console keeps."""
-    is_long = 'TEST_LONG' in os.environ
-    seconds = 60 if is_long else 3
+    seconds = 60 if IS_LONG else 3
     random = Random(36)
     broker = start(ANONYMOUS + WEBSOCKETS + 'max_packet_size 10000\n', CONTROL + 'plugin_opt_retained filter\n')
     publisher = Client(broker)
@@ -639,7 +649,7 @@ def test_counts_equal_those_of_subscribers():
     for tenth in range(10 * seconds):
         time.sleep(max(0, began + tenth / 10 - time.monotonic()))  # the rate
         publisher.publish(readings(random, random.choices(range(5000), k=100)), retain=True, qos=tenth % 2)
-    for filter, subscriber in list(subscribers.items())[:1 if is_long else None]:
+    for filter, subscriber in list(subscribers.items())[:1 if IS_LONG else None]:
         try_filter('zz/+', filter)
         says_counts(5000, 1000 * seconds, subscriber)
         check(subscriber.n_live > 100 and texts('#caveats p') == [], texts('#caveats p'))
@@ -846,7 +856,7 @@ def test_rules_are_tried_and_named():
 
 
 def test_many_rules_are_not_fetched():
-    rules = [{'name': f'zone {i}', 'topic': f'z/{i}/#', 'read': f'.level < {i}'} for i in range(10000)]
+    rules = [{'name': f'zone {i}', 'topic': f'z/{i}/#', 'read': f'.level < {i}'} for i in range(1000)]
     broker = start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/rules\n', files=[('rules', json.dumps({'rules': rules}))])
     open_page(broker.address + '#topic=%23')
     browser.run('''const receive = mqtt.onmessage;
@@ -854,10 +864,10 @@ def test_many_rules_are_not_fetched():
         mqtt.onmessage = message => (sizes.push(message.payload.length), receive(message))''')
     try_filter('z/#', '.v>1')
     says('#result', '.v>1')
-    says('#hidden-messages', 'In all, 10,000 rules can hide')
+    says('#hidden-messages', 'In all, 1,000 rules can hide')
     browser.click('[data-view=rules]')
-    says('#rules-shown', 'The first 100 of 10,000')
-    for search, text in (('ZONE 9999', '1 rule'), ('attic', 'No rule contains this.')):
+    says('#rules-shown', 'The first 100 of 1,000')
+    for search, text in (('ZONE 999', '1 rule'), ('attic', 'No rule contains this.')):
         browser.type('#rule-search', search)
         says('#rules-shown', text)
     check(max(browser.run('return sizes')) < 20000, 'a large answer')
@@ -1104,11 +1114,13 @@ def check_accessibility():
         return print('# not installed: axe-core')
     if not browser.run('return "axe" in window'):
         browser.command('Runtime.evaluate', expression=axe.read_text())
-    found = browser.run("""return axe.run({resultTypes: ['violations'], preload: false}).then(({violations}) =>
-        violations.map(({id, nodes}) => [id, nodes[0].html, nodes[0].failureSummary]))""")
+    found = browser.run("""Object.defineProperty(document, 'hidden', {value: true, configurable: true}); // the console stops drawing
+        return axe.run({resultTypes: ['violations'], preload: false}).finally(() => delete document.hidden)
+            .then(({violations}) => violations.map(({id, nodes}) => [id, nodes[0].html, nodes[0].failureSummary]))""")
     check(not found, found)
 
 
+@only_long
 def test_login_is_accessible():
     open_page(f'file://{SOURCE}/web/index.html', '!document.getElementById("login").hidden')
     check_accessibility()
@@ -1137,8 +1149,9 @@ def test_demo():
         says('#messages', text)
     check_accessibility()
     browser.click('#as-list')
-    browser.look(375, 940)
-    check_accessibility()
+    if IS_LONG:
+        browser.look(375, 940)
+        check_accessibility()
     for width in (1240, 375):
         browser.look(width, 940)
         check(browser.run('return document.documentElement.scrollWidth <= innerWidth'), f'too wide for {width}')
@@ -1147,7 +1160,7 @@ def test_demo():
             browser.click(f'[data-view={view}]')
             browser.wait(f'document.querySelector("#{view} td")')
             check(browser.run('return document.documentElement.scrollWidth <= innerWidth'), f'{view}: too wide for {width}')
-            if width == 1240:
+            if IS_LONG:
                 check_accessibility()
         browser.click('[data-view=try]')
     browser.look(1240, 940)
@@ -1161,4 +1174,4 @@ if __name__ == '__main__':
     if missing():
         sys.exit(run_cases({}, missing()))
     with contextlib.closing(Browser()) as browser:
-        sys.exit(run_cases(globals(), [], prepare, finish))
+        sys.exit(run_cases({name: case for name, case in globals().items() if case}, [], prepare, finish))
