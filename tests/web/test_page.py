@@ -415,7 +415,8 @@ PAYLOADS: list[tuple[str | bytes, str, list[str] | None]] = [
     ('{"t":nan,"h":', '$payload={"t":nan,"h":', ['$payload={"t":nan,"h":']),
     ('OFF\r\n', '$payload=OFF', ['$payload=OFF']),
     ('Lorem ipsum. ' * (3000 if IS_LONG else 100), '$payload=Lorem ipsum.', []),
-] + IS_LONG * [
+]
+ODD_PAYLOADS: list[tuple[str | bytes, str, list[str] | None]] = [
     ('[' * 20000 + ']' * 20000, '$payload=[[[', []),
     ('{}', '$payload={}', None),
     ('null', '$payload=null', None),
@@ -426,6 +427,8 @@ PAYLOADS: list[tuple[str | bytes, str, list[str] | None]] = [
     ('{"a":"first","a":"last"}', '.a=', None),
     ('{"":1,"\\ud800":"\\udc00","n":"a\\u007fb\\u0085\\ufffe","%zz":"50%","e":1e400,"x":"+1 #2"}', '.=1', None),
 ]
+if IS_LONG:
+    PAYLOADS += ODD_PAYLOADS
 
 
 def test_any_message():
