@@ -17,6 +17,7 @@ import sys
 import tempfile
 from typing import Callable, Iterator
 
+import crowd
 import rig
 import shapes
 import sparkplug
@@ -36,20 +37,44 @@ def total(out: pathlib.Path) -> int:
     return int(totals[1]) if totals else 0
 
 
-def count_in_broker(load: shapes.Load, mosquitto: str, plugin: str) -> float:
-    """Instructions in the plugin's access checks, for each message. An UNSUBSCRIBE starts the count."""
-    load.subscriptions, load.messages = load.subscriptions[:100], load.messages[:50]
+def count_in_broker(function: str, start: Callable[[contextlib.ExitStack, list[str]], rig.Mosquitto], run: Callable[[rig.Mosquitto], int]) -> float:
+    """Instructions in a callback of the plugin, for each message or copy: `run` says how many there were."""
     with contextlib.ExitStack() as stack:
         out = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()), "callgrind.out")
-        broker = load.start(stack, ["valgrind", "--tool=callgrind", "--toggle-collect=on_acl_check", "--zero-before=on_unsubscribe",
-                                    f"--callgrind-out-file={out}", mosquitto], plugin)
+        broker = start(stack, ["valgrind", "--tool=callgrind", f"--toggle-collect={function}", "--zero-before=on_unsubscribe",
+                               f"--callgrind-out-file={out}"])
         broker.connect("start").request(rig.UNSUBSCRIBE, b"\0\1\0" + rig.text("start"), rig.UNSUBACK)
-        broker.publish(load.messages)
-        broker.expect(load.copies * len(load.messages))
+        n = run(broker)
         broker.stop()
         instructions = total(out)
-    assert instructions > 0, "no instruction was seen in on_acl_check"
-    return instructions / len(load.messages)
+    assert instructions > 0, f"no instruction was seen in {function}"
+    return instructions / n
+
+
+def count_load(load: shapes.Load, mosquitto: str, plugin: str) -> float:
+    """In the access checks, for each message."""
+    def run(broker: rig.Mosquitto) -> int:
+        broker.publish(load.messages)
+        broker.expect(load.copies * len(load.messages))
+        return len(load.messages)
+    return count_in_broker("on_acl_check", lambda stack, valgrind: load.start(stack, [*valgrind, mosquitto], plugin), run)
+
+
+def ordinary_filters() -> shapes.Load:
+    """Each kind of filter in crowd.py has a topic with 100 subscribers."""
+    kinds = [shape for shape in crowd.FILTERS.values() if not shape.has_churn]
+    topics = [f"t{i}" for i in range(len(kinds))]
+    return shapes.Load([[kind.subscription(k, topic) for topic, kind in zip(topics, kinds)] for k in range(100)],
+                       [kind.message(k, topic) for topic, kind in zip(topics, kinds) for k in range(40)], copies=1)
+
+
+def count_get_late(mosquitto: str, plugin: str) -> float:
+    """In MESSAGE_OUT, for each deferred copy: 50 subscribers share the work of get: on 60 KB."""
+    def run(broker: rig.Mosquitto) -> int:
+        broker.publish([rig.message(f"t/{i}", rig.reading(i, history=[rig.reading(k) for k in range(700)])) for i in range(2)])
+        return broker.expect(2 * len(broker.subscribers))
+    subscriptions = shapes.each(50, "t/%2B?silent:1s&get:.temperature")
+    return count_in_broker("on_message_out", lambda stack, valgrind: rig.Mosquitto(stack, [*valgrind, mosquitto], plugin, subscriptions), run)
 
 
 def count(function: str, command: list[str]) -> float:
@@ -87,7 +112,11 @@ def main(arguments: list[str], update: bool) -> int:
         return SKIPPED
     counted = {name: round(count(function, command), 1) for name, function, command in workloads(*programs)}
     for shape in SHAPES:
-        counted[f"shape/{shape.__name__}"] = round(count_in_broker(shape(True), mosquitto, plugin), 1)
+        load = shape(True)
+        load.subscriptions, load.messages = load.subscriptions[:100], load.messages[:50]
+        counted[f"shape/{shape.__name__}"] = round(count_load(load, mosquitto, plugin), 1)
+    counted["shape/get_late"] = round(count_get_late(mosquitto, plugin), 1)
+    counted["crowd"] = round(count_load(ordinary_filters(), mosquitto, plugin), 1)
     binary, text = (sparkplug.LOADS[name].cost(mosquitto, plugin, 2000) for name in ("sparkplug", "json"))
     counted["sparkplug/100 json"] = round(100 * binary / text, 1)  # for each 100 instructions of the same message as JSON
     if update:

@@ -138,7 +138,7 @@ def measure(arguments: argparse.Namespace, kind: str, n: int, deliveries: int) -
             before = [broker.cpu_us() for broker in everyone]
             send(brokers, n_messages)
             blocks.append(max(broker.cpu_us() - was for broker, was in zip(everyone, before)) * 1000 / n_messages)
-        return blocks
+    return blocks
 
 
 def main() -> None:

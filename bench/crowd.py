@@ -26,38 +26,42 @@ BURST, N_READERS, MOST_CONNECTED = 10, 200, 10000
 
 @dataclass
 class Shape:
-    subscription: Callable[[int], str]  # of subscriber k
-    message: Callable[[int], bytes]  # for subscriber k
-    plugin: str | None = "plugin"  # the argument that has its path
+    suffix: Callable[[int], str]  # of the topic that subscriber k subscribes to
+    device: Callable[[int], object]  # in the message for subscriber k
+    property: str = ""  # the device is in this User Property too
+    plugin: str | None = "plugin"  # the argument that has its path; None: the suffix is part of the topic
     has_churn: bool = False  # a subscriber is replaced before each burst
 
+    def subscription(self, k: int, topic: str = "t") -> str:
+        return topic + self.suffix(k)
 
-def by_device(expression: Callable[[int], str], device: Callable[[int], object]) -> Shape:
-    return Shape(lambda k: "t?" + expression(k), lambda k: message("t", reading(k, device=device(k))))
+    def message(self, k: int, topic: str = "t") -> bytes:
+        properties = [(self.property, str(self.device(k)))] if self.property else []
+        return message(topic if self.plugin else self.subscription(k, topic), reading(k, device=self.device(k)), properties)
 
 
 def equal(device: Callable[[int], object]) -> Shape:
-    return by_device(lambda k: f".device={device(k)}", device)
+    return Shape(lambda k: f"?.device={device(k)}", device)
 
 
 def watch_list(k: int) -> str:
-    return "sql:.device IN (" + ",".join(f"'S{20 * k + i}'" for i in range(20)) + ")"
+    return "?sql:.device IN (" + ",".join(f"'S{20 * k + i}'" for i in range(20)) + ")"
 
 
-TOPIC = Shape("t/d{}".format, lambda k: message(f"t/d{k}", reading(k, device=f"d{k}")), plugin=None)
+TOPIC = Shape("/d{}".format, "d{}".format, plugin=None)
 CHEAPEST = equal("d{}".format)
-EMPTY = replace(CHEAPEST, subscription=lambda k: "t", plugin="floor")
+EMPTY = replace(CHEAPEST, suffix=lambda k: "", plugin="floor")
 FILTERS = {
     "short text": CHEAPEST,
     "long text": equal("vehicle-{:08}".format),
     "UUID": equal(lambda k: str(uuid.uuid5(uuid.NAMESPACE_OID, str(k)))),
     "number": equal(int),
     "digits as text": equal(lambda k: str(356938030000000 + k)),
-    "range": by_device(lambda k: f".device>={k}&.device<{k + 1}", int),
-    "list of 2": by_device("sql:.device IN ('d{}','all')".format, "d{}".format),
-    "list of 20": by_device(watch_list, lambda k: f"S{20 * k + k % 19}"),
-    "two tags": Shape("t?tag:d{}||all".format, lambda k: message("t", reading(k), [("TAGS", f"d{k}")])),
-    "second clause": by_device(".state=ON&.device=d{}".format, "d{}".format),
+    "range": Shape(lambda k: f"?.device>={k}&.device<{k + 1}", int),
+    "list of 2": Shape("?sql:.device IN ('d{}','all')".format, "d{}".format),
+    "list of 20": Shape(watch_list, lambda k: f"S{20 * k + k % 19}"),
+    "two tags": Shape("?tag:d{}||all".format, "d{}".format, "TAGS"),
+    "second clause": Shape("?.state=ON&.device=d{}".format, "d{}".format),
     "churn": replace(CHEAPEST, has_churn=True),
 }
 

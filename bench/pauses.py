@@ -71,11 +71,9 @@ def retained(arguments: argparse.Namespace) -> None:
             client.close()
 
 
-def busy_ms(broker: Mosquitto, act: Callable[[], object]) -> float:
-    """The time from `act` until the broker has nothing more to do."""
-    start = last = broker.cpu_us()
-    act()
-    n_idle = 0
+def busy_ms(broker: Mosquitto, start: float) -> float:
+    """The CPU time from `start` until the broker has nothing more to do."""
+    last, n_idle = start, 0
     while n_idle < 5:
         broker.publisher.sync()
         before, last = last, broker.cpu_us()
@@ -91,8 +89,11 @@ def at_once(arguments: argparse.Namespace, has_plugin: bool, n_clients: int, req
     with ExitStack() as stack:
         broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin if has_plugin else None,
                            [topics(i, 0 if has_plugin else None) for i in range(2 if arguments.smoke else n_clients)])
-        requests = [request(i) for i in range(len(broker.subscribers))]
-        return busy_ms(broker, lambda: [client.socket.sendall(own) for client, own in zip(broker.subscribers, requests)])
+        start = broker.cpu_us()
+        for i, client in enumerate(broker.subscribers):
+            client.socket.sendall(request(i))
+        cost = busy_ms(broker, start)
+    return cost
 
 
 def new_rule(arguments: argparse.Namespace) -> float:
@@ -103,7 +104,10 @@ def new_rule(arguments: argparse.Namespace) -> float:
         members: Sequence[list[str]] = [[f"$share/g{i % 8}/jobs?size>1"] for i in range(16 if arguments.smoke else 8000)]
         broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, members, config("old"))
         (broker.folder / "config.json").write_bytes(compact(config("new")))
-        return busy_ms(broker, lambda: broker.processes[0].send_signal(signal.SIGHUP))
+        start = broker.cpu_us()
+        broker.processes[0].send_signal(signal.SIGHUP)
+        cost = busy_ms(broker, start)
+    return cost
 
 
 def clients(arguments: argparse.Namespace) -> None:

@@ -136,7 +136,7 @@ void sf_rule_cache_free(struct sf_rule_cache *cache);
 
 /* ---- guards ---------------------------------------------------------------------------------------------------- */
 
-/* A guard shows that a filter is false without running it. It is a set of values of which one field must have one: a
+/* A guard shows that a filter is not true without running it. It is a set of values of which one field must have one: a
  * range, or a list. Most filters have guards. A host with many filters reads each field once for each message, as a
  * key. It keeps a guard next to its own data for the filter, so it rarely has to read the filter itself. */
 
@@ -151,6 +151,7 @@ struct sf_guard {
     uint32_t key_id;  /* guards with the same id compare the same key; 0: there is no guard */
     uint16_t n_words; /* of a list, a power of two; 0: it is a range */
     uint8_t number;   /* among the guards of its filter */
+    bool is_whole;    /* all conditions of the filter compare this key */
     union {
         struct {
             uint64_t low;
@@ -167,11 +168,18 @@ struct sf_guard sf_filter_guard(const struct sf_filter *filter, unsigned number)
 /* The key ids of all living filters are below this number. */
 size_t sf_schema_n_key_ids(const struct sf_schema *schema);
 
-/* Read the key with this id, which is not 0. False: there is none, because the value is missing or repeated, for
- * example. */
-bool sf_message_key(struct sf_message *message, uint32_t key_id, struct sf_key *key_out);
+/* What sf_eval would give if a guard excludes the key of a message. */
+enum sf_if_excluded {
+    SF_IF_EXCLUDED_FALSE,
+    SF_IF_EXCLUDED_UNKNOWN, /* if the guard `is_whole`; otherwise ask sf_eval. The field is missing, for example */
+    SF_IF_EXCLUDED_ASK, /* there is no key: the field has several values, for example */
+};
 
-/* `key` is that of a message for guard->key_id. True: sf_eval would give SF_FALSE. False: ask sf_eval. */
+/* Read the key with this id, which is not 0. */
+enum sf_if_excluded sf_message_key(struct sf_message *message, uint32_t key_id,
+                                   struct sf_key *key_out);
+
+/* `key` is that of a message for guard->key_id. False: ask sf_eval. */
 static inline bool sf_guard_excludes(const struct sf_guard *guard, const struct sf_key *key) {
     if (guard->n_words == 0) {
         /* one branch: whether a key is below or above is unpredictable */

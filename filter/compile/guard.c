@@ -56,6 +56,7 @@ struct need {
 struct needs {
     struct need at[SF_MAX_GUARDS];
     uint8_t n;
+    bool is_whole; /* there is one, and all conditions compare its key */
 };
 
 struct walk {
@@ -80,8 +81,13 @@ static struct need *find(struct needs *needs, uint32_t key_id) {
     return NULL;
 }
 
+static bool are_whole(const struct needs *needs, const struct needs *other) {
+    return needs->is_whole && other->is_whole && needs->at[0].key_id == other->at[0].key_id;
+}
+
 /* `needs` becomes what an AND of both needs. */
 static void add_and(struct needs *needs, const struct needs *other) {
+    needs->is_whole = are_whole(needs, other);
     for (const struct need *need = other->at; need < other->at + other->n; need++) {
         struct need *same = find(needs, need->key_id);
         if (same == NULL && needs->n < SF_MAX_GUARDS) {
@@ -97,6 +103,7 @@ static void add_and(struct needs *needs, const struct needs *other) {
 
 /* The same for an OR. `other` is of a later condition. */
 static void add_or(struct needs *needs, struct needs *other) {
+    needs->is_whole = are_whole(needs, other);
     uint8_t n = 0;
     for (size_t i = 0; i < needs->n; i++) {
         struct need need = needs->at[i];
@@ -144,23 +151,22 @@ static void need_number(struct walk *walk, const struct sf_node *field, enum sf_
     out->at[out->n++] = (struct need){
         .key_id = key_id,
         .low = (relation & SF_LESS) != 0 ? 0 : order + step,
-        .high = (relation & SF_GREATER) != 0 ? UINT64_MAX : order - step,
+        .high = (relation & SF_GREATER) != 0 ? SF_MISSING_KEY.order - 1 : order - step,
     };
 }
 
 /* `is_clause`: it is of the dialect kv or tag. */
 static void of_comparison(struct walk *walk, const struct sf_node *left, enum sf_relation relation,
                           const struct sf_node *right, bool is_clause, struct needs *out) {
-    out->n = 0;
-    if (left->type != SF_NODE_FIELD || relation == (SF_LESS | SF_GREATER)) {
-        return;
-    }
+    bool is_compared = left->type == SF_NODE_FIELD && relation != (SF_LESS | SF_GREATER);
     bool is_number = right->type == SF_NODE_NUMBER || right->is_constant;
-    if (right->type == SF_NODE_STRING && relation == SF_EQUAL) {
+    out->n = 0;
+    if (is_compared && right->type == SF_NODE_STRING && relation == SF_EQUAL) {
         need_text(walk, left, right->text, is_clause, out);
-    } else if (is_number && right->number.kind != SF_NUMBER_NONE) {
+    } else if (is_compared && is_number && right->number.kind != SF_NUMBER_NONE) {
         need_number(walk, left, relation, right->number, out);
     }
+    out->is_whole = out->n == 1;
 }
 
 static void of_compare(struct walk *walk, const struct sf_node *node, bool negated,
@@ -212,6 +218,7 @@ static void of_junction(struct walk *walk, const struct sf_node *node, bool nega
 static void of_condition(struct walk *walk, const struct sf_node *node, bool negated,
                          struct needs *out) {
     out->n = 0;
+    out->is_whole = false;
     if (sf_node_elements(node) != NULL) {
         return; /* a field with [*] has no single value */
     }
@@ -264,7 +271,12 @@ enum sf_status sf_guards_find(struct sf_arena *arena, const struct sf_node *root
         const struct need *need = &needs.at[i];
         struct sf_guard *guard = &guards_out->at[i];
         *guard = (struct sf_guard){
-            .key_id = need->key_id, .number = i, .low = need->low, .high = need->high};
+            .key_id = need->key_id,
+            .number = i,
+            .is_whole = needs.is_whole,
+            .low = need->low,
+            .high = need->high,
+        };
         if (need->is_list && need->low < need->high && !make_list(&walk, need, guard)) {
             return SF_E_NOMEM;
         }

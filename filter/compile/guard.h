@@ -10,12 +10,12 @@
 
 enum { SF_MAX_GUARDS = 4 }; /* of one filter */
 
-/* How a value becomes a key. It has a key only if the conditions that read it this way are true or false. */
+/* How conditions read a value. Each way has a key of its own. */
 enum sf_key_type {
     SF_KEY_TEXT,
     SF_KEY_NUMBER,
-    SF_KEY_INTEGER,     /* with strict_integers, 2.5 has no key */
-    SF_KEY_JSON_NUMBER, /* for .a=25, the string "26" has no key */
+    SF_KEY_INTEGER,     /* with strict_integers, 2.5 may make a condition unknown */
+    SF_KEY_JSON_NUMBER, /* .a=25 is unknown for the string "26" */
     SF_N_KEY_TYPES,
 };
 
@@ -31,6 +31,9 @@ static inline uint32_t sf_key_slot(uint32_t id) {
 static inline enum sf_key_type sf_key_type(uint32_t id) {
     return (enum sf_key_type)(id % SF_N_KEY_TYPES);
 }
+
+/* The key of a missing value. No number has this order, and hardly a Bloom filter all these bits. */
+#define SF_MISSING_KEY ((struct sf_key){.order = UINT64_MAX, .bits = UINT64_MAX})
 
 struct sf_key sf_key_of_text(struct sf_text text);
 struct sf_key sf_key_of_number(struct sf_number number);

@@ -319,26 +319,27 @@ enum sf_content sf_read_json(struct sf_message *message, uint32_t field, const c
 
 /* ---- keys for guards ------------------------------------------------------------------------------------------- */
 
-bool sf_message_key(struct sf_message *message, uint32_t key_id, struct sf_key *key_out) {
-    static const uint8_t states_without_key[SF_N_KEY_TYPES] = {
-        [SF_KEY_TEXT] = SF_VALUE_ABSENT,
-        [SF_KEY_NUMBER] = SF_VALUE_NOT_NUMBER,
-        [SF_KEY_INTEGER] = SF_VALUE_NOT_NUMBER | SF_VALUE_REAL,
-        [SF_KEY_JSON_NUMBER] = SF_VALUE_NOT_NUMBER | SF_VALUE_TEXT,
-    };
+enum sf_if_excluded sf_message_key(struct sf_message *message, uint32_t key_id,
+                                   struct sf_key *key_out) {
     if (!sf_message_is_bound(message)) {
-        return false;
+        return SF_IF_EXCLUDED_ASK;
     }
     const uint32_t slot = sf_key_slot(key_id);
     const enum sf_key_type type = sf_key_type(key_id);
-    const struct sf_value *value =
-        sf_message_value(message, slot, type == SF_KEY_TEXT ? 0 : SF_VALUE_UNCONVERTED);
-    if ((value->state & (states_without_key[type] | SF_VALUE_EARLIER)) != 0) {
-        return false;
+    const bool is_text = type == SF_KEY_TEXT;
+    unsigned state = sf_message_value(message, slot, is_text ? 0 : SF_VALUE_UNCONVERTED)->state;
+    if ((state & SF_VALUE_EARLIER) != 0 ||
+        (type == SF_KEY_INTEGER && (state & SF_VALUE_REAL) != 0)) {
+        return SF_IF_EXCLUDED_ASK;
     }
-    *key_out = type == SF_KEY_TEXT ? sf_key_of_text(sf_message_text(message, slot))
-                                   : sf_key_of_number(sf_message_number(message, slot));
-    return true;
+    if ((state & (is_text ? SF_VALUE_ABSENT : SF_VALUE_NOT_NUMBER)) != 0) {
+        *key_out = SF_MISSING_KEY;
+        return SF_IF_EXCLUDED_UNKNOWN;
+    }
+    *key_out = is_text ? sf_key_of_text(sf_message_text(message, slot))
+                       : sf_key_of_number(sf_message_number(message, slot));
+    return type == SF_KEY_JSON_NUMBER && (state & SF_VALUE_TEXT) != 0 ? SF_IF_EXCLUDED_UNKNOWN
+                                                                      : SF_IF_EXCLUDED_FALSE;
 }
 
 /* ---- several values -------------------------------------------------------------------------------------------- */

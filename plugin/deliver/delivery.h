@@ -50,7 +50,9 @@ enum replay {
 
 /* What guards compare (host.h). It is read once for each message. */
 struct message_key {
-    uint64_t message; /* its number */
+    uint64_t message;   /* its number */
+    uint64_t falsifies; /* the same if filters are false whose guards exclude the key; 0: they are not */
+    bool is_unknown;    /* they are unknown */
     struct sf_key key;
 };
 
@@ -111,7 +113,7 @@ static inline int delivery_read(struct delivery *delivery, const struct mosquitt
     if (tracker_is_expected(tracker, check, hash)) {
         struct recipient *recipient = now->next;
         const struct message_key *key = &delivery->keys[recipient->guard.key_id];
-        if (key->message == now->number && sf_guard_excludes(&recipient->guard, &key->key)) {
+        if (key->falsifies == now->number && sf_guard_excludes(&recipient->guard, &key->key)) {
             now->next++;
             recipient->dropped += is_allowed;
             delivery->counts.dropped += is_allowed;

@@ -232,7 +232,7 @@ static bool list_newcomers(struct section *section) {
 
 bool section_list_recipients(struct section *section) {
     section->n_removed = 0;
-    if (++section->n_messages == UINT16_MAX) {
+    if (++section->n_messages == UINT16_MAX / 4) {
         collect_dropped(section);
     }
     return section->n_members > 0 && (section->n_listed == section->n_members || list_newcomers(section));
@@ -458,6 +458,7 @@ void subscription_set_terms(struct subscriptions *subscriptions, struct subscrip
     struct recipient *recipient = find_recipient(subscription);
     if (recipient != NULL) {
         recipient->guard = guard_of(filter);
+        recipient->may_skip_unknown = false;
     }
     subscriptions->changes++;
     subscription->takes_all = takes_all(subscription);

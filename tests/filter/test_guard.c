@@ -52,7 +52,7 @@ static void test_what_they_exclude(void) {
     static const struct {
         const char *expression;
         const char *excluded[4];
-        const char *asked[4];
+        const char *not_false[4];
     } rows[] = {
         {"a=x", {"a=y", "a="}, {"a=x", "b=x", "a=x,a=y", "a=y,a=x"}},
         {"a=vehicle-00000007", {"a=vehicle-00000008", "a=vehicle-0000000"}, {"a=vehicle-00000007"}},
@@ -80,15 +80,39 @@ static void test_what_they_exclude(void) {
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         REQUIRE(compile(rows[i].expression, false), "%s", rows[i].expression);
         for (size_t k = 0; k < 8; k++) {
-            const char *text = k < 4 ? rows[i].excluded[k] : rows[i].asked[k - 4];
+            const char *text = k < 4 ? rows[i].excluded[k] : rows[i].not_false[k - 4];
             if (text != NULL) {
                 bind(text);
-                CHECK(engine_guards_exclude(filter, message) == (k < 4), "%s: %s",
+                CHECK((engine_ask_guards(filter, message) == SF_FALSE) == (k < 4), "%s: %s",
                       rows[i].expression, text);
             }
         }
     }
     CHECK(sf_filter_guard(NULL, 0).key_id == 0, "%s", "no filter");
+}
+
+static void test_what_they_call_unknown(void) {
+    static const struct {
+        const char *expression;
+        const char *message;
+        enum sf_truth truth; /* SF_TRUE: the filter must be asked */
+    } rows[] = {
+        {"a=x", "b=x", SF_UNKNOWN},
+        {"a>1&a<5", "a=x", SF_UNKNOWN},
+        {"a>1", "", SF_UNKNOWN},
+        {"tag:A||B", "", SF_UNKNOWN},
+        {".a=356938030000007", "{\"a\":\"356938030000008\"}", SF_UNKNOWN},
+        {".a=356938030000007", "{\"a\":\"356938030000007\"}", SF_TRUE},
+        {"a=x&b=x", "b=x", SF_TRUE},
+        {"sql:a = 'x' AND a IS NOT NULL", "", SF_TRUE},
+    };
+    open_fixture();
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        REQUIRE(compile(rows[i].expression, false), "%s", rows[i].expression);
+        bind(rows[i].message);
+        CHECK(engine_ask_guards(filter, message) == rows[i].truth, "%s: %s", rows[i].expression,
+              rows[i].message);
+    }
 }
 
 static void test_messages_that_no_filter_is_to_look_at(void) {
@@ -97,7 +121,8 @@ static void test_messages_that_no_filter_is_to_look_at(void) {
     bind("a=y");
     struct sf_filter *other = NULL;
     REQUIRE(sf_compile(schema, NULL, "c=z", 3, &other, NULL) == SF_OK, "%s", "memory");
-    CHECK(!engine_guards_exclude(filter, message), "%s", "bound before there was a name more");
+    CHECK(engine_ask_guards(filter, message) == SF_TRUE, "%s",
+          "bound before there was a name more");
     sf_filter_unref(other);
 }
 
@@ -136,7 +161,7 @@ static void test_lists_of_any_length(void) {
             char text[16];
             snprintf(text, sizeof text, "a=%d", k);
             bind(text);
-            bool is_asked = !engine_guards_exclude(filter, message);
+            bool is_asked = engine_ask_guards(filter, message) == SF_TRUE;
             CHECK(is_asked || k >= length, "%d of %d is excluded", k, length);
             n_asked += is_asked;
         }
@@ -245,9 +270,9 @@ static void add_message(struct text *out) {
     add(out, "\"b\":[%s,%s]%s", any_number(), any_number(), below(20) == 0 ? "" : "}");
 }
 
-static void test_random_filters_are_false_for_what_is_excluded(void) {
+static void test_guards_agree_with_random_filters(void) {
     static struct text expression, text;
-    unsigned long n_false = 0, n_excluded = 0;
+    unsigned long n_truths[3] = {0}, n_guarded[3] = {0};
     random_state = test_seed();
     open_fixture();
     for (long i = 0; i < (test_long() ? 1000000 : 20000) && !test_has_failed(); i++) {
@@ -259,25 +284,29 @@ static void test_random_filters_are_false_for_what_is_excluded(void) {
             text.bytes = 0;
             add_message(&text);
             bind(text.at);
-            bool is_excluded = engine_guards_exclude(filter, message);
+            enum sf_truth guarded = engine_ask_guards(filter, message);
             bind(text.at); /* the filter reads all values itself */
-            bool is_false = sf_eval(filter, message) == SF_FALSE;
-            CHECK(is_false || !is_excluded, "%s%s: %s", expression.at,
+            enum sf_truth truth = sf_eval(filter, message);
+            CHECK(guarded == SF_TRUE || guarded == truth, "%s%s: %s", expression.at,
                   is_strict ? " (strict_integers)" : "", text.at);
-            n_false += is_false;
-            n_excluded += is_excluded;
+            n_truths[truth]++;
+            n_guarded[guarded]++;
         }
     }
-    test_note("%lu false, %lu of them excluded", n_false, n_excluded);
-    CHECK(n_excluded > n_false / 3, "%s", "guards are hardly used");
+    test_note("guards know %lu of %lu false, and %lu of %lu unknown", n_guarded[SF_FALSE],
+              n_truths[SF_FALSE], n_guarded[SF_UNKNOWN], n_truths[SF_UNKNOWN]);
+    CHECK(n_guarded[SF_FALSE] > n_truths[SF_FALSE] / 3 &&
+              n_guarded[SF_UNKNOWN] > n_truths[SF_UNKNOWN] / 5,
+          "%s", "guards are hardly used");
 }
 
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_what_they_exclude),
+        TEST(test_what_they_call_unknown),
         TEST(test_messages_that_no_filter_is_to_look_at),
         TEST(test_lists_of_any_length),
-        TEST(test_random_filters_are_false_for_what_is_excluded),
+        TEST(test_guards_agree_with_random_filters),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -15,6 +15,7 @@ static struct world {
     struct sf_schema *schema;
     struct store store;
     struct delivery delivery;
+    const char *clause;
     size_t n_reads;   /* for readers */
     size_t change_at; /* of them */
     void (*change)(void);
@@ -42,11 +43,11 @@ static void after_read(const struct leaf *leaf, const struct mosquitto_evt_acl_c
     }
 }
 
-/* `k`: the filter is all=1&k=<k>. */
+/* `k`: the filter is k=<k>, after world.clause. */
 static void subscribe(struct mosquitto *client, const char *topic, int k) {
     char text[32];
     struct sf_filter *filter = NULL;
-    int bytes = snprintf(text, sizeof text, "all=1&k=%d", k);
+    int bytes = snprintf(text, sizeof text, "%sk=%d", world.clause, k);
     REQUIRE(sf_compile(world.schema, NULL, text, (size_t)bytes, &filter, NULL) == SF_OK &&
                 delivery_reserve(&world.delivery, filter),
             "%s", text);
@@ -71,9 +72,10 @@ static void close_world(void) {
 }
 
 /* Even readers have the filter k=1, odd ones k=2. */
-static void open_world(void) {
+static void open_world(const char *clause) {
     char error[STATE_FILE_ERROR_BYTES];
     memset(&world, 0, sizeof world);
+    world.clause = clause;
     world.schema = sf_schema_new();
     REQUIRE(world.schema != NULL && store_init(&world.store, NULL, NULL, error) &&
                 delivery_init(&world.delivery, &world.store, world.schema),
@@ -88,15 +90,19 @@ static void open_world(void) {
     broker.after_read = after_read;
 }
 
-/* Who gets a message with k=1. */
-static const char *publish(void) {
+/* Who gets a message with <name>=1. */
+static const char *publish_with(const char *name) {
     const struct mosquitto_evt_acl_check message =
-        message_new("t", (const char *const[]){"all", "1", "k", "1", NULL});
+        message_new("t", (const char *const[]){"all", "1", name, "1", NULL});
     world.delivered[0] = '\0';
     world.n_reads = 0;
     broker_publish(NULL, &message);
     message_free(&message);
     return world.delivered;
+}
+
+static const char *publish(void) {
+    return publish_with("k");
 }
 
 static void remove_members(void) {
@@ -115,7 +121,7 @@ static void test_members_that_come_and_go(void) {
     static void (*const changes[])(void) = {remove_members, add_member};
     for (size_t i = 0; i < N_ROWS(changes); i++) {
         for (size_t at = 1; at <= N_READERS; at++) {
-            open_world();
+            open_world("");
             CHECK(strcmp(publish(), "0246") == 0, "%s", world.delivered);
             world.change = changes[i];
             world.change_at = at;
@@ -129,23 +135,21 @@ static void test_members_that_come_and_go(void) {
     }
 }
 
-static void test_copies_are_counted_beyond_32_bits(void) {
-    open_world();
+static void test_copies_are_counted_beyond_16_bits(void) {
+    open_world("");
     publish();
-    struct subscription *odd = store_find(&world.store, reader(3), "t");
-    subscription_recipient(odd)->dropped = UINT32_MAX - 70000;
-    const uint64_t before = subscription_dropped(odd);
+    const struct subscription *odd = store_find(&world.store, reader(3), "t");
     for (int i = 0; i < 80000; i++) {
         publish();
     }
-    CHECK(subscription_dropped(odd) == before + 80000, "%llu",
+    CHECK(subscription_dropped(odd) == 80001, "%llu",
           (unsigned long long)subscription_dropped(odd));
     close_world();
 }
 
 /* The first guard of all filters is satisfied by every message. */
 static void test_a_guard_that_does_not_help_is_replaced(void) {
-    open_world();
+    open_world("all=1&");
     publish();
     publish();
     struct subscription *odd = store_find(&world.store, reader(5), "t");
@@ -177,8 +181,8 @@ static void change_reader(int number, int k, struct model *model) {
 static void test_deliveries_and_counters_while_members_change(void) {
     static const unsigned n_changes[] = {0, 1, 1, 2, 3, 10, 150};
     struct model models[MAX_READERS] = {{0}};
-    uint64_t state = test_seed();
-    open_world();
+    uint64_t state = test_seed(), n_unknown = 0;
+    open_world("");
     for (int i = 0; i < N_READERS; i++) {
         models[i].k = 1 + i % 2;
     }
@@ -187,15 +191,18 @@ static void test_deliveries_and_counters_while_members_change(void) {
             int i = (int)(test_random(&state) % MAX_READERS);
             change_reader(i, (int)(test_random(&state) % 4), &models[i]);
         }
-        publish();
+        bool has_k = test_random(&state) % 3 != 0;
+        publish_with(has_k ? "k" : "other");
         for (int i = 0; i < MAX_READERS; i++) {
-            CHECK((strchr(world.delivered, '0' + i) != NULL) == (models[i].k == 1),
+            CHECK((strchr(world.delivered, '0' + i) != NULL) == (has_k && models[i].k == 1),
                   "round %d, reader %d", round, i);
-            models[i].dropped += models[i].k > 1;
+            models[i].dropped += models[i].k > (has_k ? 1 : 0);
+            n_unknown += models[i].k != 0 && !has_k;
             CHECK(models[i].k == 0 || models[i].dropped == subscription_dropped(store_find(
                                                                &world.store, reader(i), "t")),
                   "round %d, the counter of reader %d", round, i);
         }
+        CHECK(world.delivery.counts.unknown == n_unknown, "round %d", round);
     }
     close_world();
 }
@@ -205,7 +212,7 @@ int main(int argc, char **argv) {
         TEST(test_members_that_come_and_go),
         TEST(test_a_guard_that_does_not_help_is_replaced),
         TEST(test_deliveries_and_counters_while_members_change),
-        TEST(test_copies_are_counted_beyond_32_bits),
+        TEST(test_copies_are_counted_beyond_16_bits),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -202,16 +202,19 @@ static const char *check_lines(const struct engine_text *text, const char *what)
     return NULL;
 }
 
-bool engine_guards_exclude(const struct sf_filter *filter, struct sf_message *message) {
-    bool excludes = false;
+enum sf_truth engine_ask_guards(const struct sf_filter *filter, struct sf_message *message) {
     struct sf_guard guard = sf_filter_guard(filter, 0);
     do {
         struct sf_key key;
-        excludes |= guard.key_id != 0 && sf_message_key(message, guard.key_id, &key) &&
-                    sf_guard_excludes(&guard, &key);
+        enum sf_if_excluded truth =
+            guard.key_id == 0 ? SF_IF_EXCLUDED_ASK : sf_message_key(message, guard.key_id, &key);
+        bool is_unknown = truth == SF_IF_EXCLUDED_UNKNOWN && guard.is_whole;
+        if ((truth == SF_IF_EXCLUDED_FALSE || is_unknown) && sf_guard_excludes(&guard, &key)) {
+            return is_unknown ? SF_UNKNOWN : SF_FALSE;
+        }
         guard = sf_filter_guard(filter, guard.number + 1u);
     } while (guard.number != 0);
-    return excludes;
+    return SF_TRUE;
 }
 
 const char *engine_check_truth(const struct sf_filter *filter, struct sf_message *message,
@@ -221,7 +224,8 @@ const char *engine_check_truth(const struct sf_filter *filter, struct sf_message
     if (again != *truth_out) {
         return fault("%s, and then %s", engine_truth_name(*truth_out), engine_truth_name(again));
     }
-    if (engine_guards_exclude(filter, message) && *truth_out != SF_FALSE) {
+    enum sf_truth guarded = engine_ask_guards(filter, message);
+    if (guarded != SF_TRUE && guarded != *truth_out) {
         return fault("its guard excludes it, but it is %s", engine_truth_name(*truth_out));
     }
     struct engine_text reasons = {NULL, 0, 0};

@@ -39,8 +39,8 @@ const char *engine_run(const struct sf_options *options, const char *text, size_
 /* Bind the content of `source` to `message`. False: out of memory. */
 bool engine_bind(struct sf_message *message, const struct ref_message *source);
 
-/* Whether any guard of the filter says that it is false. */
-bool engine_guards_exclude(const struct sf_filter *filter, struct sf_message *message);
+/* What the guards of a filter say. SF_TRUE: none excludes the message. */
+enum sf_truth engine_ask_guards(const struct sf_filter *filter, struct sf_message *message);
 
 /* The single checks, for tests with many filters or messages. NULL, or what is wrong. */
 const char *engine_check_error(enum sf_status status, const struct sf_error *error,
