@@ -71,13 +71,14 @@ failing_memory_dep = declare_dependency(
     ],
 )
 
-# The broker as plugins see it (small_broker.h), and messages alone (broker_message.h). Sources: the plugin refers to some of
-# the functions weakly, and the linker takes nothing from a library for that.
+# The broker as plugins see it (small_broker.h), and messages alone (broker_message.h). Both are linked whole: the plugin
+# refers to some of the functions weakly, and the linker takes nothing from a library for that. Tests compile messages in two ways.
 broker_message_dep = declare_dependency(
     sources: files('broker_message.c'),
     include_directories: [root_inc, mosquitto_inc],
 )
 small_broker_dep = declare_dependency(
-    sources: files('broker_functions.c', 'broker_tree.c', 'small_broker.c'),
+    link_whole: static_library('small_broker', 'broker_functions.c', 'broker_tree.c', 'small_broker.c',
+        include_directories: [root_inc, mosquitto_inc], build_by_default: false),
     dependencies: broker_message_dep,
 )
