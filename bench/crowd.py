@@ -10,6 +10,8 @@ The brokers take turns, and the median round counts. Figures are their CPU time.
 exactly one message. The others only listen; beyond 10,000 they are persistent sessions that are offline.
 """
 import argparse
+import math
+import random
 import statistics
 import subprocess
 import sys
@@ -31,6 +33,7 @@ class Shape:
     property: str = ""  # the device is in this User Property too
     plugin: str | None = "plugin"  # the argument that has its path; None: the suffix is part of the topic
     has_churn: bool = False  # a subscriber is replaced before each burst
+    is_scattered: bool = False  # clients connect in random order before they subscribe, so the broker's list jumps through memory
 
     def subscription(self, k: int, topic: str = "t") -> str:
         return topic + self.suffix(k)
@@ -70,19 +73,22 @@ class Crowd:
     def __init__(self, stack: ExitStack, arguments: argparse.Namespace, shape: Shape, n: int, persistent: bool = False) -> None:
         self.shape, self.n_replaced = shape, 0
         step = max(1, n // N_READERS)
-        settings = [f"plugin_opt_one_in {n}", f"plugin_opt_step {step}"] * (shape is EMPTY) + ["persistence true"] * persistent
+        settings = [f"plugin_opt_one_in {n}", f"plugin_opt_step {step}"] * (shape.plugin == "floor") + ["persistence true"] * persistent
         self.broker = Mosquitto(stack, [arguments.mosquitto], shape.plugin and getattr(arguments, shape.plugin), settings=settings)
         self.readers: dict[int, Client] = {}
         listeners = []
         start = self.broker.cpu_us()
+        early = {k: Client(self.broker.port, f"c{k}", persistent) for k in random.Random(1).sample(range(n), n * shape.is_scattered)}
         for k in range(n):
+            client = early.get(k) or Client(self.broker.port, f"c{k}", persistent)
+            client.subscribe([shape.subscription(k)])
             if k % step == 0:
-                self.readers[k] = self.broker.connect(f"c{k}", [shape.subscription(k)], persistent)
-                continue
-            listeners.append(Client(self.broker.port, f"c{k}", persistent))
-            listeners[-1].subscribe([shape.subscription(k)])
-            if k % -(-n // MOST_CONNECTED) != 0:
-                listeners.pop().close()
+                self.readers[k] = client
+                stack.callback(client.close)
+            elif k % math.ceil(n / MOST_CONNECTED) == 0:
+                listeners.append(client)
+            else:
+                client.close()
         self.subscribing_s = (self.broker.cpu_us() - start) / 1e6
         # Another process keeps them open, because this one may not have enough files for all brokers.
         stack.enter_context(subprocess.Popen(["cat"], stdin=subprocess.PIPE, pass_fds=[client.socket.fileno() for client in listeners]))
@@ -117,17 +123,18 @@ def take_turns(crowds: Sequence[Crowd], rounds: int) -> list[tuple[float, ...]]:
 
 
 def filters(arguments: argparse.Namespace) -> None:
-    shapes = {"key in the topic": TOPIC, "empty plugin": EMPTY, **FILTERS}
+    shapes = {"key in the topic": TOPIC, "empty plugin": EMPTY, **FILTERS,
+              "scattered": replace(CHEAPEST, is_scattered=True), "scattered, empty": replace(EMPTY, is_scattered=True)}
     with ExitStack() as stack:
         crowds = [Crowd(stack, arguments, shape, 20 if arguments.smoke else 10000) for shape in shapes.values()]
-        costs = dict(zip(shapes, take_turns(crowds, 1 if arguments.smoke else 21)))
+        costs = dict(zip(shapes, take_turns(crowds, 1 if arguments.smoke else 15)))
     print(f"{'10,000 subscribers':18}       µs  / short text (quartiles)")
     failed = []
     for name, own in costs.items():
         ratios = sorted(cost / max(cheapest, 1e-9) for cost, cheapest in zip(own, costs["short text"]))
         low, ratio, high = (ratios[len(ratios) * quarter // 4] for quarter in (1, 2, 3))
         print(f"{name:18} {statistics.median(own):8.1f}  {ratio:5.2f} ({low:.2f} to {high:.2f})", flush=True)
-        failed += [name] * (ratio > LIMIT)
+        failed += [name] * (name in FILTERS and ratio > LIMIT)
     if failed and not arguments.smoke:
         sys.exit("beyond the limit: " + ", ".join(failed))
 

@@ -179,13 +179,19 @@ enum sf_if_excluded {
 enum sf_if_excluded sf_message_key(struct sf_message *message, uint32_t key_id,
                                    struct sf_key *key_out);
 
+/* The word of a list that has the bits of a key. */
+static inline const uint64_t *sf_guard_word(const struct sf_guard *guard,
+                                            const struct sf_key *key) {
+    return &guard->words[key->word & (guard->n_words - 1u)];
+}
+
 /* `key` is that of a message for guard->key_id. False: ask sf_eval. */
 static inline bool sf_guard_excludes(const struct sf_guard *guard, const struct sf_key *key) {
     if (guard->n_words == 0) {
         /* one branch: whether a key is below or above is unpredictable */
         return key->order - guard->low > guard->high - guard->low;
     }
-    return (guard->words[key->word & (guard->n_words - 1u)] & key->bits) != key->bits;
+    return (*sf_guard_word(guard, key) & key->bits) != key->bits;
 }
 
 #endif

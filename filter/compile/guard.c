@@ -248,7 +248,6 @@ static bool make_list(const struct walk *walk, const struct need *need, struct s
     if (words == NULL) {
         return false;
     }
-    memset(words, 0, guard->n_words * sizeof *words);
     for (size_t i = need->first; i < need->end; i++) {
         struct sf_key key;
         memcpy(&key, walk->keys.data + i * sizeof key, sizeof key);

@@ -19,7 +19,9 @@
 #include "filter/parse/parse.h"
 
 enum {
-    FIRST_BYTES = 6144,    /* on the stack, enough for most expressions */
+    /* On the stack, enough for a list of 40. More comes from the heap, and leaves a hole before the filter. Such holes
+     * scatter what a broker allocates next, which slows down its loop over the subscribers. */
+    FIRST_BYTES = 16384,
     FIXED_BYTES = 1 << 16, /* the arena is limited to this much, plus */
     BYTES_PER_BYTE = 1024, /* this much for each byte of text */
 };

@@ -96,6 +96,14 @@ bool delivery_decide(struct delivery *delivery, struct fan_out *now, const struc
                      struct subscription *member);
 bool delivery_find(struct delivery *delivery, const struct mosquitto_evt_acl_check *check, bool is_allowed);
 
+/* The Bloom filter of a list is outside the array of recipients. Fetch a later one now: it probably has the same key. */
+static inline void prefetch_list(const struct fan_out *now, const struct sf_key *key) {
+    enum { AHEAD = 8 };
+    if (now->next->guard.n_words != 0 && now->end - now->next > AHEAD && now->next[AHEAD].guard.n_words != 0) {
+        __builtin_prefetch(sf_guard_word(&now->next[AHEAD].guard, key));
+    }
+}
+
 /* The answer to ACL_CHECK(READ). `is_allowed`: whether rules allow that the client gets this copy. If not, the filter is
  * not asked, and nothing is counted: otherwise the counters would tell a client what is in messages that it may not read.
  * MOSQ_ERR_PLUGIN_IGNORE: deliver the copy if other plugins allow it; MOSQ_ERR_ACL_DENIED: do not deliver it. Never logs.
@@ -113,6 +121,7 @@ static inline int delivery_read(struct delivery *delivery, const struct mosquitt
     if (tracker_is_expected(tracker, check, hash)) {
         struct recipient *recipient = now->next;
         const struct message_key *key = &delivery->keys[recipient->guard.key_id];
+        prefetch_list(now, &key->key);
         if (key->falsifies == now->number && sf_guard_excludes(&recipient->guard, &key->key)) {
             now->next++;
             recipient->dropped += is_allowed;
