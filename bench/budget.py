@@ -61,20 +61,27 @@ def count_load(load: shapes.Load, mosquitto: str, plugin: str) -> float:
 
 
 def ordinary_filters() -> shapes.Load:
-    """Each kind of filter in crowd.py has a topic with 100 subscribers."""
-    kinds = [shape for shape in crowd.FILTERS.values() if not shape.has_churn]
+    """Each kind of filter in crowd.py has a topic with 100 subscribers. Two kinds depend on the turns of the broker's loop."""
+    kinds = [shape for name, shape in crowd.FILTERS.items() if name not in ("churn", "digits as text")]
     topics = [f"t{i}" for i in range(len(kinds))]
     return shapes.Load([[kind.subscription(k, topic) for topic, kind in zip(topics, kinds)] for k in range(100)],
-                       [kind.message(k, topic) for topic, kind in zip(topics, kinds) for k in range(40)], copies=1)
+                       [kind.message(k, topic) for topic, kind in zip(topics, kinds) for k in range(10)], copies=1)
 
 
 def count_get_late(mosquitto: str, plugin: str) -> float:
-    """In MESSAGE_OUT, for each deferred copy: 50 subscribers share the work of get: on 60 KB."""
+    """In MESSAGE_OUT, for each copy: late copies of two messages of 60 KB share the work of get:. They come from the queue of a
+    session, all in one turn of the broker's loop. Deferred copies would depend on the clock, which empties the cache."""
     def run(broker: rig.Mosquitto) -> int:
-        broker.publish([rig.message(f"t/{i}", rig.reading(i, history=[rig.reading(k) for k in range(700)])) for i in range(2)])
-        return broker.expect(2 * len(broker.subscribers))
-    subscriptions = shapes.each(50, "t/%2B?silent:1s&get:.temperature")
-    return count_in_broker("on_message_out", lambda stack, valgrind: rig.Mosquitto(stack, [*valgrind, mosquitto], plugin, subscriptions), run)
+        absent = broker.connect("late", persistent=True)
+        absent.request(rig.SUBSCRIBE, rig.subscription(["t?get:.temperature"])[:-1] + b"\1", rig.SUBACK)
+        absent.socket.sendall(rig.packet(rig.DISCONNECT, b""))
+        absent.input.read()  # until the broker has closed the connection
+        for i in range(20):
+            payload = rig.compact(rig.reading(i % 2, history=[rig.reading(k) for k in range(700)]))
+            broker.publisher.request(rig.PUBLISH | 2, rig.text("t") + b"\0\1\0" + payload, rig.PUBACK)
+        broker.subscribers = [broker.connect("late", persistent=True)]
+        return broker.expect(20)
+    return count_in_broker("on_message_out", lambda stack, valgrind: rig.Mosquitto(stack, [*valgrind, mosquitto], plugin), run)
 
 
 def count(function: str, command: list[str]) -> float:

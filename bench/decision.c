@@ -32,7 +32,7 @@ static const struct workload {
 } workloads[] = {
     {"different", {"location=room%u&value>%u"}, UINT_MAX, NULL, 5},
     {"equal", {"location=roomX&value>5"}, UINT_MAX, NULL, 5},
-    {"matching", {"location=room0&value>%u"}, UINT_MAX, NULL, 5},
+    {"matching", {"location=room0&value>-%u"}, UINT_MAX, NULL, 5},
     {"three", {"location=room%u&value>%u", "location=room%u", "value>%u"}, UINT_MAX, NULL, 5},
     {"beside", {"location=room%u&value>%u"}, 1, NULL, 5},
     {"plain", {"location=room%u&value>%u"}, 0, NULL, 5},

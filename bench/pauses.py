@@ -12,9 +12,8 @@ import statistics
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 
-from rig import SUBACK, SUBSCRIBE, UNSUBSCRIBE, Mosquitto, compact, message, packet, prepare, reading, subscription, text
+from rig import DISCONNECT, SUBACK, SUBSCRIBE, UNSUBSCRIBE, Mosquitto, compact, message, packet, prepare, reading, subscription, text
 
-DISCONNECT = 0xE0
 LONG = "x" * 245
 
 

@@ -19,6 +19,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 TIMEOUT_S = 300
 CONNECT, CONNACK, PUBLISH, SUBSCRIBE, SUBACK, UNSUBSCRIBE, UNSUBACK, PINGREQ, PINGRESP = 0x10, 0x20, 0x30, 0x82, 0x90, 0xA2, 0xB0, 0xC0, 0xD0
+PUBACK, DISCONNECT = 0x40, 0xE0
 
 Properties = Sequence[tuple[str, str]]
 

@@ -121,8 +121,8 @@ static inline int delivery_read(struct delivery *delivery, const struct mosquitt
     if (tracker_is_expected(tracker, check, hash)) {
         struct recipient *recipient = now->next;
         const struct message_key *key = &delivery->keys[recipient->guard.key_id];
-        prefetch_list(now, &key->key);
         if (key->falsifies == now->number && sf_guard_excludes(&recipient->guard, &key->key)) {
+            prefetch_list(now, &key->key);
             now->next++;
             recipient->dropped += is_allowed;
             delivery->counts.dropped += is_allowed;

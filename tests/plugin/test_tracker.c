@@ -161,6 +161,17 @@ static void test_a_guard_that_does_not_help_is_replaced(void) {
     close_world();
 }
 
+static void test_a_guard_answers_for_a_missing_field(void) {
+    open_world("");
+    publish_with("other");
+    const struct subscription *member = store_find(&world.store, reader(5), "t");
+    uint64_t by_filter = member->dropped;
+    CHECK(*publish_with("other") == '\0', "%s", world.delivered);
+    CHECK(member->dropped == by_filter && subscription_dropped(member) == 2,
+          "the filter was asked");
+    close_world();
+}
+
 /* What a reader has: the filter k=<k>, or none if that is 0. */
 struct model {
     int k;
@@ -211,6 +222,7 @@ int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_members_that_come_and_go),
         TEST(test_a_guard_that_does_not_help_is_replaced),
+        TEST(test_a_guard_answers_for_a_missing_field),
         TEST(test_deliveries_and_counters_while_members_change),
         TEST(test_copies_are_counted_beyond_16_bits),
     };
