@@ -123,7 +123,7 @@ def main(arguments: list[str], update: bool) -> int:
         load.subscriptions, load.messages = load.subscriptions[:100], load.messages[:50]
         counted[f"shape/{shape.__name__}"] = round(count_load(load, mosquitto, plugin), 1)
     counted["shape/get_late"] = round(count_get_late(mosquitto, plugin), 1)
-    counted["crowd"] = round(count_load(ordinary_filters(), mosquitto, plugin), 1)
+    counted["shape/crowd"] = round(count_load(ordinary_filters(), mosquitto, plugin), 1)
     binary, text = (sparkplug.LOADS[name].cost(mosquitto, plugin, 2000) for name in ("sparkplug", "json"))
     counted["sparkplug/100 json"] = round(100 * binary / text, 1)  # for each 100 instructions of the same message as JSON
     if update:
