@@ -57,7 +57,7 @@ class ActiveMQ(System):
             client = self.connect()
             client.request(f"SUBSCRIBE\nid:1\ndestination:/topic/in\nselector:device = '{key(i)}'")
             self.subscribers.append(client)
-        for _ in range(20 * N_KEYS // n + 4):  # until Java has compiled its code
+        for _ in range(4 + 400 // n):  # until Java has compiled its code
             self.publish([self.message(i) for i in range(5000)])
             self.expect(5000 * n // N_KEYS)
 
@@ -165,7 +165,7 @@ def main() -> None:
     for name in arguments.names:
         with ExitStack() as stack:
             contenders = list(TASKS[name](stack, arguments))
-            rounds = 1 if arguments.smoke else 3 if contenders[0].is_throttled else 7  # short rounds vary more
+            rounds = 1 if arguments.smoke else 3 if contenders[0].is_throttled else 5  # short rounds vary more
             for contender in contenders * rounds:
                 contender.run()
             for contender in contenders:

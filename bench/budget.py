@@ -76,9 +76,10 @@ def count_get_late(mosquitto: str, plugin: str) -> float:
         absent.request(rig.SUBSCRIBE, rig.subscription(["t?get:.temperature"])[:-1] + b"\1", rig.SUBACK)
         absent.socket.sendall(rig.packet(rig.DISCONNECT, b""))
         absent.input.read()  # until the broker has closed the connection
+        publisher = broker.connect("qos1")
         for i in range(20):
             payload = rig.compact(rig.reading(i % 2, history=[rig.reading(k) for k in range(700)]))
-            broker.publisher.request(rig.PUBLISH | 2, rig.text("t") + b"\0\1\0" + payload, rig.PUBACK)
+            publisher.request(rig.PUBLISH | 2, rig.text("t") + b"\0\1\0" + payload, rig.PUBACK)
         broker.subscribers = [broker.connect("late", persistent=True)]
         return broker.expect(20)
     return count_in_broker("on_message_out", lambda stack, valgrind: rig.Mosquitto(stack, [*valgrind, mosquitto], plugin), run)

@@ -17,6 +17,7 @@ import subprocess
 import sys
 import uuid
 from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from dataclasses import dataclass, replace
 
@@ -69,6 +70,14 @@ FILTERS = {
 }
 
 
+def hand_over(stack: ExitStack, clients: list[Client]) -> None:
+    """Let another process keep connections open: this one may not have enough files for all brokers."""
+    keeper = subprocess.Popen(["cat"], stdin=subprocess.PIPE, pass_fds=[client.socket.fileno() for client in clients])
+    stack.enter_context(keeper)
+    while clients:
+        clients.pop().close()
+
+
 class Crowd:
     def __init__(self, stack: ExitStack, arguments: argparse.Namespace, shape: Shape, n: int, persistent: bool = False) -> None:
         self.shape, self.n_replaced = shape, 0
@@ -76,7 +85,7 @@ class Crowd:
         settings = [f"plugin_opt_one_in {n}", f"plugin_opt_step {step}"] * (shape.plugin == "floor") + ["persistence true"] * persistent
         self.broker = Mosquitto(stack, [arguments.mosquitto], shape.plugin and getattr(arguments, shape.plugin), settings=settings)
         self.readers: dict[int, Client] = {}
-        listeners = []
+        listeners: list[Client] = []
         start = self.broker.cpu_us()
         early = {k: Client(self.broker.port, f"c{k}", persistent) for k in random.Random(1).sample(range(n), n * shape.is_scattered)}
         for k in range(n):
@@ -89,11 +98,9 @@ class Crowd:
                 listeners.append(client)
             else:
                 client.close()
+            if len(listeners) == 1000 or k == n - 1:
+                hand_over(stack, listeners)
         self.subscribing_s = (self.broker.cpu_us() - start) / 1e6
-        # Another process keeps them open, because this one may not have enough files for all brokers.
-        stack.enter_context(subprocess.Popen(["cat"], stdin=subprocess.PIPE, pass_fds=[client.socket.fileno() for client in listeners]))
-        for client in listeners:
-            client.close()
         self.messages = [shape.message(k) for k in self.readers]
 
     def replace_reader(self, k: int) -> None:
@@ -140,12 +147,13 @@ def filters(arguments: argparse.Namespace) -> None:
 
 
 def growth(arguments: argparse.Namespace) -> None:
-    print("subscribers; then µs for a message, s to subscribe, s to start: key in the topic, empty plugin, plugin")
+    print("subscribers; then µs for a message, s to subscribe, s to start: plugin, empty plugin, key in the topic")
     for n in [20] if arguments.smoke else [100, 1000, 10000, 50000]:
-        with ExitStack() as stack:
-            crowds = [Crowd(stack, arguments, shape, n, persistent=True) for shape in (TOPIC, EMPTY, CHEAPEST)]
-            figures = [statistics.median(costs) for costs in take_turns(crowds, 1 if arguments.smoke else 11)]
-            figures += [crowd.subscribing_s for crowd in crowds] + [crowd.broker.restart() / 1e6 for crowd in crowds]
+        with ExitStack() as stack, ThreadPoolExecutor(2) as pool:  # two brokers at a time, or this would take minutes more
+            crowds = list(pool.map(lambda shape: Crowd(stack, arguments, shape, n, persistent=True), (CHEAPEST, EMPTY, TOPIC)))
+            figures = [statistics.median(costs) for costs in take_turns(crowds, 1 if arguments.smoke else 7)]
+            figures += [crowd.subscribing_s for crowd in crowds]
+            figures += pool.map(lambda crowd: crowd.broker.restart() / 1e6, crowds)
         print(f"{n:6}", *(f"{figure:8.2f}" for figure in figures), flush=True)
 
 
