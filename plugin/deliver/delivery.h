@@ -63,7 +63,7 @@ struct delivery {
     size_t max_payload_bytes; /* of the schema */
     struct delivery_counts counts;
     struct scheduler scheduler;
-    const struct subscription *allowed_by; /* whose filter let the last copy through; READ sets it to NULL before */
+    const struct subscription *allowed_by; /* whose filter let this copy through; READ sets it to NULL afterwards */
     uint64_t *answers; /* by filter id: number of the message << ANSWER_BITS | what evaluate returned */
     size_t n_answers;
     struct message_key *keys; /* by key id */

@@ -40,7 +40,7 @@ struct schedule {
     const struct sf_delivery *options; /* of the filter */
     struct subscription *subscription; /* NULL: the schedule belongs to `group` */
     struct section *group;
-    /* A client's alarms keep their order across its subscriptions, so its outbox lists them. NULL: the schedule has no alarms,
+    /* The alarms of a topic keep their order across a client's subscriptions, so its outbox lists them. NULL: the schedule has no alarms,
      * or belongs to a share group. */
     struct outbox *alarm_outbox;
     size_t name_bytes;  /* charged with each message: the state file repeats the names of its subscriber */
