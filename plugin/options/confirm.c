@@ -200,8 +200,8 @@ void confirm_doubt(struct pending *pending) {
  * after a crash the queue can be old, and its equal message can be an earlier alarm. */
 static void finish_restored(const struct outbox *outbox, const struct mosquitto_evt_acl_check *check) {
     struct pending *alarm = find_handed(outbox, NULL, check->topic, payload_of(check));
-    if (alarm != NULL && alarm->newer == NULL) {
-        alarm = alarm->earlier_equal;
+    for (size_t i = 0; alarm != NULL && alarm->earlier_equal != NULL && i < MAX_OF_KEY; i++) {
+        alarm = alarm->earlier_equal; /* of equal alarms, the queue has the oldest */
     }
     if (alarm != NULL && alarm->newer != NULL) {
         confirm_finish(alarm);

@@ -157,6 +157,7 @@ static void test_a_crash_loses_no_queued_alarm_and_keeps_their_order(void) {
         {"", "1 -1 1 -1", "1 -1 1 -1"},
         {"1 -1", "1 -1", "1 -1 1 -1"},
         {"1 -1 1", "", "1 -1 1 1"},
+        {"1 -2", "3 -4 1 -5", "1 -2 3 -4 1 -5"},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         begin(PERSISTENT);
