@@ -640,7 +640,8 @@ def test_counts_equal_those_of_subscribers():
     """5,000 retained topics, 1,000 messages a second, small packets. With TEST_LONG, more than the console keeps."""
     seconds = 60 if IS_LONG else 3
     random = Random(36)
-    broker = start(ANONYMOUS + WEBSOCKETS + 'max_packet_size 10000\n', CONTROL + 'plugin_opt_retained filter\n')
+    no_drops = 'max_queued_messages 100000\n'  # also none when the plugin measures this limit
+    broker = start(ANONYMOUS + WEBSOCKETS + no_drops + 'max_packet_size 10000\n', CONTROL + 'plugin_opt_retained filter\n')
     publisher = Client(broker)
     publisher.publish(readings(random, range(5000)), retain=True, qos=1)
     subscribers = {filter: Client(broker) for filter in ('becomes&.battery<20', '.battery<20', 'becomes&per:.id&.battery<50')}
