@@ -12,7 +12,7 @@ if get_option('b_sanitize') == 'none'
             depends: [plugin_module, get_variable('cli_exe', []), subfilter_shared],
             is_parallel: name not in ['images', 'processors'], # they share build/portable
             timeout: name in ['images', 'processors', 'ubuntu'] ? 3600 : 600,
-            priority: 1,
+            priority: name in ['images', 'processors'] ? -1 : 1, # all others wait for a test that runs alone
         )
     endforeach
 
