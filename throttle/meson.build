@@ -11,6 +11,8 @@ throttle_sources = files(
 )
 throttle_dep = declare_dependency(
     link_with: static_library('throttle', throttle_sources,
+        # Protects functions with arrays of characters. The strong form also takes those that run for each copy.
+        c_args: cc.get_supported_arguments('-fstack-protector'),
         dependencies: [subfilter_dep, formats_dep],
         gnu_symbol_visibility: 'hidden',
         pic: true,
