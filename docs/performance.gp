@@ -2,8 +2,7 @@
 #
 # Draws performance.svg from what the benchmark measures:
 #
-#     bench/alternatives.py > plot.dat
-#     gnuplot -e "data='plot.dat'; out='docs/performance.svg'" docs/performance.gp
+#     bench/figures
 
 set encoding utf8
 set terminal svg size 860,460 font "sans-serif,13" background rgb "white"
