@@ -5,7 +5,7 @@ import os
 import shutil
 import subprocess
 
-from budget import count_in_broker
+from budget import count_load
 from rig import ROOT, Properties, message, reading
 from shapes import Load, each
 
@@ -29,7 +29,7 @@ def main() -> None:
     for number, (rule, properties) in enumerate(CASES, 1):
         load = Load(each(100, "t"), [message("t", reading(i, **FIELDS, tenant="c0"), properties) for i in range(20)],
                     {"rules": [{"name": "own", "topic": "t", "read": rule}]}, copies=1)
-        make, cmake = (count_in_broker(load, program, os.environ["TEST_PLUGIN"]) for program in brokers)
+        make, cmake = (count_load(load, program, os.environ["TEST_PLUGIN"]) for program in brokers)
         print(f"# instructions for each copy: {make / 100:.0f} with make, {cmake / 100:.0f} with CMake")
         print(f"{'ok' if make <= 2 * cmake else 'not ok'} {number} - {rule}, User Properties: {len(properties)}")
     print(f"1..{len(CASES)}")
