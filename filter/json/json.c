@@ -92,8 +92,10 @@ static bool is_padding(char c) {
 
 void sf_json_load(struct sf_json *json, struct sf_text document) {
     json->skipped = sf_text_starts_with(document, SF_JSON_MARK) ? sizeof SF_JSON_MARK - 1 : 0;
-    document.data += json->skipped;
-    document.bytes -= json->skipped;
+    if (json->skipped > 0) { /* an empty document can be a null pointer */
+        document.data += json->skipped;
+        document.bytes -= json->skipped;
+    }
     while (document.bytes > 0 && is_padding(document.data[document.bytes - 1])) {
         document.bytes--;
     }
