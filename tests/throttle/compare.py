@@ -24,6 +24,7 @@ VALUES = {
 }
 PROPERTIES = {'room': ['1', '1.0', '', 'null', 'hall']}
 OTHER_PAYLOADS = ['ON', '', '21.5', '[1]', '[{"a":1}]', '[{"a":1},{"a":2}]']
+LIST_NOTE = 'mosquitto_filter: note: .s is a list, and is compared as one text; for its elements write .s[*]\n'
 
 
 def choose_fields(choose: random.Random) -> tuple[str, ...]:
@@ -165,7 +166,8 @@ def main() -> None:
         messages, log = choose_log(choose, expression)
         run = subprocess.run([program, 'grep', text], input=log, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, check=False)
         got, expected = read_result(run.stdout), replay(options, messages)
-        if got != expected or run.stderr:
+        is_quiet = run.stderr in ('', LIST_NOTE)
+        if got != expected or not is_quiet:
             print(f'not ok 1 - log {i}: {text}\n{log}# expected {expected}\n# got      {got}\n# {run.stderr}\n1..1')
             sys.exit(1)
     print(f'ok 1 - {n} logs\n1..1')
