@@ -9,6 +9,7 @@ code takes other numbers. More than SLACK above the budget is a failure. --updat
 """
 import contextlib
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -115,6 +116,7 @@ def workloads(decision: str, engine: str, throttle: str) -> Iterator[tuple[str, 
 def main(arguments: list[str], update: bool) -> int:
     build, *programs, mosquitto, plugin = arguments
     budgets = json.loads(BUDGET.read_text())
+    os.environ.pop("MALLOC_PERTURB_", None)  # meson sets it, and then malloc and free fill their memory
     if shutil.which("valgrind") is None:
         print("skipped: no valgrind here")
         return SKIPPED
