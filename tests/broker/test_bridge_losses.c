@@ -117,7 +117,7 @@ static void test_a_bridge_that_returns(void) {
             "") "connection hub\naddress 127.0.0.1:%d\nremote_clientid edge\nrestart_timeout 1\n"
                 "notifications false\n" MQTT_5 KEPT "topic r/%%23?sql:TRUE in 1\n" END_TOPIC,
         broker_port(hub, 2));
-    REQUIRE(broker_await_log(hub, "Sending SUBACK to edge"), "the edge does not subscribe");
+    REQUIRE(broker_await_log(hub, "\tend (QoS 2)"), "the edge does not subscribe");
     struct client *reader = collector(edge);
     CHECK_CROSSED(reader, writer, "old");
     relay_cut(line);
@@ -125,7 +125,7 @@ static void test_a_bridge_that_returns(void) {
     message.payload = "new";
     client_publish(writer, &message);
     relay_open(broker_port(hub, 2), broker_port(hub, 1));
-    REQUIRE(broker_await_log(hub, "Sending SUBACK to edge"), "the edge does not come back");
+    REQUIRE(broker_await_log(hub, "\tend (QoS 2)"), "the edge does not come back");
     CHECK_CROSSED(reader, writer, "new");
 }
 
