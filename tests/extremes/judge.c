@@ -107,7 +107,10 @@ static bool has_right_payload(const struct twin_client *client, const struct rec
     const bool is_whole = is_equal(&plain->payload, &copy->payload);
     const bool is_value = copy->payload.n == 1 && copy->payload.bytes[0] == '1';
     const struct sent_message *message = &run.messages[copy->message];
-    if (client->gets_value && message->payload == MAYBE_READABLE) {
+    const struct filter *filter = run.subscriptions[copy->subscription].filter;
+    const bool is_beyond_limit = /* a watchdog adds a User Property */
+        filter != NULL && filter->is_watchdog && message->n_properties == MAX_PROPERTIES;
+    if (client->gets_value && (message->payload == MAYBE_READABLE || is_beyond_limit)) {
         return is_value || is_whole;
     }
     return client->gets_value && message->payload == READABLE ? is_value : is_whole;
@@ -126,8 +129,12 @@ static const char *find_difference(const struct twin_client *client,
     if (!adds_properties && !is_equal(&plain->properties, &copy->properties)) {
         return "has other properties";
     }
-    const bool has_own_qos = filter != NULL && filter->is_deferred_alarm;
-    if (copy->qos != (has_own_qos ? run.subscriptions[copy->subscription].qos : plain->qos)) {
+    /* A deferred alarm has the subscription's QoS. Any alarm may have to wait for its client. */
+    const bool fits_deferred = filter != NULL && filter->is_alarm &&
+                               copy->qos == run.subscriptions[copy->subscription].qos;
+    const bool fits_live =
+        (filter == NULL || !filter->is_deferred_alarm) && copy->qos == plain->qos;
+    if (!fits_deferred && !fits_live) {
         return "has another QoS";
     }
     return has_right_payload(client, plain, copy) ? NULL : "has another payload";
