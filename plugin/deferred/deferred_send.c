@@ -30,19 +30,19 @@ void deferred_send_deinit(struct deferred_sender *sender) {
 /* ---- the route ---- */
 
 static void remove_route(struct tracker *tracker) {
-    if (tracker->late != NULL) {
-        (void)broker_tree_remove(tracker->late->session->id, ROUTE);
-        tracker->late = NULL;
-        tracker->late_client = NULL;
-        tracker->late_topic = NULL;
+    if (tracker->route.subscription != NULL) {
+        (void)broker_tree_remove(tracker->route.subscription->session->id, ROUTE);
+        tracker->route.subscription = NULL;
+        tracker->route.client = NULL;
+        tracker->route.topic = NULL;
     }
 }
 
 /* Whether the last copy's route can be reused. If the client has disconnected since, the route may be gone. */
 static bool has_route(const struct deferred_sender *sender, const struct subscription *subscription, uint8_t options) {
     const struct tracker *tracker = sender->tracker;
-    return tracker->late == subscription && sender->route_options == options && !subscription->session->is_offline &&
-           tracker->late_client == mosquitto_client(subscription->session->id);
+    return tracker->route.subscription == subscription && sender->route_options == options &&
+           !subscription->session->is_offline && tracker->route.client == mosquitto_client(subscription->session->id);
 }
 
 /* false: out of memory, or the session has expired. */
@@ -54,7 +54,7 @@ static bool add_route(struct deferred_sender *sender, struct subscription *subsc
         .identifier = subscription->terms.identifier,
         .options = options,
     };
-    if (tracker->late != NULL && tracker->late->session != subscription->session) {
+    if (tracker->route.subscription != NULL && tracker->route.subscription->session != subscription->session) {
         remove_route(tracker);
     }
     int rc = mosquitto_subscription_add(&route);
@@ -64,8 +64,8 @@ static bool add_route(struct deferred_sender *sender, struct subscription *subsc
     if (rc > 0) {
         return false;
     }
-    tracker->late = subscription;
-    tracker->late_client = mosquitto_client(subscription->session->id);
+    tracker->route.subscription = subscription;
+    tracker->route.client = mosquitto_client(subscription->session->id);
     sender->route_options = options;
     return true;
 }
@@ -77,7 +77,7 @@ static bool route_to(struct deferred_sender *sender, struct subscription *subscr
         return false;
     }
     memmove(topic, topic + TOPIC_AT, strlen(topic + TOPIC_AT) + 1);
-    sender->tracker->late_topic = topic;
+    sender->tracker->route.topic = topic;
     return true;
 }
 
@@ -202,7 +202,7 @@ static void end_probe(struct deferred_sender *sender, enum probe_result result) 
 
 /* After a probe that was denied, another message can have its address (F12). */
 static bool is_probe(const struct deferred_sender *sender, const struct mosquitto_evt_message *event) {
-    if (event->topic != sender->probe_topic || event->client != sender->tracker->late_client || event->qos > 0 ||
+    if (event->topic != sender->probe_topic || event->client != sender->tracker->route.client || event->qos > 0 ||
         sender->probed == NULL) {
         return false;
     }
@@ -251,7 +251,7 @@ static void route_copy(struct deferred_sender *sender, struct pending *pending,
 
 static void dispatch(struct deferred_sender *sender, const struct mosquitto_evt_acl_check *check) {
     tracker_event(sender->tracker); /* the broker publishes this between two events */
-    sender->tracker->late_topic = NULL;
+    sender->tracker->route.topic = NULL;
     sender->now_ms = (uint64_t)clock_ms();
     end_probe(sender, PROBE_DENIED);
     confirm_settle(&sender->scheduler->outboxes);
@@ -301,7 +301,7 @@ bool deferred_send_message_out(struct deferred_sender *sender, struct mosquitto_
 }
 
 void deferred_send_remove_route(struct deferred_sender *sender) {
-    if (sender->tracker->late != NULL) {
+    if (sender->tracker->route.subscription != NULL) {
         end_probe(sender, PROBE_DENIED);
         remove_route(sender->tracker);
     }

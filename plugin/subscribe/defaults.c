@@ -170,7 +170,7 @@ void defaults_connected(struct defaults *defaults, const struct mosquitto *clien
 }
 
 void defaults_tick(struct defaults *defaults) {
-    /* Late copies take a few ticks, unless their client is slow or away. */
+    /* Deferred copies take a few ticks, unless their client is slow or away. */
     enum { QUICK_TICKS = 8, SLOW_MS = 100 };
     if (defaults->is_unfinished &&
         (defaults->n_ticks++ < QUICK_TICKS || clock_ms() >= defaults->compared_ms + SLOW_MS)) {

@@ -284,7 +284,7 @@ static void test_what_waits_arrives_when_the_filter_ends(void) {
         publish(writer, "a", "3", 1, NULL);
         publish(writer, "b", "4", 1, NULL);
         reload(broker, entries[i]);
-        REQUIRE(client_await(reader, 3), "row %zu: the late one", i);
+        REQUIRE(client_await(reader, 3), "row %zu: the deferred one", i);
         CHECK_ARRIVED(reader, writer, "1 4 3");
         broker_await_log(broker, "of the filters that \"subscriptions\" has given");
         publish(writer, "a", "9", 1, NULL);
@@ -357,7 +357,7 @@ static void test_what_waits_arrives_after_a_restart_without_the_filter(void) {
         write_list(broker, "");
         broker_run(broker);
         client_reconnect(reader);
-        REQUIRE(client_await(reader, 1), "store %zu: the late one", s);
+        REQUIRE(client_await(reader, 1), "store %zu: the deferred one", s);
         CHECK_ARRIVED(reader, client_open(broker, "other"), "2");
     }
 }

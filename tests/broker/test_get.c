@@ -523,7 +523,7 @@ static void test_overlaps_are_noted(void) {
 
 /* ---- other options ---- */
 
-static void test_late_copies_carry_the_value(void) {
+static void test_deferred_copies_carry_the_value(void) {
     struct broker *broker = start_plugin("");
     struct client *writer = client_open(broker, "writer");
     struct client *one = client_open(broker, "one");
@@ -704,7 +704,7 @@ int main(int argc, char **argv) {
         TEST(test_overlaps),
         TEST(test_the_most_specific_topic_filter_holds),
         TEST(test_overlaps_are_noted),
-        TEST(test_late_copies_carry_the_value),
+        TEST(test_deferred_copies_carry_the_value),
         TEST(test_mount_point_and_websockets),
         TEST(test_mqtt3),
         TEST(test_small_packets_and_topic_aliases),

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Options before an expression, such as every:1s: late copies reach exactly the subscription that is due, once, and nobody
+ * Options before an expression, such as every:1s: deferred copies reach exactly the subscription that is due, once, and nobody
  * else notices. What each option lets through is tested in tests/throttle/; when memory begins and ends, in
  * test_options_memory.c.
  */
@@ -21,12 +21,12 @@ static void test_the_newest_message_arrives_at_the_end(void) {
     publish(writer, "t/b", "b1", 1, NULL);
     publish(writer, "t/a", "a3", 1, NULL);
     CHECK_ARRIVED(reader, writer, "a1 b1");
-    CHECK(client_await(reader, 1), "the late one");
+    CHECK(client_await(reader, 1), "the deferred one");
     CHECK_ARRIVED(reader, writer, "a3");
 }
 
-/* The late copy is like any other: QoS, Subscription Identifier, User Properties, content type, topic. */
-static void test_a_late_copy_is_whole(void) {
+/* The deferred copy is like any other: QoS, Subscription Identifier, User Properties, content type, topic. */
+static void test_a_deferred_copy_is_whole(void) {
     for (int qos = 0; qos <= 2; qos++) {
         struct broker *broker = start_plugin("");
         struct client *reader = client_open(broker, "reader");
@@ -43,7 +43,7 @@ static void test_a_late_copy_is_whole(void) {
                                    .content_type = "text/plain",
                                    .response_topic = "answers",
                                });
-        REQUIRE(client_await(reader, 2), "QoS %d: the late one", qos);
+        REQUIRE(client_await(reader, 2), "QoS %d: the deferred one", qos);
         const struct message *late = client_message(reader, 1);
         CHECK(late->qos == qos && !late->retain && strcmp(late->topic, "t/1") == 0,
               "QoS %d: %d, %s", qos, late->qos, late->topic);
@@ -59,8 +59,8 @@ static void test_a_late_copy_is_whole(void) {
     }
 }
 
-/* Three subscriptions of one client match, and those of others: only the one that is due gets the late copy. */
-static void test_nobody_else_gets_a_late_copy(void) {
+/* Three subscriptions of one client match, and those of others: only the one that is due gets the deferred copy. */
+static void test_nobody_else_gets_a_deferred_copy(void) {
     struct broker *broker = start_plugin("");
     struct client *reader = client_open(broker, "reader");
     struct client *other = client_open(broker, "other");
@@ -74,7 +74,7 @@ static void test_nobody_else_gets_a_late_copy(void) {
     publish(writer, "t", "2", 1, "2");
     CHECK_ARRIVED(reader, writer, "1 1 2");
     CHECK_ARRIVED(other, writer, "1 1 2");
-    CHECK(client_await(reader, 1), "the late one");
+    CHECK(client_await(reader, 1), "the deferred one");
     CHECK_ARRIVED(reader, writer, "2");
     CHECK_ARRIVED(other, writer, "");
     publish(writer, "t", "3", 1, "1");
@@ -104,7 +104,7 @@ static void deny_by_dynamic_security(struct broker *broker, struct client *reade
     client_reconnect(reader);
 }
 
-static void test_a_late_copy_that_is_denied_by_now(void) {
+static void test_a_deferred_copy_that_is_denied_by_now(void) {
     static const struct {
         const char *config;
         void (*deny)(struct broker *, struct client *);
@@ -130,7 +130,7 @@ static void test_a_late_copy_that_is_denied_by_now(void) {
         publish(writer, "allowed", "a2", 1, NULL);
         CHECK_ARRIVED(reader, writer, "d1 a1");
         rows[i].deny(broker, reader);
-        CHECK(client_await(reader, 1), "row %zu: the late one", i);
+        CHECK(client_await(reader, 1), "row %zu: the deferred one", i);
         CHECK_ARRIVED(reader, client_open(broker, "other"), "a2");
     }
 }
@@ -215,7 +215,7 @@ static void test_each_option(void) {
     }
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         const char *late = rows[i].late == NULL ? "" : rows[i].late;
-        CHECK(rows[i].late == NULL || client_await(readers[i], 1), "%s: the late one",
+        CHECK(rows[i].late == NULL || client_await(readers[i], 1), "%s: the deferred one",
               rows[i].subscription);
         const char *got = arrived(readers[i], writer);
         CHECK(strcmp(got, late) == 0, "%s: '%s' was late", rows[i].subscription, got);
@@ -236,7 +236,7 @@ static void test_tags_and_old_clients(void) {
         publish_user(writer, "t", USER("TAGS", "green"));
         CHECK(count_arrived(reader, writer) == 1, "MQTT %d: the first", protocol);
         subscribe(reader, "#", 1);
-        CHECK(client_await(reader, 1), "MQTT %d: the late one", protocol);
+        CHECK(client_await(reader, 1), "MQTT %d: the deferred one", protocol);
         CHECK(count_arrived(reader, writer) == 1, "MQTT %d: once", protocol);
         publish_user(writer, "t", USER("TAGS", "red"));
         publish_user(writer, "t", USER("TAGS", "blue"));
@@ -258,8 +258,8 @@ static void test_silent_says_for_how_long(void) {
           "both");
 }
 
-/* What is late is the value too. */
-static void test_late_values(void) {
+/* A deferred message is reduced to its value too. */
+static void test_deferred_values(void) {
     struct broker *broker = start_plugin("");
     struct client *reader = client_open(broker, "reader");
     struct client *writer = client_open(broker, "writer");
@@ -268,7 +268,7 @@ static void test_late_values(void) {
     publish(writer, "t", "{\"v\":2}", 1, NULL);
     publish(writer, "t", "{\"w\":3}", 1, NULL);
     CHECK_ARRIVED(reader, writer, "1");
-    CHECK(client_await(reader, 1), "the late one");
+    CHECK(client_await(reader, 1), "the deferred one");
     CHECK_ARRIVED(reader, writer, "2");
 }
 
@@ -346,15 +346,15 @@ int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_neighbours_compare_their_own_fields),
         TEST(test_the_newest_message_arrives_at_the_end),
-        TEST(test_a_late_copy_is_whole),
-        TEST(test_nobody_else_gets_a_late_copy),
-        TEST(test_a_late_copy_that_is_denied_by_now),
+        TEST(test_a_deferred_copy_is_whole),
+        TEST(test_nobody_else_gets_a_deferred_copy),
+        TEST(test_a_deferred_copy_that_is_denied_by_now),
         TEST(test_a_share_group_with_new_rules),
         TEST(test_in_doubt_no_other_subscription_waits),
         TEST(test_each_option),
         TEST(test_tags_and_old_clients),
         TEST(test_silent_says_for_how_long),
-        TEST(test_late_values),
+        TEST(test_deferred_values),
         TEST(test_limits_and_counters),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));

@@ -457,7 +457,7 @@ static void test_an_empty_retained_message_retires_its_topic(void) {
     }
 }
 
-static void test_a_late_copy_keeps_its_retain_flag_in_a_queue(void) {
+static void test_a_deferred_copy_keeps_its_retain_flag_in_a_queue(void) {
     for (unsigned keeps = 0; keeps < 2; keeps++) {
         begin(NO_STATE);
         struct raw *raw = stalled("t?every:1s", 1 | keeps * RETAIN_AS_PUBLISHED, 0);
@@ -469,7 +469,7 @@ static void test_a_late_copy_keeps_its_retain_flag_in_a_queue(void) {
     }
 }
 
-static void test_a_late_copy_keeps_its_retain_flag_when_it_is_retransmitted(void) {
+static void test_a_deferred_copy_keeps_its_retain_flag_when_it_is_retransmitted(void) {
     const struct raw_options options = {.id = "bridge", .keep = true, .expiry_s = 999};
     for (int is_noticed = 0; is_noticed < 2; is_noticed++) {
         begin(NO_STATE);
@@ -704,8 +704,8 @@ int main(int argc, char **argv) {
         TEST(test_an_old_retained_message_replaces_nothing_newer),
         TEST(test_subscribing_again_puts_off_no_value),
         TEST(test_an_empty_retained_message_retires_its_topic),
-        TEST(test_a_late_copy_keeps_its_retain_flag_in_a_queue),
-        TEST(test_a_late_copy_keeps_its_retain_flag_when_it_is_retransmitted),
+        TEST(test_a_deferred_copy_keeps_its_retain_flag_in_a_queue),
+        TEST(test_a_deferred_copy_keeps_its_retain_flag_when_it_is_retransmitted),
         TEST(test_changes_wait_behind_retained_state_without_loss),
         TEST(test_a_replay_of_the_newest_message_replaces_all_that_wait),
         TEST(test_a_bridge_ends_with_the_retained_state),

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * When what a subscription with options remembers begins and ends. `changed` shows whether it knows what was delivered, and
- * every:1s has a message that waits. That nothing more comes is proved by a second client, `watch`, which gets the same late copy.
+ * every:1s has a message that waits. That nothing more comes is proved by a second client, `watch`, which gets the same deferred copy.
  */
 #include "tests/broker/scenario.h"
 
@@ -33,7 +33,7 @@ static void let_wait(struct client *reader, const char *second) {
 
 /* The second message has been late for `watch`, so it would be there for any other by now. */
 static void await_watch(void) {
-    REQUIRE(client_await(watch, 2), "the late copy");
+    REQUIRE(client_await(watch, 2), "the deferred copy");
     client_clear(watch);
 }
 
@@ -61,7 +61,7 @@ static void test_subscribing_again_keeps_what_waits(void) {
     let_wait(reader, "second");
     subscribe(reader, "late?every:1s", 1);
     await_watch();
-    CHECK(client_await(reader, 1), "the late one");
+    CHECK(client_await(reader, 1), "the deferred one");
     CHECK_ARRIVED(reader, writer, "second");
 }
 
@@ -153,7 +153,7 @@ static void test_the_memory_of_a_share_group(void) {
     CHECK_ARRIVED(one, writer, "same");
 }
 
-static void test_a_share_group_gets_one_late_copy(void) {
+static void test_a_share_group_gets_one_deferred_copy(void) {
     begin(NO_STATE);
     struct client *one = client_open(broker, "one");
     struct client *two = client_open(broker, "two");
@@ -194,7 +194,7 @@ static void test_what_is_due_while_the_client_is_offline(void) {
         client_disconnect(reader);
         await_watch();
         client_reconnect(reader);
-        CHECK(client_await(reader, 1), "QoS %d: the late one", qos);
+        CHECK(client_await(reader, 1), "QoS %d: the deferred one", qos);
         CHECK_ARRIVED(reader, writer, "second");
     }
 }
@@ -211,7 +211,7 @@ static void test_a_clean_start_after_a_time_offline(void) {
         subscribe(reader, "late?every:1s", 0);
         let_wait(reader, "second");
         await_watch();
-        CHECK(client_await(reader, 1), "store %zu: the late one", i);
+        CHECK(client_await(reader, 1), "store %zu: the deferred one", i);
     }
 }
 
@@ -226,7 +226,7 @@ static void test_a_kicked_client(void) {
     let_wait(reader, "second");
     command(writer, "kick reader 0");
     client_reconnect(reader);
-    CHECK(client_await(reader, 1), "the late one");
+    CHECK(client_await(reader, 1), "the deferred one");
     CHECK_ARRIVED(reader, writer, "second");
     publish(writer, "t", "same", 1, NULL);
     CHECK_ARRIVED(reader, writer,
@@ -247,7 +247,7 @@ static void test_sighup(void) {
     broker_reload(broker);
     publish(writer, "t", "on", 1, NULL);
     CHECK_ARRIVED(reader, writer, "on");
-    CHECK(client_await(reader, 1), "the late one");
+    CHECK(client_await(reader, 1), "the deferred one");
     CHECK_ARRIVED(reader, writer, "second");
 }
 
@@ -282,7 +282,7 @@ static void test_an_orderly_stop(void) {
         CHECK(count_lines(broker, STATE_FILE, "{\"subscription-filter\":1}") == 1,
               "format 1 again");
         client_reconnect(reader);
-        REQUIRE(client_await(reader, 1), "the late one");
+        REQUIRE(client_await(reader, 1), "the deferred one");
         const struct message *late = client_message(reader, 0);
         CHECK(late->payload_bytes == 3 && memcmp(late->payload, "\xff\0\"", 3) == 0 &&
                   late->qos == 1 && strcmp(message_user(late, "x"), "\xc3\xa9\"") == 0 &&
@@ -328,7 +328,7 @@ int main(int argc, char **argv) {
         TEST(test_a_retained_message_replaces_what_waits),
         TEST(test_memory_ends_with_the_subscription),
         TEST(test_the_memory_of_a_share_group),
-        TEST(test_a_share_group_gets_one_late_copy),
+        TEST(test_a_share_group_gets_one_deferred_copy),
         TEST(test_a_client_that_was_offline),
         TEST(test_what_is_due_while_the_client_is_offline),
         TEST(test_a_clean_start_after_a_time_offline),

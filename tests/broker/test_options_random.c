@@ -131,7 +131,7 @@ static void test_random_messages(void) {
               topics[i].n_got[CHANGED], topics[i].n_changed);
         CHECK(topics[i].n_got[EVERY] <= (int)took_s + 1, "r/%zu: %d messages in %.2f s", i,
               topics[i].n_got[EVERY], took_s);
-        CHECK(topics[i].n_got[EVERY] >= 2, "r/%zu: late ones too", i);
+        CHECK(topics[i].n_got[EVERY] >= 2, "r/%zu: deferred ones too", i);
     }
 }
 

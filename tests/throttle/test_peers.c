@@ -76,7 +76,7 @@ static void write_down(struct side *side, const struct throttle_ticket *ticket, 
              ticket->key, ticket->fields, ticket->is_mirrored, ticket->is_owed, ticket->is_repeat);
 }
 
-static void send_late(void *side, const struct throttle_ticket *ticket, void *copy) {
+static void send_deferred(void *side, const struct throttle_ticket *ticket, void *copy) {
     write_down(side, ticket, copy);
     free_message(copy);
 }
@@ -102,7 +102,7 @@ static void subscribe(struct subscriber *subscriber, const char *text) {
         side->budget = (struct throttle_budget){.max_topics = 100, .max_waiting_bytes = SIZE_MAX};
         side->throttle = throttle_new(subscriber->filter, &world.hosts[i], &side->budget);
         REQUIRE(side->throttle != NULL, "out of memory");
-        throttle_on_early(side->throttle, send_late, side);
+        throttle_on_early(side->throttle, send_deferred, side);
     }
     throttle_set_subscriber(subscriber->sides[FAST].throttle, subscriber);
 }
@@ -205,7 +205,7 @@ static void pass_time(uint64_t ms) {
     for (size_t k = 0; k < 2 * N_SUBSCRIBERS; k++) {
         struct side *side = &world.subscribers[k / 2].sides[k % 2];
         for (void *copy; (copy = throttle_due_or_repeat(side->throttle, world.now_ms)) != NULL;) {
-            send_late(side, throttle_ticket(side->throttle), copy);
+            send_deferred(side, throttle_ticket(side->throttle), copy);
         }
     }
 }

@@ -32,7 +32,7 @@ struct world {
 /* Open a subscription to `filter`, which is valid. It is closed after the case. There is one at a time. */
 struct world *world_open(const char *filter);
 
-/* Let the time pass, and write down what was delivered late. */
+/* Let the time pass, and write down what was deferred and is due. */
 void world_wait(struct world *world, uint64_t now_ms);
 
 /* A message comes now. It is written down if it is delivered at once. */

@@ -2,7 +2,7 @@
  *
  * Two clients have a subscription with every:1s in the small broker. One of them comes and goes, is kicked in the middle of a
  * message and subscribes again; the configuration is reloaded, another plugin ends hidden sessions, and memory runs out. Nothing
- * comes twice or after a newer message, nobody else gets a late copy, and when all is well again the last message arrives. */
+ * comes twice or after a newer message, nobody else gets a deferred copy, and when all is well again the last message arrives. */
 #include "tests/plugin/delivery_world.h"
 #include "tests/support/failing_memory.h"
 #include "tests/support/runner.h"
@@ -54,10 +54,10 @@ static void note_copy(const struct leaf *leaf, const struct mosquitto_evt_acl_ch
                       bool is_delivered) {
     bool is_reader = strcmp(leaf->client->id, "reader") == 0;
     bool is_other = strcmp(leaf->client->id, "other") == 0;
-    bool is_late = strncmp(leaf->text, "$lat", 4) == 0;
+    bool is_deferred = strncmp(leaf->text, "$lat", 4) == 0;
     int payload;
     memcpy(&payload, message->payload, sizeof payload);
-    CHECK(!is_other || !is_late || !is_delivered, "%s gets a late copy", leaf->client->id);
+    CHECK(!is_other || !is_deferred || !is_delivered, "%s gets a deferred copy", leaf->client->id);
     for (size_t i = 0; is_reader && is_delivered && i < N_ROWS(topics); i++) {
         if (strcmp(topics[i], message->topic) == 0) {
             CHECK(payload > got[i] || is_in_doubt, "%s: %d comes after %d", topics[i], payload,
