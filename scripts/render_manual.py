@@ -85,6 +85,7 @@ def render(page: Path, nav: str, cmark: str) -> str:
 
 def main(cmark: str, output: str, depfile: str) -> None:
     head, nav, tail = re.split(r'(<nav.*</nav>\n)<main>.*</main>\n', TEMPLATE.read_text(encoding='utf-8'), flags=re.DOTALL)
+    head = re.sub('<base .*\n', '', head)  # for the plain files
     nav = relink(nav, ROOT / TEMPLATE.name)  # its folder has docs/, as the root has
     Path(output).write_text(head + ''.join(render(page, nav, cmark) for page in PAGES) + tail, encoding='utf-8')
     sources = {*PAGES, *DOCS.glob('*.svg'), *(page.parent for page in PAGES)} - {ROOT}  # a folder changes when it gets a file

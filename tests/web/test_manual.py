@@ -6,7 +6,6 @@ import re
 import shutil
 import sys
 import tempfile
-import urllib.request
 from pathlib import Path
 
 from broker import LISTENERS, Broker
@@ -93,11 +92,12 @@ def test_two_columns_fit_a_phone() -> None:
 
 def test_without_cmark_it_links_to_the_plain_files() -> None:
     open_page('plain.html')
-    links = browser.run('return [...document.links].map(link => link.href)')
-    check(len(links) > 10, links)
-    for link in links:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(link) as answer:
-            check(answer.read() == Path(SOURCE, 'docs', link.split('/')[-1]).read_bytes(), link)
+    links = browser.run('return [...document.links].map(link => link.getAttribute("href"))')
+    check(len(links) == len(set(links)) > 10, links)
+    for link in reversed(links):  # the first one is shown already
+        browser.click(f'a[href="{link}"]')
+        browser.wait(f'frames[0].location.pathname == "/{link}" && frames[0].document.readyState == "complete"')
+        check(browser.run('return frames[0].document.body.textContent') == (SOURCE / link).read_text(encoding='utf-8'), link)
 
 
 if __name__ == '__main__':
