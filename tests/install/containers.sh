@@ -21,6 +21,12 @@ create() {
 
 http() { curl --noproxy '*' --fail --silent --show-error --max-time "$deadline_s" "$@"; }
 
+# host:port $1 serves the web console, with the rendered manual.
+has_console() {
+    http "$1/" | cmp - "$root/web/index.html"
+    http "$1/manual.html" | grep -c 'id="rules.md"'
+}
+
 # Print the status with which host:port $1 answers a WebSocket request from origin $2.
 handshake() {
     local socket status
@@ -65,7 +71,7 @@ test_image_has_the_console_that_compose_serves() {
     start "$("$root/scripts/broker" --make)" -c mosquitto.conf
     filters
     ask '{"commands":[{"command":"listFilters"}]}' | grep a/reader
-    http 127.0.0.1:8080/ | cmp - "$root/web/index.html"
+    has_console 127.0.0.1:8080
     expect "$(handshake 127.0.0.1:9001 http://localhost:8080)" 101
     expect "$(handshake 127.0.0.1:9001 http://other.invalid)" closed
 }
@@ -130,7 +136,7 @@ test_addon_serves_the_console_only_to_the_ingress() {
     sed -i 's/^daemon off;//' "$files/etc/nginx/console.conf" # it returns when it listens
     chroot "$files" /etc/services.d/console/run
     trap 'kill "$(cat "$files/run/console.pid")"; stop' EXIT
-    http "$ingress:8099/" | cmp - "$root/web/index.html"
+    has_console "$ingress:8099"
     http "$ingress:8099/api/v1/listeners" | grep '"url":"mqtt"'
     expect "$(handshake "$ingress:8099" http://homeassistant.invalid)" 101
     for path in '' api/v1/listeners mqtt; do
