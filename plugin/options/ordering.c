@@ -3,6 +3,7 @@
 
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
+#include "plugin/broker/decoding.h"
 #include "plugin/options/confirm.h"
 #include "plugin/options/turns.h"
 #include "plugin/store/subscriptions.h"
@@ -97,6 +98,10 @@ void ordering_cancel(struct schedule *schedule, uint64_t key) {
 
 /* ---- messages that may be about any key of their topic (throttle_ticket.topic_key) ---- */
 
+static bool has_topic(const struct pending *pending, const char *topic) {
+    return pending->message != NULL && strcmp(pending->message->text, topic) == 0;
+}
+
 /* The broker gets such a message, so neither it nor an older one of its topic may be sent again. */
 static void stop_owing_topic(struct pending *keyless, const char *topic) {
     pending_stop_owing(keyless); /* no newer copy would replace it */
@@ -107,19 +112,34 @@ static void stop_owing_topic(struct pending *keyless, const char *topic) {
     struct pending *pending = keyless;
     for (size_t i = 0; i < MAX_OF_KEY && pending != first; i++) {
         pending = pending->prev;
-        if (pending->message != NULL && strcmp(pending->message->text, topic) == 0) {
+        if (has_topic(pending, topic)) {
             pending_stop_owing(pending);
         }
     }
 }
 
+/* Whether an unsent copy has this topic, or may have. Alarms count for all the client's subscriptions. */
+static bool has_unsent(const struct schedule *schedule, const char *topic) {
+    const struct outbox *outbox = schedule->alarm_outbox;
+    const struct pending *each = outbox != NULL ? outbox->copies.unsent_alarms : schedule->copies.unsent;
+    for (size_t i = 0; each != NULL; i++) {
+        if (i == MAX_OF_KEY || has_topic(each, topic) ||
+            decoding_may_apply(topic)) { /* births and data share their state */
+            return true;
+        }
+        each = outbox != NULL ? each->next_queued : each->next;
+    }
+    return false;
+}
+
 /* Whether a new copy must wait behind unsent copies with other keys. With per:, they may have the same topic. */
-static bool is_behind_other_keys(const struct schedule *schedule, const struct throttle_ticket *ticket) {
+static bool is_behind_other_keys(const struct schedule *schedule, const struct throttle_ticket *ticket,
+                                 const char *topic) {
     if (schedule->alarm_outbox != NULL) {
-        return schedule->alarm_outbox->has_alarms_with_per && schedule->alarm_outbox->copies.unsent_alarms != NULL;
+        return schedule->alarm_outbox->has_alarms_with_per && has_unsent(schedule, topic);
     }
     if (throttle_is_keyless(ticket) || (schedule->has_alarms && schedule_has_per(schedule))) {
-        return schedule->copies.unsent != NULL;
+        return has_unsent(schedule, topic);
     }
     const struct pending *keyless = ticket->topic_key == 0 ? NULL : pending_newest(schedule, ticket->topic_key);
     return keyless != NULL && !pending_is_handed(keyless);
@@ -218,7 +238,7 @@ enum ordering_answer ordering_live(struct schedule *schedule, struct subscriptio
     bool is_online = !subscription->session->is_offline;
     uint8_t qos = outbox_qos(schedule->outboxes, original->check->qos, subscription);
     enum pending_duty duty = duty_of(schedule, ticket, related, is_online && qos > 0);
-    bool is_behind = is_behind_other_keys(schedule, ticket);
+    bool is_behind = is_behind_other_keys(schedule, ticket, original->check->topic);
     struct pending *pending = new_live(schedule, ticket, subscription->session);
     if (pending == NULL) {
         ordering_cancel(schedule, ticket->key);
@@ -240,10 +260,6 @@ enum ordering_answer ordering_live(struct schedule *schedule, struct subscriptio
 }
 
 /* ---- repeats ---- */
-
-static bool has_topic(const struct pending *pending, const char *topic) {
-    return pending->message != NULL && strcmp(pending->message->text, topic) == 0;
-}
 
 /* The handed copy whose message a repeat replaces. NULL: none. An owed copy keeps its own message, unless the client may never
  * get that: it has expired, its member is offline, or per: joins it with a topic that access control treats differently. */

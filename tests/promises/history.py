@@ -188,12 +188,20 @@ def fixed_histories(store: str) -> dict[str, History]:
     def report(*values: int, **fields: Any) -> Step:
         return 'publish', *[Message('d/1', v=v, qos=2, **fields) for v in values]
 
+    def beside_denied(job: Job) -> History:
+        """A denied copy looks lost for a moment. Messages of other topics do not wait for it."""
+        hidden, hot = Message(REVOCABLE, 0, 2, v=40), Message('d/1', 1, 2, v=40)
+        return one([job, replace(jobs.CHANGED, topics='d/#')], ('deny',),
+                   ('publish', hidden, hidden, Message('d/2', 2, 2), hot, replace(hot, is_cut=True), hot))
+
     leave, wait = ('leave', 'client'), ('wait', 12_000)
     return {
         'presses': one([jobs.BUTTONS], leave, report(1, 2), wait, report(3, 4, 5, action=True), ('restart',)),
         'all-clear': one([jobs.BECOMES, jobs.ALL_CLEAR], leave, report(40, 20, 40, 20)),
         'queued-retained': one([jobs.EVERY], leave, report(1, 2, retain=True), wait, report(3, retain=True), wait, ('restart',)),
         'no-pubcomp': one([jobs.CHANGED], ('stall', 'client'), report(1), ('leave_midway', 'client'), report(2, retain=True), window=1),
+        'denied-alarm': beside_denied(jobs.BECOMES_PER_DEVICE),
+        'denied-value': beside_denied(jobs.CHANGED_PER_DEVICE),
         'many-alarms': history([jobs.SILENT, jobs.STAYS], *fleet(1500, v=40), ('restart',)),
         'many-retained': history([jobs.CHANGED, jobs.BECOMES], *fleet(1500, v=40, retain=True), *new_sessions),
         'large-retained': history([jobs.HOT, jobs.BECOMES], *fleet(300, retain=True, padding=40_000), *new_sessions),

@@ -125,7 +125,9 @@ HOT = Job('.v>30', truth=is_hot)
 EVERY = Job('every:10s', time=TIME)
 CHANGED = Job('changed', same=same_payload)
 CHANGED_VALUE = Job('changed:.v', counts=may_have_value, same=same_fields('v'))
+CHANGED_PER_DEVICE = replace(CHANGED_VALUE, filter='changed:.v&per:$topic,.id', key=topic_and_device)
 BECOMES = Job('becomes&.v>30', 'becomes', truth=is_hot)
+BECOMES_PER_DEVICE = replace(BECOMES, filter='becomes&per:.id&.v>30', key=device)
 ALL_CLEAR = Job('becomes&.v<=30', 'becomes', truth=lambda m: None if m.value is None else m.value <= 30, topics='d/#')
 STAYS = Job('becomes:10s&.v>30', 'becomes', TIME, is_hot)
 SILENT = Job('silent:10s', 'silent', TIME)
@@ -151,7 +153,7 @@ VALUES = FOR_BRIDGES + [
     replace(CHANGED_VALUE, filter='changed:.v&get:.v', payload=only_value),
     replace(CHANGED_VALUE, filter='changed:.v&by:3', same=within(lambda old: 3)),
     replace(CHANGED_VALUE, filter='changed:.v&by:10%', same=within(lambda old: old / 10)),
-    replace(CHANGED_VALUE, filter='changed:.v&per:$topic,.id', key=topic_and_device),
+    CHANGED_PER_DEVICE,
     replace(CHANGED_VALUE, filter='every:10s&changed:.v&unless:.action', time=TIME, urgent=lambda old, new: new.action),
 ]
 ALARMS = [
@@ -160,7 +162,7 @@ ALARMS = [
     SILENT,
     replace(BECOMES, filter='becomes&.e[n:t].v>30'),
     replace(BECOMES, filter='becomes&by:3&.v>30', truth=is_hot_with_hysteresis),
-    replace(BECOMES, filter='becomes&per:.id&.v>30', key=device),
+    BECOMES_PER_DEVICE,
     replace(STAYS, filter='becomes:10s&get:.v&.v>30', payload=only_value),
     replace(SILENT, filter='silent:10s&.v>30', truth=is_hot),
     replace(SILENT, filter='silent:10s&per:$topic,.id&.v>0', key=topic_and_device, truth=lambda m: m.value is not None),
