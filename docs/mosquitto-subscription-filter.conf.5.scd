@@ -73,10 +73,13 @@ The configuration of a new installation sets *mqtt3* and *retained* to *filter*.
 	The same for all clients together. Default: 1000000.
 
 *plugin_opt_max_waiting_bytes_per_client* _number_
-	How much memory a client's deferred messages may take. Beyond that, messages arrive at once. Default: 16777216.
+	How much memory a client's deferred messages may take. Beyond that, messages arrive at once. If client identifier and topic
+	filter exceed 512 bytes, the excess counts with each message. If a message replaces a slightly larger one, the larger size may still
+	count. Default: 16777216.
 
 *plugin_opt_max_waiting_bytes* _number_
-	The same for all clients together. Default: 268435456.
+	The same for all clients together. A message that waits for several clients counts once. After a crash, watchdogs that were armed at
+	different times count separately. Default: 268435456.
 
 *plugin_opt_max_retained_bytes* _number_
 	How many bytes of retained messages the filters of one client may read at a time. A message counts once more for each search, and

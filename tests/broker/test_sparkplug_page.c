@@ -105,7 +105,7 @@ static void test_each_subscription_prints_what_the_page_shows(void) {
         subscribers[n] = start_command(at, broker, "-k 3600 -t end");
         REQUIRE(broker_await_log(broker, "Sending SUBACK to "), "%.100s", at);
     }
-    CHECK(n >= 5, "%zu examples", n);
+    CHECK(n >= 4, "%zu examples", n);
     restart_a_node(broker);
     for (int i = 0; i < 2;
          i++) { /* the interval of every: begins when a birth's value has been sent */

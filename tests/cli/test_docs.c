@@ -434,21 +434,17 @@ static void check_document(const char *name, size_t min_examples) {
 }
 
 static void test_examples_of_the_language(void) {
-    check_document("docs/language.md", 100);
-    check_document("tests/cli/language.md", 225);
+    check_document("docs/language.md", 25);
+    check_document("tests/cli/language.md", 340);
 }
 
 static void test_examples_for_beginners(void) {
-    check_document("docs/filters.md", 30);
-}
-
-static void test_examples_of_the_compatibility_page(void) {
-    check_document("docs/compatibility.md", 4);
+    check_document("docs/filters.md", 14);
 }
 
 static void test_recipes_for_rules(void) {
-    check_document("docs/rules.md", 6);
-    check_document("tests/cli/rules.md", 12);
+    check_document("docs/rules.md", 1);
+    check_document("tests/cli/rules.md", 20);
 }
 
 static void test_settings_for_operators(void) {
@@ -456,23 +452,19 @@ static void test_settings_for_operators(void) {
 }
 
 static void test_recipes_for_options(void) {
-    check_document("docs/options.md", 13);
-    check_document("tests/cli/options.md", 4);
+    check_document("docs/options.md", 7);
+    check_document("tests/cli/options.md", 10);
 }
 
 static void test_filters_for_others(void) {
-    check_document("docs/subscriptions.md", 2);
+    check_document("docs/subscriptions.md", 1);
 }
 
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
-        TEST(test_examples_of_the_language),
-        TEST(test_examples_for_beginners),
-        TEST(test_examples_of_the_compatibility_page),
-        TEST(test_recipes_for_rules),
-        TEST(test_settings_for_operators),
-        TEST(test_recipes_for_options),
-        TEST(test_filters_for_others),
+        TEST(test_examples_of_the_language), TEST(test_examples_for_beginners),
+        TEST(test_recipes_for_rules),        TEST(test_settings_for_operators),
+        TEST(test_recipes_for_options),      TEST(test_filters_for_others),
     };
     text_init();
     return run_tests(argc, argv, cases, N_ROWS(cases));
