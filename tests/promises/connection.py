@@ -89,7 +89,7 @@ class Connection:
         self.unread = b''
         self.answers: dict[int, bytes] = {}  # the last of each type
         self.inbox: list[Received] = []
-        self.completions = b''
+        self.releases: list[bytes] = []  # the packet identifiers of unanswered PUBRELs
         properties = struct.pack('!BIBH', SESSION_EXPIRY, expiry_s, RECEIVE_MAXIMUM, window)
         flags, will_fields = 0x80, b''  # with a user name, without Clean Start
         if will:
@@ -125,7 +125,7 @@ class Connection:
         if first_byte & 0xF0 == PUBLISH:
             self.inbox.append(read_publish(first_byte, body))
         elif first_byte & 0xF0 == PUBREL:
-            self.completions += packet(PUBCOMP, body[:2])
+            self.releases.append(body[:2])
         else:
             self.answers[first_byte] = body
 
@@ -143,13 +143,17 @@ class Connection:
         if self.ask(packet(SUBSCRIBE | 2, b'\0\1' + properties + string(text) + bytes([options])), SUBACK)[-1] > 2:
             raise ConnectionError(f'{text} is refused')
 
-    def take(self) -> list[Received]:
-        """Acknowledge and return the messages that have been read."""
-        taken, self.inbox = self.inbox, []
-        answers = self.completions + b''.join(packet(PUBACK if m.qos == 1 else PUBREC, m.packet_id) for m in taken if m.qos)
-        self.completions = b''
+    def take(self, unreleased: set[bytes]) -> list[Received]:
+        """Acknowledge and return the messages that have been read. `unreleased` is the session's state for QoS 2: the packet
+        identifiers between PUBREC and PUBCOMP. MQTT tells a client to ignore another PUBLISH with one of them."""
+        answers = [packet(PUBCOMP, packet_id) for packet_id in self.releases]
+        answers += [packet(PUBACK if m.qos == 1 else PUBREC, m.packet_id) for m in self.inbox if m.qos]
+        unreleased.difference_update(self.releases)
+        taken = [m for m in self.inbox if m.qos < 2 or m.packet_id not in unreleased]
+        unreleased.update(m.packet_id for m in taken if m.qos == 2)
+        self.inbox, self.releases = [], []
         if answers:
-            self.socket.sendall(answers)
+            self.socket.sendall(b''.join(answers))
         return taken
 
     def disconnect(self, expiry_s: int = YEAR_S, with_will: bool = False) -> None:

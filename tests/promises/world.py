@@ -25,6 +25,7 @@ class Client:
     connection: Connection | None = None
     absence: list[Trouble] = field(default_factory=list)  # these end when it reads again
     backlog: int = 0  # messages during the absence
+    unreleased: set[bytes] = field(default_factory=set)  # Connection.take
 
 
 class World:
@@ -87,9 +88,9 @@ class World:
                 connection.read()
                 quiet_turns = 0
             for connection, client in readers.items():
-                if (connection.inbox or connection.completions) and not client.absence:
+                if (connection.inbox or connection.releases) and not client.absence:
                     quiet_turns = 0
-                    for received in connection.take():
+                    for received in connection.take(client.unreleased):
                         self.receive(client, received)
 
     def receive(self, client: Client, received: Received) -> None:
@@ -265,7 +266,7 @@ class World:
         """A client that has stalled acknowledges what it has, and leaves before it answers PUBREL."""
         client = self.clients[name]
         if client.connection:
-            for received in client.connection.take():
+            for received in client.connection.take(client.unreleased):
                 self.receive(client, received)
             client.connection.ping()
             self.cut(name)
