@@ -106,7 +106,8 @@ static bool blocks(const struct pending *older, const struct pending *newer, uin
 }
 
 bool pending_is_blocked(const struct pending *pending, uint8_t qos) {
-    if (pending->schedule->group != NULL) {
+    const struct schedule *schedule = pending->schedule;
+    if (schedule->group != NULL && !(schedule->has_alarms && qos == 0)) {
         return false; /* one member must not stop the others */
     }
     const struct pending *older = pending->older;

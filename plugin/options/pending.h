@@ -119,7 +119,7 @@ bool pending_has_found_room(const struct pending *pending);
 
 /* Whether an unsent copy must wait until an older one has left the broker. The older one may have been dropped, could not be
  * sent again after this one, and no later message would make up for it: it is an alarm, a partial update or retained
- * state. `qos`: with which this one would leave. */
+ * state. `qos`: with which this one would leave. In a share group, only an alarm with QoS 0 waits, and only for its turn. */
 bool pending_is_blocked(const struct pending *pending, uint8_t qos);
 
 /* Replace the message. The copy takes over the reference. NULL leaves it with PENDING_NO_MESSAGE. */

@@ -202,6 +202,9 @@ def fixed_histories(store: str) -> dict[str, History]:
         'no-pubcomp': one([jobs.CHANGED], ('stall', 'client'), report(1), ('leave_midway', 'client'), report(2, retain=True), window=1),
         'denied-alarm': beside_denied(jobs.BECOMES_PER_DEVICE),
         'denied-value': beside_denied(jobs.CHANGED_PER_DEVICE),
+        # The turn of the absent member gives an alarm the subscription's QoS. The next one must not overtake it.
+        'group-alarms': History(store, [Subscriber('group', (jobs.BECOMES,), 1, 1, 'group')], [
+            ('leave', 'groupb'), ('stall', 'groupa'), *[('publish', Message('d/1', qos=0, v=v)) for v in [40, 20] * 3 + [20, 40, 20, 40, 20, 20, 40]]]),
         'many-alarms': history([jobs.SILENT, jobs.STAYS], *fleet(1500, v=40), ('restart',)),
         'many-retained': history([jobs.CHANGED, jobs.BECOMES], *fleet(1500, v=40, retain=True), *new_sessions),
         'large-retained': history([jobs.HOT, jobs.BECOMES], *fleet(300, retain=True, padding=40_000), *new_sessions),
