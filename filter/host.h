@@ -155,7 +155,7 @@ struct sf_guard {
     union {
         struct {
             uint64_t low;
-            uint64_t high;
+            uint64_t span; /* the highest key is low + span */
         };
         const uint64_t *words; /* a Bloom filter */
     };
@@ -187,9 +187,9 @@ static inline const uint64_t *sf_guard_word(const struct sf_guard *guard,
 
 /* `key` is that of a message for guard->key_id. False: ask sf_eval. */
 static inline bool sf_guard_excludes(const struct sf_guard *guard, const struct sf_key *key) {
-    if (guard->n_words == 0) {
+    if (__builtin_expect(guard->n_words == 0, true)) {
         /* one branch: whether a key is below or above is unpredictable */
-        return key->order - guard->low > guard->high - guard->low;
+        return key->order - guard->low > guard->span;
     }
     return (*sf_guard_word(guard, key) & key->bits) != key->bits;
 }

@@ -274,7 +274,7 @@ enum sf_status sf_guards_find(struct sf_arena *arena, const struct sf_node *root
             .number = i,
             .is_whole = needs.is_whole,
             .low = need->low,
-            .high = need->high,
+            .span = need->high - need->low,
         };
         if (need->is_list && need->low < need->high && !make_list(&walk, need, guard)) {
             return SF_E_NOMEM;

@@ -246,7 +246,8 @@ enum sf_truth sf_eval_payload(const struct sf_filter *filter, struct sf_message 
 /* ---- system attributes ----------------------------------------------------------------------------------------- */
 
 /* An attribute gets another value: forget the results of functions for the old one. */
-static void forget_functions(struct sf_message *message, enum sf_attribute attribute) {
+__attribute__((noinline)) static void forget_functions(struct sf_message *message,
+                                                       enum sf_attribute attribute) {
     const struct sf_fields *fields = &message->schema->fields;
     uint32_t n_kept = 0;
     for (uint32_t i = 0; i < message->n_touched; i++) {
@@ -263,8 +264,8 @@ static void forget_functions(struct sf_message *message, enum sf_attribute attri
 
 /* Set an attribute to `text`, or to `number` if that is NULL. With neither it is missing. Numbers have no text, so a
  * condition on a text is unknown. */
-static void set_attribute(struct sf_message *message, enum sf_attribute attribute, const char *text,
-                          size_t bytes, struct sf_number number) {
+static inline void set_attribute(struct sf_message *message, enum sf_attribute attribute,
+                                 const char *text, size_t bytes, struct sf_number number) {
     if (message->schema->fields.n_functions > 0) {
         forget_functions(message, attribute);
     }

@@ -68,6 +68,7 @@ struct delivery {
     size_t n_answers;
     struct message_key *keys; /* by key id */
     size_t n_keys;
+    uint64_t lacks_key; /* the number of the last message with a key that is_unknown */
     enum replay replay;
     struct retained_budget retained_budget;
     struct slips *slips;           /* not used before a subscription is `watched` */
@@ -112,8 +113,8 @@ static inline void prefetch_list(const struct fan_out *now, const struct sf_key 
  *
  * This is the fast path for nearly all clients: those that are expected next and whose guard excludes the message, and
  * those without filters. */
-static inline int delivery_read(struct delivery *delivery, const struct mosquitto_evt_acl_check *check,
-                                bool is_allowed) {
+__attribute__((always_inline)) static inline int
+delivery_read(struct delivery *delivery, const struct mosquitto_evt_acl_check *check, bool is_allowed) {
     struct tracker *tracker = &delivery->tracker;
     uint32_t hash = mosquitto_client_id_hashv(check->client);
     struct fan_out *now = tracker->now;
