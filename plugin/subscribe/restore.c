@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* The path of the state file, new. NULL: with errno 0 there is no state file, otherwise memory ran out. */
 static char *find_state_file(const char *option) {
@@ -80,10 +81,34 @@ static struct sf_filter *compile(void *user, const struct state_record *record) 
     return filter;
 }
 
+static int note_session(const struct mosquitto *client, void *user) {
+    (void)client;
+    *(bool *)user = true;
+    return MOSQ_ERR_SUCCESS;
+}
+
+static bool broker_has_sessions(void) {
+    bool has_sessions = false;
+    mosquitto_apply_on_all_clients(note_session, &has_sessions);
+    return has_sessions;
+}
+
+/* Each start writes the state file. If the broker has saved sessions without one, the plugin is new, or filters are lost. */
+static void warn_if_missing(const char *path) {
+    if (path != NULL && access(path, F_OK) != 0 && broker_has_sessions()) {
+        log_warning(
+            "the state file '%s' does not exist, but the broker has saved sessions. That is normal at the plugin's "
+            "first start. Otherwise their filters are lost, and they get every message until they subscribe again: "
+            "stop the broker and put the file back.",
+            path);
+    }
+}
+
 static void restore_now(struct restore *restore) {
     static char error[STATE_FILE_ERROR_BYTES];
     struct requests *requests = restore->requests;
     restore->done = true;
+    warn_if_missing(requests->store->path);
     if (!store_restore(requests->store, compile, requests, error)) {
         log_error("%s.", error);
         requests->refuse_all = error;
@@ -113,18 +138,10 @@ static int on_restore(int event, void *event_data, void *user) {
     return MOSQ_ERR_SUCCESS;
 }
 
-static int note_session(const struct mosquitto *client, void *user) {
-    (void)client;
-    *(bool *)user = true;
-    return MOSQ_ERR_SUCCESS;
-}
-
 void restore_begin(struct restore *restore, mosquitto_plugin_id_t *id, struct requests *requests) {
     restore->id = id;
     restore->requests = requests;
-    bool has_sessions = false;
-    mosquitto_apply_on_all_clients(note_session, &has_sessions);
-    if (has_sessions) {
+    if (broker_has_sessions()) {
         restore_now(restore);
     } else if (persist_hooks_begin(id)) {
         (void)mosquitto_callback_register(id, MOSQ_EVT_PERSIST_RESTORE, on_restore, NULL, restore);

@@ -7,6 +7,7 @@
 #include "tests/broker/harness_internal.h"
 #include "tests/broker/scenario.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -396,6 +397,44 @@ static void test_without_a_state_file(void) {
     CHECK_ARRIVED(reader, writer, "t1");
 }
 
+/* The log says that filters are lost, and its advice brings them back. */
+static void test_a_missing_state_file(void) {
+    static const char *const configs[] = {PLUGIN PERSISTENT, PLUGIN SQLITE};
+    static const char warning[] = "does not exist, but the broker has saved sessions";
+    for (size_t i = 0; i < N_ROWS(configs); i++) {
+        struct broker *broker = broker_start("%s", configs[i]);
+        struct client *reader = keep(broker, "reader");
+        subscribe(reader, "t?x=1", 1);
+        restart(broker);
+        broker_stop(broker);
+        CHECK(broker_log_count(broker, warning) == 0, "row %zu: a warning without cause", i);
+
+        char path[PATH_MAX], copy[PATH_MAX];
+        snprintf(path, sizeof path, "%s/" STATE_FILE, broker_dir(broker));
+        snprintf(copy, sizeof copy, "%s/copy", broker_dir(broker));
+        REQUIRE(rename(path, copy) == 0, "row %zu: no state file", i);
+        broker_run(broker);
+        broker_stop(broker);
+        CHECK(broker_log_count(broker, warning) == 1, "row %zu: no warning", i);
+
+        REQUIRE(rename(copy, path) == 0, "row %zu: cannot put it back", i);
+        broker_run(broker);
+        struct client *writer = client_open(broker, "writer");
+        client_reconnect(reader);
+        publish_pairs(writer, "t");
+        CHECK_ARRIVED(reader, writer, "t1");
+    }
+}
+
+/* A broker whose clients have never used a filter has a state file too. */
+static void test_no_warning_without_filters(void) {
+    struct broker *broker = broker_start(PLUGIN PERSISTENT);
+    subscribe(keep(broker, "reader"), "t", 1);
+    restart(broker);
+    broker_stop(broker);
+    CHECK(broker_log_count(broker, "does not exist") == 0, "a warning without cause");
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_filters_come_back),
@@ -414,6 +453,8 @@ int main(int argc, char **argv) {
         TEST(test_filters_survive_a_change_of_options),
         TEST(test_where_the_state_file_is),
         TEST(test_without_a_state_file),
+        TEST(test_a_missing_state_file),
+        TEST(test_no_warning_without_filters),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
