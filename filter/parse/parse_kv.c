@@ -48,8 +48,11 @@ static bool has_escaped_operator(struct sf_text clause) {
 
 /* A hint for a clause that looks like SQL. */
 static const char *hint(struct sf_text clause) {
+    bool is_json = clause.bytes > 0 && clause.data[0] == '.';
+    const char *use_or =
+        is_json ? "; for OR write sql:.a = 1 OR .b = 2" : "; for OR write sql:a = 1 OR b = 2";
     return sf_lexer_has_keyword(clause)                     ? "; an SQL expression begins with sql:"
-           : memchr(clause.data, '|', clause.bytes) != NULL ? "; for OR write sql:a = 1 OR b = 2"
+           : memchr(clause.data, '|', clause.bytes) != NULL ? use_or
            : has_unequal(clause)                            ? "; for not equal write !="
                                                             : "";
 }

@@ -221,6 +221,7 @@ static void test_spellings(void) {
         {"$size=5", "is written ", NULL, "%s=5", "", "$size=5"},
         {"a===5", "write ", ",", "a%s5", "", "a=5"},
         {"a=1|b=2", "for OR write ", ";", "%s", "", "b=2"},
+        {".a=1||.b=2", "for OR write ", ";", "%s", "{\"b\":2}", NULL},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         char output[TEXT], advice[TEXT], better[2 * TEXT];
