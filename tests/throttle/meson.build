@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# Options before an expression, and what a subscription remembers for them: <name> stands for test_<name>.c. memory runs
-# out of it on purpose.
+# Options before an expression, and what a subscription remembers for them: <name> stands for test_<name>.c.
 
 foreach name, dependency : {
+    'budgets': failing_memory_dep,
     'get': [],
     'limits': [],
     'memory': failing_memory_dep,
