@@ -7,7 +7,7 @@
  *                 unknown (where the point is that it is not false), or the code and offset of an error.
  *   subscription  subscription string -> the decoded topic filter, or an error
  *   console       commands, and exactly what they print
- *   json NAME     a file for these commands
+ *   json NAME     a file for these commands, and for those of later documents in the same test
  *
  * The table after <!-- truth: message --> or "For the payload `…`:" has expressions and their values,
  * the one after <!-- errors --> error codes. */
@@ -417,7 +417,6 @@ static void check_document(const char *name, size_t min_examples) {
     struct place place = {.name = name, .options = SF_OPTIONS_INIT};
     char path[MAX_LINE];
     char line[MAX_LINE];
-    open_files();
     snprintf(path, sizeof path, "%s/%s", TEST_SOURCE_DIR, name);
     FILE *file = fopen(path, "r");
     REQUIRE(file, "%s", path);
@@ -434,29 +433,35 @@ static void check_document(const char *name, size_t min_examples) {
 }
 
 static void test_examples_of_the_language(void) {
+    open_files();
     check_document("docs/language.md", 25);
     check_document("tests/cli/language.md", 340);
 }
 
 static void test_examples_for_beginners(void) {
+    open_files();
     check_document("docs/filters.md", 14);
 }
 
 static void test_recipes_for_rules(void) {
+    open_files();
     check_document("docs/rules.md", 1);
     check_document("tests/cli/rules.md", 20);
 }
 
 static void test_settings_for_operators(void) {
+    open_files();
     check_document("docs/operations.md", 1);
 }
 
 static void test_recipes_for_options(void) {
+    open_files();
     check_document("docs/options.md", 7);
     check_document("tests/cli/options.md", 10);
 }
 
 static void test_filters_for_others(void) {
+    open_files();
     check_document("docs/subscriptions.md", 1);
 }
 
