@@ -964,10 +964,10 @@ def test_configuration_in_the_documentation():
     with open(os.path.join(SOURCE, 'docs/console.md'), encoding='utf-8') as file:
         section = file.read()
     listeners, acl = (re.sub('^    ', '', block, flags=re.MULTILINE) for block in re.findall('(?:^    .*\n)+', section, re.MULTILINE))
-    for old, new in (('1883', '{port} 127.0.0.1'), ('9001 127.0.0.1', '{websockets} 127.0.0.1'), ('8080 127.0.0.1', '{http} 127.0.0.1')):
-        check(f'listener {old}\n' in listeners, 'only MQTT is open to the network')
+    for old, new in (('9001 127.0.0.1', '{websockets} 127.0.0.1'), ('8080 127.0.0.1', '{http} 127.0.0.1')):
+        check(f'listener {old}\n' in listeners, 'the console is closed to the network')
         listeners = listeners.replace(old, new)
-    listeners = re.sub('http_dir .*', 'http_dir {page}', listeners)
+    listeners = 'listener {port} 127.0.0.1\n' + re.sub('http_dir .*', 'http_dir {page}', listeners)
     broker = start('allow_anonymous false\npassword_file {folder}/users\nacl_file {folder}/acl\n', listeners=listeners,
                    files=[('acl', acl + 'topic write t\n'), ('users', USERS)])
     broker.login = ['-u', 'admin', '-P', 'secret']
