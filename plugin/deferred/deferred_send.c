@@ -156,7 +156,6 @@ static void publish(struct deferred_sender *sender, size_t place, struct pending
 }
 
 static void begin_run(struct deferred_sender *sender) {
-    sender->n_ticks = 0;
     publish_empty(sender, 0);
     publish_empty(sender, 1);
 }

@@ -175,8 +175,7 @@ static void note_allowed(struct pending *pending, uint64_t now_ms) {
 
 void confirm_probed(struct pending *pending, enum probe_result result, uint64_t now_ms) {
     if (result == PROBE_CONGESTED) {
-        pending->outbox->watch.is_congested = true;
-        confirm_inquire(pending);
+        pending->outbox->watch.is_congested = true; /* the next review probes it again */
     } else if (result == PROBE_DENIED && pending->standby != NULL) {
         pending_set_repeat(pending, deferred_message_ref(pending->standby), true);
         confirm_lose(pending);

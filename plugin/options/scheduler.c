@@ -165,7 +165,6 @@ static void end_schedule(struct schedule *schedule) {
     if (observer->on_end != NULL) {
         observer->on_end(observer->user, schedule);
     }
-    schedule->has_alarms = false; /* no more reports */
     while (schedule->copies.handed != NULL) {
         outbox_wake(schedule->copies.handed->outbox);
         pending_free(schedule->copies.handed);
@@ -266,7 +265,6 @@ void scheduler_init(struct scheduler *scheduler, struct subscriptions *subscript
     scheduler->subscriptions = subscriptions;
     scheduler->original.budget = &host->all;
     scheduler_limit(scheduler, (struct scheduler_limits){0}, (struct scheduler_limits){0});
-    calendar_advance(&scheduler->calendar, (uint64_t)clock_ms());
     subscriptions->end_schedule = end_schedule;
     subscriptions->member_left = member_left;
     subscriptions->end_outbox = confirm_end;
@@ -282,7 +280,6 @@ void scheduler_deinit(struct scheduler *scheduler, const struct session *session
     original_clear(&scheduler->original);
     INVARIANT(scheduler->outboxes.host.all.waiting_bytes == 0);
     free(scheduler->outboxes.spare);
-    scheduler->outboxes.spare = NULL;
     map_deinit(&scheduler->outboxes.by_key);
     map_deinit(&scheduler->outboxes.by_identity);
 }
