@@ -35,6 +35,8 @@ broker_tests = [
     'options',
     'options_faults',
     'options_fields',
+    'options_groups',
+    'options_losses',
     'options_memory',
     'options_queues',
     'options_random',

@@ -437,6 +437,9 @@ static void test_a_damaged_line_gives_nobody_a_wrong_message(void) {
         {"s/2", PROPERTY("[3,\"a\"],[3,\"b\"]"), 2},
         {"s/2", PROPERTY("[8,\"#\"]"), 2},
         {"s/2", PROPERTY("[1,2]"), 2},
+        {"s/2", PROPERTY("[38,\"a\",1]"), 2},
+        {"s/2", PROPERTY("[3,\"#\"]"), 0},
+        {"s/2", ITS_LINE "s/\"payload\":\"/&xy/", 2},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         begin(PERSISTENT);

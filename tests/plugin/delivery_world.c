@@ -33,7 +33,8 @@ const char *const world_topics[N_TOPICS] = {"a", "a/b", "a/c", "c/b", "a/b/c", "
 /* Instead of the C library's: the plugin works by the clock of the test. */
 int clock_gettime(clockid_t clock, struct timespec *out) {
     (void)clock;
-    *out = (struct timespec){.tv_sec = world.now_s};
+    *out = (struct timespec){.tv_sec = world.now_s + world.more_ms / 1000,
+                             .tv_nsec = world.more_ms % 1000 * 1000000};
     return 0;
 }
 
@@ -52,7 +53,13 @@ static mosquitto_plugin_id_t *plugin_id(void) {
 
 static void unload(void *user) {
     (void)user;
+    if (plugin == NULL) {
+        return;
+    }
+    size_t logged = strlen(broker.log);
     mosquitto_plugin_cleanup(plugin, NULL, 0);
+    plugin = NULL;
+    snprintf(world.stop_log, sizeof world.stop_log, "%.500s", broker.log + logged);
     broker_reset();
     CHECK(broker_blocks == 0, "%ld blocks of the broker's memory are not freed", broker_blocks);
 }
@@ -110,6 +117,10 @@ void world_load(const char *name, const char *value) {
     world = (struct world){.now_s = 1000, .random = test_seed()};
     test_defer(unload, NULL);
     load();
+}
+
+void world_unload(void) {
+    unload(NULL);
 }
 
 void world_restart(void (*restore)(void)) {

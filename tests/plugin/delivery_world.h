@@ -27,6 +27,8 @@ struct wish {
 
 extern struct world {
     time_t now_s;
+    long more_ms;       /* that have passed beside these */
+    char stop_log[512]; /* what the plugin has logged when it was unloaded last */
     struct wish wishes[N_CLIENTS][N_TEXTS];
     bool lacks_memory;  /* copies may be missing */
     bool has_moved;     /* another plugin has moved a subscription: see excuses */
@@ -43,6 +45,9 @@ extern const char *const world_topics[N_TOPICS];
 
 /* Load the plugin until the case ends, with one option if `name` is not NULL. No state file is kept, unless that is it. */
 void world_load(const char *name, const char *value);
+
+/* Unload it now. */
+void world_unload(void);
 
 /* The broker ends, and starts again with what `restore` makes. */
 void world_restart(void (*restore)(void));

@@ -128,8 +128,10 @@ static void check_complete(int step) {
 static void publish(size_t sensor, const char *payload) {
     char topic[16];
     snprintf(topic, sizeof topic, "s/%zu", sensor);
-    const struct mosquitto_evt_acl_check check = {
-        .topic = topic, .payload = payload, .payloadlen = (uint32_t)strlen(payload), .retain = true};
+    const struct mosquitto_evt_acl_check check = {.topic = topic,
+                                                  .payload = payload,
+                                                  .payloadlen = (uint32_t)strlen(payload),
+                                                  .retain = true};
     CHECK(!scheduler_take(&scheduler, subscription, SF_TRUE, NULL, &check, ++n_messages),
           "%s is delivered", topic);
 }
@@ -254,6 +256,16 @@ static void test_a_stop_frees_what_is_not_written(void) {
     retire(1);
 }
 
+/* Only a plugin can publish such a topic. JSON has no way to write it. */
+static void test_a_topic_that_is_not_utf8_is_left_out(void) {
+    begin();
+    const struct mosquitto_evt_acl_check check = {.topic = "s/\xff"};
+    CHECK(!scheduler_take(&scheduler, subscription, SF_TRUE, NULL, &check, ++n_messages), "armed");
+    report(1);
+    check_complete(0);
+    CHECK(!present.is_failing, "the file is fine");
+}
+
 static void test_without_memory_a_watchdog_is_not_written(void) {
     begin();
     bool has_failed = true;
@@ -274,6 +286,7 @@ int main(int argc, char **argv) {
         TEST(test_the_file_has_each_watchdog_and_alarm),
         TEST(test_what_ends_before_it_is_written_leaves_nothing),
         TEST(test_a_stop_frees_what_is_not_written),
+        TEST(test_a_topic_that_is_not_utf8_is_left_out),
         TEST(test_without_memory_a_watchdog_is_not_written),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));

@@ -120,10 +120,33 @@ static void test_the_first_departure_shows_whether_the_queue_was_empty(void) {
     }
 }
 
+/* A message with QoS 0 is counted at most once, and its address is free for the next message. */
+static void test_a_message_that_has_bypassed_the_queue_is_forgotten(void) {
+    world = (struct world){0};
+    backlog_reset(&world.backlog, BACKLOG_KNOWN);
+    queue(1, false);
+    queue(2, false);
+    allow(3, false);
+    backlog_bypass(&world.backlog, &topics[3], 3);
+    backlog_bypass(&world.backlog, &topics[3], 3); /* a later one that was not counted */
+    CHECK(backlog_bound(&world.backlog).messages == 2, "two are queued");
+
+    world = (struct world){0};
+    backlog_reset(&world.backlog, BACKLOG_KNOWN);
+    queue(1, false);
+    world.event++;
+    queue(2, false);
+    world.event++;
+    allow(1, false); /* the same message again, with QoS 0 */
+    backlog_bypass(&world.backlog, &topics[1], 1);
+    CHECK(depart() && backlog_bound(&world.backlog).messages == 1, "one is still queued");
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_the_bound_holds),
         TEST(test_the_first_departure_shows_whether_the_queue_was_empty),
+        TEST(test_a_message_that_has_bypassed_the_queue_is_forgotten),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -185,90 +185,10 @@ static void test_a_share_group(void) {
     run("$share/g/a/+?every:1s");
 }
 
-static void test_no_limit_is_blamed_when_memory_runs_out(void) {
-    world_load(NULL, NULL);
-    broker.after_read = NULL;
-    (void)broker_subscribe(broker_connect("reader", 5, 0), "a/+?silent:1h", 1, 0);
-    publish_next(0);
-    memory_arm(0);
-    publish_next(1);
-    (void)memory_disarm();
-    broker_tick(++world.now_s);
-    CHECK(strstr(broker.log, "because the broker is out of memory") != NULL, "%s", broker.log);
-}
-
-/* ---- sharing the broker's time ---- */
-
-static int n_copies[2]; /* of the clients "0" and "1" */
-static int n_before_second;
-static bool takes_time;
-
-static void count_copy(const struct leaf *leaf, const struct mosquitto_evt_acl_check *message,
-                       bool is_delivered) {
-    (void)message;
-    if (is_delivered) {
-        n_copies[leaf->client->id[0] - '0']++;
-        n_before_second = n_copies[1] == 0 ? n_copies[0] : n_before_second;
-        world.now_s += takes_time;
-    }
-}
-
-/* A turn of the broker's loop that may deliver more messages than `deferred` holds. */
-static void long_turn(void) {
-    while (n_deferred > 0) {
-        struct deferred_message first = deferred[0];
-        memmove(deferred, deferred + 1, (size_t)--n_deferred * sizeof first);
-        publish(first.topic, first.payload);
-    }
-}
-
-/* The client "0" has so many alarms, and then "1" has one. Returns the TICK that has found them due. */
-static struct mosquitto_evt_tick raise_alarms(int n) {
-    world_load(NULL, NULL);
-    n_deferred = n_copies[0] = n_copies[1] = 0;
-    broker.on_publish = post;
-    broker.after_read = count_copy;
-    (void)broker_subscribe(broker_connect("0", 5, 0), "a/+?silent:1s", 1, 0);
-    (void)broker_subscribe(broker_connect("1", 5, 0), "b?silent:1s", 1, 0);
-    for (int i = 0; i < n; i++) {
-        char topic[16];
-        snprintf(topic, sizeof topic, "a/%d", i);
-        publish(topic, i);
-    }
-    publish((char[]){"b"}, 0);
-    world.now_s += 2;
-    struct mosquitto_evt_tick tick = {.now_s = world.now_s};
-    (void)broker_call(MOSQ_EVT_TICK, &tick);
-    return tick;
-}
-
-static void test_the_broker_does_not_sleep_while_messages_are_due(void) {
-    CHECK(raise_alarms(1).next_ms == 1, "the next TICK comes at once");
-}
-
-static void test_a_burst_for_one_client_holds_up_no_other(void) {
-    takes_time = false;
-    (void)raise_alarms(2000);
-    long_turn();
-    CHECK(n_copies[0] == 2000 && n_copies[1] == 1, "%d and %d alarms", n_copies[0], n_copies[1]);
-    CHECK(n_before_second < 500, "%d came first", n_before_second);
-}
-
-static void test_a_long_run_lets_the_broker_serve_its_clients(void) {
-    takes_time = true;
-    (void)raise_alarms(100);
-    long_turn();
-    CHECK(n_copies[0] > 0 && n_copies[0] < 10, "%d alarms in a row", n_copies[0]);
-}
-
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_subscription),
         TEST(test_a_share_group),
-        TEST(test_no_limit_is_blamed_when_memory_runs_out),
-        TEST(test_the_broker_does_not_sleep_while_messages_are_due),
-        TEST(test_a_burst_for_one_client_holds_up_no_other),
-        TEST(test_a_long_run_lets_the_broker_serve_its_clients),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -78,6 +78,10 @@ int mosquitto_plugin_set_info(mosquitto_plugin_id_t *id, const char *name, const
 int mosquitto_broker_publish_copy(const char *id, const char *topic, int bytes, const void *payload,
                                   int qos, bool retain, mosquitto_property *properties) {
     (void)id, (void)qos, (void)retain;
+    if (bytes > 0 && broker.n_refused > 0) {
+        broker.n_refused--;
+        return MOSQ_ERR_NOMEM;
+    }
     mosquitto_property_free_all(&properties);
     if (strncmp(topic, "$chk\x01/", 6) == 0) {
         snprintf(broker.self_check, sizeof broker.self_check, "%s", topic);

@@ -30,10 +30,13 @@ static int identifier_of(const char *name) {
                                                   : MQTT_PROP_USER_PROPERTY;
 }
 
+/* NULL: out of memory. */
 static struct mqtt5__property *new_property(int identifier, const char *name, const char *value) {
     size_t name_bytes = strlen(name) + 1;
-    struct mqtt5__property *property =
-        check(malloc(sizeof *property + name_bytes + strlen(value) + 1));
+    struct mqtt5__property *property = malloc(sizeof *property + name_bytes + strlen(value) + 1);
+    if (property == NULL) {
+        return NULL;
+    }
     *property = (struct mqtt5__property){.identifier = identifier};
     bool has_name = identifier == MQTT_PROP_USER_PROPERTY && *name != '\0';
     bool has_value = identifier != MQTT_PROP_CORRELATION_DATA && *value != '\0';
@@ -51,7 +54,7 @@ struct mosquitto_evt_acl_check message_new(const char *topic, const char *const 
     };
     mosquitto_property **next = &message.properties;
     for (; pairs != NULL && *pairs != NULL; pairs += 2) {
-        *next = new_property(identifier_of(pairs[0]), pairs[0], pairs[1]);
+        *next = check(new_property(identifier_of(pairs[0]), pairs[0], pairs[1]));
         next = &(*next)->next;
     }
     return message;
@@ -137,7 +140,7 @@ int mosquitto_property_add_string_pair(mosquitto_property **properties, int iden
         properties = &(*properties)->next;
     }
     *properties = new_property(identifier, name, value);
-    return MOSQ_ERR_SUCCESS;
+    return *properties == NULL ? MOSQ_ERR_NOMEM : MOSQ_ERR_SUCCESS;
 }
 
 int mosquitto_property_add_string(mosquitto_property **properties, int identifier,
@@ -178,9 +181,13 @@ int mosquitto_property_copy_all(mosquitto_property **copy_out,
                                 const mosquitto_property *properties) {
     *copy_out = NULL;
     for (; properties != NULL; properties = properties->next) {
-        (void)mosquitto_property_add_string_pair(
+        int rc = mosquitto_property_add_string_pair(
             copy_out, properties->identifier, properties->name == NULL ? "" : properties->name,
             properties->value == NULL ? "" : properties->value);
+        if (rc != MOSQ_ERR_SUCCESS) {
+            mosquitto_property_free_all(copy_out);
+            return rc;
+        }
     }
     return MOSQ_ERR_SUCCESS;
 }

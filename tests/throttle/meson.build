@@ -12,6 +12,9 @@ foreach name, dependency : {
     'peers': [],
     'random': [],
     'restart': [],
+    'sharing': declare_dependency(
+        link_args: '-Wl,--wrap=sf_hash,--wrap=sf_read_text,--wrap=sf_digest_values,--wrap=sf_write_payload'),
+    'tickets': [],
 }
     test('throttle-' + name,
         executable('test_throttle_' + name, 'test_' + name + '.c', 'world.c',

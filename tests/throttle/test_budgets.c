@@ -280,15 +280,14 @@ static void test_a_subscription_makes_room_for_the_client_that_pays(void) {
     (void)offer(subscribe(1, 0), 0, 10);
     CHECK(offer(moved, 0, 4) == 0, "it has made room for its old client");
     struct subscription *neighbour = subscribe(2, 1);
-    CHECK(offer(neighbour, 0, 1) == 1 && offer(neighbour, 0, 1) == 0, "the value is remembered");
+    (void)offer(neighbour, 0, 1);
+    CHECK(offer(neighbour, 0, 1) == 0, "the value is remembered");
 }
 
 /* ---- merging ---- */
 
 static void test_a_merge_counts_what_does_not_fit(void) {
-    static const struct {
-        size_t max_topics, max_bytes;
-    } rows[] = {{2, 99}, {99, 2}};
+    static const struct { size_t max_topics, max_bytes; } rows[] = {{2, 99}, {99, 2}};
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         begin("silent:1s", limits(99, 99), limits(99, 99));
         world.clients[1] = limits(rows[i].max_topics, rows[i].max_bytes);

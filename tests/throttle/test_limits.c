@@ -27,10 +27,12 @@ static const struct {
     /* with per: the value used longest ago does */
     {"becomes&per:.t", 2, 99, "0 a 1; 1 a 2; 2 a 1; 3 a 3; 4 a 1; 5 a 2", "0 a 1; 1 a 2; 3 a 3; 5 a 2", 0},
     {"changed&per:.t", 2, 99, "0 a 1; 1 a 2; 2 a 1; 3 a 3; 4 a 1; 5 a 2", "0 a 1; 1 a 2; 3 a 3; 5 a 2", 0},
+    {"changed&per:.t", 2, 99, "0 a 1; 1 a 2; 2 a {\"t\": 1}; 3 a 3; 4 a {\"t\": 1}", "0 a 1; 1 a 2; 2 a {\"t\": 1}; 3 a 3", 0},
     {"every:1m&per:.t", 1, 99, "0 a 1; 1 a 1; 2 a 2; 3 a 2; 60", "0 a 1; 2 a 2; 3 a 2; 60 a 1", 2},
     /* no memory for what has to wait: it arrives, and what waited is older */
     {"every:1m", 9, 4, "0 a 1; 1 a 2; 2 a 10; 60; 61 a 3; 120", "0 a 1; 2 a 10; 61 a 3", 1},
     {"every:1m", 9, 4, "0 a 1; 0 b 1; 1 a 2; 1 b 2; 60", "0 a 1; 0 b 1; 1 b 2; 60 a 2", 1},
+    {"every:1m&changed", 9, 4, "0 a 10; 1 a 2; 2 a 10; 99", "0 a 10; 2 a 10", 1},
     /* no further topics are watched, but those that are stay */
     {"silent:1m", 1, 99, "0 a 1; 0 b 1; 60", "60 a 1", 1},
     {"silent:1m", 9, 4, "0 a 1; 10 a 10; 60; 70", "70 a 1", 1},
@@ -80,6 +82,19 @@ static void test_nothing_waits_behind_newer_messages(void) {
     CHECK(world->n_copies == 0 && throttle_counts(world->throttle)->waiting == 0, "%zu messages",
           world->n_copies);
     CHECK(throttle_next_ms(world->throttle) == THROTTLE_NEVER, "something is due");
+}
+
+static void test_what_is_lost_or_cannot_be_kept_takes_no_topic(void) {
+    static const char *const alarms[] = {"becomes:1m&.t>0", "silent:1m"};
+    for (size_t i = 0; i < N_ROWS(alarms); i++) {
+        struct world *world = world_open(alarms[i]);
+        world->budget.max_waiting_bytes = 1;
+        CHECK(world_send(world, "+a", "1") == THROTTLE_DROP && world->budget.n_topics == 0, "%s",
+              alarms[i]);
+    }
+    struct world *world = world_open("changed");
+    world_run(world, "0 a 1; 1 !lost");
+    CHECK(world->budget.n_topics == 0, "a lost message");
 }
 
 /* Ten times the usual number of topics, all due at once. Work that grows with their square would take hours. */
@@ -137,6 +152,7 @@ int main(int argc, char **argv) {
         TEST(test_limits_of_all_clients),
         TEST(test_counts),
         TEST(test_nothing_waits_behind_newer_messages),
+        TEST(test_what_is_lost_or_cannot_be_kept_takes_no_topic),
         TEST(test_a_million_topics),
         TEST(test_memory_of_a_topic),
     };

@@ -225,6 +225,65 @@ static const struct row {
     {"changed:$payload&by:10",
      "0 a 1e2; 1 a 1.09e2; 2 a 1.1e2",
      "0 a 1e2; 2 a 1.1e2"},
+    /* a mirror gets an unchanged value once more if that makes it retain it */
+    {"changed",
+     "0 !mirror; 0 a 1; 1 +a 1; 2 +a 1",
+     "0 a 1; 1 a 1"},
+    {"every:10s&changed",
+     "0 !mirror; 0 a 1; 1 +a 1; 30 +a 1; 99",
+     "0 a 1; 10 a 1"},
+    /* the whole payload is compared beside the fields of events */
+    {"every:10s&changed&unless:changed:.b",
+     "0 a {\"b\":1,\"t\":1}; 20 a {\"b\":1,\"t\":2}; 40 a {\"b\":1,\"t\":2}; 99",
+     "0 a {\"b\":1,\"t\":1}; 20 a {\"b\":1,\"t\":2}"},
+    /* an unreadable payload releases what waits for its topic, and only that */
+    {"every:1m&per:.t",
+     "0 a 1; 1 b 2; 2 a 1; 3 b 2; 4 b {; 99",
+     "0 a 1; 1 b 2; 4 b 2; 4 b {; 60 a 1"},
+    /* a replay is old, and releases nothing */
+    {"every:1m&per:.t",
+     "0 a 1; 1 a 1; 2 *a {; 99",
+     "0 a 1; 2 a {; 60 a 1"},
+    /* replays of one key replace each other */
+    {"every:1m&per:.t",
+     "0 *a 1; 0 *b 1; 0 *c 1; 99",
+     "0 a 1; 60 c 1"},
+    /* an old retained message ends no condition */
+    {"becomes&.t=1",
+     "0 a 1; 1 *a 0; 2 a 1",
+     "0 a 1"},
+    /* a condition that began with a retained message can end before its time */
+    {"becomes:1m&.t=1",
+     "0 +a 1; 1 a 0; 99",
+     ""},
+    /* the replay makes up for a lost alarm while its condition holds again */
+    {"becomes&.t=1",
+     "0 +a 1; 1 a 0; 2 a 1; 3 !lost; 4 *a 1",
+     "0 a 1; 2 a 1; 4 a 1"},
+    /* the interval begins when a message leaves, also for one that is deferred already */
+    {"every:1m",
+     "0 a 1; 10 a 2; 50 !sent; 200",
+     "0 a 1; 110 a 2"},
+    /* after a dead connection, repeats make up for what it may have lost */
+    {"every:1m&changed",
+     "0 !qos0; 0 a 1; 1 a 2; 60 !broken; 200 a 2; 300 a 2",
+     "0 a 1; 60 a 2; 200 a 2"},
+    {"changed",
+     "0 !qos0; 0 a 1; 5 !broken; 6 a 1; 9 !sent; 9 !broken; 10 a 1",
+     "0 a 1; 10 a 1"},
+    {"changed",
+     "0 !qos0; 0 a 1; 0 !merge; 0 !broken; 1 a 1",
+     "0 a 1; 1 a 1"},
+    /* a new share group goes on where the old one was */
+    {"changed",
+     "0 !reload; 0 a 1; 1 !merge; 1 a 1; 2 a 2",
+     "0 a 1; 2 a 2"},
+    {"changed",
+     "0 a 1; 1 !reload; 2 !merge; 3 a 1",
+     "0 a 1; 3 a 1"},
+    {"every:1m&partial",
+     "0 a 1; 1 a {\"b\":1}; 2 a {\"c\":1}; 3 !merge; 99",
+     "0 a 1; 60 a {\"b\":1}; 60 a {\"c\":1}"},
 };
 
 /* clang-format on */
@@ -241,6 +300,22 @@ static void test_messages_due_together_come_in_order(void) {
     struct world *world = world_open("every:10s");
     const char *got = world_run(world, "0 a 1; 0 b 1; 0 c 1; 1 c 2; 2 a 2; 3 b 2; 4 c 3; 10");
     CHECK(strcmp(got, "0 a 1; 0 b 1; 0 c 1; 10 a 2; 10 b 2; 10 c 3") == 0, "%s", got);
+}
+
+/* The oldest shapes arrive early. The others keep their time, and their place behind another topic. */
+static void test_too_many_shapes_hurry_only_the_oldest(void) {
+    struct world *world = world_open("every:1m&partial");
+    for (int i = 0; i < 20; i++) {
+        char payload[16];
+        snprintf(payload, sizeof payload, "{\"f%d\":1}", i);
+        (void)world_send(world, "a", payload);
+        if (i == 1) {
+            world_run(world, "0 b 1; 0 b 2");
+        }
+    }
+    CHECK(throttle_counts(world->throttle)->waiting == 17, "16 shapes and the other topic wait");
+    const char *got = world_run(world, "60"), *first = "60 b 2; 60 a {\"f4\":1}; ";
+    CHECK(strncmp(got, first, strlen(first)) == 0, "%s", got);
 }
 
 static void test_each_of_64_fields_counts(void) {
@@ -263,6 +338,7 @@ static void test_each_of_64_fields_counts(void) {
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_what_a_subscriber_gets),
+        TEST(test_too_many_shapes_hurry_only_the_oldest),
         TEST(test_each_of_64_fields_counts),
         TEST(test_messages_due_together_come_in_order),
     };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Two hosts have the same subscribers and get the same random messages. Only one uses throttle_replace. Each subscriber
- * must get the same messages from both, in the same order, even when subscribers are skipped, reordered, added or
+ * Two hosts have the same subscribers and get the same random messages. Only one uses throttle_replace and a cache. Each
+ * subscriber must get the same messages from both, in the same order, even when subscribers are skipped, reordered, added or
  * removed. */
 #include "filter/base/hash.h"
 #include "filter/parse/options.h"
@@ -47,6 +47,7 @@ static struct {
     uint64_t random, now_ms, n_messages;
     uint64_t n_replaced;
     size_t n_copies;
+    bool lacks_memory;
     struct sf_schema *schema;
     struct sf_message *content;
     struct throttle_host hosts[2];
@@ -61,6 +62,9 @@ static unsigned pick(unsigned n) {
 /* ---- hosts ---- */
 
 static void *copy_message(const void *own) {
+    if (world.lacks_memory) {
+        return NULL;
+    }
     world.n_copies++;
     return strdup(own);
 }
@@ -91,20 +95,25 @@ static void unsubscribe(struct subscriber *subscriber) {
     *subscriber = (struct subscriber){0};
 }
 
+static void open_side(struct subscriber *subscriber, int i) {
+    struct side *side = &subscriber->sides[i];
+    side->budget = (struct throttle_budget){.max_topics = 100, .max_waiting_bytes = SIZE_MAX};
+    side->throttle = throttle_new(subscriber->filter, &world.hosts[i], &side->budget);
+    REQUIRE(side->throttle != NULL, "out of memory");
+    throttle_on_early(side->throttle, send_deferred, side);
+    if (i == FAST) {
+        throttle_set_subscriber(side->throttle, subscriber);
+    }
+}
+
 static void subscribe(struct subscriber *subscriber, const char *text) {
     struct sf_error error;
     unsubscribe(subscriber);
     REQUIRE(sf_compile_delivery(world.schema, NULL, text, strlen(text), &subscriber->filter,
                                 &error) == SF_OK,
             "%s: %s", text, error.text);
-    for (int i = SLOW; i <= FAST; i++) {
-        struct side *side = &subscriber->sides[i];
-        side->budget = (struct throttle_budget){.max_topics = 100, .max_waiting_bytes = SIZE_MAX};
-        side->throttle = throttle_new(subscriber->filter, &world.hosts[i], &side->budget);
-        REQUIRE(side->throttle != NULL, "out of memory");
-        throttle_on_early(side->throttle, send_deferred, side);
-    }
-    throttle_set_subscriber(subscriber->sides[FAST].throttle, subscriber);
+    open_side(subscriber, SLOW);
+    open_side(subscriber, FAST);
 }
 
 static void end(void *user) {
@@ -152,6 +161,12 @@ static void offer(struct subscriber *subscriber, int i, struct throttle_message 
     }
 }
 
+/* Another plugin ends the subscription in the middle of a message, and the client makes it again. */
+static void begin_anew(struct subscriber *subscriber, int i) {
+    throttle_free(subscriber->sides[i].throttle);
+    open_side(subscriber, i);
+}
+
 /* Offer a message to each subscriber whose bit is set. */
 static void publish(struct throttle_message message, const char *payload, uint64_t subscribers) {
     char own[256];
@@ -168,10 +183,15 @@ static void publish(struct throttle_message message, const char *payload, uint64
     for (int i = SLOW; i <= FAST; i++) {
         struct sample_cache cache;
         struct throttle_message its_own = message;
-        its_own.cache = sample_cache_clear(&cache);
+        its_own.cache = i == FAST ? sample_cache_clear(&cache) : NULL;
         for (size_t k = 0; k < N_SUBSCRIBERS; k++) {
+            bool has_trouble = message.number % (10 * N_SUBSCRIBERS) == 10 * k;
+            world.lacks_memory = has_trouble && k % 2 == 0;
             if (subscribers >> k & 1) {
                 offer(world.order[k], i, &its_own);
+            }
+            if (has_trouble && !world.lacks_memory) {
+                begin_anew(world.order[k], i);
             }
         }
     }

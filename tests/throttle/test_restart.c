@@ -90,20 +90,18 @@ static void test_values_that_cannot_be_read_any_more_still_arrive(void) {
     }
 }
 
-static void *share(void *copy) {
-    return copy;
+static void test_what_the_options_do_not_defer_is_refused(void) {
+    CHECK(!world_restore(world_open("changed"), "a", "1", 0), "nothing is deferred");
+    CHECK(!world_restore(world_open("silent:1m&per:.id"), "a", "{", 0), "nothing could stop it");
 }
 
-/* New rules give a member another share group, whose throttle has been through other reloads. */
-static void test_a_merged_throttle_goes_on(void) {
-    struct world *world = world_open("changed");
-    world_run(world, "0 !reload; 0 a 1");
-    struct throttle *old = world->throttle;
-    world->throttle = throttle_new(world->filter, &world->host, &world->budget);
-    throttle_merge(world->throttle, old, share);
-    throttle_free(old);
-    const char *got = world_run(world, "1 a 1; 2 a 2");
-    CHECK(strcmp(got, "2 a 2") == 0, "%s", got);
+static void test_a_sign_of_life_lets_the_time_begin_anew_in_the_next_restart(void) {
+    struct world *world = world_open("silent:1m");
+    CHECK(world_restore(world, "a", "1", 0), "it waits");
+    uint64_t key = throttle_ticket(world->throttle)->key;
+    CHECK(throttle_keeps_time(world->throttle, key), "it has begun anew once");
+    world_run(world, "1 a 2");
+    CHECK(!throttle_keeps_time(world->throttle, key), "the sensor has reported since");
 }
 
 /* The host could send a message only at 50 seconds. */
@@ -123,7 +121,8 @@ int main(int argc, char **argv) {
         TEST(test_restart),
         TEST(test_an_unreadable_message_is_not_lost),
         TEST(test_values_that_cannot_be_read_any_more_still_arrive),
-        TEST(test_a_merged_throttle_goes_on),
+        TEST(test_what_the_options_do_not_defer_is_refused),
+        TEST(test_a_sign_of_life_lets_the_time_begin_anew_in_the_next_restart),
         TEST(test_times_count_from_when_a_message_was_sent),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));

@@ -109,6 +109,8 @@ static struct throttle_message *make_message(const char *topic, const char *payl
         .copy_bytes = strlen(own) + 1,
         .is_retained = is_retained,
         .is_replay = is_replay,
+        .is_mirrored = is_retained && world.is_mirror,
+        .is_losable = world.is_qos0,
     };
     return &message;
 }
@@ -127,6 +129,48 @@ bool world_restore(struct world *w, const char *topic, const char *payload, uint
     return throttle_restore(w->throttle, make_message(topic, payload), w->now_ms, left_ms);
 }
 
+struct throttle_ticket world_restore_due(struct world *w, const char *topic, const char *payload) {
+    throttle_restore_due(w->throttle, make_message(topic, payload), w->now_ms);
+    return *throttle_ticket(w->throttle);
+}
+
+static void *share_message(void *copy) {
+    return copy_message(copy);
+}
+
+static void merge(void) {
+    struct throttle *old = world.throttle;
+    world.throttle = throttle_new(world.filter, &world.host, &world.budget);
+    REQUIRE(world.throttle != NULL, "out of memory");
+    throttle_on_early(world.throttle, send_early, NULL);
+    throttle_merge(world.throttle, old, share_message);
+    throttle_free(old);
+}
+
+static void take_event(const char *event) {
+    uint64_t key = throttle_ticket(world.throttle)->key;
+    if (strcmp(event, "!forget") == 0) {
+        throttle_forget(world.throttle);
+    } else if (strcmp(event, "!end") == 0 || strcmp(event, "!stay") == 0) {
+        (void)!throttle_end_every(world.throttle, event[1] == 'e');
+    } else if (strcmp(event, "!reload") == 0) {
+        throttle_forget_values(world.throttle);
+    } else if (strcmp(event, "!sent") == 0) {
+        throttle_sent(world.throttle, key, world.now_ms);
+    } else if (strcmp(event, "!mirror") == 0) {
+        world.is_mirror = true;
+    } else if (strcmp(event, "!qos0") == 0) {
+        world.is_qos0 = true;
+    } else if (strcmp(event, "!broken") == 0) {
+        throttle_lost_since(world.throttle, world.now_ms);
+    } else if (strcmp(event, "!merge") == 0) {
+        merge();
+    } else {
+        REQUIRE(strcmp(event, "!lost") == 0, "unknown step %s", event);
+        throttle_lost(world.throttle, key);
+    }
+}
+
 static void take_step(char *step) {
     char *topic = strchr(step, ' ');
     char *payload = topic == NULL ? NULL : strchr(topic + 1, ' ');
@@ -134,15 +178,8 @@ static void take_step(char *step) {
     if (payload != NULL) {
         *payload = '\0';
         (void)world_send(&world, topic + 1, payload + 1);
-    } else if (topic != NULL && strcmp(topic + 1, "!forget") == 0) {
-        throttle_forget(world.throttle);
-    } else if (topic != NULL &&
-               (strcmp(topic + 1, "!end") == 0 || strcmp(topic + 1, "!stay") == 0)) {
-        (void)!throttle_end_every(world.throttle, topic[2] == 'e');
-    } else if (topic != NULL && strcmp(topic + 1, "!reload") == 0) {
-        throttle_forget_values(world.throttle);
     } else if (topic != NULL) {
-        throttle_lost(world.throttle, throttle_ticket(world.throttle)->key);
+        take_event(topic + 1);
     }
 }
 

@@ -8,6 +8,10 @@
  *     60           the time passes, and nothing else happens
  *     60 !forget   the client subscribes again; !reload: SIGHUP
  *     60 !lost     the last message does not arrive after all
+ *     60 !sent     it has waited in the host, and leaves only now
+ *     60 !mirror   the subscriber retains retained messages from now on; !qos0: a broken connection can lose messages
+ *     60 !broken   the connection has been dead since this second began
+ *     60 !merge    new rules give the subscriber another share group, which learns what the old one knows
  *     60 !end      the operator is about to take the filter away; !stay: not after all
  *
  * What the subscriber gets is written in the same way. */
@@ -27,6 +31,7 @@ struct world {
     uint64_t now_ms;
     char got[4096];
     size_t n_copies; /* that live now */
+    bool is_mirror, is_qos0;
 };
 
 /* Open a subscription to `filter`, which is valid. It is closed after the case. There is one at a time. */
@@ -40,6 +45,10 @@ enum throttle_answer world_send(struct world *world, const char *topic, const ch
 
 /* Let a message wait again. */
 bool world_restore(struct world *world, const char *topic, const char *payload, uint64_t left_ms);
+
+/* The ticket of a message that was due before a restart. */
+struct throttle_ticket world_restore_due(struct world *world, const char *topic,
+                                         const char *payload);
 
 /* Run a script. Returns what the subscriber got; it is valid until the next call. */
 const char *world_run(struct world *world, const char *script);

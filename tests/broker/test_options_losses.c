@@ -1,0 +1,344 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * How the plugin tells lost copies from queued ones (plugin/options/confirm.h), also at its limits of memory. What it can know,
+ * it knows without waiting, and it sends nothing twice.
+ */
+#include "tests/broker/faults.h"
+
+#include <stdio.h>
+
+#define ALARM "%2B?becomes&$payload>0"
+
+enum { MIRROR = 1 | RETAIN_AS_PUBLISHED };
+
+/* That these payloads arrive while no time passes. */
+static void check_at_once(struct raw *raw, const char *expected, size_t row) {
+    const struct drained got = drain_for(raw, 0);
+    CHECK(strcmp(got.payloads, expected) == 0, "row %zu: '%s' arrived at once, not '%s'", row,
+          got.payloads, expected);
+}
+
+static void report_expiring(const char *topic, const char *payload) {
+    client_publish(writer,
+                   &(struct publish){.topic = topic, .payload = payload, .qos = 1, .expiry_s = 1});
+}
+
+/* {"n":<n>} with a field that makes it large. Valid until the next call. */
+static const char *padded(int n, int bytes) {
+    static char payload[30000];
+    snprintf(payload, sizeof payload, "{\"n\":%d,\"pad\":\"%0*d\"}", n, bytes, 0);
+    return payload;
+}
+
+/* ---- without waiting ---- */
+
+/* The later message has no filter, or is an alarm itself. */
+static void test_a_later_message_shows_that_alarms_were_dropped(void) {
+    static const char *const rows[][2] = {{"fill/a", "1 2"}, {"c", "3 1 2"}};
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(NO_STATE SMALL_QUEUE);
+        struct raw *raw = stalled(ALARM, 1, 10);
+        play("a", "1", 1);
+        play("b", "2", 1);
+        check_at_once(raw, "", i);
+        play(rows[i][0], "3", 1);
+        check_at_once(raw, rows[i][1], i);
+    }
+}
+
+static void test_a_free_window_goes_to_the_next_subscription(void) {
+    begin(NO_STATE);
+    struct raw *raw = slow_reader_of("a?silent:1s", 1);
+    raw_subscribe_granted(raw, "b?silent:2s", 1);
+    report("fill/a", "x");
+    report("a", "1");
+    report("b", "2");
+    pass(3);
+    check_at_once(raw, "1 2", 0);
+}
+
+/* Both come in one turn of the broker, and no third one follows. */
+static void test_a_repeat_stands_in_for_a_denied_message(void) {
+    begin(NO_STATE ACL);
+    struct raw *raw = stalled("%2B/x?changed:.id&per:.id&get:.n", 1, 1);
+    turns();
+    freeze(broker);
+    client_publish_later(
+        writer, &(struct publish){.topic = "secret/x", .payload = "{\"id\":7,\"n\":1}", .qos = 1});
+    client_publish_later(
+        writer, &(struct publish){.topic = "open/x", .payload = "{\"id\":7,\"n\":2}", .qos = 1});
+    unfreeze(broker);
+    REQUIRE(client_flush(writer), "published");
+    check_at_once(raw, "2", 0);
+}
+
+static void test_an_empty_queue_shows_that_a_value_has_expired(void) {
+    begin(NO_STATE);
+    struct raw *raw = slow_reader_of("t?changed", 1);
+    report("t", "1");
+    check_at_once(raw, "1", 0);
+    raw_disconnect(raw);
+    report_expiring("t", "2");
+    pass(3);
+    raw = slow_connect();
+    play("t", "2", 1);
+    check_at_once(raw, "2", 1);
+}
+
+/* ---- nothing twice ---- */
+
+/* Denied messages make the queue look full, but it has all the alarms. */
+static struct raw *doubted_alarms(int n) {
+    begin(NO_STATE ACL "max_queued_messages 20\n");
+    struct raw *raw = slow_reader_of("open/%2B?becomes&$payload>0", 1);
+    raw_subscribe_granted(raw, "secret/#", 1);
+    report_many("fill", 3, "x", false);
+    report_many("secret", 30, "x", false);
+    report_many("open", n, "1", false);
+    turns();
+    return raw;
+}
+
+static void test_one_copy_is_enough_to_end_a_doubt(void) {
+    struct raw *raw = doubted_alarms(5);
+    raw_ack(raw, RAW_PUBACK, raw_expect(raw, RAW_PUBLISH)->mid);
+    pass(4);
+    size_t n = drain(raw).n;
+    CHECK(n == 5 || n == 6, "%zu copies of 5 alarms", n);
+}
+
+static void test_a_reconnect_ends_a_doubt(void) {
+    struct raw *raw = doubted_alarms(1);
+    raw_ack(raw, RAW_PUBACK, raw_expect(raw, RAW_PUBLISH)->mid);
+    raw_expect(raw, RAW_PUBLISH);
+    raw_drop(raw);
+    pass(5);
+    raw = slow_connect();
+    pass(5);
+    CHECK_DRAINED(raw, "1");
+}
+
+/* The first message expires in the queue. The later ones have all its fields. */
+static void test_the_loss_of_an_outdated_copy_lets_no_repeat_through(void) {
+    static const struct {
+        const char *subscription, *expiring, *later, *arrived, *repeat;
+    } rows[] = {
+        {"t?becomes&$payload>0", "1", "0 2", "2", "2"},
+        {"t?changed:.a,.b", "{\"a\":1,\"b\":1}", "{\"a\":2} {\"b\":2}", "{\"a\":2} {\"b\":2}",
+         "{\"a\":2}"},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(NO_STATE);
+        struct raw *raw = stalled(rows[i].subscription, 1, 1);
+        report_expiring("t", rows[i].expiring);
+        play("t", rows[i].later, 1);
+        pass(3);
+        check_row(raw, rows[i].arrived, i);
+        play("t", rows[i].repeat, 1);
+        check_row(raw, "", i);
+    }
+}
+
+/* The queue has room for none, one or both of them. */
+static void test_each_of_two_subscriptions_gets_its_own_copy(void) {
+    for (int n_queued = 1; n_queued <= 4; n_queued++) {
+        begin(NO_STATE SMALL_QUEUE);
+        struct raw *raw = slow_reader_of("t?changed&get:.a", MIRROR);
+        raw_subscribe_granted(raw, "%2B?changed&get:.a", 2 | RETAIN_AS_PUBLISHED);
+        report_many("fill", 1 + n_queued, "x", false);
+        play("t", "{\"a\":1}(r)", 2);
+        int n_by_qos[3] = {0};
+        for (int quiet_s = 0; quiet_s < 10;) {
+            struct raw_packet packet;
+            if (raw_ping(raw, &packet, 1) == 0) {
+                pass(1);
+                quiet_s++;
+                continue;
+            }
+            n_by_qos[packet.qos] += strcmp(packet.topic, "t") == 0;
+            raw_ack(raw, packet.qos == 1 ? RAW_PUBACK : RAW_PUBREC, packet.mid);
+            if (packet.qos == 2) {
+                raw_ack(raw, RAW_PUBCOMP, raw_expect(raw, RAW_PUBREL)->mid);
+            }
+        }
+        CHECK(n_by_qos[1] == 1 && n_by_qos[2] == 1, "behind %d: %d with QoS 1, %d with QoS 2",
+              n_queued, n_by_qos[1], n_by_qos[2]);
+    }
+}
+
+/* ---- order ---- */
+
+static void test_a_new_alarm_follows_those_that_a_crash_has_taken_from_the_queue(void) {
+    begin(PERSISTENT);
+    raw_disconnect(slow_reader_of(ALARM, 1));
+    save(broker, writer);
+    play("t", "1 0 2 0", 1);
+    kill_and_start();
+    turns();
+    play("t", "3", 1);
+    CHECK_DRAINED(slow_connect(), "1 2 3");
+}
+
+/* The first alarm has QoS 0, so it waits in the plugin for its client. */
+static void test_with_per_an_all_clear_follows_its_alarm(void) {
+    begin(NO_STATE);
+    struct raw *raw = slow_reader_of("t?becomes&per:$payload&$payload>0", 1);
+    raw_subscribe_granted(raw, "%2B?becomes&$payload<0", 1);
+    raw_disconnect(raw);
+    play("t", "1", 0);
+    play("t", "-2", 1);
+    CHECK_DRAINED(slow_connect(), "1 -2");
+}
+
+static void test_what_is_held_up_by_a_dropped_message(void) {
+    static const struct {
+        const char *subscription, *dropped, *later, *arrived;
+    } rows[] = {
+        /* a dropped deletion is not sent after a newer value */
+        {"t?changed:.id&per:.id", "(r)", "{\"id\":1}(r)", "{\"id\":1}(r)"},
+        /* an event does not wait for a message that nobody owes */
+        {"t?every:1h&partial&unless:.a", "{\"t\":1}", "{\"a\":1}", "{\"a\":1}"},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(NO_STATE SMALL_QUEUE);
+        struct raw *raw = stalled(rows[i].subscription, MIRROR, 10);
+        play("t", rows[i].dropped, 1);
+        check_at_once(raw, "", i);
+        play("t", rows[i].later, 1);
+        check_at_once(raw, rows[i].arrived, i);
+        check_row(raw, "", i);
+    }
+}
+
+/* With QoS 0, the broker keeps nothing for a client that is away. */
+static void test_what_an_absent_client_gets_after_a_deletion_or_an_unreadable_message(void) {
+    static const char *const rows[][3] = {
+        {"t?changed:.id&per:.id", "{\"id\":1}(r) {\"id\":", "{\"id\":1}(r)"},
+        {"t?becomes&per:$payload", "1 2 (r)", ""},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(NO_STATE);
+        raw_disconnect(slow_reader_of(rows[i][0], RETAIN_AS_PUBLISHED));
+        play("t", rows[i][1], 1);
+        check_row(slow_connect(), rows[i][2], i);
+    }
+}
+
+/* The first message may have been dropped, so the events wait behind it. */
+static void test_a_deletion_cancels_no_event(void) {
+    begin(NO_STATE SMALL_QUEUE);
+    struct raw *raw = stalled("t?changed", MIRROR, 10);
+    play("t", "1(r) 2 (r)", 1);
+    CHECK_DRAINED(raw, "1(r) 2 (r)");
+}
+
+static void test_a_replay_that_is_held_back_makes_no_value_a_repeat(void) {
+    begin(NO_STATE);
+    struct raw *raw = stalled("t?every:1s&changed", 1, 0);
+    uint16_t mid = raw_expect(raw, RAW_PUBLISH)->mid;
+    play("t", "1(r) 2 .", 1);
+    raw_subscribe_granted(raw, "t?every:1s&changed", 1);
+    raw_ack(raw, RAW_PUBACK, mid);
+    CHECK_DRAINED(raw, "1 2");
+    play("t", "1", 1);
+    CHECK_DRAINED(raw, "1");
+}
+
+/* ---- QoS ---- */
+
+static void test_a_deferred_value_keeps_the_qos_of_its_publisher(void) {
+    begin(NO_STATE);
+    struct client *reader = reader_of("reader", "t?every:1s", 2);
+    play("t", "1 2 .", 0);
+    REQUIRE(client_await(reader, 2), "both");
+    CHECK(client_message(reader, 1)->qos == 0, "QoS %d", client_message(reader, 1)->qos);
+}
+
+/* ---- limits ---- */
+
+static void test_sighup_can_lower_the_limit_of_queues(void) {
+    begin(NO_STATE);
+    struct raw *raw = slow_reader_of(ALARM, 1);
+    turns();
+    broker_configure(broker, PLUGIN NO_STATE SMALL_QUEUE);
+    broker_reload(broker);
+    report_many("fill", 10, "x", false);
+    play("t", "1", 1);
+    CHECK_DRAINED(raw, "1");
+}
+
+/* A watchdog needs half of the client's memory, so copies in the broker's queue must not keep it. */
+static void test_queued_values_leave_the_memory_to_watchdogs(void) {
+    begin(NO_STATE "plugin_opt_max_waiting_bytes_per_client 50000\n");
+    struct raw *raw = slow_reader_of("f/%2B?changed&get:.n", 1);
+    raw_subscribe_granted(raw, "w?silent:1s&get:.n", 1);
+    report("fill/a", "x");
+    report_many("f", 3, padded(1, 10000), false);
+    turns();
+    report("w", padded(2, 25000));
+    CHECK_DRAINED(raw, "1 1 1 2");
+}
+
+static void test_many_queued_copies_leave_memory_for_deferred_ones(void) {
+    begin(NO_STATE "plugin_opt_max_waiting_bytes_per_client 20000\n");
+    struct raw *raw = stalled("f/%2B?every:1h", 1, 0);
+    report_many("f", 200, "1", false);
+    report("f/0", "2");
+    size_t n = drain(raw).n;
+    CHECK(n == 200, "%zu messages", n);
+}
+
+/* The second alarm is too large to wait behind the first. */
+static void test_no_alarm_follows_a_newer_one_that_could_not_wait(void) {
+    begin(NO_STATE "plugin_opt_max_waiting_bytes_per_client 3000\n");
+    raw_disconnect(slow_reader_of("t?becomes&get:.n&.n>0", 1));
+    play("t", "{\"n\":1} {\"n\":0} {\"n\":2} {\"n\":0}", 0);
+    report("t", padded(3, 3000));
+    CHECK_DRAINED(slow_connect(), "3");
+}
+
+static void test_no_retained_value_follows_a_newer_message_that_could_not_wait(void) {
+    begin(NO_STATE SMALL_QUEUE "plugin_opt_max_waiting_bytes_per_client 3000\n");
+    struct raw *raw = stalled("t?changed&get:.n", MIRROR, 10);
+    play("t", "{\"n\":1}(r) {\"n\":2} {\"n\":3}(r)", 1);
+    check_at_once(raw, "", 0);
+    report("t", padded(4, 3000));
+    CHECK_DRAINED(raw, "4");
+}
+
+static void test_a_dropped_value_that_is_too_large_to_keep_arrives_with_a_repeat(void) {
+    begin(NO_STATE SMALL_QUEUE "plugin_opt_max_waiting_bytes_per_client 3000\n");
+    struct raw *raw = stalled("t?changed&get:.n", 1, 10);
+    report("t", padded(1, 3000));
+    CHECK_DRAINED(raw, "");
+    report("t", padded(1, 3000));
+    report("t", padded(1, 3000));
+    CHECK_DRAINED(raw, "1");
+}
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_a_later_message_shows_that_alarms_were_dropped),
+        TEST(test_a_free_window_goes_to_the_next_subscription),
+        TEST(test_a_repeat_stands_in_for_a_denied_message),
+        TEST(test_an_empty_queue_shows_that_a_value_has_expired),
+        TEST(test_one_copy_is_enough_to_end_a_doubt),
+        TEST(test_a_reconnect_ends_a_doubt),
+        TEST(test_the_loss_of_an_outdated_copy_lets_no_repeat_through),
+        TEST(test_each_of_two_subscriptions_gets_its_own_copy),
+        TEST(test_a_new_alarm_follows_those_that_a_crash_has_taken_from_the_queue),
+        TEST(test_with_per_an_all_clear_follows_its_alarm),
+        TEST(test_what_is_held_up_by_a_dropped_message),
+        TEST(test_what_an_absent_client_gets_after_a_deletion_or_an_unreadable_message),
+        TEST(test_a_deletion_cancels_no_event),
+        TEST(test_a_replay_that_is_held_back_makes_no_value_a_repeat),
+        TEST(test_a_deferred_value_keeps_the_qos_of_its_publisher),
+        TEST(test_sighup_can_lower_the_limit_of_queues),
+        TEST(test_queued_values_leave_the_memory_to_watchdogs),
+        TEST(test_many_queued_copies_leave_memory_for_deferred_ones),
+        TEST(test_no_alarm_follows_a_newer_one_that_could_not_wait),
+        TEST(test_no_retained_value_follows_a_newer_message_that_could_not_wait),
+        TEST(test_a_dropped_value_that_is_too_large_to_keep_arrives_with_a_repeat),
+    };
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * What a throttle tells its host about a message: which others may replace it, and which must stay in order with it. */
+#include "tests/support/runner.h"
+#include "tests/throttle/world.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static struct throttle_ticket ticket_of(struct world *world, const char *topic,
+                                        const char *payload) {
+    (void)world_send(world, topic, payload);
+    return *throttle_ticket(world->throttle);
+}
+
+static void test_no_newer_message_replaces_an_event(void) {
+    static const struct {
+        const char *filter, *payload;
+        bool is_event;
+    } rows[] = {
+        {"every:1m&unless:.a", "{\"a\":1}", true},
+        {"every:1m&unless:.a", "{\"t\":1}", false},
+        {"every:1m&partial", "{\"t\":", true},
+        {"changed:.t", "{\"t\":", false},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        CHECK(ticket_of(world_open(rows[i].filter), "a", rows[i].payload).is_event ==
+                  rows[i].is_event,
+              "%s: %s", rows[i].filter, rows[i].payload);
+    }
+}
+
+enum relation { UNRELATED, IN_ORDER, OBSOLETE };
+
+/* What the second message makes of the first. */
+static enum relation relate(const char *filter, const char *first, const char *second) {
+    struct world *world = world_open(filter);
+    uint64_t older = ticket_of(world, "a", first).fields;
+    uint64_t newer = ticket_of(world, "a", second).fields;
+    return (older & newer) == 0 ? UNRELATED : (older & ~newer) == 0 ? OBSOLETE : IN_ORDER;
+}
+
+static void test_fields_say_what_is_obsolete(void) {
+    char many[1024] = "changed:.a,.b,.c";
+    for (int i = 3; i < 64; i++) {
+        sprintf(many + strlen(many), ",.f%d", i);
+    }
+    const struct {
+        const char *filter, *first, *second;
+        enum relation relation;
+    } rows[] = {
+        {"changed:.a,.b", "{\"a\":1}", "{\"b\":1}", UNRELATED},
+        {"changed:.a,.b", "{\"a\":1}", "{\"a\":2,\"b\":1}", OBSOLETE},
+        {"changed:.a,.b", "{\"a\":1,\"b\":1}", "{\"a\":2}", IN_ORDER},
+        /* any other field is an event, and both may have it */
+        {"every:1m&changed:.a,.b&only:.a,.b", "{\"a\":1,\"c\":1}", "{\"b\":1,\"c\":2}", IN_ORDER},
+        {many, "{\"a\":1}", "{\"a\":2}", OBSOLETE},
+        {many, "{\"a\":1}", "{\"b\":1}", IN_ORDER},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        CHECK(relate(rows[i].filter, rows[i].first, rows[i].second) == rows[i].relation, "row %zu",
+              i);
+    }
+}
+
+/* They may be about any key of their topic. */
+static void test_deletions_and_unreadable_messages_have_the_key_of_their_topic(void) {
+    static const char *const payloads[] = {"-", "{"};
+    for (size_t i = 0; i < N_ROWS(payloads); i++) {
+        struct world *world = world_open("every:1m&per:.t");
+        uint64_t topic_key = ticket_of(world, "a", "1").topic_key;
+        const struct throttle_ticket live = ticket_of(world, "+a", payloads[i]);
+        const struct throttle_ticket restored = world_restore_due(world, "+a", payloads[i]);
+        CHECK(throttle_is_keyless(&live) && live.key == topic_key, "%s", payloads[i]);
+        CHECK(throttle_is_keyless(&restored) && restored.key == topic_key, "%s after a restart",
+              payloads[i]);
+    }
+}
+
+static void test_a_restored_alarm_that_cannot_be_read_takes_no_topic(void) {
+    struct world *world = world_open("silent:1m&per:.t");
+    (void)world_restore_due(world, "a", "{");
+    CHECK(world->budget.n_topics == 0, "%zu topics", world->budget.n_topics);
+}
+
+static void test_retained_state_stays_that_in_a_restart(void) {
+    struct world *world = world_open("every:1m");
+    world->is_mirror = true;
+    CHECK(world_restore_due(world, "+a", "1").is_mirrored, "a retained message");
+    CHECK(!world_restore_due(world, "a", "2").is_mirrored, "another one");
+}
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_no_newer_message_replaces_an_event),
+        TEST(test_fields_say_what_is_obsolete),
+        TEST(test_deletions_and_unreadable_messages_have_the_key_of_their_topic),
+        TEST(test_a_restored_alarm_that_cannot_be_read_takes_no_topic),
+        TEST(test_retained_state_stays_that_in_a_restart),
+    };
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}
