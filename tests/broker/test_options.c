@@ -305,6 +305,8 @@ static void test_limits_and_counters(void) {
     admin_data(admin, "{'command':'resetStats'}");
     CHECK(count_of(admin, "waiting") == 2 && count_of(admin, "beyondLimit") == 0,
           "waiting is no counter");
+    CHECK(admin_stat(admin, "waiting") == 2 && admin_stat(admin, "beyondLimit") == 0,
+          "the same for all clients");
     client_unsubscribe(reader, "t/+");
     subscribe(reader, "t/1?changed", 1);
     publish(writer, "t/1", "same", 1, NULL);

@@ -17,6 +17,11 @@ static void report_to_all(const char *topic) {
     publish(writer, topic, "cold", 1, "1");
 }
 
+static void leave_group(struct raw *raw) {
+    raw_unsubscribe(raw, 9, "$share/g/f/+", strlen("$share/g/f/+"));
+    raw_expect(raw, RAW_UNSUBACK);
+}
+
 /* ---- members ---- */
 
 static void test_members_take_turns_with_deferred_messages(void) {
@@ -49,11 +54,26 @@ static void test_a_former_member_that_ends_takes_no_alarm_along(void) {
     pass(6);
     raw_expect(raw, RAW_PUBLISH);
     raw_subscribe_granted(raw, "other?changed", 1);
-    raw_unsubscribe(raw, 9, "$share/g/f/+", strlen("$share/g/f/+"));
-    raw_expect(raw, RAW_UNSUBACK);
+    leave_group(raw);
     (void)slow_connect();
     pass(1);
     client_disconnect(client_open(broker, "slow"));
+    check_count(keep(broker, "a"), 1);
+}
+
+/* Its session ends with its connection. */
+static void test_a_former_member_that_dies_takes_no_alarm_along(void) {
+    begin(NO_STATE);
+    away("a", WATCHDOGS);
+    struct raw *raw = raw_connect(broker, &(struct raw_options){.id = "b", .receive_maximum = 1});
+    raw_subscribe_granted(raw, WATCHDOGS, 1);
+    raw_subscribe_granted(raw, "other?changed", 1);
+    report("other", "x");
+    raw_expect(raw, RAW_PUBLISH);
+    report_to_all("f/1");
+    pass(6);
+    leave_group(raw);
+    raw_drop(raw);
     check_count(keep(broker, "a"), 1);
 }
 
@@ -137,6 +157,7 @@ int main(int argc, char **argv) {
         TEST(test_members_take_turns_with_deferred_messages),
         TEST(test_a_new_member_gets_the_alarm_that_has_waited),
         TEST(test_a_former_member_that_ends_takes_no_alarm_along),
+        TEST(test_a_former_member_that_dies_takes_no_alarm_along),
         TEST(test_an_interval_begins_when_a_member_gets_the_message),
         TEST(test_a_split_loses_no_queued_alarm),
         TEST(test_a_group_that_has_moved_can_be_split),

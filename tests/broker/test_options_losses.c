@@ -48,13 +48,13 @@ static void test_a_later_message_shows_that_alarms_were_dropped(void) {
 
 static void test_a_free_window_goes_to_the_next_subscription(void) {
     begin(NO_STATE);
-    struct raw *raw = slow_reader_of("a?silent:1s", 1);
-    raw_subscribe_granted(raw, "b?silent:2s", 1);
+    struct raw *raw = slow_reader_of("a?every:1s", 1);
+    raw_subscribe_granted(raw, "b?every:2s", 1);
     report("fill/a", "x");
-    report("a", "1");
-    report("b", "2");
+    play("a", "1 3", 1);
+    play("b", "2 4", 1);
     pass(3);
-    check_at_once(raw, "1 2", 0);
+    check_at_once(raw, "1 2 3 4", 0);
 }
 
 /* Both come in one turn of the broker, and no third one follows. */
@@ -224,12 +224,18 @@ static void test_what_an_absent_client_gets_after_a_deletion_or_an_unreadable_me
     }
 }
 
-/* The first message may have been dropped, so the events wait behind it. */
-static void test_a_deletion_cancels_no_event(void) {
-    begin(NO_STATE SMALL_QUEUE);
-    struct raw *raw = stalled("t?changed", MIRROR, 10);
-    play("t", "1(r) 2 (r)", 1);
-    CHECK_DRAINED(raw, "1(r) 2 (r)");
+/* The first message may have been dropped, so the second waits behind it. */
+static void test_a_deletion_or_an_unreadable_message_follows_what_waits(void) {
+    static const char *const rows[][2] = {
+        {"t?changed", "1(r) 2 (r)"},
+        {"t?changed:.v&per:.id", "{\"id\":1,\"v\":1}(r) {\"id\":1,\"v\":2} {"},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(NO_STATE SMALL_QUEUE);
+        struct raw *raw = stalled(rows[i][0], MIRROR, 10);
+        play("t", rows[i][1], 1);
+        check_row(raw, rows[i][1], i);
+    }
 }
 
 static void test_a_replay_that_is_held_back_makes_no_value_a_repeat(void) {
@@ -254,17 +260,28 @@ static void test_a_deferred_value_keeps_the_qos_of_its_publisher(void) {
     CHECK(client_message(reader, 1)->qos == 0, "QoS %d", client_message(reader, 1)->qos);
 }
 
+/* The copy in its queue arrives anyway, so the filter need not wait for the client. */
+static void test_a_default_filter_ends_while_a_copy_is_queued(void) {
+    begin(NO_STATE CONFIG);
+    reload("config.json",
+           "{\"subscriptions\":[{\"name\":\"n\",\"topic\":\"t\",\"filter\":\"every:1h\"}]}");
+    struct raw *raw = stalled("t", 1, 0);
+    play("t", "1", 1);
+    reload("config.json", "{}");
+    play("t", ". 2 3", 1);
+    CHECK_DRAINED(raw, "1 2 3");
+}
+
 /* ---- limits ---- */
 
-static void test_sighup_can_lower_the_limit_of_queues(void) {
-    begin(NO_STATE);
-    struct raw *raw = slow_reader_of(ALARM, 1);
+/* Mosquitto 2.1.2 keeps its old limits, so only the log shows it. */
+static void test_sighup_measures_the_limit_of_queues_again(void) {
+    begin(NO_STATE SMALL_QUEUE);
+    (void)slow_reader_of(ALARM, 1);
     turns();
-    broker_configure(broker, PLUGIN NO_STATE SMALL_QUEUE);
     broker_reload(broker);
-    report_many("fill", 10, "x", false);
-    play("t", "1", 1);
-    CHECK_DRAINED(raw, "1");
+    turns();
+    CHECK(broker_log_count(broker, "no client is affected") == 2, "one line for each time");
 }
 
 /* A watchdog needs half of the client's memory, so copies in the broker's queue must not keep it. */
@@ -330,10 +347,11 @@ int main(int argc, char **argv) {
         TEST(test_with_per_an_all_clear_follows_its_alarm),
         TEST(test_what_is_held_up_by_a_dropped_message),
         TEST(test_what_an_absent_client_gets_after_a_deletion_or_an_unreadable_message),
-        TEST(test_a_deletion_cancels_no_event),
+        TEST(test_a_deletion_or_an_unreadable_message_follows_what_waits),
         TEST(test_a_replay_that_is_held_back_makes_no_value_a_repeat),
         TEST(test_a_deferred_value_keeps_the_qos_of_its_publisher),
-        TEST(test_sighup_can_lower_the_limit_of_queues),
+        TEST(test_a_default_filter_ends_while_a_copy_is_queued),
+        TEST(test_sighup_measures_the_limit_of_queues_again),
         TEST(test_queued_values_leave_the_memory_to_watchdogs),
         TEST(test_many_queued_copies_leave_memory_for_deferred_ones),
         TEST(test_no_alarm_follows_a_newer_one_that_could_not_wait),

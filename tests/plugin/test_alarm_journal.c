@@ -266,19 +266,23 @@ static void test_a_topic_that_is_not_utf8_is_left_out(void) {
     CHECK(!present.is_failing, "the file is fine");
 }
 
-static void test_without_memory_a_watchdog_is_not_written(void) {
+/* There are so many that the journal's table must grow. */
+static void test_without_memory_only_the_new_watchdog_is_not_written(void) {
+    enum { N = 100 };
     begin();
-    bool has_failed = true;
-    for (size_t n = 0; has_failed; n++) {
-        report(0);
-        memory_arm_one(n);
-        report(1);
-        has_failed = memory_disarm();
-        while (write_changes()) {
+    report(0);
+    for (size_t sensor = 1; sensor < N; sensor++) {
+        bool has_failed = true;
+        for (size_t n = 0; has_failed; n++) {
+            publish(sensor, "");
+            memory_arm_one(n);
+            publish(sensor, "alive");
+            has_failed = memory_disarm();
         }
-        CHECK(count_lines(0) == 1 && (has_failed || count_lines(1) == 1), "allocation %zu", n);
-        retire(1);
     }
+    while (write_changes()) {
+    }
+    CHECK(present.n == N, "%zu lines", present.n);
 }
 
 int main(int argc, char **argv) {
@@ -287,7 +291,7 @@ int main(int argc, char **argv) {
         TEST(test_what_ends_before_it_is_written_leaves_nothing),
         TEST(test_a_stop_frees_what_is_not_written),
         TEST(test_a_topic_that_is_not_utf8_is_left_out),
-        TEST(test_without_memory_a_watchdog_is_not_written),
+        TEST(test_without_memory_only_the_new_watchdog_is_not_written),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

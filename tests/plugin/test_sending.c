@@ -33,6 +33,7 @@ static long n_blocks_before;
 static void post(const char *topic, const void *payload, size_t bytes) {
     if (strncmp(topic, "$lat\x01/", 6) == 0) {
         REQUIRE(n_posted < MAX_POSTED && bytes <= sizeof(int), "%zu messages", n_posted);
+        posted[n_posted].payload = 0;
         snprintf(posted[n_posted].topic, sizeof posted[0].topic, "%s", topic);
         memcpy(&posted[n_posted++].payload, bytes == 0 ? "" : payload, bytes);
     }
@@ -296,7 +297,9 @@ static void test_alarms_arrive_once_when_the_broker_refuses_them_at_first(void) 
         publish("a", 1);
         broker.n_refused = n;
         wait_for(15);
-        CHECK(readers[0].n_copies == 1 && readers[1].n_copies == 1, "%d are refused", n);
+        for (size_t r = 0; r < N_READERS; r++) {
+            CHECK(readers[r].n_copies == 1 && readers[r].last == 1, "%d are refused", n);
+        }
         n_subscriptions = n == 0 ? count_subscriptions() : n_subscriptions;
         CHECK(count_subscriptions() == n_subscriptions, "%d: a dispatcher is left", n);
         check_all_is_freed((size_t)n);
