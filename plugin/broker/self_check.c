@@ -118,7 +118,8 @@ static void judge(struct self_check *self_check) {
 }
 
 void self_check_tick(struct self_check *self_check, const struct mosquitto_evt_tick *tick) {
-    bool has_result = self_check->n_sessions > 0 && end_sessions(self_check);
+    bool had_sessions = self_check->n_sessions > 0;
+    bool has_result = had_sessions && end_sessions(self_check);
     if (self_check->has_passed || self_check->failure != NULL) {
         return;
     }
@@ -128,7 +129,7 @@ void self_check_tick(struct self_check *self_check, const struct mosquitto_evt_t
         self_check_fail(self_check, "the broker and the plugin differ in the size of time_t (F50)");
     } else if (self_check->n_tries == MAX_TRIES) {
         self_check_fail(self_check, "the broker does not keep hidden sessions, or has no memory for them (F26)");
-    } else {
+    } else if (!had_sessions) { /* ended sessions get READ until the next TICK */
         begin_try(self_check);
     }
 }
