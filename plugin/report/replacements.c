@@ -10,9 +10,8 @@
 #include <string.h>
 
 enum {
-    NOTE_BYTES = 768,
-    ENTRIES_BYTES = NOTE_BYTES - 200, /* a note with longer subscriptions does not spell them out */
-    MOST_OF_CLIENT = 20,              /* notes between two TICKs */
+    NOTE_BYTES = 768,    /* a note that would be longer does not spell out the subscriptions */
+    MOST_OF_CLIENT = 20, /* notes between two TICKs */
 };
 
 /* ---- subscriptions without a filter ---- */
@@ -54,10 +53,9 @@ static void write_for_two_filters(char note[NOTE_BYTES], const char *text, const
     static const char start[] = "it has replaced the client's other filter for this topic filter. To have both,";
     char *a = set_apart("a", text, old);
     char *b = set_apart("b", text, filter);
-    if (a != NULL && b != NULL && strlen(a) + strlen(b) < ENTRIES_BYTES) {
+    if (a == NULL || b == NULL ||
         snprintf(note, NOTE_BYTES, "%s subscribe to %s and %s, with names instead of a and b that no other client uses",
-                 start, a, b);
-    } else {
+                 start, a, b) >= NOTE_BYTES) {
         snprintf(note, NOTE_BYTES, "%s join them with OR", start);
     }
     free(a);
@@ -68,12 +66,11 @@ static void write_for_two_filters(char note[NOTE_BYTES], const char *text, const
 static void write_for_one_filter(char note[NOTE_BYTES], const char *text, const char *gone,
                                  const struct sf_filter *filter) {
     char *a = set_apart("a", text, filter);
-    if (a != NULL && strlen(a) < ENTRIES_BYTES) {
+    if (a == NULL ||
         snprintf(note, NOTE_BYTES,
                  "it has replaced the client's %s for this topic filter. To have both, write the filter as %s, with a "
                  "name instead of a that no other client uses",
-                 gone, a);
-    } else {
+                 gone, a) >= NOTE_BYTES) {
         snprintf(note, NOTE_BYTES,
                  "it has replaced the client's %s for this topic filter. To have both, give each its own share name",
                  gone);
