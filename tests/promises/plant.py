@@ -164,9 +164,7 @@ def random_history(mix: str, seed: int, store: str, largest_burst: int) -> Histo
 
     subscribers = [subscriber(f'client{i}', job) for i, job in enumerate(random.sample(VALUES, 5) + random.sample(ALARMS, 3))]
     subscribers += [subscriber('group', random.choice(VALUES + ALARMS), 'group'), subscriber('plain', for_plant(jobs.PLAIN))]
-    # Not both with persist-sqlite: it can deliver the end of a full queue one restart late (docs/broker.md, F69).
-    left_out = random.choice([QUEUES, RESTARTS]) if store == 'sqlite' else {}
-    weights = {step: weight for step, weight in MIXES[mix].items() if step not in left_out or step in CLIENTS}
+    weights = MIXES[mix]
     steps = list(random_steps(random, weights, [name for s in subscribers for name in s.clients()], Nodes(random, largest_burst)))
     return History(store, subscribers, steps, SMALL_QUEUE if 'noise' in weights else 1000, is_plant=True)
 

@@ -100,10 +100,20 @@ class World:
             subscription, replays = self.identifiers[received.subscription_id]
             number = int(received.properties[b'n'])
             offer = replays.get(number) or self.published[number]
+            if self.is_left_over(client, subscription, offer):
+                return
             subscription.received.add(number)
             self.record.delivered += 1
             subscription.copies.append(
                 Copy(self.now, offer, client.name, received.topic, received.payload, received.qos, received.retain, self.record.delivered))
+
+    def is_left_over(self, client: Client, subscription: Subscription, offer: Offer) -> bool:
+        """persist-sqlite can deliver the end of a full queue one restart late, also without the plugin (docs/broker.md, F69)."""
+        if self.history.store != 'sqlite':
+            return False
+        starts = [t.start for t in client.troubles if t.fault in (Fault.RESTART, Fault.KILL) and t.start >= offer.time]
+        return (len(starts) > 1 and any(t.fault is Fault.FULL and t.end >= offer.time and t.start <= starts[-2] for t in client.troubles)
+                and any(c.topic == offer.message.topic and c.offer.number >= offer.number and c.time < starts[-1] for c in subscription.copies))
 
     def one_of_each(self) -> list[Client]:
         return [self.clients[subscriber.clients()[0]] for subscriber in self.history.subscribers]
