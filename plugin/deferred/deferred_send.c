@@ -263,6 +263,7 @@ static void dispatch(struct deferred_sender *sender, const struct mosquitto_evt_
     struct pending *pending = take(&sender->places[place]);
     bool was_used = pending != NULL;
     if (was_used) {
+        sender->tracker->route.qos = pending->message->qos;
         decoding_note_copy(pending->message->text + pending->message->topic_bytes + 1, check->payload);
     }
     if (was_used && pending_is_handed(pending)) {

@@ -7,6 +7,8 @@
 #include "plugin/options/turns.h"
 #include "plugin/store/subscriptions.h"
 
+#include <string.h>
+
 #include <utlist.h>
 
 enum {
@@ -66,7 +68,7 @@ static struct pending *handed_before(const struct pending *pending) {
 void confirm_lose_all(struct outbox *outbox, const struct schedule *schedule) {
     for (struct pending *pending = last_handed(outbox), *before; pending != NULL; pending = before) {
         before = handed_before(pending);
-        if (schedule == NULL || pending->schedule == schedule) {
+        if (pending->schedule == schedule) {
             confirm_lose(pending);
         }
     }
@@ -109,6 +111,7 @@ void confirm_hand_over(struct pending *pending, enum pending_state state, const 
                        const struct mosquitto_evt_acl_check *check, uint64_t order) {
     struct outbox *outbox = receiver->session->outbox;
     struct outboxes *outboxes = outbox->outboxes;
+    outboxes->n_reads = 0;
     pending->order = order;
     pending->evidence = PENDING_NO_EVIDENCE;
     pending->max_qos = MQTT_SUB_OPT_GET_QOS(receiver->terms.options);
@@ -221,14 +224,56 @@ static void note_listed(struct outbox *outbox, const struct mosquitto_evt_acl_ch
     }
 }
 
+/* The broker may give an MQTT 3 client only one copy for all its subscriptions (F11). Such a client cannot tell copies apart, so
+ * the first that leaves confirms them all. */
+static bool may_merge_copies(const struct mosquitto *client) {
+    return mosquitto_client_protocol_version(client) < MQTT_PROTOCOL_V5;
+}
+
+static void note_read(struct outbox *outbox, const struct mosquitto_evt_acl_check *check, uint64_t event) {
+    struct last_read *last = &outbox->watch.last_read;
+    outbox->outboxes->n_reads++;
+    if (last->topic != check->topic || last->event != event) {
+        *last = (struct last_read){.topic = check->topic, .event = event};
+    } else if (last->has_left && may_merge_copies(check->client)) {
+        struct pending *pending = find_handed(outbox, check->topic, check->topic, payload_of(check));
+        if (pending != NULL) {
+            confirm_finish(pending);
+        }
+    }
+}
+
 void confirm_allowed(struct outbox *outbox, const struct mosquitto_evt_acl_check *check,
                      const struct backlog_entry *entry) {
+    note_read(outbox, check, entry->event);
     if (check->qos > 0 || outbox->outboxes->upgrade != UPGRADE_OFF) {
         backlog_add(&outbox->watch.backlog, entry);
     }
     if (outbox == outbox->outboxes->returning) {
         note_listed(outbox, check);
         finish_restored(outbox, check);
+    }
+}
+
+/* ---- the queue ---- */
+
+/* `qos`: that the broker has given a handed copy. */
+static void learn_upgrade(const struct pending *pending, uint8_t qos) {
+    struct outboxes *outboxes = pending->outbox->outboxes;
+    if (pending->qos < pending->max_qos && outboxes->upgrade != UPGRADE_ON) {
+        outboxes->upgrade = qos > pending->qos ? UPGRADE_ON : UPGRADE_OFF;
+    }
+}
+
+void confirm_queued(struct outboxes *outboxes, const char *client_id, uint8_t qos) {
+    struct pending *pending = outboxes->last;
+    if (pending == NULL || outboxes->n_reads != 1 || strcmp(pending->outbox->session->id, client_id) != 0) {
+        return;
+    }
+    learn_upgrade(pending, qos);
+    pending->qos = qos;
+    if (qos > 0 || pending->outbox->session->is_offline) { /* otherwise it bypasses the queue */
+        pending->ahead = (struct queue_size){0};
     }
 }
 
@@ -292,9 +337,7 @@ static void count_departure(struct outbox *outbox, const struct mosquitto_evt_me
 static void learn_from(const struct pending *pending, uint8_t qos) {
     struct outboxes *outboxes = pending->outbox->outboxes;
     struct queue_watch *watch = &pending->outbox->watch;
-    if (pending->qos < pending->max_qos && outboxes->upgrade != UPGRADE_ON) {
-        outboxes->upgrade = qos > pending->qos ? UPGRADE_ON : UPGRADE_OFF;
-    }
+    learn_upgrade(pending, qos);
     if (pending->state == PENDING_HANDED_IN_WINDOW) { /* the queue has shown that it holds twice as many */
         uint32_t half = (watch->n_departures - pending->departures_at_handover) / 2;
         watch->window = half < MAX_WINDOW ? half + (half == 0) : MAX_WINDOW;
@@ -304,7 +347,16 @@ static void learn_from(const struct pending *pending, uint8_t qos) {
     }
 }
 
+/* A copy has left. If a newer one has overtaken it, the client now has an old value. */
+static void finish_left(struct pending *pending) {
+    if (pending->duty == PENDING_OVERTAKEN) {
+        forget(pending);
+    }
+    confirm_finish(pending);
+}
+
 void confirm_left(struct outbox *outbox, const struct mosquitto_evt_message *event) {
+    outbox->watch.last_read.has_left |= event->topic == outbox->watch.last_read.topic;
     struct pending *pending = find_leaving(outbox, event);
     if (event->qos == 0) {
         backlog_bypass(&outbox->watch.backlog, event->topic, event->payloadlen);
@@ -318,7 +370,10 @@ void confirm_left(struct outbox *outbox, const struct mosquitto_evt_message *eve
     }
     if (pending != NULL) {
         learn_from(pending, event->qos);
-        confirm_finish(pending);
+        finish_left(pending);
+    }
+    while (pending != NULL && may_merge_copies(event->client) && (pending = find_leaving(outbox, event)) != NULL) {
+        finish_left(pending);
     }
 }
 
@@ -459,6 +514,7 @@ void confirm_online(struct outbox *outbox) {
 }
 
 void confirm_reload(struct outbox *outbox) {
+    outbox->outboxes->upgrade = UPGRADE_UNKNOWN;
     for (struct pending *each = outbox->copies.to_probe; each != NULL; each = each->next_probe) {
         if (each->evidence == PENDING_NO_EVIDENCE && !outbox->session->is_offline) {
             confirm_doubt(each);
@@ -467,7 +523,15 @@ void confirm_reload(struct outbox *outbox) {
 }
 
 void confirm_end(struct outbox *outbox) {
-    confirm_lose_all(outbox, NULL);
+    bool keeps_queue = !outbox->session->is_offline && outbox != outbox->outboxes->returning;
+    for (struct pending *pending = last_handed(outbox), *before; pending != NULL; pending = before) {
+        before = handed_before(pending);
+        if (keeps_queue && pending_has_found_room(pending)) {
+            confirm_finish(pending);
+        } else {
+            confirm_lose(pending);
+        }
+    }
     confirm_offline(outbox);
     outbox_free(outbox);
 }

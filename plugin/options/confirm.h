@@ -7,7 +7,8 @@
  * not say which (docs/broker.md, F42). These facts tell them apart:
  *
  * - A probe (deferred_send.h) shows whether access control denies the message.
- * - Only a full queue drops a copy, and the backlog (backlog.h) shows whether the queue could be full.
+ * - Only a full queue drops a copy. Some brokers say that a copy has found room (F79). Otherwise
+ *   the backlog (backlog.h) shows whether the queue could be full.
  * - The queue is in order. When a message leaves it, the copies that were handed over earlier are lost (landmarks.h).
  * - When a client returns, the broker lists its queue (F13). The copies that it does not name are lost.
  *
@@ -50,7 +51,7 @@ bool confirm_may_have_expired(const struct pending *pending);
 /* A handed copy is lost: send it again if it is owed, otherwise give it up. */
 void confirm_lose(struct pending *pending);
 
-/* The same for the handed copies of a schedule. NULL: of all schedules. */
+/* The same for the handed copies of a schedule. */
 void confirm_lose_all(struct outbox *outbox, const struct schedule *schedule);
 
 /* Free a copy, and send those that have waited for it. confirm_give_up also lets the device's next report through. */
@@ -70,6 +71,9 @@ static inline void confirm_published(struct outboxes *outboxes, const char *topi
 void confirm_allowed(struct outbox *outbox, const struct mosquitto_evt_acl_check *check,
                      const struct backlog_entry *entry);
 
+/* The broker has added a copy to the queue of a persistent session. */
+void confirm_queued(struct outboxes *outboxes, const char *client_id, uint8_t qos);
+
 /* MESSAGE_OUT, before get: changes the payload. */
 void confirm_left(struct outbox *outbox, const struct mosquitto_evt_message *event);
 
@@ -87,10 +91,10 @@ void confirm_offline(struct outbox *outbox);
 void confirm_returning(struct outbox *outbox);
 void confirm_online(struct outbox *outbox);
 
-/* Access control may have changed. */
+/* The broker's settings may have changed, such as access control. */
 void confirm_reload(struct outbox *outbox);
 
-/* The session has ended. Free its outbox. */
+/* The session has ended, or has no filters any more. Free its outbox. */
 void confirm_end(struct outbox *outbox);
 
 #endif

@@ -52,13 +52,21 @@ static bool replace_unsent(struct pending *pending) {
     return must_wait || (older != NULL && pending->schedule->alarm_outbox == NULL);
 }
 
+/* Whether a handed copy bypasses the queue in which an older one is. */
+static bool overtakes(const struct pending *newer, const struct pending *older) {
+    return newer->qos == 0 && older->outbox == newer->outbox && !newer->outbox->session->is_offline &&
+           (older->qos > 0 || older->evidence == PENDING_LISTED) && overlap(older, &newer->ticket);
+}
+
 /* The broker gets a copy, so no older one may be sent after it. Those in the window keep their place there. */
 static void replace_older(struct pending *pending) {
     struct pending *older = pending->older;
     for (size_t i = 0; older != NULL; i++) {
         struct pending *next = older->older;
         uint64_t *fields = &older->ticket.fields;
-        if (pending_covers(pending, older) && older->state != PENDING_HANDED_IN_WINDOW) {
+        if (i < MAX_OF_KEY && overtakes(pending, older)) {
+            pending_set_overtaken(older);
+        } else if (pending_covers(pending, older) && older->state != PENDING_HANDED_IN_WINDOW) {
             pending_free(older);
         } else if (i >= MAX_OF_KEY || (!pending_is_handed(older) && must_precede(older, pending))) {
             confirm_give_up(older);
@@ -266,7 +274,8 @@ enum ordering_answer ordering_live(struct schedule *schedule, struct subscriptio
 static struct pending *find_repeated(const struct schedule *schedule, const struct throttle_ticket *ticket,
                                      const char *topic) {
     struct pending *pending = find_related(schedule, ticket);
-    if (pending == NULL || !pending_is_handed(pending) || !turns_is_anybody_online(schedule)) {
+    if (pending == NULL || !pending_is_handed(pending) || pending->duty == PENDING_OVERTAKEN ||
+        !turns_is_anybody_online(schedule)) {
         return NULL;
     }
     bool keeps_own = pending->duty == PENDING_OWED && pending->content == PENDING_OWN_MESSAGE &&

@@ -32,9 +32,17 @@ struct alarm_observer {
     void *user;
 };
 
+/* The last message that READ has allowed for a client. */
+struct last_read {
+    const char *topic; /* only compared */
+    uint64_t event;    /* backlog_entry.event */
+    bool has_left;
+};
+
 /* What confirm.c knows about a client's queue in the broker. */
 struct queue_watch {
     struct backlog backlog;
+    struct last_read last_read;
     uint32_t n_departures;      /* QoS 1 and 2 messages that have left the queue */
     uint32_t n_departures_seen; /* at the last review */
     uint64_t quiet_since_ms;
@@ -81,6 +89,7 @@ struct outboxes {
     /* confirm.c */
     struct outbox *to_review; /* those with copies that did not leave at once */
     uint64_t reviewed_ms;
+    uint64_t n_reads; /* for clients with an outbox, since `last` was handed over. The first is that of `last` */
     struct outbox *returning; /* its client is connecting; NULL: none */
     bool is_window_in_use;    /* the returning client may have unacknowledged messages */
     bool has_long_queue;      /* a copy was behind more messages than queue_limit has */

@@ -268,6 +268,12 @@ void pending_stop_owing(struct pending *pending) {
     }
 }
 
+void pending_set_overtaken(struct pending *pending) {
+    INVARIANT(pending_is_handed(pending));
+    pending_drop_message(pending);
+    pending->duty = PENDING_OVERTAKEN;
+}
+
 /* ---- the whole ---- */
 
 bool pending_reserve(struct outboxes *outboxes) {

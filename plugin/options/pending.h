@@ -36,6 +36,7 @@ enum pending_duty {
     PENDING_NO_MESSAGE, /* the throttle forgets it, so the device's next report arrives */
     PENDING_KEPT,       /* the same. The message is kept only for a probe, or for the alarm journal */
     PENDING_OWED,       /* its message is sent again */
+    PENDING_OVERTAKEN,  /* the throttle forgets it, also if it arrives: a newer copy has arrived first */
 };
 
 /* Which message the copy keeps. */
@@ -59,7 +60,7 @@ struct pending {
     enum pending_state state;
     enum pending_duty duty;
     enum pending_content content;
-    struct deferred_message *message; /* a reference; NULL with PENDING_NO_MESSAGE */
+    struct deferred_message *message; /* a reference; NULL with PENDING_NO_MESSAGE and PENDING_OVERTAKEN */
     struct pending **publication;     /* where deferred_send.c refers to it; NULL: nowhere */
 
     struct pending *prev, *next;               /* utlist: schedule->copies, unsent or handed */
@@ -134,6 +135,9 @@ void pending_set_standby(struct pending *pending, struct deferred_message *repea
 
 /* A handed copy must not be sent again. */
 void pending_stop_owing(struct pending *pending);
+
+/* A newer copy passes a queued one. */
+void pending_set_overtaken(struct pending *pending);
 
 /* The broker has an unsent copy now. Call map_reserve for by_identity first. */
 void pending_hand_over(struct pending *pending, enum pending_state state, struct outbox *outbox, uintptr_t identity);

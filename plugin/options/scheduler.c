@@ -404,17 +404,18 @@ static void save_deferred(void *user, uint64_t key, const void *copy, uint64_t l
     saving->save(saving->user, &(struct saved_message){.message = copy, .key = key, .left_ms = left_ms});
 }
 
-/* The broker saves its queues itself. But a full one may have dropped an alarm or retained state, and a member of a group may not
+/* The broker saves its queues itself. But it may have dropped QoS 0, an alarm or retained state, and a member of a group may not
  * come back. */
 static bool must_be_saved(const struct pending *pending) {
     const struct schedule *schedule = pending->schedule;
     if (pending->duty != PENDING_OWED) {
         return false;
     }
-    if (!pending_is_handed(pending) || pending->qos == 0 || (schedule->has_alarms && schedule->group != NULL)) {
+    if (!pending_is_handed(pending) || (schedule->has_alarms && schedule->group != NULL)) {
         return true;
     }
-    return (schedule->has_alarms || pending->ticket.is_mirrored) && !pending_has_found_room(pending);
+    return (pending->qos == 0 || schedule->has_alarms || pending->ticket.is_mirrored) &&
+           !pending_has_found_room(pending);
 }
 
 static void save_pending(const struct pending *list, const struct saving *saving) {

@@ -6,10 +6,9 @@
 #ifndef PLUGIN_TRAFFIC_H
 #define PLUGIN_TRAFFIC_H
 
+#include "plugin/broker/broker.h"
 #include "plugin/options/confirm.h"
 #include "plugin/options/scheduler.h"
-
-struct mosquitto;
 
 /* ---- messages ---- */
 
@@ -23,6 +22,13 @@ void traffic_allowed(struct scheduler *scheduler, const struct mosquitto_evt_acl
 
 /* MESSAGE_OUT, before get: changes the payload. Returns whether the client's outbox has something to send now. */
 bool traffic_left(struct scheduler *scheduler, const struct mosquitto_evt_message *event);
+
+/* PERSIST_CLIENT_MSG_ADD. */
+static inline void traffic_queued(struct scheduler *scheduler, const struct mosquitto_client_msg *copy) {
+    if (copy->direction == mosq_bmd_out) {
+        confirm_queued(&scheduler->outboxes, copy->clientid, copy->qos);
+    }
+}
 
 /* MESSAGE_IN. `order` is the highest message number so far. */
 static inline void traffic_published(struct scheduler *scheduler, const char *topic, uint64_t order) {

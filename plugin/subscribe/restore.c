@@ -144,6 +144,7 @@ void restore_begin(struct restore *restore, mosquitto_plugin_id_t *id, struct re
     if (broker_has_sessions()) {
         restore_now(restore);
     } else if (persist_hooks_begin(id)) {
+        restore->has_persist_events = true;
         (void)mosquitto_callback_register(id, MOSQ_EVT_PERSIST_RESTORE, on_restore, NULL, restore);
     }
 }

@@ -40,6 +40,7 @@ broker_tests = [
     'options_memory',
     'options_queues',
     'options_random',
+    'options_settings',
     'options_state',
     'overlaps',
     'payloads',

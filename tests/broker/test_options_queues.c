@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Delivery options and the broker's queues (docs/guarantees.md). A queued copy arrives once, in order and with its retain flag, also
- * across reconnects and restarts. A dropped one is found and sent again.
+ * across reconnects and restarts. A dropped one is found and sent again. With `persistence true` the broker tells the plugin least
+ * (docs/broker.md, F79), so most cases use it.
  */
 #include "tests/broker/faults.h"
 
@@ -73,7 +74,7 @@ static void test_with_qos_0_only_the_last_value_survives_restarts(void) {
 static void test_a_pubrel_that_fills_the_window_causes_no_duplicate(void) {
     static const char *const subscriptions[] = {"t?every:1s", "t?changed"};
     for (size_t i = 0; i < N_ROWS(subscriptions); i++) {
-        begin(NO_STATE);
+        begin(PERSISTENT);
         struct raw *raw = slow_reader_of(subscriptions[i], MIRROR_QOS_2);
         play("t", "1(r)", 2);
         raw_ack(raw, RAW_PUBREC, raw_expect(raw, RAW_PUBLISH)->mid);
@@ -87,7 +88,7 @@ static void test_a_pubrel_that_fills_the_window_causes_no_duplicate(void) {
 }
 
 static void test_a_dropped_copy_is_sent_when_its_client_returns(void) {
-    begin(NO_STATE SMALL_QUEUE);
+    begin(PERSISTENT SMALL_QUEUE);
     away("t?changed", MIRROR);
     report_many("fill", 3, "x", false);
     play("t", "1(r)", 1);
@@ -98,7 +99,7 @@ static void test_a_dropped_copy_is_sent_when_its_client_returns(void) {
 static void test_an_expired_copy_is_replaced_by_the_next_report(void) {
     static const char *const subscriptions[] = {"t?changed:.v&get:.n", "t?becomes&get:.n&.v=1"};
     for (size_t i = 0; i < N_ROWS(subscriptions); i++) {
-        begin(NO_STATE);
+        begin(PERSISTENT);
         away(subscriptions[i], 1);
         report("fill/a", "x");
         client_publish(writer,
@@ -114,7 +115,7 @@ static void test_an_expired_copy_is_replaced_by_the_next_report(void) {
 }
 
 static void test_a_queued_alarm_that_is_denied_at_a_reconnect_delays_no_other(void) {
-    begin(NO_STATE ACL);
+    begin(PERSISTENT ACL);
     reload("acl", "topic readwrite #\n");
     struct raw *raw = stalled("%2B/x?silent:1s", 1, 2);
     play("secret/x", "1 .", 1);
@@ -186,7 +187,7 @@ static void test_an_old_queue_does_not_have_the_last_word(void) {
 }
 
 static void test_an_alarm_with_qos_0_overtakes_no_queued_one(void) {
-    begin(NO_STATE);
+    begin(PERSISTENT);
     struct raw *raw = door_reader(1);
     report("fill/a", "x");
     play("door", "1", 1);
@@ -196,7 +197,7 @@ static void test_an_alarm_with_qos_0_overtakes_no_queued_one(void) {
 
 /* The first alarm has QoS 0, so it waits in the plugin for its client. */
 static void test_alarms_of_a_topic_keep_their_order_with_per(void) {
-    begin(NO_STATE);
+    begin(PERSISTENT);
     away("t?becomes&per:$payload", 1);
     play("t", "1", 0);
     play("t", "2", 1);
@@ -204,7 +205,7 @@ static void test_alarms_of_a_topic_keep_their_order_with_per(void) {
 }
 
 static void test_an_expired_alarm_does_not_follow_its_all_clear(void) {
-    begin(NO_STATE);
+    begin(PERSISTENT);
     struct raw *raw = door_reader(1);
     report("fill/a", "x");
     client_publish(writer,
@@ -214,7 +215,7 @@ static void test_an_expired_alarm_does_not_follow_its_all_clear(void) {
 }
 
 static void test_alarms_go_on_when_the_subscription_before_them_ends(void) {
-    begin(NO_STATE SMALL_QUEUE);
+    begin(PERSISTENT SMALL_QUEUE);
     struct raw *raw = door_reader(1);
     report_many("fill", 10, "x", false);
     play("door", "1 -2", 1);
@@ -229,7 +230,7 @@ static void test_a_deferred_alarm_has_the_qos_of_its_subscription(void) {
     static const char *const subscriptions[] = {"t?becomes:1s&$payload=1", "t?silent:1s",
                                                 "$share/g/t?silent:1s"};
     for (size_t i = 0; i < N_ROWS(subscriptions); i++) {
-        begin(NO_STATE);
+        begin(PERSISTENT);
         struct raw *dead = slow_reader_of(subscriptions[i], 1);
         play("t", "1 .", 0);
         raw_drop(dead);
@@ -241,7 +242,7 @@ static void test_a_deferred_alarm_has_the_qos_of_its_subscription(void) {
 }
 
 static void test_retiring_a_topic_cancels_an_alarm_whose_condition_has_ended(void) {
-    begin(NO_STATE);
+    begin(PERSISTENT);
     raw_disconnect(door_reader(0));
     play("door", "1 0 (r)", 1);
     CHECK_DRAINED(slow_connect(), "");
@@ -261,7 +262,7 @@ static void test_a_pause_causes_no_duplicate(void) {
         {"t?silent:1s", "1(r) .", "1"},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
-        begin(NO_STATE);
+        begin(PERSISTENT);
         struct raw *raw = stalled(rows[i].subscription, MIRROR_QOS_2, 2);
         play("t", rows[i].published, 2);
         raw_ack(raw, RAW_PUBACK, raw_expect(raw, RAW_PUBLISH)->mid);
@@ -278,9 +279,9 @@ static void test_only_a_queue_that_can_be_full_is_doubted(void) {
         const char *configuration;
         int n_queued;
     } rows[] = {
-        {NO_STATE "max_queued_bytes 10000\n", 4},   {NO_STATE "max_queued_bytes 10000\n", 20},
-        {NO_STATE "max_queued_messages 5\n", 4},    {NO_STATE "max_queued_messages 5\n", 6},
-        {NO_STATE "max_queued_messages 0\n", 1100},
+        {PERSISTENT "max_queued_bytes 10000\n", 4},   {PERSISTENT "max_queued_bytes 10000\n", 20},
+        {PERSISTENT "max_queued_messages 5\n", 4},    {PERSISTENT "max_queued_messages 5\n", 6},
+        {PERSISTENT "max_queued_messages 0\n", 1100},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         begin(rows[i].configuration);
@@ -296,7 +297,7 @@ static void test_only_a_queue_that_can_be_full_is_doubted(void) {
 }
 
 static void test_the_limit_is_measured_only_for_delivery_options(void) {
-    begin(NO_STATE SMALL_QUEUE);
+    begin(PERSISTENT SMALL_QUEUE);
     struct client *reader = reader_of("reader", "t?x=1", 1);
     pass(1);
     CHECK(broker_log_count(broker, DROPPING) == 0, "a filter without options");
@@ -307,7 +308,7 @@ static void test_the_limit_is_measured_only_for_delivery_options(void) {
 
 /* Messages that leave, or bypass the queue with QoS 0, do not count as its backlog. */
 static void test_traffic_beside_a_short_queue_causes_no_duplicate(void) {
-    begin(NO_STATE "max_queued_messages 5\n");
+    begin(PERSISTENT "max_queued_messages 5\n");
     struct raw *raw = stalled("t?becomes&$payload=1", 1, 1);
     raw_subscribe(raw, 9, "fill/0/#", 8, 0);
     uint16_t mid = raw_expect(raw, RAW_PUBLISH)->mid;
@@ -326,7 +327,7 @@ static void test_traffic_beside_a_short_queue_causes_no_duplicate(void) {
 }
 
 static void test_a_queue_that_was_full_before_the_subscription(void) {
-    begin(NO_STATE SMALL_QUEUE);
+    begin(PERSISTENT SMALL_QUEUE);
     struct raw *raw = stalled("other", 1, 10);
     uint16_t mid = raw_expect(raw, RAW_PUBLISH)->mid;
     raw_subscribe_granted(raw, "t?becomes&$payload=1", 1);
@@ -337,7 +338,7 @@ static void test_a_queue_that_was_full_before_the_subscription(void) {
 
 static void test_a_replay_of_a_queued_message_causes_no_duplicate(void) {
     for (size_t is_own = 0; is_own < 2; is_own++) {
-        begin(NO_STATE);
+        begin(PERSISTENT);
         struct raw *raw = stalled("t?becomes&$payload=1", 1, 0);
         uint16_t mid = raw_expect(raw, RAW_PUBLISH)->mid;
         retain("fill/old", "x");
@@ -357,7 +358,7 @@ static void test_a_replay_of_a_queued_message_causes_no_duplicate(void) {
 /* They are quick again once the client has kept up, or has reconnected. */
 static void test_tries_become_rarer_while_a_queue_stays_full(void) {
     for (size_t reconnects = 0; reconnects < 2; reconnects++) {
-        begin(NO_STATE "max_queued_messages 30\n");
+        begin(PERSISTENT "max_queued_messages 30\n");
         struct raw *raw = stalled("t?becomes&$payload>0", 1, 30);
         play("t", "1", 1); /* it takes the place that is kept for the message in flight */
         for (int i = 0; i < 12; i++) {
@@ -379,7 +380,7 @@ static void test_tries_become_rarer_while_a_queue_stays_full(void) {
 }
 
 static void test_alarms_get_their_share_of_a_queue_that_stays_long(void) {
-    begin(NO_STATE);
+    begin(PERSISTENT);
     struct raw *raw = stalled("f/%2B?silent:1s", 1, 20);
     report_many("f", 30, "cold", false);
     pass(2);
@@ -400,7 +401,7 @@ static void test_alarms_get_their_share_of_a_queue_that_stays_long(void) {
 static void test_no_dropped_value_follows_an_unreadable_message_or_a_deletion(void) {
     static const char *const rows[][2] = {{"{\"id\":", "{\"id\":"}, {"(r)", "(r)"}};
     for (size_t i = 0; i < N_ROWS(rows); i++) {
-        begin(NO_STATE SMALL_QUEUE);
+        begin(PERSISTENT SMALL_QUEUE);
         struct raw *raw = stalled("t?changed:.id&per:.id", MIRROR, 10);
         play("t", "{\"id\":1}(r)", 1);
         (void)drain_for(raw, 0);
@@ -414,7 +415,7 @@ static void test_no_dropped_value_follows_an_unreadable_message_or_a_deletion(vo
 static void test_rules_see_the_retain_flag_of_a_deferred_message(void) {
     static const char *const rows[][2] = {{"t?every:1s", "1 2"}, {"t?silent:1s", "2"}};
     for (size_t i = 0; i < N_ROWS(rows); i++) {
-        begin(NO_STATE CONFIG);
+        begin(PERSISTENT CONFIG);
         reload("config.json",
                "{\"rules\":[{\"name\":\"r\",\"topic\":\"t\",\"read\":\"$retain\"}]}");
         struct raw *raw = slow_reader_of(rows[i][0], 1);
@@ -452,7 +453,7 @@ static void test_a_repeat_on_another_topic_arrives_only_if_the_first_is_denied(v
 static void test_an_alarm_arrives_soon_after_sighup_has_allowed_it(void) {
     static char payload[60000];
     memset(payload, 'x', sizeof payload - 1);
-    begin(NO_STATE ACL SMALL_QUEUE);
+    begin(PERSISTENT ACL SMALL_QUEUE);
     struct raw *raw = slow_reader_of("t?becomes&$payload=1", 1);
     for (int i = 0; broker_log_count(broker, DROPPING "slow") == 0; i++) {
         REQUIRE(i < 2000, "the socket gets full");
@@ -493,7 +494,7 @@ static void test_a_retained_event_replaces_no_retained_value(void) {
         {"{\"v\":1} {\"v\":2} {\"v\":3}(r) {\"a\":1}(r)", "{\"v\":1} {\"v\":3}(r) {\"a\":1}(r)"},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
-        begin(NO_STATE);
+        begin(PERSISTENT);
         struct raw *raw = slow_reader_of("t?every:3s&changed:.v&unless:.a", MIRROR);
         play("t", rows[i][0], 1);
         check_row(raw, rows[i][1], i);
@@ -502,7 +503,7 @@ static void test_a_retained_event_replaces_no_retained_value(void) {
 
 /* As an edge does that has lost its store. */
 static void test_a_mirror_that_subscribes_again_gets_the_retained_message(void) {
-    begin(NO_STATE);
+    begin(PERSISTENT);
     struct raw *raw = slow_reader_of("t?every:9s", MIRROR);
     play("t", "state(r) event", 1);
     CHECK_DRAINED(raw, "state(r)");
@@ -526,7 +527,7 @@ static void test_a_replay_beside_a_newer_message(void) {
          "(r) {\"a\":1} {\"a\":2}(r) {}"},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
-        begin(NO_STATE "max_queued_messages 5\n");
+        begin(PERSISTENT "max_queued_messages 5\n");
         struct raw *raw = stalled(rows[i].subscription, rows[i].options, rows[i].n_queued);
         uint16_t mid = raw_expect(raw, RAW_PUBLISH)->mid;
         play("t", rows[i].published, 1);
@@ -539,7 +540,7 @@ static void test_a_replay_beside_a_newer_message(void) {
 /* ---- share groups ---- */
 
 static void test_another_member_gets_the_alarm_of_one_that_died(void) {
-    begin(NO_STATE);
+    begin(PERSISTENT);
     struct raw *dead = raw_connect(broker, &(struct raw_options){.id = "dead"});
     raw_subscribe_granted(dead, "$share/g/t?becomes&$payload=1", 1);
     struct raw *other = slow_reader_of("$share/g/t?becomes&$payload=1", 1);
@@ -555,7 +556,7 @@ static void test_a_member_that_is_online_gets_what_an_offline_one_would(void) {
                                                 "$share/g/t?changed"};
     for (size_t i = 0; i < 2 * N_ROWS(subscriptions); i++) {
         bool comes_later = i % 2 == 1;
-        begin(NO_STATE);
+        begin(PERSISTENT);
         client_disconnect(reader_of("away", subscriptions[i / 2], 1));
         play("t", comes_later ? "1" : "", 1);
         struct raw *raw = slow_reader_of(subscriptions[i / 2], 1);
@@ -567,7 +568,7 @@ static void test_a_member_that_is_online_gets_what_an_offline_one_would(void) {
 /* Both members are busy when the alarms become due. The one that they wait for stays so. */
 static void test_a_faster_member_takes_over(void) {
     for (size_t is_first = 0; is_first < 2; is_first++) {
-        begin(NO_STATE);
+        begin(PERSISTENT);
         struct raw *members[2];
         for (size_t i = 0; i < 2; i++) {
             members[i] = raw_connect(
