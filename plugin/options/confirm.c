@@ -325,7 +325,6 @@ static void lose_overtaken(struct outbox *outbox, const char *topic) {
 
 static void count_departure(struct outbox *outbox, const struct mosquitto_evt_message *event) {
     outbox->watch.n_departures++;
-    outbox->outboxes->is_window_in_use = true;
     if (!backlog_remove(&outbox->watch.backlog, event->topic, event->payloadlen)) {
         for (struct pending *each = outbox->copies.handed; each != NULL; each = each->next_queued) {
             each->ahead = BACKLOG_NO_BOUND;
@@ -337,7 +336,9 @@ static void count_departure(struct outbox *outbox, const struct mosquitto_evt_me
 static void learn_from(const struct pending *pending, uint8_t qos) {
     struct outboxes *outboxes = pending->outbox->outboxes;
     struct queue_watch *watch = &pending->outbox->watch;
-    learn_upgrade(pending, qos);
+    if (pending == outboxes->last) { /* later, an equal message with another QoS could be taken for it */
+        learn_upgrade(pending, qos);
+    }
     if (pending->state == PENDING_HANDED_IN_WINDOW) { /* the queue has shown that it holds twice as many */
         uint32_t half = (watch->n_departures - pending->departures_at_handover) / 2;
         watch->window = half < MAX_WINDOW ? half + (half == 0) : MAX_WINDOW;
@@ -356,6 +357,7 @@ static void finish_left(struct pending *pending) {
 }
 
 void confirm_left(struct outbox *outbox, const struct mosquitto_evt_message *event) {
+    outbox->outboxes->is_window_in_use = true; /* queued messages with QoS 0 count too */
     outbox->watch.last_read.has_left |= event->topic == outbox->watch.last_read.topic;
     struct pending *pending = find_leaving(outbox, event);
     if (event->qos == 0) {

@@ -52,6 +52,34 @@ static void test_upgrading_is_switched_off(void) {
     CHECK_DRAINED(slow_connect(), "2 3 4");
 }
 
+/* The second message can have the address of the first, which the broker has dropped. */
+static void test_a_repeat_with_a_higher_qos_is_no_upgrade(void) {
+    begin(PERSISTENT);
+    struct client *other = reader_of("other", "u?changed", 1);
+    subscribe(other, "u/#", 1);
+    client_disconnect(other);
+    raw_disconnect(slow_reader_of(ALARM, 1));
+    client_publish(writer, &(struct publish){.topic = "u", .payload = "ON"});
+    play("u", "ON", 1);
+    client_reconnect(other);
+    REQUIRE(client_await(other, 1), "the queued message");
+    play("t", "1 0 2 0 3", 0);
+    CHECK_DRAINED(slow_connect(), "1 2 3");
+}
+
+/* Queued messages with QoS 0 use up the window of a returning client, so the broker sends no others until it returns again. */
+static void test_a_queue_behind_qos_0_is_not_empty(void) {
+    begin(PERSISTENT QUEUE_0);
+    raw_disconnect(slow_reader_of(ALARM, 2));
+    play("fill/a", "x", 0);
+    play("t", "1", 2);
+    struct raw *raw = slow_connect();
+    raw_expect(raw, RAW_PUBLISH);
+    turns();
+    raw_disconnect(raw);
+    CHECK_DRAINED(slow_connect(), "1");
+}
+
 /* The plugin must not ask this broker for the events of persistence plugins. */
 static void test_builtin_persistence_causes_no_error(void) {
     begin(PERSISTENT);
@@ -143,6 +171,8 @@ int main(int argc, char **argv) {
         TEST(test_a_merged_copy_is_not_sent_again),
         TEST(test_queued_qos_0_arrives_once_after_a_restart),
         TEST(test_upgrading_is_switched_off),
+        TEST(test_a_repeat_with_a_higher_qos_is_no_upgrade),
+        TEST(test_a_queue_behind_qos_0_is_not_empty),
         TEST(test_builtin_persistence_causes_no_error),
         TEST(test_messages_that_are_never_queued_fill_no_queue),
         TEST(test_the_next_report_corrects_an_overtaken_value),
