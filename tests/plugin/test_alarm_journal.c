@@ -18,7 +18,7 @@ enum { N_SENSORS = 12, N_STEPS = 20000, MAX_LINES = 4000, SILENT_MS = 10000 };
 static struct scheduler scheduler;
 static struct alarm_journal journal;
 static struct subscription *subscription;
-static uint64_t n_messages;
+static uint64_t n_messages = 100000000; /* so their numbers make no line longer */
 static long n_blocks_before;
 
 static struct sensor {

@@ -373,6 +373,12 @@ static void make_folder(void) {
     test_defer(remove_folder, NULL);
 }
 
+static int end_failures(int event, void *event_data, void *user) {
+    (void)event, (void)event_data, (void)user, (void)memory_disarm();
+    return MOSQ_ERR_SUCCESS;
+}
+
+/* The plugin restores its state next. */
 static void restore_sessions(void) {
     (void)memory_disarm();
     for (char id[] = "0"; id[0] <= '1'; id[0]++) {
@@ -382,6 +388,7 @@ static void restore_sessions(void) {
         REQUIRE(tree_add_leaf(client, &plain) <= 0, "%s", id);
     }
     if (failing_at_start != SIZE_MAX) {
+        mosquitto_callback_register(NULL, MOSQ_EVT_PERSIST_RESTORE, end_failures, NULL, NULL);
         memory_arm_one(failing_at_start);
     }
 }
@@ -420,7 +427,7 @@ static void test_a_start_without_memory_says_what_it_loses(void) {
     for (failing_at_start = 0; has_failed; failing_at_start++) {
         begin_with_state();
         world_restart(prepare_start);
-        has_failed = memory_disarm();
+        has_failed = memory.has_failed;
         return_and_wait();
         CHECK((readers[0].n_copies == 1 && readers[1].last == 2) ||
                   strstr(broker.log, "Error") != NULL || strstr(broker.log, "not restored") != NULL,

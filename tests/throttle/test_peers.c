@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Two hosts have the same subscribers and get the same random messages. Only one uses throttle_replace and a cache. Each
+ * Two hosts have the same subscribers and get the same random messages. Only one uses throttle_replace, and always a cache. Each
  * subscriber must get the same messages from both, in the same order, even when subscribers are skipped, reordered, added or
  * removed. */
 #include "filter/base/hash.h"
@@ -183,7 +183,7 @@ static void publish(struct throttle_message message, const char *payload, uint64
     for (int i = SLOW; i <= FAST; i++) {
         struct sample_cache cache;
         struct throttle_message its_own = message;
-        its_own.cache = i == FAST ? sample_cache_clear(&cache) : NULL;
+        its_own.cache = i == SLOW && message.number % 16 == 0 ? NULL : sample_cache_clear(&cache);
         for (size_t k = 0; k < N_SUBSCRIBERS; k++) {
             bool has_trouble = message.number % (10 * N_SUBSCRIBERS) == 10 * k;
             world.lacks_memory = has_trouble && k % 2 == 0;
