@@ -87,9 +87,9 @@ static void test_an_empty_queue_shows_that_a_value_has_expired(void) {
 
 /* ---- nothing twice ---- */
 
-/* Denied messages make the queue look full, but it has all the alarms. */
+/* Denied messages make the queue look full, but it has all the alarms. This broker does not say so (docs/broker.md, F79). */
 static struct raw *doubted_alarms(int n) {
-    begin(NO_STATE ACL "max_queued_messages 20\n");
+    begin(PERSISTENT ACL "max_queued_messages 20\n");
     struct raw *raw = slow_reader_of("open/%2B?becomes&$payload>0", 1);
     raw_subscribe_granted(raw, "secret/#", 1);
     report_many("fill", 3, "x", false);

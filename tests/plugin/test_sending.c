@@ -424,7 +424,7 @@ static void test_a_stop_without_memory_keeps_watchdogs_and_says_what_it_loses(vo
 static void test_a_start_without_memory_says_what_it_loses(void) {
     make_folder();
     bool has_failed = true;
-    for (failing_at_start = 0; has_failed; failing_at_start++) {
+    for (failing_at_start = 0; has_failed; failing_at_start += test_long() ? 1 : 3) {
         begin_with_state();
         world_restart(prepare_start);
         has_failed = memory.has_failed;

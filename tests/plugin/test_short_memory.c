@@ -161,12 +161,37 @@ static void test_a_topic_that_is_longer_than_all_before(void) {
     }
 }
 
+static size_t failing_at_start;
+
+static void fail_once(void) {
+    memory_arm_one(failing_at_start);
+}
+
+static void prepare_start(void) {
+    world.restore_sessions = fail_once;
+}
+
+static void test_the_self_check_passes_at_its_second_try(void) {
+    bool has_failed = true;
+    world_load(NULL, NULL);
+    for (failing_at_start = 0; has_failed; failing_at_start++) {
+        world_restart(prepare_start);
+        has_failed = memory_disarm();
+        for (int i = 0; i < 4; i++) {
+            world_tick();
+        }
+        CHECK(broker_subscribe(broker_connect("reader", 5, 0), "a?k=1", 1, 0) == MOSQ_ERR_SUCCESS,
+              "allocation %zu: %s", failing_at_start, broker.log);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_changes),
         TEST(test_repairs),
-        TEST(test_a_topic_that_is_longer_than_all_before),
         TEST(test_a_new_session_gets_nothing_that_a_repair_left_out),
+        TEST(test_a_topic_that_is_longer_than_all_before),
+        TEST(test_the_self_check_passes_at_its_second_try),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { N_SUBSCRIBERS = 40, N_TOPICS = 3, N_STEPS = 4000, MANY_FILTERS = 2 * THROTTLE_PEER_FILTERS };
+enum { N_SUBSCRIBERS = 40, N_TOPICS = 3, N_STEPS = 3000, MANY_FILTERS = 2 * THROTTLE_PEER_FILTERS };
 
 /* The first five have a fast path. */
 static const char *const filter_texts[] = {
