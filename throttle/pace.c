@@ -203,7 +203,7 @@ static enum throttle_answer pace(struct throttle *throttle, struct record *recor
 }
 
 /* Whether a retained message that is replayed may be older than the deferred one. */
-static bool is_behind(const struct throttle *throttle, const struct record *record) {
+static bool is_replay_outdated(const struct throttle *throttle, const struct record *record) {
     const struct deferred *deferred = record == NULL ? NULL : record->deferred;
     while (deferred != NULL && deferred->newer != NULL) {
         deferred = deferred->newer;
@@ -237,7 +237,7 @@ static enum throttle_answer take_unreadable(struct throttle *throttle, struct re
 enum throttle_answer pace_take(struct throttle *throttle, struct throttle_message *message,
                                struct sample *sample, bool is_readable, uint64_t now_ms) {
     struct record *record = find_record(throttle, message, sample->key);
-    if (message->is_replay && is_behind(throttle, record)) {
+    if (message->is_replay && is_replay_outdated(throttle, record)) {
         /* A mirror needs the retained message too. What is deferred follows it. */
         return message->is_mirrored && !defers_retained(record) ? THROTTLE_DELIVER : THROTTLE_DROP;
     }

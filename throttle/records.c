@@ -421,7 +421,7 @@ static struct deferred *new_deferred(struct records *records) {
     return reserve(records) ? calloc(1, deferred_size(records)) : NULL;
 }
 
-/* Keep a copy of a message in `waiting`, instead of the one that is there. False: a limit is reached. */
+/* Store a message in `deferred`, instead of the one that is there. False: a limit is reached. */
 static bool keep_copy(struct records *records, const struct throttle_message *message,
                       struct deferred *deferred) {
     bool fits = may_use_bytes(records, message->copy_bytes, deferred->bytes);

@@ -28,7 +28,7 @@ void projection_deinit(struct projection *projection) {
     *projection = (struct projection){0};
 }
 
-/* ---- which get: holds ---- */
+/* ---- which get: applies ---- */
 
 /* The order of characters in which two topic filters for the same topic differ: the more specific one comes first. */
 static int rank(char c) {
@@ -137,14 +137,14 @@ bool projection_may_read(struct projection *projection, const struct mosquitto_e
                          const struct subscription *subscription) {
     struct session *session = subscription == NULL ? session_of(projection, check->client) : subscription->session;
     bool is_only_one = subscription != NULL && subscription->has_value && session->n_values == 1;
-    struct subscription *holds = is_only_one ? NULL : projection_find(session, check->topic);
-    if (holds == NULL || holds == subscription) {
+    struct subscription *applying = is_only_one ? NULL : projection_find(session, check->topic);
+    if (applying == NULL || applying == subscription) {
         return true; /* its filter has looked for the value */
     }
-    bool has_value = projection_has_value(projection, holds->terms.filter, check);
-    if (!holds->has_value_note) {
-        holds->has_value_note = true;
-        slips_note_value(projection->slips, holds, has_value);
+    bool has_value = projection_has_value(projection, applying->terms.filter, check);
+    if (!applying->has_value_note) {
+        applying->has_value_note = true;
+        slips_note_value(projection->slips, applying, has_value);
     }
     return has_value;
 }
@@ -179,7 +179,7 @@ static bool find_value(struct projection *projection, const struct sf_filter *fi
 }
 
 void projection_replace(struct projection *projection, struct mosquitto_evt_message *event) {
-    const struct subscription *holds = projection_find(session_of(projection, event->client), event->topic);
+    const struct subscription *applying = projection_find(session_of(projection, event->client), event->topic);
     const struct mosquitto_evt_acl_check check = {
         .client = event->client,
         .topic = event->topic,
@@ -190,7 +190,8 @@ void projection_replace(struct projection *projection, struct mosquitto_evt_mess
     };
     struct sf_text value;
     /* Without a value, the copy was queued before the client asked for it. It cannot be dropped here (F10). */
-    if (holds == NULL || is_bridge(event->client) || !find_value(projection, holds->terms.filter, &check, &value)) {
+    if (applying == NULL || is_bridge(event->client) ||
+        !find_value(projection, applying->terms.filter, &check, &value)) {
         return;
     }
     char *payload = mosquitto_malloc(value.bytes + 1);

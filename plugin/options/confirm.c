@@ -15,8 +15,7 @@ enum {
     MAX_WINDOW = 100,
     PATIENCE_MS = 2000, /* with a queue that has moved and then stands still; it doubles with each try */
     MAX_DOUBLINGS = 5,
-    STALLED_FACTOR =
-        30, /* for a queue that has not moved: it looks like that only if all before the copy have expired */
+    STALLED_FACTOR = 30, /* if nothing has left since the handover: the client is probably just slow */
     HASHED_BYTES = 64,
 };
 
@@ -44,6 +43,7 @@ void confirm_give_up(struct pending *pending) {
 
 /* Of several copies, lose the newest first: then they are sent again in their order. */
 void confirm_lose(struct pending *pending) {
+    INVARIANT(pending_is_handed(pending));
     if (pending->duty != PENDING_OWED) {
         confirm_give_up(pending);
         return;
@@ -111,6 +111,7 @@ void confirm_hand_over(struct pending *pending, enum pending_state state, const 
                        const struct mosquitto_evt_acl_check *check, uint64_t order) {
     struct outbox *outbox = receiver->session->outbox;
     struct outboxes *outboxes = outbox->outboxes;
+    INVARIANT(!pending_is_handed(pending));
     outboxes->n_reads = 0;
     pending->order = order;
     pending->evidence = PENDING_NO_EVIDENCE;
@@ -177,6 +178,7 @@ static void note_allowed(struct pending *pending, uint64_t now_ms) {
 }
 
 void confirm_probed(struct pending *pending, enum probe_result result, uint64_t now_ms) {
+    INVARIANT(pending_is_handed(pending) && pending->message != NULL);
     if (result == PROBE_CONGESTED) {
         pending->outbox->watch.is_congested = true; /* the next review probes it again */
     } else if (result == PROBE_DENIED && pending->standby != NULL) {
@@ -257,20 +259,12 @@ void confirm_allowed(struct outbox *outbox, const struct mosquitto_evt_acl_check
 
 /* ---- the queue ---- */
 
-/* `qos`: that the broker has given a handed copy. */
-static void learn_upgrade(const struct pending *pending, uint8_t qos) {
-    struct outboxes *outboxes = pending->outbox->outboxes;
-    if (pending->qos < pending->max_qos && outboxes->upgrade != UPGRADE_ON) {
-        outboxes->upgrade = qos > pending->qos ? UPGRADE_ON : UPGRADE_OFF;
-    }
-}
-
+/* If the plugin has denied the last copy after all, this may be about the next message. Its probe corrects that. */
 void confirm_queued(struct outboxes *outboxes, const char *client_id, uint8_t qos) {
     struct pending *pending = outboxes->last;
     if (pending == NULL || outboxes->n_reads != 1 || strcmp(pending->outbox->session->id, client_id) != 0) {
         return;
     }
-    learn_upgrade(pending, qos);
     pending->qos = qos;
     if (qos > 0 || pending->outbox->session->is_offline) { /* otherwise it bypasses the queue */
         pending->ahead = (struct queue_size){0};
@@ -336,10 +330,11 @@ static void count_departure(struct outbox *outbox, const struct mosquitto_evt_me
 static void learn_from(const struct pending *pending, uint8_t qos) {
     struct outboxes *outboxes = pending->outbox->outboxes;
     struct queue_watch *watch = &pending->outbox->watch;
-    if (pending == outboxes->last) { /* later, an equal message with another QoS could be taken for it */
-        learn_upgrade(pending, qos);
+    /* Only if it leaves at once. Later, an equal message with another QoS could be taken for it. */
+    if (pending == outboxes->last && pending->qos < pending->max_qos && outboxes->upgrade != UPGRADE_ON) {
+        outboxes->upgrade = qos > pending->qos ? UPGRADE_ON : UPGRADE_OFF;
     }
-    if (pending->state == PENDING_HANDED_IN_WINDOW) { /* the queue has shown that it holds twice as many */
+    if (pending->state == PENDING_HANDED_IN_WINDOW) { /* half of what has left while it was queued */
         uint32_t half = (watch->n_departures - pending->departures_at_handover) / 2;
         watch->window = half < MAX_WINDOW ? half + (half == 0) : MAX_WINDOW;
     }
@@ -396,8 +391,8 @@ bool confirm_may_have_expired(const struct pending *pending) {
     return pending->evidence == PENDING_LISTED && !is_deferred;
 }
 
-/* Send one copy through the queue again. Those with QoS 0 would not go through it, so they all are sent again. A copy that may
- * have expired is sent only if it has a repeat, which is another message. */
+/* Send the newest doubted copy with QoS 1 or 2 again: its departure settles the older ones. QoS 0 bypasses the queue, so send all
+ * such copies. A copy that may have expired is sent only if it has a repeat, which is another message. */
 static void try_again(struct outbox *outbox) {
     bool has_tried = false, has_queued = false;
     for (struct pending *pending = last_handed(outbox), *before; pending != NULL; pending = before) {

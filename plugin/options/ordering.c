@@ -4,6 +4,7 @@
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
 #include "plugin/broker/decoding.h"
+#include "plugin/broker/invariant.h"
 #include "plugin/options/confirm.h"
 #include "plugin/options/turns.h"
 #include "plugin/store/subscriptions.h"
@@ -34,6 +35,7 @@ static struct pending *find_related(const struct schedule *schedule, const struc
 
 /* Free the unsent copies that a new one makes obsolete. Returns whether it must wait behind one that stays. */
 static bool replace_unsent(struct pending *pending) {
+    INVARIANT(!pending_is_handed(pending) && pending->newer == NULL);
     bool has_room = pending_may_use(pending->schedule, 0), must_wait = false;
     struct pending *older = pending->older;
     for (size_t i = 0; older != NULL && i < MAX_OF_KEY; i++) {
@@ -48,7 +50,7 @@ static bool replace_unsent(struct pending *pending) {
         }
         older = next;
     }
-    /* There may be more unsent copies. Unsent alarms are the newest of their key, so the loop has seen one. */
+    /* Beyond MAX_OF_KEY, assume an unsent copy. Not for alarms: their unsent copies are the newest of their key. */
     return must_wait || (older != NULL && pending->schedule->alarm_outbox == NULL);
 }
 
@@ -112,7 +114,7 @@ static bool has_topic(const struct pending *pending, const char *topic) {
 
 /* The broker gets such a message, so neither it nor an older one of its topic may be sent again. */
 static void stop_owing_topic(struct pending *keyless, const char *topic) {
-    pending_stop_owing(keyless); /* no newer copy would replace it */
+    pending_stop_owing(keyless); /* newer copies have other keys, so they would not keep it from following them */
     if (keyless->outbox->session->is_offline && keyless->qos == 0) {
         return; /* the broker drops it */
     }

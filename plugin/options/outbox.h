@@ -89,7 +89,7 @@ struct outboxes {
     /* confirm.c */
     struct outbox *to_review; /* those with copies that did not leave at once */
     uint64_t reviewed_ms;
-    uint64_t n_reads; /* for clients with an outbox, since `last` was handed over. The first is that of `last` */
+    uint64_t n_reads;         /* that were allowed for clients with an outbox, since `last` was handed over */
     struct outbox *returning; /* its client is connecting; NULL: none */
     bool is_window_in_use;    /* the returning client may have unacknowledged messages */
     bool has_long_queue;      /* a copy was behind more messages than queue_limit has */

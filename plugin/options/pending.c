@@ -92,6 +92,7 @@ bool pending_has_found_room(const struct pending *pending) {
     return queue_limit_has_room(pending->schedule->outboxes->queue_limit, pending->ahead);
 }
 
+/* No later message makes up for an alarm, a partial update or retained state. */
 static bool blocks(const struct pending *older, const struct pending *newer, uint8_t qos) {
     const struct schedule *schedule = older->schedule;
     if (!pending_is_handed(older) || older->duty != PENDING_OWED) {

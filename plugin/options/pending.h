@@ -36,7 +36,7 @@ enum pending_duty {
     PENDING_NO_MESSAGE, /* the throttle forgets it, so the device's next report arrives */
     PENDING_KEPT,       /* the same. The message is kept only for a probe, or for the alarm journal */
     PENDING_OWED,       /* its message is sent again */
-    PENDING_OVERTAKEN,  /* the throttle forgets it, also if it arrives: a newer copy has arrived first */
+    PENDING_OVERTAKEN,  /* a newer copy has arrived first: lost or not, let the next report through */
 };
 
 /* Which message the copy keeps. */
@@ -118,9 +118,8 @@ uint8_t pending_publish_qos(const struct pending *pending);
 /* Whether a handed copy has found room in the broker's queue for certain. */
 bool pending_has_found_room(const struct pending *pending);
 
-/* Whether an unsent copy must wait until an older one has left the broker. The older one may have been dropped, could not be
- * sent again after this one, and no later message would make up for it: it is an alarm, a partial update or retained
- * state. `qos`: with which this one would leave. In a share group, only an alarm with QoS 0 waits, and only for its turn. */
+/* Whether an unsent copy must wait, because an older one may have been dropped and could not be sent again after it. `qos`: with
+ * which this one would leave. In a share group, only an alarm with QoS 0 waits, and only for its turn. */
 bool pending_is_blocked(const struct pending *pending, uint8_t qos);
 
 /* Replace the message. The copy takes over the reference. NULL leaves it with PENDING_NO_MESSAGE. */

@@ -43,13 +43,13 @@ struct schedule {
     /* The alarms of a topic keep their order across a client's subscriptions, so its outbox lists them. NULL: the schedule has no alarms,
      * or belongs to a share group. */
     struct outbox *alarm_outbox;
-    size_t name_bytes;  /* charged with each message: the state file repeats the names of its subscriber */
-    uint64_t number;    /* unique */
-    uint64_t merged;    /* the number of the schedule whose keys it has copied last */
-    uint64_t merged_at; /* scheduler.n_ticks at that time: other members bring the same keys */
-    bool has_alarms;    /* sf_delivery_has_alarms */
-    bool is_moving;     /* with the last member of its group */
-    bool is_ending;     /* scheduler_end_every */
+    size_t name_bytes;    /* charged with each message: the state file repeats the names of its subscriber */
+    uint64_t number;      /* unique */
+    uint64_t merged_from; /* the number of the schedule whose keys it has copied last */
+    uint64_t merged_at;   /* scheduler.n_ticks at that time: a group is merged once, not once for each member */
+    bool has_alarms;      /* sf_delivery_has_alarms */
+    bool is_moving;       /* with the last member of its group */
+    bool is_ending;       /* scheduler_end_every */
 };
 
 static inline bool schedule_has_per(const struct schedule *schedule) {

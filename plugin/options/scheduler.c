@@ -219,10 +219,11 @@ static void copy_owed(struct schedule *schedule, const struct pending *list) {
 
 /* Rules decide about each copy, so it does no harm that a group learns keys that its members may not read. */
 static void merge(struct schedule *schedule, const struct schedule *from) {
-    if (schedule == NULL || (schedule->merged == from->number && schedule->merged_at == from->scheduler->n_ticks)) {
+    if (schedule == NULL ||
+        (schedule->merged_from == from->number && schedule->merged_at == from->scheduler->n_ticks)) {
         return;
     }
-    schedule->merged = from->number;
+    schedule->merged_from = from->number;
     schedule->merged_at = from->scheduler->n_ticks;
     throttle_merge(schedule->throttle, from->throttle, deferred_message_ref);
     copy_owed(schedule, from->copies.handed);
@@ -440,7 +441,7 @@ static bool restore_due(struct schedule *schedule, const struct subscription *su
     struct scheduler *scheduler = schedule->scheduler;
     throttle_restore_due(schedule->throttle, message, scheduler->now_ms);
     struct throttle_ticket ticket = *throttle_ticket(schedule->throttle);
-    /* With QoS 1 or 2 it stands for a message in the broker's queue, which no newer one would replace. */
+    /* The broker would have queued a message with QoS 1 or 2, so no newer one may replace it. */
     ticket.is_event |= outbox_qos(schedule->outboxes, scheduler->original.check->qos, subscription) > 0;
     struct deferred_message *copy = original_copy(&scheduler->original);
     struct pending *pending = copy == NULL ? NULL : ordering_due(schedule, &ticket, copy);

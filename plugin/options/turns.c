@@ -2,6 +2,7 @@
 #include "plugin/options/turns.h"
 
 #include "plugin/broker/broker.h"
+#include "plugin/broker/invariant.h"
 #include "plugin/store/subscriptions.h"
 
 #include <utlist.h>
@@ -20,8 +21,9 @@ static bool is_open(const struct outbox *outbox) {
 enum fitness { UNFIT, OFFLINE, BUSY, READY };
 
 /* Whether older copies keep the first unsent copy of a schedule from being sent. */
-static bool is_behind(const struct schedule *schedule) {
+static bool must_wait_for_older(const struct schedule *schedule) {
     const struct pending *first = schedule->copies.unsent;
+    INVARIANT(first != NULL);
     if (schedule->is_ending || schedule->group != NULL) {
         return false;
     }
@@ -35,7 +37,7 @@ static bool is_behind(const struct schedule *schedule) {
 /* Alarms wait here for an offline client, where no queue overflows. So does QoS 0 for a group: any member may return. */
 static enum fitness fitness_of(const struct schedule *schedule, const struct subscription *subscription) {
     const struct outbox *outbox = outbox_get(schedule->outboxes, subscription->session);
-    if (outbox == NULL || is_behind(schedule)) {
+    if (outbox == NULL || must_wait_for_older(schedule)) {
         return UNFIT;
     }
     if (!outbox->session->is_offline) {

@@ -215,7 +215,7 @@ static const struct subscription *find(const struct slips *slips, const struct n
 /* Whether a filter can rightly deliver nothing for a long time, whatever the messages are. */
 static bool is_patient(const struct sf_filter *filter) {
     const struct sf_delivery *delivery = sf_filter_delivery(filter);
-    return delivery != NULL && (delivery->silent_s > 0 || delivery->has_becomes);
+    return delivery != NULL && sf_delivery_has_alarms(delivery);
 }
 
 /* The messages are gone, so nobody knows what their values were. */

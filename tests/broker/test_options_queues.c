@@ -449,6 +449,23 @@ static void test_a_repeat_on_another_topic_arrives_only_if_the_first_is_denied(v
     }
 }
 
+/* A probe with the repeat's topic would not show that the first message was denied. */
+static void test_a_partial_repeat_of_a_denied_message_arrives(void) {
+    begin(PERSISTENT ACL);
+    struct raw *raw = slow_reader_of("%2B/x?changed:.a,.b&per:.id&get:.n", 1);
+    turns();
+    freeze(broker);
+    client_publish_later(writer, &(struct publish){.topic = "secret/x",
+                                                   .payload = "{\"id\":7,\"a\":1,\"b\":1,\"n\":1}",
+                                                   .qos = 1});
+    client_publish_later(
+        writer,
+        &(struct publish){.topic = "open/x", .payload = "{\"id\":7,\"a\":1,\"n\":2}", .qos = 1});
+    unfreeze(broker);
+    REQUIRE(client_flush(writer), "published");
+    CHECK_DRAINED(raw, "2");
+}
+
 /* The client's socket is full, so the plugin cannot probe the denied alarm before the right is granted. */
 static void test_an_alarm_arrives_soon_after_sighup_has_allowed_it(void) {
     static char payload[60000];
@@ -614,6 +631,7 @@ int main(int argc, char **argv) {
         TEST(test_no_dropped_value_follows_an_unreadable_message_or_a_deletion),
         TEST(test_rules_see_the_retain_flag_of_a_deferred_message),
         TEST(test_a_repeat_on_another_topic_arrives_only_if_the_first_is_denied),
+        TEST(test_a_partial_repeat_of_a_denied_message_arrives),
         TEST(test_an_alarm_arrives_soon_after_sighup_has_allowed_it),
         TEST(test_a_deferred_message_is_not_retained),
         TEST(test_a_retained_event_replaces_no_retained_value),
