@@ -144,15 +144,16 @@ static void test_the_next_report_corrects_an_overtaken_value(void) {
     }
 }
 
+#define READ_IF(rule) "{\"rules\":[{\"name\":\"r\",\"topic\":\"t\",\"read\":\"" rule "\"}]}"
+
 /* The alarm has the QoS of its subscription. */
 static void test_rules_read_the_qos_that_the_sensor_used(void) {
     static const char *const subscriptions[] = {"t?silent:1s", "t?becomes:1s&$payload=1"};
     for (size_t i = 0; i < N_ROWS(subscriptions); i++) {
         begin(NO_STATE CONFIG);
-        reload("config.json",
-               "{\"rules\":[{\"name\":\"r\",\"topic\":\"t\",\"read\":\"$qos = 0\"}]}");
+        reload("config.json", i == 0 ? READ_IF("$qos = 0") : READ_IF("$qos = 1"));
         struct raw *raw = stalled(subscriptions[i], 2, 1);
-        play("t", "1 . .", 0);
+        play("t", "1 . .", (int)i);
         check_row(raw, "1", i);
     }
 }

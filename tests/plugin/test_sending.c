@@ -306,6 +306,50 @@ static void test_alarms_arrive_once_when_the_broker_refuses_them_at_first(void) 
     }
 }
 
+static void end_the_dispatcher(void) {
+    char id[64] = "";
+    for (const struct mosquitto *client = broker.clients; client != NULL; client = client->next) {
+        if (tree_find(client, "$lat\x01/#") != NULL) {
+            snprintf(id, sizeof id, "%s", client->id);
+        }
+    }
+    REQUIRE(id[0] != '\0', "there is none");
+    (void)mosquitto_persist_client_delete(id);
+    broker_tick(world.now_s);
+}
+
+static void test_dispatchers_that_another_plugin_ends_leave_no_memory(void) {
+    long n_blocks = 0;
+    begin();
+    subscribe("0", "a?silent:1s");
+    for (int round = 1; round <= 10; round++) {
+        publish("a", round);
+        subscribe("1", "b?k=v"); /* hidden sessions are freed when a topic filter ends */
+        (void)broker_unsubscribe(mosquitto_client("1"), "b");
+        wait_for(20);
+        CHECK(readers[0].n_copies == round, "round %d: %d alarms", round, readers[0].n_copies);
+        end_the_dispatcher();
+        n_blocks = round == 2 ? memory.n_living : n_blocks;
+    }
+    CHECK(memory.n_living == n_blocks, "%ld more blocks", memory.n_living - n_blocks);
+}
+
+/* An alarm that waits for its client has left memory for one more copy, but none for following it. */
+static void test_a_message_arrives_although_it_cannot_be_followed(void) {
+    begin();
+    subscribe("0", "a?silent:1s");
+    subscribe("1", "b?changed&k=v");
+    broker_disconnect(mosquitto_client("0"));
+    publish("a", 1);
+    broker_publish(NULL, &(struct mosquitto_evt_acl_check){.topic = "b"}); /* it lacks k */
+    wait_for(2);
+    memory_arm(0);
+    publish("b", 2);
+    (void)memory_disarm();
+    CHECK(readers[1].n_copies == 1 && readers[1].last == 2, "%d copies", readers[1].n_copies);
+    check_all_is_freed(0);
+}
+
 /* The second message is due, but not sent yet. */
 static void test_the_last_value_arrives_last_when_memory_runs_out(void) {
     bool has_failed = true;
@@ -448,6 +492,8 @@ int main(int argc, char **argv) {
         TEST(test_memory_returns_when_a_message_has_arrived),
         TEST(test_alarms_arrive_once_when_memory_runs_out),
         TEST(test_alarms_arrive_once_when_the_broker_refuses_them_at_first),
+        TEST(test_dispatchers_that_another_plugin_ends_leave_no_memory),
+        TEST(test_a_message_arrives_although_it_cannot_be_followed),
         TEST(test_the_last_value_arrives_last_when_memory_runs_out),
         TEST(test_no_limit_is_blamed_when_memory_runs_out),
         TEST(test_a_stop_without_memory_keeps_watchdogs_and_says_what_it_loses),
