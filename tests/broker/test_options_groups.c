@@ -126,7 +126,7 @@ static void test_a_watchdog_that_has_moved_stays_with_its_group_in_a_crash(void)
     away("a", WATCHDOGS);
     report_to_all("f/1");
     pass(1);
-    reload("config.json", A_AND_B);
+    reload("config.json", RULE("x = '1' OR $clientid = 'late'"));
     away("late", WATCHDOGS);
     pass(1);
     save(broker, writer);
