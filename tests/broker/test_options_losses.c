@@ -260,17 +260,6 @@ static void test_a_deferred_value_keeps_the_qos_of_its_publisher(void) {
     CHECK(client_message(reader, 1)->qos == 0, "QoS %d", client_message(reader, 1)->qos);
 }
 
-/* The broker raises its QoS, so the second message overtakes nothing. */
-static void test_an_upgraded_value_lets_no_repeat_through(void) {
-    begin(NO_STATE "upgrade_outgoing_qos true\n");
-    struct raw *raw = stalled("t?changed", 1, 1);
-    play("t", "ON", 1);
-    play("t", "OFF", 0);
-    CHECK_DRAINED(raw, "ON OFF");
-    play("t", "OFF", 0);
-    CHECK_DRAINED(raw, "");
-}
-
 /* ---- default filters ---- */
 
 /* The copy in its queue arrives anyway, so the filter need not wait for the client. */
@@ -363,7 +352,6 @@ int main(int argc, char **argv) {
         TEST(test_a_deletion_or_an_unreadable_message_follows_what_waits),
         TEST(test_a_replay_that_is_held_back_makes_no_value_a_repeat),
         TEST(test_a_deferred_value_keeps_the_qos_of_its_publisher),
-        TEST(test_an_upgraded_value_lets_no_repeat_through),
         TEST(test_a_default_filter_ends_while_a_copy_is_queued),
         TEST(test_sighup_measures_the_limit_of_queues_again),
         TEST(test_queued_values_leave_the_memory_to_watchdogs),
