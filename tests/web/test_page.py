@@ -99,7 +99,8 @@ def test_filter_while_typing():
     check(browser.run('return document.querySelector("#underlined mark").textContent') == '>', 'offsets are bytes')
     check(browser.run('return document.querySelector("#filter").ariaInvalid') == 'true', 'invalid')
     check(browser.text('#result') + browser.text('#uses-details') == '', 'there is nothing to copy')
-    browser.type('#filter', '𝄞>=5&')  # two units of JavaScript
+    browser.type('#filter', '')
+    browser.command('Input.insertText', text='𝄞>=5&')  # two units of JavaScript, which not every ChromeDriver can type
     browser.wait('document.querySelector("#underlined mark")?.previousSibling.data == "𝄞>=5&"')
     browser.type('#filter', "x='1'")
     says('#summary', "the quotes are part of the value '1'")
