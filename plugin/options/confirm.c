@@ -265,7 +265,6 @@ void confirm_queued(struct outboxes *outboxes, const char *client_id, uint8_t qo
     if (pending == NULL || outboxes->n_reads != 1 || strcmp(pending->outbox->session->id, client_id) != 0) {
         return;
     }
-    pending->qos = qos;
     if (qos > 0 || pending->outbox->session->is_offline) { /* otherwise it bypasses the queue */
         pending->ahead = (struct queue_size){0};
     }
