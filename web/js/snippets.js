@@ -31,14 +31,12 @@ const shellSnippet = ({host, port, tls, user, subscription}) =>
         `-t ${inShell(subscription)}`,
     ]);
 
-/** Node.js 18 tries only ::1 for localhost, where the broker may not listen. @param {string} host */
-const nodeHost = host => host === 'localhost' ? '127.0.0.1' : host;
-
 /** @param {Target} target */
 const nodeSnippet = ({host, port, tls, user, subscription}) =>
     joinPresent('\n', [
+        host === 'localhost' && "require('net').setDefaultAutoSelectFamily?.(true); // or Node.js 18 tries only ::1",
         "const client = require('mqtt').connect({",
-        `    protocol: '${tls ? 'mqtts' : 'mqtt'}', host: ${quoted(tls ? host : nodeHost(host))}, port: ${port}, protocolVersion: 5,`,
+        `    protocol: '${tls ? 'mqtts' : 'mqtt'}', host: ${quoted(host)}, port: ${port}, protocolVersion: 5,`,
         user && `    username: ${quoted(user)}, password: process.env.MQTT_PASSWORD,`,
         '});',
         "client.on('message', (topic, payload) => console.log(topic, payload.toString()));",
