@@ -342,7 +342,11 @@ def episode_of(stream: Stream, copy: Copy, candidates: list[Episode], found: lis
         is_old = stream.during(first.offers[0].time, copy.time, Fault.KILL)
         if is_old or copy.offer.is_replay and not first.has_lasted(stream.job.time, copy.time):
             candidates = [episode for episode in found if episode.end >= first.end]
-    return next((episode for episode in reversed(candidates) if episode.has_lasted(stream.job.time, copy.time)), first)
+    due = [episode for episode in candidates if episode.has_lasted(stream.job.time, copy.time)] or [first]
+    if len(due) > 1:  # a slow client can read it during a later silence, which has an alarm of its own
+        others = {c.offer.number for c in stream.copies} - {copy.offer.number}
+        due = [episode for episode in due if episode.offers[0].number not in others] or due
+    return due[-1]
 
 
 def check_alarms(stream: Stream) -> Iterator[Breach]:
