@@ -106,6 +106,13 @@ def right_flags(stream: Stream, copy: Copy) -> list[bool]:
     return [False]
 
 
+def is_overtaken_after_deletion(stream: Stream, copy: Copy) -> bool:
+    """QoS 0 overtakes queued messages. The plugin prevents that among alarms, but forgets those of a retired topic."""
+    newer = [c for c in stream.copies if c.client == copy.client and c.place < copy.place and c.offer.number > copy.offer.number]
+    return copy.qos > 0 and stream.job.kind != 'values' and all(
+        c.qos == 0 and any(o.message.is_empty and copy.offer.number < o.number < c.offer.number for o in stream.offers) for c in newer)
+
+
 def check_copies(stream: Stream) -> Iterator[Breach]:
     denials = stream.during(0, NEVER, Fault.DENIED)
     newest: Counter[Hashable] = Counter()
@@ -120,7 +127,7 @@ def check_copies(stream: Stream) -> Iterator[Breach]:
         if copy.retain not in right_flags(stream, copy):
             yield Breach(1, 'the retain flag is wrong', stream, copy.offer)
         series = copy.client, stream.job.counts(m)  # an event without a value may overtake one
-        if copy.offer.number < newest[series] and not copy.offer.is_replay:
+        if copy.offer.number < newest[series] and not copy.offer.is_replay and not is_overtaken_after_deletion(stream, copy):
             yield Breach(1, 'an older message follows a newer one', stream, copy.offer)
         newest[series] = max(newest[series], copy.offer.number)
 
@@ -152,8 +159,11 @@ def check_order_across(subscriptions: list[Subscription]) -> Iterator[Breach]:
     for (offer, stream), copy in sorted(firsts.items(), key=lambda item: item[1].place):
         series = copy.client, copy.topic, copy.qos
         faults = [Fault.FULL, Fault.DENIED] + [Fault.AWAY] * (stream.subscription.role == 'group')  # it was another member's turn
-        if offer.number < newest[series] and not stream.during(offer.time, copy.time, *faults):
-            yield Breach(1, 'messages of one topic are swapped', stream, offer)
+        if offer.number < newest[series]:
+            # It may have waited behind older messages that a full queue had dropped.
+            since = min(c.offer.time for c in firsts.values() if c.topic == copy.topic and c.time >= offer.time and c.offer.number <= offer.number)
+            if not stream.during(offer.time, copy.time, *faults) and not stream.during(since, copy.time, Fault.FULL):
+                yield Breach(1, 'messages of one topic are swapped', stream, offer)
         newest[series] = max(newest[series], offer.number)
 
 

@@ -113,7 +113,8 @@ class World:
             return False
         starts = [t.start for t in client.troubles if t.fault in (Fault.RESTART, Fault.KILL) and t.start >= offer.time]
         return (len(starts) > 1 and any(t.fault is Fault.FULL and t.end >= offer.time and t.start <= starts[-2] for t in client.troubles)
-                and any(c.topic == offer.message.topic and c.offer.number >= offer.number and c.time < starts[-1] for c in subscription.copies))
+                and (not subscription.job.filter  # with a filter, the plugin may have sent it again
+                     or any(c.topic == offer.message.topic and c.offer.number >= offer.number and c.time < starts[-1] for c in subscription.copies)))
 
     def one_of_each(self) -> list[Client]:
         return [self.clients[subscriber.clients()[0]] for subscriber in self.history.subscribers]
