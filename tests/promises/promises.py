@@ -196,6 +196,8 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
     job = stream.job
     arrivals = {copy.offer.number: copy.time for copy in reversed(copies)}
     places = list(accumulate((copy.offer[:2] for copy in copies), max))
+    live = sorted((copy for copy in copies if not copy.offer.is_replay), key=lambda copy: copy.offer.number)
+    numbers = [copy.offer.number for copy in live]
     known_at = NEVER
     for offer in reversed(offers):
         before = bisect_right(places, (offer.time, offer.number - 1))
@@ -210,7 +212,9 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
         newer_at = NEVER if is_queued_at_once or deadline == offer.time else known_at  # nothing replaces a message that may not wait
         own_at = arrivals.get(offer.number, NEVER)
         replay = next((copy for copy in copies[before:before + 1] if copy.offer.is_replay), None)
-        for equal in old, replay:
+        n = bisect_right(numbers, offer.number)
+        overtaken = live[max(0, n - 1):n]  # by a replay, while it waited in the plugin
+        for equal in old, replay, *overtaken:
             if equal and not is_urgent and job.same(equal.offer.message, offer.message):
                 own_at = min(own_at, max(equal.time, offer.time))
         if min(own_at, newer_at) > deadline and deadline < stream.subscription.end and not may_lose_value(stream, offer, deadline):
@@ -400,7 +404,10 @@ def compare(record: Record, twin: Record, promise: int, what: str) -> Iterator[B
     for ours, theirs in zip((s for s in record.subscriptions if s.name in names), twin.subscriptions):
         # The broker does not tell a denied copy from a queued one. So where copies queue, hidden ones can delay others.
         until = min((t.start for t in ours.troubles if ours.job.filter and t.fault in (Fault.AWAY, Fault.SLOW, Fault.FULL)), default=NEVER)
-        got, expected = (Counter((c.time, c.offer.number, c.retain) for c in s.copies if c.time < until) for s in (ours, theirs))
+        # If a burst makes deferred messages due, its later messages may replace them. That varies from run to run.
+        last = {(o.time, o.message.topic): o.number for o in ours.offers} if ours.job.time else {}
+        got, expected = (Counter((c.time, c.offer.number, c.retain) for c in s.copies
+                                 if c.time < until and c.offer.number >= last.get((c.time, c.topic), 0)) for s in (ours, theirs))
         if got != expected and ours.role != 'group':  # a denied message uses up a member's turn (docs/broker.md, F20)
             _, number, _ = min((got - expected) + (expected - got))
             offer = next(o for o in ours.offers if o.number == number)
