@@ -345,9 +345,10 @@ static void learn_from(const struct pending *pending, uint8_t qos) {
 /* A copy has left. If a newer one has overtaken it, the client now has an old value. */
 static void finish_left(struct pending *pending) {
     if (pending->duty == PENDING_OVERTAKEN) {
-        forget(pending);
+        confirm_give_up(pending);
+    } else {
+        confirm_finish(pending);
     }
-    confirm_finish(pending);
 }
 
 void confirm_left(struct outbox *outbox, const struct mosquitto_evt_message *event) {

@@ -132,9 +132,11 @@ static void stop_owing_topic(struct pending *keyless, const char *topic) {
 static bool has_unsent(const struct schedule *schedule, const char *topic) {
     const struct outbox *outbox = schedule->alarm_outbox;
     const struct pending *each = outbox != NULL ? outbox->copies.unsent_alarms : schedule->copies.unsent;
+    if (each != NULL && decoding_may_apply(topic)) {
+        return true; /* births and data have different topics, but share their state */
+    }
     for (size_t i = 0; each != NULL; i++) {
-        if (i == MAX_OF_KEY || has_topic(each, topic) ||
-            decoding_may_apply(topic)) { /* births and data share their state */
+        if (i == MAX_OF_KEY || has_topic(each, topic)) {
             return true;
         }
         each = outbox != NULL ? each->next_queued : each->next;
