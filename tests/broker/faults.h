@@ -12,7 +12,12 @@
 #define CONFIG      "plugin_opt_config_file @DIR@/config.json\n"
 #define DROPPING    "Outgoing messages are being dropped for client "
 
-enum { RETAIN_AS_PUBLISHED = 8 };
+/* Subscription options. A mirror keeps the retained state, as a bridge does. */
+enum {
+    RETAIN_AS_PUBLISHED = 8,
+    MIRROR = 1 | RETAIN_AS_PUBLISHED,
+    MIRROR_QOS_2 = 2 | RETAIN_AS_PUBLISHED
+};
 
 extern struct broker *broker;
 extern struct client *writer;

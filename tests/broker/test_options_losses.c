@@ -9,8 +9,6 @@
 
 #define ALARM "%2B?becomes&$payload>0"
 
-enum { MIRROR = 1 | RETAIN_AS_PUBLISHED };
-
 /* That these payloads arrive while no time passes. */
 static void check_at_once(struct raw *raw, const char *expected, size_t row) {
     const struct drained got = drain_for(raw, 0);

@@ -9,8 +9,6 @@
 #define DOOR_OPEN   "door?becomes&$payload>0"
 #define DOOR_CLOSED "%2B?becomes&$payload<0"
 
-enum { MIRROR = 1 | RETAIN_AS_PUBLISHED, MIRROR_QOS_2 = 2 | RETAIN_AS_PUBLISHED };
-
 static void away(const char *subscription, unsigned options) {
     raw_disconnect(slow_reader_of(subscription, options));
 }

@@ -9,8 +9,6 @@
 #define UPGRADE "upgrade_outgoing_qos true\n"
 #define QUEUE_0 "queue_qos0_messages true\n"
 
-enum { MIRROR_QOS_2 = 2 | RETAIN_AS_PUBLISHED };
-
 /* ---- the broker's settings ---- */
 
 /* The broker gives an MQTT 3 client one copy for all its subscriptions. */

@@ -24,7 +24,7 @@ static long n_blocks_before;
 static struct sensor {
     bool is_watched;
     int n_alarms;
-    int n_safe; /* so many of both were written, and must not get lost */
+    int n_safe; /* watchdogs and alarms that were written, and must survive a crash */
 } sensors[N_SENSORS];
 
 /* ---- files ---- */
@@ -266,7 +266,7 @@ static void test_a_topic_that_is_not_utf8_is_left_out(void) {
     CHECK(!present.is_failing, "the file is fine");
 }
 
-/* There are so many that the journal's table must grow. */
+/* With 100 watchdogs, the journal's table must grow. */
 static void test_without_memory_only_the_new_watchdog_is_not_written(void) {
     enum { N = 100 };
     begin();

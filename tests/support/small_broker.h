@@ -49,7 +49,7 @@ extern struct small_broker {
                        bool delivered);
     /* Gets what plugins publish, if set. */
     void (*on_publish)(const char *topic, const void *payload, size_t bytes);
-    int n_refused;       /* so many of their next messages with a payload find no memory */
+    int n_refused;       /* how many of their next messages with a payload find no memory */
     char self_check[16]; /* the topic of the plugin's message to itself, until the next round */
 } broker;
 
