@@ -18,8 +18,8 @@ if get_option('b_sanitize') == 'none'
         ),
         suite: 'unit',
     )
-    # 1.2.0 added no function.
-    foreach version, number : {'1.1.0': '10100', '1.2.0': '10200'}
+    # 1.2.0 and 1.3.0 added no function.
+    foreach version, number : {'1.1.0': '10100', '1.2.0': '10200', '1.3.0': '10300'}
         test('released-' + version,
             executable('released_program_' + version.underscorify(), '1.1.0/program.c',
                 c_args: '-DRELEASED_NUMBER=' + number, include_directories: version, link_with: subfilter_shared),
