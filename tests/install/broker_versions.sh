@@ -136,10 +136,15 @@ test_apt_names_the_hole_and_the_listeners() {
 test_apt_asks_for_the_link_until_it_is_there() {
     command -v dpkg || return 0
     mkdir -p etc/conf.d
-    cp "$root/mosquitto.conf.example" etc/00-subscription-filter.conf
+    cp "$root/debian/00-subscription-filter.conf" etc/00-subscription-filter.conf
     installing 2.1.4 | grep '^    ln -s ' | sh
     expect "$(installing 2.1.4)" ''
     installing 2.1.4 1.2.0 | grep 'still uses version 1.2.0'
+}
+
+# If the file differed from that of 1.3.0, dpkg would stop the upgrade and ask whether to replace the operator's settings.
+test_the_settings_file_of_the_package_never_changes() {
+    expect "$(sha256sum < "$root/debian/00-subscription-filter.conf")" '687e402d46122bf18876f3a1eca9d7e5fdc9c597e154a04eb315f4f8465b299a  -'
 }
 
 test_an_image_warns_if_it_has_such_a_listener() {

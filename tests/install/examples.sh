@@ -16,7 +16,7 @@ install_packages() {
     mkdir -p etc/conf.d data
     printf '%s\n' "user $(id -un)" 'log_dest stderr' 'persistence true' "persistence_location $PWD/data/" \
         "log_dest file $PWD/log" "include_dir $PWD/etc/conf.d" > etc/mosquitto.conf
-    sed "s|^global_plugin .*|global_plugin $TEST_PLUGIN|" "$root/mosquitto.conf.example" > etc/00-subscription-filter.conf
+    sed "s|^global_plugin .*|global_plugin $TEST_PLUGIN|" "$root/debian/00-subscription-filter.conf" > etc/00-subscription-filter.conf
     ln -s ../00-subscription-filter.conf etc/conf.d/
 }
 
