@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# The work is in scripts/, which need Debian. CONTRIBUTING.md says which of these steps have been run.
+# The work is in scripts/, which need Debian. docs/install.md says which of these steps have been run.
 name: CI
 
 on:
@@ -21,7 +21,7 @@ jobs:
       options: --init --shm-size 1g
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git nodejs npm
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$PWD"
@@ -48,7 +48,7 @@ jobs:
       options: --init --privileged # mmdebstrap mounts /proc and /dev
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates gh git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # upgrades are tried from the released commits
           persist-credentials: false
@@ -70,12 +70,12 @@ jobs:
       contents: read
       packages: write
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: docker/setup-qemu-action@v3
-      - uses: docker/setup-buildx-action@v3
-      - uses: docker/login-action@v3
+      - uses: docker/setup-qemu-action@v4
+      - uses: docker/setup-buildx-action@v4
+      - uses: docker/login-action@v4
         with:
           registry: ghcr.io
           username: ${{ github.actor }}
