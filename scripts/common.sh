@@ -136,11 +136,14 @@ warn_of_websockets() {
     at_least 2.1.3 "$version" || cat >&2 << TEXT
 
 WARNING: this builds Mosquitto $version, whose WebSockets have a critical security hole. Whoever reaches a listener with
-"protocol websockets" may be able to run code on the broker's machine, without a login. Do one of these:
+"protocol websockets" may be able to run code on the broker's machine, without a login. Mosquitto 2.1.3 mends this and
+other security faults: https://mosquitto.org/blog/2026/11/version-2-1-3-released/
+Do one of these:
 
-  - Have no such listener, or bind it to this machine: listener 9001 127.0.0.1. The demo and our examples do that.
   - Unpack the source of Mosquitto 2.1.4 or later, and run this again with MOSQUITTO_SOURCE=its-folder.
   - Use the Docker image, which has the official broker: docker compose up.
+  - Have no such listener. Or bind it to 127.0.0.1 and set websockets_origin, so that web pages in your browser cannot
+    reach it. The demo and our examples do both.
 
 A broker that is built here gets no security updates. See "Which Mosquitto" in docs/install.md.
 

@@ -92,7 +92,7 @@ test_a_broker_from_source() {
     local row suites downloads expected
     make_world '' ''
     sed -i 's/^elif ! installed_broker; then/else/' scripts/broker
-    for row in '2.1.2||warning 2.1.2' '2.1.2 2.1.4||2.1.4' '|2.1.2 2.1.4|2.1.4' '|2.1.2|warning 2.1.2'; do
+    for row in '2.1.2||warning 2.1.2' '2.1.2|2.1.4|2.1.4' '2.1.2 2.1.5|2.1.4|2.1.5' '|2.1.2 2.1.4|2.1.4' '|2.1.2|warning 2.1.2'; do
         IFS='|' read -r suites downloads expected <<< "$row"
         rm -rf .deps
         expect "$(SUITES=$suites DOWNLOADS=$downloads steps broker)" "$expected"
@@ -101,6 +101,27 @@ test_a_broker_from_source() {
     MOSQUITTO_SOURCE=given refused 'rm -rf .deps/mosquitto*' scripts/broker
     rm -rf .deps/mosquitto*
     expect "$(MOSQUITTO_SOURCE=given steps broker)" 2.1.4
+}
+
+test_the_warning_names_its_source_and_the_origin() {
+    make_source 2.1.2 old
+    warn_of_websockets old 2> said
+    grep 'mosquitto.org/blog/.*2-1-3' said
+    grep websockets_origin said
+}
+
+test_a_download_that_stalls_is_given_up() {
+    local port
+    exec 3< <(exec python3 -uc 'import socket, signal; s = socket.create_server(("127.0.0.1", 0)); print(s.getsockname()[1]); signal.pause()')
+    read -r port <&3
+    no_proxy=127.0.0.1 MOSQUITTO_URL=http://127.0.0.1:$port/ refused 'the download failed' "$root/scripts/mosquitto-source" 2.1.4 source
+    kill $!
+}
+
+test_downloads_can_be_switched_off() {
+    stand_in curl <<< 'touch called'
+    PATH=$PWD/bin:$PATH MOSQUITTO_URL=none refused 'is not downloaded' "$root/scripts/mosquitto-source" 2.1.4 source
+    [ ! -e called ]
 }
 
 test_the_newest_release_is_the_highest_tag() {
