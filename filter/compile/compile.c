@@ -363,34 +363,19 @@ static struct sf_node number_of_value(const struct sf_node *value) {
     return number;
 }
 
-/* kv: key=value. For a path, equal numbers hold too: .t=25 holds for 25.0. */
+/* kv: key=value. For a path, an equal JSON number holds too: .t=25 holds for 25.0. */
 static void emit_clause(struct compiler *c, const struct sf_node *key, const struct sf_node *value,
-                        struct sf_group *group) {
+                        bool negated, struct sf_group *group) {
     const struct sf_node number = number_of_value(value);
     if (!sf_field_is_path(&key->field) || number.number.kind == SF_NUMBER_NONE) {
-        emit_equal(c, key, value->text, true, group)->special |= SF_VALUE_EARLIER;
+        emit_equal(c, key, value->text, !negated, group)->special |= negated ? 0 : SF_VALUE_EARLIER;
         return;
     }
     struct sf_node either = {.type = SF_NODE_OR};
     either.first = make_comparison(c, key, SF_EQUAL, value, false);
     if (either.first != NULL) {
         either.first->next = make_comparison(c, key, SF_EQUAL, &number, true);
-        emit_junction(c, &either, false, group);
-    }
-}
-
-/* kv: .t!=25. Other than NOT .t=25, it is true for a string that is not "25", not unknown. So it is the negation of
- * same_text OR (same_number IS NOT NULL AND same_number). */
-static void emit_unequal_number(struct compiler *c, const struct sf_node *key,
-                                const struct sf_node *value, bool negated, struct sf_group *group) {
-    const struct sf_node number = number_of_value(value);
-    struct sf_node *same_text = make_comparison(c, key, SF_EQUAL, value, false);
-    struct sf_node *same_number = make_comparison(c, key, SF_EQUAL, &number, true);
-    struct sf_node is_number = {
-        .type = SF_NODE_IS_NULL, .negated = true, .first = same_number, .next = same_number};
-    struct sf_node both = {.type = SF_NODE_AND, .first = &is_number, .next = same_text};
-    if (same_text != NULL && same_number != NULL) {
-        emit_junction(c, &(struct sf_node){.type = SF_NODE_OR, .first = &both}, !negated, group);
+        emit_junction(c, &either, negated, group);
     }
 }
 
@@ -403,11 +388,8 @@ static void emit_unequal_clause(struct compiler *c, const struct sf_node *key,
             emit_truth(c, equal, c->open_truths, group);
             sf_group_emit(&c->out, group, SF_OP_HOLDS, negated)->left = c->open_truths;
         }
-    } else if (sf_field_is_path(&key->field) &&
-               sf_number_parse(value->text).kind != SF_NUMBER_NONE) {
-        emit_unequal_number(c, key, value, negated, group);
     } else {
-        emit_equal(c, key, value->text, negated, group);
+        emit_clause(c, key, value, !negated, group);
     }
 }
 
@@ -421,7 +403,7 @@ static void emit_comparison(struct compiler *c, const struct sf_node *node, bool
     if (node->any && right->type == SF_NODE_STRING && node->relation != SF_EQUAL) {
         emit_unequal_clause(c, left, right, negated, group);
     } else if (node->any && right->type == SF_NODE_STRING) {
-        emit_clause(c, left, right, group);
+        emit_clause(c, left, right, negated, group);
     } else if (node->any) {
         emit_slot_comparison(c, left, right, relation, true, group);
     } else if (reading == SF_READS_NUMBER) {

@@ -15,7 +15,7 @@ enum sf_key_type {
     SF_KEY_TEXT,
     SF_KEY_NUMBER,
     SF_KEY_INTEGER,     /* with strict_integers, 2.5 may make a condition unknown */
-    SF_KEY_JSON_NUMBER, /* .a=25 is unknown for the string "26" */
+    SF_KEY_JSON_NUMBER, /* .a=25 is false for a word, not unknown */
     SF_N_KEY_TYPES,
 };
 

@@ -87,7 +87,7 @@ struct sf_instruction {
     union {
         /* Conditions on a field: states of the value in which comparing is not enough. With SF_VALUE_EARLIER any
          * value of the field may hold; SF_VALUE_UNCONVERTED must be converted first; in all others the condition is
-         * unknown. */
+         * unknown. With SF_VALUE_TEXT it asks for a JSON number, and any other value is unequal. */
         uint8_t special;
         uint8_t relation; /* COMPARE_NUMBERS */
         bool is_first;    /* JOIN: the outer group has no bits yet */

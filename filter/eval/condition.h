@@ -16,6 +16,11 @@ static inline unsigned sf_bits_of(unsigned holds, const struct sf_instruction *i
     return holds ^ ip->inverted;
 }
 
+/* The value is in one of the `special` states in which it cannot be compared. */
+static inline unsigned sf_incomparable(const struct sf_instruction *ip) {
+    return (ip->special & SF_VALUE_TEXT) != 0 ? sf_bits_of(0, ip) : (unsigned)SF_HAS_UNKNOWN;
+}
+
 static inline unsigned sf_equal(const struct sf_instruction *ip, const struct sf_value *value) {
     return sf_bits_of((value->bytes == ip->bytes) & (value->word == ip->word), ip);
 }

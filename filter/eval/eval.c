@@ -55,7 +55,7 @@ static unsigned test_one(const struct sf_instruction *ip, struct sf_message *mes
                          uint32_t index) {
     const struct sf_value *value = sf_message_value(message, index, ip->special);
     if ((value->state & ip->special & ~(unsigned)SF_VALUE_EARLIER) != 0) {
-        return SF_HAS_UNKNOWN;
+        return sf_incomparable(ip);
     }
     switch ((enum sf_opcode)ip->opcode) {
     case SF_OP_EQUAL:

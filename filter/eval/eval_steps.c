@@ -36,7 +36,7 @@ static enum sf_truth step_special(const struct sf_value *values, const struct sf
         return sf_run_from(ip, bits, message);
     }
     enum sf_next next = (enum sf_next)(ip->step % SF_N_NEXT);
-    return go_on(next, values, ip, bits | SF_HAS_UNKNOWN, message);
+    return go_on(next, values, ip, bits | sf_incomparable(ip), message);
 }
 
 /* Each instruction has three steps, one for each enum sf_next, so that none has to look at `jump`. */

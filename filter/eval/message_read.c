@@ -334,12 +334,12 @@ enum sf_if_excluded sf_message_key(struct sf_message *message, uint32_t key_id,
     }
     if ((state & (is_text ? SF_VALUE_ABSENT : SF_VALUE_NOT_NUMBER)) != 0) {
         *key_out = SF_MISSING_KEY;
-        return SF_IF_EXCLUDED_UNKNOWN;
+        bool is_unequal = type == SF_KEY_JSON_NUMBER && (state & SF_VALUE_ABSENT) == 0;
+        return is_unequal ? SF_IF_EXCLUDED_FALSE : SF_IF_EXCLUDED_UNKNOWN;
     }
     *key_out = is_text ? sf_key_of_text(sf_message_text(message, slot))
                        : sf_key_of_number(sf_message_number(message, slot));
-    return type == SF_KEY_JSON_NUMBER && (state & SF_VALUE_TEXT) != 0 ? SF_IF_EXCLUDED_UNKNOWN
-                                                                      : SF_IF_EXCLUDED_FALSE;
+    return SF_IF_EXCLUDED_FALSE;
 }
 
 /* ---- several values -------------------------------------------------------------------------------------------- */

@@ -422,20 +422,10 @@ static void write_parts(struct explainer *explainer, struct sf_node *node,
     }
 }
 
-/* In kv, a=5 is unknown for a text that is not a number. But the text is there and differs, so people call it false. */
-static bool is_other_text(const struct explainer *explainer, const struct sf_node *node) {
-    if (node->type != SF_NODE_COMPARE || !node->any || node->relation != SF_EQUAL) {
-        return false;
-    }
-    uint32_t slot = slot_of(explainer, node->first);
-    return slot != SF_NO_SLOT && (state_of(explainer, slot) & SF_VALUE_ABSENT) == 0;
-}
-
 static void write_sentence(struct explainer *explainer, struct sf_node *node, enum sf_truth truth) {
     static const char *const names[] = {
         [SF_FALSE] = " is false", [SF_TRUE] = " is true", [SF_UNKNOWN] = " is unknown"};
     struct sentence sentence = {.node = node, .truth = truth};
-    truth = truth == SF_UNKNOWN && is_other_text(explainer, node) ? SF_FALSE : truth;
     write_node(explainer, node);
     sf_buffer_print(&explainer->out, "%s", names[truth]);
     if (node->type == SF_NODE_FIELD) {

@@ -177,7 +177,7 @@ static void check_pair(struct entry *entry, const struct ref_message *message) {
     const char *wrong = engine_check_truth(entry->filter, run.message, &truth);
     run.n_pairs++;
     run.n_truths[expected]++;
-    if (wrong == NULL && ref_agrees(entry->reference, expected, truth)) {
+    if (wrong == NULL && truth == expected) {
         return;
     }
     char what[256];

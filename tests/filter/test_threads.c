@@ -39,7 +39,7 @@ static void evaluate(struct reader *reader, size_t i) {
     enum sf_truth expected = ref_eval(references[i], &reader->generated.message);
     size_t bytes = 0;
     const char *text = sf_filter_text(filters[i], &bytes);
-    reader->n_wrong += ref_agrees(references[i], expected, truth) && strlen(text) == bytes ? 0 : 1;
+    reader->n_wrong += truth == expected && strlen(text) == bytes ? 0 : 1;
     reader->n_pairs++;
 }
 

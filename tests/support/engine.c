@@ -309,7 +309,7 @@ static const char *check_accepted(struct sf_schema *schema, const struct sf_opti
         return wrong;
     }
     enum sf_truth expected = ref_eval(reference, source);
-    if (!ref_agrees(reference, expected, *truth_out)) {
+    if (*truth_out != expected) {
         return fault("%s; the reference says %s", engine_truth_name(*truth_out),
                      engine_truth_name(expected));
     }

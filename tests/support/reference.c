@@ -441,10 +441,3 @@ ref_codes ref_parse(const struct sf_options *options, const char *text, size_t b
     *filter_out = filter;
     return 0;
 }
-
-bool ref_agrees(const struct ref_filter *filter, enum sf_truth expected, enum sf_truth actual) {
-    if (filter->dialect == SF_DIALECT_SQL) {
-        return expected == actual;
-    }
-    return (expected == SF_TRUE) == (actual == SF_TRUE);
-}

@@ -61,9 +61,6 @@ enum sf_truth ref_eval(const struct ref_filter *filter, const struct ref_message
 /* Whether a User Property or a path that the filter reads, which is in sql, has several values in the message. */
 bool ref_has_repeated(const struct ref_filter *filter, const struct ref_message *message);
 
-/* Whether the engine gave the right answer. In kv and tag, false and unknown mean the same. */
-bool ref_agrees(const struct ref_filter *filter, enum sf_truth expected, enum sf_truth actual);
-
 /* ---- values, also for tests that need an expectation of their own ---------------------------- */
 
 struct ref_number {

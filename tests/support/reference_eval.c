@@ -506,22 +506,27 @@ static bool holds(enum ref_op op, int compared) {
     }
 }
 
-static bool clause_holds_for(const struct ref_node *clause, struct ref_text value) {
-    if (clause->op == REF_OP_KV_EQ) {
-        return ref_equal(value, clause->right->text);
+/* `is_number`: the value is a number of JSON or an attribute that is one, and not only a text that looks like it. */
+static enum sf_truth clause_for_value(const struct ref_node *clause, struct ref_text text,
+                                      struct ref_number number, bool is_number) {
+    struct ref_number wanted = clause->right->number;
+    if (clause->op != REF_OP_KV_EQ) {
+        return number.known ? truth(holds(clause->op, ref_number_compare(number, wanted)))
+                            : SF_UNKNOWN;
     }
-    struct ref_number number = ref_number_parse(value.text, value.bytes);
-    if (!number.known) {
-        return false;
-    }
-    return holds(clause->op, ref_number_compare(number, clause->right->number));
+    return truth(
+        (text.text != NULL && ref_equal(text, clause->right->text)) ||
+        (is_number && number.known && wanted.known && ref_number_compare(number, wanted) == 0));
 }
 
 /* A kv clause that does not read a User Property. */
-static bool clause_holds_alone(const struct context *context, const struct ref_node *clause) {
+static enum sf_truth clause_truth(const struct context *context, const struct ref_node *clause) {
     const struct ref_node *key = clause->left;
+    if (plain_is_null(context, key) == SF_TRUE) {
+        return SF_UNKNOWN;
+    }
     if (key->kind == REF_CONDITION) {
-        return truth_of(context, key) == ref_boolean(clause->right->text);
+        return truth(truth_of(context, key) == ref_boolean(clause->right->text));
     }
     bool is_number = key->kind == REF_NUMBER;
     struct ref_text text = {NULL, 0};
@@ -530,51 +535,40 @@ static bool clause_holds_alone(const struct context *context, const struct ref_n
     } else if (!is_number) {
         text = text_of(context, key);
     }
-    struct ref_number number = number_of(context, key);
-    if (clause->op == REF_OP_KV_EQ && text.text != NULL && ref_equal(text, clause->right->text)) {
-        return true;
-    }
-    if (!number.known || !clause->right->number.known) {
-        return false;
-    }
-    int compared = ref_number_compare(number, clause->right->number);
-    return clause->op == REF_OP_KV_EQ ? is_number && compared == 0 : holds(clause->op, compared);
-}
-
-static enum sf_truth clause_truth(const struct context *context, const struct ref_node *clause) {
-    bool is_missing = plain_is_null(context, clause->left) == SF_TRUE;
-    return is_missing ? SF_UNKNOWN : truth(clause_holds_alone(context, clause));
+    return clause_for_value(clause, text, number_of(context, key), is_number);
 }
 
 static enum sf_truth property_truth(const struct context *context, const struct ref_node *clause) {
+    enum sf_truth answer = SF_FALSE;
+    bool is_there = false;
+    for (size_t i = 0; i < context->message->n_properties; i++) {
+        const struct ref_property *property = &context->message->properties[i];
+        if (ref_equal(property->name, clause->text)) {
+            struct ref_text text = property->value;
+            is_there = true;
+            answer = or (answer, clause_for_value(clause, text,
+                                                  ref_number_parse(text.text, text.bytes), false));
+        }
+    }
+    return is_there ? answer : SF_UNKNOWN;
+}
+
+static enum sf_truth kv_truth(const struct context *context, const struct ref_node *clause) {
+    enum sf_truth answer = clause->left == NULL         ? property_truth(context, clause)
+                           : ref_has_list(clause->left) ? any(context, clause, clause_truth)
+                                                        : clause_truth(context, clause);
+    return clause->negated ? not(answer) : answer;
+}
+
+static enum sf_truth tag_truth(const struct context *context, const struct ref_node *tag) {
     enum sf_truth answer = SF_UNKNOWN;
     for (size_t i = 0; i < context->message->n_properties && answer != SF_TRUE; i++) {
         const struct ref_property *property = &context->message->properties[i];
-        if (ref_equal(property->name, clause->text)) {
-            answer = truth(clause_holds_for(clause, property->value));
+        if (ref_equal(property->name, context->filter->tag_key)) {
+            answer = truth(ref_equal(property->value, tag->text));
         }
     }
-    return answer;
-}
-
-static bool clause_holds(const struct context *context, const struct ref_node *clause) {
-    enum sf_truth wanted = truth(!clause->negated);
-    if (clause->left == NULL) {
-        return property_truth(context, clause) == wanted;
-    }
-    return (ref_has_list(clause->left) ? any(context, clause, clause_truth)
-                                       : clause_truth(context, clause)) == wanted;
-}
-
-static bool tag_holds(const struct context *context, const struct ref_node *tag) {
-    for (size_t i = 0; i < context->message->n_properties; i++) {
-        const struct ref_property *property = &context->message->properties[i];
-        if (ref_equal(property->name, context->filter->tag_key) &&
-            ref_equal(property->value, tag->text)) {
-            return true;
-        }
-    }
-    return tag->op == REF_OP_TAG_ANY;
+    return tag->op == REF_OP_TAG_ANY ? SF_TRUE : answer;
 }
 
 static enum sf_truth evaluate(const struct context *context) {
@@ -582,15 +576,13 @@ static enum sf_truth evaluate(const struct context *context) {
     if (filter->dialect == SF_DIALECT_SQL) {
         return truth_of(context, filter->root);
     }
-    bool all = true;
-    bool any = false;
+    bool is_kv = filter->dialect == SF_DIALECT_KV;
+    enum sf_truth answer = truth(is_kv);
     for (const struct ref_node *node = filter->root; node != NULL; node = node->next) {
-        bool holds_here = filter->dialect == SF_DIALECT_KV ? clause_holds(context, node)
-                                                           : tag_holds(context, node);
-        all = all && holds_here;
-        any = any || holds_here;
+        answer =
+            is_kv ? and(answer, kv_truth(context, node)) : or (answer, tag_truth(context, node));
     }
-    return truth(filter->dialect == SF_DIALECT_KV ? all : any);
+    return answer;
 }
 
 static void forget(struct ref_kept *kept) {
