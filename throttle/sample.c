@@ -114,12 +114,10 @@ bool sample_key(const struct sf_delivery *delivery, const struct throttle_host *
         if (content == SF_CONTENT_UNREADABLE) {
             return false;
         }
-        if (content == SF_CONTENT_MISSING) {
+        if (content == SF_CONTENT_MISSING || content == SF_CONTENT_NULL) {
             is_whole = false;
         } else {
-            /* null differs from the text "null", and the first field from the second */
-            uint64_t kind = key + 2 * i + (content == SF_CONTENT_NULL ? 1 : 0);
-            key = hash_value(host, message, ~kind, text);
+            key = hash_value(host, message, ~(key + i), text); /* i tells the fields apart */
         }
     }
     /* without one of the fields, other topics may mean something else */
@@ -208,11 +206,11 @@ static bool is_empty_container(struct sf_text text) {
            sf_text_trim((struct sf_text){text.data + 1, text.bytes - 2}).bytes == 0;
 }
 
-/* An empty text, list or object, false, 0 and null say nothing. */
+/* An empty text, list or object, false in any letter case, 0 and null say nothing. */
 static bool says_something(enum sf_content content, struct sf_text text) {
     double number;
     bool is_there = content == SF_CONTENT_TEXT || content == SF_CONTENT_NUMBER;
-    return is_there && text.bytes > 0 && !sf_text_equal(text, (struct sf_text){"false", 5}) &&
+    return is_there && text.bytes > 0 && !sf_text_is_word(text, "false") &&
            !is_empty_container(text) && (!read_number(text, &number) || number != 0);
 }
 

@@ -18,7 +18,8 @@ EXPRESSIONS = ['', '.t>20', '.s=on', '.s!=on']
 # As they stand in the payload: devices write one number in several ways.
 VALUES = {
     '.t': ['0', '18', '19.5', '20', '20.5', '20.50', '2.05e1', '"20.5"', ' 21', '22.5', 'null', 'NaN', '9999999999999999999', '99999999999999999999'],
-    '.s': ['"on"', '"off"', '"\\u006fn"', '""', 'false', '0', '0.0', '[]', '"null"', 'null', '"a text of many letters"', '"a text of many digits"'],
+    '.s': ['"on"', '"off"', '"\\u006fn"', '""', 'false', '"False"', '0', '0.0', '[]', '"null"', 'null',
+           '"a text of many letters"', '"a text of many digits"'],
     '.x': ['1', '2', '"a"', '"1"', '{"a":1}', '{"a": 1}'],
     '.id': ['"p"', '"q"', 'null'],
 }

@@ -65,7 +65,7 @@ def number_of(value: Value) -> float | None:
 
 
 def says_something(value: Value) -> bool:
-    return value not in (None, '', 'false', '[]', '{}') and number_of(value) != 0
+    return value is not None and value.lower() not in ('', 'false', '[]', '{}') and number_of(value) != 0
 
 
 def differs(value: Value, before: Value, by: float, percent: float) -> bool:
@@ -101,8 +101,8 @@ class Subscriber:
 
     def memory_of(self, topic: str, fields: dict[str, Value]) -> Memory:
         known: dict[str, Value] = fields | {'$topic': topic}
-        values = tuple(known.get(name, MISSING) for name in self.options.per)
-        is_whole = len(values) > 0 and MISSING not in values
+        values = tuple(known.get(name) for name in self.options.per)
+        is_whole = len(values) > 0 and None not in values
         return self.memories.setdefault((values, None if is_whole else topic), Memory())
 
     def content(self, message: Message) -> object:
@@ -145,7 +145,7 @@ class Subscriber:
         if message.verdict and options.get and not is_unknown and all(message.fields.get(name) is None for name in options.get):
             return
         if not message.is_readable and read_payload(options.per):
-            if message.verdict:
+            if message.verdict and not options.silent and not options.becomes:
                 self.release(message)
                 self.got.append((message.number, False))
             return

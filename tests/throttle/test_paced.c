@@ -70,6 +70,7 @@ static const struct row {
     {"every:1m&unless:.b", "0 a {\"b\":1}; 10 a 2; 300", "0 a {\"b\":1}; 60 a 2"},
     {"every:1m&unless:.b", "0 a 1; 1 a {\"b\":\"\"}; 2 a {\"b\":false}; 3 a {\"b\":0}; 4 a {\"b\":null}; 5 a {\"b\":[]}; 6 a {\"b\":0.0}",
      "0 a 1"},
+    {"every:1m&unless:.b", "0 a 1; 1 a {\"b\":\"False\"}; 2 a {\"b\":\"FALSE\"}", "0 a 1"},
     {"every:1m&unless:.b", "0 a 1; 1 a {\"b\":true}; 2 a {\"b\":[0]}; 3 a {\"b\":-1}; 4 a {\"b\":\"[x\"}",
      "0 a 1; 1 a {\"b\":true}; 2 a {\"b\":[0]}; 3 a {\"b\":-1}; 4 a {\"b\":\"[x\"}"},
     {"changed:.t&unless:.b", "0 a 1; 1 a {\"t\":1,\"b\":1}; 2 a {\"b\":1}; 3 a 1", "0 a 1; 1 a {\"t\":1,\"b\":1}; 2 a {\"b\":1}"},
@@ -98,7 +99,10 @@ static const struct row {
     {"becomes&per:.e,.c", "0 a {\"e\":1,\"c\":1}; 1 b {\"c\":1,\"e\":1}; 2 a {\"e\":1,\"c\":2}; 3 a {\"e\":2,\"c\":1}; 4 a {\"e\":1}; 5 a {\"c\":1}",
      "0 a {\"e\":1,\"c\":1}; 2 a {\"e\":1,\"c\":2}; 3 a {\"e\":2,\"c\":1}; 4 a {\"e\":1}; 5 a {\"c\":1}"},
     {"becomes&per:.e,.c", "0 a {\"e\":1}; 1 b {\"e\":1}; 2 a {\"e\":1}; 3 a {\"e\":2}", "0 a {\"e\":1}; 1 b {\"e\":1}; 3 a {\"e\":2}"},
-    {"becomes&per:.id", "0 a 1; 1 a 2; 2 b 3; 3 a {\"id\":null}; 4 b {\"id\":null}", "0 a 1; 2 b 3; 3 a {\"id\":null}"},
+    {"becomes&per:.id", "0 a 1; 1 a 2; 2 b 3; 3 a {\"id\":null}; 4 b {\"id\":null}", "0 a 1; 2 b 3"},
+    {"becomes&per:.id", "0 a {\"id\":null}; 1 b {\"id\":null}", "0 a {\"id\":null}; 1 b {\"id\":null}"},
+    {"becomes:1m&per:.id", "0 a {\"id\":1}; 1 a {\"id\":1,\"t\":nan}; 999", "60 a {\"id\":1}"},
+    {"silent:1m&per:.id", "0 a {\"id\":1}; 1 a {\"id\":1,\"t\":nan}; 999", "60 a {\"id\":1}"},
     {"becomes&per:.id", "0 a {\"id; 1 a {\"id", "0 a {\"id; 1 a {\"id"},
 
     /* get: */
