@@ -116,7 +116,7 @@ void confirm_hand_over(struct pending *pending, enum pending_state state, const 
     pending->order = order;
     pending->evidence = PENDING_NO_EVIDENCE;
     pending->max_qos = MQTT_SUB_OPT_GET_QOS(receiver->terms.options);
-    pending->qos = outbox_qos(outboxes, check->qos, receiver);
+    pending->qos = outbox_qos(check->qos, receiver);
     pending->ahead = pending->qos == 0 ? BACKLOG_NO_BOUND : backlog_bound(&outbox->watch.backlog);
     pending->departures_at_handover = outbox->watch.n_departures;
     pending_hand_over(pending, state, outbox, identify(outboxes, check->topic, check->topic, payload_of(check)));
@@ -144,11 +144,10 @@ void confirm_inquire(struct pending *pending) {
     }
 }
 
-/* false: the copy leaves at once or never. An offline client can have QoS 0 in its queue (queue_qos0_messages). */
+/* false: the copy leaves at once or never. The broker also queues QoS 0 if it has upgrade_outgoing_qos, or
+ * queue_qos0_messages and the client is offline. Plugins cannot read these settings. */
 static bool may_be_queued(const struct pending *pending) {
-    const struct outbox *outbox = pending->outbox;
-    return pending->qos > 0 || outbox->session->is_offline || pending->evidence == PENDING_LISTED ||
-           (pending->max_qos > 0 && outbox->outboxes->upgrade != UPGRADE_OFF);
+    return pending->max_qos > 0 || pending->outbox->session->is_offline || pending->evidence == PENDING_LISTED;
 }
 
 void confirm_settle(struct outboxes *outboxes) {
@@ -221,7 +220,7 @@ static void note_listed(struct outbox *outbox, const struct mosquitto_evt_acl_ch
     if (pending != NULL) {
         pending->evidence = PENDING_LISTED;
         pending->ahead = (struct queue_size){0};
-    } else if (check->qos == 2 || outbox->outboxes->upgrade == UPGRADE_ON) {
+    } else if (check->qos == 2) {
         outbox->outboxes->is_window_in_use = true; /* only its PUBREL may be sent again, without MESSAGE_OUT */
     }
 }
@@ -248,9 +247,7 @@ static void note_read(struct outbox *outbox, const struct mosquitto_evt_acl_chec
 void confirm_allowed(struct outbox *outbox, const struct mosquitto_evt_acl_check *check,
                      const struct backlog_entry *entry) {
     note_read(outbox, check, entry->event);
-    if (check->qos > 0 || outbox->outboxes->upgrade != UPGRADE_OFF) {
-        backlog_add(&outbox->watch.backlog, entry);
-    }
+    backlog_add(&outbox->watch.backlog, entry);
     if (outbox == outbox->outboxes->returning) {
         note_listed(outbox, check);
         finish_restored(outbox, check);
@@ -325,14 +322,10 @@ static void count_departure(struct outbox *outbox, const struct mosquitto_evt_me
     }
 }
 
-/* What a copy that leaves shows about the broker and the queue. */
+/* What a copy that leaves shows about the queue. */
 static void learn_from(const struct pending *pending, uint8_t qos) {
     struct outboxes *outboxes = pending->outbox->outboxes;
     struct queue_watch *watch = &pending->outbox->watch;
-    /* Only if it leaves at once. Later, an equal message with another QoS could be taken for it. */
-    if (pending == outboxes->last && pending->qos < pending->max_qos && outboxes->upgrade != UPGRADE_ON) {
-        outboxes->upgrade = qos > pending->qos ? UPGRADE_ON : UPGRADE_OFF;
-    }
     if (pending->state == PENDING_HANDED_IN_WINDOW) { /* half of what has left while it was queued */
         uint32_t half = (watch->n_departures - pending->departures_at_handover) / 2;
         watch->window = half < MAX_WINDOW ? half + (half == 0) : MAX_WINDOW;
@@ -398,8 +391,8 @@ static void try_again(struct outbox *outbox) {
     for (struct pending *pending = last_handed(outbox), *before; pending != NULL; pending = before) {
         before = handed_before(pending);
         bool has_repeat = pending->duty == PENDING_OWED && pending->content != PENDING_OWN_MESSAGE;
-        bool is_queued_again = pending->duty == PENDING_OWED && pending->max_qos > 0 &&
-                               (pending_publish_qos(pending) > 0 || outbox->outboxes->upgrade == UPGRADE_ON);
+        bool is_queued_again =
+            pending->duty == PENDING_OWED && pending->max_qos > 0 && pending_publish_qos(pending) > 0;
         if ((is_in_doubt(pending) || (has_repeat && confirm_may_have_expired(pending))) &&
             !(is_queued_again && has_queued)) {
             has_tried = true;
@@ -511,7 +504,6 @@ void confirm_online(struct outbox *outbox) {
 }
 
 void confirm_reload(struct outbox *outbox) {
-    outbox->outboxes->upgrade = UPGRADE_UNKNOWN;
     for (struct pending *each = outbox->copies.to_probe; each != NULL; each = each->next_probe) {
         if (each->evidence == PENDING_NO_EVIDENCE && !outbox->session->is_offline) {
             confirm_doubt(each);

@@ -248,7 +248,7 @@ enum ordering_answer ordering_live(struct schedule *schedule, struct subscriptio
     }
 
     bool is_online = !subscription->session->is_offline;
-    uint8_t qos = outbox_qos(schedule->outboxes, original->check->qos, subscription);
+    uint8_t qos = outbox_qos(original->check->qos, subscription);
     enum pending_duty duty = duty_of(schedule, ticket, related, is_online && qos > 0);
     bool is_behind = is_behind_other_keys(schedule, ticket, original->check->topic);
     struct pending *pending = new_live(schedule, ticket, subscription->session);

@@ -89,12 +89,11 @@ struct outboxes {
     /* confirm.c */
     struct outbox *to_review; /* those with copies that did not leave at once */
     uint64_t reviewed_ms;
-    uint64_t n_reads;         /* that were allowed for clients with an outbox, since `last` was handed over */
-    struct outbox *returning; /* its client is connecting; NULL: none */
-    bool is_window_in_use;    /* the returning client may have unacknowledged messages */
-    bool has_long_queue;      /* a copy was behind more messages than queue_limit has */
-    enum { UPGRADE_UNKNOWN, UPGRADE_OFF, UPGRADE_ON } upgrade; /* upgrade_outgoing_qos, as copies have shown it */
-    struct landmarks landmarks;                                /* noted only while an outbox is to be reviewed */
+    uint64_t n_reads;           /* that were allowed for clients with an outbox, since `last` was handed over */
+    struct outbox *returning;   /* its client is connecting; NULL: none */
+    bool is_window_in_use;      /* the returning client may have unacknowledged messages */
+    bool has_long_queue;        /* a copy was behind more messages than queue_limit has */
+    struct landmarks landmarks; /* noted only while an outbox is to be reviewed */
 };
 
 /* The outbox of a session. A missing one is added. NULL: out of memory. */
@@ -117,7 +116,7 @@ static inline bool outbox_is_active(const struct outbox *outbox) {
     return outbox->prev != NULL;
 }
 
-/* The QoS with which a message leaves for a subscription. */
-uint8_t outbox_qos(const struct outboxes *outboxes, uint8_t qos, const struct subscription *subscription);
+/* The QoS with which a message leaves for a subscription, unless the broker has upgrade_outgoing_qos. */
+uint8_t outbox_qos(uint8_t qos, const struct subscription *subscription);
 
 #endif

@@ -442,7 +442,7 @@ static bool restore_due(struct schedule *schedule, const struct subscription *su
     throttle_restore_due(schedule->throttle, message, scheduler->now_ms);
     struct throttle_ticket ticket = *throttle_ticket(schedule->throttle);
     /* The broker would have queued a message with QoS 1 or 2, so no newer one may replace it. */
-    ticket.is_event |= outbox_qos(schedule->outboxes, scheduler->original.check->qos, subscription) > 0;
+    ticket.is_event |= outbox_qos(scheduler->original.check->qos, subscription) > 0;
     struct deferred_message *copy = original_copy(&scheduler->original);
     struct pending *pending = copy == NULL ? NULL : ordering_due(schedule, &ticket, copy);
     if (pending != NULL && may_be_queued && schedule->alarm_outbox != NULL) {

@@ -30,8 +30,7 @@ static bool must_wait_for_older(const struct schedule *schedule) {
     if (schedule->alarm_outbox != NULL && schedule->alarm_outbox->copies.unsent_alarms != first) {
         return true;
     }
-    return pending_is_blocked(first,
-                              outbox_qos(schedule->outboxes, pending_publish_qos(first), schedule->subscription));
+    return pending_is_blocked(first, outbox_qos(pending_publish_qos(first), schedule->subscription));
 }
 
 /* Alarms wait here for an offline client, where no queue overflows. So does QoS 0 for a group: any member may return. */
@@ -43,7 +42,7 @@ static enum fitness fitness_of(const struct schedule *schedule, const struct sub
     if (!outbox->session->is_offline) {
         return is_open(outbox) ? READY : BUSY;
     }
-    bool is_qos0 = outbox_qos(schedule->outboxes, schedule->copies.unsent->message->qos, subscription) == 0;
+    bool is_qos0 = outbox_qos(schedule->copies.unsent->message->qos, subscription) == 0;
     bool waits = (schedule->has_alarms && !schedule->is_ending) || (schedule->group != NULL && is_qos0);
     return waits ? UNFIT : OFFLINE;
 }
