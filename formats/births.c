@@ -146,7 +146,7 @@ void births_announce(struct births *births, const struct sparkplug_message *mess
 
 static void drop_table(struct births *births, struct birth *birth) {
     if (birth->table != NULL) {
-        DL_DELETE(births->by_use, birth);
+        DL_DELETE(births->replaced, birth);
         births->bytes -= birth->bytes;
         free(birth->table);
         birth->table = NULL;
@@ -160,17 +160,16 @@ void births_release(struct births *births, struct birth *birth) {
     }
 }
 
-/* Take a birth from its device. If others hold it, it is the first to make room. */
+/* Take a birth from its device. Messages that hold it keep it in memory. */
 static void retire(struct births *births, struct birth *birth) {
     leave_node(birth);
     while (birth->followers != NULL) {
         leave_node(birth->followers);
     }
     (void)sf_intern_release(&births->devices, birth->device);
-    birth->device = SF_NO_ID;
     births->count--;
     DL_DELETE(births->by_use, birth);
-    DL_PREPEND(births->by_use, birth);
+    DL_APPEND(births->replaced, birth);
     births_release(births, birth);
 }
 
@@ -200,10 +199,10 @@ static void note_lost(struct births *births, const char *topic, const char *reas
 
 static void keep_limit(struct births *births) {
     while (births->max_bytes != 0 && births->bytes > births->max_bytes) {
-        struct birth *birth = births->by_use;
-        if (!births_is_last(birth)) {
-            drop_table(births, birth);
+        if (births->replaced != NULL) {
+            drop_table(births, births->replaced);
         } else {
+            struct birth *birth = births->by_use;
             note_lost(births, sf_intern_at(&births->devices, birth->device)->text,
                       "plugin_opt_max_birth_bytes is reached, and it was unused for longest");
             retire(births, birth);

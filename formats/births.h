@@ -37,10 +37,10 @@ struct birth {
     uint8_t qos;
     uint32_t publisher;
     struct rivals rivals;
-    uint32_t device; /* its id in births.devices; SF_NO_ID: it is not the device's last birth */
+    uint32_t device; /* its id in births.devices, while it is the device's last birth */
     size_t n_holders;
     size_t bytes;
-    struct birth *prev, *next; /* in births.by_use, while it has a table */
+    struct birth *prev, *next; /* in births.by_use or births.replaced, while it has a table */
     struct birth *node;        /* of a device, the birth that it followed; NULL: not known */
     struct birth *followers;   /* of a node, the births that have it as their `node` */
     struct birth *prev_follower, *next_follower;
@@ -48,7 +48,8 @@ struct birth {
 
 struct births {
     struct sf_intern devices; /* the owner of each is its last birth */
-    struct birth *by_use;     /* the first is dropped first */
+    struct birth *by_use;     /* the last births; the first was unused for longest */
+    struct birth *replaced;   /* earlier births that are still held, the oldest first; they are dropped before by_use */
     size_t count;             /* of devices with a birth */
     size_t bytes;
     size_t max_bytes; /* 0: no limit */
@@ -77,10 +78,6 @@ struct birth *births_find(const struct births *births, const struct sparkplug_me
 
 /* The same for a message that does arrive. Its birth becomes the last one to be dropped. */
 struct birth *births_use(struct births *births, const struct sparkplug_message *message);
-
-static inline bool births_is_last(const struct birth *birth) {
-    return birth->device != SF_NO_ID;
-}
 
 /* Keep a birth beyond the next one of its device. It can still lose its table. */
 static inline void births_hold(struct birth *birth) {

@@ -5,7 +5,6 @@ aio_dep = cc.has_function('aio_fsync') ? [] : cc.find_library('rt')
 
 # Everything but the entry points is a static library of its own, so that unit tests reach it.
 plugin_parts = static_library('plugin_parts',
-    'broker/backlogs.c',
     'broker/content.c',
     'broker/decoding.c',
     'broker/load_order.c',

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/broker/decoding.h"
 
-#include "plugin/broker/backlogs.h"
 #include "plugin/broker/load_order.h"
 #include "plugin/broker/log.h"
-#include "util/clock.h"
 #include "util/map.h"
 
 #include <inttypes.h>
@@ -12,11 +10,10 @@
 
 #include <utlist.h>
 
-/* No event says that a message is gone. Mostly the next one gets its address, which ends its arrival. After a long
- * queue that does not happen, so a sweep removes the arrivals that are in no backlog. */
+/* No event says that a message is gone (docs/broker.md, F68). Usually a later message gets its address, which ends its
+ * arrival. The arrivals that a long queue leaves behind stay until there are too many. */
 enum {
     MAX_ARRIVALS = 250000, /* beyond it, the oldest loses its birth */
-    SWEPT_EACH_S = 10000,
     LOG_INTERVAL_S = 10,
 };
 
@@ -24,13 +21,9 @@ struct arrival {
     const void *payload; /* may have been freed */
     uint64_t number;
     uint64_t hash;
-    struct birth *birth;  /* held; NULL: the message is from before a restart … */
-    json_t *saved;        /* … and this string has its JSON */
-    uint64_t read_as;     /* its number for backlogs.h; 0: no copy was allowed yet */
-    uint8_t qos;          /* as READ has it */
-    bool is_retained;     /* the broker keeps it outside the queues */
-    bool may_wait_unread; /* it waits for PUBREL, or is deferred */
-    struct arrival *prev, *next;
+    struct birth *birth;         /* held; NULL: the message is from before a restart … */
+    json_t *saved;               /* … and this string has its JSON */
+    struct arrival *prev, *next; /* utlist: by_age; prev NULL: the plugin owns the payload */
 };
 
 uint64_t decoding_version;
@@ -38,15 +31,11 @@ uint64_t decoding_version;
 static struct {
     struct formats formats;
     struct map by_address;
-    struct arrival *by_age;
-    struct arrival *next_to_sweep;
-    struct backlogs backlogs;
+    struct arrival *by_age; /* those whose payload the broker owns */
+    size_t n_by_age;
     uint64_t last_number;
-    uint64_t last_read;
-    time_t swept_at_s;
     time_t logged_at_s;
     bool has_ticked;
-    bool follows_copies;
 } state;
 
 /* ---- arrivals ---- */
@@ -72,17 +61,18 @@ static void release_meaning(const struct arrival *arrival) {
 }
 
 static void unlist(struct arrival *arrival) {
-    if (state.next_to_sweep == arrival) {
-        state.next_to_sweep = arrival->next;
+    if (arrival != NULL && arrival->prev != NULL) {
+        DL_DELETE(state.by_age, arrival);
+        arrival->prev = NULL;
+        state.n_by_age--;
     }
-    DL_DELETE(state.by_age, arrival);
-    release_meaning(arrival);
 }
 
 static void forget_arrival(struct arrival *arrival) {
     if (arrival != NULL) {
         map_remove(&state.by_address, arrival->payload, NULL);
         unlist(arrival);
+        release_meaning(arrival);
         free(arrival);
     }
 }
@@ -93,6 +83,7 @@ static void note_arrival(struct arrival noted) {
     hold_meaning(&noted);
     if (arrival != NULL) {
         unlist(arrival);
+        release_meaning(arrival);
     } else {
         arrival = malloc(sizeof *arrival);
         if (arrival == NULL || !map_put(&state.by_address, noted.payload, NULL, arrival)) {
@@ -103,7 +94,7 @@ static void note_arrival(struct arrival noted) {
     }
     *arrival = noted;
     DL_APPEND(state.by_age, arrival);
-    if (state.by_address.count > MAX_ARRIVALS) {
+    if (++state.n_by_age > MAX_ARRIVALS) {
         forget_arrival(state.by_age);
     }
 }
@@ -143,8 +134,7 @@ void decoding_message_in(const struct mosquitto_evt_message *message) {
     if (birth == NULL) {
         forget_arrival(find_arrival(message->payload));
     } else {
-        note_arrival((struct arrival){message->payload, ++state.last_number, hash_of(&input), birth,
-                                      .is_retained = message->retain, .may_wait_unread = message->qos == 2});
+        note_arrival((struct arrival){message->payload, ++state.last_number, hash_of(&input), birth});
     }
 }
 
@@ -153,9 +143,13 @@ void decoding_note_copy(const void *from, const void *to) {
     if (original == NULL || to == NULL) {
         forget_arrival(find_arrival(to));
     } else {
-        note_arrival((struct arrival){to, original->number, original->hash, original->birth, original->saved,
-                                      .may_wait_unread = true});
+        note_arrival((struct arrival){to, original->number, original->hash, original->birth, original->saved});
     }
+}
+
+void decoding_keep_copy(const void *from, const void *to) {
+    decoding_note_copy(from, to);
+    unlist(find_arrival(to));
 }
 
 void decoding_forget_copy(const void *payload) {
@@ -175,58 +169,6 @@ static const char *decode_as(const struct arrival *arrival, const struct format_
     }
     *json_out = (struct sf_text){json_string_value(arrival->saved), json_string_length(arrival->saved)};
     return NULL;
-}
-
-/* ---- messages that are gone ---- */
-
-bool decoding_follow_copies(void) {
-    state.follows_copies = formats_has_any(&state.formats);
-    return state.follows_copies;
-}
-
-void decoding_copy_allowed(const struct mosquitto_evt_acl_check *check) {
-    struct arrival *arrival = find_arrival(check->payload);
-    if (arrival == NULL || arrival->is_retained) {
-        return;
-    }
-    if (arrival->read_as == 0) {
-        arrival->read_as = ++state.last_read;
-        arrival->qos = check->qos;
-    }
-    backlogs_read(&state.backlogs, check->client, arrival->read_as, check->qos);
-}
-
-void decoding_copy_written(const struct mosquitto_evt_message *message) {
-    const struct arrival *arrival = find_arrival(message->payload);
-    if (arrival != NULL && arrival->read_as != 0) {
-        backlogs_written(&state.backlogs, message->client, arrival->read_as, arrival->qos, message->qos);
-    }
-}
-
-void decoding_client_offline(const struct mosquitto *client) {
-    backlogs_offline(&state.backlogs, client);
-}
-
-/* A message that is only probably gone keeps its birth while that costs little, because it is its device's last one. */
-static bool is_gone(const struct arrival *arrival, struct backlog_bounds bounds) {
-    if (arrival->read_as == 0) {
-        return !arrival->is_retained && !arrival->may_wait_unread;
-    }
-    const bool holds_old_birth = arrival->birth != NULL && !births_is_last(arrival->birth);
-    return arrival->read_as < (holds_old_birth ? bounds.probably : bounds.certainly);
-}
-
-static void sweep(void) {
-    const struct backlog_bounds bounds = backlogs_review(&state.backlogs, clock_ms());
-    struct arrival *arrival = state.next_to_sweep != NULL ? state.next_to_sweep : state.by_age;
-    for (size_t i = 0; i < SWEPT_EACH_S && arrival != NULL; i++) {
-        struct arrival *next = arrival->next;
-        if (is_gone(arrival, bounds)) {
-            forget_arrival(arrival);
-        }
-        arrival = next;
-    }
-    state.next_to_sweep = arrival;
 }
 
 /* ---- restarts ---- */
@@ -297,7 +239,6 @@ void decoding_deinit(void) {
         forget_arrival(state.by_age);
     }
     map_deinit(&state.by_address);
-    backlogs_deinit(&state.backlogs);
     formats_deinit(&state.formats);
     decoding_version = 0;
 }
@@ -338,10 +279,6 @@ void decoding_tick(time_t now_s) {
     if (!state.has_ticked) { /* all plugins are loaded by now */
         state.has_ticked = true;
         warn_of_sparkplug_aware();
-    }
-    if (state.follows_copies && now_s != state.swept_at_s) {
-        state.swept_at_s = now_s;
-        sweep();
     }
     log_lost_births(now_s);
 }

@@ -6,8 +6,7 @@
  * belongs to, because clocks can stand still or go back. But the broker keeps a payload at one address from MESSAGE_IN
  * until its last copy is sent (docs/broker.md, F51). So each arrival is noted by address, with its birth. A hash of topic
  * and payload guards against a message that got the address without MESSAGE_IN. Such a message has no birth, like those
- * from before a restart. Deferred messages are therefore saved with their JSON. backlogs.h says when an arrival
- * can be forgotten.
+ * from before a restart. Deferred messages are therefore saved with their JSON.
  *
  * Every module that reads payloads needs this state, so it is not passed around. */
 #ifndef PLUGIN_DECODING_H
@@ -52,20 +51,12 @@ void decoding_announce(const struct mosquitto *client, const char *topic, const 
 /* MESSAGE_IN, when the message is accepted. */
 void decoding_message_in(const struct mosquitto_evt_message *message);
 
-/* The payload at `from` was copied to `to`. The copy keeps its birth. */
+/* The broker has copied the payload at `from` to `to`. The copy keeps its birth. */
 void decoding_note_copy(const void *from, const void *to);
 
-/* Such a copy is freed. */
+/* The same for a copy that the plugin has made. It keeps its birth until decoding_forget_copy, however many messages follow. */
+void decoding_keep_copy(const void *from, const void *to);
 void decoding_forget_copy(const void *payload);
-
-/* Call this once, at the start. true: there are formats, and the caller must pass on the next three events. With them,
- * old births are freed when their messages have gone. */
-bool decoding_follow_copies(void);
-
-/* READ that the plugin has allowed; MESSAGE_OUT, before any payload is replaced; CLIENT_OFFLINE. */
-void decoding_copy_allowed(const struct mosquitto_evt_acl_check *check);
-void decoding_copy_written(const struct mosquitto_evt_message *message);
-void decoding_client_offline(const struct mosquitto *client);
 
 /* The JSON of a message that depends on a birth, to save with it. New. NULL: there is none, or out of memory. */
 json_t *decoding_save(const char *topic, struct sf_text payload) __attribute__((warn_unused_result));
@@ -73,7 +64,7 @@ json_t *decoding_save(const char *topic, struct sf_text payload) __attribute__((
 /* A saved message was read. `saved` is from decoding_save, or NULL; a reference is kept. */
 void decoding_restore(const char *topic, struct sf_text payload, json_t *saved);
 
-/* Free what old messages have left, and log lost births. The first call warns of a dangerous plugin. */
+/* Log lost births. The first call warns of a dangerous plugin. */
 void decoding_tick(time_t now_s);
 
 /* The slow part of decoding_bind. */

@@ -50,7 +50,7 @@ static struct deferred_message *make_copy(const struct original *original) {
     memcpy(deferred->text, check->topic, topic_bytes + 1);
     if (check->payloadlen > 0) {
         memcpy(deferred->text + topic_bytes + 1, check->payload, check->payloadlen);
-        decoding_note_copy(check->payload, deferred->text + topic_bytes + 1);
+        decoding_keep_copy(check->payload, deferred->text + topic_bytes + 1);
     }
     deferred->budget->waiting_bytes += deferred->bytes;
     return deferred;

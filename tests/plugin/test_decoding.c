@@ -9,7 +9,7 @@
 enum { MAX_ARRIVALS = 250000, BYTES = 6 };
 
 static char birth_topic[] = "spBv1.0/g/NBIRTH/n", data_topic[] = "spBv1.0/g/NDATA/n";
-static char places[MAX_ARRIVALS + 1][BYTES];
+static char places[MAX_ARRIVALS + 2][BYTES];
 static struct mosquitto node;
 static struct sf_schema *schema;
 static struct sf_filter *filter;
@@ -31,6 +31,13 @@ static void arrive(char *topic, char *place, struct sf_text payload) {
                                         .payloadlen = (uint32_t)payload.bytes});
 }
 
+static void report(size_t n) {
+    const struct sf_text data = protobuf("2{2:1 10:5}");
+    for (size_t i = 0; i < n; i++) {
+        arrive(data_topic, places[i], data);
+    }
+}
+
 /* A birth, and DATA at the first `n` places. */
 static void begin(size_t n) {
     static const char expression[] = ".metrics.Temp>0";
@@ -43,10 +50,7 @@ static void begin(size_t n) {
     decoding_set_topics(&format_all_topics);
     test_defer(end, NULL);
     arrive(birth_topic, birth, protobuf("2{1:'Temp' 2:1 4:3}"));
-    const struct sf_text data = protobuf("2{2:1 10:5}");
-    for (size_t i = 0; i < n; i++) {
-        arrive(data_topic, places[i], data);
-    }
+    report(n);
 }
 
 static enum sf_truth read_at(const char *topic, size_t place) {
@@ -74,10 +78,20 @@ static void test_beyond_the_limit_the_oldest_message_loses_its_birth(void) {
           "the others");
 }
 
+static void test_a_deferred_message_keeps_its_birth_beyond_the_limit(void) {
+    begin(1);
+    memcpy(places[MAX_ARRIVALS + 1], places[0], BYTES);
+    decoding_keep_copy(places[0], places[MAX_ARRIVALS + 1]);
+    report(MAX_ARRIVALS + 1);
+    CHECK(read_at(data_topic, MAX_ARRIVALS + 1) == SF_TRUE, "the deferred message");
+    decoding_forget_copy(places[MAX_ARRIVALS + 1]);
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_message_does_not_inherit_a_birth_with_an_address),
         TEST(test_beyond_the_limit_the_oldest_message_loses_its_birth),
+        TEST(test_a_deferred_message_keeps_its_birth_beyond_the_limit),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
