@@ -19,6 +19,8 @@ plugin_opt_control true
 plugin_opt_config_file $work/settings.json
 listener $(($1 + 1)) 127.0.0.1
 protocol websockets
+websockets_origin http://localhost:$(($1 + 2))
+websockets_origin http://127.0.0.1:$(($1 + 2))
 listener $(($1 + 2)) 127.0.0.1
 protocol http_api
 http_dir $work/web

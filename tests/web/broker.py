@@ -5,6 +5,7 @@ import os
 import pwd
 import shutil
 import socket
+import ssl
 import subprocess
 import tempfile
 import threading
@@ -36,6 +37,18 @@ def reserve_port() -> socket.socket:
     reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     reserved.bind(('127.0.0.1', 0))
     return reserved
+
+
+def accepts_origin(port: int, origin: str, certificate: str | None = None) -> bool:
+    """Whether a page of this origin can open a WebSocket."""
+    connection = socket.create_connection(('127.0.0.1', port), timeout=60)
+    if certificate:
+        connection = ssl.create_default_context(cafile=certificate).wrap_socket(connection, server_hostname='localhost')
+    with connection, contextlib.suppress(ConnectionResetError):
+        connection.sendall(f'GET / HTTP/1.1\r\nHost: localhost\r\nOrigin: {origin}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n'
+                           f'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: mqtt\r\nSec-WebSocket-Key: {"A" * 22}==\r\n\r\n'.encode())
+        return connection.recv(100).startswith(b'HTTP/1.1 101')
+    return False
 
 
 class Broker:

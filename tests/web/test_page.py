@@ -20,7 +20,7 @@ import time
 from pathlib import Path
 from random import Random
 
-from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Broker, Client
+from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Broker, Client, accepts_origin
 from cases import check, run_cases, to_close
 from webdriver import DOWN, END, ENTER, HOME, LEFT, RIGHT, TAB, UP, Browser, missing
 
@@ -961,6 +961,11 @@ def test_users_and_rights():
         says('#problem', text)
 
 
+def check_other_sites_are_refused(port, own, certificate=None):
+    accepted = [origin for origin in (own, 'https://other.example', own + '.other.example', 'null') if accepts_origin(port, origin, certificate)]
+    check(accepted == [own], accepted)
+
+
 def test_configuration_in_the_documentation():
     with open(os.path.join(SOURCE, 'docs/console.md'), encoding='utf-8') as file:
         section = file.read()
@@ -968,9 +973,10 @@ def test_configuration_in_the_documentation():
     for old, new in (('9001 127.0.0.1', '{websockets} 127.0.0.1'), ('8080 127.0.0.1', '{http} 127.0.0.1')):
         check(f'listener {old}\n' in listeners, 'the console is closed to the network')
         listeners = listeners.replace(old, new)
-    listeners = 'listener {port} 127.0.0.1\n' + re.sub('http_dir .*', 'http_dir {page}', listeners)
+    listeners = 'listener {port} 127.0.0.1\n' + re.sub('http_dir .*', 'http_dir {page}', listeners).replace(':8080', ':{http}')
     broker = start('allow_anonymous false\npassword_file {folder}/users\nacl_file {folder}/acl\n', listeners=listeners,
                    files=[('acl', acl + 'topic write t\n'), ('users', USERS)])
+    check_other_sites_are_refused(broker.websockets, f'http://localhost:{broker.http}')
     broker.login = ['-u', 'admin', '-P', 'secret']
     browser.open(broker.address.replace('//', '//admin:secret@'))  # the browser remembers what it would ask for
     open_page(broker.address, '!document.getElementById("login").hidden')
@@ -1015,6 +1021,7 @@ def test_example_with_tls_and_logins():
         text = re.sub(old, new, text)
     broker = start(text=text, files=[*files, ('passwords', USERS)])
     certificate = os.path.join(broker.folder, 'cert.pem')
+    check_other_sites_are_refused(broker.websockets, f'https://localhost:{broker.http}', certificate)
     broker.login = ['-u', 'admin', '-P', 'secret', '--cafile', certificate]
     browser.open(broker.address.replace('http://', 'https://admin:secret@'))
     open_page(broker.address.replace('http:', 'https:') + '#topic=t/%23&filter=.n>1', '!document.getElementById("login").hidden')
@@ -1136,6 +1143,8 @@ def test_demo():
     demo = subprocess.Popen([os.path.join(SOURCE, 'scripts/demo'), '--web'], stdout=subprocess.PIPE, text=True, start_new_session=True)
     to_close.append(lambda: (os.killpg(demo.pid, signal.SIGTERM), demo.wait(), demo.stdout.close()))  # background jobs ignore SIGINT
     address = next(match[0] for match in (re.search(r'http://\S+', line) for line in demo.stdout) if match)
+    port = int(re.search(r':(\d+)', address)[1])
+    check_other_sites_are_refused(port - 1, f'http://localhost:{port}')
     open_page(address)
     browser.wait('document.querySelectorAll("#messages button").length >= 30')
     browser.wait('[...document.querySelectorAll("#messages button")].some(row => row.innerText.includes("office") && (row.click(), true))')
