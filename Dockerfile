@@ -7,7 +7,7 @@ ARG BROKER=docker.io/library/eclipse-mosquitto:2.1-alpine
 
 FROM $BUILDER AS build
 RUN apt-get update && apt-get install -y --no-install-recommends \
-    ca-certificates cmake cmark-gfm curl dpkg-dev gcc libc6-dev libcjson-dev meson musl-tools pkgconf uthash-dev
+    ca-certificates cmake cmark-gfm curl dpkg-dev gcc libc6-dev libcjson-dev mandoc meson musl-tools pkgconf scdoc uthash-dev
 WORKDIR /src
 COPY . .
 # Of Mosquitto's source only the headers are used, and those of 2.1.2 fit each 2.1. MOSQUITTO_SOURCE names a folder in the build

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Puts the whole manual into a copy of web/manual.html. cmark-gfm renders the Markdown; this only joins the pages.
+"""Puts the whole manual into a copy of web/manual.html. cmark-gfm renders the Markdown, and mandoc the man pages; this
+only joins them.
 
     render_manual.py CMARK-GFM OUTPUT DEPFILE
 
@@ -11,6 +12,7 @@ import html
 import mimetypes
 import os
 import re
+import shutil
 import subprocess
 import sys
 from collections import Counter
@@ -21,7 +23,7 @@ DOCS = ROOT / 'docs'
 TEMPLATE = ROOT / 'web/manual.html'
 FIRST = DOCS / 'filters.md'
 EXAMPLES = sorted(file for file in ROOT.glob('examples/*/[!.]*') if file.is_file())
-PAGES = [FIRST, *sorted(set(DOCS.glob('*.md')) - {FIRST}), ROOT / 'mosquitto.conf.example', *EXAMPLES]
+PAGES = [FIRST, *sorted(set(DOCS.glob('*.md')) - {FIRST}), *sorted(DOCS.glob('*.scd')), ROOT / 'mosquitto.conf.example', *EXAMPLES]
 
 
 def id_of(page: Path) -> str:
@@ -64,11 +66,25 @@ def embedded(picture: Path) -> str:
     return f'data:{mimetypes.guess_type(picture)[0]};base64,{base64.b64encode(picture.read_bytes()).decode()}'
 
 
+def man_page(page: Path) -> str:
+    """Its name is the title, and its sections have headings like those of the other pages."""
+    source = page.read_text(encoding='utf-8')
+    roff = subprocess.check_output(['scdoc'], input=source, encoding='utf-8')
+    text = subprocess.check_output(['mandoc', '-Kutf-8', '-Thtml', '-Ofragment'], input=roff, encoding='utf-8')
+    text = re.sub('<table class="(head|foot)">.*?</table>', '', text, flags=re.DOTALL)
+    text = re.sub('<a class="permalink".*?>(.*?)</a>', lambda title: ' '.join(title[1].split()), text, flags=re.DOTALL)
+    text = re.sub('<h([12]) .*?>(.*?)</h.>', lambda h: '<h{0}>{1}</h{0}>'.format(int(h[1]) + 1, h[2]), text)
+    return f'<h1>{source.split()[0]}</h1>\n' + re.sub('<table .*?>', '<table>', text)
+
+
 def to_html(page: Path, cmark: str) -> str:
-    if page.suffix != '.md':
+    if page.suffix == '.md':
+        # Without --unsafe it drops our <a id="…">.
+        text = subprocess.check_output([cmark, '--unsafe', '--extension', 'table', page], encoding='utf-8')
+    elif page.suffix == '.scd' and shutil.which('scdoc') and shutil.which('mandoc'):
+        text = man_page(page)
+    else:
         return f'<h1>{page.relative_to(ROOT)}</h1>\n<pre>{html.escape(page.read_text(encoding="utf-8"))}</pre>\n'
-    # Without --unsafe it drops our <a id="…">.
-    text = subprocess.check_output([cmark, '--unsafe', '--extension', 'table', page], encoding='utf-8')
     text = re.sub('<!--.*?-->', '', text, flags=re.DOTALL)
     text = re.sub(r'(<\w+ id=")', rf'\g<1>{id_of(page)}#', name_headings(text))
     text = re.sub('(?<=<img src=")[^"]*', lambda source: embedded(page.parent / source[0]), text)

@@ -48,10 +48,20 @@ def test_every_page_can_be_read() -> None:
     check(not errors, errors)
 
 
+def test_the_settings_and_the_tool_have_their_man_pages() -> None:
+    open_page('manual.html#filters.md')
+    for name, title, sentence in (('conf.5.scd', 'mosquitto-subscription-filter.conf(5)', 'plugin_opt_mqtt3 literal | filter'),
+                                  ('filter.1.scd', 'mosquitto_filter(1)', 'mosquitto_filter check [options] expression')):
+        go_to('filters.md')
+        browser.click(f'[id="filters.md"] nav a[href$="{name}"]')
+        browser.wait(f'{SHOWN}[0].querySelector("h1").textContent == {title!r}')
+        check(sentence in browser.run(f'return {SHOWN}[0].innerText'), sentence)
+
+
 def test_no_markdown_and_no_comment_shows() -> None:
     open_page()
     left = browser.run('''const body = document.body.cloneNode(true);
-        body.querySelectorAll('pre, code').forEach(element => element.remove());
+        body.querySelectorAll('pre, code, .manual-text').forEach(element => element.remove());
         return body.textContent.match(/.*(\\*\\*|`|\\]\\(|^#+ |\\||<!--).*/gm)''')
     check(left is None, left)
     # Outside of backticks, <name> would be lost.
@@ -101,7 +111,7 @@ def test_without_cmark_it_links_to_the_plain_files() -> None:
 
 
 if __name__ == '__main__':
-    absent = missing() + ([] if shutil.which('cmark-gfm') else ['cmark-gfm'])
+    absent = missing() + [tool for tool in ('cmark-gfm', 'scdoc', 'mandoc') if not shutil.which(tool)]
     if absent:
         sys.exit(run_cases({}, absent))
     with tempfile.TemporaryDirectory() as served:
