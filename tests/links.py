@@ -24,7 +24,7 @@ def packaged() -> list[Path]:
     package = ROOT / 'debian' / 'mosquitto-subscription-filter'
     lines = [line for kind in ('.docs', '.examples') for line in package.with_suffix(kind).read_text(encoding='utf-8').split()]
     lines += re.findall(r'^(\S+) usr/share/doc/', package.with_suffix('.install').read_text(encoding='utf-8'), flags=re.MULTILINE)
-    return [ROOT / line for line in lines]
+    return [ROOT / line for line in [*lines, 'CHANGELOG.md']]  # debian/rules installs the last
 
 
 def is_packaged(file: Path) -> bool:
