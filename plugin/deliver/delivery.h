@@ -43,6 +43,7 @@ static inline uint64_t delivery_dropped_bytes(const struct delivery_counts *coun
 
 /* Which retained messages a new subscription gets. */
 enum replay {
+    REPLAY_NONE,
     REPLAY_ALL,
     REPLAY_FILTERED, /* those that match */
     REPLAY_TO_NODE,  /* those, and what another node of the cluster cannot get elsewhere */
@@ -64,12 +65,15 @@ struct delivery {
     struct delivery_counts counts;
     struct scheduler scheduler;
     const struct subscription *allowed_by; /* whose filter let this copy through; READ sets it to NULL afterwards */
+
+    /* These hold for one message. They name it by its number (tracker.h), so the next message ends them. */
     uint64_t *answers; /* by filter id: number of the message << ANSWER_BITS | what evaluate returned */
     size_t n_answers;
     struct message_key *keys; /* by key id */
     size_t n_keys;
     uint64_t lacks_key; /* the number of the last message with a key that is_unknown */
-    enum replay replay;
+
+    enum replay replay; /* for tracker.replay */
     struct retained_budget retained_budget;
     struct slips *slips;           /* not used before a subscription is `watched` */
     struct projection *projection; /* not used before a subscription has get: */
@@ -86,8 +90,7 @@ void delivery_deinit(struct delivery *delivery);
  * changed. */
 bool delivery_reserve(struct delivery *delivery, const struct sf_filter *filter) __attribute__((warn_unused_result));
 
-/* Until the next event, the broker may send retained messages to `client` for its new `subscription`. `subscription` NULL:
- * none are delivered. */
+/* The broker may now send retained messages to `client` for its new `subscription`. tracker.h says what ends that. */
 void delivery_expect_retained(struct delivery *delivery, const struct mosquitto *client,
                               struct subscription *subscription, enum replay replay);
 

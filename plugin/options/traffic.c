@@ -93,12 +93,11 @@ void traffic_connected(struct session *session, const struct mosquitto *client) 
 }
 
 void traffic_disconnected(struct session *session, const struct mosquitto *client, bool is_broken) {
-    if (session->is_offline) {
-        return;
-    }
-    session->is_offline = true;
     if (session->outbox != NULL) {
-        confirm_offline(session->outbox);
+        confirm_offline(session->outbox); /* also ends a return that has broken off before CONNECT */
     }
-    change_connection(session, client, is_broken);
+    if (!session->is_offline) {
+        session->is_offline = true;
+        change_connection(session, client, is_broken);
+    }
 }

@@ -35,12 +35,14 @@ static inline void traffic_published(struct scheduler *scheduler, const char *to
     confirm_published(&scheduler->outboxes, topic, order);
 }
 
-/* After any SUBSCRIBE: until the next event, retained messages are replays. */
+/* After any SUBSCRIBE: until the next event, retained messages count as replays. A live one among them only keeps the
+ * estimate of the queue high for longer. */
 void traffic_expect_replays(struct scheduler *scheduler);
 
 /* ---- connections ---- */
 
-/* A new connection takes over the session. The broker lists its queue next (docs/broker.md, F13). */
+/* A new connection takes over the session. The broker lists its queue next (docs/broker.md, F13). One of the next two
+ * functions ends that, or the end of the session. */
 void traffic_returning(struct scheduler *scheduler, struct session *session);
 
 /* The client has connected, or its connection has ended. `is_broken`: without DISCONNECT. */

@@ -376,7 +376,8 @@ static int commit_filter(struct requests *requests, struct mosquitto_evt_subscri
                          uint16_t default_number) {
     store_limit_gone(requests->store);
     bool is_node = requests->settings->cluster != NULL && cluster_is_node(event->client);
-    bool needs_retained = !is_back(requests, event, filter, is_node);
+    enum replay replay =
+        is_back(requests, event, filter, is_node) ? REPLAY_NONE : replay_for(requests, filter, is_node);
     struct subscription *subscription = add(requests, event, filter, default_number);
     if (subscription == NULL) {
         return MOSQ_ERR_UNKNOWN;
@@ -392,8 +393,7 @@ static int commit_filter(struct requests *requests, struct mosquitto_evt_subscri
         }
         event->data.topic_filter = text; /* the broker frees what was there */
     } else if (MQTT_SUB_OPT_GET_RETAIN_HANDLING(event->data.options) != MQTT_SUB_OPT_SEND_RETAIN_NEVER) {
-        delivery_expect_retained(requests->delivery, event->client, needs_retained ? subscription : NULL,
-                                 replay_for(requests, filter, is_node));
+        delivery_expect_retained(requests->delivery, event->client, subscription, replay);
     }
     return MOSQ_ERR_SUCCESS;
 }

@@ -32,6 +32,7 @@ broker_tests = [
     'mqtt3',
     'notes',
     'notes_default',
+    'one_turn',
     'options',
     'options_faults',
     'options_fields',

@@ -242,17 +242,22 @@ struct raw *raw_open(struct broker *broker, unsigned listener) {
     return raw;
 }
 
-struct raw *raw_connect(struct broker *broker, const struct raw_options *options) {
-    struct raw *raw = raw_open(broker, options->listener);
+bool raw_send_connect(struct raw *raw, const struct raw_options *options) {
     struct fields packet = {.n = 0};
     put_connect(&packet, &(struct mqtt_connect){.id = options->id == NULL ? "" : options->id,
+                                                .username = options->username,
                                                 .protocol = 5,
                                                 .clean = !options->keep,
                                                 .expiry_s = options->expiry_s,
                                                 .receive_maximum = options->receive_maximum,
                                                 .will = options->will,
                                                 .keepalive_s = options->keepalive_s});
-    bool sent = send_fields(raw, &packet);
+    return send_fields(raw, &packet);
+}
+
+struct raw *raw_connect(struct broker *broker, const struct raw_options *options) {
+    struct raw *raw = raw_open(broker, options->listener);
+    bool sent = raw_send_connect(raw, options);
     REQUIRE(sent, "the connection is closed");
     const struct raw_packet *connack = raw_expect(raw, RAW_CONNACK);
     REQUIRE(connack->code == 0, "connection refused with 0x%02x", (unsigned)connack->code);
@@ -268,6 +273,13 @@ static void await_closed(struct raw *raw) {
 void raw_disconnect(struct raw *raw) {
     raw_send_packet(raw, RAW_DISCONNECT, NULL, 0);
     await_closed(raw);
+}
+
+void raw_reset(struct raw *raw) {
+    const struct linger at_once = {.l_onoff = 1};
+    setsockopt(raw->fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+    close(raw->fd);
+    raw->fd = -1;
 }
 
 void raw_drop(struct raw *raw) {

@@ -40,7 +40,8 @@ struct raw;
 
 struct raw_options {
     const char *id;
-    bool keep; /* Clean Start 0 */
+    const char *username; /* sent without a password; NULL: none */
+    bool keep;            /* Clean Start 0 */
     uint32_t expiry_s;
     uint16_t receive_maximum; /* 0: none is sent */
     unsigned listener;        /* number of the port, from 1 (also 0) */
@@ -71,6 +72,9 @@ struct raw *raw_connect(struct broker *broker, const struct raw_options *options
 
 /* Only the connection to the port, no CONNECT. */
 struct raw *raw_open(struct broker *broker, unsigned listener);
+
+/* Send the CONNECT on such a connection, and read nothing. */
+bool raw_send_connect(struct raw *raw, const struct raw_options *options);
 
 /* Send bytes as they are. False: the connection is closed. */
 bool raw_send(struct raw *raw, const void *bytes, size_t n);
@@ -105,5 +109,8 @@ void raw_disconnect(struct raw *raw);
 
 /* Close without DISCONNECT, and return when the broker has closed its side. */
 void raw_drop(struct raw *raw);
+
+/* Close with a TCP reset, so that the broker's next write fails. Does not wait. */
+void raw_reset(struct raw *raw);
 
 #endif
