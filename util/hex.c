@@ -3,10 +3,18 @@
 
 #include <stdlib.h>
 
+/* The value of each digit, plus 1. Comparing ranges takes several times as long. */
+static const unsigned char values[256] = {
+    ['0'] = 1,  ['1'] = 2,  ['2'] = 3,  ['3'] = 4,  ['4'] = 5,  ['5'] = 6,  ['6'] = 7,  ['7'] = 8,
+    ['8'] = 9,  ['9'] = 10, ['a'] = 11, ['b'] = 12, ['c'] = 13, ['d'] = 14, ['e'] = 15, ['f'] = 16,
+    ['A'] = 11, ['B'] = 12, ['C'] = 13, ['D'] = 14, ['E'] = 15, ['F'] = 16,
+};
+
 bool hex_decode(struct sf_text digits, char *out) {
+    const unsigned char *at = (const unsigned char *)digits.data;
     for (size_t i = 0; i < digits.bytes / 2; i++) {
-        const int high = sf_hex_value(digits.data[2 * i]), low = sf_hex_value(digits.data[2 * i + 1]);
-        if (high < 0 || low < 0) {
+        const int high = values[at[2 * i]] - 1, low = values[at[2 * i + 1]] - 1;
+        if ((high | low) < 0) {
             return false;
         }
         out[i] = (char)(high << 4 | low);

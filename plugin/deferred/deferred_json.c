@@ -3,23 +3,19 @@
 
 #include "filter/base/utf8.h"
 #include "plugin/broker/decoding.h"
-#include "plugin/store/state_file.h"
 #include "util/hex.h"
 #include "util/text_hash.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* The bytes in new memory. NULL: out of memory, or `value` is not hexadecimal. */
-static void *read_bytes(const json_t *value, size_t *n_out) {
-    const struct sf_text digits = {json_string_value(value), json_string_length(value)};
-    char *bytes = digits.data == NULL ? NULL : calloc(digits.bytes / 2 + 1, 1);
-    if (bytes == NULL || !hex_decode(digits, bytes)) {
-        free(bytes);
-        return NULL;
+/* Decode hexadecimal digits into new memory. Free *bytes_out in any case. */
+static enum restore_outcome read_bytes(struct sf_text digits, char **bytes_out) {
+    *bytes_out = calloc(digits.bytes / 2 + 1, 1);
+    if (*bytes_out == NULL) {
+        return RESTORE_NO_MEMORY;
     }
-    *n_out = digits.bytes / 2;
-    return bytes;
+    return digits.data != NULL && hex_decode(digits, *bytes_out) ? RESTORE_OK : RESTORE_DAMAGED;
 }
 
 static bool is_topic(const char *text) {
@@ -87,22 +83,30 @@ static bool is_valid_property(const json_t *value, const mosquitto_property *bef
     }
 }
 
-/* If memory runs out, the message lacks the property. */
-static void read_property(const json_t *value, mosquitto_property **properties) {
+static enum restore_outcome read_property(const json_t *value, mosquitto_property **properties) {
+    if (!is_valid_property(value, *properties)) {
+        return RESTORE_DAMAGED;
+    }
     int id = (int)json_integer_value(json_array_get(value, 0));
     const json_t *first = json_array_get(value, 1), *second = json_array_get(value, 2);
-    size_t n = 0;
-    void *data = NULL;
-    if (id == MQTT_PROP_USER_PROPERTY && json_is_string(first) && json_is_string(second)) {
-        (void)mosquitto_property_add_string_pair(properties, id, json_string_value(first), json_string_value(second));
-    } else if (id == MQTT_PROP_CORRELATION_DATA && (data = read_bytes(first, &n)) != NULL) {
-        (void)mosquitto_property_add_binary(properties, id, data, (uint16_t)n);
+    const struct sf_text text = {json_string_value(first), json_string_length(first)};
+    enum restore_outcome outcome = RESTORE_OK;
+    int rc = MOSQ_ERR_SUCCESS;
+    if (id == MQTT_PROP_USER_PROPERTY) {
+        rc = mosquitto_property_add_string_pair(properties, id, text.data, json_string_value(second));
+    } else if (id == MQTT_PROP_CORRELATION_DATA) {
+        char *data = NULL;
+        outcome = read_bytes(text, &data);
+        if (outcome == RESTORE_OK) {
+            rc = mosquitto_property_add_binary(properties, id, data, (uint16_t)(text.bytes / 2));
+        }
+        free(data);
     } else if (id == MQTT_PROP_PAYLOAD_FORMAT_INDICATOR) {
-        (void)mosquitto_property_add_byte(properties, id, (uint8_t)json_integer_value(first));
-    } else if (json_is_string(first)) {
-        (void)mosquitto_property_add_string(properties, id, json_string_value(first));
+        rc = mosquitto_property_add_byte(properties, id, (uint8_t)json_integer_value(first));
+    } else {
+        rc = mosquitto_property_add_string(properties, id, text.data);
     }
-    free(data);
+    return rc == MOSQ_ERR_NOMEM ? RESTORE_NO_MEMORY : outcome;
 }
 
 /* ---- lines ---- */
@@ -214,28 +218,28 @@ json_int_t deferred_json_message_id(const json_t *waiting) {
     return json_integer_value(json_object_get(waiting, "message"));
 }
 
-bool deferred_json_read(const json_t *waiting, struct mosquitto_evt_acl_check *check) {
+enum restore_outcome deferred_json_read(const struct state_deferred *line, struct mosquitto_evt_acl_check *check) {
+    const json_t *waiting = line->waiting, *properties = json_object_get(waiting, "properties");
     const char *topic = json_string_value(json_object_get(waiting, "topic"));
     json_int_t qos = json_integer_value(json_object_get(waiting, "qos"));
-    size_t payload_bytes = 0, i;
-    json_t *property;
-    check->topic = topic == NULL ? NULL : strdup(topic);
-    check->payload = read_bytes(json_object_get(waiting, "payload"), &payload_bytes);
-    check->payloadlen = (uint32_t)payload_bytes;
+    if (topic == NULL || !is_topic(topic) || qos < 0 || qos > 2) {
+        return RESTORE_DAMAGED;
+    }
+    char *payload = NULL;
+    check->topic = strdup(topic);
+    enum restore_outcome outcome = check->topic == NULL ? RESTORE_NO_MEMORY : read_bytes(line->payload, &payload);
+    check->payload = payload;
+    check->payloadlen = (uint32_t)(line->payload.bytes / 2);
     check->qos = (uint8_t)qos;
     check->retain = json_is_true(json_object_get(waiting, "retain"));
-    json_array_foreach(json_object_get(waiting, "properties"), i, property) {
-        if (!is_valid_property(property, check->properties)) {
-            return false;
-        }
-        read_property(property, &check->properties);
+    for (size_t i = 0; outcome == RESTORE_OK && i < json_array_size(properties); i++) {
+        outcome = read_property(json_array_get(properties, i), &check->properties);
     }
-    if (check->topic == NULL || !is_topic(check->topic) || check->payload == NULL || qos < 0 || qos > 2) {
-        return false;
+    if (outcome == RESTORE_OK) {
+        decoding_restore(check->topic, (struct sf_text){payload, check->payloadlen},
+                         json_object_get(waiting, "decoded"));
     }
-    decoding_restore(check->topic, (struct sf_text){check->payload, payload_bytes},
-                     json_object_get(waiting, "decoded"));
-    return true;
+    return outcome;
 }
 
 void deferred_json_free(struct mosquitto_evt_acl_check *check) {

@@ -23,6 +23,7 @@
 
 #include "plugin/broker/broker.h"
 #include "plugin/options/scheduler.h"
+#include "plugin/store/state_file.h"
 #include "util/json_text.h"
 
 /* Lines that are written in one piece. */
@@ -49,8 +50,8 @@ bool deferred_json_has_message(const json_t *waiting);
 /* Its "message"; 0: it has none. */
 json_int_t deferred_json_message_id(const json_t *waiting);
 
-/* Read the message into a zeroed `check`. Call deferred_json_free in any case. false: out of memory, or it is damaged. */
-bool deferred_json_read(const json_t *waiting, struct mosquitto_evt_acl_check *check)
+/* Read the message into a zeroed `check`. Call deferred_json_free in any case. */
+enum restore_outcome deferred_json_read(const struct state_deferred *line, struct mosquitto_evt_acl_check *check)
     __attribute__((warn_unused_result));
 void deferred_json_free(struct mosquitto_evt_acl_check *check);
 

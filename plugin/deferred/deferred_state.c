@@ -95,11 +95,11 @@ struct restoring {
     struct delivery *delivery;
     struct permissions *permissions;
     struct mosquitto_evt_acl_check message; /* the last one in the file */
-    uint64_t number;                        /* of that message; 0: it could not be read */
+    enum restore_outcome reading;           /* of that message */
+    uint64_t number;                        /* of that message */
     json_int_t id;                          /* of that message in the file */
     const struct section *split;            /* the first of the groups that have got it by restore_split; NULL: none */
-    size_t n_lost;
-    size_t n_damaged;
+    size_t n_lines[RESTORE_OUTCOMES];
 };
 
 /* The share groups on the topic filter of this one. */
@@ -128,14 +128,16 @@ static const struct section *find_group_of(const struct store *store, const stru
     return member == NULL ? group : member->section;
 }
 
-static void read_message(struct restoring *restoring, const json_t *waiting) {
+static void read_message(struct restoring *restoring, const struct state_deferred *line) {
     struct tracker *tracker = &restoring->delivery->tracker;
     deferred_json_free(&restoring->message);
-    restoring->number = 0;
-    restoring->id = deferred_json_message_id(waiting);
+    restoring->id = deferred_json_message_id(line->waiting);
     restoring->split = NULL;
-    if (deferred_json_read(waiting, &restoring->message) &&
-        message_bind(&tracker->alone.message, &restoring->message)) {
+    restoring->reading = deferred_json_read(line, &restoring->message);
+    if (restoring->reading == RESTORE_OK && !message_bind(&tracker->alone.message, &restoring->message)) {
+        restoring->reading = RESTORE_NO_MEMORY;
+    }
+    if (restoring->reading == RESTORE_OK) {
         message_set_payload(&tracker->alone.message, &restoring->message);
         restoring->number = ++tracker->messages;
     }
@@ -145,9 +147,10 @@ static void read_message(struct restoring *restoring, const json_t *waiting) {
 static void restore_for(struct restoring *restoring, struct subscription *subscription, const json_t *waiting) {
     struct delivery *delivery = restoring->delivery;
     if (subscription != NULL && deferred_json_has_filter(waiting, subscription->terms.filter)) {
-        restoring->n_lost +=
-            !scheduler_restore(&delivery->scheduler, subscription, delivery->tracker.alone.message.bound,
-                               &restoring->message, restoring->number, deferred_json_progress(waiting));
+        enum restore_outcome outcome =
+            scheduler_restore(&delivery->scheduler, subscription, delivery->tracker.alone.message.bound,
+                              &restoring->message, restoring->number, deferred_json_progress(waiting));
+        restoring->n_lines[outcome]++;
     }
 }
 
@@ -180,21 +183,24 @@ static bool restore_split(struct restoring *restoring, const struct state_deferr
 
 /* Whether the last message in the file is the one that this line was written for. Somebody may have deleted or changed a line. */
 static bool has_its_message(const struct restoring *restoring, const struct state_deferred *line) {
-    return restoring->number != 0 && json_is_object(line->waiting) &&
-           deferred_json_message_id(line->waiting) == restoring->id &&
+    return json_is_object(line->waiting) && deferred_json_message_id(line->waiting) == restoring->id &&
            topic_filters_overlap(line->topic + share_topic_offset(line->topic), restoring->message.topic);
 }
 
 static void restore_line(void *user, const struct state_deferred *line) {
     struct restoring *restoring = user;
     if (deferred_json_has_message(line->waiting)) {
-        read_message(restoring, line->waiting);
+        read_message(restoring, line);
     }
     if (line->is_forgotten) {
         return;
     }
+    if (restoring->reading != RESTORE_OK) {
+        restoring->n_lines[restoring->reading]++;
+        return;
+    }
     if (!has_its_message(restoring, line)) {
-        restoring->n_damaged++;
+        restoring->n_lines[RESTORE_DAMAGED]++;
         return;
     }
     const struct section *group = find_group_of(restoring->store, line);
@@ -211,23 +217,30 @@ static void restore_line(void *user, const struct state_deferred *line) {
     }
 }
 
+static void log_losses(const struct restoring *restoring) {
+    static const char *const reasons[RESTORE_OUTCOMES] = {
+        [RESTORE_BEYOND_LIMIT] =
+            "they are beyond plugin_opt_max_topics, plugin_opt_max_waiting_bytes or the limits for "
+            "one client, or their per: fields cannot be read",
+        [RESTORE_DAMAGED] = "their messages in the state file are damaged or missing",
+        [RESTORE_NO_MEMORY] = "out of memory",
+    };
+    for (size_t outcome = RESTORE_OK + 1; outcome < RESTORE_OUTCOMES; outcome++) {
+        if (restoring->n_lines[outcome] > 0) {
+            log_warning("%zu deferred messages and watchdogs were not restored from '%s': %s. Their topics are watched "
+                        "again from their next message.",
+                        restoring->n_lines[outcome], restoring->store->path, reasons[outcome]);
+        }
+    }
+}
+
 void deferred_state_restore(struct store *store, struct delivery *delivery, struct permissions *permissions) {
-    struct restoring restoring = {.store = store, .delivery = delivery, .permissions = permissions};
+    struct restoring restoring = {
+        .store = store, .delivery = delivery, .permissions = permissions, .reading = RESTORE_DAMAGED};
     char error[STATE_FILE_ERROR_BYTES];
     if (store->path != NULL && !state_file_read_deferred(store->path, restore_line, &restoring, error)) {
         log_error("some deferred messages and watchdogs were not restored: %s.", error);
     }
     deferred_json_free(&restoring.message);
-    if (restoring.n_damaged > 0) {
-        log_warning("%zu deferred messages and watchdogs were not restored: their messages in the state file '%s' are "
-                    "damaged or missing, or memory ran out. Their topics are watched again from their next message.",
-                    restoring.n_damaged, store->path);
-    }
-    if (restoring.n_lost > 0) {
-        log_warning(
-            "%zu deferred messages and watchdogs were not restored: memory or the limits plugin_opt_max_topics and "
-            "plugin_opt_max_waiting_bytes are too small, or their per: fields cannot be read. Their topics are watched "
-            "again from their next message.",
-            restoring.n_lost);
-    }
+    log_losses(&restoring);
 }

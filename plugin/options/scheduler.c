@@ -435,7 +435,7 @@ void schedule_save(const struct schedule *schedule, schedule_save_fn *save, void
     throttle_save(schedule->throttle, (uint64_t)clock_ms(), save_deferred, &saving);
 }
 
-/* false: it is lost. */
+/* false: out of memory. */
 static bool restore_due(struct schedule *schedule, const struct subscription *subscription,
                         struct throttle_message *message, bool may_be_queued) {
     struct scheduler *scheduler = schedule->scheduler;
@@ -452,26 +452,31 @@ static bool restore_due(struct schedule *schedule, const struct subscription *su
     return pending != NULL;
 }
 
-bool scheduler_restore(struct scheduler *scheduler, struct subscription *subscription, struct sf_message *content,
-                       const struct mosquitto_evt_acl_check *check, uint64_t number, struct saved_progress progress) {
-    struct schedule *schedule = subscription->remembers ? get_schedule(scheduler, subscription) : NULL;
+enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subscription *subscription,
+                                       struct sf_message *content, const struct mosquitto_evt_acl_check *check,
+                                       uint64_t number, struct saved_progress progress) {
+    if (!subscription->remembers) {
+        return RESTORE_DAMAGED;
+    }
+    struct schedule *schedule = get_schedule(scheduler, subscription);
     if (schedule == NULL) {
-        return false;
+        return RESTORE_NO_MEMORY;
     }
     const struct throttle_ticket *ticket = throttle_ticket(schedule->throttle);
     struct throttle_message *message = describe(schedule, subscription, content, check, number);
     if (progress.stage != SAVED_NOT_DUE) {
-        return restore_due(schedule, subscription, message, progress.stage == SAVED_MAY_BE_QUEUED);
+        bool is_restored = restore_due(schedule, subscription, message, progress.stage == SAVED_MAY_BE_QUEUED);
+        return is_restored ? RESTORE_OK : RESTORE_NO_MEMORY;
     }
     if (!throttle_restore(schedule->throttle, message, scheduler->now_ms, progress.left_ms)) {
-        return false;
+        return RESTORE_BEYOND_LIMIT;
     }
     if (progress.keeps_time) {
         throttle_set_due(schedule->throttle, ticket->key, scheduler->now_ms + progress.left_ms);
     }
     pending_report(schedule, ticket->key, NULL);
     refile(schedule);
-    return true;
+    return RESTORE_OK;
 }
 
 /* ---- for operators ---- */

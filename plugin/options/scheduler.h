@@ -105,9 +105,12 @@ struct saved_progress {
     bool keeps_time; /* throttle_keeps_time was true */
 };
 
-/* Take such a message back. For a share group, `subscription` is any member. false: it is lost. */
-bool scheduler_restore(struct scheduler *scheduler, struct subscription *subscription, struct sf_message *content,
-                       const struct mosquitto_evt_acl_check *check, uint64_t number, struct saved_progress progress)
+enum restore_outcome { RESTORE_OK, RESTORE_BEYOND_LIMIT, RESTORE_DAMAGED, RESTORE_NO_MEMORY, RESTORE_OUTCOMES };
+
+/* Take such a message back. For a share group, `subscription` is any member. */
+enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subscription *subscription,
+                                       struct sf_message *content, const struct mosquitto_evt_acl_check *check,
+                                       uint64_t number, struct saved_progress progress)
     __attribute__((warn_unused_result));
 
 /* ---- for operators ---- */

@@ -72,6 +72,7 @@ struct state_deferred {
     const char *client;
     const char *topic;
     const json_t *waiting;
+    struct sf_text payload; /* the digits of its "payload", which may be empty in `waiting`; data NULL: it has none */
     bool is_forgotten;
 };
 typedef void state_deferred_fn(void *user, const struct state_deferred *line);

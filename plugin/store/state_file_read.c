@@ -29,7 +29,8 @@ struct reader {
     bool (*read)(struct reader *reader, json_t *line); /* for those after the first */
 
     /* for state_file_read_deferred */
-    json_int_t *forgotten; /* numbers */
+    struct sf_text payload; /* see find_payload */
+    json_int_t *forgotten;  /* numbers */
     size_t n_forgotten, forgotten_capacity;
     json_int_t highest_number;
     state_deferred_fn *take;
@@ -161,10 +162,7 @@ static bool has_memory_for_line(size_t bytes) {
     return room != NULL;
 }
 
-static bool read_line(struct reader *reader, const char *text, size_t bytes) {
-    if (reader->mark != NULL && strstr(text, reader->mark) == NULL) {
-        return true;
-    }
+static bool parse_line(struct reader *reader, const char *text, size_t bytes) {
     if (!has_memory_for_line(bytes)) {
         return fail_memory(reader);
     }
@@ -176,6 +174,39 @@ static bool read_line(struct reader *reader, const char *text, size_t bytes) {
     }
     bool good = reader->line == 1 ? read_first_line(reader, line) : reader->read(reader, line);
     json_decref(line);
+    return good;
+}
+
+/* The digits of the payload in a line, if they are as the plugin writes them. data NULL: there are none. */
+static struct sf_text find_payload(const char *text) {
+    static const char key[] = ",\"payload\":\"";
+    const char *found = strstr(text, key);
+    if (found == NULL) {
+        return (struct sf_text){0};
+    }
+    const char *digits = found + strlen(key);
+    size_t bytes = strspn(digits, "0123456789abcdef");
+    return digits[bytes] == '"' ? (struct sf_text){digits, bytes} : (struct sf_text){0};
+}
+
+/* Payloads can be most of the file, and jansson takes 20 ns for each character. It gets the line without them. */
+static bool read_line(struct reader *reader, const char *text, size_t bytes) {
+    if (reader->mark != NULL && strstr(text, reader->mark) == NULL) {
+        return true;
+    }
+    const struct sf_text payload = reader->payload = find_payload(text);
+    if (payload.data == NULL) {
+        return parse_line(reader, text, bytes);
+    }
+    size_t before = (size_t)(payload.data - text), rest_bytes = bytes - payload.bytes;
+    char *rest = malloc(rest_bytes);
+    if (rest == NULL) {
+        return fail_memory(reader);
+    }
+    memcpy(rest, text, before);
+    memcpy(rest + before, payload.data + payload.bytes, rest_bytes - before);
+    bool good = parse_line(reader, rest, rest_bytes);
+    free(rest);
     return good;
 }
 
@@ -297,6 +328,11 @@ static bool read_deferred(struct reader *reader, json_t *line) {
                                                                    sizeof number, compare_numbers) != NULL;
         deferred.is_forgotten |= number != 0 && number <= reader->highest_number;
         reader->highest_number = number > reader->highest_number ? number : reader->highest_number;
+        deferred.payload = reader->payload;
+        if (deferred.payload.data == NULL) { /* another program has rewritten the line */
+            const json_t *payload = json_object_get(deferred.waiting, "payload");
+            deferred.payload = (struct sf_text){json_string_value(payload), json_string_length(payload)};
+        }
         reader->take(reader->user, &deferred);
     }
     return true;
