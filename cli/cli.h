@@ -30,6 +30,7 @@ struct cli {
     struct sf_options options;
     size_t max_payload_bytes;
     bool per_topic;
+    bool publisher;
     const struct format_topics *format; /* where --format applies; NULL: not given */
     struct sf_text payload;             /* without data: not given */
     bool subscription;                  /* the argument is a whole subscription string */

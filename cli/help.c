@@ -87,6 +87,7 @@ static const struct text details[] = {
                 "  --strict-integers         RocketMQ's rule for integer literals\n"
                 "  --dialects LIST           the dialects that may be used (kv,sql,tag)\n"},
     {"grep",    "  --per-topic               per: never joins topics\n"},
+    {"rules",   "  --publisher               the broker sets publisher, publisher_user and received\n"},
     {"check explain split", "\nExit status: 0 valid; 1 invalid;\n"},
     {"match",   "\nExit status: 0 match, or all lines answered; 1 no match; 2 invalid filter; 65 a bad line of input;\n"},
     {"grep",    "\nExit status: 0 a line was selected; 1 none was; 2 invalid filter; 65 a bad line of input;\n"},

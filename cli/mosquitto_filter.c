@@ -129,6 +129,7 @@ enum {
     OPTION_MAX_EXPRESSION_BYTES,
     OPTION_MAX_PAYLOAD_BYTES,
     OPTION_PER_TOPIC,
+    OPTION_PUBLISHER,
     OPTION_FORMAT,
     OPTION_PLAIN,
     OPTION_PAYLOAD,
@@ -154,6 +155,7 @@ static const struct option long_options[] = {
     {"payload-hex", required_argument, NULL, OPTION_PAYLOAD_HEX},
     {"max-payload-bytes", required_argument, NULL, OPTION_MAX_PAYLOAD_BYTES},
     {"per-topic", no_argument, NULL, OPTION_PER_TOPIC},
+    {"publisher", no_argument, NULL, OPTION_PUBLISHER},
     {"format", required_argument, NULL, OPTION_FORMAT},
     {"plain", no_argument, NULL, OPTION_PLAIN},
     {"invert-match", no_argument, NULL, 'v'},
@@ -207,6 +209,9 @@ static bool take_option(struct cli *cli, int option, char *argument) {
         return set_max_payload_bytes(cli, argument);
     case OPTION_PER_TOPIC:
         cli->per_topic = true;
+        return true;
+    case OPTION_PUBLISHER:
+        cli->publisher = true;
         return true;
     case OPTION_FORMAT:
         return set_format(cli, argument);

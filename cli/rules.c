@@ -4,6 +4,7 @@
  * which rule decides; or which filter its "subscriptions" give to a client. Without a topic it only checks the file, with its
  * settings, as the broker does. */
 #include "cli/cli.h"
+#include "config/rule_lint.h"
 #include "config/settings.h"
 #include "util/topics.h"
 
@@ -27,6 +28,7 @@ static bool load(const struct cli *cli, struct content *content) {
     struct live_settings live = settings.live;
     settings.config_file = cli->arguments[0];
     settings.max_payload_bytes = cli->max_payload_bytes;
+    settings.publisher = cli->publisher;
     settings.may_wait = true;
     bool good =
         settings_read_file(&settings, &live, &content->rules, &content->default_filters, error);
@@ -39,26 +41,20 @@ static bool load(const struct cli *cli, struct content *content) {
     return good;
 }
 
-static void print_notes(const char *kind, const char *name, const char *topic,
-                        const json_t *notes) {
-    for (size_t i = 0; i < json_array_size(notes); i++) {
-        complain("note: %s \"%s\" on %s: %s", kind, name, topic,
-                 json_string_value(json_array_get(notes, i)));
+static void print_config_note(void *user, const struct config_note *note) {
+    (void)user;
+    if (note->is_warning) {
+        complain("warning: %s \"%s\" on %s: %s (--publisher checks the file with that setting)",
+                 note->kind, note->name, note->topic, note->text);
+    } else {
+        complain("note: %s \"%s\" on %s: %s", note->kind, note->name, note->topic, note->text);
     }
 }
 
 static void print_summary(const struct content *content) {
     const struct rules *rules = content->rules;
     const struct default_filters *default_filters = content->default_filters;
-    for (size_t i = 0; i < rules->n; i++) {
-        const struct rule *rule = &rules->list[i];
-        print_notes("rule", rule->name, rule->topic, rule->notes);
-    }
-    for (size_t i = 0; i < default_filters->n; i++) {
-        const struct default_filter *default_filter = &default_filters->list[i];
-        print_notes("subscription", default_filter->name, default_filter->topic,
-                    default_filter->notes);
-    }
+    rule_lint_visit(rules, default_filters, print_config_note, NULL);
     printf("valid, %zu rule%s", rules->n, rules->n == 1 ? "" : "s");
     if (default_filters->n > 0) {
         printf(", %zu subscription%s", default_filters->n, default_filters->n == 1 ? "" : "s");

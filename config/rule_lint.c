@@ -62,38 +62,69 @@ static void note_accents(const struct notes *notes) {
     }
 }
 
-/* Whether a level has %u or %c, which an acl_file replaces. */
-static bool has_placeholder(const char *level, size_t bytes) {
-    for (size_t i = 0; i + 1 < bytes; i++) {
-        if (level[i] == '%' && (level[i + 1] == 'u' || level[i + 1] == 'c')) {
+/* Habits from other programs, in the order of their reasons in note_habits. */
+enum { HAS_ACL_NAME = 1, HAS_VARIABLE = 2, HAS_WILDCARD = 4, HAS_OUTER_SLASH = 8 };
+
+static bool contains(struct sf_text level, const char *part) {
+    for (size_t i = 0; i < level.bytes; i++) {
+        if (sf_text_starts_with((struct sf_text){level.data + i, level.bytes - i}, part)) {
             return true;
         }
     }
     return false;
 }
 
-static void note_placeholder(const struct notes *notes) {
-    const char *topic = notes->topic;
-    if (!has_placeholder(topic, strlen(topic))) {
-        return;
+static unsigned find_habits(struct sf_text level) {
+    unsigned habits = 0;
+    if (contains(level, "%u") || contains(level, "%c")) {
+        habits |= HAS_ACL_NAME;
     }
-    char *wide = strdup(topic); /* with + in these levels */
-    char *end = wide;
-    for (const char *level = topic; wide != NULL; level++) {
-        size_t bytes = strcspn(level, "/");
-        bool is_placeholder = has_placeholder(level, bytes);
-        memcpy(end, is_placeholder ? "+" : level, is_placeholder ? 1 : bytes);
-        end += is_placeholder ? 1 : bytes;
-        level += bytes;
-        *end++ = *level;
-        if (*level == '\0') {
-            break;
+    if (contains(level, "${")) {
+        habits |= HAS_VARIABLE;
+    }
+    if ((contains(level, "*") || contains(level, ">")) && !contains(level, "?")) {
+        habits |= HAS_WILDCARD;
+    }
+    return habits;
+}
+
+/* Write the topic filter that was probably meant; `meant` has room for one more byte than `topic`. Returns what differs. */
+static unsigned write_meant(const char *topic, char *meant) {
+    /* NATS and AMQP have dots between levels. */
+    bool has_dots = strchr(topic, '/') == NULL && (strstr(topic, ".*") != NULL || strstr(topic, ".>") != NULL);
+    const char *at = topic + strspn(topic, "/");
+    unsigned habits = at == topic ? 0 : HAS_OUTER_SLASH;
+    for (bool is_last = false; !is_last; at++) {
+        struct sf_text level = {at, strcspn(at, has_dots ? "." : "/")};
+        at += level.bytes;
+        is_last = *at == '\0';
+        unsigned found = is_last && level.bytes == 0 ? HAS_OUTER_SLASH : find_habits(level);
+        if (found != 0) {
+            level = (struct sf_text){is_last && strspn(level.data, "*>") == level.bytes ? "#" : "+", 1};
+        }
+        memcpy(meant, level.data, level.bytes);
+        meant += level.bytes;
+        *meant++ = is_last ? '\0' : '/';
+        habits |= found;
+    }
+    return habits;
+}
+
+static void note_habits(const struct notes *notes) {
+    static const char *const reasons[] = {
+        "only an acl_file replaces %u and %c, here they are plain text",
+        "${...} is plain text in a topic",
+        "* and > are plain text in a topic, whose wildcards are + and #",
+        "a slash at either end of a topic makes an empty level, which few messages have",
+    };
+    char *meant = malloc(strlen(notes->topic) + 2);
+    unsigned habits = meant == NULL ? 0 : write_meant(notes->topic, meant);
+    for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++) {
+        if ((habits & 1U << i) != 0) {
+            note_topic(notes, reasons[i], meant);
         }
     }
-    if (wide != NULL) {
-        note_topic(notes, "only an acl_file replaces %u and %c, here they are plain text", wide);
-    }
-    free(wide);
+    free(meant);
 }
 
 /* Somebody wrote a whole subscription string, or only its escapes. */
@@ -121,7 +152,7 @@ void rule_lint_topic(json_t *list, const char *sent, const char *topic, const ch
     const struct notes notes = {.list = list, .sent = sent, .topic = topic, .place = place};
     note_unseen(&notes);
     note_accents(&notes);
-    note_placeholder(&notes);
+    note_habits(&notes);
     note_filter(&notes);
 }
 
@@ -174,8 +205,7 @@ static void note_part(struct notes *notes, const char *part, const struct sf_fil
     sf_filter_write_notes(filter, json_string_value(source), json_string_length(source), false, pass_on, notes);
     note_client(notes, filter);
     if (needs_username(filter)) {
-        entry_note(notes->list,
-                   "clients without a user name can %s nothing there; add OR $username IS NULL if they should",
+        entry_note(notes->list, "clients without a user name can %s nothing there; give them a login if they should",
                    is_write ? "publish" : "read");
     } else if (is_write && needs_properties(notes->empty, filter)) {
         entry_note(notes->list, "MQTT 3 clients can publish nothing there: their messages have no User Properties");
@@ -204,18 +234,33 @@ static bool reads_field(const struct sf_filter *filter, const char *start) {
     return false;
 }
 
-/* The Sparkplug topics among those of a rule, as a new string. NULL: there are none, or out of memory. */
+/* Whether a filter has IS NULL, other than for $username. */
+static bool asks_for_missing(const struct sf_filter *filter) {
+    static const char username[] = "$username";
+    const char *text = filter == NULL ? "" : sf_filter_text(filter, NULL);
+    for (const char *at = text; (at = strstr(at, " IS NULL")) != NULL; at++) {
+        if ((size_t)(at - text) < strlen(username) || memcmp(at - strlen(username), username, strlen(username)) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The Sparkplug topics among those of a rule, as a new string. If the rule does not name them, they begin at its first
+ * wildcard: the levels before that may be a mount point. NULL: there are none, or out of memory. */
 static json_t *sparkplug_topics(const char *topic) {
     const char *name = strstr(topic, "spBv1.0/");
     if (name != NULL) {
         return strstr(name, "/STATE/") == NULL ? json_string(topic) : NULL;
     }
-    if (strcmp(topic, "#") == 0) {
-        return json_string("spBv1.0/#");
+    int start = (int)strcspn(topic, "+#");
+    const char *rest = topic + start;
+    if (rest[0] == '#') {
+        return json_sprintf("%.*sspBv1.0/#", start, topic);
     }
-    const bool has_some = topic[0] == '+' && (strstr(topic, "DATA/") != NULL || strstr(topic, "BIRTH/") != NULL ||
-                                              strstr(topic, "CMD/") != NULL || topic[strspn(topic, "+/#")] == '\0');
-    return has_some ? json_sprintf("spBv1.0%s", topic + 1) : NULL;
+    const bool has_some = rest[0] == '+' && (strstr(rest, "DATA/") != NULL || strstr(rest, "BIRTH/") != NULL ||
+                                             strstr(rest, "CMD/") != NULL || rest[strspn(rest, "+/#")] == '\0');
+    return has_some ? json_sprintf("%.*sspBv1.0%s", start, topic, rest + 1) : NULL;
 }
 
 static bool is_decoded(const struct format_topics *formats, const char *topic) {
@@ -227,19 +272,29 @@ static bool is_decoded(const struct format_topics *formats, const char *topic) {
     return false;
 }
 
-/* Where a rule is only for Sparkplug, every field counts. Elsewhere most are those of JSON payloads. */
-static void note_format(const struct rule *rule, const struct format_topics *formats) {
-    const char *field = strstr(rule->topic, "spBv1.0/") != NULL ? "." : ".metrics";
-    if (!reads_field(rule->read, field) && !reads_field(rule->write, field)) {
-        return;
+/* Where a rule is only for Sparkplug, every field counts. Elsewhere most are those of JSON payloads. A topic such as
+ * servers/# is seldom a mount point, so there the note is only for rules that a missing format would open. */
+static bool may_need_format(const struct rule *rule, const struct format_topics *formats) {
+    if (strstr(rule->topic, "spBv1.0/") != NULL) {
+        return reads_field(rule->read, ".") || reads_field(rule->write, ".");
     }
-    json_t *topics = sparkplug_topics(rule->topic);
+    if (!reads_field(rule->read, ".metrics") && !reads_field(rule->write, ".metrics")) {
+        return false;
+    }
+    return rule->topic[0] == '+' || rule->topic[0] == '#' ||
+           ((asks_for_missing(rule->read) || asks_for_missing(rule->write)) &&
+            !format_topics_overlap(formats, rule->topic));
+}
+
+static void note_format(const struct rule *rule, const struct format_topics *formats) {
+    json_t *topics = may_need_format(rule, formats) ? sparkplug_topics(rule->topic) : NULL;
     const char *topic = json_string_value(topics);
     if (topic != NULL && !is_decoded(formats, topic)) {
-        entry_note(rule->notes,
-                   "it reads fields of Sparkplug messages, which are all missing without a format, so IS NULL allows "
-                   "everything; add {\"topic\": \"%.*sspBv1.0/#\", \"format\": \"sparkplug\"} to \"formats\"",
-                   (int)(strstr(topic, "spBv1.0/") - topic), topic);
+        entry_note(
+            rule->notes,
+            "in Sparkplug messages, the fields that it reads are all missing without a format, so IS NULL allows "
+            "everything; for these, add {\"topic\": \"%.*sspBv1.0/#\", \"format\": \"sparkplug\"} to \"formats\"",
+            (int)(strstr(topic, "spBv1.0/") - topic), topic);
     }
     json_decref(topics);
 }
@@ -247,5 +302,90 @@ static void note_format(const struct rule *rule, const struct format_topics *for
 void rule_lint_formats(struct rules *rules, const struct format_topics *formats) {
     for (size_t i = 0; i < rules->n; i++) {
         note_format(&rules->list[i], formats);
+    }
+}
+
+/* ---- plugin_opt_publisher ---- */
+
+/* The first property of that setting that a filter (NULL: none) reads; NULL: none. Many clients have a `received` of their
+ * own, so `with_received` says whether that one counts. */
+static const char *find_publisher(const struct sf_filter *filter, bool with_received) {
+    const char *name;
+    for (size_t i = 0; filter != NULL && (name = sf_filter_property(filter, i, NULL)) != NULL; i++) {
+        if (strcmp(name, PROPERTY_PUBLISHER) == 0 || strcmp(name, PROPERTY_PUBLISHER_USER) == 0 ||
+            (with_received && strcmp(name, PROPERTY_RECEIVED) == 0)) {
+            return name;
+        }
+    }
+    return NULL;
+}
+
+static void note_publisher_is_off(struct rule *rule) {
+    const char *read = find_publisher(rule->read, false);
+    const char *written = find_publisher(rule->write, true);
+    size_t n_before = json_array_size(rule->notes);
+    if (read != NULL) {
+        entry_note(rule->notes,
+                   "\"read\" reads %s, which is missing or forged unless plugin_opt_publisher is true; set that "
+                   "directly below the line that loads the plugin, and restart",
+                   read);
+    }
+    if (written != NULL) {
+        entry_note(rule->notes,
+                   "\"write\" reads %s, which any client can set, and with plugin_opt_publisher true the broker would "
+                   "not start; use $clientid and $username",
+                   written);
+    }
+    if (read != NULL || find_publisher(rule->write, false) != NULL) {
+        rule->n_warnings = json_array_size(rule->notes) - n_before;
+    }
+}
+
+bool rule_lint_publisher(struct rules *rules, bool is_on, char error[RULES_ERROR_BYTES]) {
+    for (size_t i = 0; i < rules->n; i++) {
+        struct rule *rule = &rules->list[i];
+        const char *written = find_publisher(rule->write, true);
+        if (!is_on) {
+            note_publisher_is_off(rule);
+        } else if (written != NULL) {
+            snprintf(error, RULES_ERROR_BYTES,
+                     "rule \"%s\": \"write\" reads %s, which a message gets only afterwards (plugin_opt_publisher); "
+                     "use $clientid and $username",
+                     rule->name, written);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- all notes of a file ---- */
+
+static void visit_notes(struct config_note note, const json_t *list, size_t n_warnings, config_note_fn *visit,
+                        void *user) {
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        note.text = json_string_value(json_array_get(list, i));
+        note.is_warning = i + n_warnings >= json_array_size(list);
+        visit(user, &note);
+    }
+}
+
+void rule_lint_visit(const struct rules *rules, const struct default_filters *default_filters, config_note_fn *visit,
+                     void *user) {
+    for (const struct rule *rule = rules->list; rule < rules->list + rules->n; rule++) {
+        const struct config_note note = {.kind = "rule", .name = rule->name, .topic = rule->topic};
+        visit_notes(note, rule->notes, rule->n_warnings, visit, user);
+    }
+    for (size_t i = 0; i < default_filters->n; i++) {
+        const struct default_filter *entry = &default_filters->list[i];
+        const struct config_note note = {.kind = "subscription", .name = entry->name, .topic = entry->topic};
+        visit_notes(note, entry->notes, 0, visit, user);
+    }
+    for (size_t i = 0; i < rules->formats.n; i++) {
+        const struct config_note note = {
+            .kind = "format", .name = FORMAT_SPARKPLUG, .topic = rules->formats.filters[i]};
+        json_t *list = json_array();
+        note_habits(&(struct notes){.list = list, .topic = note.topic});
+        visit_notes(note, list, 0, visit, user);
+        json_decref(list);
     }
 }

@@ -24,6 +24,11 @@
 
 enum { RULES_ERROR_BYTES = 400, RULES_MAX = 10000, RULE_NAME_BYTES = 256 /* 64 characters */ };
 
+/* The User Properties of plugin_opt_publisher. */
+#define PROPERTY_PUBLISHER      "publisher"
+#define PROPERTY_PUBLISHER_USER "publisher_user"
+#define PROPERTY_RECEIVED       "received"
+
 struct rule {
     json_t *source;          /* as the operator wrote it */
     const char *name;        /* can be a level of a topic */
@@ -33,7 +38,8 @@ struct rule {
     bool read_needs_payload;
     bool write_needs_payload;
     bool write_needs_username;
-    json_t *notes; /* for its author: a list of sentences (notes.h) */
+    json_t *notes;     /* for its author: a list of sentences (rule_lint.h) */
+    size_t n_warnings; /* so many notes at the end say that it may allow too much */
 };
 
 /* The rules of one file. They never change; if the file changes, it is read into a new struct. */

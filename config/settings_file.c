@@ -6,6 +6,7 @@
 #include "config/settings_internal.h"
 
 #include "config/format_list.h"
+#include "config/rule_lint.h"
 #include "util/log_text.h"
 #include "util/read_file.h"
 
@@ -168,7 +169,8 @@ static bool read_lists(const struct settings *settings, const json_t *object, st
                                                   ? NULL
                                                   : default_filters_read(json_object_get(object, DEFAULT_FILTERS),
                                                                          &options, settings->max_payload_bytes, why);
-    if (default_filters == NULL || !format_list_read(rules, json_object_get(object, FORMATS), why)) {
+    if (default_filters == NULL || !format_list_read(rules, json_object_get(object, FORMATS), why) ||
+        !rule_lint_publisher(rules, settings->publisher, why)) {
         default_filters_free(default_filters);
         rules_free(rules);
         snprintf(error, SETTINGS_ERROR_BYTES, "config_file '%s': %s", settings->config_file, why);

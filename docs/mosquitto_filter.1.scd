@@ -55,7 +55,7 @@ recognized by a slash or wildcard (also *%23* or *%2B*) before its question mark
 
 # OPTIONS
 
-The first six should have the same values as in the broker's configuration.
+The first seven should have the same values as in the broker's configuration.
 
 *--tag-key* _name_
 	The User Property that carries the tag, instead of TAGS (*plugin_opt_tag_key*).
@@ -75,6 +75,9 @@ The first six should have the same values as in the broker's configuration.
 
 *--per-topic*
 	Topics never share the state of delivery options (*plugin_opt_per_topic*).
+
+*--publisher*
+	For *rules*: check the file for a broker that says who published each message (*plugin_opt_publisher*).
 
 *--format sparkplug*
 	For *grep* and *match*: decode Sparkplug B on Sparkplug's topics. *rules* follows *formats* in its file. Only *grep* sees births, so

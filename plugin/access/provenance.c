@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/access/provenance.h"
 
+#include "config/rules.h"
 #include "plugin/broker/log.h"
 #include "plugin/broker/user_property.h"
 #include "util/clock.h"
@@ -9,11 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PUBLISHER "publisher"
-#define USER      "publisher_user"
-#define RECEIVED  "received"
-
-static const char *const names[] = {PUBLISHER, USER, RECEIVED};
+static const char *const names[] = {PROPERTY_PUBLISHER, PROPERTY_PUBLISHER_USER, PROPERTY_RECEIVED};
 enum { N_NAMES = sizeof names / sizeof names[0] };
 
 static void log_first(const struct mosquitto *client, const char *topic) {
@@ -21,8 +18,9 @@ static void log_first(const struct mosquitto *client, const char *topic) {
     char shown_id[LOG_TEXT_BYTES], shown_topic[LOG_TEXT_BYTES];
     if (!is_logged) {
         is_logged = true;
-        log_warning("client %s: a message on '%s' was refused, because it has the User Property " PUBLISHER ", " USER
-                    " or " RECEIVED ". Only this broker sets them (plugin_opt_publisher). If the client is a bridge to "
+        log_warning("client %s: a message on '%s' was refused, because it has the User Property " PROPERTY_PUBLISHER
+                    ", " PROPERTY_PUBLISHER_USER " or " PROPERTY_RECEIVED
+                    ". Only this broker sets them (plugin_opt_publisher). If the client is a bridge to "
                     "another broker with this option, make both nodes of a cluster. This is logged once.",
                     log_text(shown_id, mosquitto_client_id(client)), log_text(shown_topic, topic));
     }
@@ -44,36 +42,9 @@ int provenance_mark(struct mosquitto_evt_message *message) {
     char received[24];
     snprintf(received, sizeof received, "%" PRId64, clock_wall_ms());
     const struct user_property added[] = {
-        {PUBLISHER, mosquitto_client_id(message->client)},
-        {USER, mosquitto_client_username(message->client)},
-        {RECEIVED, received},
+        {PROPERTY_PUBLISHER, mosquitto_client_id(message->client)},
+        {PROPERTY_PUBLISHER_USER, mosquitto_client_username(message->client)},
+        {PROPERTY_RECEIVED, received},
     };
     return user_property_add(message, added, sizeof added / sizeof added[0]);
-}
-
-/* The first of the properties that a filter reads; NULL: none. */
-static const char *find_read(const struct sf_filter *filter) {
-    const char *read;
-    for (size_t i = 0; (read = sf_filter_property(filter, i, NULL)) != NULL; i++) {
-        if (user_property_is_one_of(read, names, N_NAMES)) {
-            return read;
-        }
-    }
-    return NULL;
-}
-
-bool provenance_accepts_rules(const struct rules *rules, char error[RULES_ERROR_BYTES]) {
-    for (size_t i = 0; i < rules->n; i++) {
-        const struct rule *rule = &rules->list[i];
-        const char *read = rule->write == NULL ? NULL : find_read(rule->write);
-        if (read != NULL) {
-            snprintf(
-                error, RULES_ERROR_BYTES,
-                "rule \"%s\": \"write\" reads %s, which a message gets only afterwards (plugin_opt_publisher); use "
-                "$clientid and $username",
-                rule->name, read);
-            return false;
-        }
-    }
-    return true;
 }

@@ -11,8 +11,6 @@
 #ifndef PLUGIN_PROVENANCE_H
 #define PLUGIN_PROVENANCE_H
 
-#include "config/rules.h"
-
 #include <stdbool.h>
 
 struct mosquitto_evt_acl_check;
@@ -25,9 +23,5 @@ bool provenance_may_write(const struct mosquitto_evt_acl_check *check);
 /* For MESSAGE_IN: add the properties. MOSQ_ERR_SUCCESS; MOSQ_ERR_ACL_DENIED: a bridge of this broker brings them;
  * MOSQ_ERR_NOMEM. Not for messages from another node of a cluster, where they were published. */
 int provenance_mark(struct mosquitto_evt_message *message);
-
-/* Whether no `write` rule reads the properties: rules decide before the broker adds them. false: `error` names the rule, and says
- * what to read instead. */
-bool provenance_accepts_rules(const struct rules *rules, char error[RULES_ERROR_BYTES]);
 
 #endif

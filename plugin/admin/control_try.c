@@ -5,7 +5,6 @@
 #include "dryrun/as_sent.h"
 #include "dryrun/topic_lint.h"
 #include "filter/host.h"
-#include "plugin/access/provenance.h"
 #include "plugin/admin/sample_message.h"
 #include "plugin/admin/timeline.h"
 #include "plugin/admin/trial.h"
@@ -225,11 +224,13 @@ json_t *control_try_rules(const struct status *status, json_t *command, const ch
     }
     struct rules *rules = rules_read(others, status->settings->max_payload_bytes, why);
     json_t *data = NULL;
-    if (rules == NULL || (status->settings->publisher && !provenance_accepts_rules(rules, why))) {
+    if (rules != NULL) {
+        rule_lint_formats(rules, decoding_formats()->topics);
+    }
+    if (rules == NULL || !rule_lint_publisher(rules, status->settings->publisher, why)) {
         *error = why;
     } else {
         data = decide(rules, command, username, clientid, is_write, error);
-        rule_lint_formats(rules, decoding_formats()->topics);
         note_rules(rules, data);
     }
     rules_free(rules);

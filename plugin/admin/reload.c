@@ -2,8 +2,8 @@
 #include "plugin/admin/reload.h"
 
 #include "config/format_list.h"
+#include "config/rule_lint.h"
 #include "filter/base/hash.h"
-#include "plugin/access/provenance.h"
 #include "plugin/broker/decoding.h"
 #include "plugin/broker/log.h"
 
@@ -20,29 +20,31 @@ struct config {
     struct default_filters *default_filters;
 };
 
-/* *n counts the notes of all entries. */
-static void log_notes(const char *kind, const char *name, const char *topic, const json_t *notes, size_t *n) {
+/* Warnings are counted apart, so that other notes cannot hide them. */
+struct note_counts {
+    size_t notices;
+    size_t warnings;
+    size_t skipped;
+};
+
+static void log_note(void *user, const struct config_note *note) {
+    struct note_counts *counts = user;
     char shown[LOG_TEXT_BYTES];
-    for (size_t i = 0; i < json_array_size(notes); i++) {
-        if (++*n <= MAX_LOGGED_NOTES) {
-            log_notice("%s \"%s\" on %s: %s.", kind, name, log_text(shown, topic),
-                       json_string_value(json_array_get(notes, i)));
-        }
+    size_t n = note->is_warning ? ++counts->warnings : ++counts->notices;
+    if (n > MAX_LOGGED_NOTES) {
+        counts->skipped++;
+    } else if (note->is_warning) {
+        log_warning("%s \"%s\" on %s: %s.", note->kind, note->name, log_text(shown, note->topic), note->text);
+    } else {
+        log_notice("%s \"%s\" on %s: %s.", note->kind, note->name, log_text(shown, note->topic), note->text);
     }
 }
 
 static void log_all_notes(const struct rules *rules, const struct default_filters *default_filters) {
-    size_t n = 0;
-    for (size_t i = 0; i < rules->n; i++) {
-        log_notes("rule", rules->list[i].name, rules->list[i].topic, rules->list[i].notes, &n);
-    }
-    for (size_t i = 0; i < default_filters->n; i++) {
-        log_notes("subscription", default_filters->list[i].name, default_filters->list[i].topic,
-                  default_filters->list[i].notes, &n);
-    }
-    if (n > MAX_LOGGED_NOTES) {
-        log_notice("more notes on the config_file: %zu. 'mosquitto_filter rules FILE' shows all.",
-                   n - MAX_LOGGED_NOTES);
+    struct note_counts counts = {0};
+    rule_lint_visit(rules, default_filters, log_note, &counts);
+    if (counts.skipped > 0) {
+        log_notice("more notes on the config_file: %zu. 'mosquitto_filter rules FILE' shows all.", counts.skipped);
     }
 }
 
@@ -65,9 +67,6 @@ static void describe_change(const struct reload *file, const struct live_setting
 
 bool reload_can_apply(const struct reload *file, const struct rules *rules, char error[SETTINGS_ERROR_BYTES]) {
     bool has_rules = rules != NULL && rules->n > 0;
-    if (has_rules && file->settings->publisher && !provenance_accepts_rules(rules, error)) {
-        return false;
-    }
     if (!file->is_for_some || !(has_rules || file->settings->publisher)) {
         return true;
     }

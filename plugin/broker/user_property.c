@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-bool user_property_is_one_of(const char *name, const char *const *names, size_t n) {
+static bool is_one_of(const char *name, const char *const *names, size_t n) {
     for (size_t i = 0; i < n; i++) {
         if (strcmp(name, names[i]) == 0) {
             return true;
@@ -17,11 +17,11 @@ bool user_property_is_one_of(const char *name, const char *const *names, size_t 
 static bool has_name(const mosquitto_property *property, const char *const *names, size_t n) {
     if (quirk_property.name != NULL) {
         const char *name = quirk_property.name(property);
-        return name != NULL && user_property_is_one_of(name, names, n);
+        return name != NULL && is_one_of(name, names, n);
     }
     char *name = NULL, *value = NULL;
     bool is_read = mosquitto_property_read_string_pair(property, MQTT_PROP_USER_PROPERTY, &name, &value, false) != NULL;
-    bool found = !is_read || (name != NULL && user_property_is_one_of(name, names, n));
+    bool found = !is_read || (name != NULL && is_one_of(name, names, n));
     mosquitto_free(name);
     mosquitto_free(value);
     return found;

@@ -16,9 +16,6 @@ struct user_property {
     const char *value; /* NULL: the message does not get this one */
 };
 
-/* Whether `name` is one of these names. */
-bool user_property_is_one_of(const char *name, const char *const *names, size_t n);
-
 /* The first User Property of `list` that has one of the names; NULL: none has. If memory runs out, any one counts, so that none
  * gets through. */
 const mosquitto_property *user_property_find(const mosquitto_property *list, const char *const *names, size_t n);

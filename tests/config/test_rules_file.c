@@ -131,6 +131,17 @@ static void test_advice_for_topics(void) {
         {"'t?x=1'", "t"},
         {"'my home/%2B/up?.temp>20'", "my home/1/up"},
         {"'t/%23'", "t/1/2"},
+        {"'sensors/*'", "sensors/1/temp"},
+        {"'sensors/**'", "sensors/1/temp"},
+        {"'sensors/*/temp'", "sensors/1/temp"},
+        {"'sensors/temp*'", "sensors/temp1"},
+        {"'sensors/>'", "sensors/1/temp"},
+        {"'sensors.*.up.>'", "sensors/1/up/temp"},
+        {"'sensors/${username}'", "sensors/acme"},
+        {"'sensors/'", "sensors/1"},
+        {"'/sensors/#'", "sensors/1"},
+        {"'/s/${clientid}/*/'", "s/c1/up/1"},
+        {"'/'", "t"},
     };
     static const char write[] = "; write \"topic\": ";
     for (size_t i = 0; i < N_ROWS(rows); i++) {
@@ -192,6 +203,12 @@ static void test_notes_about_formats(void) {
         {"#", "'read': '.metrics.a IS NULL'", NULL, "spBv1.0/#"},
         {"+/+/DDATA/#", "'read': '.metrics.a IS NULL'", NULL, "spBv1.0/#"},
         {"+/+/#", "'read': '.metrics.a IS NULL'", NULL, "spBv1.0/#"},
+        {"site/#", "'read': '.metrics.a IS NULL'", "spBv1.0/#", "site/spBv1.0/#"},
+        {"a/b/+/+/DCMD/#", "'write': '.metrics.a IS NULL'", NULL, "a/b/spBv1.0/#"},
+        {"site/#", "'read': '.metrics.a IS NULL'", "+/spBv1.0/#", ""},
+        {"site/#", "'read': '.metrics.a IS NULL'", "site/a/spBv1.0/#", ""},
+        {"site/+/stats", "'read': '.metrics.a IS NULL'", NULL, ""},
+        {"servers/#", "'read': '$username IS NULL OR .metrics.cpu > 1'", "spBv1.0/#", ""},
         {"#", "'read': '.metrics.a IS NULL'", "spBv1.0/#", ""},
         {"spBv1.0/g/#", "'read': '.metrics.a IS NULL'", "#", ""},
         {"#", "'read': '.secret IS NULL'", NULL, ""},
@@ -217,10 +234,41 @@ static void test_notes_about_formats(void) {
     }
 }
 
+static void test_rules_and_the_setting_publisher(void) {
+    static const struct {
+        const char *rule;
+        const char *note; /* while the setting is off; "": none */
+        size_t n_warnings;
+        bool loads_with_it;
+    } rows[] = {
+        {"'read': 'publisher_user = $username'", "\"read\" reads publisher_user, which", 1, true},
+        {"'read': 'x = 1 OR publisher IS NULL'", "\"read\" reads publisher, which", 1, true},
+        {"'write': 'publisher_user = 1'", "the broker would not start", 1, false},
+        {"'read': 'publisher = 1', 'write': 'publisher = 1'", "would not start", 2, false},
+        {"'write': 'received IS NULL'", "the broker would not start", 0, false},
+        {"'read': 'received > 1 AND .publisher = 1 AND publishers = 1'", "", 0, true},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        char text[200], error[RULES_ERROR_BYTES] = "";
+        snprintf(text, sizeof text, "[{'name': 'a', 'topic': 't', %s}]", rows[i].rule);
+        struct rules *rules = read_text(text, error);
+        REQUIRE(rules != NULL, "%s: %s", text, error);
+        CHECK(rule_lint_publisher(rules, true, error) == rows[i].loads_with_it, "%s", text);
+        CHECK(strstr(notes_of(rules), "publisher") == NULL, "%s: %s", text, notes_of(rules));
+        CHECK(rule_lint_publisher(rules, false, error), "%s: %s", text, error);
+        const char *notes = notes_of(rules);
+        CHECK(rows[i].note[0] == '\0' ? notes[0] == '\0' : strstr(notes, rows[i].note) != NULL,
+              "%s: %s", text, notes);
+        CHECK(rules->list[0].n_warnings == rows[i].n_warnings, "%s", text);
+        rules_free(rules);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
-        TEST(test_bad_rules), TEST(test_topics_are_read_as_they_look), TEST(test_advice_for_topics),
-        TEST(test_notes),     TEST(test_notes_about_formats),
+        TEST(test_bad_rules),           TEST(test_topics_are_read_as_they_look),
+        TEST(test_advice_for_topics),   TEST(test_notes),
+        TEST(test_notes_about_formats), TEST(test_rules_and_the_setting_publisher),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
