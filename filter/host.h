@@ -63,6 +63,8 @@ struct sf_delivery {
     uint16_t starts[SF_N_LISTS + 1]; /* list i is slots[starts[i]] … slots[starts[i + 1] - 1] */
     uint32_t *slots;                 /* with a reference to each */
     const char *names; /* of the fields of get: "a": and a NUL for each, as in a JSON object */
+    struct sf_comparison *comparisons; /* of the expression, only with becomes */
+    uint16_t n_comparisons;
 };
 
 /* The options of a filter. NULL: it has none. */
@@ -83,6 +85,29 @@ static inline bool sf_filter_remembers(const struct sf_filter *filter) {
     return options != NULL &&
            (options->every_s > 0 || options->has_changed || sf_delivery_has_alarms(options));
 }
+
+/* ---- the end of an alarm (docs/options.md) ----------------------------------------------------------------------- */
+
+/* A host remembers the last value of each comparison in the expression of `becomes`, as one bit. NOT is moved into the
+ * comparisons, so an expression is false if all their bits are 0. It has at most one comparison more than operators. */
+enum { SF_MAX_COMPARISON_WORDS = SF_MAX_OPERATORS / 64 + 1 };
+
+static inline size_t sf_comparison_words(const struct sf_delivery *delivery) {
+    return (delivery->n_comparisons + 63u) / 64;
+}
+
+/* What a message does to one word of these bits: word = (word & kept) | set. */
+struct sf_comparison_update {
+    uint64_t kept;
+    uint64_t set;
+};
+
+/* Write one update for each word. */
+void sf_comparisons_read(const struct sf_delivery *delivery, struct sf_message *message,
+                         struct sf_comparison_update *updates_out);
+
+/* Whether the expression is true if its comparisons have these values. */
+bool sf_comparisons_hold(const struct sf_delivery *delivery, const uint64_t *values);
 
 /* ---- digests of JSON payloads ------------------------------------------------------------------------------------ */
 

@@ -47,6 +47,7 @@ subfilter_sources = files(
     'compile/guard.c',
     'compile/program.c',
     'compile/set.c',
+    'eval/comparisons.c',
     'eval/digest.c',
     'eval/elements.c',
     'eval/eval.c',

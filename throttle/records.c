@@ -18,6 +18,11 @@ static size_t words_bytes(const struct records *records) {
     return records->n_words * sizeof(uint64_t);
 }
 
+static size_t record_size(const struct records *records) {
+    return sizeof(struct record) + words_bytes(records) +
+           records->n_comparison_words * sizeof(uint64_t);
+}
+
 static size_t deferred_size(const struct records *records) {
     return sizeof(struct deferred) +
            (records->subscriber != NULL ? sizeof(struct peer) : words_bytes(records));
@@ -65,7 +70,7 @@ struct topic_link {
 };
 
 static struct topic_link *topic_link(const struct records *records, struct record *record) {
-    return (struct topic_link *)(record->words + records->n_words);
+    return (struct topic_link *)(record->words + records->n_words + records->n_comparison_words);
 }
 
 static struct record **topic_slot(const struct records *records, uint64_t topic) {
@@ -353,7 +358,7 @@ static struct record *new_record(struct records *records) {
         return NULL;
     }
     size_t link_bytes = records->has_topics ? sizeof(struct topic_link) : 0;
-    return calloc(1, sizeof(struct record) + words_bytes(records) + link_bytes);
+    return calloc(1, record_size(records) + link_bytes);
 }
 
 static void insert(struct records *records, struct record *record, uint64_t topic) {
@@ -533,7 +538,7 @@ struct record *records_add_copy(struct records *records, struct record *original
     if (record == NULL) {
         return NULL;
     }
-    memcpy(record, original, sizeof *record + words_bytes(records));
+    memcpy(record, original, record_size(records));
     record->deferred = NULL;
     insert(records, record, topic_of(records, original));
     if (!copy_deferred(records, record, original->deferred, share)) {

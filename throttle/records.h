@@ -35,7 +35,9 @@ struct record {
     bool has_retained : 1;     /* becomes: the retained message satisfies the expression … */
     bool has_ended : 1;        /* … but a newer message does not */
     uint32_t place;            /* PLACE_IDLE, or PLACE_TIMED + the index in the heap */
-    uint64_t words[];          /* of what was delivered last (sample.h) */
+    /* Of what was delivered last (sample.h). With becomes: the values of the comparisons (host.h), which are all 0
+     * before a true message has come. */
+    uint64_t words[];
 };
 
 enum { MAX_EPOCH = (1 << 27) - 1 };
@@ -49,7 +51,8 @@ struct records {
     struct throttle_host *host;
     struct throttle_budget *budget; /* of the client */
     struct throttle_counts counts;  /* of this subscription */
-    size_t n_words;                 /* in each record */
+    size_t n_words;                 /* of a sample, in each record and deferred message */
+    size_t n_comparison_words;      /* in each record; only if n_words is 0 */
     bool has_topics;                /* keys are not topics, so there is a second table by topic */
     bool is_evictable;              /* idle records make room when a limit is reached */
     const void *subscriber;         /* NULL: its messages have no peers (peers.h) */

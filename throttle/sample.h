@@ -42,11 +42,14 @@ struct sample_cache {
     } digests[N_CACHED];
     size_t n_words; /* of `last` */
     struct sample last;
+    const struct sf_delivery *compared; /* whose comparisons are in `updates`; NULL: nobody's */
+    struct sf_comparison_update updates[SF_MAX_COMPARISON_WORDS];
 };
 
 /* Call this for each message, and when a filter was freed. Returns `cache`. */
 static inline struct sample_cache *sample_cache_clear(struct sample_cache *cache) {
     cache->filter = NULL;
+    cache->compared = NULL;
     cache->shape = 0;
     cache->n_hashes = 0;
     cache->n_digests = 0;
@@ -102,6 +105,10 @@ static inline bool sample_differs(const uint64_t *words, const uint64_t *old_wor
 /* The same for the values of `changed`, where numbers must differ by as much as by: says. */
 bool sample_has_changed(const struct sf_delivery *delivery, const uint64_t *words,
                         const uint64_t *old_words);
+
+/* Update the remembered values of the comparisons of `becomes` with what the message says. */
+void sample_update_comparisons(const struct sf_delivery *delivery, struct throttle_message *message,
+                               uint64_t *values);
 
 /* Hysteresis: whether a message for which the expression is false is still closer to its threshold than by: says. */
 bool sample_is_near_threshold(const struct sf_filter *filter, struct sf_message *message);

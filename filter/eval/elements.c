@@ -39,6 +39,7 @@ static void add_value(struct walk *walk, const char *start, const char *end) {
     walk->last = (struct sf_text){start, (size_t)(end - start)};
     if (*start == 'n') {
         out->has_absent = true;
+        out->has_null = true;
         return;
     }
     if (out->n == SF_MAX_ELEMENTS) {
@@ -79,6 +80,7 @@ static const char *collect_one(struct walk *walk, const char *at, const struct s
     const uint32_t n = walk->out->n;
     const bool is_cut = walk->out->is_cut;
     const bool has_absent = walk->out->has_absent;
+    const bool has_null = walk->out->has_null;
     bool is_found = false;
     struct sf_json_cursor item = sf_json_enter(at);
     for (uint32_t i = 0; sf_json_next(walk->json, &item); i++) {
@@ -90,6 +92,7 @@ static const char *collect_one(struct walk *walk, const char *at, const struct s
             walk->out->n = n;
             walk->out->is_cut = is_cut;
             walk->out->has_absent = has_absent;
+            walk->out->has_null = has_null;
         }
         item.at = is_here ? collect(walk, item.at, path) : sf_json_skip_value(item.at);
     }
@@ -125,6 +128,7 @@ static const char *collect(struct walk *walk, const char *at, struct sf_text pat
     bool is_member = step.type == SF_STEP_NAME || step.type == SF_STEP_QUOTED;
     if (*at != (is_member ? '{' : '[')) {
         walk->out->has_absent = true;
+        walk->out->has_null |= *at == 'n';
         return sf_json_skip_value(at);
     }
     return step.type == SF_STEP_ANY ? collect_elements(walk, at, path)

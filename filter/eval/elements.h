@@ -18,6 +18,7 @@ struct sf_elements {
     uint32_t n;       /* how many values there are */
     bool is_list;     /* false: there is something else, or nothing */
     bool has_absent;  /* somewhere there is no value, or no list */
+    bool has_null;    /* somewhere there is null */
     bool is_cut;      /* there are more values */
     bool is_repeated; /* a member on the way has the same name as another one */
     struct sf_value *values;

@@ -12,6 +12,7 @@
 #include "filter/base/error.h"
 #include "filter/base/subscription.h"
 #include "filter/compile/compile.h"
+#include "filter/eval/comparisons.h"
 #include "filter/eval/eval.h"
 #include "filter/host.h"
 #include "filter/parse/canonical.h"
@@ -89,8 +90,11 @@ static bool release_slots(struct sf_schema *schema, const uint32_t *slots, uint3
 
 /* The same for the slots of its options, which are freed. */
 static bool free_delivery(struct sf_schema *schema, struct sf_delivery *delivery) {
-    bool has_left =
-        delivery != NULL && release_slots(schema, delivery->slots, delivery->starts[SF_N_LISTS]);
+    if (delivery == NULL) {
+        return false;
+    }
+    bool has_left = release_slots(schema, delivery->slots, delivery->starts[SF_N_LISTS]);
+    sf_comparisons_free(delivery);
     free(delivery);
     return has_left;
 }
@@ -228,6 +232,10 @@ static enum sf_status add_filter(struct sf_schema *schema, const struct source *
     struct sf_delivery *delivery =
         source->options == NULL ? NULL : make_delivery(schema, source->options);
     bool is_complete = source->options == NULL || delivery != NULL;
+    if (delivery != NULL && delivery->has_becomes) {
+        is_complete = sf_comparisons_compile(delivery, &schema->fields, source->strict_integers,
+                                             source->root) == SF_OK;
+    }
     struct sf_filter *filter = is_complete ? make_filter(schema, source, &compiled) : NULL;
     if (filter == NULL) {
         /* no message has used the new slots, so the generation stays the same */
@@ -434,9 +442,11 @@ size_t sf_filter_searches(const struct sf_filter *filter) {
 size_t sf_filter_bytes(const struct sf_filter *filter) {
     const struct sf_interned *entry = sf_intern_at(&filter->schema->filters, filter->id);
     const struct sf_delivery *delivery = filter->delivery;
-    size_t options_bytes = delivery == NULL ? 0
-                                            : sizeof *delivery + delivery->starts[SF_N_LISTS] *
-                                                                     sizeof *delivery->slots;
+    size_t options_bytes = 0;
+    if (delivery != NULL) {
+        options_bytes = sizeof *delivery + delivery->starts[SF_N_LISTS] * sizeof *delivery->slots +
+                        sf_comparisons_bytes(delivery);
+    }
     return guards_offset(sf_filter_program(filter)) +
            sf_guards_bytes(guards_of(filter), filter->n_guards) +
            filter->n_slots * sizeof *filter->slots + sf_intern_entry_bytes(entry->bytes) +

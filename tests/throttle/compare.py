@@ -8,17 +8,19 @@ import os
 import random
 import subprocess
 import sys
+from collections.abc import Callable
+from dataclasses import replace
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
-from model import Message, Options, Value, number_of, replay
+from conditions import ALWAYS, Comparison, Expression, Junction, Truth, Value, number_of, verdict
+from model import Message, Options, replay
 
 START = datetime(2026, 1, 1, tzinfo=timezone.utc)
-EXPRESSIONS = ['', '.t>20', '.s=on', '.s!=on']
 # As they stand in the payload: devices write one number in several ways.
 VALUES = {
     '.t': ['0', '18', '19.5', '20', '20.5', '20.50', '2.05e1', '"20.5"', ' 21', '22.5', 'null', 'NaN', '9999999999999999999', '99999999999999999999'],
-    '.s': ['"on"', '"off"', '"\\u006fn"', '""', 'false', '"False"', '0', '0.0', '[]', '"null"', 'null',
+    '.s': ['"on"', '"off"', '"\\u006fn"', '""', 'false', 'true', '"False"', '0', '0.0', '[]', '"null"', 'null',
            '"a text of many letters"', '"a text of many digits"'],
     '.x': ['1', '2', '"a"', '"1"', '{"a":1}', '{"a": 1}'],
     '.id': ['"p"', '"q"', 'null'],
@@ -26,6 +28,46 @@ VALUES = {
 PROPERTIES = {'room': ['1', '1.0', '', 'null', 'hall']}
 OTHER_PAYLOADS = ['ON', '', '21.5', '[1]', '[{"a":1}]', '[{"a":1},{"a":2}]']
 LIST_NOTE = 'mosquitto_filter: note: .s is a list, and is compared as one text; for its elements write .s[*]\n'
+
+
+def of_number(test: Callable[[float], bool]) -> Callable[[str], Truth]:
+    return lambda value: None if (number := number_of(value)) is None else test(number)
+
+
+CLAUSES = [
+    Comparison('.t>20', '.t', 'order', of_number(lambda t: t > 20)),
+    Comparison('.s=on', '.s', 'string', lambda s: s == 'on'),
+    Comparison('.s!=on', '.s', 'string', lambda s: s != 'on'),
+    Comparison('.x=1', '.x', 'number', lambda x: x == '1'),
+]
+SQL = [
+    Comparison('.t > 20', '.t', 'order', of_number(lambda t: t > 20)),
+    Comparison('.t BETWEEN 18 AND 20', '.t', 'order', of_number(lambda t: 18 <= t <= 20)),
+    Comparison('.x * 2 = 2', '.x', 'order', of_number(lambda x: x == 1)),
+    Comparison('.t = 20.5', '.t', 'number', of_number(lambda t: t == 20.5)),
+    Comparison('.s <> 0', '.s', 'number', of_number(lambda s: s != 0)),
+    Comparison('.x IN (1, 3)', '.x', 'number', of_number(lambda x: x in (1, 3))),
+    Comparison('.s = TRUE', '.s', 'truth', lambda s: {'true': True, 'false': False}.get(s.lower())),
+    Comparison(".s = 'on'", '.s', 'string', lambda s: s == 'on'),
+    Comparison(".id LIKE 'p%'", '.id', 'string', lambda text: text.startswith('p')),
+    Comparison('.id IS NOT NULL', '.id', 'presence', lambda _: True),
+]
+
+
+def choose_sql(choose: random.Random, depth: int) -> Expression:
+    if depth == 0 or choose.random() < 0.2:
+        return choose.choice(SQL)
+    word = choose.choice(['AND', 'OR', 'OR', 'NOT'])
+    return Junction(word, tuple(choose_sql(choose, depth - 1) for _ in range(1 if word == 'NOT' else choose.randint(2, 3))))
+
+
+def choose_expression(choose: random.Random, options: Options) -> Expression:
+    if options.threshold[0]:
+        return CLAUSES[0]
+    if options.becomes is not None and choose.random() < 0.7:
+        return choose_sql(choose, choose.randint(1, 3))
+    expressions: list[Expression] = [*CLAUSES]
+    return choose.choice(expressions if options.becomes is not None and not options.per else [ALWAYS, *expressions])
 
 
 def choose_fields(choose: random.Random) -> tuple[str, ...]:
@@ -65,16 +107,16 @@ def choose_paced(choose: random.Random) -> Options:
 
 
 def choose_options(choose: random.Random) -> Options:
-    kind = choose.randrange(5)
-    if kind == 0 and choose.random() < 0.3:
+    kind = choose.choice([0, 0, 1, 2, 3, 4])
+    if kind == 0 and choose.random() < 0.15:
         return Options(becomes=0, by=choose.choice([0.5, 2]), threshold=('.t', 20), per=choose_per(choose))
     if kind == 0:
         return Options(becomes=choose.choice([0, choose.randint(1, 20)]), per=choose_per(choose), get=choose_get(choose))
     return Options(silent=choose.randint(1, 30), per=choose_per(choose), get=choose_get(choose)) if kind == 1 else choose_paced(choose)
 
 
-def write_filter(options: Options, expression: str, choose: random.Random) -> str:
-    words = [expression] if expression else []
+def write_filter(options: Options, choose: random.Random) -> str:
+    words = [options.expression.text] if options.expression in CLAUSES else []
     if options.every:
         words.append(f'every:{options.every}s')
     if options.changed is not None:
@@ -95,6 +137,8 @@ def write_filter(options: Options, expression: str, choose: random.Random) -> st
              'except': options.excepted, 'only': options.only}
     words += [f'{name}:' + ','.join(fields) for name, fields in lists.items() if fields]
     choose.shuffle(words)
+    if options.expression not in (ALWAYS, *CLAUSES):
+        words.append('sql:' + options.expression.text)
     return '&'.join(words)
 
 
@@ -108,16 +152,7 @@ def choose_values(choose: random.Random, values: dict[str, list[str]]) -> dict[s
     return {name: choose.choice(values[name]) for name in names if choose.random() < 0.7}
 
 
-def judge(expression: str, fields: dict[str, Value]) -> bool | None:
-    if expression == '':
-        return True
-    if expression in ('.s=on', '.s!=on'):
-        return (fields['.s'] == 'on') == (expression == '.s=on') if fields.get('.s') is not None else None
-    number = number_of(fields.get('.t'))
-    return None if number is None else number > 20
-
-
-def choose_message(choose: random.Random, expression: str, number: int, at: float) -> tuple[Message, dict[str, str]]:
+def choose_message(choose: random.Random, expression: Expression, number: int, at: float) -> tuple[Message, dict[str, str]]:
     """A message and its User Properties."""
     values = choose_values(choose, VALUES) if choose.random() < 0.95 else {}
     properties = choose_values(choose, PROPERTIES)
@@ -126,10 +161,10 @@ def choose_message(choose: random.Random, expression: str, number: int, at: floa
     fields = {name: read_value(value) for name, value in values.items()} if is_readable else {}
     payload = text if values else choose.choice(OTHER_PAYLOADS)
     topic = choose.choice(['a', 'b'])
-    return Message(number, at, topic, payload, is_readable, fields | properties, judge(expression, fields)), properties
+    return Message(number, at, topic, payload, is_readable, fields | properties, verdict(expression, fields, is_readable)), properties
 
 
-def choose_log(choose: random.Random, expression: str) -> tuple[list[Message], str]:
+def choose_log(choose: random.Random, expression: Expression) -> tuple[list[Message], str]:
     """All times end in different milliseconds, so nothing is due in the moment of a message."""
     at = 0.0
     messages, lines = [], []
@@ -158,13 +193,12 @@ def main() -> None:
     seed = int(os.environ.get('TEST_SEED', random.SystemRandom().randrange(1 << 31) if is_long else 1))
     print(f'# seed {seed}')
     choose = random.Random(seed)
-    n = 5000 if is_long else 600
+    n = 5000 if is_long else 720
     for i in range(n):
         options = choose_options(choose)
-        expression = choose.choice(EXPRESSIONS[1:] if options.becomes is not None and not options.per else EXPRESSIONS)
-        expression = '.t>20' if options.threshold[0] else expression
-        text = write_filter(options, expression, choose)
-        messages, log = choose_log(choose, expression)
+        options = replace(options, expression=choose_expression(choose, options))
+        text = write_filter(options, choose)
+        messages, log = choose_log(choose, options.expression)
         run = subprocess.run([program, 'grep', text], input=log, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, check=False)
         got, expected = read_result(run.stdout), replay(options, messages)
         is_quiet = run.stderr in ('', LIST_NOTE)

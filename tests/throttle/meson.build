@@ -3,6 +3,7 @@
 # Options before an expression, and what a subscription remembers for them: <name> stands for test_<name>.c.
 
 foreach name, dependency : {
+    'alarms': [],
     'budgets': failing_memory_dep,
     'get': [],
     'limits': [],

@@ -4,12 +4,11 @@
 A subscriber with options reads a log of messages. `replay` returns what arrives, in order.
 """
 import json
-import re
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
-Value = str | None  # a text; None: the null of JSON
+from conditions import ALWAYS, Expression, Place, Truth, Value, join, news, number_of
+
 MISSING = object()
-NUMBER = re.compile(r'\s*[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([eE][+-]?[0-9]+)?\s*', re.ASCII)
 
 
 @dataclass(frozen=True)
@@ -25,6 +24,7 @@ class Message:
 
 @dataclass(frozen=True)
 class Options:
+    expression: Expression = ALWAYS
     every: float = 0
     changed: tuple[str, ...] | None = None  # (): the whole payload
     by: float = 0
@@ -56,12 +56,8 @@ class Memory:
     waiting: list[Message] = field(default_factory=list)
     due: float = float('inf')
     is_true: bool = False
+    said: dict[Place, Truth] = field(default_factory=dict)  # while is_true: the last value of each comparison
     topic: str = ''  # of the last message
-
-
-def number_of(value: Value) -> float | None:
-    number = float(value) if value is not None and NUMBER.fullmatch(value) else None
-    return None if number == float('inf') else number
 
 
 def says_something(value: Value) -> bool:
@@ -143,7 +139,7 @@ class Subscriber:
         options = self.options
         is_unknown = not message.is_readable and read_payload(options.get)
         if message.verdict and options.get and not is_unknown and all(message.fields.get(name) is None for name in options.get):
-            return
+            message = replace(message, verdict=None)
         if not message.is_readable and read_payload(options.per):
             if message.verdict and not options.silent and not options.becomes:
                 self.release(message)
@@ -180,8 +176,10 @@ class Subscriber:
         number = number_of(message.fields.get(name))
         if number is not None and threshold - self.options.by < number <= threshold:
             return
-        if message.verdict is False:
-            memory.is_true, memory.waiting, memory.due = False, [], float('inf')
+        if memory.is_true or message.verdict:
+            memory.said |= news(self.options.expression, message.fields, message.is_readable)
+        if message.verdict is False or not join(self.options.expression, memory.said):
+            memory.is_true, memory.said, memory.waiting, memory.due = False, {}, [], float('inf')
         elif message.verdict is True and not memory.is_true:
             memory.is_true = True
             if self.options.becomes == 0:

@@ -8,16 +8,14 @@
 
 #include <string.h>
 
-static void test_compiling(void) {
-    static const char text[] = "every:1m&changed:.a,b&by:0.5&unless:.c&unless:changed:.d&per:.e&"
-                               "get:.f,.%22g&sql:.a > 1";
+static void check_compiling(const char *text) {
     struct sf_schema *schema = sf_schema_new();
     enum sf_status status = SF_E_NOMEM;
     for (size_t n = 0; status == SF_E_NOMEM && n < 10000; n++) {
         long n_living = memory.n_living;
         struct sf_filter *filter = NULL;
         memory_arm(n);
-        status = sf_compile_delivery(schema, NULL, text, sizeof text - 1, &filter, NULL);
+        status = sf_compile_delivery(schema, NULL, text, strlen(text), &filter, NULL);
         memory_disarm();
         sf_filter_unref(filter);
         CHECK(filter != NULL || memory.n_living == n_living || status == SF_E_NOMEM, "%zu", n);
@@ -26,6 +24,12 @@ static void test_compiling(void) {
     }
     CHECK(status == SF_OK, "%s", sf_status_name(status));
     sf_schema_free(schema);
+}
+
+static void test_compiling(void) {
+    check_compiling("every:1m&changed:.a,b&by:0.5&unless:.c&unless:changed:.d&per:.e&"
+                    "get:.f,.%22g&sql:.a > 1");
+    check_compiling("becomes&sql:.a > 1 OR .b IN (1, 'on') AND NOT .c");
 }
 
 /* The newest value always arrives, however many older ones do. */

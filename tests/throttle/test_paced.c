@@ -79,7 +79,7 @@ static const struct row {
     {"every:1m&unless:.b&unless:changed:.s", "0 a 1; 1 a {\"s\":1}; 2 a {\"s\":1}; 3 a {\"b\":1}; 60",
      "0 a 1; 1 a {\"s\":1}; 3 a {\"b\":1}"},
 
-    /* becomes: once, until it was false. Unknown changes nothing. */
+    /* becomes: once, until the alarm has ended (test_alarms.c) */
     {"becomes&.t<20", "0 a 30; 1 a 19; 2 a 18; 3 a {\"x\":1}; 4 a 17; 5 a 21; 6 a 16", "1 a 19; 6 a 16"},
     {"becomes&.t<20", "0 a 19; 1 b 19; 2 a 19", "0 a 19; 1 b 19"},
     {"becomes:10m&.open=1", "0 a {\"open\":1}; 300 a {\"open\":1,\"n\":2}; 599; 600; 700 a {\"open\":1}; 9999", "600 a {\"open\":1,\"n\":2}"},

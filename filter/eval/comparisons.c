@@ -1,0 +1,348 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * With each NOT moved into the comparisons, an expression has only AND and OR left. These become links: the value of a
+ * comparison says which one to ask next.
+ *
+ *     (a AND b) OR c      a: true b, false c      b: true end, false c      c: true end, false end
+ *
+ * The last value asked is that of the expression. */
+#include "filter/eval/comparisons.h"
+
+#include <stdlib.h>
+
+#include "filter/compile/compile.h"
+#include "filter/eval/elements.h"
+#include "filter/eval/eval.h"
+
+enum { FIRST_BYTES = 4096 };
+
+/* What a message has in a field, as bits: a list can have several. */
+enum found {
+    FOUND_NOTHING = 1, /* the field is missing or unreadable */
+    FOUND_NULL = 2,
+    FOUND_NUMBER = 4,
+    FOUND_TRUTH = 8,
+    FOUND_TEXT = 16,
+    FOUND_ANY = 31,
+};
+
+/* One block of memory: this struct, the slots, and the program. */
+struct sf_comparison {
+    struct sf_comparison *next;          /* in the order of the text */
+    const struct sf_comparison *then[2]; /* by value: the one to ask next; NULL: the end */
+    const struct sf_program *program;
+    uint16_t number;  /* of its bit */
+    uint8_t kept_for; /* enum found: if these make it unknown, it keeps its value */
+    bool is_negated;  /* `program` gives the opposite */
+    uint32_t n_slots;
+    uint32_t slots[]; /* of the fields that it reads */
+};
+
+static enum found classify(struct sf_text text) {
+    if (sf_number_parse(text).kind != SF_NUMBER_NONE) {
+        return FOUND_NUMBER;
+    }
+    if (sf_text_is_word(text, "true") || sf_text_is_word(text, "false")) {
+        return FOUND_TRUTH;
+    }
+    return FOUND_TEXT;
+}
+
+/* ---- one comparison -------------------------------------------------------------------------------------------- */
+
+static bool needs_numbers(const struct sf_node *node) {
+    bool is_order = node->type == SF_NODE_BETWEEN ||
+                    (node->type == SF_NODE_COMPARE && !sf_relation_is_equality(node->relation));
+    bool is_arithmetic = node->type == SF_NODE_SIGN || node->type == SF_NODE_ARITHMETIC;
+    return is_order || (is_arithmetic && !node->is_constant);
+}
+
+/* In kv, 1 and false are strings in the tree. */
+static bool is_number_or_truth(const struct sf_node *comparison, const struct sf_node *operand) {
+    enum sf_kind kind = sf_node_kind(operand);
+    if (kind == SF_KIND_STRING) {
+        return comparison->any && classify(operand->text) != FOUND_TEXT;
+    }
+    return kind == SF_KIND_NUMBER || kind == SF_KIND_CONDITION;
+}
+
+/* The value of sf_comparison.kept_for. */
+static unsigned find_kept_for(const struct sf_node *node) {
+    if (needs_numbers(node)) {
+        /* A list with only numbers is unknown because other elements lack the field. */
+        return sf_node_elements(node) != NULL ? FOUND_ANY & ~FOUND_NUMBER : FOUND_ANY;
+    }
+    unsigned found = FOUND_NOTHING;
+    if (node->type == SF_NODE_FIELD) { /* .on is .on = TRUE */
+        found |= FOUND_NULL;
+    }
+    for (const struct sf_node *operand = node->first; operand != NULL; operand = operand->next) {
+        if (is_number_or_truth(node, operand)) {
+            found |= FOUND_NULL;
+        }
+        if (operand->first != NULL) {
+            found |= find_kept_for(operand);
+        }
+    }
+    return found;
+}
+
+struct builder {
+    struct sf_delivery *delivery;
+    struct sf_fields *fields;
+    bool strict_integers;
+    enum sf_status status;
+};
+
+/* Collect the slots of the fields that can be missing, null or a word. For a function, that is its argument. */
+static void collect_slots(const struct builder *builder, const struct sf_node *node,
+                          struct sf_buffer *slots) {
+    if (node->type == SF_NODE_FIELD) {
+        uint32_t slot = node->slot;
+        if (node->field.source == SF_SOURCE_FUNCTION) {
+            slot = sf_fields_argument(builder->fields, slot);
+        }
+        if (node->field.source != SF_SOURCE_ATTRIBUTE || sf_node_kind(node) == SF_KIND_NAME) {
+            sf_buffer_add(slots, (const char *)&slot, sizeof slot);
+        }
+    }
+    for (const struct sf_node *child = node->first; child != NULL; child = child->next) {
+        collect_slots(builder, child, slots);
+    }
+}
+
+static size_t program_offset(size_t n_slots) {
+    size_t bytes = sizeof(struct sf_comparison) + n_slots * sizeof(uint32_t);
+    return bytes + -bytes % _Alignof(struct sf_program);
+}
+
+/* NULL: out of memory. */
+static struct sf_comparison *make_block(const struct sf_program *program, struct sf_text slots) {
+    size_t n_slots = slots.bytes / sizeof(uint32_t);
+    size_t offset = program_offset(n_slots);
+    struct sf_comparison *comparison = malloc(offset + sf_program_bytes(program));
+    if (comparison == NULL) {
+        return NULL;
+    }
+    *comparison = (struct sf_comparison){.n_slots = (uint32_t)n_slots};
+    comparison->program = memcpy((char *)comparison + offset, program, sf_program_bytes(program));
+    if (n_slots > 0) {
+        memcpy(comparison->slots, slots.data, slots.bytes);
+    }
+    return comparison;
+}
+
+/* NULL: out of memory. Not inline: its callers are recursive, and the arena is large. */
+__attribute__((noinline)) static struct sf_comparison *compile_one(const struct builder *builder,
+                                                                   struct sf_node *node) {
+    _Alignas(max_align_t) char first[FIRST_BYTES];
+    struct sf_arena arena;
+    sf_arena_init(&arena, first, sizeof first, SIZE_MAX);
+    struct sf_buffer slots = {.arena = &arena};
+    const struct sf_program *program =
+        sf_compile_part(&arena, builder->fields, builder->strict_integers, node);
+    collect_slots(builder, node, &slots);
+    struct sf_comparison *comparison = NULL;
+    if (program != NULL && !slots.failed) {
+        comparison = make_block(program, sf_buffer_text(&slots));
+    }
+    sf_arena_deinit(&arena);
+    return comparison;
+}
+
+/* ---- the links ------------------------------------------------------------------------------------------------- */
+
+/* A condition's place in the expression. Conditions are added from the last to the first, so `then` is known. */
+struct place {
+    const struct sf_comparison *then[2];
+    bool is_negated;
+};
+
+static void add_comparison(struct builder *builder, struct sf_node *node, struct place place) {
+    struct sf_delivery *delivery = builder->delivery;
+    struct sf_comparison *comparison = compile_one(builder, node);
+    if (comparison == NULL) {
+        builder->status = SF_E_NOMEM;
+        return;
+    }
+    comparison->next = delivery->comparisons;
+    comparison->then[false] = place.then[false];
+    comparison->then[true] = place.then[true];
+    comparison->number = delivery->n_comparisons++;
+    comparison->kept_for = (uint8_t)find_kept_for(node);
+    comparison->is_negated = place.is_negated;
+    delivery->comparisons = comparison;
+}
+
+static void add_condition(struct builder *builder, struct sf_node *node, struct place place);
+
+/* Add the operands of an AND or OR, from `operand` on. */
+static void add_operands(struct builder *builder, struct sf_node *operand, bool is_and,
+                         struct place place) {
+    if (operand->next != NULL) {
+        add_operands(builder, operand->next, is_and, place);
+        place.then[is_and != place.is_negated] = builder->delivery->comparisons;
+    }
+    add_condition(builder, operand, place);
+}
+
+/* Add the strings and the numbers of an IN as two comparisons, because null counts as false only for strings. */
+static void add_in(struct builder *builder, const struct sf_node *node, struct place place) {
+    struct sf_node left[2] = {*node->first, *node->first};
+    left[false].next = left[true].next = NULL;
+    for (struct sf_node *literal = node->first->next, *next; literal != NULL; literal = next) {
+        struct sf_node *list = &left[literal->type == SF_NODE_NUMBER];
+        next = literal->next;
+        literal->next = list->next;
+        list->next = literal;
+    }
+    for (size_t i = 0; i < 2; i++) {
+        struct sf_node part = *node;
+        part.first = &left[i];
+        if (left[i].next != NULL) {
+            add_comparison(builder, &part, place);
+            place.then[node->negated != place.is_negated] = builder->delivery->comparisons;
+        }
+    }
+}
+
+/* Of (a OR b) = TRUE, this is a OR b; for = FALSE it negates `place`. NULL: `node` is something else. */
+static struct sf_node *find_compared_condition(const struct sf_node *node, struct place *place) {
+    if (node->type != SF_NODE_COMPARE) {
+        return NULL;
+    }
+    bool is_reversed = node->first->type == SF_NODE_TRUTH;
+    struct sf_node *condition = is_reversed ? node->first->next : node->first;
+    const struct sf_node *truth = is_reversed ? node->first : node->first->next;
+    if (truth->type != SF_NODE_TRUTH || condition->type == SF_NODE_FIELD) {
+        return NULL;
+    }
+    place->is_negated ^= truth->is_true != (node->relation == SF_EQUAL);
+    return condition;
+}
+
+static void add_condition(struct builder *builder, struct sf_node *node, struct place place) {
+    struct sf_node *condition = find_compared_condition(node, &place);
+    if (condition != NULL) {
+        add_condition(builder, condition, place);
+    } else if (node->type == SF_NODE_NOT) {
+        place.is_negated = !place.is_negated;
+        add_condition(builder, node->first, place);
+    } else if (node->type == SF_NODE_AND || node->type == SF_NODE_OR) {
+        add_operands(builder, node->first, node->type == SF_NODE_AND, place);
+    } else if (node->type == SF_NODE_IN) {
+        add_in(builder, node, place);
+    } else {
+        add_comparison(builder, node, place);
+    }
+}
+
+enum sf_status sf_comparisons_compile(struct sf_delivery *delivery, struct sf_fields *fields,
+                                      bool strict_integers, struct sf_node *root) {
+    struct builder builder = {delivery, fields, strict_integers, SF_OK};
+    add_condition(&builder, root, (struct place){0});
+    return builder.status;
+}
+
+void sf_comparisons_free(struct sf_delivery *delivery) {
+    while (delivery->comparisons != NULL) {
+        struct sf_comparison *first = delivery->comparisons;
+        delivery->comparisons = first->next;
+        free(first);
+    }
+}
+
+size_t sf_comparisons_bytes(const struct sf_delivery *delivery) {
+    size_t bytes = 0;
+    for (const struct sf_comparison *c = delivery->comparisons; c != NULL; c = c->next) {
+        bytes += program_offset(c->n_slots) + sf_program_bytes(c->program);
+    }
+    return bytes;
+}
+
+/* ---- messages -------------------------------------------------------------------------------------------------- */
+
+/* Whether the payload has null at a path, or on the way to it, as {"error":null} has for .error.code. */
+static bool is_null(const struct sf_message *message, uint32_t slot) {
+    const struct sf_fields *fields = &message->schema->fields;
+    const struct sf_field field = sf_fields_at(fields, slot);
+    if (!sf_field_is_path(&field) || !sf_message_has_json(message)) {
+        return false;
+    }
+    uint32_t path = sf_fields_path(fields, slot);
+    for (; path >= SF_FIRST_PATH; path = sf_paths_at(&fields->paths, path)->scope) {
+        struct sf_text json = sf_json_text_at(&message->json, path);
+        if (json.data != NULL) {
+            return json.data[0] == 'n';
+        }
+    }
+    return false;
+}
+
+static enum found find_in_field(struct sf_message *message, uint32_t slot) {
+    struct sf_text text;
+    enum sf_content content = sf_read_text(message, slot, &text.data, &text.bytes);
+    if (content == SF_CONTENT_TEXT || content == SF_CONTENT_NUMBER) {
+        return classify(text);
+    }
+    return is_null(message, slot) ? FOUND_NULL : FOUND_NOTHING;
+}
+
+/* A path with [*] is missing if no element has it. Any value but null in place of its list counts as a word. */
+static unsigned find_in_elements(struct sf_message *message, uint32_t slot) {
+    const struct sf_fields *fields = &message->schema->fields;
+    const struct sf_elements *list = sf_elements_read(message, slot);
+    if (!list->is_list) {
+        enum found instead = find_in_field(message, sf_fields_argument(fields, slot));
+        return instead == FOUND_NOTHING || instead == FOUND_NULL ? instead : FOUND_TEXT;
+    }
+    unsigned found = list->has_null ? FOUND_NULL : 0;
+    for (uint32_t i = 0; i < list->n; i++) {
+        found |= classify((struct sf_text){list->texts[i], list->values[i].bytes});
+    }
+    return found == 0 || list->is_cut ? FOUND_NOTHING : found;
+}
+
+/* Whether a comparison that is unknown for the message keeps its value. */
+static bool is_kept(const struct sf_comparison *comparison, struct sf_message *message) {
+    unsigned found = 0;
+    for (uint32_t i = 0; i < comparison->n_slots; i++) {
+        uint32_t slot = comparison->slots[i];
+        if (sf_fields_source(&message->schema->fields, slot) == SF_SOURCE_ELEMENTS) {
+            found |= find_in_elements(message, slot);
+        } else {
+            found |= find_in_field(message, slot);
+        }
+    }
+    bool compares_null_with_number_or_truth = /* as in .actual <> .target */
+        comparison->n_slots > 1 && (found & FOUND_NULL) != 0 &&
+        (found & (FOUND_NUMBER | FOUND_TRUTH)) != 0;
+    return (found & comparison->kept_for) != 0 || compares_null_with_number_or_truth;
+}
+
+void sf_comparisons_read(const struct sf_delivery *delivery, struct sf_message *message,
+                         struct sf_comparison_update *updates_out) {
+    memset(updates_out, 0, sf_comparison_words(delivery) * sizeof *updates_out);
+    for (const struct sf_comparison *c = delivery->comparisons; c != NULL; c = c->next) {
+        struct sf_comparison_update *update = &updates_out[c->number / 64];
+        const uint64_t bit = UINT64_C(1) << c->number % 64;
+        if (!sf_message_is_bound(message)) {
+            update->kept |= bit;
+            continue;
+        }
+        enum sf_truth truth = sf_run_fast(c->program->code, message);
+        if (truth == SF_UNKNOWN) {
+            update->kept |= is_kept(c, message) ? bit : 0;
+        } else if ((truth == SF_TRUE) != c->is_negated) {
+            update->set |= bit;
+        }
+    }
+}
+
+bool sf_comparisons_hold(const struct sf_delivery *delivery, const uint64_t *values) {
+    bool value = false;
+    for (const struct sf_comparison *c = delivery->comparisons; c != NULL; c = c->then[value]) {
+        value = (values[c->number / 64] >> c->number % 64 & 1) != 0;
+    }
+    return value;
+}

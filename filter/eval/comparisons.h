@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The comparisons of an expression, compiled one by one for `becomes`. host.h has the functions that use them. */
+#ifndef SUBFILTER_COMPARISONS_H
+#define SUBFILTER_COMPARISONS_H
+
+#include "filter/model/ast.h"
+
+/* Add the comparisons of a tree to `delivery`. The tree must have been compiled, and cannot be used afterwards.
+ * SF_OK or SF_E_NOMEM; call sf_comparisons_free in both cases. */
+SF_MUST_CHECK enum sf_status sf_comparisons_compile(struct sf_delivery *delivery,
+                                                    struct sf_fields *fields, bool strict_integers,
+                                                    struct sf_node *root);
+
+void sf_comparisons_free(struct sf_delivery *delivery);
+
+/* The memory that they take. */
+size_t sf_comparisons_bytes(const struct sf_delivery *delivery);
+
+#endif
