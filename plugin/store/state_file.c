@@ -8,13 +8,13 @@
  */
 #include "plugin/store/state_file.h"
 
+#include "plugin/store/disk_sync.h"
 #include "plugin/store/sections.h"
 #include "plugin/store/subscription_text.h"
 #include "util/clock.h"
 #include "util/json_text.h"
 #include "util/write_file.h"
 
-#include <aio.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -35,12 +35,6 @@ enum {
 static const char first_line[] = "{\"subscription-filter\":1}\n"; /* the format is a digit: see write_format */
 
 enum { FORMAT_1 = 1, FORMAT_2 = 2, FORMAT_3 = 3 };
-
-/* Bringing a file to the disk, in a thread of the C library. */
-struct sync {
-    struct aiocb request;
-    bool is_running;
-};
 
 struct state_file {
     char *path; /* without symbolic links */
@@ -65,12 +59,12 @@ struct state_file {
     size_t new_bytes;
     int new_format;
     struct subscription *next; /* the next one to copy; NULL: all are copied */
-    struct sync new_sync;
+    struct disk_sync new_sync;
     int old_fd; /* of the replaced file, until it is freed; -1: none */
 
-    struct sync sync;    /* of the changes */
-    size_t synced_bytes; /* so much of the file was there when it began */
-    int64_t sync_at_ms;  /* not before this time */
+    struct disk_sync sync; /* of the changes */
+    size_t synced_bytes;   /* so much of the file was there when it began */
+    int64_t sync_at_ms;    /* not before this time */
     time_t last_check_s;
     bool was_failing;       /* at the last TICK */
     struct json_text lines; /* to write; between two calls it has only lines of forgotten subscriptions */
@@ -185,35 +179,6 @@ static void clear_lines(struct state_file *file) {
     file->lines_format = FORMAT_1;
 }
 
-/* ---- syncing ---- */
-
-/* Returns 0 or an errno value. */
-static int begin_sync(struct sync *sync, int fd) {
-    sync->request = (struct aiocb){.aio_fildes = fd, .aio_sigevent.sigev_notify = SIGEV_NONE};
-    sync->is_running = aio_fsync(O_DSYNC, &sync->request) == 0;
-    return sync->is_running ? 0 : errno;
-}
-
-/* Returns EINPROGRESS if it is not over, otherwise its result: 0 or an errno value. */
-static int end_sync(struct sync *sync) {
-    int error = aio_error(&sync->request);
-    if (error != EINPROGRESS) {
-        (void)aio_return(&sync->request);
-        sync->is_running = false;
-    }
-    return error;
-}
-
-/* Returns 0 or an errno value. */
-static int await_sync(struct sync *sync) {
-    const struct aiocb *const requests[] = {&sync->request};
-    int error = 0;
-    while (sync->is_running && (error = end_sync(sync)) == EINPROGRESS) {
-        (void)aio_suspend(requests, 1, NULL);
-    }
-    return error;
-}
-
 /* ---- rewriting ---- */
 
 static void write_new(struct state_file *file) {
@@ -315,7 +280,7 @@ static void copy_at_tick(struct state_file *file) {
 
 /* The new file is complete when this is over. */
 static void end_new(struct state_file *file) {
-    int error = end_sync(&file->new_sync);
+    int error = disk_sync_end(&file->new_sync);
     if (error == EINPROGRESS) {
         return;
     }
@@ -331,7 +296,7 @@ static void go_on(struct state_file *file) {
     } else if (file->new_error == 0) {
         copy_at_tick(file);
         if (is_copied(file) && file->new_error == 0) {
-            file->new_error = begin_sync(&file->new_sync, file->new_fd);
+            file->new_error = disk_sync_begin(&file->new_sync, file->new_fd);
         }
     }
     if (file->new_error != 0 && !file->new_sync.is_running) {
@@ -418,11 +383,11 @@ static void check(struct state_file *file) {
 /* The broker's stores are synced to disk too. If the power failed, they could have subscriptions whose filters are
  * lost. So sync the changes once a second. */
 static void sync_changes(struct state_file *file) {
-    int error = file->sync.is_running ? end_sync(&file->sync) : 0;
+    int error = file->sync.is_running ? disk_sync_end(&file->sync) : 0;
     if (error == 0 && file->error == 0 && file->synced_bytes != file->bytes && clock_ms() >= file->sync_at_ms) {
         file->sync_at_ms = clock_ms() + SYNC_MS;
         file->synced_bytes = file->bytes;
-        error = begin_sync(&file->sync, file->fd);
+        error = disk_sync_begin(&file->sync, file->fd);
     }
     if (error != 0 && error != EINPROGRESS) {
         file->error = error;
@@ -585,8 +550,8 @@ static bool is_needlessly_new(const struct state_file *file) {
 
 /* Bring the last changes to the disk, and give up a rewriting. */
 static void finish_changes(struct state_file *file) {
-    int error = await_sync(&file->sync);
-    (void)await_sync(&file->new_sync); /* that file is discarded */
+    int error = disk_sync_await(&file->sync);
+    (void)disk_sync_await(&file->new_sync); /* that file is discarded */
     if (file->fd >= 0) {
         state_file_flush(file);
     }

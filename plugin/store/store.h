@@ -8,6 +8,7 @@
 
 #include "plugin/store/sections.h"
 #include "plugin/store/state_file.h"
+#include "plugin/store/state_lock.h"
 #include "plugin/store/subscriptions.h"
 #include "plugin/store/tombstones.h"
 
@@ -26,6 +27,7 @@ struct store {
     char *path;                    /* of that file; NULL: there is none */
     struct state_record *restored; /* the content of the file at the start, until store_restore */
     bool torn;                     /* its last line was incomplete */
+    struct state_lock lock;
     struct tombstones tombstones;
     unsigned lingering;   /* for so many TICKs the tree may have subscriptions of sessions that have ended */
     int64_t repair_at_ms; /* do not repair markers before this time */
@@ -34,7 +36,7 @@ struct store {
     struct session *sweep_next; /* NULL: the first one */
 };
 
-/* Read the state file at `path`, which the store owns from now on (NULL: there is none). `store` must be zeroed.
+/* Lock and read the state file at `path`, which the store owns from now on (NULL: there is none). `store` must be zeroed.
  * `folder` (borrowed) is where the broker saves its sessions; NULL: not known. false: `error` says what is wrong and
  * what to do; call store_deinit. */
 bool store_init(struct store *store, char *path, const char *folder, char error[STATE_FILE_ERROR_BYTES])

@@ -174,6 +174,24 @@ static void test_unusable_paths_stop_the_start(void) {
     }
 }
 
+static void test_a_second_broker_is_refused(void) {
+    struct broker *first = stopped_broker();
+    broker_run(first);
+    struct broker *second = broker_new(PLUGIN "plugin_opt_state_file @DIR@/link\n");
+    char file[PATH_MAX];
+    strcpy(file, path_of(first, STATE_FILE));
+    REQUIRE(symlink(file, path_of(second, "link")) == 0, "%s", strerror(errno));
+    broker_expect_failure(second);
+    CHECK(!broker_try_run(second), "it starts");
+    CHECK(broker_log_count(second, "not loaded: another broker uses the state file") == 1, "log");
+    const char *got = arrived_on_t(first);
+    CHECK(strcmp(got, "t1") == 0, "'%s' arrived", got);
+
+    broker_expect_failure(first);
+    broker_kill(first);
+    CHECK(broker_try_run(second), "the lock has outlived its broker");
+}
+
 static void test_the_file_is_private(void) {
     struct broker *broker = stopped_broker();
     struct stat status;
@@ -381,6 +399,7 @@ int main(int argc, char **argv) {
         TEST(test_damage_stops_the_start),
         TEST(test_a_filter_that_is_not_valid_any_more),
         TEST(test_unusable_paths_stop_the_start),
+        TEST(test_a_second_broker_is_refused),
         TEST(test_the_file_is_private),
         TEST(test_a_full_disk),
         TEST(test_what_is_removed_while_the_disk_is_full_stays_so),

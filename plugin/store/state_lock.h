@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * state_lock: keeps a second broker away from a state file. The lock is on <path>.lock, because the state file itself is
+ * replaced now and then. A crash leaves that file behind, but the lock ends with the process.
+ */
+#ifndef PLUGIN_STATE_LOCK_H
+#define PLUGIN_STATE_LOCK_H
+
+#include <limits.h>
+#include <stdbool.h>
+
+struct state_lock {
+    bool is_held;
+    int fd;
+    char path[PATH_MAX];
+};
+
+/* Lock the state file at `path`, which need not exist. Returns 0, EAGAIN if another process has the lock, or another
+ * value of errno. */
+int state_lock_take(struct state_lock *lock, const char *path) __attribute__((warn_unused_result));
+
+/* A zeroed lock is allowed. */
+void state_lock_release(struct state_lock *lock);
+
+#endif
