@@ -65,6 +65,7 @@ struct sf_delivery {
     const char *names; /* of the fields of get: "a": and a NUL for each, as in a JSON object */
     struct sf_comparison *comparisons; /* of the expression, only with becomes */
     uint16_t n_comparisons;
+    bool compares_payload; /* one of them reads $payload or $payload_bytes */
 };
 
 /* The options of a filter. NULL: it has none. */

@@ -19,7 +19,7 @@
 #ifndef THROTTLE_THROTTLE_H
 #define THROTTLE_THROTTLE_H
 
-#include "filter/subfilter.h"
+#include "filter/host.h"
 #include "formats/formats.h"
 
 /* ---- what the throttles of a host share -------------------------------------------------------------------------- */
@@ -97,9 +97,12 @@ struct throttle_message {
     const struct sf_filter *has_values_for; /* of get: */
 };
 
-/* An empty retained message retires its topic: nothing of it is remembered or watched any more. */
-static inline bool throttle_retires(const struct throttle_message *message) {
-    return message->is_retained && message->payload_bytes == 0;
+/* An empty retained message retires its topic: nothing of it is remembered or watched any more. But it is an ordinary
+ * message for an alarm that it satisfies by being empty, such as becomes&$payload!=Home. */
+static inline bool throttle_retires(const struct sf_delivery *delivery,
+                                    const struct throttle_message *message, enum sf_truth truth) {
+    return message->is_retained && message->payload_bytes == 0 &&
+           !(delivery->compares_payload && truth == SF_TRUE);
 }
 
 enum throttle_answer {

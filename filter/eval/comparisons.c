@@ -102,6 +102,8 @@ static void collect_slots(const struct builder *builder, const struct sf_node *n
         if (node->field.source == SF_SOURCE_FUNCTION) {
             slot = sf_fields_argument(builder->fields, slot);
         }
+        builder->delivery->compares_payload |=
+            slot == SF_ATTRIBUTE_PAYLOAD_BYTES || sf_field_part(&node->field) == SF_PART_ALL;
         if (node->field.source != SF_SOURCE_ATTRIBUTE || sf_node_kind(node) == SF_KIND_NAME) {
             sf_buffer_add(slots, (const char *)&slot, sizeof slot);
         }

@@ -372,7 +372,7 @@ bool scheduler_take(struct scheduler *scheduler, struct subscription *subscripti
     }
     confirm_settle(&scheduler->outboxes);
     struct throttle_message *message = describe(schedule, subscription, content, check, number);
-    if (throttle_retires(message)) {
+    if (throttle_retires(schedule->options, message, truth)) {
         retire(schedule, message);
     } else if (has_watchdogs(schedule) && schedule->calendar.filed_ms <= scheduler->now_ms) {
         (void)collect(schedule, scheduler->now_ms); /* this message must not stop alarms that are due */

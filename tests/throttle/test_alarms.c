@@ -216,6 +216,26 @@ static void test_a_wait_ends_like_an_alarm(void) {
                  "0 a 2e0; 1 a unavailable; 999", "");
 }
 
+static void test_an_empty_retained_message_is_an_alarm_or_retires_the_device(void) {
+    static const char *const rows[][3] = {
+        {"becomes&$payload!=Home", "0 +a Home; 1 +a -; 2 +a -; 3 +a Home; 4 +a -", "1 a -; 4 a -"},
+        {"becomes&$payload!=Home", "0 +a Work; 1 +a -; 2 +a Work", "0 a Work"},
+        {"becomes&$payload_bytes=0", "0 +a Home; 1 +a -; 2 +a Home; 3 +a -", "1 a -; 3 a -"},
+        {"becomes&sql:LENGTH($payload) = 0", "0 +a -", "0 a -"},
+        {"becomes:1m&$payload!=Home", "0 +a Home; 1 +a -; 999", "61 a -"},
+        /* it is not true */
+        {"becomes&$payload!=Home&$payload_bytes>0", "0 +a Work; 1 +a -; 2 +a Work",
+         "0 a Work; 2 a Work"},
+        {"becomes:1m&$payload<5", "0 +a 2e0; 1 +a -; 999", ""},
+        /* it is true, but not because of $payload, or not for becomes */
+        {"becomes&sql:.ok IS NULL", "0 +a 1; 1 +a -; 2 +a 1", "0 a 1; 2 a 1"},
+        {"silent:1m&$payload!=Home", "0 +a Work; 1 +a -; 999", ""},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        check_script(world_open(rows[i][0]), rows[i][1], rows[i][2]);
+    }
+}
+
 /* The saved message does not say what the other comparisons were. */
 static void test_a_restored_timer_ends_only_by_false_until_a_true_message_comes(void) {
     static const char *const scripts[][2] = {
@@ -256,6 +276,7 @@ int main(int argc, char **argv) {
         TEST(test_each_operator_with_each_kind_of_value),
         TEST(test_stories),
         TEST(test_a_wait_ends_like_an_alarm),
+        TEST(test_an_empty_retained_message_is_an_alarm_or_retires_the_device),
         TEST(test_a_restored_timer_ends_only_by_false_until_a_true_message_comes),
         TEST(test_each_comparison_of_the_longest_expression_counts),
     };

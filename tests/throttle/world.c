@@ -99,6 +99,7 @@ static struct throttle_message *make_message(const char *topic, const char *payl
     snprintf(own, sizeof own, "%s %s", topic, payload);
     REQUIRE(sf_message_reset(world.message) == SF_OK, "out of memory");
     (void)sf_message_set_payload(world.message, json, strlen(json));
+    sf_message_set_payload_bytes(world.message, strlen(json));
     message = (struct throttle_message){
         .topic = topic,
         .topic_bytes = strlen(topic),
