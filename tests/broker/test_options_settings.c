@@ -57,7 +57,9 @@ static void test_upgrading_is_switched_off_while_nobody_uses_options(void) {
     play("u", "1", 0);
     REQUIRE(client_await(other, 1), "the upgraded message");
     client_disconnect(other);
-    turns();
+    pass(2);
+    broker_save(broker); /* until then the plugin keeps the session */
+    pass(30);
     broker_configure(broker, PLUGIN PERSISTENT "upgrade_outgoing_qos false\n");
     broker_reload(broker);
     raw_disconnect(slow_reader_of(ALARM, 1));
