@@ -40,7 +40,8 @@ The configuration of a new installation sets *mqtt3* and *retained* to *filter*.
 *plugin_opt_bridge_retained* always | once
 	With *once*, a bridge that resumes its session does not get the retained messages of a filter again, if it had this filter with
 	QoS 1 or 2: the changes were queued. This applies to all clients that subscribe as bridges do, over MQTT 5 with no-local and
-	retain-as-published. A bridge whose own broker does not save its retained messages needs *always*. Default: always.
+	retain-as-published. Changes with QoS 0 or beyond a full queue arrive only if the filter has a delivery option, such as
+	*changed&refresh:1s*. A bridge whose own broker does not save its retained messages needs *always*. Default: always.
 
 *plugin_opt_tag_key* _name_
 	The User Property that carries the tag. Default: TAGS.

@@ -257,10 +257,10 @@ void decoding_set_topics(const struct format_topics *topics) {
 /* docs/broker.md, F67 */
 static void warn_of_sparkplug_aware(void) {
     if (load_order_has_plugin("sparkplug_aware.so")) {
-        log_warning(
-            "mosquitto_sparkplug_aware.so is loaded. In Mosquitto 2.1.2, it crashes the broker when a birth has "
-            "a User Property; plugin_opt_publisher and plugin_opt_cluster add one. Remove it, and ask nodes "
-            "for a rebirth instead (docs/sparkplug.md).");
+        log_warning("mosquitto_sparkplug_aware.so is loaded. In Mosquitto 2.1, it crashes the broker when a birth has "
+                    "a User Property; plugin_opt_publisher and plugin_opt_cluster add one. No fix is known. Remove it, "
+                    "and ask nodes "
+                    "for a rebirth instead (docs/sparkplug.md).");
     }
 }
 

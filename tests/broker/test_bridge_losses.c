@@ -105,28 +105,80 @@ static void test_retained_messages(void) {
     }
 }
 
-/* With plugin_opt_bridge_retained once, a bridge that returns to its kept session gets only what is new. */
+/* With plugin_opt_bridge_retained once, a bridge that returns to its kept session gets only what is new. With a delivery
+ * option, that includes what the hub has not queued. */
 static void test_a_bridge_that_returns(void) {
-    struct broker *hub = broker_start(PLUGIN NO_STATE "plugin_opt_bridge_retained once\n");
-    struct client *writer = client_open(hub, "writer");
-    struct publish message = {.topic = "r/1", .payload = "old", .qos = 1, .retain = true};
-    client_publish(writer, &message);
-    pid_t line = relay_open(broker_port(hub, 2), broker_port(hub, 1));
-    struct broker *edge = broker_start(
-        LISTENER(
-            "") "connection hub\naddress 127.0.0.1:%d\nremote_clientid edge\nrestart_timeout 1\n"
-                "notifications false\n" MQTT_5 KEPT "topic r/%%23?sql:TRUE in 1\n" END_TOPIC,
-        broker_port(hub, 2));
-    REQUIRE(broker_await_log(hub, "\tend (QoS 2)"), "the edge does not subscribe");
-    struct client *reader = collector(edge);
-    CHECK_CROSSED(reader, writer, "old");
-    relay_cut(line);
-    message.topic = "r/2";
-    message.payload = "new";
-    client_publish(writer, &message);
-    relay_open(broker_port(hub, 2), broker_port(hub, 1));
-    REQUIRE(broker_await_log(hub, "\tend (QoS 2)"), "the edge does not come back");
-    CHECK_CROSSED(reader, writer, "new");
+    static const struct {
+        const char *filter;
+        int qos;
+        const char *payloads;
+    } rows[] = {{"sql:TRUE", 1, "ab"},
+                {"changed&refresh:1s", 0, "ab"},
+                {"changed&refresh:1s", 1, "abcdef"}};
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct broker *hub = broker_start(
+            PLUGIN NO_STATE "plugin_opt_bridge_retained once\nmax_queued_messages 3\n");
+        struct client *writer = client_open(hub, "writer");
+        client_publish(
+            writer, &(struct publish){.topic = "r/1", .payload = "old", .qos = 1, .retain = true});
+        pid_t line = relay_open(broker_port(hub, 2), broker_port(hub, 1));
+        struct broker *edge = broker_start(
+            LISTENER("") "connection hub\naddress 127.0.0.1:%d\nremote_clientid "
+                         "edge\nrestart_timeout 1\n"
+                         "notifications false\n" MQTT_5 KEPT "topic r/%%23?%s in 1\n" END_TOPIC,
+            broker_port(hub, 2), rows[i].filter);
+        REQUIRE(broker_await_log(hub, "\tend (QoS 2)"), "the edge does not subscribe");
+        struct client *reader = collector(edge);
+        CHECK_CROSSED(reader, writer, "old");
+
+        relay_cut(line);
+        REQUIRE(broker_await_log(hub, "Client edge "), "the hub does not notice the cut");
+        char expected[16] = "";
+        for (const char *each = rows[i].payloads; *each != '\0'; each++) {
+            const char topic[] = {'r', '/', *each, '\0'};
+            client_publish(writer, &(struct publish){.topic = topic,
+                                                     .payload = topic + 2,
+                                                     .qos = rows[i].qos,
+                                                     .retain = true});
+            strcat(strcat(expected, expected[0] == '\0' ? "" : " "), topic + 2);
+        }
+        relay_open(broker_port(hub, 2), broker_port(hub, 1));
+        CHECK(client_await(reader, strlen(rows[i].payloads)), "row %zu", i);
+        CHECK_CROSSED(reader, writer, expected);
+    }
+}
+
+/* docs/sparkplug.md: messages with QoS 0 wait for a bridge, and a death with QoS 1 still follows them. */
+static void test_qos_0_waits_for_a_bridge(void) {
+    enum { N = 30 }; /* more than max_inflight_messages */
+    static const char upgrade[] = "upgrade_outgoing_qos true\n";
+    for (int source_connects = 0; source_connects <= 1; source_connects++) {
+        struct broker *listening = broker_start("%s", source_connects ? "" : upgrade);
+        pid_t line = relay_open(broker_port(listening, 2), broker_port(listening, 1));
+        struct broker *connecting =
+            broker_start(LISTENER("") "%sconnection other\naddress 127.0.0.1:%d\nremote_clientid "
+                                      "other\nrestart_timeout 1\n"
+                                      "notifications false\ncleansession false\ntopic t both 1\n",
+                         source_connects ? upgrade : "", broker_port(listening, 2));
+        REQUIRE(broker_await_log(listening, "Sending SUBACK to other"),
+                "the bridge does not subscribe");
+        struct client *node = client_open(source_connects ? connecting : listening, "node");
+        struct client *host = client_open(source_connects ? listening : connecting, "host");
+        subscribe(host, "t", 1);
+
+        relay_cut(line);
+        REQUIRE(broker_await_log(listening, "Client other ") &&
+                    broker_await_log(connecting, "Client local.other "),
+                "the cut");
+        for (int i = 0; i < N; i++) {
+            publish(node, "t", "data", 0, NULL);
+        }
+        client_ping(node);
+        relay_open(broker_port(listening, 2), broker_port(listening, 1));
+        CHECK(client_await(host, N), "the data, case %d", source_connects);
+        publish(node, "t", "death", 1, NULL);
+        CHECK(client_await(host, N + 1), "the death, case %d", source_connects);
+    }
 }
 
 /* ---- the star ---------------------------------------------------------------------------------------------------- */
@@ -219,9 +271,13 @@ static void test_a_burst_after_an_edge_has_expired(void) {
 
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
-        TEST(test_loss_of_the_edge),          TEST(test_loss_of_the_hub),
-        TEST(test_retained_messages),         TEST(test_a_bridge_that_returns),
-        TEST(test_the_line_of_a_star_is_cut), TEST(test_a_burst_after_an_edge_has_expired),
+        TEST(test_loss_of_the_edge),
+        TEST(test_loss_of_the_hub),
+        TEST(test_retained_messages),
+        TEST(test_a_bridge_that_returns),
+        TEST(test_qos_0_waits_for_a_bridge),
+        TEST(test_the_line_of_a_star_is_cut),
+        TEST(test_a_burst_after_an_edge_has_expired),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -278,7 +278,7 @@ static void check_rebirth(struct broker *edge, struct broker *hub, bool is_clust
     REQUIRE(client_await(node, 1), "the request");
     const struct message *request = client_message(node, 0);
     CHECK(sf_text_equal((struct sf_text){request->payload, request->payload_bytes},
-                        protobuf(REBIRTH)),
+                        protobuf("1:0 " REBIRTH)),
           "its payload");
     report(node, NBIRTH, BIRTH_OF("Temp"));
     report(node, NDATA, "2{2:1 10:6}");
@@ -287,7 +287,7 @@ static void check_rebirth(struct broker *edge, struct broker *hub, bool is_clust
 }
 
 static void test_a_rebirth_brings_names_back_behind_a_bridge(void) {
-    struct broker *edge = broker_start("queue_qos0_messages true\n");
+    struct broker *edge = broker_start("upgrade_outgoing_qos true\n");
     struct broker *hub = with_rules(broker_new(
         WITH_FILE PERSISTENT "connection edge\naddress 127.0.0.1:%d\nremote_clientid node.hub\n"
                              "cleansession false\ntopic spBv1.0/# both 1\n",
