@@ -318,6 +318,46 @@ struct sf_number sf_number_divide(struct sf_number left, struct sf_number right)
     return sf_number_real(sf_number_to_real(left) / sf_number_to_real(right));
 }
 
+/* Gateways write a register as 5.0 too. From 2^53 on, a double may have lost its lowest bits. False: it is not an integer. */
+static bool to_whole(struct sf_number number, int64_t *whole_out) {
+    if (number.kind == SF_NUMBER_REAL && fabs(number.real) < 0x1p53) {
+        *whole_out = (int64_t)number.real;
+        return (double)*whole_out == number.real;
+    }
+    *whole_out = number.kind == SF_NUMBER_INTEGER ? number.integer : 0;
+    return number.kind == SF_NUMBER_INTEGER;
+}
+
+struct sf_number sf_number_remainder(struct sf_number left, struct sf_number right) {
+    int64_t dividend;
+    int64_t divisor;
+    if (!to_whole(left, &dividend) || !to_whole(right, &divisor) || divisor == 0) {
+        return sf_number_none();
+    }
+    return sf_number_integer(divisor == -1 ? 0 : dividend % divisor); /* INT64_MIN % -1 traps */
+}
+
+/* The lowest 64 bits of a larger integer, such as an unsigned status word with its highest bit set. */
+static uint64_t lowest_bits(struct sf_number number) {
+    const struct sf_text digits = digits_of(number);
+    uint64_t bits = 0;
+    for (size_t i = 0; i < digits.bytes; i++) {
+        bits = bits * 10 + (uint64_t)(digits.data[i] - '0');
+    }
+    return is_negative(number) ? -bits : bits;
+}
+
+struct sf_number sf_number_bit(struct sf_number number, struct sf_number place) {
+    const bool is_large = number.kind == SF_NUMBER_DIGITS;
+    int64_t whole = 0;
+    int64_t n;
+    if ((!is_large && !to_whole(number, &whole)) || !to_whole(place, &n) || n < 0 || n > 63) {
+        return sf_number_none();
+    }
+    uint64_t bits = is_large ? lowest_bits(number) : (uint64_t)whole;
+    return sf_number_integer((int64_t)(bits >> n & 1));
+}
+
 struct sf_number sf_number_negate(struct sf_number number) {
     if (number.kind == SF_NUMBER_INTEGER && number.integer != INT64_MIN) {
         return sf_number_integer(-number.integer);

@@ -127,6 +127,8 @@ struct sf_number sf_number_add(struct sf_number left, struct sf_number right);
 struct sf_number sf_number_subtract(struct sf_number left, struct sf_number right);
 struct sf_number sf_number_multiply(struct sf_number left, struct sf_number right);
 struct sf_number sf_number_divide(struct sf_number left, struct sf_number right);
+struct sf_number sf_number_remainder(struct sf_number left, struct sf_number right);
+struct sf_number sf_number_bit(struct sf_number number, struct sf_number place);
 struct sf_number sf_number_negate(struct sf_number number);
 
 /* Write a number for people, so that reading it gives the same number. `out` needs SF_NUMBER_TEXT_BYTES. Returns the

@@ -401,10 +401,15 @@ static void write_arithmetic(struct explainer *explainer, const struct sf_node *
     }
     begin_part(explainer, sentence);
     write_node(explainer, node);
-    sf_buffer_print(&explainer->out,
-                    node->op->calculate == sf_number_divide && is_zero(explainer, right)
-                        ? " divides by zero"
-                        : " is out of range");
+    const char *fault = " is out of range";
+    if (node->op->calculate == sf_number_bit) {
+        fault = " needs an integer, and the number of a bit from 0 to 63";
+    } else if (is_zero(explainer, right)) {
+        fault = " divides by zero";
+    } else if (node->op->calculate == sf_number_remainder) {
+        fault = " needs integers of at most 64 bits";
+    }
+    sf_buffer_print(&explainer->out, "%s", fault);
 }
 
 /* Mention everything below `node` that its truth depends on. */

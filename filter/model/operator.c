@@ -26,6 +26,8 @@ const struct sf_operator sf_operators[] = {
     {"-",          SF_LEVEL_SUM,      SF_NODE_ARITHMETIC, .calculate = sf_number_subtract},
     {"*",          SF_LEVEL_PRODUCT,  SF_NODE_ARITHMETIC, .calculate = sf_number_multiply},
     {"/",          SF_LEVEL_PRODUCT,  SF_NODE_ARITHMETIC, .calculate = sf_number_divide},
+    {"MOD",        SF_LEVEL_PRODUCT,  SF_NODE_ARITHMETIC, .calculate = sf_number_remainder},
+    {"BIT",        SF_LEVEL_OPERAND,  SF_NODE_ARITHMETIC, .calculate = sf_number_bit},
 };
 /* clang-format on */
 

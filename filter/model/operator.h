@@ -32,6 +32,11 @@ struct sf_operator {
     struct sf_number (*calculate)(struct sf_number left, struct sf_number right);
 };
 
+/* Whether it is written like a function of its two operands, as BIT(x, n) is. */
+static inline bool sf_operator_is_call(const struct sf_operator *op) {
+    return op->level == SF_LEVEL_OPERAND;
+}
+
 /* Programs refer to an operator by its index. */
 extern const struct sf_operator sf_operators[];
 extern const unsigned sf_n_operators;

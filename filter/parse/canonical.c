@@ -234,6 +234,14 @@ static void write_sign(struct sf_buffer *buffer, const struct sf_node *node) {
 }
 
 static void write_arithmetic(struct sf_buffer *buffer, const struct sf_node *node) {
+    if (sf_operator_is_call(node->op)) {
+        sf_buffer_print(buffer, "%s(", node->op->word);
+        write_sql(buffer, node->first);
+        sf_buffer_add_string(buffer, ", ");
+        write_sql(buffer, node->first->next);
+        sf_buffer_add_char(buffer, ')');
+        return;
+    }
     write_operand(buffer, node->first, sf_node_level(node));
     write_word(buffer, node->op->word);
     write_operand(buffer, node->first->next, sf_node_level(node) + 1);

@@ -76,7 +76,7 @@ static const char *hint(const struct parser *parser) {
         return advice;
     }
     if (is_next(parser, SF_TOKEN_OPEN) && parser->lexer.name_end == parser->token.start) {
-        return "; the only functions are LOWER, UPPER and LENGTH";
+        return "; the only functions are LOWER, UPPER, LENGTH and BIT";
     }
     bool is_after_string = parser->end > 0 && parser->end == parser->token.start &&
                            parser->lexer.text.data[parser->end - 1] == '\'';
@@ -178,29 +178,50 @@ static struct sf_node *parse_number(struct parser *parser, char sign, size_t sig
     return node;
 }
 
-static struct sf_node *parse_parenthesis(struct parser *parser) {
-    size_t start = parser->token.start;
-    if (!enter(parser)) {
-        return NULL;
-    }
-    struct sf_node *node = parse_level(parser, SF_LEVEL_OR);
-    if (node == NULL) {
-        return NULL;
-    }
+/* Take the parenthesis that closes the one at `open`, and leave its level. False: refused. */
+static bool close_parenthesis(struct parser *parser, size_t open) {
     if (is_next(parser, SF_TOKEN_END)) {
-        return sf_parse_refuse(parser->parse, SF_E_UNCLOSED, start, 1,
-                               "this parenthesis is not closed");
+        sf_parse_refuse(parser->parse, SF_E_UNCLOSED, open, 1, "this parenthesis is not closed");
+        return false;
     }
     if (!is_next(parser, SF_TOKEN_CLOSE)) {
-        return refuse_unexpected(parser, "an operator or )");
-    }
-    if (!advance(parser)) {
-        return NULL;
+        refuse_unexpected(parser, "an operator or )");
+        return false;
     }
     leave(parser);
+    return advance(parser);
+}
+
+static struct sf_node *parse_parenthesis(struct parser *parser) {
+    size_t start = parser->token.start;
+    struct sf_node *node = enter(parser) ? parse_level(parser, SF_LEVEL_OR) : NULL;
+    if (node == NULL || !close_parenthesis(parser, start)) {
+        return NULL;
+    }
     node->start = start;
     node->bytes = parser->end - start;
     return node;
+}
+
+/* Parse BIT(x, n), from the parenthesis on. `name` is the node of the word before it. */
+static struct sf_node *parse_call(struct parser *parser, const struct sf_node *name,
+                                  const struct sf_operator *op) {
+    size_t open = parser->token.start;
+    if (!sf_parse_count(parser->parse, name->start, name->bytes, "operators") || !enter(parser)) {
+        return NULL;
+    }
+    struct sf_node *first = parse_level(parser, SF_LEVEL_SUM);
+    if (first == NULL) {
+        return NULL;
+    }
+    if (!is_next(parser, SF_TOKEN_COMMA)) {
+        return refuse_unexpected(parser, "a comma and the number of a bit");
+    }
+    first->next = advance(parser) ? parse_level(parser, SF_LEVEL_SUM) : NULL;
+    if (first->next == NULL || !close_parenthesis(parser, open)) {
+        return NULL;
+    }
+    return node_of_operator(parser, op->type, op, name->start, first);
 }
 
 /* Parse what is in the parentheses of a function. */
@@ -266,10 +287,15 @@ static struct sf_node *parse_field(struct parser *parser) {
     if (!advance(parser)) {
         return NULL;
     }
+    if (!is_next(parser, SF_TOKEN_OPEN)) {
+        return node;
+    }
+    const struct sf_operator *op = sf_operator_find(word);
+    if (op != NULL && sf_operator_is_call(op)) {
+        return parse_call(parser, node, op);
+    }
     const struct sf_function *function = sf_function_find(word);
-    return is_next(parser, SF_TOKEN_OPEN) && function != NULL
-               ? parse_function(parser, node, function)
-               : node;
+    return function != NULL ? parse_function(parser, node, function) : node;
 }
 
 static struct sf_node *parse_primary(struct parser *parser) {
@@ -619,7 +645,7 @@ static struct sf_node *parse_infix(struct parser *parser, struct sf_node *left, 
 
 /* How tightly the next token binds as an operator. False: it is not an operator. */
 static bool infix_level(const struct parser *parser, enum sf_level *level_out) {
-    if (!is_next(parser, SF_TOKEN_OPERATOR)) {
+    if (!is_next(parser, SF_TOKEN_OPERATOR) || sf_operator_is_call(parser->token.op)) {
         return false;
     }
     bool is_not = parser->token.op->type == SF_NODE_NOT; /* as in NOT IN */

@@ -563,7 +563,7 @@ static void test_errors_say_what_is_wrong(void) {
         {"sql:a IN ('O'Brien')", {"unexpected Brien", "''"}},
         {"sql:a => 5", {"unexpected =>", "write >="}},
         {"sql:.w & 4 = 4", {"no operators for bits"}},
-        {"sql:.t > NOW() - 600", {"LOWER, UPPER and LENGTH"}},
+        {"sql:.t > NOW() - 600", {"LOWER, UPPER, LENGTH and BIT"}},
         {"sql:.msg ILIKE 'e%'", {"LOWER(.msg) LIKE"}},
         {"sql:'yard' IN .zones", {".zones[*] = 'yard'"}},
         {"sql:.Time > '2026-12-25'", {"numbers only", "STARTSWITH"}},

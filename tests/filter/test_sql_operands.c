@@ -581,6 +581,58 @@ static void check_attributes(const struct ref_message *message, const struct row
     }
 }
 
+static void test_bit(void) {
+    static const struct row rows[] = {
+        {"sql:BIT(a, 0) = 1 AND BIT(a, 1) = 0 AND bit (a,2) = 1 AND BIT(a, 63) = 0", T, {"a", "5"}},
+        {"sql:BIT(a, 23) = 1", T, {"a", "8388609"}},
+        {"sql:BIT(a, 0) = 0 AND BIT(a, 1) = 1 AND BIT(a, 63) = 1", T, {"a", "-2"}},
+        {"sql:BIT(a, 62) = 0 AND BIT(a, 63) = 1", T, {"a", "-9223372036854775808"}},
+        {"sql:BIT(a, 0) = 1 AND BIT(a, 1) = 0 AND BIT(a, 63) = 1", T, {"a", "9223372036854775809"}},
+        {"sql:BIT(a, 0) = 1 AND BIT(a, 62) = 1 AND BIT(a, 63) = 0", T, {"a", "-9223372036854775809"}},
+        {"sql:BIT(a, 2) = 1", T, {"a", "4.0"}},
+        {"sql:BIT(a + 1, b * 2) = 1", T, {"a", "3", "b", "1"}},
+        {"sql:-BIT(6, 1) * 2 = -2", T, {NULL}},
+        {"sql:BIT(a, 2) = 1", U, {"a", "4.5"}},
+        {"sql:BIT(a, 0) = 0", U, {"a", "9007199254740993.0"}},
+        {"sql:BIT(a, 0) = 1", U, {"a", "0x1"}},
+        {"sql:BIT(a, 0) = 1", U, {NULL}},
+        {"sql:BIT(a, 64) = 0", U, {"a", "1"}},
+        {"sql:BIT(a, -1) = 0", U, {"a", "1"}},
+        {"sql:BIT(a, 0.5) = 0", U, {"a", "1"}},
+        {"sql:BIT(bit, bit) = 0", T, {"bit", "1"}},
+        {"sql:BIT(a, 0)", BAD, {NULL}},
+        {"sql:BIT(a) = 1", BAD, {NULL}},
+        {"sql:BIT(a, 1, 2) = 1", BAD, {NULL}},
+        {"sql:BIT('1', 0) = 1", BAD, {NULL}},
+        {"sql:BIT(.a[*], 0) = 1", BAD, {NULL}},
+        {"sql:\"BIT\"(a, 0) = 1", BAD, {NULL}},
+        {"sql:a BIT 0 = 1", BAD, {NULL}},
+        {"BIT(a, 0)=1", T, {"BIT(a, 0)", "1"}},
+    };
+    rows_check(NULL, rows, N_ROWS(rows));
+}
+
+static void test_mod(void) {
+    static const struct row rows[] = {
+        {"sql:a MOD 3 = 1 AND a mod -3 = 1", T, {"a", "7"}},
+        {"sql:a MOD 3 = -1 AND a MOD -3 = -1", T, {"a", "-7"}},
+        {"sql:a MOD -1 = 0", T, {"a", "-9223372036854775808"}},
+        {"sql:a MOD 10 = 7", T, {"a", "9223372036854775807"}},
+        {"sql:1 + 7 MOD 4 * 2 = 7 AND 2 * 7 MOD 4 = 2 AND 7 MOD (2 * 2) = 3", T, {NULL}},
+        {"sql:a MOD 2 = 1", T, {"a", "7.0"}},
+        {"sql:a MOD 2 = 1", U, {"a", "7.5"}},
+        {"sql:a MOD 2.5 = 2", U, {"a", "7"}},
+        {"sql:a MOD 2 = 0", U, {"a", "9223372036854775808"}},
+        {"sql:a MOD 0 = 0", U, {"a", "7"}},
+        {"sql:a MOD 2 = 0", U, {"a", "x"}},
+        {"sql:mod MOD mod = 0", T, {"mod", "7"}},
+        {"sql:MOD(a, 2) = 1", BAD, {NULL}},
+        {"sql:a % 2 = 1", BAD, {NULL}},
+        {"a MOD 2=1", T, {"a MOD 2", "1"}},
+    };
+    rows_check(NULL, rows, N_ROWS(rows));
+}
+
 static void test_attributes(void) {
     static const struct ref_property properties[] = {{{"$topic", 6}, {"property", 8}}, {{"b", 1}, {"true", 4}}};
     static const struct ref_message message = {
@@ -764,6 +816,8 @@ int main(int argc, char **argv) {
         TEST(test_names_as_conditions),
         TEST(test_is_null),
         TEST(test_arithmetic_takes_names_and_numbers),
+        TEST(test_bit),
+        TEST(test_mod),
         TEST(test_attributes),
         TEST(test_attributes_that_are_missing_are_unknown),
         TEST(test_attribute_edges),

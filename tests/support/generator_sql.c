@@ -124,6 +124,8 @@ static void put_field(struct generator *g) {
         put_token(g, gen_chance(g, 75) ? "$username" : "$clientid");
     } else if (gen_chance(g, 6)) {
         put_token(g, attributes[gen_pick(g, COUNT(attributes))]);
+    } else if (gen_chance(g, 2)) {
+        put_token(g, gen_chance(g, 50) ? "mod" : "BIT"); /* not reserved */
     } else if (gen_chance(g, 25)) {
         put_white_space(g, would_join(g, '.'));
         gen_path(g, true);
@@ -225,8 +227,28 @@ static void put_arithmetic(struct generator *g, enum level place) {
     size_t n = open(g, level, place);
     const char *op = sum ? (gen_chance(g, 50) ? "+" : "-") : (gen_chance(g, 60) ? "*" : "/");
     put_numeric(g, level);
-    put_token(g, op);
+    if (!sum && gen_chance(g, 35)) {
+        put_keyword(g, "MOD");
+    } else {
+        put_token(g, op);
+    }
     put_numeric(g, (enum level)(level + 1));
+    close(g, n);
+}
+
+static void put_bit(struct generator *g, enum level place) {
+    static const char *const places[] = {"0", "1", "2", "3", "31", "32", "53", "62", "63", "64"};
+    size_t n = open(g, LEVEL_FACTOR, place);
+    put_keyword(g, "BIT");
+    put_token(g, "(");
+    put_numeric(g, LEVEL_SUM);
+    put_token(g, ",");
+    if (gen_chance(g, 75)) {
+        put_token(g, places[gen_pick(g, COUNT(places))]);
+    } else {
+        put_numeric(g, LEVEL_SUM);
+    }
+    put_token(g, ")");
     close(g, n);
 }
 
@@ -239,6 +261,8 @@ static void put_number(struct generator *g, enum level place) {
     g->budget--;
     if (gen_chance(g, 40)) {
         put_sign(g, place);
+    } else if (gen_chance(g, 20)) {
+        put_bit(g, place);
     } else {
         put_arithmetic(g, place);
     }

@@ -239,6 +239,8 @@ static struct ref_number number_of(const struct context *context, const struct r
     case REF_OP_SUBTRACT:
     case REF_OP_MULTIPLY:
     case REF_OP_DIVIDE:
+    case REF_OP_MOD:
+    case REF_OP_BIT:
         return ref_number_arithmetic(node->op, number_of(context, node->left),
                                      number_of(context, node->right));
     default:

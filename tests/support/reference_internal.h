@@ -41,6 +41,8 @@ enum ref_op {
     REF_OP_SUBTRACT,
     REF_OP_MULTIPLY,
     REF_OP_DIVIDE,
+    REF_OP_MOD,
+    REF_OP_BIT,
     /* conditions */
     REF_OP_EQ,
     REF_OP_NE,

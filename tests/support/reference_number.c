@@ -2,9 +2,11 @@
  *
  * Numbers of the reference. Their form is checked here, and the C library converts them. */
 #include <errno.h>
+#include <inttypes.h>
 #include <locale.h>
 #include <math.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -186,10 +188,69 @@ static bool fits_product(int64_t a, int64_t b) {
     return b > 0 ? a >= INT64_MIN / b : a != INT64_MIN && b != INT64_MIN && -a <= INT64_MAX / -b;
 }
 
+/* A double without a fraction counts as an integer, as long as doubles can hold each integer. */
+static struct ref_number as_integer(struct ref_number number) {
+    if (number.is_integer) {
+        return number;
+    }
+    bool is_whole = fabs(number.real) < 9007199254740992.0 &&
+                    compare_reals(floor(number.real), number.real) == 0;
+    return is_whole ? ref_number_integer((int64_t)number.real)
+                    : (struct ref_number){.known = false};
+}
+
+static uint64_t magnitude(int64_t integer) {
+    return integer < 0 ? (uint64_t) - (integer + 1) + 1 : (uint64_t)integer;
+}
+
+static struct ref_number modulo(struct ref_number left, struct ref_number right) {
+    if (!left.known || !right.known || right.integer == 0) {
+        return (struct ref_number){.known = false};
+    }
+    int64_t rest = (int64_t)(magnitude(left.integer) % magnitude(right.integer));
+    return ref_number_integer(left.integer < 0 ? -rest : rest);
+}
+
+/* Like on paper: halve the digits, and look at the remainders. Two's complement inverts the bits above the lowest 1. */
+static int bit_of(char *digits, int64_t place) {
+    bool is_inverted = false;
+    int bit = 0;
+    for (int64_t i = 0; i <= place; i++) {
+        int rest = 0;
+        for (char *digit = digits + strspn(digits, "+-"); *digit != '\0'; digit++) {
+            int value = 10 * rest + *digit - '0';
+            *digit = (char)('0' + value / 2);
+            rest = value % 2;
+        }
+        bit = is_inverted ? 1 - rest : rest;
+        is_inverted = is_inverted || (digits[0] == '-' && rest == 1);
+    }
+    return bit;
+}
+
+static struct ref_number bit(struct ref_number number, struct ref_number place) {
+    char digits[8192];
+    if (number.digits.text != NULL) {
+        snprintf(digits, sizeof digits, "%.*s", (int)number.digits.bytes, number.digits.text);
+    } else {
+        number = as_integer(number);
+        snprintf(digits, sizeof digits, "%" PRId64, number.integer);
+    }
+    bool has_result = number.known && place.known && place.integer >= 0 && place.integer <= 63;
+    return has_result ? ref_number_integer(bit_of(digits, place.integer))
+                      : (struct ref_number){.known = false};
+}
+
 struct ref_number ref_number_arithmetic(enum ref_op op, struct ref_number left,
                                         struct ref_number right) {
     if (!left.known || !right.known) {
         return (struct ref_number){.known = false};
+    }
+    if (op == REF_OP_MOD) {
+        return modulo(as_integer(left), as_integer(right));
+    }
+    if (op == REF_OP_BIT) {
+        return bit(left, as_integer(right));
     }
     if (left.is_integer && right.is_integer) {
         int64_t a = left.integer;

@@ -58,6 +58,7 @@ static void close_parenthesis(struct ref_parser *parser) {
 /* ---- grammar --------------------------------------------------------------------------------- */
 
 static struct ref_node *parse_or(struct ref_parser *parser);
+static struct ref_node *parse_sum(struct ref_parser *parser);
 
 static void count_operator(struct ref_parser *parser) {
     if (++parser->n_operators > SF_MAX_OPERATORS) {
@@ -135,6 +136,36 @@ static struct ref_node *parse_constant_keyword(struct ref_parser *parser) {
     stop_unexpected(parser, true);
 }
 
+static struct ref_node *arithmetic(struct ref_parser *parser, enum ref_op op, struct ref_node *left,
+                                   struct ref_node *right) {
+    need_numeric(parser, left);
+    need_numeric(parser, right);
+    need_single(parser, left);
+    need_single(parser, right);
+    return binary(parser, op, REF_NUMBER, left, right);
+}
+
+/* MOD and BIT are not keywords, but names that have a meaning in some places. */
+static bool is_word(const struct ref_token *token, const char *word) {
+    return token->type == REF_TOKEN_NAME && !token->quoted && token->text.bytes == strlen(word) &&
+           strncasecmp(token->text.text, word, token->text.bytes) == 0;
+}
+
+/* After BIT: "(" sum "," sum ")" */
+static struct ref_node *parse_bit(struct ref_parser *parser) {
+    count_operator(parser);
+    enter(parser);
+    ref_advance(parser);
+    struct ref_node *number = parse_sum(parser);
+    if (!take_symbol(parser, ",")) {
+        stop_unexpected(parser, false);
+    }
+    struct ref_node *place = parse_sum(parser);
+    close_parenthesis(parser);
+    parser->nesting--;
+    return arithmetic(parser, REF_OP_BIT, number, place);
+}
+
 /* LOWER, UPPER or LENGTH, if a parenthesis follows; NULL: it is a name. */
 static struct ref_node *parse_function(struct ref_parser *parser, const struct ref_token *name) {
     static const struct {
@@ -145,9 +176,7 @@ static struct ref_node *parse_function(struct ref_parser *parser, const struct r
                      {"upper", REF_OP_UPPER, REF_NAME},
                      {"length", REF_OP_LENGTH, REF_NUMBER}};
     for (size_t i = 0; i < sizeof functions / sizeof functions[0]; i++) {
-        if (name->quoted || !is_token(parser, REF_TOKEN_SYMBOL, "(") ||
-            name->text.bytes != strlen(functions[i].word) ||
-            strncasecmp(name->text.text, functions[i].word, name->text.bytes) != 0) {
+        if (!is_word(name, functions[i].word) || !is_token(parser, REF_TOKEN_SYMBOL, "(")) {
             continue;
         }
         struct ref_node *node = ref_node(parser->filter, functions[i].op, functions[i].kind);
@@ -192,6 +221,9 @@ static struct ref_node *parse_primary(struct ref_parser *parser) {
         break;
     case REF_TOKEN_NAME:
         ref_advance(parser);
+        if (is_word(&token, "bit") && is_token(parser, REF_TOKEN_SYMBOL, "(")) {
+            return parse_bit(parser);
+        }
         node = parse_function(parser, &token);
         if (node == NULL) {
             node = ref_node(parser->filter, REF_OP_PROPERTY, REF_NAME);
@@ -251,20 +283,15 @@ static struct ref_node *parse_factor(struct ref_parser *parser) {
     return node;
 }
 
-static struct ref_node *arithmetic(struct ref_parser *parser, enum ref_op op, struct ref_node *left,
-                                   struct ref_node *right) {
-    need_numeric(parser, left);
-    need_numeric(parser, right);
-    need_single(parser, left);
-    need_single(parser, right);
-    return binary(parser, op, REF_NUMBER, left, right);
-}
-
 static struct ref_node *parse_product(struct ref_parser *parser) {
     struct ref_node *node = parse_factor(parser);
     for (;;) {
-        enum ref_op op = is_token(parser, REF_TOKEN_SYMBOL, "*") ? REF_OP_MULTIPLY : REF_OP_DIVIDE;
-        if (op == REF_OP_DIVIDE && !is_token(parser, REF_TOKEN_SYMBOL, "/")) {
+        enum ref_op op = REF_OP_MOD;
+        if (is_token(parser, REF_TOKEN_SYMBOL, "*")) {
+            op = REF_OP_MULTIPLY;
+        } else if (is_token(parser, REF_TOKEN_SYMBOL, "/")) {
+            op = REF_OP_DIVIDE;
+        } else if (!is_word(&parser->token, "mod")) {
             return node;
         }
         count_operator(parser);

@@ -71,6 +71,8 @@ static const struct {
     {"sql:.v - 1 = 0",                "TFTFF kkk kkkk k kkk"},
     {"sql:.v * 2 = 2",                "TFTFF kkk kkkk k kkk"},
     {"sql:1 / .v = 1",                "TkTkF kkk kkkk k kkk"},
+    {"sql:.v MOD 2 = 1",              "TFTFk kkk kkkk k kkk"},
+    {"sql:BIT(.v, 0) = 1",            "TFTFk kkk kkkk k kkk"},
     {"sql:-.v = -1",                  "TFTFF kkk kkkk k kkk"},
     {"sql:(.v > 0) = FALSE",          "FTFTF kkk kkkk k kkk"},
     {"sql:(.v > 0) = (.v > 2)",       "FTFTT kkk kkkk k kkk"},
