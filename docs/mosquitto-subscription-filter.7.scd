@@ -103,8 +103,8 @@ From loosest to tightest:
 	% stands for any characters, \_ for one
 *CONTAINS* *STARTSWITH* *ENDSWITH*
 	the text has that part
-*+* *-* *\** */*
-	arithmetic
+*+* *-* *\** */* *MOD*
+	arithmetic; MOD is the remainder of two integers, with the sign of the left one
 
 BETWEEN, IN, LIKE and the string operators may have NOT before them.
 
@@ -122,6 +122,7 @@ unit <> 'celsius' OR unit IS NULL
 ```
 
 *LOWER(*_name_*)* and *UPPER(*_name_*)* are its text in lower or upper case, *LENGTH(*_name_*)* the number of its characters.
+*BIT(*_x_*,* _n_*)* is bit _n_ of an integer, 1 or 0. The lowest bit is 0, the highest 63.
 
 System attributes: *$topic*, *$content_type*, *$response_topic* (names), *$qos*, *$payload_bytes* (numbers), *$retain* (a
 condition).
@@ -136,7 +137,9 @@ Delivery options say which of the matching messages arrive, and when. They come 
 *changed*, *changed:*_fields_
 	Only messages whose payload, or one of these fields, differs from what arrived last.
 *becomes*, *becomes:*_time_
-	One message when the expression becomes true, or has been true for this time. Then none until it has been false again.
+	One message when the expression becomes true, or has been true for this time. Then none until the alarm has ended:
+	what the device has said no longer satisfies the expression. A comparison keeps its last value if its field is missing, if an order or
+	arithmetic finds no number, or if *null* is compared with a number, true or false. Otherwise unknown counts as false.
 *silent:*_time_
 	The last message again, when none has followed in this time. Nothing else arrives.
 *get:*_fields_
@@ -155,10 +158,10 @@ Delivery options say which of the matching messages arrive, and when. They come 
 *refresh:*_time_
 	With *changed*, an unchanged message arrives if the last one arrived at least this long ago.
 *unless:*_fields_, *unless:changed:*_fields_
-	With *every* and *changed*, a message arrives at once if one of these fields is set (not empty, *false*, *0* or *null*). With
+	With *every* and *changed*, a message arrives at once if one of these fields is set (not empty, *0*, *null* or *false* in any case). With
 	*unless:changed:*, it arrives at once if one of them has changed.
 *per:*_fields_
-	Keep state for each value of these fields instead of for each topic. With *$topic* among them, for each topic and value.
+	Keep state for each value of these fields instead of for each topic. With *$topic* among them, for each topic and value. *null* counts as missing.
 
 A time is a number and a unit: *90s*, *5m*, *2h*, *7d*, *1min*. Commas separate fields, which are written as in key-value expressions. Recipes are
 in _/usr/share/doc/mosquitto-subscription-filter/docs/options.md_, and _guarantees.md_ is beside it.
@@ -166,7 +169,7 @@ in _/usr/share/doc/mosquitto-subscription-filter/docs/options.md_, and _guarante
 # LIMITS
 
 4096 bytes of expression, unless configured otherwise; 512 operators, clauses or tags; 200 levels of parentheses, NOT and
-signs; 256 literals in an IN; 64 characters between two % of a pattern with \_; 16 searches (LIKE, CONTAINS, functions, *[\*]*, *[*_key_*:*_value_*]*, *=* between
+signs; 256 literals in an IN; 64 characters between two % of a pattern with \_; 16 searches (LIKE, CONTAINS, LOWER, UPPER, LENGTH, *[\*]*, *[*_key_*:*_value_*]*, *=* between
 two names, *only:*, *partial*, *changed* without fields); 64 fields in a delivery option. A message with more than 256 User
 Properties matches no filter.
 
