@@ -128,13 +128,19 @@ static struct pending *next_probe(const struct outbox *outbox) {
     return pending;
 }
 
+/* The copy to publish while an unsent one is on its way to the dispatcher. A client's alarms keep their order, so the next
+ * one can belong to another subscription. Without it the client's turn would end after each alarm. */
+static struct pending *unsent_after(const struct pending *pending) {
+    return pending->schedule->alarm_outbox == NULL ? pending->next : pending->next_queued;
+}
+
 /* The subscriptions of a client take turns too. */
 static struct pending *next_unsent(struct outbox *outbox) {
     while (outbox->ready != NULL && is_open(outbox)) {
         struct schedule *schedule = outbox->ready;
         struct pending *pending = schedule->copies.unsent;
         while (pending != NULL && pending->publication != NULL) {
-            pending = pending->next;
+            pending = unsent_after(pending);
         }
         delist(schedule);
         if (pending != NULL) {
