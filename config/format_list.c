@@ -9,8 +9,6 @@
 #include <stdlib.h>
 #include <strings.h>
 
-enum { MAX_FORMATS = 100 };
-
 static bool read_format(const struct entry_reader *reader, const json_t *entry) {
     const char *name = json_string_value(json_object_get(entry, "format"));
     char shown[LOG_TEXT_BYTES];
@@ -26,16 +24,16 @@ static bool read_list(struct rules *rules, const json_t *value, char error[RULES
     if (value == NULL) {
         return true;
     }
-    if (!json_is_array(value) || json_array_size(value) > MAX_FORMATS) {
+    if (!json_is_array(value) || json_array_size(value) > FORMATS_MAX) {
         snprintf(error, RULES_ERROR_BYTES,
                  "\"formats\" takes a list of at most %d entries such as {\"topic\": \"spBv1.0/#\", \"format\": "
                  "\"sparkplug\"}",
-                 MAX_FORMATS);
+                 FORMATS_MAX);
         return false;
     }
     struct entry_reader reader = {.kind = "format", .list = value, .members = members, .error = error};
     struct format_topics *topics = &rules->formats;
-    topics->filters = calloc(MAX_FORMATS, sizeof *topics->filters);
+    topics->filters = calloc(FORMATS_MAX, sizeof *topics->filters);
     if (topics->filters == NULL) {
         return entry_refuse(&reader, "out of memory");
     }

@@ -8,6 +8,8 @@
 
 #include "config/rules.h"
 
+enum { FORMATS_MAX = 100 };
+
 /* Read the value of "formats" (borrowed; NULL: there are none) into rules->formats. false: `error` says what is wrong. */
 bool format_list_read(struct rules *rules, const json_t *value, char error[RULES_ERROR_BYTES])
     __attribute__((warn_unused_result));

@@ -3,11 +3,15 @@ groups:
   - name: mosquitto-subscription-filter
     rules:
       - alert: SubscriptionFilterNoMetrics
-        expr: mqtt2prometheus_connected == 0 or absent(mosquitto_subscription_filter_enabled)
+        expr: >-
+          up{job="mosquitto"} == 0
+          or mqtt2prometheus_connected == 0
+          or (mqtt2prometheus_connected unless on (instance) mosquitto_subscription_filter_enabled)
+          or absent(mqtt2prometheus_connected)
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: The exporter is down, cannot reach the broker, or may not read the plugin's $SYS topics.
+          summary: The broker lacks the plugin. Or the exporter is down, cannot reach the broker, or may not read the plugin's $SYS topics.
       - alert: SubscriptionFilterNotRunning
         # The exporter goes on serving its last values. The range must be longer than sys_interval and two scrapes.
         expr: changes(mosquitto_subscription_filter_uptime_seconds[3m]) == 0 and on (instance) mqtt2prometheus_connected == 1
@@ -15,6 +19,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The broker runs without the plugin, so rules and filters are off. Or the exporter may no longer read its $SYS topics.
+      - alert: SubscriptionFilterRulesGone
+        # If all your brokers have rules, keep only the part before "and". Then the alert does not end after a week.
+        expr: mosquitto_subscription_filter_rules == 0 and max_over_time(mosquitto_subscription_filter_rules[7d]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: The broker had rules, and now has none. See the line "in force" in its log.
       - alert: SubscriptionFilterSelfCheckFailed
         expr: mosquitto_subscription_filter_self_check_failed == 1
         labels: {severity: critical}

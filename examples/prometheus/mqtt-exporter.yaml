@@ -121,6 +121,26 @@ metrics:
     help: Subscriptions whose default filter could not be set.
     type: counter
     omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_rules
+    mqtt_name: config/rules
+    help: Rules in force.
+    type: gauge
+    omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_default_filters
+    mqtt_name: config/defaultFilters
+    help: Default filters in force.
+    type: gauge
+    omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_formats
+    mqtt_name: config/formats
+    help: Formats in force.
+    type: gauge
+    omit_timestamp: true
+  - prom_name: mosquitto_subscription_filter_rule_judged
+    mqtt_name: judged
+    help: Whether a rule has judged any message (1 or 0).
+    type: gauge
+    omit_timestamp: true
   - prom_name: mosquitto_subscription_filter_rule_denied_total
     mqtt_name: denied
     help: Copies and publishes that a rule denied.

@@ -54,6 +54,9 @@ bool permissions_set(struct permissions *permissions, struct rules *rules) {
         if (before != NULL) {
             denials[i] = permissions->denials[before - permissions->rules->list];
             denials[i].is_fresh = false;
+            if (strcmp(before->topic, rules->list[i].topic) != 0) {
+                denials[i].has_judged = false;
+            }
         }
     }
     note_removed(permissions, rules);
@@ -182,6 +185,7 @@ static bool is_allowed(struct permissions *permissions, const struct mosquitto_e
     bool is_write = conditions == &permissions->write;
     for (uint32_t i = 0; i < conditions->n; i++) {
         const struct condition *condition = &conditions->list[i];
+        condition->denials->has_judged = true;
         if (!is_decided || !rule_part_allows(condition->filter, permissions->message.bound, is_write)) {
             count_denied(permissions, condition->denials, is_write, check);
             return false;
@@ -273,8 +277,27 @@ void permissions_event(struct permissions *permissions) {
     permissions->resumed = NULL;
 }
 
+void permissions_logging_in(struct permissions *permissions, const struct mosquitto *client, const char *password) {
+    permissions->open_node.logging_in = password == NULL ? client : NULL;
+}
+
+/* A SIGHUP may bring the first `read` long after the node has connected. */
+static void warn_of_open_node(struct permissions *permissions) {
+    if (permissions->open_node.id[0] != '\0' && permissions->has_read && !permissions->open_node.is_logged) {
+        permissions->open_node.is_logged = true;
+        log_warning(
+            "client %s has logged in as a node without a password. Any client can do that, and skip all \"read\" "
+            "rules. Give each bridge a remote_password, and each node a password_file.",
+            permissions->open_node.id);
+    }
+}
+
 void permissions_connected(struct permissions *permissions, const struct mosquitto *client) {
     const char *id = mosquitto_client_id(client);
+    if (permissions->open_node.logging_in == client && cluster_may_read_all(client)) {
+        log_text(permissions->open_node.id, id);
+    }
+    permissions->open_node.logging_in = NULL;
     if (permissions->resumed == client && id != NULL) {
         struct kicked_client *kicked = malloc(sizeof *kicked + strlen(id) + 1);
         if (kicked != NULL) { /* out of memory: the client can receive fewer messages at a time */
@@ -320,7 +343,10 @@ static void log_rule(const struct permissions *permissions, struct rule_denials 
 void permissions_reset_counters(struct permissions *permissions) {
     permissions->fresh = NULL;
     for (size_t i = 0; permissions->rules != NULL && i < permissions->rules->n; i++) {
-        permissions->denials[i] = (struct rule_denials){0};
+        struct rule_denials *denials = &permissions->denials[i];
+        denials->read = denials->write = (struct denials){0};
+        denials->published = UINT64_MAX; /* $SYS is outdated */
+        denials->is_fresh = false;
     }
 }
 
@@ -335,6 +361,7 @@ void permissions_tick(struct permissions *permissions, time_t now_s) {
     }
     if (permissions->rules != NULL && permissions->swept_at_s != now_s) {
         permissions->swept_at_s = now_s;
+        warn_of_open_node(permissions);
         for (size_t i = 0; i < permissions->rules->n; i++) {
             log_rule(permissions, &permissions->denials[i], now_s);
         }

@@ -32,7 +32,8 @@ struct denials {
 struct rule_denials {
     struct denials read;
     struct denials write;
-    uint64_t published; /* the sum that $SYS has */
+    bool has_judged;    /* any message, since the rule got its present topic */
+    uint64_t published; /* stands for the values that $SYS has */
     bool is_published;
     bool is_fresh; /* it is in permissions.fresh */
     struct rule_denials *next;
@@ -82,6 +83,13 @@ struct permissions {
     json_t *nameless_bridges;        /* an object whose keys are those that the log has named; NULL: none yet */
     const struct mosquitto *resumed; /* a client that is connecting, and rules have denied a part of its queue */
     struct kicked_client *to_kick;   /* by next */
+
+    /* a node of the cluster that gives no password */
+    struct {
+        const struct mosquitto *logging_in; /* only compared; NULL: none */
+        char id[LOG_TEXT_BYTES];            /* of one that was accepted; "": none */
+        bool is_logged;
+    } open_node;
 };
 
 /* Replace the rules. `permissions` is zeroed before the first call, and owns `rules` afterwards. Rules with the same
@@ -114,6 +122,9 @@ static inline bool permissions_may_come_in(struct permissions *permissions, cons
 
 /* Call this at all other events. */
 void permissions_event(struct permissions *permissions);
+
+/* BASIC_AUTH at a node of a cluster. `password` can be NULL. */
+void permissions_logging_in(struct permissions *permissions, const struct mosquitto *client, const char *password);
 
 /* A client has connected. If rules have denied a part of its queue, the next permissions_tick disconnects it. Otherwise
  * it could receive fewer messages at a time until it connects again (docs/broker.md, F13). */

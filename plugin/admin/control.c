@@ -163,7 +163,8 @@ static json_t *count_messages(const struct status *status) {
 static json_t *get_stats(struct batch *batch, json_t *command, const char **error) {
     (void)command, (void)error;
     const struct status *status = &batch->control->status;
-    return json_pack("{sb, sb, sI, sI, sI, so, sI, sI, sI, sb, sb, sb, sb}",
+    const struct in_force in_force = reload_count(status->reload);
+    return json_pack("{sb, sb, sI, sI, sI, so, sI, sI, sI, sb, sb, sI, sI, sI, sb, sb, sb}",
         "enabled", status->settings->live.enabled == FILTERING_ON,
         "deliver", status->settings->live.enabled == FILTERING_DELIVER,
         "sessions", (json_int_t)HASH_COUNT(status->store->subscriptions.sessions),
@@ -174,7 +175,11 @@ static json_t *get_stats(struct batch *batch, json_t *command, const char **erro
         "noted", (json_int_t)status->notes->count,
         "notGiven", (json_int_t)status->defaults->missing,
         "stateFileWell", state_file_error(status->store->file) == 0,
-        "configRejected", status->is_config_rejected,
+        "configFile", status->settings->config_file != NULL,
+        "rules", (json_int_t)in_force.n_rules,
+        "defaultFilters", (json_int_t)in_force.n_default_filters,
+        "formats", (json_int_t)in_force.n_formats,
+        "configRejected", status->reload->is_rejected,
         "selfCheckFailed", status->self_check_failure != NULL,
         "controlUsers", status->settings->control_users != NULL);
 }

@@ -118,6 +118,7 @@ static bool apply_text(struct reload *file, const struct config_text *text, char
     decoding_set_topics(&config.rules->formats);
     log_all_notes(config.rules, config.default_filters);
     defaults_set(file->defaults, config.default_filters);
+    idle_entries_set(&file->idle, file->permissions, config.default_filters);
     file->settings->live = config.live;
     file->text_hash = hash_of(text);
     return true;
@@ -138,12 +139,33 @@ bool reload_first(struct reload *file, char error[SETTINGS_ERROR_BYTES]) {
     return file->settings->config_file == NULL || apply(file, ignored, error);
 }
 
-bool reload_again(struct reload *file) {
+struct in_force reload_count(const struct reload *file) {
+    const struct rules *rules = file->permissions->rules;
+    if (rules == NULL) {
+        return (struct in_force){0};
+    }
+    return (struct in_force){rules->n, file->defaults->default_filters->n, rules->formats.n};
+}
+
+static const char *plural(size_t n) {
+    return n == 1 ? "" : "s";
+}
+
+void reload_log_in_force(const struct reload *file) {
+    struct in_force in_force = reload_count(file);
+    if (file->settings->config_file == NULL) {
+        log_notice("in force: no rules, because there is no config_file. To have one, set plugin_opt_config_file "
+                   "directly below the line that loads this plugin, and restart.");
+        return;
+    }
+    log_notice("in force: %zu rule%s, %zu default filter%s and %zu format%s, from '%s'.", in_force.n_rules,
+               plural(in_force.n_rules), in_force.n_default_filters, plural(in_force.n_default_filters),
+               in_force.n_formats, plural(in_force.n_formats), file->settings->config_file);
+}
+
+static bool read_again(struct reload *file) {
     char change[CHANGE_BYTES];
     char error[SETTINGS_ERROR_BYTES];
-    if (file->settings->config_file == NULL) {
-        return false;
-    }
     file->is_rejected = !apply(file, change, error);
     if (file->is_rejected) {
         log_error("the settings are unchanged: %s.", error);
@@ -152,6 +174,12 @@ bool reload_again(struct reload *file) {
     log_notice("config_file '%s' read: %s.", file->settings->config_file,
                change[0] == '\0' ? "nothing has changed" : change);
     return true;
+}
+
+bool reload_again(struct reload *file) {
+    bool is_read = file->settings->config_file != NULL && read_again(file);
+    reload_log_in_force(file);
+    return is_read;
 }
 
 /* The operator may have changed the file since the last SIGHUP. Then it must be valid, and stays out of force. */

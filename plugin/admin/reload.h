@@ -8,6 +8,7 @@
 
 #include "config/settings.h"
 #include "plugin/access/permissions.h"
+#include "plugin/admin/idle_entries.h"
 #include "plugin/subscribe/defaults.h"
 
 #include <stdbool.h>
@@ -21,12 +22,25 @@ struct reload {
     uint64_t text_hash; /* of the file whose content is in force; 0: not known */
     bool is_rejected;   /* the last SIGHUP has found a mistake */
     bool is_for_some;   /* the plugin is loaded for some listeners, not for all clients */
+    struct idle_entries idle;
 };
+
+/* How many entries of the config_file are in force. */
+struct in_force {
+    size_t n_rules;
+    size_t n_default_filters;
+    size_t n_formats;
+};
+
+struct in_force reload_count(const struct reload *file);
+
+/* Log these numbers and their file, or that there is no file. */
+void reload_log_in_force(const struct reload *file);
 
 /* The plugin is loaded: read the file, if there is one. false: `error` says why. */
 bool reload_first(struct reload *file, char error[SETTINGS_ERROR_BYTES]) __attribute__((warn_unused_result));
 
-/* SIGHUP: read it again. Logs what has changed, or why nothing has. true: now compare all subscriptions with it. */
+/* SIGHUP: read it again. Logs what has changed, or why nothing has, and what is in force. true: now compare all subscriptions with it. */
 bool reload_again(struct reload *file) __attribute__((warn_unused_result));
 
 /* Whether the settings can apply to all clients, with these rules (NULL: none). false: `error` says why not. */

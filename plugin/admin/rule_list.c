@@ -69,6 +69,7 @@ static bool add_row(struct json_text *rows, const struct permissions *permission
     if (json_array_size(rule->notes) > 0) {
         done = done && json_text_add_characters(rows, ",\"notes\":") && json_text_add(rows, rule->notes, JSON_COMPACT);
     }
+    done = done && json_text_add_characters(rows, denials->has_judged ? ",\"judged\":true" : ",\"judged\":false");
     return done && json_text_add_characters(rows, ",\"deniedReads\":") &&
            json_text_add_number(rows, denials->read.count) && json_text_add_characters(rows, ",\"deniedWrites\":") &&
            json_text_add_number(rows, denials->write.count) && json_text_add_characters(rows, "}");

@@ -7,6 +7,7 @@
 
 #include "config/settings.h"
 #include "plugin/access/permissions.h"
+#include "plugin/admin/reload.h"
 #include "plugin/deliver/delivery.h"
 #include "plugin/report/note_queue.h"
 #include "plugin/report/refusals.h"
@@ -24,7 +25,7 @@ struct status {
     const struct defaults *defaults;
     const struct sf_schema *schema;
     const char *self_check_failure; /* NULL: none */
-    bool is_config_rejected;
+    const struct reload *reload;
 };
 
 #endif

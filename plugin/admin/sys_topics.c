@@ -22,6 +22,7 @@ static bool publish(const char *topic, const uint64_t *value) {
 
 static void publish_counters(struct sys_topics *sys, const struct status *status) {
     const struct formats *formats = decoding_formats();
+    const struct in_force in_force = reload_count(status->reload);
     const struct {
         const char *topic;
         uint64_t value;
@@ -49,7 +50,10 @@ static void publish_counters(struct sys_topics *sys, const struct status *status
         {PREFIX "notes/count", status->notes->count},
         {PREFIX "config/version",
          config_fingerprint(status->settings, status->permissions->rules, status->defaults->default_filters)},
-        {PREFIX "config/rejected", status->is_config_rejected},
+        {PREFIX "config/rules", in_force.n_rules},
+        {PREFIX "config/defaultFilters", in_force.n_default_filters},
+        {PREFIX "config/formats", in_force.n_formats},
+        {PREFIX "config/rejected", status->reload->is_rejected},
         {PREFIX "stateFile/failed", state_file_error(status->store->file) != 0},
         {PREFIX "selfCheck/failed", status->self_check_failure != NULL},
         {PREFIX "uptime", (uint64_t)(clock_ms() - sys->started_ms) / 1000},
@@ -63,11 +67,16 @@ static void publish_counters(struct sys_topics *sys, const struct status *status
     }
 }
 
-static bool publish_for_rule(const char *rule, const uint64_t *denied, const uint64_t *denied_writes) {
-    char all[sizeof PREFIX + RULE_NAME_BYTES + 32], writes[sizeof all];
-    snprintf(all, sizeof all, PREFIX "rules/%s/denied", rule);
-    snprintf(writes, sizeof writes, PREFIX "rules/%s/deniedWrites", rule);
-    return publish(all, denied) && publish(writes, denied_writes);
+/* `values`: one for each name below. NULL: delete the topics. */
+static bool publish_for_rule(const char *rule, const uint64_t *values) {
+    static const char *const names[] = {"denied", "deniedWrites", "judged"};
+    char topic[sizeof PREFIX + RULE_NAME_BYTES + 32];
+    bool done = true;
+    for (size_t i = 0; done && i < sizeof names / sizeof names[0]; i++) {
+        snprintf(topic, sizeof topic, PREFIX "rules/%s/%s", rule, names[i]);
+        done = publish(topic, values == NULL ? NULL : &values[i]);
+    }
+    return done;
 }
 
 /* Delete the topics of the last removed rule, unless it is back. */
@@ -75,19 +84,21 @@ static void delete_removed(struct permissions *permissions) {
     size_t last = json_array_size(permissions->removed) - 1;
     const char *name = json_string_value(json_array_get(permissions->removed, last));
     if (rules_find_name(permissions->rules, name) == NULL) {
-        (void)publish_for_rule(name, NULL, NULL); /* without memory they stay */
+        (void)publish_for_rule(name, NULL); /* without memory they stay */
     }
     (void)json_array_remove(permissions->removed, last);
 }
 
-/* Publish how much a rule has denied. false: that has not changed. */
+/* Publish what a rule has done. false: that has not changed. */
 static bool publish_rule(const struct rule *rule, struct rule_denials *denials) {
-    uint64_t value = denials->read.count + denials->write.count;
-    if (denials->is_published && denials->published == value) {
+    uint64_t denied = denials->read.count + denials->write.count;
+    uint64_t state = 2 * denied + denials->has_judged;
+    if (denials->is_published && denials->published == state) {
         return false;
     }
-    denials->is_published = publish_for_rule(rule->name, &value, &denials->write.count);
-    denials->published = value;
+    denials->is_published =
+        publish_for_rule(rule->name, (uint64_t[]){denied, denials->write.count, denials->has_judged});
+    denials->published = state;
     return true;
 }
 

@@ -53,6 +53,7 @@ broker_tests = [
     'restart',
     'retained',
     'rules',
+    'rules_in_force',
     'rules_random',
     'rules_reach',
     'sessions',

@@ -154,7 +154,7 @@ static void test_removed_rules_leave_no_topics(void) {
           "the list of changes is cut");
     struct client *late = client_open(broker, "late");
     subscribe(late, SYS_RULES "#", 0);
-    CHECK(client_fence(late, late) == 2 * N, "%zu retained", client_count(late));
+    CHECK(client_fence(late, late) == 3 * N, "%zu retained", client_count(late));
     for (size_t i = 0; i < client_count(late); i++) {
         const char *topic = client_message(late, i)->topic;
         CHECK(atoi(topic + strlen(SYS_RULES "r")) >= N - N_KEPT, "%s", topic);

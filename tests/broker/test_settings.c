@@ -152,7 +152,7 @@ static void test_sighup_without_a_file(void) {
     admin_data(admin, "{'command':'setEnabled','enabled':false}");
     broker_reload(broker);
     CHECK(client_subscribe(admin, "t?x", 1) == 1, "still off");
-    CHECK(broker_log_count(broker, "config_file") == 0, "nothing is said");
+    CHECK(broker_log_count(broker, "there is no config_file") == 2, "at the start, and now");
 }
 
 /* ---- switching filters off ---- */

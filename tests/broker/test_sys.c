@@ -249,6 +249,10 @@ static const char *const topics[] = {
     "messages/undecodable",
     "births/count",
     "births/bytes",
+    /* see test_rules_in_force.c */
+    "config/rules",
+    "config/defaultFilters",
+    "config/formats",
     /* troubles: see tests/web/test_monitoring.py */
     "messages/undecided",
     "messages/payloadTooLong",
@@ -372,7 +376,7 @@ static void test_the_prometheus_example_knows_all_topics(void) {
         }
     }
     fclose(file);
-    CHECK(n_known == N_ROWS(topics) && n == n_known + 2 /* for each rule */,
+    CHECK(n_known == N_ROWS(topics) && n == n_known + 3 /* for each rule */,
           "%zu metrics, %zu of them known", n, n_known);
 }
 

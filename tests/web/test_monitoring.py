@@ -66,7 +66,7 @@ class Monitored:
         self.client.publish([('sensors/1', '{"tenant":"acme"}')])
         self.n_denied += 1
         uptime = [value for name, value in self.samples.items() if 'uptime' in name]
-        n_series = len(re.findall('mqtt_name', (EXAMPLE / 'mqtt-exporter.yaml').read_text())) + 2 * (len(RULES) - 1)
+        n_series = len(re.findall('mqtt_name', (EXAMPLE / 'mqtt-exporter.yaml').read_text())) + 3 * (len(RULES) - 1)
         self.scrape_until(lambda text: by_topic(text).get('$SYS/broker/subscription-filter/rules/tenants/denied') == self.n_denied)
         lines = self.broker.run('mosquitto_sub', '-t', '$SYS/broker/subscription-filter/#', '-F', 'topic="%t"} %p', '-C', str(n_series))
         return self.scrape_until(lambda text: by_topic(text) == by_topic(lines) and uptime_in(text) != uptime)
@@ -86,7 +86,7 @@ class Monitored:
         before, self.samples = self.samples, now or self.scrape()
         (self.folder / 'test').write_text(json.dumps({'rule_files': [str(EXAMPLE / 'alerts.yaml')], 'tests': [{
             'interval': '1m',
-            'input_series': [{'series': name, 'values': history(name, before[name], value)} for name, value in self.samples.items()],
+            'input_series': [{'series': name, 'values': history(name, before.get(name, value), value)} for name, value in self.samples.items()],
             'promql_expr_test': [{
                 'expr': 'count by (alertname) (ALERTS{alertstate="firing"})', 'eval_time': '8m',
                 'exp_samples': [{'labels': f'{{alertname="SubscriptionFilter{name}"}}', 'value': 1} for name in names]}]}]}))
@@ -151,6 +151,25 @@ def test_failed_self_check_and_lost_broker() -> None:
     monitored.broker.stop()
     monitored.samples = monitored.scrape_until(lambda text: '\nmqtt2prometheus_connected 0' in text)
     monitored.check_alerts('SelfCheckFailed', 'NoMetrics', now=monitored.samples)
+
+
+def test_one_of_several_brokers_lacks_the_plugin_or_its_exporter() -> None:
+    monitored = Monitored()
+    before, healthy = monitored.samples, monitored.scrape()
+    for other, value in (('mqtt2prometheus_connected{instance="b"}', '1'), ('up{job="mosquitto",instance="b"}', '0')):
+        monitored.samples = before
+        monitored.check_alerts('NoMetrics', now=healthy | {other: value})
+
+
+def test_a_broker_that_starts_without_its_rules() -> None:
+    monitored = Monitored()
+    monitored.broker.stop()
+    monitored.scrape_until(lambda text: '\nmqtt2prometheus_connected 0' in text)
+    monitored.broker.text = re.sub('plugin_opt_config_file.*', '', monitored.broker.text)
+    monitored.broker.start()
+    samples = monitored.scrape_until(lambda text: by_topic(text).get('$SYS/broker/subscription-filter/config/rules') == 0)
+    monitored.samples |= {name: '-1' for name in samples if 'uptime' in name}  # it has changed
+    monitored.check_alerts('RulesGone', now=samples)
 
 
 def test_a_broker_that_starts_without_the_plugin() -> None:

@@ -42,13 +42,14 @@ interface Rule extends Counters<'deniedReads' | 'deniedWrites'> {
     topic: string;
     read?: string;
     write?: string;
+    judged: boolean;
     hides?: boolean;
     notes?: string[];
 }
 
 interface Answers {
-    getStats: Counters<'subscriptions' | 'refused' | 'noted'> &
-        Record<'enabled' | 'deliver' | 'stateFileWell' | 'configRejected' | 'selfCheckFailed' | 'controlUsers', boolean> & {
+    getStats: Counters<'subscriptions' | 'refused' | 'noted' | 'rules' | 'defaultFilters' | 'formats'> &
+        Record<'enabled' | 'deliver' | 'stateFileWell' | 'configFile' | 'configRejected' | 'selfCheckFailed' | 'controlUsers', boolean> & {
             messages: Counters<'passed' | 'dropped' | 'waiting' | 'late'>;
         };
     listFilters: {totalCount: number; filters: ListedFilter[]};

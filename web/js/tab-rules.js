@@ -11,10 +11,10 @@ const conditionCells = (name, condition, denied) => [
 ];
 
 /** @param {Rule} rule */
-const ruleRow = ({name, topic, read, write, deniedReads, deniedWrites, notes = []}) =>
+const ruleRow = ({name, topic, read, write, judged, deniedReads, deniedWrites, notes = []}) =>
     make(
         'tr',
-        make('td', name, ...notes.map(note => make('p.no', note))),
+        make('td', name, judged ? '' : make('p.soft', 'It has judged no message yet.'), ...notes.map(note => make('p.no', note))),
         make('td.code', topic),
         ...conditionCells('read if', read, deniedReads),
         ...conditionCells('publish if', write, deniedWrites),

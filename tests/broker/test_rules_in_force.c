@@ -1,0 +1,265 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * No rule is open in silence: the broker says what is in force, and names an operator's mistakes within a minute of traffic.
+ */
+#include "tests/broker/admin.h"
+#include "tests/broker/scenario.h"
+
+#include <stdio.h>
+
+#define FILE_LINE "plugin_opt_config_file @DIR@/rules.json\n"
+#define SYS       "$SYS/broker/subscription-filter/"
+#define NO_FILE   "in force: no rules, because there is no config_file."
+#define IDLE      "it seems to match no message"
+
+#define RULE(name, topic)  "{'name': '" name "', 'topic': '" topic "', 'read': 'x = 1'}"
+#define GIVEN(name, topic) "{'name': '" name "', 'topic': '" topic "', 'filter': 'x=1'}"
+#define FORMAT(topic)      "{'topic': '" topic "', 'format': 'sparkplug'}"
+
+/* `text` has ' for ". */
+static void write_config(struct broker *broker, const char *text) {
+    char json[1024];
+    snprintf(json, sizeof json, "%s", text);
+    for (char *quote = json; (quote = strchr(quote, '\'')) != NULL;) {
+        *quote = '"';
+    }
+    broker_write_file(broker, "rules.json", json);
+}
+
+/* Its clocks are stopped, and its second listener has this mount point. */
+static struct broker *start_with(const char *mount_point, const char *config) {
+    struct broker *broker =
+        broker_new(LISTENER("1") LISTENER("2") "mount_point %s\n" PLUGIN NO_STATE CONTROL FILE_LINE,
+                   mount_point);
+    write_config(broker, config);
+    broker_stop_clocks(broker);
+    broker_run(broker);
+    return broker;
+}
+
+static struct client *open_mounted(struct broker *broker, const char *id) {
+    return client_connect(broker, &(struct client_options){.id = id, .listener = 2});
+}
+
+/* Returns after a TICK at the new time. */
+static void pass_seconds(struct broker *broker, struct client *client, int64_t seconds) {
+    broker_pass_time(broker, 1000 * seconds);
+    REQUIRE(client_ping(client) && client_ping(client), "closed");
+}
+
+/* The retained values below SYS on these topics, with blanks between. */
+static const char *sys_values(struct broker *broker, const char *const *names) {
+    struct client *watcher = client_open(broker, "watcher");
+    pass_seconds(broker, watcher, 10);
+    for (; *names != NULL; names++) {
+        char topic[100];
+        snprintf(topic, sizeof topic, SYS "%s", *names);
+        subscribe(watcher, topic, 0);
+    }
+    const char *values = arrived(watcher, watcher);
+    client_disconnect(watcher);
+    return values;
+}
+
+#define CHECK_SYS(broker, values, ...)                                                             \
+    CHECK(strcmp(sys_values(broker, USER(__VA_ARGS__)), values) == 0, "'%s'", arrived_last())
+
+/* ---- what is in force ---- */
+
+static void test_the_numbers_at_the_start_and_after_sighup(void) {
+    static const char first[] = "2 rules, 0 default filters and 1 format, from '/";
+    struct broker *broker = start_with(
+        "site/",
+        "{'formats': [" FORMAT("spBv1.0/#") "], 'rules': [" RULE("a", "a") "," RULE("b", "b") "]}");
+    CHECK(broker_await_line(broker, "in force: ", first), "at the start");
+    CHECK_SYS(broker, "2 0 1", "config/rules", "config/defaultFilters", "config/formats");
+    json_t *stats = admin_data(admin_open(broker, "admin"), "{'command': 'getStats'}");
+    CHECK(number_in(stats, "rules") == 2 && number_in(stats, "defaultFilters") == 0 &&
+              number_in(stats, "formats") == 1 &&
+              json_is_true(json_object_get(stats, "configFile")),
+          "getStats");
+
+    write_config(broker, "{");
+    broker_reload(broker);
+    CHECK(broker_await_line(broker, "in force: ", first), "after a rejected file");
+
+    write_config(broker, "{'subscriptions': [" GIVEN("a", "a") "]}");
+    broker_reload(broker);
+    CHECK(broker_await_line(broker, "in force: ", "0 rules, 1 default filter and 0 formats"),
+          "new");
+    CHECK_SYS(broker, "0 1 0", "config/rules", "config/defaultFilters", "config/formats");
+}
+
+static void test_a_line_that_does_not_reach_the_plugin(void) {
+    struct broker *broker = broker_new(PLUGIN NO_STATE CONTROL SQLITE FILE_LINE);
+    write_config(broker, "{'rules': [" RULE("a", "a") "]}");
+    broker_run(broker);
+    CHECK(broker_await_line(broker, "in force: ", NO_FILE), "it is below another plugin");
+
+    broker_configure(broker, PLUGIN NO_STATE CONTROL FILE_LINE SQLITE);
+    broker_reload(broker);
+    CHECK(broker_await_line(broker, "in force: ", NO_FILE), "SIGHUP is not enough");
+    json_t *stats = admin_data(admin_open(broker, "admin"), "{'command': 'getStats'}");
+    CHECK(json_is_false(json_object_get(stats, "configFile")), "getStats");
+
+    broker_stop(broker);
+    broker_run(broker);
+    CHECK(broker_await_line(broker, "in force: ", "1 rule, "), "the advice works");
+}
+
+/* ---- rules that guard nothing ---- */
+
+static bool is_listed_as_judging(struct client *admin, size_t index) {
+    json_t *rules = json_object_get(admin_data(admin, "{'command': 'listRules'}"), "rules");
+    json_t *judged = json_object_get(json_array_get(rules, index), "judged");
+    REQUIRE(json_is_boolean(judged), "rule %zu", index);
+    return json_is_true(judged);
+}
+
+static void test_whether_a_rule_has_judged(void) {
+    struct broker *broker =
+        start_with("site/", "{'rules': [" RULE("a", "a") "," RULE(
+                                "b", "b") ","
+                                          "{'name': 'w', 'topic': 'w', 'write': 'x = 1'}]}");
+    struct client *admin = admin_open(broker, "admin");
+    struct client *client = client_open(broker, "client");
+    CHECK_SYS(broker, "0 0 0", "rules/a/judged", "rules/b/judged", "rules/w/judged");
+    subscribe(client, "+", 1);
+    publish(client, "a", "allowed", 1, "1");
+    publish(client, "w", "allowed", 1, "1");
+    CHECK(is_listed_as_judging(admin, 0) && !is_listed_as_judging(admin, 1), "listRules");
+    CHECK_SYS(broker, "1 0 1", "rules/a/judged", "rules/b/judged", "rules/w/judged");
+
+    admin_data(admin, "{'command': 'resetStats'}");
+    write_config(broker, "{'rules': [" RULE("a", "a") "," RULE("w", "other") "]}");
+    broker_reload(broker);
+    CHECK_SYS(broker, "1 0", "rules/a/judged", "rules/b/judged", "rules/w/judged");
+}
+
+static void test_a_missing_mount_point(void) {
+    static const struct {
+        const char *mount_point, *config, *topic, *entry, *advice;
+    } rows[] = {
+        {"site/", "{'rules': [" RULE("r", "s/#") "]}", "s/1", "rule \"r\" on s/#", "site/s/#"},
+        {"a/b/", "{'rules': [" RULE("r", "+/t") "]}", "1/t", "rule \"r\" on +/t", "a/b/+/t"},
+        {"site", "{'rules': [" RULE("r", "t/#") "]}", "t/1", "rule \"r\" on t/#", "sitet/#"},
+        {"site/", "{'subscriptions': [" GIVEN("d", "z/+") "]}", "z/1", "subscription \"d\" on z/+",
+         "site/z/+"},
+        {"site/", "{'rules': [" RULE("all", "#") "], 'formats': [" FORMAT("spBv1.0/#") "]}",
+         "spBv1.0/g/NDATA/n", "format \"sparkplug\" on spBv1.0/#", "site/spBv1.0/#"},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        char advice[100];
+        snprintf(advice, sizeof advice, "the mount_point %s, write \"topic\": \"%s\".",
+                 rows[i].mount_point, rows[i].advice);
+        struct broker *broker = start_with(rows[i].mount_point, rows[i].config);
+        struct client *client = open_mounted(broker, "client");
+        for (int minute = 1; minute <= 2; minute++) {
+            publish(client, rows[i].topic, "m", 1, NULL);
+            pass_seconds(broker, client, 59);
+            CHECK(broker_log_count(broker, IDLE) == 1, "row %zu, minute %d", i, minute);
+        }
+        CHECK(broker_await_line(broker, rows[i].entry, advice), "row %zu", i);
+    }
+}
+
+/* One message in 20 is for the rule, always at the same place of a burst. */
+static void test_a_sample_finds_it_among_other_messages(void) {
+    struct broker *broker = start_with("site/", "{'rules': [" RULE("r", "s/#") "]}");
+    struct client *client = open_mounted(broker, "client");
+    for (int second = 0; second < 10; second++) {
+        for (int i = 1; i <= 200; i++) {
+            client_publish_later(client, &(struct publish){.topic = i > 190 ? "s/1" : "other"});
+        }
+        REQUIRE(client_flush(client), "closed");
+        pass_seconds(broker, client, 1);
+    }
+    pass_seconds(broker, client, 49);
+    CHECK(broker_log_count(broker, IDLE) == 1, "within a minute");
+}
+
+static void test_correct_entries_are_not_named(void) {
+    struct broker *broker = start_with(
+        "site/",
+        "{'rules': [" RULE("late", "late/#") "," RULE("quiet", "quiet/#") "," RULE("plain", "s/#") "," RULE(
+            "mounted",
+            "+/s/#") "," RULE("long",
+                              "long/#") "],"
+                                        "'subscriptions': [" GIVEN(
+                                            "late",
+                                            "late/#") "],"
+                                                      "'formats': [" FORMAT("spBv1.0/#") "," FORMAT(
+                                                          "site/spBv1.0/#") "]}");
+    struct client *mounted = open_mounted(broker, "mounted");
+    struct client *plain = client_open(broker, "plain");
+    char long_topic[400];
+    snprintf(long_topic, sizeof long_topic, "long/%0300d", 1);
+    subscribe(plain, "long/#", 1);
+    publish(plain, long_topic, "too long for a sample", 1, "1");
+    publish(plain, "$copy/quiet/1", "m", 1, NULL);
+    publish_pairs(mounted, "late/1 s/1 long/1 spBv1.0/g/NDATA/n");
+    pass_seconds(broker, plain, 20);
+    publish(plain, "late/1", "m", 1, NULL);
+    pass_seconds(broker, plain, 3600);
+    CHECK(broker_log_count(broker, IDLE) == 0, "a notice");
+    CHECK(broker_log_count(broker, "Warning: subscription-filter: rule") == 0, "a warning");
+}
+
+/* ---- missing settings ---- */
+
+static void test_a_rule_that_needs_plugin_opt_publisher(void) {
+    static const char note[] = "\"read\" reads publisher_user, which is missing or forged unless";
+    struct broker *broker =
+        broker_new(PLUGIN NO_STATE CONTROL FILE_LINE SQLITE "plugin_opt_publisher true\n");
+    write_config(broker, "{'rules': [{'name': 'own', 'topic': 't/#', "
+                         "'read': 'publisher_user = $username OR publisher IS NULL'}]}");
+    broker_run(broker);
+    CHECK(broker_await_line(broker, "Warning: subscription-filter: rule \"own\"", note), "logged");
+    json_t *data = admin_data(admin_open(broker, "admin"), "{'command': 'listRules'}");
+    const char *listed = "";
+    CHECK(json_unpack(data, "{s[{s[s]}]}", "rules", "notes", &listed) == 0 && strstr(listed, note),
+          "for the console: %s", listed);
+
+    broker_stop(broker);
+    broker_configure(broker, PLUGIN NO_STATE FILE_LINE "plugin_opt_publisher true\n" SQLITE);
+    broker_run(broker);
+    CHECK(broker_log_count(broker, note) == 1, "the advice works");
+}
+
+static void test_a_node_without_a_password(void) {
+    static const char warning[] = "has logged in as a node without a password";
+    struct broker *broker = broker_new(PLUGIN NO_STATE FILE_LINE "plugin_opt_cluster a\n");
+    write_config(broker, "{'rules': [" RULE("r", "t") "]}");
+    broker_stop_clocks(broker);
+    broker_run(broker);
+    struct client *client = client_open(broker, "client");
+    client_connect(broker,
+                   &(struct client_options){.id = "node.b", .username = "node.b", .password = "p"});
+    write_config(broker, "{}");
+    pass_seconds(broker, client, 1);
+    broker_reload(broker);
+    client_connect(broker, &(struct client_options){.id = "node.c", .username = "node.c"});
+    pass_seconds(broker, client, 1);
+    CHECK(broker_log_count(broker, warning) == 0, "there is no rule to skip");
+
+    write_config(broker, "{'rules': [" RULE("r", "t") "]}");
+    broker_reload(broker);
+    pass_seconds(broker, client, 1);
+    pass_seconds(broker, client, 1);
+    CHECK(broker_log_count(broker, warning) == 1 && broker_await_line(broker, warning, "node.c"),
+          "once");
+}
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_the_numbers_at_the_start_and_after_sighup),
+        TEST(test_a_line_that_does_not_reach_the_plugin),
+        TEST(test_whether_a_rule_has_judged),
+        TEST(test_a_missing_mount_point),
+        TEST(test_a_sample_finds_it_among_other_messages),
+        TEST(test_correct_entries_are_not_named),
+        TEST(test_a_rule_that_needs_plugin_opt_publisher),
+        TEST(test_a_node_without_a_password),
+    };
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}
