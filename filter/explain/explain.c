@@ -242,9 +242,15 @@ static void write_missing(struct explainer *explainer, const struct sf_node *nod
         return;
     }
     write_node(explainer, &read);
-    bool is_unreadable =
-        (sf_message_unreadable(explainer->message) & sf_field_part(&read.field)) != 0;
-    sf_buffer_print(&explainer->out, is_unreadable ? " cannot be read" : " is missing");
+    struct sf_text json;
+    enum sf_content content =
+        sf_read_json(explainer->message, slot_of(explainer, &read), &json.data, &json.bytes);
+    if (content == SF_CONTENT_NULL) {
+        sf_buffer_print(&explainer->out, " is null");
+    } else {
+        sf_buffer_print(&explainer->out,
+                        content == SF_CONTENT_UNREADABLE ? " cannot be read" : " is missing");
+    }
     if (explainer->message->payload_fault != NULL && sf_field_reads_payload(&read.field)) {
         sf_buffer_print(&explainer->out, ", because ");
         sf_message_write_fault(explainer->message, &explainer->out);
