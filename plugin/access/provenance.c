@@ -2,6 +2,7 @@
 #include "plugin/access/provenance.h"
 
 #include "config/rules.h"
+#include "plugin/broker/content.h"
 #include "plugin/broker/log.h"
 #include "plugin/broker/user_property.h"
 #include "util/clock.h"
@@ -26,8 +27,28 @@ static void log_first(const struct mosquitto *client, const char *topic) {
     }
 }
 
-bool provenance_may_write(const struct mosquitto_evt_acl_check *check) {
-    if (user_property_find(check->properties, names, N_NAMES) == NULL) {
+/* Whether provenance_mark could have given this property to a message of the client. */
+static bool is_about(const mosquitto_property *property, const struct mosquitto *client) {
+    char *name = NULL, *value = NULL; /* an empty value stays NULL */
+    if (mosquitto_property_read_string_pair(property, MQTT_PROP_USER_PROPERTY, &name, &value, false) == NULL ||
+        name == NULL) {
+        mosquitto_free(value);
+        return false;
+    }
+    const char *own =
+        strcmp(name, PROPERTY_PUBLISHER_USER) == 0 ? mosquitto_client_username(client) : mosquitto_client_id(client);
+    bool is_true = strcmp(name, PROPERTY_RECEIVED) == 0 || (own != NULL && content_is_text(value, own));
+    mosquitto_free(name);
+    mosquitto_free(value);
+    return is_true;
+}
+
+bool provenance_may_write(const struct mosquitto_evt_acl_check *check, bool may_be_marked) {
+    const mosquitto_property *found = user_property_find(check->properties, names, N_NAMES);
+    while (found != NULL && may_be_marked && is_about(found, check->client)) {
+        found = user_property_find(mosquitto_property_next(found), names, N_NAMES);
+    }
+    if (found == NULL) {
         return true;
     }
     log_first(check->client, check->topic);

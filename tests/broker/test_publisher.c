@@ -156,6 +156,58 @@ static void test_wills(void) {
     CHECK_ARRIVED(reader, reader, "");
 }
 
+/* The broker sends the will of a client that it has refused. */
+static void test_wills_of_refused_clients(void) {
+    static const char *const forged[][3] = {{"publisher_user", "admin"},
+                                            {"publisher", "admin"},
+                                            {"received", "1"},
+                                            {"cluster", "b"},
+                                            {"x", "1"}};
+    struct broker *broker = start_plugin(ON "plugin_opt_cluster a\nglobal_max_clients 20\n");
+    struct client *reader = client_open(broker, "reader");
+    subscribe(reader, "#", 2);
+    int code = 0;
+    while (code == 0) {
+        client_try_connect(broker, &(struct client_options){0}, &code);
+    }
+    for (size_t i = 0; i < N_ROWS(forged); i++) {
+        const struct publish will = {
+            .topic = "will", .payload = forged[i][0], .qos = 2, .user = forged[i]};
+        struct raw *eve = raw_open(broker, 1);
+        raw_send_connect(eve, &(struct raw_options){.id = "eve", .keep = true, .will = &will});
+        REQUIRE(raw_expect(eve, RAW_CONNACK)->code != 0, "the broker is full");
+        raw_drop(eve);
+    }
+    CHECK_ARRIVED(reader, reader, "x");
+}
+
+/* A takeover is refused if the broker is above its limit. Hidden sessions can bring it there. */
+static void test_wills_of_refused_takeovers(void) {
+    static const char *const ids[] = {"eve", "mallory"};
+    struct broker *broker = start_plugin(ON "global_max_clients 20\n");
+    struct client *reader = client_open(broker, "reader");
+    subscribe(reader, "will", 2);
+    for (size_t i = 0; i < N_ROWS(ids); i++) {
+        client_disconnect(keep(broker, ids[i]));
+    }
+    for (int code = 0; code == 0;) {
+        client_try_connect(broker, &(struct client_options){0}, &code);
+    }
+    subscribe(reader, "+/1?x=1", 1);
+    subscribe(reader, "+/+/1?x=1", 1);
+    subscribe(reader, "+/+/+/1?x=1", 1);
+    for (uint32_t i = 0; i < N_ROWS(ids); i++) {
+        const struct publish will = {
+            .topic = "will", .payload = ids[i], .qos = 2, .user = USER("publisher_user", "admin")};
+        struct raw *eve = raw_open(broker, 1);
+        raw_send_connect(
+            eve, &(struct raw_options){.id = ids[i], .keep = true, .expiry_s = i, .will = &will});
+        REQUIRE(raw_expect(eve, RAW_CONNACK)->code != 0, "the broker is full");
+        raw_drop(eve);
+    }
+    CHECK_ARRIVED(reader, reader, "");
+}
+
 /* ---- messages that the broker has already ------------------------------------------------------------------------ */
 
 /* With QoS 2 a message is delivered at its PUBREL, which can come in a later connection. */
@@ -173,6 +225,27 @@ static void test_a_publisher_that_reconnects(void) {
     raw_expect(writer, RAW_PUBCOMP);
     REQUIRE(client_await(reader, 1), "it is lost");
     check_publisher(client_message(reader, 0), "kept", NULL);
+}
+
+/* From Mosquitto 2.1.3 on, the will of a refused client can look like this message. */
+static void test_another_user_cannot_complete_a_message(void) {
+    struct broker *broker = start_plugin(ON);
+    struct client *reader = client_open(broker, "reader");
+    subscribe(reader, "t", 2);
+    static const char *const users[] = {"anna", "eve", NULL};
+    for (size_t i = 0; i < N_ROWS(users); i++) {
+        struct raw_options kept = {
+            .id = "kept", .username = "anna", .keep = true, .expiry_s = 3600};
+        struct raw *writer = raw_connect(broker, &kept);
+        raw_publish(writer, 1,
+                    &(struct publish){.topic = "t", .payload = or_none(users[i]), .qos = 2});
+        raw_expect(writer, RAW_PUBREC);
+        kept.username = users[i];
+        writer = raw_connect(broker, &kept);
+        raw_ack(writer, RAW_PUBREL, 1);
+        raw_expect(writer, RAW_PUBCOMP);
+    }
+    CHECK_ARRIVED(reader, reader, "anna");
 }
 
 /* With check_retain_source the broker asks again whether the publisher may write there. */
@@ -310,7 +383,10 @@ int main(int argc, char **argv) {
         TEST(test_filters_and_rules_read_it),
         TEST(test_clients_cannot_set_it),
         TEST(test_wills),
+        TEST(test_wills_of_refused_clients),
+        TEST(test_wills_of_refused_takeovers),
         TEST(test_a_publisher_that_reconnects),
+        TEST(test_another_user_cannot_complete_a_message),
         TEST(test_retained_messages_whose_source_is_checked),
         TEST(test_bridges),
         TEST(test_bridges_cannot_bring_it),
