@@ -5,11 +5,14 @@
 #include "filter/host.h"
 
 static void receive_early(void *user, const struct throttle_ticket *ticket, void *copy) {
-    const struct simulator *simulator = user;
+    struct simulator *simulator = user;
+    const char *reason = simulator->reason_to_free;
     if (!ticket->is_repeat) {
         simulator->receiver.receive(simulator->receiver.user, copy, simulator->now_ms);
     }
+    simulator->reason_to_free = THROTTLE_REASON_WHEN_DUE;
     simulator->receiver.free(copy);
+    simulator->reason_to_free = reason;
 }
 
 bool simulator_init(struct simulator *simulator, struct sf_filter *filter, struct simulator_settings settings,
@@ -58,6 +61,7 @@ void simulator_advance(struct simulator *simulator, uint64_t now_ms) {
     if (now_ms > simulator->now_ms) {
         simulator->now_ms = now_ms;
     }
+    simulator->reason_to_free = THROTTLE_REASON_WHEN_DUE;
     for (uint64_t due_ms; (due_ms = simulator_next_ms(simulator)) < simulator->now_ms;) {
         void *copy = throttle_due(simulator->throttle, due_ms);
         if (copy != NULL) {
@@ -69,6 +73,9 @@ void simulator_advance(struct simulator *simulator, uint64_t now_ms) {
 
 enum throttle_answer simulator_publish(struct simulator *simulator, const struct simulator_message *message) {
     enum sf_truth truth = simulator->filter == NULL ? SF_TRUE : sf_eval(simulator->filter, message->content);
+    if (message->reason_out != NULL) {
+        message->reason_out[0] = '\0';
+    }
     if (simulator->throttle == NULL) {
         return truth == SF_TRUE ? THROTTLE_DELIVER : THROTTLE_DROP;
     }
@@ -83,5 +90,12 @@ enum throttle_answer simulator_publish(struct simulator *simulator, const struct
         .is_replay = message->is_replay,
         .payload_hash = message->is_incomplete ? ++simulator->n_incomplete : 0,
     };
-    return throttle_take(simulator->throttle, &offered, truth, simulator->now_ms);
+    if (message->reason_out != NULL) {
+        simulator->reason_to_free = throttle_reason_to_replace(simulator->throttle, &offered, truth);
+    }
+    enum throttle_answer answer = throttle_take(simulator->throttle, &offered, truth, simulator->now_ms);
+    if (message->reason_out != NULL && truth == SF_TRUE && answer != THROTTLE_DELIVER) {
+        throttle_write_reason(simulator->throttle, &offered, answer, message->reason_out);
+    }
+    return answer;
 }

@@ -7,6 +7,7 @@
 #define DRYRUN_SIMULATOR_H
 
 #include "filter/base/text.h"
+#include "throttle/reason.h"
 #include "throttle/throttle.h"
 
 /* The settings of the broker that delivery options depend on. */
@@ -32,6 +33,8 @@ struct simulator_message {
     bool is_replay;             /* it is retained, and comes because of a SUBSCRIBE */
     struct sf_message *content; /* everything that filters can read */
     const void *own;
+    /* NULL, or THROTTLE_REASON_BYTES for why delivery options hold it back or defer it. Otherwise it gets "". */
+    char *reason_out;
 };
 
 struct simulator {
@@ -42,6 +45,8 @@ struct simulator {
     struct throttle_budget budget;
     uint64_t now_ms;
     uint64_t n_incomplete;
+    /* For receiver.free, if messages have a reason_out: why a deferred message was not received. Static. */
+    const char *reason_to_free;
 };
 
 /* `filter` is kept; NULL delivers everything. false: out of memory. Call simulator_deinit in both cases. */

@@ -5,6 +5,7 @@
 throttle_sources = files(
     'pace.c',
     'peers.c',
+    'reason.c',
     'records.c',
     'sample.c',
     'throttle.c',

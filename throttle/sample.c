@@ -168,7 +168,7 @@ static uint64_t numeric_word(const struct throttle_host *host, struct throttle_m
     return ~bits;
 }
 
-static double number_of_word(uint64_t word) {
+double sample_number(uint64_t word) {
     const uint64_t bits = ~word;
     double number;
     memcpy(&number, &bits, sizeof number);
@@ -402,8 +402,8 @@ static double rounding(double a, double b) {
 
 /* Whether two words that are not equal differ by enough. */
 static bool differs_by(const struct sf_delivery *delivery, uint64_t word, uint64_t old_word) {
-    double number = number_of_word(word);
-    double old = number_of_word(old_word);
+    double number = sample_number(word);
+    double old = sample_number(old_word);
     if (isnan(number) || isnan(old)) {
         return true;
     }

@@ -106,6 +106,9 @@ static inline bool sample_differs(const uint64_t *words, const uint64_t *old_wor
 bool sample_has_changed(const struct sf_delivery *delivery, const uint64_t *words,
                         const uint64_t *old_words);
 
+/* The number in a word of `changed` with by:. NaN: it has another value. */
+double sample_number(uint64_t word);
+
 /* Update the remembered values of the comparisons of `becomes` with what the message says. */
 void sample_update_comparisons(const struct sf_delivery *delivery, struct throttle_message *message,
                                uint64_t *values);

@@ -12,10 +12,11 @@
 
 enum {
     MAX_REPLAYS = 16,
-    MAX_MESSAGES = 1000, /* in one command */
-    MAX_RESULTS = 2000,  /* an answer with so many takes no more news of earlier messages */
-    MAX_TOPICS = 100000, /* whatever the settings allow */
-    N_FORECAST = 200,    /* of the newest messages, those that wait are told when they will arrive */
+    MAX_MESSAGES = 1000,        /* in one command */
+    MAX_RESULTS = 2000,         /* an answer with so many takes no more news of earlier messages */
+    MAX_TOPICS = 100000,        /* whatever the settings allow */
+    N_FORECAST = 200,           /* of the newest messages, those that wait are told when they will arrive */
+    MAX_EXAMINED_BYTES = 64000, /* of payloads in one command, for a hint; each is read several times */
     IDLE_MS = 3 * 60 * 1000,
 };
 
@@ -29,6 +30,9 @@ struct filter_replay {
     json_t *results;           /* of the running command; NULL between commands */
     struct ticket *unreported; /* their wait has ended, but the answer was full */
     bool failed;               /* out of memory */
+    json_t *hint;              /* the probable mistake in the filter; NULL: none was found */
+    bool needs_no_hint;
+    size_t examined_bytes; /* by the running command */
 };
 
 /* Stands for a deferred message. The client has the message itself. */
@@ -36,18 +40,19 @@ struct ticket {
     struct filter_replay *replay;
     json_int_t index;
     uint64_t arrived_ms;        /* THROTTLE_NEVER: it has not arrived */
+    const char *reason;         /* why it has not arrived, if its wait has ended. Static */
     struct ticket *prev, *next; /* in replay->unreported */
 };
 
 /* ---- results ---- */
 
 /* Append a result and return it, borrowed. `at_ms` THROTTLE_NEVER: it has no time. NULL: out of memory. */
-static json_t *report(const struct ticket *ticket, enum throttle_answer state, uint64_t at_ms) {
+static json_t *report(const struct ticket *ticket, enum throttle_answer state, uint64_t at_ms, const char *reason) {
     static const char *const names[] = {
         [THROTTLE_DROP] = "held back", [THROTTLE_DELIVER] = "delivered", [THROTTLE_DEFER] = "waits"};
     json_t *result = json_pack("{sI, ss}", "index", ticket->index, "state", names[state]);
     bool done =
-        json_array_append_new(ticket->replay->results, result) == 0 &&
+        json_array_append_new(ticket->replay->results, result) == 0 && trial_add_reason(result, reason) &&
         (at_ms == THROTTLE_NEVER || json_object_set_new(result, "arrives", json_real((double)at_ms / 1000)) == 0);
     ticket->replay->failed |= !done;
     return done ? result : NULL;
@@ -70,7 +75,11 @@ static void arrive(void *user, void *copy, uint64_t at_ms) {
 static void report_ended(struct filter_replay *replay) {
     while (replay->unreported != NULL && json_array_size(replay->results) < MAX_RESULTS) {
         struct ticket *ticket = replay->unreported;
-        report(ticket, ticket->arrived_ms == THROTTLE_NEVER ? THROTTLE_DROP : THROTTLE_DELIVER, ticket->arrived_ms);
+        if (ticket->arrived_ms == THROTTLE_NEVER) {
+            report(ticket, THROTTLE_DROP, THROTTLE_NEVER, ticket->reason);
+        } else {
+            report(ticket, THROTTLE_DELIVER, ticket->arrived_ms, "");
+        }
         DL_DELETE(replay->unreported, ticket);
         free(ticket);
     }
@@ -81,6 +90,7 @@ static void free_ticket(void *copy) {
     struct ticket *ticket = copy;
     struct filter_replay *replay = ticket->replay;
     if (replay->results != NULL && ticket->index < replay->n_messages) {
+        ticket->reason = replay->simulator.reason_to_free;
         DL_APPEND(replay->unreported, ticket);
         report_ended(replay);
     } else {
@@ -93,7 +103,33 @@ static void forecast(void *user, uint64_t key, const void *copy, uint64_t left_m
     const struct filter_replay *replay = user;
     const struct ticket *ticket = copy;
     if (ticket->index >= replay->n_messages - N_FORECAST) {
-        report(ticket, THROTTLE_DEFER, replay->simulator.now_ms + left_ms);
+        report(ticket, THROTTLE_DEFER, replay->simulator.now_ms + left_ms, "");
+    }
+}
+
+/* ---- the hint ---- */
+
+static void keep_hint(void *user, const char *text, size_t bytes) {
+    struct filter_replay *replay = user;
+    if (replay->hint == NULL) {
+        replay->hint = json_stringn(text, bytes);
+    }
+}
+
+/* Look for a field that was probably meant, as long as nothing matches and no message has the filter's only field. */
+static void find_hint(struct filter_replay *replay, json_t *described, enum throttle_answer state) {
+    const struct trial *trial = &replay->trial;
+    const json_t *payload = sample_message_text(described, "payload");
+    if (replay->needs_no_hint) {
+        return;
+    }
+    if (state != THROTTLE_DROP ||
+        (sf_filter_field(trial->filter, 1) == SF_NO_FIELD && sf_eval(trial->filter, trial->message) == SF_FALSE)) {
+        replay->needs_no_hint = true;
+    } else if (replay->hint == NULL && payload != NULL && replay->examined_bytes < MAX_EXAMINED_BYTES) {
+        replay->examined_bytes += json_string_length(payload);
+        sf_filter_write_missing(trial->filter, trial->message, json_string_value(payload), json_string_length(payload),
+                                true, keep_hint, replay);
     }
 }
 
@@ -108,6 +144,7 @@ static void free_replay(struct filter_replay *replay) {
         simulator_deinit(&replay->simulator);
         trial_deinit(&replay->trial);
         json_decref(replay->owner);
+        json_decref(replay->hint);
         free(replay);
     }
 }
@@ -147,8 +184,10 @@ static bool take(struct filter_replay *replay, json_t *described, const char **e
         return false;
     }
     const struct ticket ticket = {.replay = replay, .index = replay->n_messages, .arrived_ms = THROTTLE_NEVER};
-    enum throttle_answer state = trial_publish(&replay->simulator, message, described, true, &ticket);
-    json_t *result = report(&ticket, state, THROTTLE_NEVER);
+    char reason[THROTTLE_REASON_BYTES];
+    enum throttle_answer state = trial_publish(&replay->simulator, message, described, true, &ticket, reason);
+    json_t *result = report(&ticket, state, THROTTLE_NEVER, reason);
+    find_hint(replay, described, state);
     sample_message_add_decoded(described, result);
     replay->n_messages++;
     return result != NULL &&
@@ -170,6 +209,7 @@ static json_t *run(struct filter_replay *replay, json_t *command, const char **e
         return NULL;
     }
     replay->results = json_array();
+    replay->examined_bytes = 0;
     report_ended(replay);
     bool done = true;
     for (size_t i = 0; done && i < json_array_size(messages); i++) {
@@ -179,9 +219,12 @@ static json_t *run(struct filter_replay *replay, json_t *command, const char **e
     bool filters_retained =
         replay->trial.settings->live.filter_retained || sf_filter_delivery(replay->trial.filter) != NULL;
     json_t *more = replay->unreported == NULL ? NULL : json_true();
-    json_t *data =
-        done ? json_pack("{sO, sb, so*}", "results", replay->results, "filtersRetained", filters_retained, "more", more)
-             : NULL;
+    json_t *hint = replay->needs_no_hint ? NULL : replay->hint;
+    json_t *data = NULL;
+    if (done) {
+        data = json_pack("{sO, sb, so*, sO*}", "results", replay->results, "filtersRetained", filters_retained, "more",
+                         more, "hint", hint);
+    }
     json_decref(replay->results);
     replay->results = NULL;
     return data;

@@ -38,9 +38,12 @@ json_t *timeline_take(struct timeline *timeline, json_t *described, struct sf_me
         sample_message_add_decoded(described, answer);
     }
     if (answer != NULL) {
-        if (trial_publish(&timeline->simulator, message, described, timeline->is_whole, answer) == THROTTLE_DELIVER) {
+        char reason[THROTTLE_REASON_BYTES];
+        if (trial_publish(&timeline->simulator, message, described, timeline->is_whole, answer, reason) ==
+            THROTTLE_DELIVER) {
             arrive(timeline, answer, timeline->simulator.now_ms);
         }
+        timeline->failed |= !trial_add_reason(answer, reason);
         timeline->failed |= sf_eval(filter, message) == SF_TRUE && !sample_message_add_payload(filter, message, answer);
     }
     return answer;

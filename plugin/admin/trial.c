@@ -60,7 +60,7 @@ static struct sf_text text_of(const json_t *string) {
 }
 
 enum throttle_answer trial_publish(struct simulator *simulator, struct sf_message *message, json_t *described,
-                                   bool is_whole, const void *own) {
+                                   bool is_whole, const void *own, char *reason_out) {
     const json_t *payload = sample_message_text(described, "payload");
     const struct simulator_message published = {
         .topic = text_of(sample_message_text(described, "topic")),
@@ -70,6 +70,11 @@ enum throttle_answer trial_publish(struct simulator *simulator, struct sf_messag
         .is_replay = json_is_true(json_object_get(described, "onSubscribe")),
         .content = message,
         .own = own,
+        .reason_out = reason_out,
     };
     return simulator_publish(simulator, &published);
+}
+
+bool trial_add_reason(json_t *answer, const char *reason) {
+    return reason[0] == '\0' || json_object_set_new(answer, "optionsReason", json_string(reason)) == 0;
 }

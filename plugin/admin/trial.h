@@ -29,8 +29,12 @@ struct simulator_settings trial_simulator_settings(const struct settings *settin
 /* Go to a time in seconds since 1970. NULL is now at first, and later the time before. false: see *error. */
 SF_MUST_CHECK bool trial_advance(struct simulator *simulator, const json_t *time, const char **error);
 
-/* Publish a message that sample_message_bind has bound with these arguments. `own`: see simulator_message. */
+/* Publish a message that sample_message_bind has bound with these arguments. `own`, `reason_out`: see
+ * simulator_message. */
 SF_MUST_CHECK enum throttle_answer trial_publish(struct simulator *simulator, struct sf_message *message,
-                                                 json_t *described, bool is_whole, const void *own);
+                                                 json_t *described, bool is_whole, const void *own, char *reason_out);
+
+/* Add a reason of the simulator to an answer, unless it is empty. false: out of memory. */
+SF_MUST_CHECK bool trial_add_reason(json_t *answer, const char *reason);
 
 #endif

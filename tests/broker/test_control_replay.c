@@ -42,6 +42,110 @@ static void test_state_lasts_between_commands(void) {
                  "0 delivered 0 5;1 held back 0 ;");
 }
 
+/* Replay messages on one topic, a second apart. `payloads` are JSON strings with | between them. */
+static const json_t *replay_payloads(struct client *client, const char *expression,
+                                     const char *payloads) {
+    char text[2000];
+    size_t used = (size_t)snprintf(
+        text, sizeof text, "{'command':'replayFilter','until':999,'expression':'%s','messages':[",
+        expression);
+    for (int time = 1; *payloads != '\0'; time++) {
+        size_t bytes = strcspn(payloads, "|");
+        used += (size_t)snprintf(
+            text + used, sizeof text - used,
+            "%s{'topic':'t','time':%d,'attributes':{'$retain':true},'payload':'%.*s'}",
+            time == 1 ? "" : ",", time, (int)bytes, payloads);
+        payloads += bytes + (payloads[bytes] == '|');
+    }
+    snprintf(text + used, sizeof text - used, "]}");
+    return admin_data(client, text);
+}
+
+static void test_options_say_why_they_hold_back(void) {
+    static const struct {
+        const char *expression, *payloads;
+        long index;
+        const char *reason;
+    } rows[] = {
+        {"changed:[0]&by:0.2", "[22.82]|[22.7]|[22.9]", 2,
+         "[0]: 22.9 differs by 0.08 from 22.82, the last value delivered"},
+        {"changed:[0]&by:10%", "[100]|[200]|[190]", 2,
+         "[0]: 190 differs by 10 from 200, the last value delivered"},
+        {"changed:[0],[1],[2]&by:1", "[true,2,3]|[true,2.5]", 1,
+         "[0] is the same as the last value delivered; [1]: 2.5 differs by 0.5 from 2, the last "
+         "value delivered"},
+        {"changed:[0],[1],[2],[3],[4]", "[1,2,3,4,5]|[1,2,3,4,5]", 1,
+         "[0] is the same as the last value delivered; [1] is the same as the last value "
+         "delivered; "
+         "[2] is the same as the last value delivered; and so on"},
+        {"changed:[0]", "[1]|offline", 1, "it has none of the fields of changed:"},
+        {"changed", "ON|ON", 1, "it is the same as the last message delivered"},
+        {"changed&except:[0]", "[1,5]|[2,5]", 1,
+         "apart from the fields of except:, it is the same as the last message delivered"},
+        {"get:[1]", "[1]", 0, "it has none of the fields of get:"},
+        {"becomes&[0]>5", "[6]|[7]", 1, "the alarm is already raised"},
+        {"becomes&[0]>5", "[6]|[1]", 1, ""},
+        {"becomes:1m&[0]>5", "[6]|[1]", 0,
+         "the condition ended before the time of becomes: was over"},
+        {"becomes:1m&[0]>5", "[6]|[7]", 0, "while it waited, a newer message replaced it"},
+        {"becomes:1h&[0]>5", "[6]", 0,
+         "the alarm waits until the condition has been true for the time of becomes:"},
+        {"every:1m", "1|2|3", 1, "while it waited, a newer message replaced it"},
+        {"every:1m", "1|2|3", 2, ""},
+        {"every:1m&changed", "1|2|1", 2,
+         "at the end of its wait, it did not count as changed from the last message delivered"},
+        {"silent:1m", "1|2", 0, "another message followed in the time of silent:"},
+        {"silent:1m", "1||2", 0, "while it waited, an empty retained message retired the topic"},
+        {"silent:1m", "1||2", 1, "an empty retained message retires its topic, and is no alarm"},
+        {"silent:1m&per:[0]", "[nan,", 0, "the fields of per: cannot be read"},
+    };
+    struct client *admin = admin_open(start_plugin(CONTROL), "admin");
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        const json_t *data = replay_payloads(admin, rows[i].expression, rows[i].payloads);
+        const char *reason = "no result";
+        size_t n;
+        const json_t *result;
+        json_array_foreach(json_object_get(data, "results"), n, result) {
+            bool is_forecast = strcmp(text_in(result, "state"), "waits") == 0 &&
+                               json_object_get(result, "arrives") != NULL;
+            if (number_in(result, "index") == rows[i].index && !is_forecast) {
+                reason = text_in(result, "optionsReason");
+            }
+        }
+        CHECK(strcmp(reason, rows[i].reason) == 0, "%s with %s: %s", rows[i].expression,
+              rows[i].payloads, reason);
+    }
+}
+
+static void test_reasons_name_only_the_messages_of_the_replay(void) {
+    struct broker *broker = start_plugin(CONTROL);
+    struct client *admin = admin_open(broker, "admin"), *other = admin_open(broker, "other");
+    replay_payloads(other, "changed:[0]&by:9999", "[4711]");
+    const json_t *results =
+        json_object_get(replay_payloads(admin, "changed:[0]&by:9999", "[1]|[2]"), "results");
+    const char *reason = text_in(json_array_get(results, 1), "optionsReason");
+    CHECK(strcmp(reason, "[0]: 2 differs by 1 from 1, the last value delivered") == 0, "%s",
+          reason);
+}
+
+static void test_the_hint_comes_from_any_message(void) {
+#define WITH(name) "{\\'" name "\\':50}"
+    static const char *const rows[][3] = {
+        {"battery<20", "online|" WITH("battery") "|OFF",
+         "the message has no User Property battery; its payload has .battery"},
+        {".batery<20", "online|" WITH("battery"), "the payload has no .batery; it has .battery"},
+        {"changed:battery", "online|" WITH("battery"),
+         "the message has no User Property battery; its payload has .battery"},
+        {".battery<20", WITH("Battery") "|" WITH("battery"), ""},
+        {".battery<90&.battery>1", WITH("Battery") "|" WITH("battery"), ""},
+    };
+    struct client *admin = admin_open(start_plugin(CONTROL), "admin");
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        const char *hint = text_in(replay_payloads(admin, rows[i][0], rows[i][1]), "hint");
+        CHECK(strcmp(hint, rows[i][2]) == 0, "%s: %s", rows[i][0], hint);
+    }
+}
+
 static void test_many_due_messages_are_reported_in_parts(void) {
     enum { N = 5000, BATCH = 50, MAX_RESULTS = 2000 };
     struct client *admin = admin_open(start_plugin(CONTROL), "admin");
@@ -115,6 +219,9 @@ static void test_replays_are_separate_and_limited(void) {
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_state_lasts_between_commands),
+        TEST(test_options_say_why_they_hold_back),
+        TEST(test_reasons_name_only_the_messages_of_the_replay),
+        TEST(test_the_hint_comes_from_any_message),
         TEST(test_many_due_messages_are_reported_in_parts),
         TEST(test_a_mistake_ends_the_replay),
         TEST(test_replays_are_separate_and_limited),

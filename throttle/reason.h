@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Says in words why delivery options have not delivered a message. It reads what throttle_take has left behind, so
+ * deciding costs nothing more. A reason can name values of the throttle's earlier messages. */
+#ifndef THROTTLE_REASON_H
+#define THROTTLE_REASON_H
+
+#include "throttle/throttle.h"
+
+enum { THROTTLE_REASON_BYTES = 600 };
+
+/* Call this right after throttle_take has dropped or deferred a message that satisfies the expression. */
+void throttle_write_reason(const struct throttle *throttle, struct throttle_message *message,
+                           enum throttle_answer answer, char reason[THROTTLE_REASON_BYTES]);
+
+/* Why throttle_take frees a deferred message when it gets the message `newer`. Static. */
+const char *throttle_reason_to_replace(const struct throttle *throttle,
+                                       const struct throttle_message *newer, enum sf_truth truth);
+
+/* Why a deferred message is not delivered when it is due: its ticket has is_repeat. */
+#define THROTTLE_REASON_WHEN_DUE                                                                   \
+    "at the end of its wait, it did not count as changed from the last message delivered"
+
+#endif
