@@ -4,6 +4,7 @@
 #include "plugin/broker/broker.h"
 #include "plugin/broker/content.h"
 #include "plugin/broker/invariant.h"
+#include "plugin/broker/user_property.h"
 #include "plugin/options/turns.h"
 #include "plugin/store/subscriptions.h"
 
@@ -199,6 +200,12 @@ void confirm_doubt(struct pending *pending) {
 
 /* ---- READ ---- */
 
+/* Another subscription of the client can have the same message. Only an alarm of `silent` has this User Property. */
+static bool may_be_alarm_of(const struct schedule *schedule, const struct mosquitto_evt_acl_check *check) {
+    static const char *const name = "silent";
+    return schedule->options->silent_s == 0 || user_property_find(check->properties, &name, 1) != NULL;
+}
+
 /* A restored alarm that the queue has is not sent again, or it would follow newer ones. The newest of a key is sent in any case:
  * after a crash the queue can be old, and its equal message can be an earlier alarm. */
 static void finish_restored(const struct outbox *outbox, const struct mosquitto_evt_acl_check *check) {
@@ -206,7 +213,7 @@ static void finish_restored(const struct outbox *outbox, const struct mosquitto_
     for (size_t i = 0; alarm != NULL && alarm->earlier_equal != NULL && i < MAX_OF_KEY; i++) {
         alarm = alarm->earlier_equal; /* of equal alarms, the queue has the oldest */
     }
-    if (alarm != NULL && alarm->newer != NULL) {
+    if (alarm != NULL && alarm->newer != NULL && may_be_alarm_of(alarm->schedule, check)) {
         confirm_finish(alarm);
     }
 }
@@ -358,7 +365,9 @@ void confirm_left(struct outbox *outbox, const struct mosquitto_evt_message *eve
         }
         count_departure(outbox, event);
     }
-    if (pending != NULL) {
+    if (pending != NULL && pending->max_qos == 0 && event->qos > 0 && !may_merge_copies(event->client)) {
+        confirm_lose(pending); /* the copy that has left is that of an overlapping subscription */
+    } else if (pending != NULL) {
         learn_from(pending, event->qos);
         finish_left(pending);
     }

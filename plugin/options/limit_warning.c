@@ -1,48 +1,76 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/options/limit_warning.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 enum { QUIET_MS = 60 * 1000 };
 
-void limit_warning_note(struct limit_warning *warning, const char *client, const struct throttle_budget *own,
-                        const struct throttle_budget *all, size_t bytes) {
-    if (warning->is_noted) {
-        return;
-    }
-    const struct {
-        const char *setting;
-        size_t needed, value;
-    } limits[] = {
-        {"max_waiting_bytes", all->waiting_bytes + bytes, all->max_waiting_bytes},
-        {"max_waiting_bytes_per_client", own->waiting_bytes + bytes, own->max_waiting_bytes},
-        {"max_topics", all->n_topics + 1, all->max_topics},
-        {"max_topics_per_client", own->n_topics + 1, own->max_topics},
-    };
-    warning->is_noted = true;
-    warning->setting = NULL;
-    log_text(warning->client, client);
-    for (size_t i = 0; i < sizeof limits / sizeof limits[0]; i++) {
-        if (limits[i].needed > limits[i].value) {
-            warning->setting = limits[i].setting;
-            warning->value = limits[i].value;
-        }
+static void note(struct limit_warning *warning, const char *client, const char *setting, size_t value) {
+    if (warning->n++ == 0) {
+        log_text(warning->client, client);
+        warning->setting = setting;
+        warning->value = value;
     }
 }
 
-void limit_warning_tick(struct limit_warning *warning, uint64_t now_ms) {
-    if (!warning->is_noted || now_ms < warning->quiet_until_ms) {
-        return;
+void limit_warning_not_remembered(struct limit_warnings *warnings, const char *client,
+                                  const struct throttle_budget *own, const struct throttle_budget *all, size_t bytes) {
+    struct limit_warning *warning = &warnings->of[LIMIT_NOT_REMEMBERED];
+    if (own->n_topics >= own->max_topics) {
+        note(warning, client, "max_topics_per_client", own->max_topics);
+    } else if (all->n_topics >= all->max_topics) {
+        note(warning, client, "max_topics", all->max_topics);
+    } else if (own->waiting_bytes + bytes > own->max_waiting_bytes) {
+        note(warning, client, "max_waiting_bytes_per_client", own->max_waiting_bytes);
+    } else if (all->waiting_bytes + bytes > all->max_waiting_bytes) {
+        note(warning, client, "max_waiting_bytes", all->max_waiting_bytes);
+    } else {
+        note(warning, client, NULL, 0);
     }
+}
+
+/* How many more bytes pending copies may use. Negative: they are above their share. */
+static double room_in(const struct throttle_budget *budget) {
+    return 0.75 * (double)budget->max_waiting_bytes - (double)budget->waiting_bytes;
+}
+
+void limit_warning_alarm_dropped(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
+                                 const struct throttle_budget *all) {
+    struct limit_warning *warning = &warnings->of[LIMIT_ALARM_DROPPED];
+    if (room_in(own) <= room_in(all)) {
+        note(warning, client, "max_waiting_bytes_per_client", own->max_waiting_bytes);
+    } else {
+        note(warning, client, "max_waiting_bytes", all->max_waiting_bytes);
+    }
+}
+
+static void log_loss(enum limit_loss loss, const struct limit_warning *warning) {
     char reason[96] = "the broker is out of memory";
     if (warning->setting != NULL) {
         snprintf(reason, sizeof reason, "plugin_opt_%s allows %zu", warning->setting, warning->value);
+    }
+    if (loss == LIMIT_ALARM_DROPPED) {
+        log_warning("dropped %" PRIu64
+                    " undelivered %s client %s, because %s. Alarms for slow or offline clients can use "
+                    "three quarters of that. Raise the limit, or end the session if the client will not return.",
+                    warning->n, warning->n == 1 ? "alarm of" : "alarms, the first of", warning->client, reason);
+        return;
     }
     log_warning(
         "client %s: its filters with options cannot remember more, because %s. Messages arrive at once instead, "
         "and silent: and becomes:<time> watch no further topics. One client is named each minute; "
         "$SYS/broker/subscription-filter/messages/beyondLimit counts the messages.",
         warning->client, reason);
-    warning->is_noted = false;
-    warning->quiet_until_ms = now_ms + QUIET_MS;
+}
+
+void limit_warning_tick(struct limit_warnings *warnings, uint64_t now_ms) {
+    for (enum limit_loss loss = 0; loss < N_LIMIT_LOSSES; loss++) {
+        struct limit_warning *warning = &warnings->of[loss];
+        if (warning->n > 0 && now_ms >= warning->quiet_until_ms) {
+            log_loss(loss, warning);
+            warning->n = 0;
+            warning->quiet_until_ms = now_ms + QUIET_MS;
+        }
+    }
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * limit_warning: tells the operator which limit keeps delivery options from remembering, at most once a minute.
+ * limit_warning: tells the operator what the limits of delivery options have cost a client. Each kind of loss is logged at most
+ * once a minute. Noting one does not log, so READ may do it (docs/broker.md, F15).
  */
 #ifndef PLUGIN_LIMIT_WARNING_H
 #define PLUGIN_LIMIT_WARNING_H
@@ -8,18 +9,28 @@
 #include "plugin/broker/log.h"
 #include "throttle/throttle.h"
 
+enum limit_loss { LIMIT_NOT_REMEMBERED, LIMIT_ALARM_DROPPED, N_LIMIT_LOSSES };
+
 struct limit_warning {
-    bool is_noted;
-    char client[LOG_TEXT_BYTES];
-    const char *setting; /* NULL: memory has run out */
+    uint64_t n;                  /* losses since the last line */
+    char client[LOG_TEXT_BYTES]; /* of the first */
+    const char *setting;         /* NULL: memory has run out */
     size_t value;
     uint64_t quiet_until_ms;
 };
 
-/* A message of `bytes` was beyond a limit. This does not log, so READ may call it (docs/broker.md, F15). */
-void limit_warning_note(struct limit_warning *warning, const char *client, const struct throttle_budget *own,
-                        const struct throttle_budget *all, size_t bytes);
+struct limit_warnings {
+    struct limit_warning of[N_LIMIT_LOSSES];
+};
 
-void limit_warning_tick(struct limit_warning *warning, uint64_t now_ms);
+/* A message of `bytes` was beyond a limit of the client (`own`) or of `all` clients. */
+void limit_warning_not_remembered(struct limit_warnings *warnings, const char *client,
+                                  const struct throttle_budget *own, const struct throttle_budget *all, size_t bytes);
+
+/* An alarm was dropped, because pending copies have used up their share of memory (pending_may_use). */
+void limit_warning_alarm_dropped(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
+                                 const struct throttle_budget *all);
+
+void limit_warning_tick(struct limit_warnings *warnings, uint64_t now_ms);
 
 #endif

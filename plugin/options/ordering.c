@@ -33,6 +33,15 @@ static struct pending *find_related(const struct schedule *schedule, const struc
     return NULL;
 }
 
+/* An event is lost for lack of memory. The newer message makes up for it, unless it is an alarm. */
+static void note_dropped(const struct schedule *schedule) {
+    struct outboxes *outboxes = schedule->outboxes;
+    if (schedule->has_alarms) {
+        limit_warning_alarm_dropped(&outboxes->warnings, schedule_payer(schedule)->id, schedule->budget,
+                                    &outboxes->host.all);
+    }
+}
+
 /* Free the unsent copies that a new one makes obsolete. Returns whether it must wait behind one that stays. */
 static bool replace_unsent(struct pending *pending) {
     INVARIANT(!pending_is_handed(pending) && pending->newer == NULL);
@@ -43,6 +52,9 @@ static bool replace_unsent(struct pending *pending) {
         if (!pending_is_handed(older) && must_precede(older, pending)) {
             bool must_arrive = older->schedule != pending->schedule || (older->ticket.is_event && has_room);
             if (pending_covers(pending, older) && !must_arrive) {
+                if (older->ticket.is_event) {
+                    note_dropped(older->schedule);
+                }
                 pending_free(older);
             } else {
                 must_wait = true;
@@ -91,6 +103,7 @@ static void replace_older_alarms(struct pending *pending) {
             pending_stop_owing(older);
             older->ticket.fields = is_own ? 0 : older->ticket.fields;
         } else if (is_own) { /* there was no memory to wait behind it */
+            note_dropped(older->schedule);
             pending_free(older);
         }
         older = next;
@@ -265,6 +278,9 @@ enum ordering_answer ordering_live(struct schedule *schedule, struct subscriptio
         pending->ticket.is_event |= is_online || qos > 0; /* the broker would have delivered it */
         turns_enlist(schedule);
         return ORDERING_SEND_LATER;
+    }
+    if (must_wait && !is_online && qos == 0) {
+        note_dropped(schedule); /* the broker drops it */
     }
     hand_over(pending, is_replay ? PENDING_HANDED_REPLAY : PENDING_HANDED_LIVE, subscription, original->check,
               original->number);

@@ -8,6 +8,7 @@
 
 #include "plugin/options/backlog.h"
 #include "plugin/options/landmarks.h"
+#include "plugin/options/limit_warning.h"
 #include "throttle/throttle.h"
 #include "util/map.h"
 
@@ -74,6 +75,7 @@ struct outboxes {
     struct throttle_budget client_limits;
     struct queue_size queue_limit; /* zeros: not measured yet */
     struct alarm_observer observer;
+    struct limit_warnings warnings; /* also ordering.c */
 
     /* pending.c */
     struct map by_key;      /* (schedule or alarm_outbox, key) -> the newest copy */

@@ -8,6 +8,7 @@
 
 #include "filter/host.h"
 #include "plugin/options/calendar.h"
+#include "plugin/store/subscriptions.h"
 
 #include <stdbool.h>
 
@@ -51,6 +52,11 @@ struct schedule {
     bool is_moving;       /* with the last member of its group */
     bool is_ending;       /* scheduler_end_every */
 };
+
+/* The client against whose limits the schedule counts. */
+static inline struct session *schedule_payer(const struct schedule *schedule) {
+    return (schedule->group == NULL ? schedule->subscription : schedule->group->members)->session;
+}
 
 static inline bool schedule_has_per(const struct schedule *schedule) {
     return sf_delivery_n(schedule->options, SF_LIST_PER) > 0;

@@ -70,7 +70,7 @@ bool scheduler_tick(struct scheduler *scheduler) {
     original_clear(&scheduler->original);
     scheduler->n_ticks++;
     measure_queue_limit(scheduler);
-    limit_warning_tick(&scheduler->warning, now_ms);
+    limit_warning_tick(&scheduler->outboxes.warnings, now_ms);
     confirm_settle(&scheduler->outboxes);
     confirm_review(&scheduler->outboxes, now_ms);
     calendar_advance(&scheduler->calendar, now_ms);
@@ -183,7 +183,7 @@ static void end_schedule(struct schedule *schedule) {
 
 /* A group counts against the limits of its first member. */
 static void charge_first_member(struct schedule *schedule) {
-    struct outbox *payer = outbox_get(schedule->outboxes, schedule->group->members->session);
+    struct outbox *payer = outbox_get(schedule->outboxes, schedule_payer(schedule));
     schedule->budget->waiting_bytes -= schedule->copies.bytes;
     schedule->budget = payer == NULL ? &schedule->scheduler->spare : &payer->budget;
     schedule->budget->waiting_bytes += schedule->copies.bytes;
@@ -293,14 +293,14 @@ static bool is_mirror(const struct subscription *subscription) {
            !subscription->schedule->has_alarms;
 }
 
-static bool has_watchdogs(const struct schedule *schedule) {
-    return schedule->options->becomes_s > 0 || schedule->options->silent_s > 0;
+static bool has_watchdogs(const struct sf_delivery *options) {
+    return options->becomes_s > 0 || options->silent_s > 0;
 }
 
 /* Whether a broken connection can lose a message. A watchdog's alarm has the QoS of its subscription (pending_publish_qos). A member
  * of a group may never return for its unacknowledged messages. */
 static bool is_losable(const struct schedule *schedule, const struct subscription *subscription, uint8_t qos) {
-    return (qos == 0 && !has_watchdogs(schedule)) || MQTT_SUB_OPT_GET_QOS(subscription->terms.options) == 0 ||
+    return (qos == 0 && !has_watchdogs(schedule->options)) || MQTT_SUB_OPT_GET_QOS(subscription->terms.options) == 0 ||
            schedule->group != NULL;
 }
 
@@ -348,8 +348,7 @@ static void retire(struct schedule *schedule, struct throttle_message *message) 
 }
 
 /* Ask the throttle, and report what it has armed, disarmed or refused. */
-static enum throttle_answer ask(struct schedule *schedule, const struct subscription *subscription,
-                                struct throttle_message *message, enum sf_truth truth) {
+static enum throttle_answer ask(struct schedule *schedule, struct throttle_message *message, enum sf_truth truth) {
     struct scheduler *scheduler = schedule->scheduler;
     const struct throttle_budget *all = &scheduler->outboxes.host.all;
     const struct throttle_counts before = all->counts;
@@ -358,8 +357,8 @@ static enum throttle_answer ask(struct schedule *schedule, const struct subscrip
         pending_report(schedule, throttle_ticket(schedule->throttle)->key, NULL);
     }
     if (all->counts.beyond_limit != before.beyond_limit) {
-        const struct subscription *payer = schedule->group == NULL ? subscription : schedule->group->members;
-        limit_warning_note(&scheduler->warning, payer->session->id, schedule->budget, all, message->copy_bytes);
+        limit_warning_not_remembered(&scheduler->outboxes.warnings, schedule_payer(schedule)->id, schedule->budget, all,
+                                     message->copy_bytes);
     }
     return answer;
 }
@@ -367,17 +366,20 @@ static enum throttle_answer ask(struct schedule *schedule, const struct subscrip
 bool scheduler_take(struct scheduler *scheduler, struct subscription *subscription, enum sf_truth truth,
                     struct sf_message *content, const struct mosquitto_evt_acl_check *check, uint64_t number) {
     struct schedule *schedule = get_schedule(scheduler, subscription);
-    if (schedule == NULL) {
-        return truth == SF_TRUE;
+    if (schedule == NULL) { /* out of memory: act as beyond a limit */
+        struct outboxes *outboxes = &scheduler->outboxes;
+        limit_warning_not_remembered(&outboxes->warnings, subscription->session->id, &outboxes->client_limits,
+                                     &outboxes->client_limits, 0);
+        return truth == SF_TRUE && !has_watchdogs(sf_filter_delivery(subscription->terms.filter));
     }
     confirm_settle(&scheduler->outboxes);
     struct throttle_message *message = describe(schedule, subscription, content, check, number);
     if (throttle_retires(schedule->options, message, truth)) {
         retire(schedule, message);
-    } else if (has_watchdogs(schedule) && schedule->calendar.filed_ms <= scheduler->now_ms) {
+    } else if (has_watchdogs(schedule->options) && schedule->calendar.filed_ms <= scheduler->now_ms) {
         (void)collect(schedule, scheduler->now_ms); /* this message must not stop alarms that are due */
     }
-    enum throttle_answer answer = ask(schedule, subscription, message, truth);
+    enum throttle_answer answer = ask(schedule, message, truth);
     if (answer == THROTTLE_DELIVER) {
         return ordering_live(schedule, subscription, &scheduler->original, message->is_replay) == ORDERING_DELIVER_NOW;
     }

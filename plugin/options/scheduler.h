@@ -10,7 +10,6 @@
 #define PLUGIN_SCHEDULER_H
 
 #include "plugin/options/calendar.h"
-#include "plugin/options/limit_warning.h"
 #include "plugin/options/pending.h"
 #include "throttle/sample.h"
 
@@ -40,8 +39,6 @@ struct scheduler {
     struct throttle_message message;
     uint64_t now_ms;
     bool is_replay; /* set while READ is about a retained message for a SUBSCRIBE */
-
-    struct limit_warning warning;
 };
 
 /* `scheduler` must be zeroed. */

@@ -312,6 +312,57 @@ static void test_no_alarm_follows_a_newer_one_that_could_not_wait(void) {
     play("t", "{\"n\":1} {\"n\":0} {\"n\":2} {\"n\":0}", 0);
     report("t", padded(3, 3000));
     CHECK_DRAINED(slow_connect(), "3");
+    CHECK(broker_await_line(broker, "dropped 2 undelivered alarms", "client slow"), "the log");
+}
+
+/* The log counts exactly the alarms that do not arrive. */
+static void test_alarms_that_a_limit_drops_are_logged(void) {
+    static const char *const limits[] = {"max_waiting_bytes_per_client", "max_waiting_bytes"};
+    enum { N = 10 };
+    for (size_t i = 0; i < N_ROWS(limits); i++) {
+        char text[80];
+        snprintf(text, sizeof text, NO_STATE "plugin_opt_%s 8000\n", limits[i]);
+        begin(text);
+        raw_disconnect(slow_reader_of("t?silent:1s", 1));
+        size_t n = 0;
+        for (; n < N && broker_log_count(broker, "undelivered") == 0; n++) {
+            report("t", padded(1, 1000));
+            pass(2);
+        }
+        char count[80];
+        snprintf(count, sizeof count, "dropped %zu undelivered alarms, the first of client slow",
+                 n - drain(slow_connect()).n);
+        snprintf(text, sizeof text, "plugin_opt_%s allows 8000", limits[i]);
+        CHECK(broker_await_line(broker, count, text), "%s", count);
+    }
+}
+
+/* The broker has saved the first alarm in its queue. The plugin has both in its state file. */
+static void test_a_watchdog_alarm_that_the_broker_has_saved_arrives_once(void) {
+    begin(PERSISTENT);
+    struct raw *raw = stalled("t?silent:1s", 1, 0);
+    play("t", "1 .", 1);
+    raw_disconnect(raw);
+    play("t", "2 .", 1);
+    save(broker, writer);
+    kill_and_start();
+    turns();
+    CHECK_DRAINED(slow_connect(), "1 2");
+}
+
+/* The broker queues the message only for the subscription with QoS 1. */
+static void test_the_copy_of_another_subscription_confirms_no_value(void) {
+    begin(NO_STATE);
+    struct raw *raw = slow_reader_of("t/%23?changed", 0);
+    raw_subscribe_granted(raw, "t/+", 1);
+    raw_disconnect(raw);
+    play("t/a", "on", 1);
+    raw = slow_connect();
+    CHECK_DRAINED(raw, "on");
+    play("t/a", "on", 1);
+    CHECK_DRAINED(raw, "on on");
+    play("t/a", "on", 1);
+    CHECK_DRAINED(raw, "on");
 }
 
 static void test_no_retained_value_follows_a_newer_message_that_could_not_wait(void) {
@@ -355,6 +406,9 @@ int main(int argc, char **argv) {
         TEST(test_queued_values_leave_the_memory_to_watchdogs),
         TEST(test_many_queued_copies_leave_memory_for_deferred_ones),
         TEST(test_no_alarm_follows_a_newer_one_that_could_not_wait),
+        TEST(test_alarms_that_a_limit_drops_are_logged),
+        TEST(test_a_watchdog_alarm_that_the_broker_has_saved_arrives_once),
+        TEST(test_the_copy_of_another_subscription_confirms_no_value),
         TEST(test_no_retained_value_follows_a_newer_message_that_could_not_wait),
         TEST(test_a_dropped_value_that_is_too_large_to_keep_arrives_with_a_repeat),
     };

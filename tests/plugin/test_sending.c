@@ -288,6 +288,22 @@ static void test_alarms_arrive_once_when_memory_runs_out(void) {
     }
 }
 
+static void test_a_healthy_report_is_no_alarm_when_memory_runs_out(void) {
+    static const char *const watchdogs[] = {"a?silent:1m", "a?becomes:1m&k=v"};
+    for (size_t i = 0; i < N_ROWS(watchdogs); i++) {
+        bool has_failed = true;
+        for (size_t n = 0; has_failed; n++) {
+            begin();
+            subscribe("0", watchdogs[i]);
+            memory_arm_one(n);
+            publish("a", 1);
+            has_failed = memory_disarm();
+            CHECK(readers[0].n_copies == 0, "%s, allocation %zu", watchdogs[i], n);
+            check_all_is_freed(n);
+        }
+    }
+}
+
 static void test_alarms_arrive_once_when_the_broker_refuses_them_at_first(void) {
     size_t n_subscriptions = 0;
     for (int n = 0; n < 6; n++) {
@@ -491,6 +507,7 @@ int main(int argc, char **argv) {
         TEST(test_a_member_whose_session_has_expired_takes_no_copy),
         TEST(test_memory_returns_when_a_message_has_arrived),
         TEST(test_alarms_arrive_once_when_memory_runs_out),
+        TEST(test_a_healthy_report_is_no_alarm_when_memory_runs_out),
         TEST(test_alarms_arrive_once_when_the_broker_refuses_them_at_first),
         TEST(test_dispatchers_that_another_plugin_ends_leave_no_memory),
         TEST(test_a_message_arrives_although_it_cannot_be_followed),
