@@ -100,6 +100,8 @@ struct restoring {
     json_int_t id;                          /* of that message in the file */
     const struct section *split;            /* the first of the groups that have got it by restore_split; NULL: none */
     size_t n_lines[RESTORE_OUTCOMES];
+    size_t n_without_group;           /* lines of share groups that have not come back */
+    char first_group[LOG_TEXT_BYTES]; /* the topic filter of the first */
 };
 
 /* The share groups on the topic filter of this one. */
@@ -210,11 +212,14 @@ static void restore_line(void *user, const struct state_deferred *line) {
         return;
     }
     const struct mosquitto *client = mosquitto_client(line->client);
+    struct subscription *subscription = client == NULL ? NULL : store_find(restoring->store, client, line->topic);
     if (group != NULL && share_is_same(group->text, line->topic)) {
-        restore_for(restoring, group->members, line->waiting);
-    } else if (client != NULL) {
-        restore_for(restoring, store_find(restoring->store, client, line->topic), line->waiting);
+        subscription = group->members;
     }
+    if (subscription == NULL && share_topic_offset(line->topic) > 0 && restoring->n_without_group++ == 0) {
+        log_text(restoring->first_group, line->topic);
+    }
+    restore_for(restoring, subscription, line->waiting);
 }
 
 static void log_losses(const struct restoring *restoring) {
@@ -231,6 +236,12 @@ static void log_losses(const struct restoring *restoring) {
                         "again from their next message.",
                         restoring->n_lines[outcome], restoring->store->path, reasons[outcome]);
         }
+    }
+    if (restoring->n_without_group > 0) {
+        log_warning("the restart has ended %zu watchdogs and deferred messages of shared subscriptions such as %s, "
+                    "because the broker has not restored these subscriptions. A device that has just failed is not "
+                    "reported. To keep them, use persist-sqlite and persistent sessions (docs/operations.md).",
+                    restoring->n_without_group, restoring->first_group);
     }
 }
 

@@ -166,6 +166,38 @@ static void test_alarms_for_absent_clients_survive_a_crash(void) {
     }
 }
 
+static void test_a_queued_value_is_not_taken_for_its_alarm(void) {
+    for (size_t i = 0; i < N_ROWS(stores); i++) {
+        begin(stores[i]);
+        leave("both", "f/%2B?silent:1m");
+        leave("both", "f/#");
+        publish(writer, "f/1", "A", 1, NULL);
+        pass(2 * MINUTE_MS);
+        publish(writer, "f/1", "B", 1, NULL);
+        pass(2 * MINUTE_MS);
+        save(broker, writer);
+        start_again(crash);
+        check_gets("both", 4, "A B A B");
+    }
+}
+
+static void test_the_log_says_when_a_restart_ends_the_watchdogs_of_a_group(void) {
+    for (size_t i = 0; i < N_ROWS(stores); i++) {
+        for (int is_persistent = 0; is_persistent <= 1; is_persistent++) {
+            begin(stores[i]);
+            subscribe(is_persistent ? keep(broker, "member") : client_open(broker, "member"),
+                      "$share/g/t?silent:1m", 1);
+            publish(writer, "t", "dead", 1, NULL);
+            start_again(restart);
+            pass(0);
+            const bool survives = is_persistent && strcmp(stores[i], SQLITE) == 0;
+            CHECK(broker_log_count(broker, "has ended 1 watchdogs and deferred messages of shared "
+                                           "subscriptions such as $share/g/t,") == !survives,
+                  "store %zu, persistent: %d", i, is_persistent);
+        }
+    }
+}
+
 static void test_a_group_outlives_its_first_member(void) {
     begin(SQLITE);
     leave("first", "$share/g/t?silent:1m");
@@ -500,6 +532,8 @@ int main(int argc, char **argv) {
         TEST(test_frequent_restarts_put_off_no_alarm_for_ever),
         TEST(test_watchdogs_survive_crashes_and_fire_once),
         TEST(test_alarms_for_absent_clients_survive_a_crash),
+        TEST(test_a_queued_value_is_not_taken_for_its_alarm),
+        TEST(test_the_log_says_when_a_restart_ends_the_watchdogs_of_a_group),
         TEST(test_a_group_outlives_its_first_member),
         TEST(test_a_new_filter_inherits_no_watchdog),
         TEST(test_a_saved_value_is_not_sent_again_after_a_crash),
