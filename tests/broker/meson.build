@@ -6,6 +6,7 @@
 broker_tests = [
     'access',
     'alarm_restarts',
+    'alarms',
     'beside',
     'bridge',
     'bridge_losses',
