@@ -38,6 +38,7 @@ bool simulator_init(struct simulator *simulator, struct sf_filter *filter, struc
     simulator->throttle = throttle_new(filter, &simulator->host, &simulator->budget);
     if (simulator->throttle != NULL) {
         throttle_on_early(simulator->throttle, receive_early, simulator);
+        throttle_set_topic_filter(simulator->throttle, settings.topic_filter);
     }
     return simulator->throttle != NULL;
 }

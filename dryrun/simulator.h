@@ -10,8 +10,9 @@
 #include "throttle/reason.h"
 #include "throttle/throttle.h"
 
-/* The settings of the broker that delivery options depend on. */
+/* What delivery options depend on, apart from the filter. */
 struct simulator_settings {
+    const char *topic_filter; /* of the subscription; NULL: not known */
     bool per_topic;
     const struct formats *formats; /* NULL: none */
     size_t max_topics;             /* 0: no limit */

@@ -71,6 +71,16 @@ enum format_role formats_role(const struct formats *formats, const char *topic,
     return read.verb == SPARKPLUG_BIRTH ? FORMAT_BIRTH : FORMAT_DEATH;
 }
 
+bool formats_is_command(const struct formats *formats, const char *topic) {
+    struct sparkplug_topic read;
+    return formats != NULL && formats_has_any(formats) && sparkplug_read_topic(topic, &read) &&
+           read.verb == SPARKPLUG_CMD && format_topics_overlap(formats->topics, topic);
+}
+
+bool format_names_commands(const char *topic_filter) {
+    return strstr(topic_filter, "/NCMD/") != NULL || strstr(topic_filter, "/DCMD/") != NULL;
+}
+
 static bool is_too_long(const struct format_input *input) {
     return input->payload.bytes > input->formats->max_payload_bytes;
 }

@@ -66,6 +66,12 @@ enum format_role { FORMAT_OTHER, FORMAT_BIRTH, FORMAT_DEATH };
  * are only copies of births, and do not count. */
 enum format_role formats_role(const struct formats *formats, const char *topic, char data_topic_out[BIRTH_TOPIC_BYTES]);
 
+/* Whether a topic has the commands for a node or device. `formats` can be NULL. */
+bool formats_is_command(const struct formats *formats, const char *topic);
+
+/* Whether a topic filter has the level NCMD or DCMD. */
+bool format_names_commands(const char *topic_filter);
+
 /* Call this for a message that may not be accepted (births_announce). */
 void formats_announce(const struct format_input *input);
 

@@ -119,7 +119,7 @@ static const char *why_dropped(const struct throttle *throttle, struct throttle_
     if (!sample_key(throttle->delivery, throttle->records.host, message, &key)) {
         return "the fields of per: cannot be read";
     }
-    if (throttle->delivery->silent_s > 0 && role_of(throttle, message) != FORMAT_OTHER) {
+    if (is_no_sign_of_life(throttle, message)) {
         return "a Sparkplug death or command is no sign of life";
     }
     if (message->is_replay && records_find(&throttle->records, key) != NULL) {

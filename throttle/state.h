@@ -20,8 +20,9 @@ struct throttle {
     /* Forgetting begins a new epoch. A record's values count only in its epoch, and its interval from `first_epoch` on. */
     uint32_t epoch;
     uint32_t first_epoch;
-    bool has_losable; /* a losable message was delivered since throttle_lost_since */
-    bool is_ending;   /* throttle_end_every */
+    bool has_losable;      /* a losable message was delivered since throttle_lost_since */
+    bool watches_commands; /* throttle_set_topic_filter */
+    bool is_ending;        /* throttle_end_every */
 };
 
 /* Add 1 to a member of throttle_counts, for the subscription, the client and all clients. */
@@ -36,6 +37,18 @@ static inline enum format_role role_of(const struct throttle *throttle,
     return message->topic_hash != 0
                ? FORMAT_OTHER
                : sample_role(throttle->delivery, throttle->records.host, message);
+}
+
+/* Whether `silent` ignores a message. A death is no sign of life, and a command does not come from the device. Neither
+ * arms nor stops a watchdog. */
+static inline bool is_no_sign_of_life(const struct throttle *throttle,
+                                      const struct throttle_message *message) {
+    if (throttle->delivery->silent_s == 0) {
+        return false;
+    }
+    return role_of(throttle, message) == FORMAT_DEATH ||
+           (!throttle->watches_commands &&
+            formats_is_command(throttle->records.host->formats, message->topic));
 }
 
 /* `every` defers no birth or death. */

@@ -119,6 +119,10 @@ struct throttle;
 SF_MUST_CHECK struct throttle *throttle_new(struct sf_filter *filter, struct throttle_host *host,
                                             struct throttle_budget *budget);
 
+/* `silent` ignores Sparkplug commands, unless the subscription's topic filter names them. Call this before the first
+ * message. NULL is allowed. */
+void throttle_set_topic_filter(struct throttle *throttle, const char *topic_filter);
+
 /* Forget everything, and free the deferred messages. NULL is allowed. */
 void throttle_free(struct throttle *throttle);
 

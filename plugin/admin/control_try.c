@@ -56,7 +56,7 @@ static json_t *test_with(struct timeline *timeline, struct sf_message *message, 
 static json_t *trial_run(struct trial *trial, json_t *command, bool is_whole, const char **error) {
     struct timeline timeline;
     json_t *data = NULL;
-    if (timeline_begin(&timeline, trial->filter, trial->settings, is_whole)) {
+    if (timeline_begin(&timeline, trial, is_whole)) {
         data = test_with(&timeline, trial->message, command, error);
     }
     bool done = data != NULL && timeline_finish(&timeline) &&
@@ -101,8 +101,11 @@ static enum sf_status compile_subscription(struct trial *trial, const struct sf_
     }
     if (status != SF_OK) {
         sf_subscription_restore_spot(json_string_value(sent), json_string_length(sent), why);
+        return status;
     }
-    return status;
+    text[bytes] = '\0';
+    trial->topic_filter = text;
+    return SF_OK;
 }
 
 static json_t *describe_error(const struct sf_error *error) {
@@ -244,6 +247,7 @@ static bool trial_copy(struct trial *trial, const struct subscription *subscript
     struct sf_options options = settings_compile_options(trial->settings);
     options.dialects = SF_DIALECT_ALL; /* existing filters stay in force */
     options.max_expression_bytes = SIZE_MAX;
+    trial->topic_filter = section_topic(subscription->section);
     size_t bytes = 0;
     const char *expression = sf_filter_text(subscription->terms.filter, &bytes);
     return trial_compile(trial, &options, expression, bytes, NULL) == SF_OK;

@@ -149,20 +149,23 @@ static void free_replay(struct filter_replay *replay) {
     }
 }
 
-static struct filter_replay *new_replay(const struct settings *settings, json_t *owner, const json_t *expression,
+static struct filter_replay *new_replay(const struct settings *settings, json_t *owner, const json_t *command,
                                         const char **error) {
     static struct sf_error why;
-    if (!json_is_string(expression)) {
-        *error = "expression is needed, as a string";
+    const json_t *expression = json_object_get(command, "expression"),
+                 *topics = json_object_get(command, "topicFilter");
+    if (!json_is_string(expression) || (topics != NULL && !json_is_string(topics))) {
+        *error = json_is_string(expression) ? "topicFilter is a string" : "expression is needed, as a string";
         return NULL;
     }
     struct filter_replay *replay = malloc(sizeof *replay);
     if (replay == NULL) {
         return NULL;
     }
-    *replay = (struct filter_replay){.owner = json_incref(owner), .trial = {.settings = settings}};
+    *replay = (struct filter_replay){.owner = json_incref(owner),
+                                     .trial = {.settings = settings, .topic_filter = json_string_value(topics)}};
     const struct sf_options options = settings_compile_options(settings);
-    struct simulator_settings limits = trial_simulator_settings(settings);
+    struct simulator_settings limits = trial_simulator_settings(&replay->trial);
     if (limits.max_topics == 0 || limits.max_topics > MAX_TOPICS) {
         limits.max_topics = MAX_TOPICS;
     }
@@ -267,7 +270,7 @@ json_t *replays_run(struct replays *replays, const struct settings *settings, js
     struct filter_replay *replay = check_out(replays, owner);
     if (offset == NULL || (json_is_integer(offset) && json_integer_value(offset) == 0)) {
         free_replay(replay);
-        replay = new_replay(settings, owner, json_object_get(command, "expression"), error);
+        replay = new_replay(settings, owner, command, error);
     } else if (replay == NULL || !json_is_integer(offset) || json_integer_value(offset) != replay->n_messages) {
         *error = "this client has no replay at this offset; begin again with offset 0";
         free_replay(replay);

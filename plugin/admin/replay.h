@@ -10,7 +10,7 @@
 
 #include <jansson.h>
 
-#define REPLAY_KEYS "expression offset messages until"
+#define REPLAY_KEYS "expression topicFilter offset messages until"
 
 /* Empty when zeroed. */
 struct replays {

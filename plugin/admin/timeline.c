@@ -2,7 +2,6 @@
 #include "plugin/admin/timeline.h"
 
 #include "plugin/admin/sample_message.h"
-#include "plugin/admin/trial.h"
 
 /* The answer of a message stands for it while it waits. */
 static void *keep_answer(const void *own) {
@@ -18,10 +17,9 @@ static void arrive(void *user, void *answer, uint64_t at_ms) {
     timeline->failed |= json_object_set_new(answer, "arrives", json_real((double)at_ms / 1000)) != 0;
 }
 
-bool timeline_begin(struct timeline *timeline, struct sf_filter *filter, const struct settings *settings,
-                    bool is_whole) {
+bool timeline_begin(struct timeline *timeline, const struct trial *trial, bool is_whole) {
     *timeline = (struct timeline){.is_whole = is_whole};
-    return simulator_init(&timeline->simulator, filter, trial_simulator_settings(settings),
+    return simulator_init(&timeline->simulator, trial->filter, trial_simulator_settings(trial),
                           (struct simulator_receiver){keep_answer, free_nothing, arrive, timeline});
 }
 

@@ -5,8 +5,7 @@
 #ifndef PLUGIN_TIMELINE_H
 #define PLUGIN_TIMELINE_H
 
-#include "config/settings.h"
-#include "dryrun/simulator.h"
+#include "plugin/admin/trial.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,8 +18,8 @@ struct timeline {
     bool failed;   /* out of memory */
 };
 
-/* `filter` is kept. false: out of memory. End it in both cases. */
-bool timeline_begin(struct timeline *timeline, struct sf_filter *filter, const struct settings *settings, bool is_whole)
+/* The filter of `trial` is kept. false: out of memory. End it in both cases. */
+bool timeline_begin(struct timeline *timeline, const struct trial *trial, bool is_whole)
     __attribute__((warn_unused_result));
 
 /* Bind `message` to the next one that a command describes, and return its answer (sample_message_judge), with get: also

@@ -34,8 +34,10 @@ static size_t lower_limit(size_t a, size_t b) {
     return a != 0 && (b == 0 || a < b) ? a : b;
 }
 
-struct simulator_settings trial_simulator_settings(const struct settings *settings) {
+struct simulator_settings trial_simulator_settings(const struct trial *trial) {
+    const struct settings *settings = trial->settings;
     return (struct simulator_settings){
+        .topic_filter = trial->topic_filter,
         .per_topic = settings->per_topic,
         .formats = decoding_formats(),
         .max_topics = lower_limit(settings->max_topics_per_client, settings->max_topics),

@@ -13,6 +13,7 @@
 /* Begin with only `settings`. */
 struct trial {
     const struct settings *settings;
+    const char *topic_filter; /* borrowed until the simulator has begun; NULL: not known */
     struct sf_schema *schema;
     struct sf_filter *filter;
     struct sf_message *message;
@@ -24,7 +25,7 @@ SF_MUST_CHECK enum sf_status trial_compile(struct trial *trial, const struct sf_
 void trial_deinit(struct trial *trial);
 
 /* The settings with which a simulator behaves like one client of this broker. */
-struct simulator_settings trial_simulator_settings(const struct settings *settings);
+struct simulator_settings trial_simulator_settings(const struct trial *trial);
 
 /* Go to a time in seconds since 1970. NULL is now at first, and later the time before. false: see *error. */
 SF_MUST_CHECK bool trial_advance(struct simulator *simulator, const json_t *time, const char **error);

@@ -135,6 +135,7 @@ static struct schedule *new_schedule(struct scheduler *scheduler, struct subscri
     };
     payer->has_alarms_with_per |= schedule->alarm_outbox != NULL && schedule_has_per(schedule);
     throttle_on_early(throttle, send_early, schedule);
+    throttle_set_topic_filter(throttle, section_topic(subscription->section));
     if (group == NULL && schedule->name_bytes == 0) { /* scheduler_replace cannot charge for long names */
         throttle_set_subscriber(throttle, subscription);
     }

@@ -21,6 +21,7 @@ struct history {
     const char *filter;
     const char *steps;
     const char *expected;
+    const char *topic_filter; /* NULL: all of Sparkplug */
 };
 
 /* clang-format off */
@@ -43,6 +44,12 @@ static const struct history histories[] = {
     {"silent:1m" GET, "NBIRTH/n=1 NDEATH/n=2 +40 NBIRTH/n=3 +40 NDATA/n=4", "4"},
     {"becomes:1m" HOT, "NDATA/n=90 NDEATH/n", "90"},
     {"becomes" GET "&sql:$topic CONTAINS 'DEATH'", "NDEATH/n=1 NBIRTH/n=2 NDEATH/n=3", "1 3"},
+
+    /* commands */
+    {"silent:1m" GET, "NDATA/n=1 +40 NCMD/n=2 DCMD/n/a=3 +10 NDATA/m=4", "1 4"},
+    {"silent:1m&per:$topic" GET, "NCMD/n=1 NDATA/n=2", "2"},
+    {"silent:1m" GET, "NCMD/n=1 +40 NCMD/n=2", "2", "spBv1.0/g/NCMD/n"},
+    {"silent:1m" GET, "DCMD/n/a=1", "1", "spBv1.0/+/DCMD/+/a"},
 
     /* what keeps a state of its own */
     {"changed" GET, "NBIRTH/n=1 NCMD/n=1 NCMD/n=2 NDATA/n=1 NDATA/n=2", "1 1 2 2"},
@@ -87,6 +94,10 @@ static const char *hex_of(const struct step *step) {
 
 #define APPEND(text, ...) snprintf((text) + strlen(text), sizeof(text) - strlen(text), __VA_ARGS__)
 
+static const char *topic_filter_of(const struct history *history) {
+    return history->topic_filter == NULL ? "spBv1.0/%23" : history->topic_filter;
+}
+
 static void check_result(const struct history *history, const char *result) {
     CHECK(strcmp(result + (result[0] == ' '), history->expected) == 0, "%s on %s: '%s'",
           history->filter, history->steps, result);
@@ -112,7 +123,7 @@ static void run_in_broker(const struct history *history) {
     struct client *reader =
         client_connect(broker, &(struct client_options){.id = "reader", .username = "reader"});
     char subscription[TEXT_BYTES] = "";
-    APPEND(subscription, "spBv1.0/%%23?%s", history->filter);
+    APPEND(subscription, "%s?%s", topic_filter_of(history), history->filter);
     subscribe(reader, subscription, 1);
     struct step steps[MAX_STEPS];
     for (size_t i = 0, n = read_steps(history->steps, steps); i < n; i++) {
@@ -177,9 +188,9 @@ static void run_in_console(struct client *admin, const struct history *history) 
                               json_pack("{si, ss, ss}", "time", 1 + steps[i].time_s, "topic",
                                         steps[i].topic, "payloadHex", hex_of(&steps[i])));
     }
-    json_t *request =
-        json_pack("{s[{ss, ss, so, si}]}", "commands", "command", "replayFilter", "expression",
-                  history->filter, "messages", messages, "until", steps[n - 1].time_s + END_S);
+    json_t *request = json_pack("{s[{ss, ss, ss*, so, si}]}", "commands", "command", "replayFilter",
+                                "expression", history->filter, "topicFilter", history->topic_filter,
+                                "messages", messages, "until", steps[n - 1].time_s + END_S);
     char *text = json_dumps(request, 0);
     const json_t *answer =
         admin_send(admin, &(struct publish){.topic = CONTROL_TOPIC, .payload = text, .qos = 1});
@@ -231,7 +242,9 @@ static void run_in_tool(const struct history *history) {
 
 static void test_in_the_tool(void) {
     for (size_t i = 0; i < N_ROWS(histories); i++) {
-        run_in_tool(&histories[i]);
+        if (histories[i].topic_filter == NULL) {
+            run_in_tool(&histories[i]);
+        }
     }
 }
 
