@@ -68,9 +68,9 @@ static void print_list_note(void *user, const char *text, size_t bytes) {
 
 static void note_list(struct grep_notes *notes, struct replay *replay) {
     const struct sf_filter *filter = replay->subject->filter;
-    if (notes->n_lists < MAX_EXAMINED && sf_filter_reads_list(filter, replay->content)) {
+    if (notes->n_lists < MAX_EXAMINED && sf_filter_may_misread(filter, replay->content)) {
         notes->n_lists++;
-        sf_filter_write_list_note(filter, replay->content, print_list_note, notes);
+        sf_filter_write_value_note(filter, replay->content, print_list_note, notes);
     }
 }
 

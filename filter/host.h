@@ -17,17 +17,17 @@
 struct sf_text sf_filter_field_name(const struct sf_filter *filter, uint32_t slot,
                                     bool *is_property_out);
 
-/* If a filter reads a User Property where the payload may be meant, write how that is spelt. The filter may well be
- * right. sf_filter_write_notes with `all` includes this. */
-void sf_filter_write_dot_tip(const struct sf_filter *filter, sf_write_fn *write, void *user);
+/* Write notes about a filter that may well be right: it reads a User Property where the payload may be meant, or compares
+ * $payload with a number as text. sf_filter_write_notes with `all` includes this. */
+void sf_filter_write_tips(const struct sf_filter *filter, sf_write_fn *write, void *user);
 
-/* Whether a path that a filter reads is a list in `message`. Call it after sf_eval. */
-bool sf_filter_reads_list(const struct sf_filter *filter, struct sf_message *message);
+/* Write a note if a filter compares a value of `message` that is a list, a payload in quotes, or the same number in other
+ * digits. Call it after sf_eval. NULL stands for any message. sf_filter_write_missing with `all` includes this. */
+void sf_filter_write_value_note(const struct sf_filter *filter, struct sf_message *message,
+                                sf_write_fn *write, void *user);
 
-/* If a filter compares a field with a word or number, and `message` has a list there, write that [*] is missing. Call it
- * after sf_eval. sf_explain says the same. */
-void sf_filter_write_list_note(const struct sf_filter *filter, struct sf_message *message,
-                               sf_write_fn *write, void *user);
+/* Whether the payload of `message` can get such a note. This is quick. */
+bool sf_filter_may_misread(const struct sf_filter *filter, struct sf_message *message);
 
 /* ---- delivery options (docs/options.md) ------------------------------------------------------------------------ */
 

@@ -56,14 +56,15 @@ subfilter_sources = files(
     'eval/message.c',
     'eval/message_read.c',
     'eval/projection.c',
+    'explain/advice.c',
     'explain/explain.c',
-    'explain/list_notes.c',
     'explain/listing.c',
+    'explain/literal_notes.c',
     'explain/name_notes.c',
     'explain/notes.c',
     'explain/simplify.c',
     'explain/suggest.c',
-    'explain/wildcard_notes.c',
+    'explain/value_notes.c',
 )
 
 subfilter_both = both_libraries('subfilter', subfilter_sources,

@@ -335,30 +335,6 @@ static void write_elements(struct explainer *explainer, const struct sf_node *no
     }
 }
 
-/* Whether a condition would also take `node` with [*]. */
-static bool takes_elements(const struct sf_node *condition, const struct sf_node *node) {
-    const struct sf_node *operand = condition->first;
-    while (operand != NULL && operand != node) {
-        operand = operand->next;
-    }
-    return condition->type != SF_NODE_IS_NULL && (operand != NULL || condition == node) &&
-           sf_node_elements(condition) == NULL;
-}
-
-/* A list is compared as its JSON text. Mostly one of its elements is meant. */
-static void write_hint_for_list(struct explainer *explainer, const struct sf_node *node,
-                                const struct sentence *sentence) {
-    struct sf_text json = {NULL, 0};
-    if (node->field.source == SF_SOURCE_PAYLOAD && takes_elements(sentence->node, node)) {
-        (void)sf_read_json(explainer->message, slot_of(explainer, node), &json.data, &json.bytes);
-    }
-    if (json.data != NULL && json.data[0] == '[') {
-        sf_buffer_print(&explainer->out, "; for any element of this list write ");
-        write_node(explainer, node);
-        sf_buffer_print(&explainer->out, "[*]");
-    }
-}
-
 static void write_name(struct explainer *explainer, const struct sf_node *node,
                        enum reading reading, struct sentence *sentence) {
     const unsigned absent = SF_VALUE_ABSENT | SF_VALUE_NOT_NUMBER;
@@ -394,7 +370,6 @@ static void write_name(struct explainer *explainer, const struct sf_node *node,
             sf_buffer_print(&explainer->out, " (the last of %zu)", n);
         }
     }
-    write_hint_for_list(explainer, node, sentence);
 }
 
 /* Mention arithmetic that has no result although its operands are numbers. */

@@ -5,8 +5,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "filter/base/like.h"
 #include "filter/eval/filter.h"
 #include "filter/explain/notes.h"
+#include "filter/parse/foreign.h"
+#include "filter/parse/lexer.h"
 #include "filter/parse/options.h"
 
 enum { FIRST_BYTES = 1024 };
@@ -146,19 +149,16 @@ static bool is_of_other_dialect(struct sf_text key) {
            begins_with(key, "select ");
 }
 
-bool sf_notes_is_clock(struct sf_text name) {
-    return sf_text_is_word(name, "CURRENT_TIMESTAMP") || sf_text_is_word(name, "CURRENT_DATE") ||
-           sf_text_is_word(name, "SYSDATE");
-}
-
 /* A key of kv that looks like a delivery option, SQL, or several clauses. */
 static void note_key(struct sf_text key, const struct sf_notes *notes) {
     const struct sf_text word = sf_option_name(key),
                          rest = {key.data + word.bytes, key.bytes - word.bytes};
     const int n = (int)key.bytes;
-    if (sf_option_find(key) != NULL) {
-        sf_note(notes, "%.*s is a User Property; the option is written %s%s", n, key.data,
-                sf_option_find(key), sf_text_is_word(key, "partial") ? ", without a value" : ":");
+    const struct sf_text function = sf_foreign_function(key);
+    const char *advice = sf_foreign_advice(function);
+    if (function.bytes > 0) {
+        sf_note(notes, "%.*s is read as a User Property, because only sql: has functions%s", n,
+                key.data, advice == NULL ? "" : advice);
     } else if (is_of_other_dialect(key)) {
         sf_note(notes,
                 "this is key=value with the key \"%.*s\"; sql: in front makes it SQL, tag: a list "
@@ -170,9 +170,17 @@ static void note_key(struct sf_text key, const struct sf_notes *notes) {
                 "it SQL",
                 n, key.data);
     } else if (sf_text_starts_with(rest, ":.") && sf_option_find(word) == NULL) {
-        sf_note(notes, "%.*s is read as a User Property: there is no option %.*s:", n, key.data,
-                (int)word.bytes, word.data);
+        advice = sf_option_other_word(word);
+        sf_note(notes, "%.*s is read as a User Property: there is no option %.*s:%s%s", n, key.data,
+                (int)word.bytes, word.data, advice == NULL ? "" : "; ",
+                advice == NULL ? "" : advice);
     }
+}
+
+/* .count MOD 2=0 */
+static bool has_mod(struct sf_text name) {
+    return sf_contains(name, (struct sf_text){" MOD ", 5}) ||
+           sf_contains(name, (struct sf_text){" mod ", 5});
 }
 
 /* changed:!.snr */
@@ -209,8 +217,9 @@ static bool is_odd(struct sf_text name) {
     const struct sf_text word = sf_option_name(name),
                          rest = {name.data + word.bytes, name.bytes - word.bytes};
     return is_payload(name) || sf_notes_payload_prefix(name) > 0 || is_of_other_dialect(name) ||
-           is_negated_path(name) || sf_notes_is_clock(name) || sf_option_find(word) != NULL ||
-           sf_text_starts_with(rest, ":.");
+           is_negated_path(name) || sf_foreign_is_clock(name) || sf_option_find(word) != NULL ||
+           sf_text_starts_with(rest, ":.") || sf_foreign_function(name).bytes > 0 ||
+           has_mod(name) || (sf_text_has(name, ' ') && sf_lexer_has_keyword(name));
 }
 
 static void note_name(const struct name *name, const struct sf_notes *notes) {
@@ -221,8 +230,13 @@ static void note_name(const struct name *name, const struct sf_notes *notes) {
     } else if (is_negated_path(text)) {
         sf_note(notes, "%.*s is read as a User Property%s", n, text.data,
                 name->is_of_option ? "; fields are ignored as in changed&except:.time" : "");
-    } else if (sf_notes_is_clock(text)) {
-        sf_note(notes, "%.*s is read as a User Property: filters do not know the time", n,
+    } else if (sf_foreign_is_clock(text)) {
+        sf_note(notes, "%.*s is read as a User Property" SF_NO_CLOCK, n, text.data);
+    } else if (sf_option_find(text) != NULL) {
+        sf_note(notes, "%.*s is read as a User Property; the option is written as in %s", n,
+                text.data, sf_option_example(text));
+    } else if (name->is_of_option && sf_option_find(sf_option_name(text)) != NULL) {
+        sf_note(notes, "%.*s is read as a User Property; & joins options, not a comma", n,
                 text.data);
     } else if (name->dialect == SF_DIALECT_KV && !name->is_of_option) {
         note_key(text, notes);
@@ -240,22 +254,29 @@ static bool has_star(struct sf_text path) {
     return false;
 }
 
-void sf_notes_on_names(const struct sf_filter *filter, const struct sf_notes *notes) {
+bool sf_notes_on_names(const struct sf_filter *filter, const struct sf_notes *notes) {
+    bool has_odd_key = false;
     bool is_starred = false;
     struct name name;
     for (size_t i = 0; name_at(filter, i, &name); i++) {
         if (is_property(&name)) {
             note_name(&name, notes);
+        } else if (name.dialect == SF_DIALECT_KV && has_mod(name.field.name)) {
+            sf_note(notes, "MOD is part of a field's name here; sql: in front makes it SQL");
         }
+        has_odd_key |= name.dialect == SF_DIALECT_KV && name.field.source == SF_SOURCE_PROPERTY &&
+                       (!is_property(&name) || is_odd(name.field.name));
         is_starred |= name.dialect == SF_DIALECT_KV && sf_field_is_path(&name.field) &&
                       has_star(name.field.name);
     }
     if (is_starred) {
         sf_note(notes, "* after a dot is a name, not a wildcard; any element of a list is [*]");
     }
+    return has_odd_key;
 }
 
-void sf_filter_write_dot_tip(const struct sf_filter *filter, sf_write_fn *write, void *user) {
+void sf_filter_write_tips(const struct sf_filter *filter, sf_write_fn *write, void *user) {
+    sf_filter_write_value_note(filter, NULL, write, user);
     bool knows_dots = sf_filter_path(filter, 0, NULL) != NULL;
     struct name name;
     for (size_t i = 0; name_at(filter, i, &name); i++) {

@@ -9,26 +9,32 @@
 #include <string.h>
 
 #include "filter/base/escape.h"
+#include "filter/base/like.h"
+#include "filter/base/subscription.h"
 #include "filter/base/utf8.h"
 #include "filter/base/visible.h"
 #include "filter/eval/filter.h"
-#include "filter/parse/canonical.h"
+#include "filter/explain/advice.h"
+#include "filter/model/operator.h"
+#include "filter/parse/foreign.h"
 #include "filter/parse/options.h"
 
-enum { FIRST_BYTES = 4096, NOTE_BYTES = 512 };
+enum { FIRST_BYTES = 4096 };
 
 struct noter {
     struct sf_notes notes;
     const struct sf_filter *filter;
     struct sf_text text; /* as it was written */
     bool all;
-    bool has_wildcard_note; /* it explains a %23 in a pattern better than note_pattern */
+    bool is_rule;
+    bool has_odd_key;
+    bool has_name_note;
     struct sf_arena arena;
 };
 
 void sf_note(const struct sf_notes *notes, const char *format, ...) {
-    char text[NOTE_BYTES];
-    char shown[NOTE_BYTES];
+    char text[SF_NOTE_BYTES];
+    char shown[SF_NOTE_BYTES];
     size_t used = 0;
     va_list arguments;
     va_start(arguments, format);
@@ -77,118 +83,49 @@ static struct sf_text field_text(struct noter *noter, const struct sf_field *fie
     return text.failed ? (struct sf_text){"", 0} : sf_buffer_text(&text);
 }
 
-void sf_note_sql(const struct sf_notes *notes, bool is_escaped, const char *why,
-                 const struct sf_field *field, const struct sf_buffer *condition) {
-    struct sf_buffer plain = {.arena = condition->arena};
-    struct sf_buffer escaped = {.arena = condition->arena};
-    sf_canonical_write_field(&plain, field);
-    sf_buffer_add(&plain, condition->data, condition->bytes);
-    sf_canonical_escape(&escaped, sf_buffer_text(&plain));
-    const struct sf_buffer *sql = is_escaped ? &escaped : &plain;
-    if (!condition->failed && !plain.failed && !escaped.failed) {
-        sf_note(notes, "%s write sql:%.*s", why, (int)sql->bytes, sql->data);
-    }
-}
-
-static void note_sql(struct noter *noter, const char *why, const struct sf_field *field,
-                     struct sf_text condition) {
-    struct sf_buffer text = {.arena = &noter->arena};
-    sf_buffer_add(&text, condition.data, condition.bytes);
-    sf_note_sql(&noter->notes, sf_filter_dialect(noter->filter) != SF_DIALECT_SQL, why, field,
-                &text);
-}
-
-/* ---- values ----------------------------------------------------------------------------------------------------- */
-
-static void note_quotes(struct noter *noter, struct sf_text value) {
-    char first = value.data[0];
-    if (value.bytes > 1 && (first == '\'' || first == '"') &&
-        value.data[value.bytes - 1] == first) {
-        sf_note(&noter->notes, "the quotes are part of the value %.*s; key=value needs none",
-                (int)value.bytes, value.data);
-    }
-}
-
-/* Where the first | or OR of a value is, with its length. value.bytes: there is none. */
-static size_t find_or(struct sf_text value, size_t *length_out) {
-    for (size_t at = 0; at < value.bytes; at++) {
-        bool is_word =
-            sf_text_starts_with((struct sf_text){value.data + at, value.bytes - at}, " OR ");
-        if (is_word || value.data[at] == '|') {
-            *length_out = is_word ? strlen(" OR ") : 1;
-            return at;
-        }
-    }
-    *length_out = 0;
-    return value.bytes;
-}
-
-/* .state=ON|OFF, .state=ON OR OFF */
-static void note_alternatives(struct noter *noter, const struct sf_field *field,
-                              struct sf_text value, bool is_negated) {
-    struct sf_buffer list = {.arena = &noter->arena};
-    const char *opening = is_negated ? " NOT IN (" : " IN (";
-    struct sf_text rest = value;
-    size_t length;
-    if (find_or(value, &length) == value.bytes) {
-        return;
-    }
-    while (rest.bytes > 0) {
-        size_t bytes = find_or(rest, &length);
-        struct sf_text part = sf_text_trim((struct sf_text){rest.data, bytes});
-        if (part.bytes > 0) {
-            sf_buffer_add_string(&list, list.bytes > 0 ? ", " : opening);
-            sf_buffer_add_quoted(&list, part, '\'');
-        }
-        rest.data += bytes + length;
-        rest.bytes -= bytes + length;
-    }
-    if (list.bytes > 0 && !list.failed) {
-        sf_buffer_add_char(&list, ')');
-        note_sql(noter, "| and OR are part of the value; for a list", field, sf_buffer_text(&list));
-    }
-}
-
-/* .on=True, .on=null: JSON has other words for them than Python. */
-static void note_word(struct noter *noter, const struct sf_field *field, struct sf_text value,
-                      bool is_negated) {
-    struct sf_text name = field_text(noter, field);
-    bool is_kv = sf_filter_dialect(noter->filter) == SF_DIALECT_KV;
-    static const char *const operators[2][2] = {{" = ", " <> "}, {"=", "!="}};
-    const char *word = sf_text_is_word(value, "true")    ? "true"
-                       : sf_text_is_word(value, "false") ? "false"
-                                                         : NULL;
-    if (word != NULL && memcmp(value.data, word, value.bytes) != 0) {
-        sf_note(&noter->notes, "%.*s is a text; the %s of JSON is %.*s%s%s", (int)value.bytes,
-                value.data, word, (int)name.bytes, name.data, operators[is_kv][is_negated], word);
-    } else if (sf_text_is_word(value, "null") || sf_text_is_word(value, "none")) {
-        const char *test = is_negated ? " IS NOT NULL" : " IS NULL";
-        note_sql(noter, "a field that is null counts as missing;", field,
-                 (struct sf_text){test, strlen(test)});
-    }
-}
-
 /* ---- names of SQL ----------------------------------------------------------------------------------------------- */
 
-/* A name that has quotes but does not need them. */
-static void note_quoted_name(struct noter *noter, struct sf_text name) {
-    bool is_plain = name.bytes > 0;
-    for (size_t i = 0; i < name.bytes; i++) {
-        is_plain &= sf_is_letter(name.data[i]) || sf_is_digit(name.data[i]) || name.data[i] == '_';
-    }
-    if (is_plain) {
-        sf_note(&noter->notes, "\"%.*s\" is the property of that name; a text is written '%.*s'",
-                (int)name.bytes, name.data, (int)name.bytes, name.data);
-    }
+/* Whether an operand is a User Property that its author has put in double quotes. */
+static bool has_quotes(struct noter *noter, const struct sf_node *operand) {
+    struct sf_buffer quoted = {.arena = &noter->arena};
+    sf_buffer_add_quoted(&quoted, operand->field.name, '"');
+    return !quoted.failed && sf_contains(noter->text, sf_buffer_text(&quoted));
 }
 
-/* action = myAction. Names in quotes have a note already. */
-static void note_bare_name(struct noter *noter, const struct sf_field *field) {
-    struct sf_text name = field_text(noter, field);
-    if (name.bytes > 0 && name.data[0] != '"' && !sf_text_has(noter->text, '"') &&
-        !sf_notes_is_clock(name)) {
-        sf_note(&noter->notes, "%.*s is the property of that name; a text is written '%.*s'",
-                (int)name.bytes, name.data, (int)name.bytes, name.data);
+static bool is_property(const struct sf_node *node) {
+    return node->type == SF_NODE_FIELD && node->field.source == SF_SOURCE_PROPERTY &&
+           !sf_foreign_is_clock(node->field.name);
+}
+
+/* room = kitchen, room = "kitchen", .temp > "25", .temp > limit */
+static void note_second_name(struct noter *noter, const struct sf_node *comparison) {
+    const struct sf_node *left = comparison->first;
+    const struct sf_node *right = left->next;
+    if (is_property(left) && has_quotes(noter, left) && !has_quotes(noter, right)) {
+        right = left;
+    }
+    const struct sf_text shown = field_text(noter, &right->field);
+    const struct sf_text name = right->field.name;
+    const bool is_client = left->field.source == SF_SOURCE_ATTRIBUTE &&
+                           sf_attribute_is_of_client(left->field.attribute);
+    struct sf_buffer meant = {.arena = &noter->arena};
+    if (is_client && !has_quotes(noter, right)) {
+        return; /* $username = owner */
+    }
+    if (sf_number_parse(name).kind != SF_NUMBER_NONE) {
+        sf_buffer_add_string(&meant, "a number is written ");
+        sf_buffer_add(&meant, name.data, name.bytes);
+    } else if (sf_relation_is_equality(comparison->relation)) {
+        sf_buffer_add_string(&meant, "a text is written ");
+        sf_buffer_add_quoted(&meant, name, '\'');
+    } else if (sf_field_reads_payload(&left->field)) {
+        sf_buffer_add_string(&meant, "the same in a JSON payload is ");
+        sf_notes_add_nested(&meant, name);
+    }
+    if (meant.bytes > 0 && !meant.failed) {
+        noter->has_name_note = true;
+        sf_note(&noter->notes, "%.*s is read as a User Property; %.*s", (int)shown.bytes,
+                shown.data, (int)meant.bytes, meant.data);
     }
 }
 
@@ -238,9 +175,9 @@ static void note_elements(struct noter *noter, const struct sf_node *conjunction
 static void note_length(struct noter *noter, const struct sf_field *field) {
     if (field->source == SF_SOURCE_FUNCTION && sf_text_starts_with(field->name, "LENGTH(") &&
         field->argument->source == SF_SOURCE_PAYLOAD && sf_field_is_path(field->argument)) {
-        static const char condition[] = "[*] IS NOT NULL";
-        note_sql(noter, "LENGTH counts characters, and [] has two; for a list that is not empty",
-                 field->argument, (struct sf_text){condition, sizeof condition - 1});
+        const struct sf_text list = field->argument->name;
+        sf_note(&noter->notes, "LENGTH counts characters, and [] has two; " SF_NOT_EMPTY,
+                (int)list.bytes, list.data);
     }
 }
 
@@ -249,32 +186,37 @@ static void note_length(struct noter *noter, const struct sf_field *field) {
 static void note_comparison(struct noter *noter, const struct sf_node *node) {
     const struct sf_node *left = node->first;
     const struct sf_node *right = left->next;
-    bool is_kv = sf_filter_dialect(noter->filter) == SF_DIALECT_KV;
     if (left->type == SF_NODE_NUMBER && right->type == SF_NODE_NUMBER) {
         note_constant(noter, left);
     }
-    if (left->type != SF_NODE_FIELD) {
-        return;
-    }
-    if (noter->all) {
+    if (left->type == SF_NODE_FIELD && noter->all) {
         note_length(noter, &left->field);
     }
-    bool is_client = left->field.source == SF_SOURCE_ATTRIBUTE &&
-                     sf_attribute_is_of_client(left->field.attribute); /* $username = owner */
-    if (!is_client && right->type == SF_NODE_FIELD && right->field.source == SF_SOURCE_PROPERTY) {
-        note_bare_name(noter, &right->field);
-    } else if (right->type == SF_NODE_STRING && right->text.bytes > 0) {
-        if (is_kv) {
-            note_quotes(noter, right->text);
-            note_alternatives(noter, &left->field, right->text, node->relation != SF_EQUAL);
-        }
-        if (sf_field_is_path(&left->field)) {
-            note_word(noter, &left->field, right->text, node->relation != SF_EQUAL);
-        }
+    if (left->type == SF_NODE_FIELD && is_property(right) && !noter->has_name_note) {
+        note_second_name(noter, node);
     }
 }
 
+/* Whether a condition is $retain=false, or says the same in another way. */
+static bool excludes_retained(const struct sf_node *node) {
+    const struct sf_node *flag = node->first;
+    if (flag == NULL || flag->type != SF_NODE_FIELD || flag->field.source != SF_SOURCE_ATTRIBUTE ||
+        flag->field.attribute != SF_ATTRIBUTE_RETAIN) {
+        return false;
+    }
+    if (node->type != SF_NODE_COMPARE) {
+        return node->type == SF_NODE_NOT;
+    }
+    const bool is_true = flag->next->is_true || sf_text_is_word(flag->next->text, "true");
+    return is_true != (node->relation == SF_EQUAL);
+}
+
 static void note_conditions(struct noter *noter, const struct sf_node *node) {
+    if (!noter->is_rule && excludes_retained(node)) {
+        sf_note(&noter->notes,
+                "$retain is the publisher's flag, so this holds back live messages too; to skip "
+                "only stored ones, leave it out and subscribe with Retain Handling 2");
+    }
     if (node->type == SF_NODE_COMPARE) {
         note_comparison(noter, node);
         return;
@@ -330,52 +272,28 @@ static void note_pattern(struct noter *noter, struct sf_text pattern) {
     }
 }
 
-/* The length of the string or name that begins after the quote at `at`. Quotes in it are doubled. */
-static size_t quoted_bytes(struct sf_text text, size_t at) {
-    const char quote = text.data[at];
+/* The length of the string that begins after the quote at `at`. Quotes in it are doubled. */
+static size_t string_bytes(struct sf_text text, size_t at) {
     size_t end = at + 1;
     while (end < text.bytes &&
-           (text.data[end] != quote || (end + 1 < text.bytes && text.data[end + 1] == quote))) {
-        end += text.data[end] == quote ? 2 : 1;
+           (text.data[end] != '\'' || (end + 1 < text.bytes && text.data[end + 1] == '\''))) {
+        end += text.data[end] == '\'' ? 2 : 1;
     }
     return end - at - 1;
 }
 
-/* The length of the comment at `at`; 0: there is none. */
-static size_t comment_bytes(struct sf_text text, size_t at) {
-    struct sf_text rest = {text.data + at, text.bytes - at};
-    bool is_block = sf_text_starts_with(rest, "/*");
-    if (!is_block && !sf_text_starts_with(rest, "--")) {
-        return 0;
-    }
-    size_t end = 2;
-    while (end < rest.bytes && (is_block ? memcmp(rest.data + end - 1, "*/", 2) != 0 || end == 2
-                                         : strchr("\r\n", rest.data[end]) == NULL)) {
-        end++;
-    }
-    return end + 1;
-}
-
-/* Names and patterns (strings after LIKE), as they were written. */
-static void note_quoted(struct noter *noter) {
-    struct sf_text text = noter->text;
+/* Note the strings after LIKE, as they were written. */
+static void note_patterns(struct noter *noter) {
+    const struct sf_text text = noter->text;
     for (size_t i = 0; i < text.bytes; i++) {
-        size_t comment = comment_bytes(text, i);
-        if (comment > 0 || (text.data[i] != '\'' && text.data[i] != '"')) {
-            i += comment > 0 ? comment - 1 : 0;
+        if (text.data[i] != '\'') {
             continue;
         }
-        struct sf_text quoted = {text.data + i + 1, quoted_bytes(text, i)};
-        struct sf_text before = sf_text_trim((struct sf_text){text.data, i});
-        if (text.data[i] == '"') {
-            if (i == 0 || text.data[i - 1] != '.') {
-                note_quoted_name(noter, quoted);
-            }
-        } else if (!noter->has_wildcard_note && before.bytes > 4 &&
-                   sf_text_is_word((struct sf_text){before.data + before.bytes - 4, 4}, "LIKE")) {
-            note_pattern(noter, quoted);
+        const struct sf_text before = sf_text_trim((struct sf_text){text.data, i});
+        if (before.bytes > 4 &&
+            sf_text_is_word((struct sf_text){before.data + before.bytes - 4, 4}, "LIKE")) {
+            note_pattern(noter, (struct sf_text){text.data + i + 1, string_bytes(text, i)});
         }
-        i += quoted.bytes + 1;
     }
 }
 
@@ -409,23 +327,27 @@ static void note_option(struct noter *noter) {
 
 /* ---- all -------------------------------------------------------------------------------------------------------- */
 
-static void note_tree(struct noter *noter, const struct sf_node *root) {
-    noter->has_wildcard_note = sf_notes_on_wildcards(root, sf_filter_dialect(noter->filter),
-                                                     noter->text, &noter->arena, &noter->notes);
-    switch (sf_filter_dialect(noter->filter)) {
-    case SF_DIALECT_KV:
+static void note_tree(struct noter *noter, struct sf_node *root) {
+    const enum sf_dialect dialect = sf_filter_dialect(noter->filter);
+    struct sf_advice advice = {
+        .filter = noter->filter, .is_rule = noter->is_rule, .why.arena = &noter->arena};
+    if (dialect != SF_DIALECT_SQL) {
         note_option(noter);
-        note_conditions(noter, root);
-        break;
-    case SF_DIALECT_SQL:
-        note_quoted(noter);
-        note_conditions(noter, root);
-        break;
-    case SF_DIALECT_TAG:
-        note_option(noter);
-        note_tags(noter, root);
-        break;
     }
+    if (dialect == SF_DIALECT_TAG) {
+        note_tags(noter, root);
+    }
+    note_conditions(noter, root);
+    if (!noter->has_odd_key) {
+        sf_advice_mend_literals(&advice, noter->text, root);
+    }
+    if (dialect == SF_DIALECT_TAG && advice.why.bytes > 0) {
+        sf_advice_add_reason(&advice, "SQL has patterns, but reads only a message's last tag");
+    }
+    if (dialect == SF_DIALECT_SQL && !noter->is_rule && advice.why.bytes == 0) {
+        note_patterns(noter);
+    }
+    sf_advice_write(&advice, root, &noter->notes);
 }
 
 void sf_filter_write_notes(const struct sf_filter *filter, const char *text, size_t bytes, bool all,
@@ -433,13 +355,16 @@ void sf_filter_write_notes(const struct sf_filter *filter, const char *text, siz
     _Alignas(max_align_t) char first[FIRST_BYTES];
     struct noter noter = {
         .notes = {write, user}, .filter = filter, .text = {text, bytes}, .all = all};
+    size_t prefix = 0;
+    noter.is_rule =
+        filter->delivery == NULL && sf_dialect_of(noter.text, &prefix) != sf_filter_dialect(filter);
     sf_arena_init(&noter.arena, first, sizeof first, SIZE_MAX);
-    const struct sf_node *root = sf_filter_parse(filter, &noter.arena);
+    struct sf_node *root = sf_filter_parse(filter, &noter.arena);
     note_unseen(&noter);
     if (all) {
-        sf_filter_write_dot_tip(filter, write, user);
+        sf_filter_write_tips(filter, write, user);
     }
-    sf_notes_on_names(filter, &noter.notes);
+    noter.has_odd_key = sf_notes_on_names(filter, &noter.notes);
     if (root != NULL) {
         note_tree(&noter, root);
     }

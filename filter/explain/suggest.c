@@ -9,6 +9,7 @@
 #include "filter/eval/elements.h"
 #include "filter/eval/filter.h"
 #include "filter/explain/notes.h"
+#include "filter/json/json_walk.h"
 #include "filter/parse/canonical.h"
 #include "filter/parse/options.h"
 
@@ -60,7 +61,7 @@ static void close_probe(struct probe *probe) {
     sf_schema_free(probe->schema);
 }
 
-/* False: there is no value, or memory ran out. Close it in any case. */
+/* An empty path is the whole document. False: there is no value, or memory ran out. Close it in any case. */
 static bool open_probe(struct search *search, struct sf_text path, struct probe *probe) {
     static const char is_there[] = " IS NOT NULL";
     struct sf_options options = SF_OPTIONS_INIT;
@@ -68,6 +69,7 @@ static bool open_probe(struct search *search, struct sf_text path, struct probe 
     *probe = (struct probe){.schema = sf_schema_new()};
     options.is_rule = true; /* so nothing in the path is an escape */
     sf_buffer_add(&text, path.data, path.bytes);
+    sf_buffer_add_string(&text, path.bytes == 0 ? ".any" : ""); /* so the payload is read */
     sf_buffer_add_string(&text, is_there);
     if (path.bytes > MAX_PATH_BYTES || !may_try(search) || probe->schema == NULL || text.failed ||
         sf_compile(probe->schema, &options, text.data, text.bytes, &probe->filter, NULL) != SF_OK) {
@@ -78,17 +80,20 @@ static bool open_probe(struct search *search, struct sf_text path, struct probe 
         return false;
     }
     (void)sf_message_set_payload(probe->message, search->payload, search->bytes);
+    if (path.bytes == 0) {
+        bool is_json = sf_message_structure(probe->message) == SF_CONTENT_TEXT;
+        probe->json = is_json ? sf_json_skip_space(probe->message->json.text) : NULL;
+        return is_json;
+    }
     (void)sf_read_json(probe->message, sf_filter_field(probe->filter, 0), &probe->json,
                        &probe->bytes);
     return sf_eval(probe->filter, probe->message) == SF_TRUE;
 }
 
 static bool has_value(struct search *search, const struct sf_buffer *path) {
-    struct probe probe;
+    struct probe probe = {0};
     bool found = !path->failed && open_probe(search, sf_buffer_text(path), &probe);
-    if (!path->failed) {
-        close_probe(&probe);
-    }
+    close_probe(&probe);
     return found;
 }
 
@@ -115,39 +120,6 @@ static bool is_similar(struct sf_text a, struct sf_text b) {
                        (start < b.bytes - end && sf_is_digit(b.data[start]));
     return differ == 0 ? !sf_text_equal(a, b)
                        : least > 2 && start > 0 && !is_numbered && (differ == 1 || is_swapped);
-}
-
-/* The end of the string that begins at `at`, after its closing quote. */
-static size_t string_end(struct sf_text json, size_t at) {
-    for (at++; at < json.bytes && json.data[at] != '"'; at++) {
-        at += json.data[at] == '\\';
-    }
-    return at + 1;
-}
-
-/* The next name in an object, from *at on. Names with escapes are left out. False: there is none. */
-static bool next_name(struct sf_text json, size_t *at, struct sf_text *name_out) {
-    size_t depth = *at == 0 ? 0 : 1;
-    while (*at < json.bytes) {
-        char c = json.data[*at];
-        if (c != '"') {
-            depth += c == '{' || c == '[' ? 1 : 0;
-            depth -= (c == '}' || c == ']') && depth > 0 ? 1 : 0;
-            ++*at;
-            continue;
-        }
-        size_t end = string_end(json, *at);
-        *name_out = (struct sf_text){json.data + *at + 1, end - *at - 2};
-        *at = end;
-        while (end < json.bytes && sf_is_space(json.data[end])) {
-            end++;
-        }
-        if (depth == 1 && end < json.bytes && json.data[end] == ':' &&
-            memchr(name_out->data, '\\', name_out->bytes) == NULL) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* ---- paths that were probably meant ---------------------------------------------------------------------------- */
@@ -241,21 +213,20 @@ static bool enter_list(struct search *search, const struct steps *steps,
     return found;
 }
 
-/* Replace the step `wrong` by a similar name in `json`, the object before it. */
+/* Replace the step `wrong` by a similar name in the object before it. */
 static bool mend_step(struct search *search, const struct steps *steps, size_t wrong,
-                      struct sf_text json, struct sf_buffer *path_out) {
+                      const struct probe *object, struct sf_buffer *path_out) {
     struct steps mended = *steps;
-    size_t at = 0;
-    if (!may_try(search)) {
-        return false;
-    }
-    while (search->tries_left > 0 && next_name(json, &at, &mended.list[wrong])) {
-        if (is_name(mended.list[wrong]) && is_similar(mended.list[wrong], steps->list[wrong])) {
+    struct sf_json_cursor cursor = sf_json_enter(object->json);
+    while (search->tries_left > 0 && sf_json_next(&object->message->json, &cursor)) {
+        if (is_name(cursor.name) && is_similar(cursor.name, steps->list[wrong])) {
+            mended.list[wrong] = cursor.name;
             *path_out = path_of(search, &mended, steps->n);
             if (has_value(search, path_out)) {
                 return true;
             }
         }
+        cursor.at = sf_json_skip_value(cursor.at);
     }
     return false;
 }
@@ -263,20 +234,15 @@ static bool mend_step(struct search *search, const struct steps *steps, size_t w
 /* One name of the path is misspelt. */
 static bool mend_steps(struct search *search, const struct steps *steps,
                        struct sf_buffer *path_out) {
-    bool found =
-        mend_step(search, steps, 0, (struct sf_text){search->payload, search->bytes}, path_out);
-    for (size_t wrong = 1; wrong < steps->n && !found; wrong++) {
-        struct probe probe;
-        struct sf_buffer before = path_of(search, steps, wrong);
-        bool is_there = !before.failed && open_probe(search, sf_buffer_text(&before), &probe);
-        found = is_there && mend_step(search, steps, wrong,
-                                      (struct sf_text){probe.json, probe.bytes}, path_out);
-        if (!before.failed) {
-            close_probe(&probe);
-        }
-        if (!is_there) {
-            break;
-        }
+    bool found = false;
+    bool is_there = true;
+    for (size_t wrong = 0; wrong < steps->n && is_there && !found; wrong++) {
+        struct probe probe = {0};
+        const struct sf_buffer before = path_of(search, steps, wrong);
+        is_there = !before.failed && open_probe(search, sf_buffer_text(&before), &probe);
+        found = is_there && probe.json != NULL && probe.json[0] == '{' &&
+                mend_step(search, steps, wrong, &probe, path_out);
+        close_probe(&probe);
     }
     return found;
 }
@@ -294,31 +260,39 @@ static bool ends_with(const struct steps *path, const struct steps *end) {
     return is_same;
 }
 
-/* People write .Power or .energy.power for .ENERGY.Power. Walk through the payload, and keep the path to each member. */
-static bool find_anywhere(struct search *search, const struct steps *steps,
-                          struct sf_buffer *path_out) {
+/* Walk through the value at *at, whose path is `here`, and move *at to its end. True: `here` is now the path of a member
+ * that ends with `steps`. */
+static bool walk_to(const struct sf_json *json, const char **at, struct steps *here,
+                    const struct steps *steps) {
     static const char any[] = {SF_INDEX_MARK, '*'};
-    const struct sf_text json = {search->payload, search->bytes};
-    struct sf_text string = {0};
-    struct steps here = {0};
-    for (size_t at = 0; at < json.bytes && here.n < SF_MAX_STEPS && search->tries_left > 0; at++) {
-        char c = json.data[at];
-        if (c == '"') {
-            string = (struct sf_text){json.data + at + 1, string_end(json, at) - at - 2};
-            at += string.bytes + 1;
-        } else if (c == '{' || c == '[') {
-            here.list[here.n++] = (struct sf_text){any, sizeof any};
-        } else if ((c == '}' || c == ']') && here.n > 0) {
-            here.n--;
-        } else if (c == ':' && here.n > 0 && is_name(string)) {
-            here.list[here.n - 1] = string;
-            if (ends_with(&here, steps)) {
-                *path_out = path_of(search, &here, here.n);
-                return has_value(search, path_out);
-            }
+    if (!sf_json_is_container(*at) || here->n == SF_MAX_STEPS) {
+        *at = sf_json_skip_value(*at);
+        return false;
+    }
+    struct sf_json_cursor cursor = sf_json_enter(*at);
+    struct sf_text *step = &here->list[here->n++];
+    while (sf_json_next(json, &cursor)) {
+        *step = is_name(cursor.name) ? cursor.name : (struct sf_text){any, sizeof any};
+        if ((cursor.is_object && ends_with(here, steps)) ||
+            walk_to(json, &cursor.at, here, steps)) {
+            return true;
         }
     }
+    here->n--;
+    *at = cursor.at;
     return false;
+}
+
+/* People write .Power or .energy.power for .ENERGY.Power. */
+static bool find_anywhere(struct search *search, const struct steps *steps,
+                          struct sf_buffer *path_out) {
+    struct probe document;
+    struct steps here = {0};
+    const bool found = open_probe(search, (struct sf_text){0}, &document) &&
+                       walk_to(&document.message->json, &document.json, &here, steps);
+    *path_out = path_of(search, &here, here.n);
+    close_probe(&document);
+    return found && has_value(search, path_out);
 }
 
 static bool mend_path(struct search *search, struct sf_text path, struct sf_buffer *path_out) {
@@ -326,8 +300,7 @@ static bool mend_path(struct search *search, struct sf_text path, struct sf_buff
     return take_steps(search, path, &steps) &&
            (mend_indices(search, &steps, path_out) || enter_list(search, &steps, path_out) ||
             mend_steps(search, &steps, path_out) ||
-            (search->all && !search->is_optional && may_try(search) &&
-             find_anywhere(search, &steps, path_out)));
+            (search->all && !search->is_optional && find_anywhere(search, &steps, path_out)));
 }
 
 /* Find the path that a User Property was probably meant to be. */
@@ -381,8 +354,7 @@ static bool means_plain_number(const struct search *search, const struct sf_fiel
 }
 
 /* People write .zones.length, as in JavaScript. Note what does the same for a list or a string. */
-static bool note_length(struct search *search, enum sf_dialect dialect, struct sf_text path,
-                        const struct sf_notes *notes) {
+static bool note_length(struct search *search, struct sf_text path, const struct sf_notes *notes) {
     struct steps steps;
     if (search->is_for_option || !take_steps(search, path, &steps) || steps.n < 2) {
         return false;
@@ -399,14 +371,10 @@ static bool note_length(struct search *search, enum sf_dialect dialect, struct s
     bool is_string = is_there && probe.json[0] == '"';
     close_probe(&probe);
     if (is_list) {
-        const struct sf_field list = sf_field_of_payload(sf_buffer_text(&parent));
-        struct sf_buffer condition = {.arena = &search->arena};
-        sf_buffer_add_string(&condition, "[*] IS NOT NULL");
-        sf_note_sql(notes, dialect != SF_DIALECT_SQL,
-                    "a list has no field with its length; for one that is not empty", &list,
-                    &condition);
+        sf_note(notes, "filters cannot count the elements of a list; in SQL, " SF_NOT_EMPTY,
+                (int)parent.bytes, parent.data);
     } else if (is_string) {
-        sf_note(notes, "a string has no field with its length; in sql: it is LENGTH(%.*s)",
+        sf_note(notes, "a string has no field with its length; in SQL it is LENGTH(%.*s)",
                 (int)parent.bytes, parent.data);
     }
     return is_list || is_string;
@@ -425,7 +393,7 @@ static void note_field(struct search *search, enum sf_dialect dialect, const str
                 (int)field->name.bytes, field->name.data);
         return;
     }
-    if (!is_property && note_length(search, dialect, field->name, notes)) {
+    if (!is_property && note_length(search, field->name, notes)) {
         return;
     }
     if (is_property ? !find_for_property(search, field->name, &path)
@@ -476,6 +444,9 @@ void sf_filter_write_missing(const struct sf_filter *filter, struct sf_message *
     const size_t n_of_options = options == NULL ? 0 : options->starts[SF_LIST_EXCEPT];
     enum sf_dialect dialect = sf_filter_dialect(filter);
     bool reads_fields = dialect != SF_DIALECT_TAG && sf_eval(filter, message) != SF_TRUE;
+    if (all) {
+        sf_filter_write_value_note(filter, message, write, user);
+    }
     if (message->decode != NULL) {
         if (sf_message_unreadable(message) != 0 || !sf_message_has_json(message)) {
             return;

@@ -86,20 +86,24 @@ static void check_condition(struct checker *checker, const struct sf_node *opera
     }
 }
 
-/* People write .unit = "C" or .unit = C when they mean .unit = 'C'. */
+/* People write .unit = "C" or .unit = C for .unit = 'C', and .actual = target for .actual = .target. */
 static void check_not_meant_as_string(struct checker *checker, const struct sf_node *path,
-                                      const struct sf_node *property, const char *word) {
-    struct sf_quoted path_text;
-    struct sf_quoted property_text;
-    struct sf_quoted name;
-    if (path->type == SF_NODE_FIELD && sf_node_kind(path) == SF_KIND_NAME &&
-        sf_field_reads_payload(&path->field) && property->type == SF_NODE_FIELD &&
-        property->field.source == SF_SOURCE_PROPERTY) {
-        sf_parse_refuse(checker->parse, SF_E_KIND, property->start, property->bytes,
-                        "%s is the name of a User Property; a text is written %s %s '%s'",
-                        quote(checker, property, &property_text), quote(checker, path, &path_text),
-                        word, sf_quote(&name, property->field.name));
+                                      const struct sf_node *property) {
+    if (path->type != SF_NODE_FIELD || sf_node_kind(path) != SF_KIND_NAME ||
+        !sf_field_reads_payload(&path->field) || property->type != SF_NODE_FIELD ||
+        property->field.source != SF_SOURCE_PROPERTY) {
+        return;
     }
+    struct sf_quoted written;
+    struct sf_quoted text;
+    struct sf_buffer string = {.arena = checker->parse->arena};
+    sf_buffer_add_quoted(&string, property->field.name, '\'');
+    const bool has_quotes = quote(checker, property, &written)[0] == '"';
+    sf_parse_refuse(checker->parse, SF_E_KIND, property->start, property->bytes,
+                    "%s is the name of a User Property; a text is written %s%s%s", written.text,
+                    sf_quote(&text, sf_buffer_text(&string)),
+                    has_quotes ? "" : ", and a field of the payload .",
+                    has_quotes ? "" : written.text);
 }
 
 static void check_equality(struct checker *checker, const struct sf_node *node) {
@@ -125,8 +129,8 @@ static void check_equality(struct checker *checker, const struct sf_node *node) 
                         quote(checker, left, &left_text), kind_name(left_kind),
                         quote(checker, right, &right_text), kind_name(right_kind), word);
     }
-    check_not_meant_as_string(checker, left, right, word);
-    check_not_meant_as_string(checker, right, left, word);
+    check_not_meant_as_string(checker, left, right);
+    check_not_meant_as_string(checker, right, left);
 }
 
 static void check_comparison(struct checker *checker, const struct sf_node *node) {

@@ -1,13 +1,20 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "filter/parse/foreign.h"
 
+#include "filter/model/function.h"
+
 /* `words` are in lower case, with a blank after each. */
 struct spelling {
     const char *words;
     const char *ours;
 };
 
+static const struct spelling clock_words = {
+    "now currenttimestamp currentdate currenttime sysdate getdate date.now ", SF_NO_CLOCK};
+
 static const struct spelling functions[] = {
+    {"time timestamp unixtimestamp age ", SF_NO_CLOCK},
+    {"avg average mean median sum lag ", "; " SF_NO_MEAN},
     {"isdefined defined exists has isnotnull ",
      "; to ask whether a value is there, write .a IS NOT NULL"},
     {"isundefined isnull ", "; to ask whether a value is missing, write .a IS NULL"},
@@ -15,13 +22,16 @@ static const struct spelling functions[] = {
     {"hassuffix suffix endswith ends ", "; write it as in .a ENDSWITH 'x'"},
     {"contains includes indexof strpos instr ", "; write it as in .a CONTAINS 'x'"},
     {"arraycontains containsany any ", "; to search a list, write .a[*] = 'x'"},
-    {"arraylength cardinality ", "; for a list that is not empty, write .a[*] IS NOT NULL"},
+    {"arraylength cardinality ",
+     "; filters cannot count elements; for a list that is not empty, write .a[*] IS NOT NULL"},
     {"regexp rlike regexplike regexmatch regexpmatches matches ",
      "; there are no regular expressions; a pattern is written .a LIKE 'x%'"},
     {"ilike ", "; to ignore letter case write LOWER(.msg) LIKE '%error%'"},
     {"lcase lowercase tolower tolowercase ", "; write it as in LOWER(.a) = 'x'"},
     {"ucase uppercase toupper touppercase ", "; write it as in UPPER(.a) = 'X'"},
     {"len strlen charlength ", "; write it as in LENGTH(.a) > 0"},
+    {"mod ", "; write it as in .a MOD 2 = 0"},
+    {"bit bitand getbit bittest ", "; write it as in BIT(.a, 2) = 1"},
     {"abs ", "; for a distance from zero, write .a NOT BETWEEN -5 AND 5"},
     {"topic ", "; for the topic, write $topic LIKE 'home/%/set'"},
     {"jsonextract jsonvalue jsondecode ",
@@ -61,7 +71,25 @@ static const char *look_up(const struct spelling *table, size_t n, struct sf_tex
 }
 
 const char *sf_foreign_advice(struct sf_text word) {
+    if (sf_foreign_is_clock(word)) {
+        return clock_words.ours;
+    }
     return look_up(functions, sizeof functions / sizeof functions[0], word);
+}
+
+bool sf_foreign_is_clock(struct sf_text word) {
+    return look_up(&clock_words, 1, word) != NULL;
+}
+
+struct sf_text sf_foreign_function(struct sf_text text) {
+    size_t n = 0;
+    while (n < text.bytes && (sf_is_letter(text.data[n]) || text.data[n] == '_')) {
+        n++;
+    }
+    const struct sf_text word = {text.data, n};
+    const struct sf_text rest = {text.data + n, text.bytes - n};
+    const bool is_known = sf_foreign_advice(word) != NULL || sf_function_find(word) != NULL;
+    return sf_text_starts_with(rest, is_known ? "(" : "(.") ? word : (struct sf_text){0};
 }
 
 struct sf_text sf_foreign_field(struct sf_text name) {

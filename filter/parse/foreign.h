@@ -15,4 +15,17 @@ const char *sf_foreign_advice(struct sf_text word);
  * is not known. */
 struct sf_text sf_foreign_field(struct sf_text name);
 
+/* Whether a name is the present time in other languages. */
+bool sf_foreign_is_clock(struct sf_text word);
+
+/* The name of the function that `text` begins to call. Empty: there is none, as in temp(C). */
+struct sf_text sf_foreign_function(struct sf_text text);
+
+#define SF_NO_CLOCK                                                                                \
+    "; filters do not know the time. A publisher's Message Expiry Interval drops old messages, "   \
+    "and silent:15m reports a quiet topic"
+#define SF_NO_MEAN                                                                                 \
+    "filters cannot calculate over several messages, so the publisher or a consumer must; "        \
+    "every:1m delivers the newest of each minute"
+
 #endif

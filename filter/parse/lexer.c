@@ -450,17 +450,24 @@ static bool refuse_ambiguous_minus(struct sf_lexer *lexer, const struct sf_token
     sf_quote(&name, slice(lexer, lexer->name_start, end));
     sf_quote(&left, slice(lexer, lexer->name_start, lexer->name_end));
     sf_parse_refuse(lexer->parse, SF_E_NAME, lexer->path_start, end - lexer->path_start,
-                    is_difference ? "write %s\"%s\" for the name, %s%s - %s for the difference"
+                    is_difference ? "write %s\"%s\" for the name, %s%s - %s%s for the difference"
                                   : "write %s\"%s\" for the name",
-                    path.text, name.text, path.text, left.text, sf_quote(&word, right));
+                    path.text, name.text, path.text, left.text,
+                    sf_is_digit(right.data[0]) ? "" : path.text, sf_quote(&word, right));
     return false;
 }
 
-/* People write switch:0 for the name "switch:0", and sql: before a rule. */
+/* People write switch:0 for the name "switch:0", sql: before a rule, and AND before an option. */
 static bool refuse_colon(struct sf_lexer *lexer, const struct sf_token *token) {
     bool is_prefix = sf_text_is_word(slice(lexer, 0, token->start), "sql");
     struct sf_quoted path;
     struct sf_quoted name;
+    if (sf_option_find(slice(lexer, lexer->path_start, token->start)) != NULL) {
+        sf_parse_refuse(lexer->parse, SF_E_SYNTAX, token->start, 1, "%s",
+                        lexer->parse->has_client ? "a rule has no delivery options"
+                                                 : SF_OPTIONS_FIRST);
+        return false;
+    }
     sf_parse_refuse(lexer->parse, SF_E_SYNTAX, token->start, 1,
                     !is_prefix                 ? "write %s\"%s\" for the name"
                     : lexer->parse->has_client ? "a rule is always SQL; write it without sql:"
@@ -489,12 +496,13 @@ static bool refuse_character(struct sf_lexer *lexer, const struct sf_token *toke
         char c;
         const char *text;
     } hints[] = {
-        {'&', "; write AND between conditions; there are no operators for bits"},
-        {'|', "; write OR between conditions; there are no operators for bits"},
+        {'&', "; write AND between conditions; a bit is tested as in BIT(.a, 2) = 1"},
+        {'|', "; write OR between conditions"},
+        {'[', "; the list of IN stands in parentheses"},
         {'!', "; write NOT or <>"},
         {'`', "; names are quoted with \""},
         {';', "; an expression has no end mark"},
-        {'%', "; there is no operator for the remainder"},
+        {'%', "; the remainder is written as in .a MOD 2 = 0"},
     };
     char c = lexer->text.data[token->start];
     if (c == ':' && lexer->name_end > 0 && lexer->name_end == token->start) {
@@ -563,6 +571,13 @@ static bool read_symbol(struct sf_lexer *lexer, struct sf_token *token) {
     }
 }
 
+static bool follows_in(const struct sf_lexer *lexer) {
+    const struct sf_text before = sf_text_trim(slice(lexer, 0, lexer->position));
+    const size_t bytes = strlen(" IN");
+    return before.bytes > bytes &&
+           sf_text_is_word((struct sf_text){before.data + before.bytes - bytes, bytes}, " IN");
+}
+
 bool sf_lexer_next(struct sf_lexer *lexer, struct sf_token *token) {
     if (!skip_space(lexer)) {
         return false;
@@ -584,8 +599,10 @@ bool sf_lexer_next(struct sf_lexer *lexer, struct sf_token *token) {
         return read_quoted(lexer, token);
     case '$':
         return read_attribute(lexer, token);
-    case '.':
     case '[':
+        return follows_in(lexer) ? refuse_character(lexer, token)
+                                 : read_path(lexer, token, token->start);
+    case '.':
         return read_path(lexer, token, token->start);
     case '-':
         return read_minus(lexer, token);

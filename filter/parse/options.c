@@ -45,35 +45,35 @@ static const struct row {
             .value = NUMBER,
             .needs = BIT(CHANGED) | BIT(BECOMES),
             .missing =
-                "by: refines changed:<fields> and becomes: write changed:.temperature&by:0.5"},
+                "by: refines changed:<fields> and becomes, as in changed:.temperature&by:0.5"},
     [REFRESH] = {.name = "refresh",
                  .value = TIME,
                  .needs = BIT(CHANGED),
-                 .missing = "refresh: refines changed: write changed&refresh:10m"},
+                 .missing = "refresh: refines changed, as in changed&refresh:10m"},
     [UNLESS] = {.name = "unless",
                 .value = FIELDS,
                 .needs = BIT(EVERY) | BIT(CHANGED),
-                .missing = "unless: refines every: and changed: write every:1m&unless:.action"},
+                .missing = "unless: refines every: and changed, as in every:1m&unless:.action"},
     [PER] = {.name = "per",
              .value = FIELDS,
              .needs = MEMORIES,
-             .missing = "per: refines every:, changed, becomes and silent: write every:1m&per:.id"},
+             .missing = "per: refines every:, changed, becomes and silent, as in every:1m&per:.id"},
     [GET] = {.name = "get", .value = FIELDS},
     [EXCEPT] = {.name = "except",
                 .value = FIELDS,
                 .needs = BIT(CHANGED),
-                .missing = "except: refines changed without fields and without get: write "
+                .missing = "except: refines changed without fields and without get:, as in "
                            "changed&except:.time; to let fields pass every:, write unless:"},
     [ONLY] = {.name = "only",
               .value = FIELDS,
               .needs = BIT(EVERY),
-              .missing = "only: names the fields that may wait: write every:1m&only:.power; to "
-                         "receive only some fields, write get:.power"},
+              .missing = "only: names the fields that may wait, as in every:1m&only:.power; to "
+                         "receive only some fields, use get: as in get:.power"},
     [PARTIAL] = {.name = "partial",
                  .value = NOTHING,
                  .can_be_alone = true,
                  .needs = BIT(EVERY),
-                 .missing = "partial refines every: write every:1m&partial"},
+                 .missing = "partial refines every:, as in every:1m&partial"},
 };
 
 /* N_OPTIONS: it is not the name of an option, in any letter case. */
@@ -143,6 +143,10 @@ static bool read_time(const struct reader *reader, struct sf_text value, uint32_
     if (at > 0 && is_part_of_a_second(unit, number)) {
         return refuse(reader, SF_E_NUMBER, value,
                       "times are whole seconds or more; the shortest is 1s");
+    }
+    if (sf_text_has(unit, ':') || sf_text_has(unit, ',') || sf_text_has(unit, ';')) {
+        return refuse(reader, SF_E_NUMBER, value,
+                      "a time is one whole number and one unit, as in 90s; & joins options");
     }
     uint32_t unit_s = read_unit(unit);
     if (at == 0 || unit_s == 0) {
@@ -220,7 +224,7 @@ static bool read_unless(const struct reader *reader, struct sf_text value) {
     }
     if (value.bytes <= bytes + 1) {
         return refuse(reader, SF_E_EMPTY, value,
-                      "unless:changed: needs fields: write unless:changed:.state");
+                      "unless:changed: needs fields, as in unless:changed:.state");
     }
     return read_fields(reader, (struct sf_text){value.data + bytes + 1, value.bytes - bytes - 1},
                        SF_LIST_UNLESS_CHANGED);
@@ -262,10 +266,10 @@ static bool read_value(const struct reader *reader, enum option option, struct s
 
 static bool read_option(struct reader *reader, enum option option, struct sf_text clause) {
     static const char *const missing[] = {
-        [TIME] = "a time is missing, such as every:10s",
-        [NUMBER] = "a number is missing: write changed:.temperature&by:0.5",
+        [TIME] = "a time is missing after the colon, such as 10s or 5m",
+        [NUMBER] = "a number is missing, as in changed:.temperature&by:0.5",
         [FIELDS] = "fields are missing, such as .temperature",
-        [NOTHING] = "partial takes no value: write every:1m&partial",
+        [NOTHING] = "partial takes no value, as in every:1m&partial",
     };
     const struct row *row = &rows[option];
     size_t name_bytes = strlen(row->name);
@@ -320,7 +324,7 @@ static bool check_option(const struct reader *reader, enum option option, unsign
     if (option == BY && delivery->has_becomes &&
         (delivery->becomes_s > 0 || delivery->by_percent > 0)) {
         return refuse(reader, SF_E_KIND, reader->given[option],
-                      "becomes with by: takes neither a time nor a percentage: write "
+                      "becomes with by: takes neither a time nor a percentage, as in "
                       "becomes&by:2&.battery<20");
     }
     if ((option == BY && delivery->has_changed && !has_fields) ||
@@ -329,7 +333,7 @@ static bool check_option(const struct reader *reader, enum option option, unsign
     }
     if (option == BECOMES && !reader->read->has_expression && (given & BIT(PER)) == 0) {
         return refuse(reader, SF_E_KIND, reader->given[option],
-                      "becomes needs a condition: write becomes&.battery<20");
+                      "becomes needs a condition, as in becomes&.battery<20");
     }
     return true;
 }
@@ -431,8 +435,8 @@ enum sf_status sf_options_read(struct sf_parse *parse, struct sf_options_read **
     size_t prefix = 0;
     bool is_kv = sf_dialect_of(rest, &prefix) == SF_DIALECT_KV;
     const struct sf_text clauses = {rest.data + prefix, is_kv ? rest.bytes - prefix : 0};
-    if (take_later_options(&reader, clauses) && reader.read != NULL && check_all(&reader) &&
-        check_clauses(&reader, clauses)) {
+    if (take_later_options(&reader, clauses) && reader.read != NULL &&
+        check_clauses(&reader, clauses) && check_all(&reader)) {
         *read_out = reader.read;
     }
     return parse->status;
@@ -467,7 +471,7 @@ void sf_options_take_threshold(struct sf_parse *parse, struct sf_options_read *r
     const struct sf_node *threshold = find_threshold(condition);
     if (threshold == NULL) {
         sf_parse_refuse(parse, SF_E_KIND, root->start, root->bytes,
-                        "becomes with by: needs one field, one of < <= > >=, and a number: write "
+                        "becomes with by: needs one field, one of < <= > >=, and a number, as in "
                         "becomes&by:2&.battery<20");
         return;
     }

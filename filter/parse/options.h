@@ -40,6 +40,11 @@ uint32_t sf_option_unit(char letter);
 /* The option of this name, in any letter case. NULL: there is none. */
 const char *sf_option_find(struct sf_text name);
 
+/* A whole filter with the option of this name. "": there is no such option. */
+const char *sf_option_example(struct sf_text name);
+
+#define SF_OPTIONS_FIRST "options stand before the expression, as in every:1m&sql:.temperature > 25"
+
 /* Advice for a word that is not an option, such as throttle. NULL: there is none. */
 const char *sf_option_other_word(struct sf_text name);
 

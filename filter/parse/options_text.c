@@ -6,7 +6,20 @@
 
 #include "filter/base/error.h"
 #include "filter/base/subscription.h"
+#include "filter/parse/foreign.h"
 #include "filter/parse/options.h"
+
+static const struct {
+    const char *option;
+    const char *filter;
+} examples[] = {
+    {"every", "every:1m&.temperature>25"}, {"changed", "changed:.state"},
+    {"becomes", "becomes&.battery<20"},    {"silent", "silent:15m&.status=ok"},
+    {"by", "changed:.temperature&by:0.5"}, {"refresh", "changed&refresh:10m"},
+    {"unless", "every:1m&unless:.action"}, {"per", "every:1m&per:.id&.type=meter"},
+    {"get", "get:.power&.power>5"},        {"except", "changed&except:.time"},
+    {"only", "every:1m&only:.power"},      {"partial", "every:1m&partial"},
+};
 
 /* What people write first, and what they mean. */
 static const struct {
@@ -26,6 +39,14 @@ static const struct {
     {"heartbeat", "a sign of life beside changes is changed&refresh:10m; "
                   "a word when a device is silent is silent:15m"},
     {"watchdog", "a word when a device is silent is silent:15m"},
+    {"avg", SF_NO_MEAN},
+    {"average", SF_NO_MEAN},
+    {"mean", SF_NO_MEAN},
+    {"median", SF_NO_MEAN},
+    {"sum", SF_NO_MEAN},
+    {"min", SF_NO_MEAN},
+    {"max", SF_NO_MEAN},
+    {"window", SF_NO_MEAN},
 };
 
 /* ---- clauses --------------------------------------------------------------------------------------------------- */
@@ -86,11 +107,13 @@ const char *sf_option_other_word(struct sf_text name) {
     return NULL;
 }
 
-/* The value that a clause compares with, in quotes that do not matter here. */
-static struct sf_text value_of(struct sf_text clause, size_t operator_at) {
-    size_t at = operator_at + 1;
-    at += at < clause.bytes && clause.data[at] == '=' ? 1 : 0;
-    return (struct sf_text){clause.data + at, clause.bytes - at};
+const char *sf_option_example(struct sf_text name) {
+    for (size_t i = 0; i < sizeof examples / sizeof examples[0]; i++) {
+        if (sf_text_is_word(name, examples[i].option)) {
+            return examples[i].filter;
+        }
+    }
+    return "";
 }
 
 bool sf_operator_is_in_brackets(struct sf_text clause) {
@@ -102,57 +125,48 @@ bool sf_operator_is_in_brackets(struct sf_text clause) {
 }
 
 bool sf_option_hint(struct sf_text clause, char hint_out[SF_OPTION_HINT_BYTES]) {
-    static const char start[] = "an option has no operator; write";
-    struct sf_text name = sf_option_name(clause);
-    size_t operator_at = sf_option_operator(clause);
-    const char *option = sf_option_find(name);
-    if (option == NULL || operator_at == clause.bytes || name.bytes >= operator_at) {
+    const struct sf_text name = sf_option_name(clause);
+    const size_t operator_at = sf_option_operator(clause);
+    if (sf_option_find(name) == NULL || operator_at == clause.bytes || name.bytes >= operator_at) {
         return false;
     }
-    if (sf_is_digit(clause.data[name.bytes + 1])) { /* a time: every:1m.t>5 */
-        snprintf(hint_out, SF_OPTION_HINT_BYTES,
-                 "a & stands between options and the expression, as in every:1m&.temperature>25");
-        return true;
-    }
+    const char next = clause.data[name.bytes + 1];
+    const bool has_field = name.bytes + 1 < operator_at && !sf_is_digit(next) && next != '!';
+    const char *way_out = "write it as in ";
+    const char *example = "";
     if (sf_operator_is_in_brackets(clause)) {
-        snprintf(hint_out, SF_OPTION_HINT_BYTES, "%s %s", start, SF_SELECTOR_HINT);
-        return true;
-    }
-    struct sf_quoted field;
-    struct sf_quoted rest;
-    struct sf_quoted value;
-    size_t behind = name.bytes + 1;
-    size_t field_end = operator_at - (clause.data[operator_at - 1] == '!' ? 1 : 0);
-    sf_quote(&field, (struct sf_text){clause.data + behind, field_end - behind});
-    sf_quote(&rest, (struct sf_text){clause.data + behind, clause.bytes - behind});
-    sf_quote(&value, value_of(clause, operator_at));
-    if (strcmp(option, "changed") == 0 && clause.data[operator_at] != '=') {
-        snprintf(hint_out, SF_OPTION_HINT_BYTES, "%s changed:%s&by:%s", start, field.text,
-                 value.text);
-    } else if (strcmp(option, "becomes") == 0) {
-        snprintf(hint_out, SF_OPTION_HINT_BYTES, "%s becomes&%s", start, rest.text);
+        way_out = "write " SF_SELECTOR_HINT;
+    } else if (sf_text_is_word(name, "becomes") && has_field) {
+        way_out = "write becomes& in place of becomes:";
+    } else if (sf_text_is_word(name, "becomes") && sf_is_digit(next)) {
+        example = "becomes:10m&.contact=false";
+    } else if (sf_text_is_word(name, "changed") && has_field) {
+        way_out = "write becomes& in place of changed: for a message when this becomes true; "
+                  "a change by at least so much is written as in changed:.temperature&by:0.5";
+    } else if (sf_text_is_word(name, "unless")) {
+        way_out = "unless: takes fields, as in unless:.action or unless:changed:.state. To get "
+                  "what satisfies a condition at once, subscribe to it on a second connection";
     } else {
-        snprintf(hint_out, SF_OPTION_HINT_BYTES, "%s %s:%s&%s", start, option, field.text,
-                 rest.text);
+        example = sf_option_example(name);
     }
+    snprintf(hint_out, SF_OPTION_HINT_BYTES, "an option has no operator; %s%s", way_out, example);
     return true;
 }
 
 void sf_options_explain_error(struct sf_text sent, size_t start, struct sf_error *error) {
     size_t at = error == NULL ? sent.bytes : error->offset;
-    if (at >= sent.bytes || at < start) {
+    if (at >= sent.bytes || at < start || sent.data[at] != '&') {
         return;
     }
-    at = sent.data[at] == '&' ? sf_option_next_clause(sent, at) : at;
     size_t end = 0;
-    struct sf_text clause = sf_option_clause(sent, at, &end);
-    struct sf_text name = sf_option_name(clause);
-    const char *hint = sf_option_other_word(name);
-    if (sf_option_operator(clause) == clause.bytes && (hint != NULL || sf_option_find(name))) {
-        struct sf_quoted quoted;
-        sf_error_set(error, error->code, (size_t)(clause.data - sent.data), clause.bytes,
-                     hint != NULL ? "%s%s" : "options stand before the expression: write %s&%s",
-                     hint != NULL ? hint : sf_quote(&quoted, clause), hint != NULL ? "" : "...");
+    struct sf_text clause = sf_option_clause(sent, sf_option_next_clause(sent, at), &end);
+    const char *hint = sf_option_other_word(sf_option_name(clause));
+    if (sf_option_is_clause(clause)) {
+        hint = SF_OPTIONS_FIRST;
+    }
+    if (hint != NULL && sf_option_operator(clause) == clause.bytes) {
+        sf_error_set(error, error->code, (size_t)(clause.data - sent.data), clause.bytes, "%s",
+                     hint);
     }
 }
 

@@ -44,6 +44,11 @@ void sf_parse_refuse_attribute(struct sf_parse *parse, size_t start, struct sf_t
         sf_parse_refuse(parse, SF_E_NAME, start, name.bytes, "only rules know %s", quoted.text);
         return;
     }
+    const struct sf_text word = {name.data + 1, name.bytes - 1};
+    if (sf_foreign_is_clock(word) || sf_text_is_word(word, "time") ||
+        sf_text_is_word(word, "timestamp")) {
+        otherwise = &SF_NO_CLOCK[strlen("; ")];
+    }
     const struct sf_text meant = sf_foreign_field(name);
     struct sf_quoted ours;
     if (meant.data != NULL) {

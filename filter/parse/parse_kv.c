@@ -49,8 +49,8 @@ static bool has_escaped_operator(struct sf_text clause) {
 /* A hint for a clause that looks like SQL. */
 static const char *hint(struct sf_text clause) {
     bool is_json = clause.bytes > 0 && clause.data[0] == '.';
-    const char *use_or =
-        is_json ? "; for OR write sql:.a = 1 OR .b = 2" : "; for OR write sql:a = 1 OR b = 2";
+    const char *use_or = is_json ? "; OR is written as in sql:.a = 1 OR .b = 2"
+                                 : "; OR is written as in sql:a = 1 OR b = 2";
     return sf_lexer_has_keyword(clause)                     ? "; an SQL expression begins with sql:"
            : memchr(clause.data, '|', clause.bytes) != NULL ? use_or
            : has_unequal(clause)                            ? "; for not equal write !="
@@ -68,18 +68,26 @@ static bool is_word(struct sf_text text) {
 
 static void refuse_no_operator(struct sf_parse *parse, struct sf_text text, size_t start) {
     struct sf_quoted quoted;
-    const char *advice = has_escaped_operator(text) ? "; operators are not escaped" : hint(text);
-    const char *open = memchr(text.data, '(', text.bytes);
-    if (open != NULL &&
-        sf_foreign_advice((struct sf_text){text.data, (size_t)(open - text.data)})) {
-        advice = "; an SQL expression begins with sql:";
-    }
-    bool may_be_payload = advice[0] == '\0' && is_word(text);
+    const struct sf_text name = sf_option_name(text);
+    const char *advice = hint(text);
+    const char *value = "";
     sf_quote(&quoted, text);
+    if (sf_option_is_clause(text)) { /* nobody has read the options */
+        advice = "; delivery options need sf_compile_delivery";
+    } else if (has_escaped_operator(text)) {
+        advice = "; operators are not escaped";
+    } else if (sf_foreign_function(text).bytes > 0) {
+        advice = "; an SQL expression begins with sql:";
+    } else if (advice[0] == '\0' && is_word(text)) {
+        advice = "; for the whole payload write $payload=";
+        value = quoted.text;
+    } else if (parse->has_options && name.bytes < text.bytes && is_word(name)) {
+        advice = ", or an option: every, changed, becomes, silent, get, by, refresh, unless, per, "
+                 "except, only, partial";
+    }
     sf_parse_refuse(parse, SF_E_OPERATOR, start, text.bytes,
                     "\"%s\" has no operator; expected key=value (or != > < >= <=)%s%s", quoted.text,
-                    may_be_payload ? "; for the whole payload write $payload=" : advice,
-                    may_be_payload ? quoted.text : "");
+                    advice, value);
 }
 
 /* What was probably meant by a clause with another operator at `second`. */
@@ -91,9 +99,8 @@ static const char *likely_meaning(struct sf_text body, const struct clause *clau
     if (second == value && sf_relation_is_equality(clause->relation)) {
         return clause->relation == SF_EQUAL ? " =, or" : " !=, or";
     }
-    bool has_separator = memchr(body.data + value, ',', second - value) != NULL ||
-                         memchr(body.data + value, ';', second - value) != NULL;
-    return has_separator ? " & between two conditions, or" : "";
+    const struct sf_text text = {body.data + clause->start, clause->bytes};
+    return second > value && hint(text)[0] == '\0' ? " & between two conditions, or" : "";
 }
 
 /* Read the operator whose first = < or > is at `at`. */
@@ -307,6 +314,20 @@ static bool read_truth(struct sf_parse *parse, struct sf_node *value, enum sf_re
     return true;
 }
 
+/* A hint for a value that is not a number. */
+static const char *number_hint(struct sf_text value) {
+    const size_t start = value.data[0] == '$' ? 1 : 0;
+    size_t end = start;
+    while (end < value.bytes && (sf_is_letter(value.data[end]) || strchr("_.", value.data[end]))) {
+        end++;
+    }
+    if (sf_foreign_is_clock((struct sf_text){value.data + start, end - start})) {
+        return SF_NO_CLOCK;
+    }
+    return value.data[0] == '.' && end > 1 ? "; only sql: reads a field after the operator"
+                                           : hint(value);
+}
+
 /* Convert the value to a number, for < <= > >= and for attributes that are numbers. */
 static bool read_number(struct sf_parse *parse, struct sf_node *value, enum sf_relation relation) {
     value->number = sf_number_parse(value->text);
@@ -315,7 +336,7 @@ static bool read_number(struct sf_parse *parse, struct sf_node *value, enum sf_r
         sf_parse_refuse(parse, SF_E_NUMBER, value->start, value->bytes,
                         "\"%s\" is not a number; %s compares numbers only%s",
                         sf_quote(&quoted, value->text), sf_kv_operator(relation),
-                        hint(value->text));
+                        number_hint(value->text));
         return false;
     }
     value->type = SF_NODE_NUMBER;

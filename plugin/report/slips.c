@@ -93,7 +93,7 @@ static void give_tip(struct slips *slips, const struct subscription *subscriptio
     char *entry = entry_of(subscription);
     struct slip slip = {
         .slips = slips, .client_id = subscription->session->id, .entry = entry, .audience = NOTE_FOR_CLIENT};
-    sf_filter_write_dot_tip(subscription->terms.filter, add_note, &slip);
+    sf_filter_write_tips(subscription->terms.filter, add_note, &slip);
     free(entry);
 }
 
@@ -287,7 +287,7 @@ void slips_note_value(struct slips *slips, const struct subscription *subscripti
 /* ---- messages that are delivered ---- */
 
 void slips_first_delivery(struct slips *slips, const struct subscription *subscription, struct sf_message *message) {
-    if (slips->work > MOST_WORK || !sf_filter_reads_list(subscription->terms.filter, message)) {
+    if (slips->work > MOST_WORK || !sf_filter_may_misread(subscription->terms.filter, message)) {
         return;
     }
     slips->work += LEAST_WORK;
@@ -297,7 +297,7 @@ void slips_first_delivery(struct slips *slips, const struct subscription *subscr
                         .entry = entry,
                         .audience =
                             subscription->terms.default_number == 0 ? allowed_audience(slips) : NOTE_FOR_OPERATOR};
-    sf_filter_write_list_note(subscription->terms.filter, message, add_note, &slip);
+    sf_filter_write_value_note(subscription->terms.filter, message, add_note, &slip);
     free(entry);
 }
 
@@ -350,7 +350,7 @@ static void explain(struct slip *slip, const struct subscription *subscription, 
     const struct sf_filter *filter = subscription->terms.filter;
     note_missing(slip, subscription, message, check, true);
     property_lint(filter, message, has_property, check->properties, add_note, slip);
-    sf_filter_write_list_note(filter, message, add_note, slip);
+    sf_filter_write_value_note(filter, message, add_note, slip);
     const char *fault = sf_message_decoding_fault(message);
     if (slip->n == 0 && fault != NULL) {
         write_note(slip, "a message could not be decoded: %s", fault);

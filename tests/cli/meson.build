@@ -30,10 +30,12 @@ if get_option('cli')
             timeout: 300,
         )
     endforeach
-    test('cli-nested_fields', import('python').find_installation('python3'),
-        args: [files('nested_fields.py'), cli_exe],
-        suite: 'unit',
-        protocol: 'tap',
-        timeout: 300,
-    )
+    foreach name : ['follow_advice', 'nested_fields']
+        test('cli-' + name, import('python').find_installation('python3'),
+            args: [files(name + '.py'), cli_exe],
+            suite: 'unit',
+            protocol: 'tap',
+            timeout: 300,
+        )
+    endforeach
 endif

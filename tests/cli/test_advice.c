@@ -183,7 +183,7 @@ static void test_spellings(void) {
         {"get:Oil%20Temp", "JSON payload is ", NULL, "get:%s", "{\"Oil Temp\":21}", NULL},
         {"get:x%2Cy", "JSON payload is ", NULL, "get:%s", "{\"x,y\":21}", NULL},
         {"value>20", "plain payload is ", NULL, "%s>20", "21", NULL},
-        {"sql:LENGTH(.errors) > 0", "write ", NULL, "%s", "{\"errors\":[1]}", NULL},
+        {"sql:LENGTH(.errors) > 0", "not empty has ", NULL, "sql:%s", "{\"errors\":[1]}", NULL},
         {"payload>20", "itself is ", NULL, "%s>20", "21", NULL},
         {"sql:payload>20", "itself is ", NULL, "sql:%s>20", "21", NULL},
         {"sql:name LIKE '%250%'", "write ", NULL, "sql:name %s", "", "name=R-250-a"},
@@ -192,36 +192,31 @@ static void test_spellings(void) {
         {"sql:code LIKE 'it''s%25'", "write ", NULL, "sql:code %s", "", "code=it's x25"},
         {"sql:action = myAction", "a text is written ", NULL, "sql:action = %s", "",
          "action=myAction"},
-        {".state=ON|OFF", "write ", NULL, "%s", "{\"state\":\"OFF\"}", NULL},
-        {".my state=it's on|off", "write ", NULL, "%s", "{\"my state\":\"it's on\"}", NULL},
-        {".on=True", "of JSON is ", NULL, "%s", "{\"on\":true}", NULL},
-        {"sql:.\"is on\" = 'False'", "of JSON is ", NULL, "sql:%s", "{\"is on\":false}", NULL},
-        {".state!=ON|OFF", "write ", NULL, "%s", "{\"state\":\"idle\"}", NULL},
-        {".state=ON OR OFF", "write ", NULL, "%s", "{\"state\":\"OFF\"}", NULL},
-        {"every:1m&only:.t>5", "write ", NULL, "every:1m&%s", "{\"t\":6}", NULL},
-        {".on!=True", "of JSON is ", NULL, "%s", "{\"on\":false}", NULL},
-        {"sql:.on <> 'True'", "of JSON is ", NULL, "sql:%s", "{\"on\":false}", NULL},
-        {".on!=null", "write ", NULL, "%s", "{\"on\":1}", NULL},
         {".e[*].n=a&.e[*].v>3", "as in ", NULL, "%s=1",
          "{\"list\":[{\"name\":\"temp\",\"value\":1}]}", NULL},
         {"changed:!.snr", "as in ", NULL, "%s", "{\"a\":1}", NULL},
-        {".on=null", "write ", NULL, "%s", "{\"on\":null}", NULL},
         {"sql:.1 = 5", "of that name is ", NULL, "sql:%s = 5", "{\"1\":5}", NULL},
-        {"becomes:.battery<20", "write becomes&", NULL, "%s", "{\"battery\":5}", NULL},
         {"sql:.params.switch:0.apower > 10", "write ", " for", "sql:%s.apower > 10",
          "{\"params\":{\"switch:0\":{\"apower\":11}}}", NULL},
         {"sql:.params.switch-0.apower > 10", "write ", " for", "sql:%s.apower > 10",
          "{\"params\":{\"switch-0\":{\"apower\":11}}}", NULL},
         {"sql:em:temp-1:x > 10", "write ", " for", "sql:%s > 10", "", "em:temp-1:x=11"},
         {"sql:.a-5 > 10", "for the name, ", " for", "sql:%s > 10", "{\"a\":16}", NULL},
+        {"sql:.a-b > 10", "for the name, ", " for", "sql:%s > 10", "{\"a\":16,\"b\":5}", NULL},
+        {"sql:.t > limit", "JSON payload is ", NULL, "sql:.t > %s", "{\"t\":6,\"limit\":5}", NULL},
+        {"sql:.t > \"5\"", "number is written ", NULL, "sql:.t > %s", "{\"t\":6}", NULL},
+        {"sql:.t <> aim", "of the payload ", NULL, "sql:.t <> %s", "{\"t\":6,\"aim\":5}", NULL},
+        {"sql:.s = \"it's\"", "text is written ", NULL, "sql:.s = %s", "{\"s\":\"it's\"}", NULL},
+        {"sql:r = \"a b\"", "text is written ", NULL, "sql:r = %s", "", "r=a b"},
+        {"sql:\"EU\" = r", "text is written ", NULL, "sql:%s = r", "", "r=EU"},
         {"sql:$body.temperature > 30", "; write ", NULL, "sql:%s > 30", "{\"temperature\":31}",
          NULL},
         {"$body.a.b>30", "; write ", NULL, "%s>30", "{\"a\":{\"b\":31}}", NULL},
         {"sql:$body = 'ON'", "; write ", NULL, "sql:%s = 'ON'", "ON", NULL},
         {"$size=5", "is written ", NULL, "%s=5", "", "$size=5"},
         {"a===5", "write ", ",", "a%s5", "", "a=5"},
-        {"a=1|b=2", "for OR write ", ";", "%s", "", "b=2"},
-        {".a=1||.b=2", "for OR write ", ";", "%s", "{\"b\":2}", NULL},
+        {"a=1|b=2", "OR is written as in ", ";", "%s", "", "b=2"},
+        {".a=1||.b=2", "OR is written as in ", ";", "%s", "{\"b\":2}", NULL},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         char output[TEXT], advice[TEXT], better[2 * TEXT];
@@ -291,25 +286,10 @@ static bool matches(const char *filter, const char *value) {
 }
 
 /* The last advice is a filter without a note, which delivers the one value and holds back the other. */
-static void test_wildcards_and_other_languages(void) {
+static void test_other_languages(void) {
     static const struct {
         const char *filter, *before, *delivered, *held_back;
     } rows[] = {
-        {"$topic!=ota/%23", "write sql:", "home/a", "ota/a/b"},
-        {"$topic!=home/%2B/set", "write sql:", "home/a/get", "home/a/set"},
-        {"$topic=%2B/it's", "write sql:", "a/it's", "a/b"},
-        {"$topic=home/*/set", "write sql:", "home/a/set", "home/a"},
-        {"sql:$topic = 'home/%'", "write sql:", "home/a", "a/home/a"},
-        {"sql:$topic NOT LIKE 'ota/%23'", "write sql:", "home/a", "ota/a"},
-        {"sql:$topic NOT IN ('a', 'ota/%23')", "write sql:", "home/a", "ota/a"},
-        {"sql:LOWER($topic) STARTSWITH 'ota/%23'", "write sql:", "OTA/a", "home/ota/"},
-        {"sql:$topic CONTAINS '/%2B/set'", "write sql:", "a/b/set/c", "a/set"},
-        {"tag:order*", "write sql:", "order-paid", "reorder"},
-        {"tag:x||*paid", "write sql:", "order-paid", "paid-not"},
-        {".a=*err*", "write sql:", "an error", "fine"},
-        {"sql:.a = '%2B49**'", "write sql:", "+4930", "49"},
-        {".a!=test*", "write sql:", "prod", "test1"},
-        {"sql:.a LIKE 'a*z'", "write sql:", "abcz", "abc"},
         {"sql:hasPrefix(.a, 'x')", "as in ", "xy", "yx"},
         {"sql:startsWith(.a, 'x')", "as in ", "xy", "yx"},
         {"sql:.a STARTS WITH 'x'", "as in ", "xy", "yx"},
@@ -319,6 +299,10 @@ static void test_wildcards_and_other_languages(void) {
         {"sql:UCASE(.a) = 'X'", "as in ", "x", "y"},
         {"sql:strlen(.a) > 0", "as in ", "x", NULL},
         {"sql:.a REGEXP '^x'", "is written ", "xy", "yx"},
+        {"sql:.a % 2 = 0", "as in ", "4", "5"},
+        {"sql:mod(.a, 2) = 0", "as in ", "4", "5"},
+        {"sql:.a & 4 = 4", "as in ", "5", "3"},
+        {"BIT(.a,2)=1", "as in ", "5", "3"},
         {"sql:abs(.a) > 5", "write ", "-6", "4"},
         {"sql:topic(2) = 'x'", "write ", "home/x/set", "home/x"},
         {"sql:json_extract(payload, '$.a') > 5", "write ", "6", "5"},
@@ -326,7 +310,6 @@ static void test_wildcards_and_other_languages(void) {
         {"sql:IS_DEFINED(.a)", "write ", "x", NULL},
         {"sql:EXISTS a", "write ", "x", NULL},
         {"sql:isUndefined(.a)", "write ", NULL, "x"},
-        {".a=*", "write sql:", "x", NULL},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         char output[TEXT], advice[TEXT], better[2 * TEXT];
@@ -342,9 +325,10 @@ static void test_wildcards_and_other_languages(void) {
 }
 
 static void test_the_length_of_a_list_or_string(void) {
-    char output[TEXT], advice[TEXT];
+    char output[TEXT], condition[TEXT], advice[2 * TEXT];
     run(".zones.length>0", "{\"zones\":[\"yard\"]}", NULL, output);
-    take("a list", output, "write ", NULL, advice);
+    take("a list", output, "not empty has ", NULL, condition);
+    snprintf(advice, sizeof advice, "sql:%s", condition);
     CHECK(run(advice, "{\"zones\":[\"yard\"]}", NULL, output) == 0, "%s", advice);
     CHECK(run(advice, "{\"zones\":[]}", NULL, output) == 1, "%s", advice);
     run("sql:.name.size > 0", "{\"name\":\"a\"}", NULL, output);
@@ -365,6 +349,11 @@ static void test_refusals_name_the_way_out(void) {
         {"sql:array_length(.a) > 0", ".a[*] IS NOT NULL"},
         {"sql:ARRAY_CONTAINS(.a, 'x')", ".a[*] = 'x'"},
         {"sql:$contentType = 'a'", "write $content_type"},
+        {"sql:.s IN ['a', 'b']", "stands in parentheses"},
+        {"20<.t<25", "write & between two conditions"},
+        {"every:1m,changed", "& joins options"},
+        {"every:1m&interval:5", "or an option: every,"},
+        {"becomes:.t>30&by:2", "becomes& in place of becomes:"},
         {"sql:nothing(.a)", "the only functions are"},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
@@ -381,9 +370,15 @@ static void test_natural_guesses(void) {
     } rows[] = {
         {".e[*].n=temp&.e[*].v>30", "can be in different elements"},
         {"sql:.e[*].n = 'temp' AND .x = 1 AND .e[*].v > 30", "can be in different elements"},
-        {"every:1m&partial=true", "written partial, without a value"},
+        {"every:1m&partial=true", "written as in every:1m&partial"},
         {".Zb.*.Power=1", "* after a dot is a name"},
         {"changed:!.snr", "!.snr is read as a User Property"},
+        {"changed:.t,by:5", "& joins options"},
+        {"round(.t)=5", "only sql: has functions"},
+        {".n MOD 2=0", "sql: in front makes it SQL"},
+        {"n MOD 2=0", "sql: in front makes it SQL"},
+        {"not .motion=true", "sql: in front makes it SQL"},
+        {"becomes:.s=ON|OFF", "becomes& in place of becomes:"},
         {"becomes&until:.m>22&.m<20", "there is no option until:"},
         {"sql:.tst > CURRENT_TIMESTAMP - 600", "CURRENT_TIMESTAMP is read as a User Property"},
         {"sql:.tst > CURRENT_TIMESTAMP", "CURRENT_TIMESTAMP is read as a User Property"},
@@ -436,7 +431,7 @@ int main(int argc, char **argv) {
         TEST(test_spellings),
         TEST(test_topics),
         TEST(test_slashes_at_the_ends_get_only_a_doubt),
-        TEST(test_wildcards_and_other_languages),
+        TEST(test_other_languages),
         TEST(test_the_length_of_a_list_or_string),
         TEST(test_refusals_name_the_way_out),
         TEST(test_natural_guesses),

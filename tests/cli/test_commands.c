@@ -130,7 +130,7 @@ static void test_check_of_a_subscription(void) {
         {{"check", "--subscription", "a/#"}, 0, "valid, without a filter\n"},
         /* probably meant as a subscription string */
         {{"check", "a?x=1"}, 0, "valid\n", "...note: "},
-        {{"check", "a?sql:x = 'y'"}, 0, "valid\n", "...--subscription"},
+        {{"check", "a?sql:x = 'y'"}, 0, "valid\n", "mosquitto_filter: note: this was read as an expression that contains a '?'; for a subscription write $share/?sql:x = 'y'/a\n"},
         {{"check", "x=1?2"}, 0, "valid\n"},
         {{"check", "sql:x ? 1"}, 1, NULL, "...syntax at offset 6: "},
         {{"check", "%2Ehumidity%3E80"}, 1, NULL, "...; operators are not escaped\n"},
@@ -143,15 +143,15 @@ static void test_check_of_a_subscription(void) {
 static void test_check_notes_slips(void) {
     static const struct row rows[] = {
         {{"check", "sql:region = \"EU\""}, 0, "valid\n",
-         "mosquitto_filter: note: \"EU\" is the property of that name; a text is written 'EU'\n"},
+         "...note: EU is read as a User Property; a text is written 'EU'\n"},
         {{"check", "sql:\"my key\" = 'x'"}, 0, "valid\n"},
         {{"check", "sql:a = '\"x\"'"}, 0, "valid\n"},
         {{"check", "sql:a = 'it''s \"x\"'"}, 0, "valid\n"},
         {{"check", "sql:.\"a\"\"b\" = 5"}, 0, "valid\n"},
         {{"check", "sql:.a = 'x' /* don't */ AND .b = '\"y\"'"}, 0, "valid\n"},
         {{"check", "region='EU'"}, 0, "valid\n",
-         "mosquitto_filter: note: the quotes are part of the value 'EU'; key=value needs none\n"},
-        {{"check", "a=1&region=\"EU\"&b=2"}, 0, "valid\n", "...the value \"EU\";"},
+         "mosquitto_filter: note: the quotes are part of the value, and key=value needs none; write region=EU\n"},
+        {{"check", "a=1&region=\"EU\"&b=2"}, 0, "valid\n", "...write a=1&region=EU&b=2\n"},
         {{"check", ".from=%2B49|%2B1"}, 0, "valid\n", "...write sql:.from IN ('%2B49', '%2B1')\n"},
         {{"check", "a='"}, 0, "valid\n"},
         {{"check", "a=it's 'x'"}, 0, "valid\n"},
@@ -180,9 +180,9 @@ static void test_check_notes_the_payload(void) {
         {{"check", "T%2B1>25"}, 0, "valid\n", "...T+1 is a User Property; the same in a JSON payload is .T%2B1\n"},
         {{"check", "payload.temp>25"}, 0, "valid\n",
          "...payload.temp is a User Property; the same in a JSON payload is .temp\n"},
-        {{"match", ".t>5&every=10s"}, 1, "...nomatch\n", "...every is a User Property; the option is written every:\n"},
-        {{"check", "every=10s"}, 0, "valid\n", "...every is a User Property; the option is written every:\n"},
-        {{"check", "every:10s.temp>25"}, 0, "valid\n", "...a & stands between options and the expression, as in every:1m&.temperature>25\n"},
+        {{"match", ".t>5&every=10s"}, 1, "...nomatch\n", "...every is read as a User Property; the option is written as in every:1m"},
+        {{"check", "every=10s"}, 0, "valid\n", "...every is read as a User Property; the option is written as in every:1m"},
+        {{"check", "every:10s.temp>25"}, 0, "valid\n", "...write it as in every:1m&.temperature>25\n"},
         {{"check", "sql:NOT temp > 25"}, 0, "valid\n", "...temp is a User Property; the same in a JSON payload is .temp\n"},
         {{"check", ".temp>25"}, 0, "valid\n"},
         {{"check", "sql:.temp > 25 AND room = 'a'"}, 0, "valid\n"},
@@ -194,9 +194,9 @@ static void test_check_notes_the_payload(void) {
 static void test_match_notes_slips(void) {
     static const struct row rows[] = {
         {{"match", "room='a'", "room=a"}, 1, "nomatch\nroom='a' is false: room is 'a'\n",
-         "mosquitto_filter: note: the quotes are part of the value 'a'; key=value needs none\n"},
+         "mosquitto_filter: note: the quotes are part of the value, and key=value needs none; write room=a\n"},
         {{"match", "room='a'", "room='a'"}, 0, "match\nroom='a' is true: room is ''a''\n",
-         "mosquitto_filter: note: the quotes are part of the value 'a'; key=value needs none\n"},
+         "mosquitto_filter: note: the quotes are part of the value, and key=value needs none; write room=a\n"},
         {{"match", "sql:a LIKE '%250%'", "a=10"}, 0, "match\na LIKE '%0%' is true: a is '10'\n",
          "mosquitto_filter: note: %25 is an escape for %; for a % and 25 write LIKE '%25250%'\n"},
     };

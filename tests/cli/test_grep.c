@@ -66,7 +66,7 @@ static const struct row {
     {"room=A", "", 1, ""},
     {"v=25", ALL, 0, ROOM_A},
     {"sql:v = 25", ALL, 1, ""}, /* of two the last */
-    {"sql:$topic = 'a/b' AND $qos = 1 AND NOT $retain AND $payload_bytes = 5", ALL, 0, ROOM_A},
+    {"sql:$topic = 'a/b' AND $qos = 1 AND NOT $retain AND $payload_bytes = 5", ALL, 0, ROOM_A, "...publisher's flag"},
     {"sql:$retain AND $content_type = 'text/plain' AND $response_topic = 're/s'", ALL, 0, ROOM_B},
     {"sql:$content_type IS NULL", ALL, 0, ROOM_A PLAIN},
     {"room=A", BINARY ROOM_A, 0, BINARY ROOM_A},

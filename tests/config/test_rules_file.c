@@ -173,7 +173,7 @@ static void test_notes(void) {
         {"'topic': 't', 'write': 'tenant = 1'", "MQTT 3 clients can publish nothing there"},
         {"'topic': 't', 'read': '$username = \\\"staff\\\"'", "a text is written 'staff'"},
         {"'topic': 't', 'read': 'username = staff'",
-         "staff is the property of that name; a text is written 'staff'"},
+         "staff is read as a User Property; a text is written 'staff'"},
         {"'topic': 't', 'read': '$username = owner OR $username IS NULL'", ""},
         {"'topic': 't', 'read': 'username = staff'",
          "username is a User Property of the message; that of the client is $username"},

@@ -233,14 +233,6 @@ static void test_explanations_name_the_element_that_decided(void) {
     check_explanation(".z[*]=porch", "{\"z\":[]}", ".z[*]=porch is false: .z[*] has no elements\n");
     check_explanation(".z[*]=porch", "{\"z\":\"porch\"}",
                       ".z[*]=porch is unknown: .z is 'porch', which is not a list\n");
-    /* where a list is compared as a text */
-    check_explanation(
-        ".z=porch", "{\"z\":[\"porch\"]}",
-        ".z=porch is false: .z is '[\"porch\"]'; for any element of this list write .z[*]\n");
-    check_explanation(
-        "sql:.z CONTAINS 'porch'", "{\"z\":[\"porch\"]}",
-        ".z CONTAINS 'porch' is true: .z is '[\"porch\"]'; for any element of this list "
-        "write .z[*]\n");
     check_explanation(".z=porch", "{\"z\":\"[1]\"}", ".z=porch is false: .z is '[1]'\n");
     check_explanation(".z[*]=porch", "{}", ".z[*]=porch is unknown: .z is missing\n");
 }

@@ -120,9 +120,9 @@ static const struct {
     {"sql:.a > 1&&[every:10s]", "syntax", "before the expression"},
     {"sql:.a > 1 && [changed]", "syntax", "before the expression"},
     /* what people write first */
-    {"every:1m&[becomes:.battery<20]", "operator", "write becomes&.battery<20"},
-    {"every:1m&[changed:.t>0.5]", "operator", "write changed:.t&by:0.5"},
-    {"every:1m&.a=1&[get:.t>=5]", "operator", "write get:.t&.t>=5"},
+    {"every:1m&[becomes:.battery<20]", "operator", "write becomes& in place of becomes:"},
+    {"every:1m&[changed:.t>0.5]", "operator", "as in changed:.temperature&by:0.5"},
+    {"every:1m&.a=1&[get:.t>=5]", "operator", "as in get:.power&.power>5"},
     {"[once]", "operator", "becomes"},
     {"[for:10m]&.a=1", "operator", "becomes:10m"},
     {"[throttle:10s]", "operator", "every:1m"},
@@ -237,9 +237,9 @@ static void add_note(void *user, const char *text, size_t bytes) {
 /* These were valid before there were options, and stay so. Few people mean them. */
 static void test_notes(void) {
     static const char *const texts[][2] = {
-        {"becomes:.battery<20", "write becomes&.battery<20"},
-        {"changed:.t>0.5", "write changed:.t&by:0.5"},
-        {".a=1&get:.t=5", "write get:.t&.t=5"},
+        {"becomes:.battery<20", "write becomes& in place of becomes:"},
+        {"changed:.t>0.5", "as in changed:.temperature&by:0.5"},
+        {".a=1&get:.t=5", "as in get:.power&.power>5"},
         {"tag:A||B&every:10s", "before the expression"},
     };
     struct sf_schema *schema = sf_schema_new();

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "filter/explain/advice.h"
+
+#include "filter/base/like.h"
+#include "filter/eval/filter.h"
+#include "filter/model/operator.h"
+#include "filter/parse/options.h"
+
+void sf_advice_add_reason(struct sf_advice *advice, const char *why) {
+    if (!sf_contains(sf_buffer_text(&advice->why), (struct sf_text){why, strlen(why)})) {
+        sf_buffer_add_string(&advice->why, advice->why.bytes > 0 ? "; " : "");
+        sf_buffer_add_string(&advice->why, why);
+    }
+}
+
+struct sf_node *sf_advice_copy(struct sf_advice *advice, const struct sf_node *node) {
+    struct sf_node *copy = sf_arena_alloc(advice->why.arena, sizeof *copy);
+    if (copy == NULL) {
+        advice->why.failed = true;
+        return &advice->spare;
+    }
+    *copy = *node;
+    copy->next = NULL;
+    return copy;
+}
+
+static const struct sf_operator *find_operator(const char *word) {
+    return sf_operator_find((struct sf_text){word, strlen(word)});
+}
+
+struct sf_node *sf_advice_operator(struct sf_advice *advice, const char *word,
+                                   struct sf_node *first) {
+    const struct sf_operator *op = find_operator(word);
+    const struct sf_node node = {
+        .type = op->type, .op = op, .relation = op->relation, .first = first};
+    return sf_advice_copy(advice, &node);
+}
+
+struct sf_node sf_advice_literal(const struct sf_field *field, struct sf_text value) {
+    const enum sf_number_kind kind = sf_number_parse(value).kind;
+    const bool is_number = kind == SF_NUMBER_INTEGER || kind == SF_NUMBER_REAL;
+    /* 007 and +49 are codes */
+    const bool is_code = is_number && value.bytes > 1 &&
+                         (value.data[0] == '+' || (value.data[0] == '0' && value.data[1] != '.'));
+    if (sf_field_kind(field) == SF_KIND_CONDITION) {
+        return (struct sf_node){.type = SF_NODE_TRUTH, .is_true = sf_text_is_word(value, "true")};
+    }
+    if (is_number && !is_code && sf_field_is_path(field)) {
+        return (struct sf_node){.type = SF_NODE_NUMBER, .text = value};
+    }
+    return (struct sf_node){.type = SF_NODE_STRING, .text = value};
+}
+
+/* Turn a tree of key-value into one of SQL. Mended clauses are SQL already. */
+static struct sf_node *translate(struct sf_node *root) {
+    root->op = find_operator("AND");
+    for (struct sf_node *clause = root->first; clause != NULL; clause = clause->next) {
+        struct sf_node *value = clause->first->next;
+        if (clause->op == NULL && value->type == SF_NODE_STRING) {
+            *value = sf_advice_literal(&clause->first->field, value->text);
+        }
+        if (clause->op == NULL) {
+            clause->op = find_operator(sf_relation_name(clause->relation));
+        }
+    }
+    return root->first->next == NULL ? root->first : root;
+}
+
+static void write_filter(struct sf_buffer *out, const struct sf_advice *advice,
+                         struct sf_node *root) {
+    struct sf_text old;
+    old.data = sf_filter_text(advice->filter, &old.bytes);
+    sf_buffer_add(out, old.data, advice->filter->delivery == NULL ? 0 : sf_options_bytes(old));
+    const bool is_kv = sf_filter_dialect(advice->filter) == SF_DIALECT_KV;
+    if (advice->is_rule) {
+        sf_canonical_write_plain(out, SF_DIALECT_SQL, root);
+    } else if (!is_kv || advice->needs_sql) {
+        sf_canonical_write(out, SF_DIALECT_SQL, is_kv ? translate(root) : root);
+    } else {
+        struct sf_buffer kv = {.arena = out->arena};
+        sf_canonical_write(&kv, SF_DIALECT_KV, root);
+        out->failed |= kv.failed;
+        if (!kv.failed) {
+            sf_buffer_add(out, kv.data + strlen("kv:"), kv.bytes - strlen("kv:"));
+        }
+    }
+}
+
+static bool is_valid(const struct sf_advice *advice, struct sf_text text) {
+    const struct sf_options options = {.is_rule = advice->is_rule};
+    struct sf_schema *schema = sf_schema_new();
+    struct sf_filter *filter = NULL;
+    const bool compiles =
+        schema != NULL && (advice->is_rule ? sf_compile : sf_compile_delivery)(
+                              schema, &options, text.data, text.bytes, &filter, NULL) == SF_OK;
+    sf_filter_unref(filter);
+    sf_schema_free(schema);
+    return compiles;
+}
+
+void sf_advice_write(struct sf_advice *advice, struct sf_node *root, const struct sf_notes *notes) {
+    static const char joint[] = "; write ";
+    const struct sf_buffer *why = &advice->why;
+    struct sf_buffer better = {.arena = why->arena};
+    if (why->bytes == 0 || why->failed) {
+        return;
+    }
+    write_filter(&better, advice, root);
+    if (advice->is_incomplete || better.failed ||
+        why->bytes + sizeof joint + better.bytes > SF_NOTE_BYTES ||
+        !is_valid(advice, sf_buffer_text(&better))) {
+        sf_note(notes, "%.*s", (int)why->bytes, why->data);
+        return;
+    }
+    sf_note(notes, "%.*s%s%.*s", (int)why->bytes, why->data, joint, (int)better.bytes, better.data);
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Advice that is a whole filter. Mistakes are mended in the tree, so the advice keeps the delivery options and all other
+ * conditions. It is compiled before it is given. */
+#ifndef SUBFILTER_ADVICE_H
+#define SUBFILTER_ADVICE_H
+
+#include "filter/explain/notes.h"
+
+/* Begin with zeros, `filter`, `is_rule` and why.arena. */
+struct sf_advice {
+    const struct sf_filter *filter;
+    bool is_rule;         /* it has no prefix and no escapes */
+    bool needs_sql;       /* key-value cannot say what the tree says now */
+    bool is_incomplete;   /* a mistake could not be mended, so the note has only the reasons */
+    struct sf_buffer why; /* `failed` is set whenever memory runs out */
+    struct sf_node spare; /* stands for new nodes if memory runs out */
+};
+
+/* Add a reason, unless it is there already. */
+void sf_advice_add_reason(struct sf_advice *advice, const char *why);
+
+/* A copy of a node that has no sibling. Never NULL. */
+struct sf_node *sf_advice_copy(struct sf_advice *advice, const struct sf_node *node);
+
+/* A node for the operator `word` of SQL. Never NULL. */
+struct sf_node *sf_advice_operator(struct sf_advice *advice, const char *word,
+                                   struct sf_node *first);
+
+/* The literal of SQL that means the same as `value` does in a key-value clause about `field`. */
+struct sf_node sf_advice_literal(const struct sf_field *field, struct sf_text value);
+
+/* If there are reasons, write them and the filter that has the tree `root` as one note. This changes the tree. */
+void sf_advice_write(struct sf_advice *advice, struct sf_node *root, const struct sf_notes *notes);
+
+/* Mend the literals below `node` that mean something else than they say (literal_notes.c). `written` is the filter as
+ * its author wrote it. */
+void sf_advice_mend_literals(struct sf_advice *advice, struct sf_text written,
+                             struct sf_node *node);
+
+#endif

@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Mends literals that are compared as text, but mean something else: .s='ON', .s=ON|OFF, .on=True, .error=null, and
+ * wildcards such as $topic!=ota/%23 or tag:order*. */
+#include "filter/base/like.h"
+#include "filter/explain/advice.h"
+#include "filter/model/operator.h"
+
+/* A condition that compares a field with literals, and what it becomes: one of `literals`, or one of `others`. */
+struct choice {
+    struct sf_advice *advice;
+    struct sf_text written; /* the filter: who writes %2A or %22 means that character */
+    const struct sf_node *node;
+    bool is_negated;
+    bool is_mended;
+    struct sf_node *literals, **literals_end;
+    struct sf_node *others, **others_end;
+};
+
+static void blame(struct choice *choice, const char *why) {
+    choice->is_mended = true;
+    sf_advice_add_reason(choice->advice, why);
+}
+
+static void add_literal(struct choice *choice, const struct sf_node *literal) {
+    *choice->literals_end = sf_advice_copy(choice->advice, literal);
+    choice->literals_end = &(*choice->literals_end)->next;
+}
+
+static void add_other(struct choice *choice, struct sf_node *condition) {
+    *choice->others_end = condition;
+    choice->others_end = &condition->next;
+}
+
+/* The field of the choice with an operator. */
+static struct sf_node *new_condition(struct choice *choice, const char *word, struct sf_text text,
+                                     bool is_negated) {
+    struct sf_node *field = sf_advice_copy(choice->advice, choice->node->first);
+    struct sf_node *condition = sf_advice_operator(choice->advice, word, field);
+    condition->text = text;
+    condition->negated = is_negated;
+    return condition;
+}
+
+/* ---- wildcards ---- */
+
+static bool is_topic(const struct sf_field *field) {
+    const struct sf_field *read = field->source == SF_SOURCE_FUNCTION ? field->argument : field;
+    return read->source == SF_SOURCE_ATTRIBUTE && (read->attribute == SF_ATTRIBUTE_TOPIC ||
+                                                   read->attribute == SF_ATTRIBUTE_RESPONSE_TOPIC);
+}
+
+static bool is_whole_level(struct sf_text text, size_t at) {
+    return (at == 0 || text.data[at - 1] == '/') &&
+           (at + 1 == text.bytes || text.data[at + 1] == '/');
+}
+
+static struct sf_text trim(struct sf_text text, char c) {
+    while (text.bytes > 0 && text.data[0] == c) {
+        text.data++;
+        text.bytes--;
+    }
+    while (text.bytes > 0 && text.data[text.bytes - 1] == c) {
+        text.bytes--;
+    }
+    return text;
+}
+
+/* The part of a literal in which a star is meant as it is, as in 1920*1080 or a masked ****. */
+static struct sf_text find_real_stars(const struct choice *choice, struct sf_text all) {
+    const struct sf_text none = {all.data, 0};
+    const struct sf_text inner = trim(all, '*');
+    const enum sf_dialect dialect = sf_filter_dialect(choice->advice->filter);
+    if (!sf_text_has(all, '*') || !sf_text_has(choice->written, '*')) {
+        return all;
+    }
+    if (choice->node->type == SF_NODE_LIKE) {
+        return sf_text_has(all, '%') ? all : none;
+    }
+    if (inner.bytes == 0) {
+        return all.bytes == 1 && dialect == SF_DIALECT_KV ? none : all;
+    }
+    return dialect == SF_DIALECT_TAG || is_topic(&choice->node->first->field) ? none : inner;
+}
+
+/* Why the character at `at` is not the wildcard that is meant. NULL: none is meant. */
+static const char *find_fault(const struct choice *choice, struct sf_text text, size_t at,
+                              struct sf_text real_stars) {
+    const char *c = text.data + at;
+    const bool is_level = is_topic(&choice->node->first->field) && is_whole_level(text, at);
+    if (*c == '*' && (c < real_stars.data || c >= real_stars.data + real_stars.bytes)) {
+        return "* is compared as text here, and is not a wildcard";
+    }
+    if (*c == '%' && is_level && choice->node->type != SF_NODE_LIKE) {
+        return "% is a wildcard only after LIKE";
+    }
+    if ((*c == '#' || *c == '+') && is_level) {
+        return "# and + are compared as text, and no topic contains them";
+    }
+    return NULL;
+}
+
+static void add_any(struct sf_buffer *pattern) {
+    if (pattern->bytes == 0 || pattern->data[pattern->bytes - 1] != '%') {
+        sf_buffer_add_char(pattern, '%');
+    }
+}
+
+/* The simplest condition that does what LIKE does with a pattern. */
+static struct sf_node *match_pattern(struct choice *choice, struct sf_text pattern) {
+    static const char *const words[2][2] = {{"LIKE", "STARTSWITH"}, {"ENDSWITH", "CONTAINS"}};
+    const struct sf_text inner = trim(pattern, '%');
+    if (inner.bytes == 0) {
+        return new_condition(choice, "IS", inner, !choice->is_negated);
+    }
+    if (sf_text_has(inner, '%') ||
+        (choice->node->type == SF_NODE_LIKE && sf_text_has(inner, '_'))) {
+        return new_condition(choice, "LIKE", pattern, choice->is_negated);
+    }
+    const char *word = words[pattern.data[0] == '%'][pattern.data[pattern.bytes - 1] == '%'];
+    return new_condition(choice, word, inner, choice->is_negated);
+}
+
+/* A + stands for one level, and a % for any number. So exclude topics that have more levels than `text`. */
+static struct sf_node *limit_levels(struct choice *choice, struct sf_text text,
+                                    struct sf_node *condition) {
+    struct sf_buffer deeper = {.arena = choice->advice->why.arena};
+    sf_buffer_add_string(&deeper, "%/%");
+    for (size_t at = 0; at < text.bytes; at++) {
+        sf_buffer_add_string(&deeper, text.data[at] == '/' ? "/%" : "");
+    }
+    choice->advice->why.failed |= deeper.failed;
+    condition->next = new_condition(choice, "LIKE", sf_buffer_text(&deeper), !choice->is_negated);
+    return sf_advice_operator(choice->advice, choice->is_negated ? "OR" : "AND", condition);
+}
+
+/* Add a literal that is meant as a pattern. False: it is not. */
+static bool add_pattern(struct choice *choice, struct sf_text text) {
+    const struct sf_node *node = choice->node;
+    const struct sf_text real_stars = find_real_stars(choice, text);
+    struct sf_buffer pattern = {.arena = choice->advice->why.arena};
+    bool has_plus = false;
+    bool has_other = false;
+    if (node->type == SF_NODE_TEXT && node->op->test != sf_starts_with) {
+        add_any(&pattern);
+    }
+    for (size_t at = 0; at < text.bytes; at++) {
+        const char *fault = find_fault(choice, text, at, real_stars);
+        if (fault == NULL) {
+            sf_buffer_add_char(&pattern, text.data[at]);
+            continue;
+        }
+        blame(choice, fault);
+        add_any(&pattern);
+        has_plus |= text.data[at] == '+';
+        has_other |= text.data[at] != '+';
+    }
+    if (node->type == SF_NODE_TEXT && node->op->test != sf_ends_with) {
+        add_any(&pattern);
+    }
+    choice->advice->why.failed |= pattern.failed;
+    if (pattern.failed || (!has_plus && !has_other)) {
+        return false;
+    }
+    /* LIKE cannot count the levels of a + if the topic can have any number */
+    choice->advice->is_incomplete |=
+        has_plus && (has_other || node->type == SF_NODE_TEXT || sf_text_has(text, '%'));
+    struct sf_node *condition = match_pattern(choice, sf_buffer_text(&pattern));
+    add_other(choice, has_plus ? limit_levels(choice, text, condition) : condition);
+    return true;
+}
+
+/* ---- values ---- */
+
+static bool is_kv(const struct choice *choice) {
+    return sf_filter_dialect(choice->advice->filter) == SF_DIALECT_KV;
+}
+
+static void add_value(struct choice *choice, struct sf_text value) {
+    const struct sf_field *field = &choice->node->first->field;
+    const bool is_json = sf_field_is_path(field);
+    const char *word = sf_text_is_word(value, "true") ? "true" : "false";
+    if (is_json && sf_text_is_word(value, "null")) {
+        blame(choice, "a field that is null counts as missing");
+        add_other(choice, new_condition(choice, "IS", value, choice->is_negated));
+        return;
+    }
+    if (is_json && sf_text_is_word(value, word) && !sf_text_starts_with(value, word)) {
+        blame(choice, "true and false are in lower case in JSON");
+        value.data = word;
+    }
+    if (!add_pattern(choice, value)) {
+        const struct sf_node string = {.type = SF_NODE_STRING, .text = value};
+        const struct sf_node literal = is_kv(choice) ? sf_advice_literal(field, value) : string;
+        add_literal(choice, &literal);
+    }
+}
+
+static struct sf_text unquote(struct choice *choice, struct sf_text value) {
+    if (value.bytes < 2 || strchr("'\"", value.data[0]) == NULL) {
+        return value;
+    }
+    const char quote = value.data[0];
+    const struct sf_text inner = {value.data + 1, value.bytes - 2};
+    if (value.data[value.bytes - 1] != quote || sf_text_has(inner, quote) ||
+        !sf_text_has(choice->written, quote)) {
+        return value;
+    }
+    blame(choice, "the quotes are part of the value, and key=value needs none");
+    return inner;
+}
+
+/* Take the text up to the next | or OR from *rest. */
+static struct sf_text take_alternative(struct choice *choice, struct sf_text *rest) {
+    const struct sf_text all = *rest;
+    for (; rest->bytes > 0; rest->data++, rest->bytes--) {
+        const size_t bytes = sf_text_starts_with(*rest, " OR ") ? strlen(" OR ") : 1;
+        if (bytes > 1 || (rest->data[0] == '|' && sf_text_has(choice->written, '|'))) {
+            blame(choice, "| and OR are part of the value");
+            *rest = (struct sf_text){rest->data + bytes, rest->bytes - bytes};
+            return (struct sf_text){all.data, all.bytes - rest->bytes - bytes};
+        }
+    }
+    return all;
+}
+
+static void add_alternatives(struct choice *choice, struct sf_text value) {
+    struct sf_text rest = value = unquote(choice, value);
+    struct sf_text part = take_alternative(choice, &rest);
+    if (part.bytes == value.bytes) {
+        add_value(choice, value);
+        return;
+    }
+    /* (ON|OFF) and ^a|b$ are regular expressions */
+    choice->advice->is_incomplete |= sf_text_has(value, '(') || value.data[0] == '^';
+    for (; part.bytes > 0 || rest.bytes > 0; part = take_alternative(choice, &rest)) {
+        if (sf_text_trim(part).bytes > 0) {
+            add_value(choice, unquote(choice, sf_text_trim(part)));
+        }
+    }
+}
+
+/* ---- conditions ---- */
+
+/* The condition that the choice has become. */
+static struct sf_node *join(struct choice *choice) {
+    struct sf_node *first = choice->others;
+    if (choice->literals != NULL) {
+        const bool is_list = choice->literals->next != NULL;
+        const char *equality = choice->is_negated ? "<>" : "=";
+        first = new_condition(choice, is_list ? "IN" : equality, (struct sf_text){0},
+                              is_list && choice->is_negated);
+        first->first->next = choice->literals;
+        first->next = choice->others;
+    }
+    if (first->next == NULL) {
+        return first;
+    }
+    return sf_advice_operator(choice->advice, choice->is_negated ? "AND" : "OR", first);
+}
+
+static void mend_condition(struct sf_advice *advice, struct sf_text written, struct sf_node *node) {
+    struct choice choice = {.advice = advice, .written = written, .node = node};
+    choice.is_negated = node->type == SF_NODE_COMPARE ? node->relation != SF_EQUAL : node->negated;
+    choice.literals_end = &choice.literals;
+    choice.others_end = &choice.others;
+    if (node->first->next == NULL && node->escape.data == NULL) {
+        (void)add_pattern(&choice, node->text);
+    }
+    for (const struct sf_node *value = node->first->next; value != NULL; value = value->next) {
+        if (value->type != SF_NODE_STRING) {
+            advice->is_incomplete |= value->any; /* the tag * */
+            add_literal(&choice, value);
+        } else if (is_kv(&choice)) {
+            add_alternatives(&choice, value->text);
+        } else {
+            add_value(&choice, value->text);
+        }
+    }
+    if (!choice.is_mended || advice->why.failed) {
+        return;
+    }
+    if (choice.literals == NULL && choice.others == NULL) { /* .s=| */
+        advice->is_incomplete = true;
+        return;
+    }
+    struct sf_node *next = node->next;
+    *node = *join(&choice);
+    node->next = next;
+    advice->needs_sql |= node->type != SF_NODE_COMPARE || choice.literals->text.bytes == 0;
+}
+
+void sf_advice_mend_literals(struct sf_advice *advice, struct sf_text written,
+                             struct sf_node *node) {
+    const bool compares_text = node->type == SF_NODE_COMPARE || node->type == SF_NODE_IN ||
+                               node->type == SF_NODE_LIKE || node->type == SF_NODE_TEXT;
+    if (compares_text && node->first->type == SF_NODE_FIELD) {
+        mend_condition(advice, written, node);
+        return;
+    }
+    for (struct sf_node *child = node->first; child != NULL; child = child->next) {
+        sf_advice_mend_literals(advice, written, child);
+    }
+}

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Notes about values that equal no literal, because of their form: a list, a payload in quotes, or a number in other
+ * digits. So = holds back every message, and != lets every message through. */
+#include <stddef.h>
+
+#include "filter/eval/filter.h"
+#include "filter/explain/advice.h"
+
+enum { FIRST_BYTES = 4096 };
+
+enum form { ORDINARY, LIST, QUOTED, NUMBER_AS_TEXT };
+
+static enum form read_form(struct sf_message *message, const struct sf_field *field, uint32_t slot,
+                           struct sf_text *value_out) {
+    struct sf_text json = {0};
+    if (sf_read_text(message, slot, &value_out->data, &value_out->bytes) != SF_CONTENT_TEXT) {
+        return ORDINARY;
+    }
+    (void)sf_read_json(message, slot, &json.data, &json.bytes);
+    if (sf_text_starts_with(json, "[")) {
+        return LIST;
+    }
+    if (field->source == SF_SOURCE_PAYLOAD && json.data == NULL &&
+        sf_text_starts_with(*value_out, "\"") && value_out->data[value_out->bytes - 1] == '"') {
+        return QUOTED;
+    }
+    return sf_number_parse(*value_out).kind == SF_NUMBER_NONE ? ORDINARY : NUMBER_AS_TEXT;
+}
+
+bool sf_filter_may_misread(const struct sf_filter *filter, struct sf_message *message) {
+    for (uint32_t i = 0; i < filter->n_slots; i++) {
+        const struct sf_field field = sf_fields_at(&filter->schema->fields, filter->slots[i]);
+        struct sf_text value;
+        if (field.source == SF_SOURCE_PAYLOAD &&
+            read_form(message, &field, filter->slots[i], &value) != ORDINARY) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct search {
+    struct sf_advice advice;
+    struct sf_message *message; /* NULL: any */
+    struct sf_notes notes;
+    bool is_noted;
+};
+
+static void note_list(struct search *search, const struct sf_field *field) {
+    struct sf_buffer name = {.arena = search->advice.why.arena};
+    sf_notes_write_field(&name, sf_filter_dialect(search->advice.filter), field);
+    if (!name.failed) {
+        sf_note(&search->notes,
+                "%.*s is a list, and is compared as one text; for its elements write %.*s[*]",
+                (int)name.bytes, name.data, (int)name.bytes, name.data);
+    }
+    search->is_noted = true;
+}
+
+static void note_quoted(struct search *search, const struct sf_node *literal) {
+    const bool is_kv = sf_filter_dialect(search->advice.filter) == SF_DIALECT_KV;
+    if (literal->type != SF_NODE_STRING) {
+        sf_note(&search->notes, "the payload is in quotes, so it is not a number; only the "
+                                "publisher can leave them out");
+    } else {
+        sf_note(&search->notes, "the payload is in quotes, which are part of its text, as in %s",
+                is_kv ? "$payload=%22ON%22" : "$payload = '\"ON\"'");
+    }
+    search->is_noted = true;
+}
+
+/* Key-value compares text. In SQL, the author has chosen that with quotes. */
+static void mend_number(struct search *search, struct sf_node *literal) {
+    if (sf_filter_dialect(search->advice.filter) == SF_DIALECT_KV) {
+        sf_advice_add_reason(&search->advice,
+                             "this value is compared as text, so 5 differs from 5.0; SQL compares "
+                             "numbers");
+        search->advice.needs_sql = true;
+        literal->type = SF_NODE_NUMBER;
+    }
+}
+
+static void examine(struct search *search, const struct sf_field *field, struct sf_node *literal) {
+    const bool is_text = literal->type == SF_NODE_STRING;
+    const struct sf_number number = is_text ? sf_number_parse(literal->text) : sf_number_none();
+    if (search->message == NULL) {
+        if (number.kind != SF_NUMBER_NONE && sf_text_is_word(field->name, SF_PAYLOAD)) {
+            mend_number(search, literal);
+        }
+        return;
+    }
+    const uint32_t slot = sf_fields_find(&search->advice.filter->schema->fields, field);
+    struct sf_text value;
+    const enum form form = read_form(search->message, field, slot, &value);
+    /* .errors!=[] and $payload="ON" are right for such values */
+    if (form == LIST && !sf_text_starts_with(literal->text, "[")) {
+        note_list(search, field);
+    } else if (form == QUOTED && !sf_text_starts_with(literal->text, "\"")) {
+        note_quoted(search, literal);
+    } else if (form == NUMBER_AS_TEXT && number.kind != SF_NUMBER_NONE &&
+               sf_number_compare(number, sf_number_parse(value)) == SF_EQUAL &&
+               !sf_text_equal(literal->text, value)) {
+        mend_number(search, literal);
+    }
+}
+
+static void examine_tree(struct search *search, struct sf_node *node) {
+    struct sf_node *left = node->first;
+    const bool compares =
+        node->type == SF_NODE_COMPARE || node->type == SF_NODE_IN || node->type == SF_NODE_BETWEEN;
+    if (compares && left->type == SF_NODE_FIELD &&
+        (left->field.source == SF_SOURCE_PAYLOAD || left->field.source == SF_SOURCE_PROPERTY) &&
+        (left->next->type == SF_NODE_STRING || left->next->is_constant)) {
+        examine(search, &left->field, left->next);
+        return;
+    }
+    for (struct sf_node *child = left; child != NULL && !search->is_noted; child = child->next) {
+        examine_tree(search, child);
+    }
+}
+
+void sf_filter_write_value_note(const struct sf_filter *filter, struct sf_message *message,
+                                sf_write_fn *write, void *user) {
+    _Alignas(max_align_t) char first[FIRST_BYTES];
+    struct sf_arena arena;
+    sf_arena_init(&arena, first, sizeof first, SIZE_MAX);
+    struct search search = {{.filter = filter, .why.arena = &arena}, message, {write, user}};
+    struct sf_node *root = sf_filter_parse(filter, &arena);
+    if (root != NULL) {
+        examine_tree(&search, root);
+        sf_advice_write(&search.advice, root, &search.notes);
+    }
+    sf_arena_deinit(&arena);
+}
