@@ -43,6 +43,9 @@ struct cli {
     bool quiet;
     bool line_numbers;
     bool plain;
+    bool last_word;        /* a payload that is not a JSON object is the last word of its line */
+    const char *separator; /* between topic and payload; NULL: not given */
+    enum { TIMES_GUESSED, TIMES_ALWAYS, TIMES_NEVER } times; /* at the start of lines */
     uint64_t max_count; /* of selected lines in each file; UINT64_MAX: not given */
     enum { NAMES_IF_SEVERAL, NAMES_ALWAYS, NAMES_NEVER } file_names;
     /* of rules */

@@ -5,7 +5,10 @@
 #include "filter/base/error.h"
 #include "filter/host.h"
 
-enum { MAX_EXAMINED = 500 }; /* messages; each is read several times */
+enum {
+    MAX_EXAMINED = 500,         /* messages; each is read several times */
+    MAX_PARSED_BYTES = 1000000, /* the filter is parsed again for each odd value */
+};
 
 /* True once: when `condition` holds for the first time. */
 static bool is_news(bool *told, bool condition) {
@@ -45,32 +48,73 @@ static void note_input(struct grep_notes *notes, struct replay *replay, bool is_
     }
 }
 
-/* A line with other text before its message can be read, but wrongly. */
-static void note_prefix(struct grep_notes *notes, const struct log_message *message) {
-    if (notes->told_prefix || message->form != FORM_VERBOSE ||
-        !log_prefix_is_suspected(message->topic, message->payload)) {
+/* What the filter reads, but only a record has. */
+static void note_attributes(struct grep_notes *notes, const struct replay *replay) {
+    static const char *const names[] = {"$qos", "$retain", "$content_type", "$response_topic",
+                                        "$topic"};
+    const size_t n = sizeof names / sizeof names[0] - (replay->message.topic.data ? 1 : 0);
+    if (!is_news(&notes->told_attributes, replay->message.form != FORM_RECORD)) {
+        return;
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (strstr(sf_filter_text(replay->subject->filter, NULL), names[i])) {
+            complain("note: these lines have no %s; record with mosquitto_sub -V 5 -F %%j",
+                     names[i]);
+        }
+    }
+}
+
+/* ---- lines that can be read in two ways ---- */
+
+static void note_number(struct grep_notes *notes, const struct log_message *message) {
+    if (is_news(&notes->told_number, message->number != NUMBER_UNSEEN)) {
+        complain("note: the number at the start of line %zu is read as %s", message->line->number,
+                 message->number == NUMBER_IS_TIME ? "a time. If it is the topic, use --no-time"
+                                                   : "the topic. If it is a time, use --time");
+    }
+}
+
+static void note_topic_end(struct grep_notes *notes, const struct log_message *message) {
+    if (notes->told_topic_end || message->form != FORM_VERBOSE) {
+        return;
+    }
+    const struct sf_text words = sf_text_trim(message->payload);
+    const struct sf_text both = {message->topic.data,
+                                 (size_t)(message->payload.data - message->topic.data) +
+                                     message->payload.bytes};
+    const char *separator = message->has_columns ? NULL : log_prefix_guess_separator(both);
+    const bool is_suspected = log_prefix_is_suspected(message->topic, message->payload);
+    char way_out[128] = "remove all but time, topic and payload; man mosquitto_filter has examples";
+    if (separator) {
+        snprintf(way_out, sizeof way_out, "use --separator '%s'", separator);
+    } else if (!is_suspected && !message->has_columns && sf_text_has(words, ' ') &&
+               !strchr("{[\"", words.data[0])) {
+        snprintf(way_out, sizeof way_out, "use --last-word for topics with spaces");
+    } else if (!is_suspected) {
         return;
     }
     struct sf_quoted topic, payload;
-    notes->told_prefix = true;
-    complain("note: line %zu is read as the topic \"%s\" and the payload \"%s\". If that is wrong, "
-             "remove "
-             "all but time, topic and payload; man mosquitto_filter has examples",
-             message->line->number, sf_quote(&topic, message->topic),
-             sf_quote(&payload, message->payload));
+    notes->told_topic_end = true;
+    complain(
+        "note: line %zu is read as the topic \"%s\" and the payload \"%s\". If that is wrong, %s",
+        message->line->number, sf_quote(&topic, message->topic),
+        sf_quote(&payload, message->payload), way_out);
 }
 
-static void print_list_note(void *user, const char *text, size_t bytes) {
+/* ---- the filter ---- */
+
+static void print_value_note(void *user, const char *text, size_t bytes) {
     struct grep_notes *notes = user;
-    notes->n_lists = MAX_EXAMINED;
+    notes->parsed_bytes = MAX_PARSED_BYTES;
+    notes->is_settled = true;
     print_note(NULL, text, bytes);
 }
 
-static void note_list(struct grep_notes *notes, struct replay *replay) {
+static void note_value(struct grep_notes *notes, struct replay *replay) {
     const struct sf_filter *filter = replay->subject->filter;
-    if (notes->n_lists < MAX_EXAMINED && sf_filter_may_misread(filter, replay->content)) {
-        notes->n_lists++;
-        sf_filter_write_value_note(filter, replay->content, print_list_note, notes);
+    if (notes->parsed_bytes < MAX_PARSED_BYTES && sf_filter_may_misread(filter, replay->content)) {
+        notes->parsed_bytes += replay->subject->sent_bytes;
+        sf_filter_write_value_note(filter, replay->content, print_value_note, notes);
     }
 }
 
@@ -95,12 +139,14 @@ static void examine(struct grep_notes *notes, struct replay *replay) {
 
 void grep_notes_watch(struct grep_notes *notes, struct replay *replay, bool is_recorded) {
     notes->is_settled |= replay->has_matched;
-    note_prefix(notes, &replay->message);
+    note_number(notes, &replay->message);
+    note_topic_end(notes, &replay->message);
     if (!replay->subject->filter || !replay->is_subscribed) {
         return;
     }
     note_input(notes, replay, is_recorded);
-    note_list(notes, replay);
+    note_attributes(notes, replay);
+    note_value(notes, replay);
     if (!notes->is_settled && !notes->is_spelt_right) {
         examine(notes, replay);
     }

@@ -9,12 +9,13 @@
 
 /* Begin with zeros. */
 struct grep_notes {
-    bool told_length, told_binary, told_time, told_undecodable, told_prefix;
+    bool told_length, told_binary, told_time, told_undecodable, told_attributes;
+    bool told_number, told_topic_end;
     bool is_settled;     /* a message has matched, or the hint was given */
     bool is_spelt_right; /* a message had the filter's only field */
     unsigned n_examined;
-    unsigned n_lists; /* messages that were examined because the filter reads a list in them */
-    char hint[512];   /* the field that was probably meant */
+    size_t parsed_bytes;
+    char hint[512]; /* the field that was probably meant */
 };
 
 /* Look at the message that `replay` has just read. `is_recorded`: it is from a regular file. */

@@ -61,7 +61,10 @@ static const struct text details[] = {
                 "  -m, --max-count N         stop after N lines of each file\n"
                 "  -n, --line-number         print the number of each line\n"
                 "  -H, -h                    always, or never, print the names of files\n"
-                "  --plain                   each line is a payload, whatever it looks like\n"},
+                "  --plain                   each line is a payload, whatever it looks like\n"
+                "  --separator TEXT          what stands between topic and payload, such as ' : ' or '\\t'\n"
+                "  --last-word               topics have spaces; a payload is a JSON object or the last word\n"
+                "  --time, --no-time         a number at the start of a line is a time, or is the topic\n"},
     {"rules",   "  --topic TOPIC             say whether the rules let a client read such a message, and why\n"
                 "  --write                   the client publishes the message instead\n"
                 "  --subscribe TOPIC         say which default filter a client gets that subscribes there\n"

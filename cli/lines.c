@@ -28,6 +28,28 @@ struct sf_text line_content(const struct line *line) {
 /* More than the largest message of MQTT takes, with every character escaped. */
 #define MAX_LINE_BYTES ((size_t)2 << 30)
 
+/* The program that unpacks a file which begins with this line. NULL: it is not compressed. */
+static const char *find_unpacker(const struct line *line) {
+    static const struct {
+        const char *magic, *program;
+    } formats[] = {
+        {"\x1F\x8B", "zcat"},
+        {"BZh91AY", "bzcat"},
+        {"\xFD"
+         "7zXZ",
+         "xzcat"},
+        {"PK\x03\x04", "funzip"},
+        {"\x28\xB5\x2F\xFD", "zstdcat"},
+        {"\x04\x22\x4D\x18", "lz4cat"},
+    };
+    for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
+        if (sf_text_starts_with((struct sf_text){line->text, line->bytes}, formats[i].magic)) {
+            return formats[i].program;
+        }
+    }
+    return NULL;
+}
+
 /* Pass a line on as its author sees it. Windows programs write a byte order mark before the first one, or UTF-16. If files
  * were joined, each can have one. */
 static enum cli_exit take_line(const struct line *sent, take_line_fn *take, void *user) {
@@ -36,6 +58,10 @@ static enum cli_exit take_line(const struct line *sent, take_line_fn *take, void
     if (line.number == 1 &&
         (strncmp(line.text, "\xFF\xFE", 2) == 0 || strncmp(line.text, "\xFE\xFF", 2) == 0)) {
         return bad_line(&line, "this is UTF-16, as PowerShell writes it; save it as UTF-8");
+    }
+    const char *unpacker = line.number == 1 ? find_unpacker(&line) : NULL;
+    if (unpacker) {
+        return bad_line(&line, "this is compressed; pipe it through %s", unpacker);
     }
     if (line.bytes > MAX_LINE_BYTES) {
         return bad_line(&line, "this is longer than any message; are there no line feeds?");

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#define _GNU_SOURCE /* memmem */
+#define _GNU_SOURCE /* memmem, memrchr */
 
 #include "cli/log_message.h"
 
+#include "filter/base/like.h"
+#include "util/clock.h"
 #include "util/hex.h"
 
 #include <stdlib.h>
@@ -122,27 +124,31 @@ static enum cli_exit take_payload(struct log_message *message, enum log_form for
 
 /* Where the topic ends in a line of mosquitto_sub -v; 0: nowhere. Topics can have spaces, as in
  * zigbee2mqtt/Living room {"t":21}, but that can only be told before a JSON object. */
-static size_t find_topic_end(struct sf_text text) {
+static size_t find_topic_end(struct sf_text text, bool is_last_word) {
     const char *space = memchr(text.data, ' ', text.bytes);
     const char *brace = memchr(text.data, '{', text.bytes);
     if (!space || space == text.data) {
         return 0;
     }
     const struct sf_text trimmed = sf_text_trim(text);
-    bool is_object =
-        brace && brace > space && brace[-1] == ' ' && trimmed.data[trimmed.bytes - 1] == '}';
-    return (size_t)((is_object ? brace - 1 : space) - text.data);
+    if (brace && brace > space && brace[-1] == ' ' && trimmed.data[trimmed.bytes - 1] == '}') {
+        return (size_t)(brace - 1 - text.data);
+    }
+    const char *end = is_last_word ? memrchr(text.data, ' ', text.bytes) : space;
+    return (size_t)(end - text.data);
 }
 
-/* The same for columns: if the time is followed by more than blanks, so is the topic. Without data: it is not. */
-static struct sf_text find_column(struct sf_text text, struct sf_text separator) {
+/* What stands between topic and payload. If the time is followed by more than blanks, so is the topic. Without data: a
+ * space. */
+static struct sf_text find_separator(const struct log_message *message, struct sf_text text) {
+    if (message->cli->separator) {
+        return (struct sf_text){message->cli->separator, strlen(message->cli->separator)};
+    }
+    const struct sf_text separator = message->prefix.separator;
     const char *brace = memchr(text.data, '{', text.bytes);
+    const struct sf_text head = {text.data, brace ? (size_t)(brace - text.data) : text.bytes};
     const bool has_columns = sf_text_trim(separator).bytes > 0 || sf_text_has(separator, '\t');
-    const char *end = has_columns
-                          ? memmem(text.data, brace ? (size_t)(brace - text.data) : text.bytes,
-                                   separator.data, separator.bytes)
-                          : NULL;
-    return end ? (struct sf_text){text.data, (size_t)(end - text.data)} : (struct sf_text){0};
+    return has_columns && sf_contains(head, separator) ? separator : (struct sf_text){0};
 }
 
 /* Whether a line is the rest of a record, a comment, or one of mosquitto_sub's own messages. Logs can begin with these. */
@@ -155,9 +161,16 @@ static bool is_debris(struct sf_text text, struct sf_text topic) {
 
 static bool read_verbose(struct log_message *message, struct sf_text text) {
     static const struct sf_text empty = {"(null)", 6};
-    const struct sf_text column = find_column(text, message->prefix.separator);
-    const struct sf_text topic = {text.data, column.data ? column.bytes : find_topic_end(text)};
-    const size_t start = topic.bytes + (column.data ? message->prefix.separator.bytes : 1);
+    const struct sf_text separator = find_separator(message, text);
+    struct sf_text topic = {text.data, 0};
+    if (separator.data) {
+        const char *end = memmem(text.data, text.bytes, separator.data, separator.bytes);
+        topic.bytes = end ? (size_t)(end - text.data) : 0;
+    } else {
+        topic.bytes = find_topic_end(text, message->cli->last_word);
+    }
+    const size_t start = topic.bytes + (separator.data ? separator.bytes : 1);
+    message->has_columns = separator.data != NULL;
     if (topic.bytes == 0 || (message->form == FORM_UNKNOWN && is_debris(text, topic))) {
         return false;
     }
@@ -184,7 +197,7 @@ static bool is_word_after_time(const struct log_message *message, struct sf_text
 static enum cli_exit refuse(struct log_message *message, bool is_json) {
     static const char *const faults[] = {
         [FORM_UNKNOWN] = "this is neither JSON nor what mosquitto_sub -v prints; with --plain each "
-                         "line is a payload",
+                         "line is a payload, and --separator says what follows a topic",
         [FORM_RECORD] = "this is not what mosquitto_sub -F %j prints",
         [FORM_VERBOSE] = "this is not a topic and a payload; for payloads of several lines use "
                          "mosquitto_sub -F %j",
@@ -196,6 +209,25 @@ static enum cli_exit refuse(struct log_message *message, bool is_json) {
         message->fault = "lines end with a line feed, not with a carriage return alone";
     }
     return CLI_DATA;
+}
+
+/* The line from `at` on. */
+static struct line rest_of(const struct line *line, const char *at) {
+    const size_t start = (size_t)(at - line->text);
+    return (struct line){line->number, line->text + start, line->bytes - start};
+}
+
+/* mosquitto_sub -F '%t %j' prints a topic before the record, which has it too. Read such a record. */
+static bool follows_its_topic(struct log_message *message, struct sf_text text) {
+    const char *brace = memchr(text.data, '{', text.bytes);
+    if (!brace || brace == text.data) {
+        return false;
+    }
+    const struct line rest = rest_of(message->line, brace);
+    const struct sf_text *topic = &message->record.values[LOG_TOPIC].text;
+    return sf_text_starts_with(line_content(&rest), "{\"tst\":") &&
+           log_record_read(&message->record, &rest) == CLI_OK && is_record(message) &&
+           sf_starts_with(text, *topic);
 }
 
 /* Read what follows the prefix. */
@@ -229,6 +261,33 @@ static enum cli_exit read_message(struct log_message *message, const struct line
     return refuse(message, result == CLI_OK);
 }
 
+/* Whether the text after a time has a topic of its own. */
+static bool has_topic(struct sf_text text) {
+    return text.data[0] == '{' ? sf_text_starts_with(text, "{\"tst\":")
+                               : !strchr("[\"", text.data[0]) && sf_text_has(text, ' ');
+}
+
+/* A count of seconds before a payload can be a serial number, which is the topic. It is taken for one if it is in the
+ * future, or if the lines before it had no time. */
+static struct log_prefix read_prefix(struct log_message *message, struct sf_text text) {
+    const struct log_prefix none = {0};
+    const struct log_prefix prefix = log_prefix_read(text);
+    if (message->cli->times != TIMES_GUESSED) {
+        return message->cli->times == TIMES_ALWAYS ? prefix : none;
+    }
+    if (prefix.bytes == 0 ||
+        strspn(text.data, "0123456789") != prefix.bytes - prefix.separator.bytes) {
+        return prefix;
+    }
+    const bool is_future = prefix.time.ms[0] > clock_wall_ms() + DAY_MS;
+    const bool follows_topics = message->n_verbose > 0 && message->prefix.bytes == 0;
+    const struct sf_text rest = {text.data + prefix.bytes, text.bytes - prefix.bytes};
+    if (message->number == NUMBER_UNSEEN && (is_future || !has_topic(rest))) {
+        message->number = is_future || follows_topics ? NUMBER_IS_TOPIC : NUMBER_IS_TIME;
+    }
+    return message->number == NUMBER_IS_TOPIC ? none : prefix;
+}
+
 enum cli_exit log_message_read(struct log_message *message, const struct line *line) {
     message->line = line;
     message->topic = message->tst = (struct sf_text){0};
@@ -237,10 +296,10 @@ enum cli_exit log_message_read(struct log_message *message, const struct line *l
     if (message->form == FORM_PLAIN) {
         return take_payload(message, FORM_PLAIN, line_content(line));
     }
-    message->prefix = log_prefix_read(line_content(line));
-    const size_t start = message->prefix.bytes;
-    return read_message(message,
-                        &(struct line){line->number, line->text + start, line->bytes - start});
+    message->prefix = read_prefix(message, line_content(line));
+    const struct line rest = rest_of(line, line->text + message->prefix.bytes);
+    return follows_its_topic(message, line_content(&rest)) ? read_record(message)
+                                                           : read_message(message, &rest);
 }
 
 bool log_message_time(const struct log_message *message, struct log_time *time_out) {

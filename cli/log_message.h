@@ -23,9 +23,12 @@ enum log_form {
     FORM_PLAIN, /* --plain: a payload, whatever it looks like */
 };
 
-/* Begin with zeros and log_record_init. All texts are valid until the next line is read. */
+/* Begin with zeros, `cli` and log_record_init. All texts are valid until the next line is read. */
 struct log_message {
+    const struct cli *cli;
     enum log_form form;
+    /* What a number at the start of a line is, if it can be either. The first such line decides. */
+    enum { NUMBER_UNSEEN, NUMBER_IS_TIME, NUMBER_IS_TOPIC } number;
     size_t n_verbose; /* lines in FORM_VERBOSE so far */
     const struct line *line;
     struct log_prefix prefix;
@@ -35,6 +38,7 @@ struct log_message {
     struct sf_text topic;     /* without data: there is none */
     struct sf_text payload;
     uint64_t payload_bytes; /* as it was published */
+    bool has_columns;       /* in FORM_VERBOSE: a known separator has ended the topic */
     bool is_retained;
     bool is_incomplete;      /* mosquitto_sub has cut the payload at a NUL */
     json_t *properties;      /* names and values in turn */

@@ -28,6 +28,12 @@ struct log_prefix log_prefix_read(struct sf_text line) {
     const struct sf_text stamp = {line.data + has_brackets, line.bytes - has_brackets};
     struct log_prefix prefix = {0};
     size_t end = log_time_read_prefix(stamp, &prefix.time);
+    if (end == stamp.bytes && end > strlen(" -1200")) { /* that is a payload, not a zone */
+        const struct sf_text shorter = {stamp.data, end - strlen(" -1200")};
+        if (stamp.data[shorter.bytes] == ' ' && is_one_of(stamp.data[shorter.bytes + 1], "+-")) {
+            end = log_time_read_prefix(shorter, &prefix.time);
+        }
+    }
     if (end == 0 || end == stamp.bytes || (has_brackets && stamp.data[end] != ']')) {
         return (struct log_prefix){0};
     }
@@ -51,11 +57,32 @@ bool log_prefix_is_suspected(struct sf_text topic, struct sf_text payload) {
     const struct sf_text start = sf_text_trim(payload);
     const bool is_json = sf_text_starts_with(start, "{") || sf_text_starts_with(start, "[");
     const bool has_word_in_front = slash && memchr(topic.data, ' ', (size_t)(slash - topic.data));
-    const bool has_punctuation =
-        is_one_of(topic.data[0], "[(<") || is_one_of(topic.data[topic.bytes - 1], ":=]>|,;-'");
+    const bool has_punctuation = sf_text_has(topic, '\t') || sf_text_has(topic, ';') ||
+                                 is_one_of(topic.data[0], "[(<") ||
+                                 is_one_of(topic.data[topic.bytes - 1], ":=]>|,;-'");
     const bool hides_json = !is_json && sf_text_has(start, '{');
     const bool hides_topic =
         !is_json && !slash && sf_text_has(start, '/') && sf_text_has(start, ' ');
     return has_word_in_front || has_punctuation || hides_json || hides_topic ||
            is_like_a_time(topic);
+}
+
+const char *log_prefix_guess_separator(struct sf_text text) {
+    static const char *const separators[] = {" : ", " => ", " -> ", " = ", " | ",
+                                             " - ", " ; ",  ": ",   "; ",  ", "};
+    const char *space = memchr(text.data, ' ', text.bytes);
+    for (size_t at = 0; space && at < text.bytes && !is_one_of(text.data[at], "{[\""); at++) {
+        const struct sf_text rest = {text.data + at, text.bytes - at};
+        for (size_t i = 0; i < sizeof separators / sizeof separators[0]; i++) {
+            if (!sf_text_starts_with(rest, separators[i])) {
+                continue;
+            }
+            /* "Error: full" is a payload, and "MQT: a/b" has other text before its topic */
+            const bool ends_topic =
+                rest.data < space &&
+                (sf_text_has((struct sf_text){text.data, at}, '/') || !sf_text_has(rest, '/'));
+            return separators[i][0] == ' ' || ends_topic ? separators[i] : NULL;
+        }
+    }
+    return NULL;
 }

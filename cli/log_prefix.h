@@ -18,4 +18,7 @@ struct log_prefix log_prefix_read(struct sf_text line);
 /* Whether a topic and its payload look as if they contained other text, as in `MQT: tele/plug = {"a":1}`. */
 bool log_prefix_is_suspected(struct sf_text topic, struct sf_text payload);
 
+/* What seems to stand between the topic and the payload in `text`, such as " : ". NULL: only a space. */
+const char *log_prefix_guess_separator(struct sf_text text);
+
 #endif

@@ -10,9 +10,6 @@
 
 enum { STAMP_BYTES = 64, LEAP_YEAR = 2000, TM_YEAR_ZERO = 1900 };
 
-#define HOUR_MS INT64_C(3600000)
-#define DAY_MS  (24 * HOUR_MS)
-
 /* ---- parts of a stamp: each function gets a NUL-terminated text, and returns the end of its part ---- */
 
 static size_t count_digits(const char *text) {

@@ -8,6 +8,9 @@
 
 #include "filter/base/text.h"
 
+#define HOUR_MS INT64_C(3600000)
+#define DAY_MS  (24 * HOUR_MS)
+
 enum log_time_kind {
     TIME_NONE,
     TIME_OF_DAY,  /* 08:00:00 */

@@ -132,6 +132,10 @@ enum {
     OPTION_PUBLISHER,
     OPTION_FORMAT,
     OPTION_PLAIN,
+    OPTION_SEPARATOR,
+    OPTION_LAST_WORD,
+    OPTION_TIME,
+    OPTION_NO_TIME,
     OPTION_PAYLOAD,
     OPTION_PAYLOAD_HEX,
     OPTION_ATTR,
@@ -158,6 +162,10 @@ static const struct option long_options[] = {
     {"publisher", no_argument, NULL, OPTION_PUBLISHER},
     {"format", required_argument, NULL, OPTION_FORMAT},
     {"plain", no_argument, NULL, OPTION_PLAIN},
+    {"separator", required_argument, NULL, OPTION_SEPARATOR},
+    {"last-word", no_argument, NULL, OPTION_LAST_WORD},
+    {"time", no_argument, NULL, OPTION_TIME},
+    {"no-time", no_argument, NULL, OPTION_NO_TIME},
     {"invert-match", no_argument, NULL, 'v'},
     {"count", no_argument, NULL, 'c'},
     {"quiet", no_argument, NULL, 'q'},
@@ -183,6 +191,15 @@ static bool set_tag_key(struct cli *cli, const char *name) {
         return false;
     }
     cli->options.tag_key = name;
+    return true;
+}
+
+static bool set_separator(struct cli *cli, const char *text) {
+    if (text[0] == '\0') {
+        complain("--separator: the text is empty");
+        return false;
+    }
+    cli->separator = strcmp(text, "\\t") == 0 ? "\t" : text;
     return true;
 }
 
@@ -217,6 +234,15 @@ static bool take_option(struct cli *cli, int option, char *argument) {
         return set_format(cli, argument);
     case OPTION_PLAIN:
         cli->plain = true;
+        return true;
+    case OPTION_SEPARATOR:
+        return set_separator(cli, argument);
+    case OPTION_LAST_WORD:
+        cli->last_word = true;
+        return true;
+    case OPTION_TIME:
+    case OPTION_NO_TIME:
+        cli->times = option == OPTION_TIME ? TIMES_ALWAYS : TIMES_NEVER;
         return true;
     case 'v':
         cli->invert = true;
@@ -281,9 +307,11 @@ static const char *find_misuse(const struct cli *cli, const struct command *comm
     bool is_grep = command->run == command_grep;
     bool has_grep_option = cli->invert || cli->count || cli->quiet ||
                            cli->max_count != UINT64_MAX || cli->line_numbers || cli->plain ||
+                           cli->separator || cli->last_word || cli->times != TIMES_GUESSED ||
                            cli->file_names != NAMES_IF_SEVERAL;
     if (has_grep_option && !is_grep) {
-        return "-v, -c, -q, -m, -n, -H, -h and --plain work with grep only";
+        return "-v, -c, -q, -m, -n, -H, -h and the options for the form of a log work with grep "
+               "only";
     }
     if (cli->format && !is_grep && (!is_match || cli->jsonl)) {
         return "--format works with grep, and with match without --jsonl; rules reads \"formats\" "

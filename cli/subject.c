@@ -88,11 +88,32 @@ void subject_note_unsendable(const struct subject *subject) {
     free(text);
 }
 
+/* Whether a text can be a subscription to a topic of one level, as in hall?changed. */
+static bool has_question_mark(const char *text) {
+    return text[0] != '?' && text[strcspn(text, "?=<>'\":")] == '?';
+}
+
 /* Most subscription strings are valid expressions too, with a '?' in the first key. */
 static void note_question_mark(const char *text) {
-    if (text[strcspn(text, "?=<>'\":")] == '?') {
-        complain("note: this was read as an expression that contains a '?'; "
-                 "use --subscription for a whole subscription string");
+    const int mark = (int)strcspn(text, "?");
+    if (has_question_mark(text) && !strchr(text, '/')) {
+        complain("note: this was read as an expression that contains a '?'; for a subscription "
+                 "write $share/%s/%.*s",
+                 text + mark, mark, text);
+    } else if (has_question_mark(text)) {
+        complain(
+            "note: this was read as an expression that contains a '?'; --subscription reads it "
+            "as a subscription string, but grep then ignores its topic");
+    }
+}
+
+static void note_topic_alone(const char *text) {
+    const size_t bytes = strlen(text);
+    if (strpbrk(text, "/+#") && !strpbrk(text, "?=<>&") && !strchr(".[", text[0]) &&
+        strcspn(text, "/+#") < strcspn(text, ":")) {
+        const char *escape = text[bytes - 1] == '#' ? "%23" : text[bytes - 1] == '+' ? "%2B" : "";
+        complain("note: to select by topic alone, write %.*s%s?sql:TRUE",
+                 (int)bytes - (escape[0] != '\0'), text, escape);
     }
 }
 
@@ -119,7 +140,14 @@ static enum sf_status take_argument(struct subject *subject, const struct cli *c
     }
     subject->is_subscription = cli->subscription || looks_like_subscription(subject->sent);
     if (!subject->is_subscription) {
-        return take_expression(subject, cli, error);
+        enum sf_status status = take_expression(subject, cli, error);
+        if (status == SF_OK || status == SF_E_NOMEM || !has_question_mark(subject->sent) ||
+            strchr(".[", subject->sent[0])) {
+            return status;
+        }
+        sf_schema_free(subject->schema);
+        subject->schema = NULL;
+        subject->is_subscription = true;
     }
     if (take_subscription(subject, error) != SF_OK) {
         return error->code;
@@ -139,7 +167,9 @@ enum cli_exit subject_compile(struct subject *subject, const struct cli *cli,
     struct sf_error error;
     enum sf_status status = take_argument(subject, cli, &error);
     enum cli_exit result = status == SF_OK ? CLI_OK : refuse(subject, &error, refused);
-    if (!subject->is_subscription) {
+    if (!subject->is_subscription && result == refused) {
+        note_topic_alone(subject->sent);
+    } else if (!subject->is_subscription) {
         note_question_mark(subject->sent);
     } else if (result == CLI_OK && !cli->subscription) {
         subject->topic_filter = cut_topic_filter(subject);

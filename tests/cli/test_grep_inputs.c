@@ -91,7 +91,7 @@ static void test_forms_of_logs(void) {
     static const struct row rows[] = {
         {"L 'a/b " COLD "' 'a/c " WARM "' 'a/d ON' | F grep '.t>25'", 0, "a/c " WARM "\n"},
         {"L 'z/Living room " WARM "' | F grep 'get:.t&$topic=z/Living room'", 0, "z/Living room 30\n"},
-        {"L 'a not ready' 'b (null)' | F grep -c \"sql:\\$payload IN ('not ready', '')\"", 0, "2\n"},
+        {"L 'a not ready' 'b (null)' | F grep -c \"sql:\\$payload IN ('not ready', '')\"", 0, "2\n", "...the payload \"not ready\""},
         {"printf 'a ON\\r\\nb OFF\\r\\n' | F grep '$payload=ON'", 0, "a ON\r\n"},
         {"L 'a 1' 'b 1' 'a 1' | F grep changed", 0, "a 1\nb 1\n"},
         {"L 'a 1' 'b {' '  \"t\": 1' '}' | F grep .t=1", 65, NULL, "...for payloads of several lines"},
@@ -99,7 +99,7 @@ static void test_forms_of_logs(void) {
         {"L '{\"topic\":\"a\",\"t\":1}' | F grep -c .t=1", 0, "1\n"},
         {"L '{\"topic\":\"a\",\"payload\":1}' | F grep -c --plain .payload=1", 0, "1\n"},
         {"L 'z/Living room " WARM "  ' | F grep -c .t=30", 0, "1\n"},
-        {"L 'a 1' '\t " WARM "' | F grep -c .t=30", 0, "1\n"},
+        {"L 'a 1' '\t " WARM "' | F grep -c .t=30", 0, "1\n", "...as the topic \"<U+0009>\""},
         {"L 'my export' '{\"t\": 1}' | F grep -c .t=1", 0, "1\n"},
         {"printf 'a 1\\ra 2\\r' | F grep changed", 65, NULL, "...carriage return"},
         {"L ON OFF | F grep --plain '$payload=ON'", 0, "ON\n"},
@@ -189,6 +189,50 @@ static void test_other_text_in_front(void) {
         {"L '20260105T080000 " WARM "' | F grep -c .t=30", 0, "1\n", "...as the topic \"20260105T080000\""},
         {TASMOTA MANUAL("tasmota.log") "F grep 'tele/plug/SENSOR?changed'", 0, "08:00:00 tele/plug/SENSOR " WARM "\n"},
         {ZIGBEE MANUAL("zigbee2mqtt.log") "F grep 'z/Living room?.t>25'", 0, "[2026-01-05 08:00:00] z/Living room " WARM "\n"},
+    };
+    check_rows(rows, N_ROWS(rows));
+}
+
+/* Run grep on the file a, and again with the flag that its note names. */
+#define FOLLOW(filter) " >a; eval \"F grep $(F grep '" filter "' a 2>&1 | sed -n \"s/.*, use \\(--[a-z-]*\\( '.*'\\)*\\).*/\\1/p\") \"'\"" filter "\" a'"
+
+static void test_lines_that_can_be_read_in_two_ways(void) {
+    static const struct row rows[] = {
+        {"L 'a/t : 21' 'a/t : 30'" FOLLOW("a/t?changed"), 0, "a/t : 21\na/t : 30\n"},
+        {"L 'a/b c => " WARM "'" FOLLOW("a/b c?get:.t"), 0, "a/b c => 30\n"},
+        {"L 'a/t: -5'" FOLLOW("a/t?changed"), 0, "a/t: -5\n"},
+        {"L 'z/a 1' 'z/Living room/on 1' 'z/b c " WARM "'" FOLLOW("z/Living room/on?changed"), 0, "z/Living room/on 1\n"},
+        {"L '1501234567 1' '1501234568 1'" FOLLOW("changed"), 0, "1501234567 1\n1501234568 1\n"},
+        {"L '2190000000 1' '2190000001 1'" FOLLOW("changed"), 0, "2190000000 1\n"},
+        {"L '2190000000 " WARM "' '1501234567 " WARM "' | F grep -c changed", 0, "2\n",
+         "mosquitto_filter: note: the number at the start of line 1 is read as the topic. If it is a time, use --time\n"},
+        {"L 'a 1' '1501234567 1' '1501234568 1' | F grep -c changed", 0, "3\n", "...line 2 is read as the topic"},
+        {"L '1767600000 a 1' '1767600001.5 a 1' | F grep -c changed", 0, "1\n"},
+        {"L 'a not ready' | F grep -c --separator ' ' '$payload=not ready'", 0, "1\n"},
+        {"L 'a b\t1 2' | F grep -c --separator '\\t' '$topic=a b'", 0, "1\n"},
+        {"L 'a;1' | F grep changed", 65, NULL, "...--separator"},
+        {"F grep --separator '' changed", 64, NULL, "...the text is empty"},
+        {"L '08:00:00 -1234' '08:00:10 -1200' | F grep -c '$payload<0'", 0, "2\n"},
+        {"R 08:00:00 a/b '\"payload\":" WARM "' | sed 's/^/08:00:00 : a\\/b : /' | F grep -c .t=30", 0, "1\n"},
+        {"R 08:00:00 a/b '\"payload\":" WARM "' | sed 's/^/other /' | F grep -c .topic=a/b", 0, "1\n"},
+        {"L 'a 1' | gzip | F grep changed", 65, NULL, "mosquitto_filter: line 1: this is compressed; pipe it through zcat\n"},
+        {"L 'a 1' | F grep '$qos=0'", 1, NULL, "...these lines have no $qos"},
+        {"L 1 | F grep '$topic=a'", 1, NULL, "...these lines have no $topic"},
+    };
+    check_rows(rows, N_ROWS(rows));
+}
+
+#define ROOMS "L 'hall 1' 'yard 2' 'hall 1' 'z/a 3' >a; "
+/* Run grep with what its note says to write. */
+#define REWRITTEN(argument) "F grep \"$(F grep '" argument "' a 2>&1 | sed -n 's/.*note:.* write //p' | head -n 1)\" a"
+
+static void test_topics_in_the_argument(void) {
+    static const struct row rows[] = {
+        {ROOMS "F grep 'hall?changed' a", 0, "hall 1\n"},
+        {ROOMS "F grep --subscription 'hall?changed' a", 0, "hall 1\nyard 2\nz/a 3\n"},
+        {ROOMS "F grep 'hall?every:0s' a", 2, NULL, "...a time is between"},
+        {ROOMS REWRITTEN("z/#"), 0, "z/a 3\n"},
+        {ROOMS REWRITTEN("yard?sql:$payload > 0"), 0, "yard 2\n"},
     };
     check_rows(rows, N_ROWS(rows));
 }
@@ -312,6 +356,8 @@ int main(int argc, char **argv) {
         TEST(test_times_in_front),
         TEST(test_what_follows_a_time),
         TEST(test_other_text_in_front),
+        TEST(test_lines_that_can_be_read_in_two_ways),
+        TEST(test_topics_in_the_argument),
         TEST(test_get_prints_text),
         TEST(test_what_mosquitto_sub_prints),
         TEST(test_hints),
