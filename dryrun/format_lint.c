@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dryrun/format_lint.h"
 
+#include <stdio.h>
+
 static bool is_for_sparkplug(const char *topic_filter) {
     const char *start = strstr(topic_filter, "spBv1.0/");
     return start == NULL ? strcmp(topic_filter, "#") == 0 : strstr(start, "/STATE/") == NULL;
@@ -13,6 +15,29 @@ static bool gets_one_metric(const struct sf_filter *filter, const struct sf_deli
                                ".metrics.");
 }
 
+static bool reads_fields(const struct sf_filter *filter) {
+    const struct sf_delivery *options = sf_filter_delivery(filter);
+    bool reads = sf_filter_path(filter, 0, NULL) != NULL;
+    for (size_t i = 0; options != NULL && i < options->starts[SF_N_LISTS] && !reads; i++) {
+        bool is_property;
+        reads = sf_text_starts_with(sf_filter_field_name(filter, options->slots[i], &is_property), ".") && !is_property;
+    }
+    return reads;
+}
+
+static void note_no_format(const char *topic_filter, const struct sf_filter *filter, sf_write_fn *write, void *user) {
+    enum { LONGEST_MOUNT_POINT = 200 };
+    const char *start = strstr(topic_filter, "spBv1.0/");
+    char note[LONGEST_MOUNT_POINT + 200];
+    if (start != NULL && start - topic_filter <= LONGEST_MOUNT_POINT && reads_fields(filter)) {
+        snprintf(note, sizeof note,
+                 "Sparkplug messages have no fields until the operator adds {\"topic\": \"%.*sspBv1.0/#\", "
+                 "\"format\": \"sparkplug\"} to \"formats\" in the config_file",
+                 (int)(start - topic_filter), topic_filter);
+        write(user, note, strlen(note));
+    }
+}
+
 void format_lint(const struct format_topics *topics, const char *topic_filter, const struct sf_filter *filter,
                  sf_write_fn *write, void *user) {
     static const char host[] =
@@ -20,7 +45,11 @@ void format_lint(const struct format_topics *topics, const char *topic_filter, c
         "Other clients can add get:. to receive JSON";
     static const char every[] = "a Sparkplug message has only the metrics that changed, so every: loses updates. "
                                 "Add partial, or get: a single metric, such as get:.metrics.Temp";
-    if (!format_topics_overlap(topics, topic_filter) || !is_for_sparkplug(topic_filter)) {
+    if (!is_for_sparkplug(topic_filter)) {
+        return;
+    }
+    if (!format_topics_overlap(topics, topic_filter)) {
+        note_no_format(topic_filter, filter, write, user);
         return;
     }
     const struct sf_delivery *options = sf_filter_delivery(filter);

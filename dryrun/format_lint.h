@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * format_lint: filters on Sparkplug topics that are valid, but can do harm. */
+ * format_lint: filters on Sparkplug topics that are valid, but can do harm, or need a format that is missing. */
 #ifndef DRYRUN_FORMAT_LINT_H
 #define DRYRUN_FORMAT_LINT_H
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/report/replacements.h"
 
+#include "filter/host.h"
 #include "plugin/broker/broker.h"
 #include "plugin/store/subscription_text.h"
 #include "util/text_hash.h"
@@ -10,7 +11,8 @@
 #include <string.h>
 
 enum {
-    NOTE_BYTES = 768,    /* a note that would be longer does not spell out the subscriptions */
+    NOTE_BYTES = 768,
+    WAY_BYTES = 660,     /* a way out that would be longer does not spell out the subscriptions */
     MOST_OF_CLIENT = 20, /* notes between two TICKs */
 };
 
@@ -18,7 +20,8 @@ enum {
 
 static uint32_t hash_of(const struct replacements *replacements, const struct mosquitto *client, const char *text) {
     uint32_t id_hash = mosquitto_client_id_hashv(client);
-    return text_hash(id_hash + replacements->connections[id_hash % REPLACEMENTS_CLIENTS], text);
+    uint32_t connection = replacements->connections[id_hash % REPLACEMENTS_CLIENTS];
+    return text_hash(id_hash + (connection << 8), text); /* the lowest byte is mixed with that of the text */
 }
 
 /* Remember whether the client is subscribed to `text` without a filter. Returns whether it was. */
@@ -43,51 +46,52 @@ void replacements_unsubscribed(struct replacements *replacements, const struct m
 
 /* ---- notes ---- */
 
-/* The subscription to `text` with `filter` in the share group `name`. New. NULL: `text` is in a group already. */
-static char *set_apart(const char *name, const char *text, const struct sf_filter *filter) {
-    return share_topic_offset(text) != 0 ? NULL : subscription_entry(name, text, sf_filter_text(filter, NULL));
+static size_t count_gets(const struct sf_filter *filter) {
+    const struct sf_delivery *options = filter == NULL ? NULL : sf_filter_delivery(filter);
+    return options == NULL ? 0 : sf_delivery_n(options, SF_LIST_GET);
 }
 
-static void write_for_two_filters(char note[NOTE_BYTES], const char *text, const struct sf_filter *old,
-                                  const struct sf_filter *filter) {
-    static const char start[] = "it has replaced the client's other filter for this topic filter. To have both,";
-    char *a = set_apart("a", text, old);
-    char *b = set_apart("b", text, filter);
+bool replacements_gets_differ(const struct sf_filter *one, const struct sf_filter *other) {
+    const size_t n = count_gets(one);
+    if (n == 0 || n != count_gets(other)) {
+        return n != count_gets(other);
+    }
+    const struct sf_delivery *a = sf_filter_delivery(one);
+    const struct sf_delivery *b = sf_filter_delivery(other);
+    return memcmp(a->slots + a->starts[SF_LIST_GET], b->slots + b->starts[SF_LIST_GET], n * sizeof *a->slots) != 0;
+}
+
+/* Write how share names keep two subscriptions to `text` apart. `second` is NULL if one of them has no filter. */
+static void write_share_names(char way[WAY_BYTES], const char *text, const struct sf_filter *first,
+                              const struct sf_filter *second) {
+    char *a = subscription_entry("a", text, sf_filter_text(first, NULL));
+    char *b = second == NULL ? strdup(text) : subscription_entry("b", text, sf_filter_text(second, NULL));
     if (a == NULL || b == NULL ||
-        snprintf(note, NOTE_BYTES, "%s subscribe to %s and %s, with names instead of a and b that no other client uses",
-                 start, a, b) >= NOTE_BYTES) {
-        snprintf(note, NOTE_BYTES, "%s join them with OR", start);
+        snprintf(way, WAY_BYTES,
+                 "use a second connection. Or subscribe to %s and %s, with share names that no other client uses; but "
+                 "a share name gets no retained messages, and does not work on a listener with a mount_point",
+                 a, b) >= WAY_BYTES) {
+        snprintf(way, WAY_BYTES, "use a second connection");
     }
     free(a);
     free(b);
 }
 
-/* `gone` names the subscription that was replaced: the one with `filter`, or the one without. */
-static void write_for_one_filter(char note[NOTE_BYTES], const char *text, const char *gone,
-                                 const struct sf_filter *filter) {
-    char *a = set_apart("a", text, filter);
-    if (a == NULL ||
-        snprintf(note, NOTE_BYTES,
-                 "it has replaced the client's %s for this topic filter. To have both, write the filter as %s, with a "
-                 "name instead of a that no other client uses",
-                 gone, a) >= NOTE_BYTES) {
-        snprintf(note, NOTE_BYTES,
-                 "it has replaced the client's %s for this topic filter. To have both, give each its own share name",
-                 gone);
-    }
-    free(a);
-}
-
 static void add_note(struct replacements *replacements, const struct mosquitto *client, const char *text,
                      const struct sf_filter *filter, const struct sf_filter *old) {
-    char note[NOTE_BYTES];
-    if (filter == NULL) {
-        write_for_one_filter(note, text, "filter", old);
-    } else if (old == NULL) {
-        write_for_one_filter(note, text, "unfiltered subscription", filter);
-    } else {
-        write_for_two_filters(note, text, old, filter);
+    char way[WAY_BYTES] = "give each its own share name";
+    if (replacements_gets_differ(filter, old)) {
+        snprintf(way, sizeof way, "%s",
+                 count_gets(filter) > 0 && count_gets(old) > 0
+                     ? REPLACEMENTS_ONE_GET
+                     : "use a second connection, because get: holds for all that a client gets on these topics");
+    } else if (share_topic_offset(text) == 0) {
+        write_share_names(way, text, old == NULL ? filter : old, old == NULL ? NULL : filter);
     }
+    const char *gone = filter == NULL ? "filter" : "other filter";
+    char note[NOTE_BYTES];
+    snprintf(note, sizeof note, "it has replaced the client's %s for this topic filter. To have both, %s",
+             old == NULL ? "unfiltered subscription" : gone, way);
     char *entry = filter == NULL ? strdup(text) : subscription_entry(NULL, text, sf_filter_text(filter, NULL));
     if (entry != NULL) {
         note_queue_add(replacements->notes, mosquitto_client_id(client), entry, note,

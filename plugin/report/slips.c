@@ -15,6 +15,7 @@
 #include "plugin/store/subscriptions.h"
 #include "util/clock.h"
 #include "util/text_hash.h"
+#include "util/topics.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -25,6 +26,7 @@ enum {
     NOTE_BYTES = 768,
     MOST_WORK = 60000, /* between two TICKs: a few ms, as a payload is read several times */
     LEAST_WORK = 1000, /* for a short payload */
+    OVERLAP_WORK = 10, /* to compare two subscriptions */
     FIRST_MS =
         3000, /* messages that come so early may be retained ones, and another may follow that satisfies the filter */
     MOST_TIPS = 100, /* of all clients between two TICKs */
@@ -83,7 +85,7 @@ static bool has_judged(const struct subscription *subscription) {
     return (uint32_t)subscription_dropped(subscription) != subscription->unjudged;
 }
 
-/* ---- the tip about the dot: most filters on User Properties are right, so only readers of notes get it ---- */
+/* ---- tips: most filters that get one are right, so only readers of notes do ---- */
 
 static void give_tip(struct slips *slips, const struct subscription *subscription) {
     if (++slips->n_tips > MOST_TIPS || subscription->state != SUBSCRIPTION_HELD ||
@@ -166,8 +168,9 @@ static bool is_other_node(const struct slips *slips, const struct subscription *
 static void note_format(struct slips *slips, const struct subscription *subscription) {
     const struct format_topics *topics = decoding_formats()->topics;
     const char *topic = section_topic(subscription->section);
-    if (subscription->takes_all || !format_topics_overlap(topics, topic) || is_other_node(slips, subscription) ||
-        ++slips->n_tips > MOST_TIPS) {
+    const bool has_format = format_topics_overlap(topics, topic);
+    if (subscription->takes_all || (!has_format && strstr(topic, "spBv1.0/") == NULL) ||
+        is_other_node(slips, subscription) || ++slips->n_tips > MOST_TIPS) {
         return;
     }
     char *entry = entry_of(subscription);
@@ -176,9 +179,41 @@ static void note_format(struct slips *slips, const struct subscription *subscrip
                         .entry = entry,
                         .audience = subscription->terms.default_number == 0 ? EVERYBODY : NOTE_FOR_OPERATOR};
     format_lint(topics, topic, subscription->terms.filter, add_note, &slip);
-    if (slips->settings->per_topic && subscription->remembers) {
+    if (has_format && slips->settings->per_topic && subscription->remembers) {
         format_lint_per_topic(topic, subscription->terms.filter, add_note, &slip);
     }
+    free(entry);
+}
+
+/* Another subscription of the client's own that has a different get: for some of these topics. NULL: there is none. */
+static const struct subscription *find_other_get(struct slips *slips, const struct subscription *subscription) {
+    const char *topic = section_topic(subscription->section);
+    const struct subscription *s = subscription->session->subscriptions;
+    for (; s != NULL && slips->work <= MOST_WORK; s = s->next_of_session) {
+        slips->work += OVERLAP_WORK;
+        if (s->has_value && s->state == SUBSCRIPTION_HELD && s->terms.default_number == 0 &&
+            topic_filters_overlap(topic, section_topic(s->section)) &&
+            replacements_gets_differ(s->terms.filter, subscription->terms.filter)) {
+            return s;
+        }
+    }
+    return NULL;
+}
+
+/* With different topic filters this may be meant, because the more specific one decides. Then only the client is told. */
+static void note_other_get(struct slips *slips, const struct subscription *subscription) {
+    const struct subscription *other = find_other_get(slips, subscription);
+    if (other == NULL) {
+        return;
+    }
+    const bool is_same = strcmp(section_topic(other->section), section_topic(subscription->section)) == 0;
+    char *entry = entry_of(subscription);
+    struct slip slip = {.slips = slips,
+                        .client_id = subscription->session->id,
+                        .entry = entry,
+                        .audience = is_same ? EVERYBODY : NOTE_FOR_CLIENT};
+    write_note(&slip, "another subscription of this client has a different get:, and on a topic of both, both will "
+                      "carry the same value. To have both values, " REPLACEMENTS_ONE_GET);
     free(entry);
 }
 
@@ -220,9 +255,11 @@ static bool is_patient(const struct sf_filter *filter) {
 
 /* The messages are gone, so nobody knows what their values were. */
 static void tell_other_values(struct slip *slip, const struct sf_filter *filter) {
-    bool reads_payload = sf_filter_path(filter, 0, NULL) != NULL;
-    write_note(slip, "no message has matched so far, which may be right. Letter case matters%s",
-               reads_payload ? "; if a field is a list, [*] after it stands for any element" : "");
+    bool reads_path = sf_filter_path(filter, 0, NULL) != NULL;
+    bool reads_all = strstr(sf_filter_text(filter, NULL), "$payload") != NULL;
+    write_note(slip, "no message has matched so far, which may be right. Letter case matters%s%s",
+               reads_all ? ", and so do quotes around the payload; only sql: takes 0.0 for 0" : "",
+               reads_path ? "; if a field is a list, [*] after it stands for any element" : "");
 }
 
 static void tell_silence(struct slip *slip, const struct section *section) {
@@ -262,6 +299,9 @@ void slips_begin(struct slips *slips, struct subscription *subscription) {
     subscription->watched = is_own ? SLIPS_WATCHED : 0;
     subscription->unjudged = (uint32_t)subscription_dropped(subscription);
     note_format(slips, subscription);
+    if (is_own && subscription->has_value && subscription->session->n_values > 1) {
+        note_other_get(slips, subscription);
+    }
     if (slips->readers[subscription->session->hash % SLIPS_READERS]) {
         give_tip(slips, subscription);
     }
@@ -350,7 +390,6 @@ static void explain(struct slip *slip, const struct subscription *subscription, 
     const struct sf_filter *filter = subscription->terms.filter;
     note_missing(slip, subscription, message, check, true);
     property_lint(filter, message, has_property, check->properties, add_note, slip);
-    sf_filter_write_value_note(filter, message, add_note, slip);
     const char *fault = sf_message_decoding_fault(message);
     if (slip->n == 0 && fault != NULL) {
         write_note(slip, "a message could not be decoded: %s", fault);

@@ -72,8 +72,8 @@ void slips_note_value(struct slips *slips, const struct subscription *subscripti
 void slips_watch(struct slips *slips, struct subscription *subscription, struct sf_message *message,
                  const struct mosquitto_evt_acl_check *check);
 
-/* The filter of a subscription delivers its first message. If that is because a list is compared as a whole, as in
- * .tags!=a, it will deliver all others too. It can be called in the middle of a delivery. */
+/* The filter of a subscription delivers its first message. If that is because of the form of a value, as with a list
+ * in .tags!=a, it will deliver all others too. It can be called in the middle of a delivery. */
 void slips_first_delivery(struct slips *slips, const struct subscription *subscription, struct sf_message *message);
 
 /* Send the notes. Call this at each TICK. */

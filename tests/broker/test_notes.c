@@ -56,7 +56,7 @@ static void test_probable_mistakes(void) {
     } rows[] = {
         {"t?payload.temp>25", "in a JSON payload is .temp"},
         {"t?sql:location = \"roomA\"", "a text is written 'roomA'"},
-        {"t?room='a'", "the quotes are part of the value 'a'"},
+        {"t?room='a'", "key=value needs none; write room=a"},
         {"t?SELECT a=1", "sql: in front makes it SQL"},
         {"t ?.a=1", "write t?.a=1"},
         {" $share/w/t?.a=2", "write $share/w/t?.a=2"},
@@ -82,9 +82,36 @@ static void test_probable_mistakes(void) {
     }
 }
 
+static void test_natural_tries(void) {
+    static const struct {
+        const char *subscription, *note;
+    } rows[] = {
+        {"t?$retain=false", "subscribe with Retain Handling 2"},
+        {"spBv1.0/%23?get:.metrics.Temp",
+         "adds {\"topic\": \"spBv1.0/#\", \"format\": \"sparkplug\"}"},
+        {"site/spBv1.0/%23?.metrics.Temp>1", "adds {\"topic\": \"site/spBv1.0/#\""},
+        {"t?$payload=0", "write sql:$payload = 0"},
+    };
+    struct broker *broker = start_plugin("");
+    struct client *reader = open_with_notes(broker, "reader");
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        subscribe(reader, rows[i].subscription, 1);
+        const char *note = next_note(reader);
+        CHECK(strstr(note, rows[i].note) != NULL, "%s: '%s'", rows[i].subscription, note);
+        client_unsubscribe(reader, "t");
+    }
+    CHECK(broker_log_count(broker, "\"formats\"") == 2, "the operator must add the format");
+}
+
 static void test_other_filters_have_none(void) {
-    static const char *const subscriptions[] = {"t?temp>25", "t?sql:a = 'b'",   "t?tag:a||b",
-                                                "t?.a=1",    "t?selected=true", "t"};
+    static const char *const subscriptions[] = {"t?temp>25",
+                                                "t?sql:a = 'b'",
+                                                "t?tag:a||b",
+                                                "t?.a=1",
+                                                "t?selected=true",
+                                                "spBv1.0/%23?every:1m",
+                                                "spBv1.0/STATE/a?.online=true",
+                                                "t"};
     struct broker *broker = start_plugin(FROM_MESSAGES);
     struct client *reader = open_with_notes(broker, "reader");
     for (size_t i = 0; i < N_ROWS(subscriptions); i++) {
@@ -439,11 +466,13 @@ static void test_a_second_filter_for_the_same_topic_filter(void) {
     subscribe(reader, "h/+/climate?sql:.humidity < 20 OR .unit = 'a/b'", 1);
     char note[1000];
     snprintf(note, sizeof note, "%s", next_note(reader));
-    CHECK(strstr(note, "it has replaced the client's other filter") != NULL, "%s", note);
+    CHECK(strstr(note, "it has replaced the client's other filter") &&
+              strstr(note, "no retained messages") && strstr(note, "mount_point"),
+          "%s", note);
 
     char *first = strstr(note, "$share/a?"); /* the advice does what it says */
     char *second = strstr(note, " and $share/b?");
-    char *end = strstr(note, ", with names");
+    char *end = strstr(note, ", with share names");
     CHECK(first != NULL && second != NULL && end != NULL, "%s", note);
     *second = '\0';
     *end = '\0';
@@ -478,7 +507,7 @@ static void test_with_and_without_a_filter(void) {
         char note[1000];
         snprintf(note, sizeof note, "%s", next_note(reader));
         char *advice = strstr(note, "$share/a?");
-        char *end = strstr(note, ", with a name");
+        char *end = strstr(note, " and h/+/t, with share names");
         REQUIRE(strstr(note, rows[i].note) && advice && end, "%s: %s", rows[i].second, note);
         *end = '\0';
         client_disconnect(reader);
@@ -501,6 +530,70 @@ static void test_with_and_without_a_filter_in_one_group(void) {
     subscribe(reader, "$share/g/t", 1);
     subscribe(reader, "$share/g/t?.v>25", 1);
     CHECK(strstr(next_note(reader), "give each its own share name"), "%s", first_note(reader));
+}
+
+/* Share names would give both subscriptions the same value. */
+static void test_two_different_gets(void) {
+    struct broker *broker = start_plugin("");
+    struct client *writer = client_open(broker, "writer");
+    struct client *reader = open_with_notes(broker, "reader");
+    subscribe(reader, "gw", 1);
+    subscribe(reader, "gw?get:.power", 1);
+    CHECK(!strstr(next_note(reader), "$share") && strstr(first_note(reader), "second connection"),
+          "%s", first_note(reader));
+    subscribe(reader, "gw?get:.soc", 1);
+    const char *example = strstr(next_note(reader), "as in ");
+    REQUIRE(example && !strstr(first_note(reader), "$share"), "%s", first_note(reader));
+    char advice[100];
+    example += strlen("as in ");
+    snprintf(advice, sizeof advice, "gw?%.*s", (int)strcspn(example, " ") - 1, example);
+    struct client *follower = client_open(broker, "follower");
+    subscribe(follower, advice, 1);
+    publish_json(writer, "gw", "{\"power\":-52,\"x\":1}");
+    publish_json(writer, "gw", "{\"power\":-60,\"soc\":81}");
+    CHECK_ARRIVED(follower, writer, "{\"power\":-52} {\"power\":-60,\"soc\":81}");
+
+    struct client *nodes = open_with_notes(broker, "nodes");
+    subscribe(nodes, "$share/a?get:.power&.power>0/gw", 1);
+    subscribe(nodes, "$share/b?get:.power&.power<0/gw", 1);
+    subscribe(nodes, "other?get:.soc", 1);
+    await_last_note(broker);
+    CHECK(client_fence(nodes, nodes) == 0, "%s", first_note(nodes));
+    subscribe(nodes, "$share/c?get:.soc/gw", 1);
+    CHECK(strstr(next_note(nodes), "both will carry the same value"), "%s", first_note(nodes));
+    subscribe(nodes, "%2B?get:.v", 1);
+    CHECK(strstr(next_note(nodes), "both will carry the same value"), "%s", first_note(nodes));
+    CHECK(broker_log_count(broker, "the same value") == 1,
+          "overlapping topic filters may be meant");
+}
+
+static void test_numbers_and_quotes_in_a_bare_payload(void) {
+    struct broker *broker = start_plugin(FROM_MESSAGES);
+    struct client *writer = client_open(broker, "writer");
+    subscribe(client_open(broker, "zero"), "n?$payload!=0", 1);
+    publish_json(writer, "n", "0.000");
+    CHECK(broker_await_log(broker, "write sql:$payload <> 0"), "a number as text");
+    struct client *reader = open_with_notes(broker, "reader");
+    subscribe(reader, "q?$payload>25", 1);
+    publish_json(writer, "q", "\"30\"");
+    CHECK(strstr(next_note(reader), "the payload is in quotes"), "%s", first_note(reader));
+}
+
+/* The count of connections must not cancel a difference in the first letter. */
+static void test_other_topics_after_a_reconnect_replace_nothing(void) {
+    struct broker *broker = start_plugin("");
+    struct client *reader = keep(broker, "reader");
+    for (int i = 0; i < 8; i++) {
+        char topic[20];
+        for (int k = 0; k < 8; k++) {
+            snprintf(topic, sizeof topic, "%d/temp%s", k, i % 2 == 0 ? "" : "?.v>5");
+            subscribe(reader, topic, 1);
+        }
+        client_disconnect(reader);
+        client_reconnect(reader);
+    }
+    await_last_note(broker);
+    CHECK(broker_log_count(broker, "it has replaced") == 0, "log");
 }
 
 static void test_adding_or_removing_a_filter_on_purpose(void) {
@@ -590,6 +683,7 @@ static void test_one_client_cannot_fill_the_log_or_the_list(void) {
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_probable_mistakes),
+        TEST(test_natural_tries),
         TEST(test_other_filters_have_none),
         TEST(test_a_filter_of_an_mqtt_3_client),
         TEST(test_a_forgotten_dot),
@@ -609,6 +703,9 @@ int main(int argc, char **argv) {
         TEST(test_a_second_filter_for_the_same_topic_filter),
         TEST(test_with_and_without_a_filter),
         TEST(test_with_and_without_a_filter_in_one_group),
+        TEST(test_two_different_gets),
+        TEST(test_numbers_and_quotes_in_a_bare_payload),
+        TEST(test_other_topics_after_a_reconnect_replace_nothing),
         TEST(test_adding_or_removing_a_filter_on_purpose),
         TEST(test_replacing_a_filter_on_purpose),
         TEST(test_nobody_else_sees_them),
