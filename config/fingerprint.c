@@ -29,6 +29,7 @@ uint32_t config_fingerprint(const struct settings *settings, const struct rules 
         live->max_filters_per_client,
         live->max_searches_per_client,
         live->max_operators_per_client,
+        settings->max_arrangements_per_user,
         settings->strict_integers,
         settings->max_payload_bytes,
         settings->max_topics_per_client,

@@ -50,6 +50,8 @@ struct settings {
     size_t max_waiting_bytes_per_client;
     size_t max_waiting_bytes;
 
+    size_t max_arrangements_per_user; /* of wildcards, that its clients were the first to need; 0: no limit */
+
     size_t max_retained_bytes; /* that the filters of one client read in one turn of the broker's loop; 0: no limit */
     size_t max_birth_bytes;    /* of all Sparkplug alias tables; 0: no limit */
     bool per_topic;            /* per: never joins topics */

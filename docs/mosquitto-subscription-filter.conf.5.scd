@@ -66,6 +66,11 @@ The configuration of a new installation sets *mqtt3* and *retained* to *filter*.
 *plugin_opt_max_operators_per_client* _number_
 	The same for operators. Default: 10000.
 
+*plugin_opt_max_arrangements_per_user* _number_
+	How many arrangements of wildcards the clients of one user name may introduce. _a/+_ and _b/+_ have one arrangement, _a/b/+_ has
+	another. Each takes up to three sessions of *global_max_clients*. Anonymous clients count as one user. 0: only the total of 10000
+	applies. Default: 1000.
+
 *plugin_opt_max_topics_per_client* _number_
 	How many topics, or values of *per:*, the filters of a client may remember for delivery options such as *every:1m*. Beyond that, messages arrive at
 	once, and *silent:* and *becomes:*_time_ watch no further topics. 0: no limit, here and below. Default: 100000.

@@ -20,4 +20,13 @@ static inline uint32_t text_hash(uint32_t hash, const char *text) {
     return text_hash_add(hash, 0xFF);
 }
 
+/* A hash of the first 256 bytes of a name. Clients can choose names of 65,535 bytes. */
+static inline uint32_t text_hash_name(const char *name) {
+    uint32_t hash = TEXT_HASH_START;
+    for (int i = 0; i < 256 && name[i] != '\0'; i++) {
+        hash = text_hash_add(hash, (uint8_t)name[i]);
+    }
+    return hash;
+}
+
 #endif

@@ -17,16 +17,19 @@ enum {
     LOGGED = 5,    /* refusals of one client within … */
     WINDOW_S = 10, /* … this time */
     MALFORMED_WINDOW_S = 600,
-    SUBSCRIPTION_BYTES = 4096, /* kept of a subscription: longer ones are cut */
+    KEPT_BYTES = 4096, /* of a subscription or identifier: longer ones are cut */
 };
 
 /* ---- the list ---- */
 
+/* Never cuts in the middle of a character. */
+static size_t kept_bytes(const char *text) {
+    return sf_utf8_valid_bytes(text, strnlen(text, KEPT_BYTES));
+}
+
 /* NULL: out of memory. */
 static struct refusal *new_refusal(const char *client_id, const char *subscription, const struct sf_error *error) {
-    size_t id_bytes = strlen(client_id);
-    /* never cut in the middle of a character */
-    size_t subscription_bytes = sf_utf8_valid_bytes(subscription, strnlen(subscription, SUBSCRIPTION_BYTES));
+    size_t id_bytes = kept_bytes(client_id), subscription_bytes = kept_bytes(subscription);
     struct refusal *refusal = calloc(1, sizeof *refusal + id_bytes + subscription_bytes + 2);
     if (refusal == NULL) {
         return NULL;
@@ -78,7 +81,7 @@ void refusals_tick(struct refusals *refusals, time_t now_s) {
 
 /* Whether one more refusal of this client goes to the log. */
 static bool may_log(struct refusals *refusals, const char *id) {
-    uint32_t hash = text_hash(TEXT_HASH_START, id);
+    uint32_t hash = text_hash_name(id);
     struct refusals_client *client = &refusals->clients[hash % REFUSALS_CLIENTS];
     time_t now_s = clock_wall_s();
     if (client->count > 0 && (client->hash != hash || is_over(client, now_s))) {

@@ -25,8 +25,8 @@ enum {
 struct refusal {
     time_t at_s;
     struct sf_error error; /* code SF_OK: the expression is valid, and only `error.text` is set */
-    char *client;          /* in `text`, NUL-terminated */
-    char *subscription;    /* in `text`, NUL-terminated; a long one is cut */
+    char *client;          /* in `text`, NUL-terminated; a long one is cut */
+    char *subscription;    /* the same */
     char text[];
 };
 

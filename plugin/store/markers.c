@@ -108,20 +108,46 @@ static struct pattern *find_pattern(struct markers *markers, const char *topic_f
     return pattern;
 }
 
+static size_t count_of(const struct map *counts, uintptr_t maker) {
+    return maker == 0 ? 0 : (uintptr_t)map_get(counts, (const void *)maker, NULL);
+}
+
+/* `change` is 1 or -1. For 1, call map_reserve first. */
+static void change_count(struct map *counts, uintptr_t maker, int change) {
+    if (maker == 0) {
+        return;
+    }
+    uintptr_t count = count_of(counts, maker) + (uintptr_t)change;
+    if (count == 0) {
+        map_remove(counts, (const void *)maker, NULL);
+    } else {
+        (void)!map_put(counts, (const void *)maker, NULL, (void *)count);
+    }
+}
+
+static void charge(struct markers *markers, const struct pattern *pattern, int change) {
+    change_count(&markers->of_clients, pattern->maker.client, change);
+    change_count(&markers->of_users, pattern->maker.user, change);
+}
+
 /* Add the pattern that find_pattern has not found. NULL: out of memory. */
-static struct pattern *new_pattern(struct markers *markers, const void *maker) {
+static struct pattern *new_pattern(struct markers *markers, const struct marker_maker *maker) {
     size_t bytes = strlen(markers->scratch.text);
     struct pattern *pattern = calloc(1, sizeof *pattern + bytes + 1);
-    if (pattern == NULL) {
+    if (pattern == NULL || !map_reserve(&markers->of_clients) || !map_reserve(&markers->of_users)) {
+        free(pattern);
         return NULL;
     }
     memcpy(pattern->text, markers->scratch.text, bytes);
-    pattern->maker = maker;
     pattern->in_table = true;
     HASH_ADD_KEYPTR(hh, markers->patterns, pattern->text, bytes, pattern);
     if (!pattern->in_table) {
         free(pattern);
         return NULL;
+    }
+    if (maker != NULL) {
+        pattern->maker = *maker;
+        charge(markers, pattern, 1);
     }
     return pattern;
 }
@@ -131,33 +157,28 @@ static void free_unused_patterns(struct markers *markers) {
     HASH_ITER(hh, markers->patterns, pattern, next) {
         if (pattern->sessions[MARKER_BEGIN] == NULL && pattern->sessions[MARKER_END] == NULL &&
             pattern->sessions[MARKER_GROUP] == NULL) {
+            charge(markers, pattern, -1);
             HASH_DEL(markers->patterns, pattern);
             free(pattern);
         }
     }
 }
 
-enum markers_room markers_room_for(struct markers *markers, const char *topic_filter, const void *maker,
-                                   uint32_t most) {
+enum markers_room markers_room_for(struct markers *markers, const char *topic_filter, struct marker_maker maker,
+                                   size_t most_of_user) {
     if (!reserve_for(markers, topic_filter)) {
         return MARKERS_NO_MEMORY;
     }
     if (find_pattern(markers, topic_filter) != NULL) {
         return MARKERS_ROOM;
     }
-    uint32_t made = 0;
-    for (const struct pattern *pattern = markers->patterns; pattern != NULL; pattern = pattern->hh.next) {
-        made += maker != NULL && pattern->maker == maker;
+    if (count_of(&markers->of_clients, maker.client) >= MARKERS_MAX_OF_CLIENT) {
+        return MARKERS_CLIENT_FULL;
     }
-    return HASH_COUNT(markers->patterns) >= MARKERS_MAX_PATTERNS ? MARKERS_FULL
-           : made >= most                                        ? MARKERS_TOO_MANY
-                                                                 : MARKERS_ROOM;
-}
-
-void markers_forget_maker(struct markers *markers, const void *maker) {
-    for (struct pattern *pattern = markers->patterns; pattern != NULL; pattern = pattern->hh.next) {
-        pattern->maker = pattern->maker == maker ? NULL : pattern->maker;
+    if (most_of_user != 0 && count_of(&markers->of_users, maker.user) >= most_of_user) {
+        return MARKERS_USER_FULL;
     }
+    return HASH_COUNT(markers->patterns) >= MARKERS_MAX_PATTERNS ? MARKERS_FULL : MARKERS_ROOM;
 }
 
 /* ---- hidden sessions ---- */
@@ -237,6 +258,8 @@ void markers_remove_unused(struct markers *markers) {
 
 void markers_deinit(struct markers *markers) {
     end_sessions(markers, true, free_session);
+    map_deinit(&markers->of_clients);
+    map_deinit(&markers->of_users);
     text_buffer_deinit(&markers->scratch);
 }
 
@@ -282,7 +305,7 @@ static char *subscribed_text(struct markers *markers, enum marker_kind kind, con
 }
 
 struct hidden_session *marker_add(struct markers *markers, enum marker_kind kind, const char *topic_filter,
-                                  uint32_t group, const void *maker) {
+                                  uint32_t group, const struct marker_maker *maker) {
     if (!reserve_for(markers, topic_filter)) {
         return NULL;
     }

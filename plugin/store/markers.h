@@ -19,6 +19,7 @@
 #define PLUGIN_MARKERS_H
 
 #include "plugin/store/client_set.h"
+#include "util/map.h"
 #include "util/table.h"
 #include "util/text_buffer.h"
 
@@ -28,8 +29,12 @@
 
 struct mosquitto;
 
-#define MARKERS_USERNAME     "subscription-filter" /* of the hidden sessions */
-#define MARKERS_MAX_PATTERNS 1000                  /* each needs up to three hidden sessions */
+#define MARKERS_USERNAME "subscription-filter" /* of the hidden sessions */
+
+enum {
+    MARKERS_MAX_PATTERNS = 10000, /* each needs up to three hidden sessions */
+    MARKERS_MAX_OF_CLIENT = 16,
+};
 
 enum marker_kind {
     MARKER_BEGIN, /* before the first subscription with a filter */
@@ -40,9 +45,15 @@ enum marker_kind {
 
 struct hidden_session;
 
+/* Who needed a pattern first. It counts against their limits as long as it exists. Each is a number; 0: nobody. */
+struct marker_maker {
+    uintptr_t client;
+    uintptr_t user;
+};
+
 struct pattern {
     struct hidden_session *sessions[MARKER_KINDS]; /* utlist; one with room for a marker comes first, if there is any */
-    const void *maker;                             /* the session that needed it first; only compared */
+    struct marker_maker maker;
     UT_hash_handle hh;
     bool in_table;
     char text[]; /* NUL-terminated */
@@ -51,6 +62,8 @@ struct pattern {
 struct markers {
     struct client_set *clients; /* contains the hidden sessions too */
     struct pattern *patterns;   /* uthash */
+    struct map of_clients;      /* number of a maker -> how many patterns it has */
+    struct map of_users;
     uint64_t next_number;       /* for the next hidden session */
     bool removing;              /* we are ending a hidden session ourselves */
     struct text_buffer scratch; /* has room for the text that any marker subscribes to */
@@ -83,22 +96,22 @@ const char *marker_topic_filter(struct markers *markers, const char *pattern, co
 
 enum markers_room {
     MARKERS_ROOM,
-    MARKERS_FULL,     /* MARKERS_MAX_PATTERNS */
-    MARKERS_TOO_MANY, /* `maker` was the first to need `most` patterns already */
+    MARKERS_FULL,        /* MARKERS_MAX_PATTERNS */
+    MARKERS_CLIENT_FULL, /* MARKERS_MAX_OF_CLIENT */
+    MARKERS_USER_FULL,
     MARKERS_NO_MEMORY,
 };
 
-/* Whether markers for `topic_filter` can be added. */
-enum markers_room markers_room_for(struct markers *markers, const char *topic_filter, const void *maker, uint32_t most);
-
-/* `maker` is about to be freed: its patterns have no maker any more. */
-void markers_forget_maker(struct markers *markers, const void *maker);
+/* Whether markers for `topic_filter` can be added. `most_of_user` 0: no limit. */
+enum markers_room markers_room_for(struct markers *markers, const char *topic_filter, struct marker_maker maker,
+                                   size_t most_of_user);
 
 /* Put a marker after all present subscribers of `topic_filter`; a MARKER_GROUP goes after all its share groups, and
- * needs a number `group` that no other marker on this topic filter has. Returns the hidden session that has the marker,
- * for marker_remove. NULL: out of memory, no marker was added. Can be called while the broker delivers a message. */
+ * needs a number `group` that no other marker on this topic filter has. `maker` can be NULL. Returns the hidden session
+ * that has the marker, for marker_remove. NULL: out of memory, no marker was added. Can be called while the broker
+ * delivers a message. */
 struct hidden_session *marker_add(struct markers *markers, enum marker_kind kind, const char *topic_filter,
-                                  uint32_t group, const void *maker) __attribute__((warn_unused_result));
+                                  uint32_t group, const struct marker_maker *maker) __attribute__((warn_unused_result));
 
 /* Remove a marker. Do not call this while the broker delivers a message: it may be at this marker. */
 void marker_remove(struct markers *markers, struct hidden_session *session, const char *topic_filter, uint32_t group);

@@ -141,11 +141,11 @@ void sections_deinit(struct sections *sections) {
 /* ---- markers ---- */
 
 /* Place the marker before a section. It goes after all subscribers that the broker has there now. */
-static bool place_begin(struct sections *sections, struct section *section, const void *maker) {
+static bool place_begin(struct sections *sections, struct section *section, struct marker_maker maker) {
     struct shared_topic *shared = section->shared;
     section->group = shared == NULL ? 0 : ++sections->groups_made;
     section->begin = marker_add(&sections->markers, shared == NULL ? MARKER_BEGIN : MARKER_GROUP,
-                                section_topic(section), section->group, maker);
+                                section_topic(section), section->group, &maker);
     if (section->begin != NULL && shared != NULL) {
         DL_APPEND(shared->groups, section);
     }
@@ -276,8 +276,9 @@ struct section *section_for_group(struct sections *sections, const char *text, c
 enum section_join section_join(struct sections *sections, struct subscription *subscription) {
     NOT_DURING_DELIVERY();
     struct section *section = subscription->section;
-    if (section->begin == NULL &&
-        !place_begin(sections, section, marker_maker(subscription->session, subscription->terms.default_number != 0))) {
+    const struct session *session = subscription->session;
+    const struct marker_maker maker = marker_maker_of(session, session->user, subscription->terms.default_number != 0);
+    if (section->begin == NULL && !place_begin(sections, section, maker)) {
         return JOIN_FAILED;
     }
     if (section->shared == NULL) {
@@ -339,7 +340,7 @@ static bool fill(struct sections *sections, struct section *section, void (*lost
     if (section->members == NULL) {
         return true;
     }
-    bool done = place_begin(sections, section, NULL);
+    bool done = place_begin(sections, section, (struct marker_maker){.user = section->members->session->user});
     struct subscription *member, *next;
     DL_FOREACH_SAFE(section->members, member, next) {
         member->is_out = !broker_tree_add(member);

@@ -68,6 +68,12 @@ struct section *section_get(struct sections *sections, const char *text) __attri
 struct section *section_for_group(struct sections *sections, const char *text, const char *filter)
     __attribute__((warn_unused_result));
 
+/* Who is charged if a subscription needs a new pattern (markers.h). Default filters have a limit of their own in each
+ * session. `session` NULL: it has none yet. */
+static inline struct marker_maker marker_maker_of(const struct session *session, uint32_t user, bool is_default) {
+    return (struct marker_maker){.client = session == NULL ? 0 : 2 * session->number + is_default, .user = user};
+}
+
 enum section_join {
     JOIN_BROKER_ADDS, /* the broker does not have it yet, and must add it before anything else happens */
     JOIN_IS_ADDED,    /* the broker has it */

@@ -28,6 +28,7 @@ enum {
     OLD_PART_BYTES = 8 << 20, /* freed at once, in a millisecond or two */
     MIN_DEAD_BYTES = 2 << 20, /* a small file need not be rewritten */
     MAX_DEAD_BYTES = 7 << 20, /* leaves room for one more line */
+    WRITERS = 1024,           /* counters of written bytes; users that share one are stopped together */
     SOURCE_BYTES = 8 << 20,   /* of changes to deferred messages, in one second */
     SYNC_MS = 1000,           /* between two syncs of changes */
 };
@@ -47,6 +48,8 @@ struct state_file {
     size_t most_live_bytes; /* the largest live_bytes since it was written */
     int format;             /* in its first line */
     bool is_started;
+    bool is_outdated;        /* it lacks a change of a writer that was stopped */
+    size_t written[WRITERS]; /* by writer, in about a second; longer while the file is crowded */
 
     struct state_source *source; /* NULL: none */
     bool is_source_new;          /* the file has the lines of another one */
@@ -58,6 +61,7 @@ struct state_file {
     int new_error; /* why the last rewriting failed; 0: it has not */
     size_t new_bytes;
     int new_format;
+    bool is_new_outdated;
     struct subscription *next; /* the next one to copy; NULL: all are copied */
     struct disk_sync new_sync;
     int old_fd; /* of the replaced file, until it is freed; -1: none */
@@ -194,6 +198,7 @@ static void begin_new(struct state_file *file) {
     file->new_error = file->new_fd < 0 ? errno : 0;
     file->new_bytes = 0;
     file->new_format = FORMAT_1;
+    file->is_new_outdated = false;
     file->next = subscriptions_first(file->subscriptions->sessions);
     file->is_source_left = file->source != NULL;
     if (file->source != NULL) {
@@ -245,6 +250,7 @@ static void rename_new(struct state_file *file) {
     file->error = 0;
     file->bytes = file->new_bytes;
     file->format = file->new_format;
+    file->is_outdated = file->is_new_outdated;
     file->most_live_bytes = file->live_bytes;
     file->synced_bytes = 0; /* changes may have come while it was synced */
 }
@@ -358,10 +364,26 @@ int state_file_error(const struct state_file *file) {
     if (file == NULL || file->error != 0) {
         return file == NULL ? 0 : file->error;
     }
-    if (file->bytes <= 2 * file->most_live_bytes + MAX_DEAD_BYTES) {
+    if (file->bytes <= 3 * file->most_live_bytes + MAX_DEAD_BYTES) {
         return 0;
     }
     return file->new_error != 0 ? file->new_error : EBUSY; /* the disk is slower than the clients */
+}
+
+/* Whether rewriting is behind. What is left until state_file_error is for those who write little, and for the lines that
+ * remove all subscriptions. */
+static bool is_crowded(const struct state_file *file) {
+    return file->bytes > 2 * file->most_live_bytes + MAX_DEAD_BYTES - MIN_DEAD_BYTES;
+}
+
+static size_t place_of(struct state_writer writer) {
+    return (writer.user == USER_ANONYMOUS ? writer.id_hash : writer.user) % WRITERS;
+}
+
+bool state_file_stops(const struct state_file *file, struct state_writer writer) {
+    enum { WHEN_CROWDED_BYTES = 256 << 10 };
+    size_t written = file == NULL ? 0 : file->written[place_of(writer)];
+    return (written > WHEN_CROWDED_BYTES && is_crowded(file)) || (written > LONG_ID_MAX_BYTES && writer.has_long_id);
 }
 
 /* Once a second, try again after a failure, and check whether somebody has removed or changed the file. */
@@ -372,6 +394,9 @@ static void check(struct state_file *file) {
     }
     file->last_check_s = now_s;
     file->new_error = 0;
+    if (!is_crowded(file)) {
+        memset(file->written, 0, sizeof file->written);
+    }
     struct stat there;
     if (file->error == 0 && stat(file->path, &there) != 0) {
         file->error = errno;
@@ -408,7 +433,7 @@ enum state_file_news state_file_tick(struct state_file *file) {
     }
     if (file->old_fd < 0 && file->new_fd < 0) {
         check(file);
-        bool needed = file->error != 0 || file->bytes > file->live_bytes * 3 / 2 + MIN_DEAD_BYTES;
+        bool needed = file->error != 0 || file->is_outdated || file->bytes > file->live_bytes * 3 / 2 + MIN_DEAD_BYTES;
         if (needed && file->new_error == 0) {
             begin_new(file);
         }
@@ -424,7 +449,18 @@ enum state_file_news state_file_tick(struct state_file *file) {
 /* ---- changes ---- */
 
 bool state_file_write(struct state_file *file, struct subscription *subscription) {
-    return file == NULL || write_changes(file, add_subscription(file, subscription));
+    if (file == NULL) {
+        return true;
+    }
+    const struct session *session = subscription->session;
+    const struct state_writer writer = {session->user, session->hash, session_has_long_id(session)};
+    if (state_file_stops(file, writer)) {
+        file->is_outdated = file->is_new_outdated = true;
+        return false;
+    }
+    bool made = add_subscription(file, subscription);
+    file->written[place_of(writer)] += subscription->record_bytes;
+    return write_changes(file, made);
 }
 
 void state_file_write_anyway(struct state_file *file, struct subscription *subscription) {
@@ -571,7 +607,7 @@ static enum state_file_loss write_last(struct state_file *file) {
     } else if (file->is_source_new) {
         loss = STATE_FILE_LACKS_SOURCE;
     }
-    if (loss != STATE_FILE_LACKS_NOTHING || is_needlessly_new(file)) {
+    if (loss != STATE_FILE_LACKS_NOTHING || file->is_outdated || is_needlessly_new(file)) {
         write_first(file);
     }
     return file->error == 0 ? STATE_FILE_LACKS_NOTHING : loss;

@@ -26,7 +26,7 @@
  * broker, because persist-sqlite had saved them. If the broker brings back one that is "replaced", the client must leave
  * it. To keep the file small, it is rewritten now and then: a part at each
  * TICK goes to <path>.new, which then replaces it. Until then changes go to both files. So the file is never larger
- * than twice what it needs, plus 8 MB.
+ * than three times what it needs, plus 8 MB. Whoever fills it faster is stopped before all are (state_file_stops).
  *
  * If a write fails, the file is *failing*: filters must be refused until state_file_tick has rewritten it.
  */
@@ -118,12 +118,12 @@ enum state_file_loss {
 /* Close it; NULL is allowed. If it is failing, this tries to write it once more. If it lacks something, errno says why. */
 enum state_file_loss state_file_close(struct state_file *file);
 
-/* Write the present state of a subscription, and set its record_bytes. false: it is not written, and the file is
- * failing. If the caller then undoes the change, it need not write again. While the file is failing, make only changes
- * that cannot be refused: they are lost if the broker crashes. */
+/* Write the present state of a subscription, and set its record_bytes. false: it is not written, because the file is
+ * failing or stops this client. If the caller then undoes the change, it need not write again. Until that ends, make only
+ * changes that cannot be refused: they are lost if the broker crashes. */
 bool state_file_write(struct state_file *file, struct subscription *subscription) __attribute__((warn_unused_result));
 
-/* The same for a change that cannot be refused. If the file is failing, state_file_tick rewrites it from memory. */
+/* The same for a change that cannot be refused. If it is not written, state_file_tick rewrites the file from memory. */
 void state_file_write_anyway(struct state_file *file, struct subscription *subscription);
 
 /* A client moves to another group because of the rules: `to` has the same name in the file as `from`, and the same terms.
@@ -144,8 +144,18 @@ void state_file_forget(struct state_file *file, const struct subscription *subsc
 void state_file_flush(struct state_file *file);
 
 /* Why filters must be refused now, as a value of errno; 0: they can be accepted. Ask this before you accept a filter.
- * EBUSY: clients make changes faster than the file can be rewritten. */
+ * EBUSY: clients make changes faster than the file can be rewritten. ESTALE: another program has changed it. */
 int state_file_error(const struct state_file *file);
+
+/* The client that causes a line. All clients of one user count together, anonymous ones each alone. */
+struct state_writer {
+    uint32_t user; /* user_of */
+    uint32_t id_hash;
+    bool has_long_id;
+};
+
+/* Whether the new filters of this client must be refused for now, because it has written too much. */
+bool state_file_stops(const struct state_file *file, struct state_writer writer);
 
 enum state_file_news {
     STATE_FILE_NO_NEWS,

@@ -96,7 +96,13 @@ void store_take_away(struct store *store, struct subscription *subscription);
 /* The client's subscription with a filter to this topic filter or share group. NULL: it has none. */
 struct subscription *store_find(const struct store *store, const struct mosquitto *client, const char *plain);
 
-/* Whether that subscription has the filter of `terms`. Then store_subscribe succeeds even if the state file is failing. */
+/* The same for a session, which can be NULL. */
+struct subscription *store_find_held(const struct store *store, const struct session *session, const char *plain);
+
+/* Whether the client has written too much to get new filters now (state_file_stops). */
+bool store_is_stopped(const struct store *store, const struct mosquitto *client);
+
+/* Whether the client's subscription to `plain` has the filter of `terms`. Then store_subscribe succeeds even if the state file is failing. */
 bool store_has_filter(const struct store *store, const struct mosquitto *client, const char *plain,
                       const struct terms *terms);
 

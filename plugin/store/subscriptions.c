@@ -3,6 +3,7 @@
 
 #include "filter/host.h"
 #include "plugin/store/subscription_text.h"
+#include "util/text_hash.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -29,6 +30,14 @@ void subscriptions_deinit(struct subscriptions *subscriptions) {
 
 /* ---- sessions ---- */
 
+uint32_t user_of(const char *username) {
+    if (username == NULL) {
+        return USER_ANONYMOUS;
+    }
+    uint32_t hash = text_hash_name(username);
+    return hash > USER_ANONYMOUS ? hash : ~hash;
+}
+
 struct session *session_find(const struct subscriptions *subscriptions, const char *id, uint32_t hash) {
     struct session *session = NULL;
     if (client_set_may_have(subscriptions->clients, hash)) {
@@ -49,6 +58,7 @@ struct session *session_get(struct subscriptions *subscriptions, const char *id,
     }
     memcpy(session->id, id, bytes);
     session->hash = hash;
+    session->number = ++subscriptions->n_sessions_made;
     session->in_table = true;
     HASH_ADD_KEYPTR_BYHASHVALUE(hh, subscriptions->sessions, session->id, bytes, hash, session);
     if (!session->in_table) {
@@ -304,11 +314,17 @@ void subscription_reset_counters(struct subscription *subscription) {
 
 /* ---- states ---- */
 
+static size_t bytes_of(const struct subscription *subscription) {
+    enum { FIXED_BYTES = 150 };
+    return FIXED_BYTES + session_id_bytes(subscription->session) + subscription->section->text_bytes;
+}
+
 /* Count a subscription that is gone. `change` is 1, or -1 if it no longer is. */
 static void count_gone(struct subscriptions *subscriptions, const struct subscription *subscription, int change) {
-    size_t bytes = sizeof *subscription + subscription->section->text_bytes;
+    size_t bytes = bytes_of(subscription);
     subscriptions->n_gone += (size_t)change;
     subscriptions->gone_bytes += (size_t)change * bytes;
+    subscription->session->gone_bytes += (size_t)change * bytes;
     subscription->session->n_replaced += subscription->state == SUBSCRIPTION_REPLACED ? (uint32_t)change : 0;
 }
 
@@ -352,6 +368,7 @@ static void count_held(struct subscriptions *subscriptions, const struct subscri
     subscriptions->n_held += (size_t)change;
     subscription->section->n_members += (uint32_t)change;
     subscription->session->n_held += (uint32_t)change;
+    subscription->session->held_bytes += (size_t)change * bytes_of(subscription);
     count_own(subscriptions, subscription, change);
 }
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { MAX_GONE_BYTES = 16 << 20 };
+enum { MAX_GONE_BYTES = 2 * SESSION_MAX_BYTES };
 
 void tombstones_init(struct tombstones *tombstones, struct subscriptions *subscriptions, const char *folder) {
     tombstones->subscriptions = subscriptions;
@@ -32,6 +32,9 @@ bool tombstones_keep(struct tombstones *tombstones, struct subscription *subscri
     const struct broker_saves *saves = &tombstones->saves;
     uint32_t save = broker_saves_look(&tombstones->saves, tombstones->folder);
     if (subscription->section->shared != NULL && !tombstones_have_groups(tombstones)) {
+        return false;
+    }
+    if (subscription->state == SUBSCRIPTION_HELD && !tombstones_have_room(subscription->session)) {
         return false;
     }
     bool until_end = !saves->has_saved || (saves->keeps_removed && why != BY_CLIENT);

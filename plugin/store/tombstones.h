@@ -10,7 +10,8 @@
  *     plugin has removed it       in the next session too
  *
  * mosquitto.db has no share groups, so nothing is kept of them. If we do not know where the broker saves, we keep
- * filters until the session ends. If all together take more than 16 MB, the oldest are forgotten.
+ * filters until the session ends. If all together take more than 16 MB, the oldest are forgotten. One session
+ * can take at most half of that; then no more of its subscriptions are kept.
  *
  * A subscription that is replaced by another one of the client in the same share group cannot come back: for the broker's
  * stores both are one (persist_hooks.h). Version 1.0.0 had them save each group by the name that it has in the broker. Those
@@ -41,6 +42,11 @@ void tombstones_begin_event(struct tombstones *tombstones);
 
 /* Whether the broker may bring back members of share groups. */
 bool tombstones_have_groups(struct tombstones *tombstones);
+
+/* Whether one more subscription of this session can be kept. */
+static inline bool tombstones_have_room(const struct session *session) {
+    return session->gone_bytes < session_max_bytes(session);
+}
 
 /* The broker no longer has a subscription, or is about to remove it. true: it may come back, and is SUBSCRIPTION_REMOVED
  * now. false: free it. */

@@ -19,10 +19,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-    MAX_NEW_PATTERNS = 16, /* of one client: each needs hidden sessions (markers.h) */
-};
-
 /* Whether a '?' can begin a filter for this client. */
 static bool can_filter(const struct requests *requests, const struct mosquitto *client) {
     return mosquitto_client_protocol_version(client) >= MQTT_PROTOCOL_V5 || requests->settings->live.mqtt3_filter;
@@ -68,26 +64,55 @@ static bool is_ready(const struct requests *requests, struct sf_error *error) {
 static bool can_save(const struct requests *requests, const struct mosquitto *client, const char *topic,
                      const struct terms *terms, struct sf_error *error) {
     int failure = state_file_error(requests->store->file);
-    return failure == 0 || store_has_filter(requests->store, client, topic, terms) ||
-           refuse(error, "the state file cannot be written (%s); the plugin tries again every second",
+    if ((failure == 0 && !store_is_stopped(requests->store, client)) ||
+        store_has_filter(requests->store, client, topic, terms)) {
+        return true;
+    }
+    if (failure == 0) {
+        return refuse(error,
+                      "this client or its user changes filters faster than they can be saved; try again in a second");
+    }
+    return refuse(error, "the state file cannot be written (%s); the plugin tries again every second",
                   strerror(failure));
 }
 
 /* Whether the markers for one more topic filter can be placed. */
-static bool has_room_for_markers(const struct requests *requests, const void *maker, const char *topic,
+static bool has_room_for_markers(const struct requests *requests, struct marker_maker maker, const char *topic,
                                  struct sf_error *error) {
-    switch (markers_room_for(&requests->store->sections.markers, topic + share_topic_offset(topic), maker,
-                             MAX_NEW_PATTERNS)) {
+    size_t most = requests->settings->max_arrangements_per_user;
+    switch (markers_room_for(&requests->store->sections.markers, topic + share_topic_offset(topic), maker, most)) {
     case MARKERS_FULL:
         return refuse(error, "the topic filters of all clients have wildcards in too many different places");
-    case MARKERS_TOO_MANY:
+    case MARKERS_CLIENT_FULL:
         return refuse(error, "the client's topic filters have wildcards in too many different places");
+    case MARKERS_USER_FULL:
+        return refuse(error,
+                      "the topic filters of this user's clients have wildcards in too many different places; "
+                      "plugin_opt_max_arrangements_per_user allows %zu",
+                      most);
     case MARKERS_NO_MEMORY:
         return refuse(error, "out of memory");
     case MARKERS_ROOM:
         break;
     }
     return true;
+}
+
+enum filter_kind { OWN_FILTER, DEFAULT_FILTER, NO_FILTER };
+
+/* Whether the plugin can keep a subscription of the client to `topic`. Its own filters are limited by their number, which
+ * is enough unless its identifier is long. */
+static bool has_room(const struct requests *requests, const struct mosquitto *client, const char *topic,
+                     enum filter_kind kind, struct sf_error *error) {
+    const struct session *session = store_session(requests->store, client);
+    bool is_full = session != NULL && session->held_bytes >= session_max_bytes(session) &&
+                   (kind != OWN_FILTER || session_has_long_id(session));
+    if (is_full && store_find_held(requests->store, session, topic) == NULL) {
+        return refuse(error, "the client's subscriptions take %zu MB, and its identifier of %zu bytes counts in each",
+                      session_max_bytes(session) >> 20, session_id_bytes(session));
+    }
+    uint32_t user = user_of(mosquitto_client_username(client));
+    return has_room_for_markers(requests, marker_maker_of(session, user, kind == DEFAULT_FILTER), topic, error);
 }
 
 /* Whether the filters of the client stay within the limits for searches and operators if it gets `filter` on
@@ -117,13 +142,13 @@ static bool is_affordable(struct requests *requests, const struct session *sessi
 static bool is_within_limits(struct requests *requests, const struct mosquitto *client, const char *topic,
                              const struct sf_filter *filter, struct sf_error *error) {
     const struct session *session = store_session(requests->store, client);
-    const struct subscription *replaced = store_find(requests->store, client, topic);
+    const struct subscription *replaced = store_find_held(requests->store, session, topic);
     size_t most = requests->settings->live.max_filters_per_client;
     replaced = replaced == NULL || replaced->terms.default_number != 0 ? NULL : replaced;
     if (most != 0 && session != NULL && session->n_own >= most && replaced == NULL) {
         return refuse(error, "the client has %zu filters, as many as plugin_opt_max_filters_per_client allows", most);
     }
-    return has_room_for_markers(requests, session, topic, error) &&
+    return has_room(requests, client, topic, OWN_FILTER, error) &&
            is_affordable(requests, session, filter, replaced, error);
 }
 
@@ -178,11 +203,16 @@ static char *topic_of(const char *entry) {
     return text;
 }
 
+/* With a config_file, the plugin chooses the group of each member, also of one without a filter. */
+static bool needs_group(const struct requests *requests, const char *text) {
+    return requests->permissions->rules != NULL && share_topic_offset(text) != 0;
+}
+
 /* Whether the rules let a client take turns with others on `text`, if that is a shared subscription. */
 static bool may_share(const struct requests *requests, const struct mosquitto *client, const char *text,
                       struct sf_error *error) {
     const struct rule *rule = NULL;
-    if (requests->permissions->rules == NULL || share_topic_offset(text) == 0) {
+    if (!needs_group(requests, text)) {
         return true;
     }
     free(share_groups_describe_member(requests->permissions, client, text, "", &rule));
@@ -253,7 +283,8 @@ static int refuse_entry(const struct requests *requests, const struct mosquitto 
 static int check_plain(struct requests *requests, const struct mosquitto *client, const char *buffer,
                        bool is_taken_off) {
     struct sf_error error;
-    if (!may_share(requests, client, buffer, &error)) {
+    if (needs_group(requests, buffer) &&
+        !(has_room(requests, client, buffer, NO_FILTER, &error) && may_share(requests, client, buffer, &error))) {
         return refuse_entry(requests, client, buffer, &error);
     }
     note_plain(requests, client, buffer);
@@ -398,41 +429,54 @@ static int commit_filter(struct requests *requests, struct mosquitto_evt_subscri
     return MOSQ_ERR_SUCCESS;
 }
 
-/* Store a subscription without a filter. In a share group it gets one that is always true: if there are rules, we must
- * choose its group. If that fails, it stays an ordinary one, and its group can lose messages that not all may read. */
-static void commit_plain(struct requests *requests, struct mosquitto_evt_subscribe *event) {
+/* Put a member without a filter into its group, with the filter `always` (NULL: out of memory). In the group that it has
+ * named, it would take turns with clients that may read other messages. So a failure closes the connection. */
+static int commit_member(struct requests *requests, struct mosquitto_evt_subscribe *event, struct sf_filter *always) {
+    struct sf_error error;
+    if (has_room(requests, event->client, event->data.topic_filter, NO_FILTER, &error)) {
+        if (always != NULL && delivery_reserve(requests->delivery, always) &&
+            commit_filter(requests, event, always, 0) == MOSQ_ERR_SUCCESS) {
+            return MOSQ_ERR_SUCCESS;
+        }
+        refuse(&error, "out of memory");
+    }
+    return refuse_entry(requests, event->client, event->data.topic_filter, &error);
+}
+
+/* Store a subscription without a filter. In a share group it gets one that is always true. */
+static int commit_plain(struct requests *requests, struct mosquitto_evt_subscribe *event) {
     const char *text = event->data.topic_filter;
-    struct sf_filter *filter = NULL;
-    struct sf_error ignored;
-    bool is_always = share_topic_offset(text) != 0 &&
-                     sf_compile(requests->schema, NULL, ALWAYS_TRUE, strlen(ALWAYS_TRUE), &filter, NULL) == SF_OK;
-    bool has_group = is_always && requests->permissions->rules != NULL &&
-                     has_room_for_markers(requests, store_session(requests->store, event->client), text, &ignored) &&
-                     delivery_reserve(requests->delivery, filter) &&
-                     commit_filter(requests, event, filter, 0) == MOSQ_ERR_SUCCESS;
-    if (!has_group) {
+    struct sf_filter *always = NULL;
+    if (share_topic_offset(text) != 0 &&
+        sf_compile(requests->schema, NULL, ALWAYS_TRUE, strlen(ALWAYS_TRUE), &always, NULL) != SF_OK) {
+        always = NULL;
+    }
+    int rc = MOSQ_ERR_SUCCESS;
+    if (needs_group(requests, text)) {
+        rc = commit_member(requests, event, always);
+    } else {
         const struct wanted wanted = {
             .client = event->client,
             .plain = text,
-            .terms = {filter, event->data.identifier, event->data.options, 0},
+            .terms = {always, event->data.identifier, event->data.options, 0},
         };
         store_subscribe_plain(requests->store, &wanted);
     }
-    sf_filter_unref(filter);
+    sf_filter_unref(always);
+    return rc;
 }
 
 /* Store a subscription without a filter with the one that the operator gives the client. false: it gets none, or it could not be
  * stored. */
 static bool commit_default(struct requests *requests, struct mosquitto_evt_subscribe *event) {
     const char *topic = event->data.topic_filter;
-    const struct session *session = store_session(requests->store, event->client);
     struct terms terms = {0};
     struct sf_error error;
     if (!defaults_find(requests->defaults, event->client, topic, &terms)) {
         return false;
     }
     bool is_done = is_ready(requests, &error) && can_save(requests, event->client, topic, &terms, &error) &&
-                   has_room_for_markers(requests, marker_maker(session, true), topic, &error) &&
+                   has_room(requests, event->client, topic, DEFAULT_FILTER, &error) &&
                    (commit_filter(requests, event, terms.filter, terms.default_number) == MOSQ_ERR_SUCCESS ||
                     refuse(&error, "it could not be stored"));
     sf_filter_unref(terms.filter);
@@ -456,10 +500,10 @@ static int commit(struct requests *requests, struct mosquitto_evt_subscribe *eve
         replacements_subscribed(&requests->slips->replacements, event->client, text, NULL, replaced);
         sf_filter_unref(replaced);
     }
-    if (filter != NULL || !commit_default(requests, event)) {
-        commit_plain(requests, event);
+    if (filter == NULL && commit_default(requests, event)) {
+        return MOSQ_ERR_SUCCESS;
     }
-    return MOSQ_ERR_SUCCESS;
+    return commit_plain(requests, event);
 }
 
 int requests_commit(struct requests *requests, struct mosquitto_evt_subscribe *event) {

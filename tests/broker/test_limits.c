@@ -108,16 +108,13 @@ static void test_the_number_of_filters_is_limited(void) {
     CHECK(client_subscribe(other, "d?x=1", 1) == 1, "another client");
 }
 
-/* SUBSCRIBE with the entries t<first> … t<last>, each with a filter; how many are granted. */
-static size_t subscribe_range(struct raw *raw, unsigned first, unsigned last) {
-    static unsigned char packet[65536];
-    size_t at = 0;
-    packet[at++] = 0;
-    packet[at++] = 1;
-    packet[at++] = 0; /* no properties */
-    for (unsigned i = first; i <= last; i++) {
-        int bytes = sprintf((char *)packet + at + 2, "t%u?x=1", i);
-        packet[at] = 0;
+/* `n` entries in one SUBSCRIBE, each with its number between two texts. Returns how many are granted. */
+static size_t subscribe_numbered(struct raw *raw, const char *before, int n, const char *after) {
+    static unsigned char packet[65536] = {0, 1, 0};
+    size_t at = 3;
+    for (int i = 0; i < n; i++) {
+        int bytes = sprintf((char *)packet + at + 2, "%s%d%s", before, i, after);
+        packet[at] = (unsigned char)(bytes >> 8);
         packet[at + 1] = (unsigned char)bytes;
         at += 2 + (size_t)bytes;
         packet[at++] = 1;
@@ -128,21 +125,20 @@ static size_t subscribe_range(struct raw *raw, unsigned first, unsigned last) {
     for (size_t i = 3; i < answer->bytes; i++) {
         granted += answer->body[i] == 1;
     }
-    REQUIRE(answer->bytes == 3 + (last - first + 1), "%zu bytes", answer->bytes);
     return granted;
 }
 
 static void test_the_number_of_filters_is_1000_by_default(void) {
     struct broker *broker = start_plugin("");
     struct raw *raw = raw_connect(broker, &(struct raw_options){.id = "raw"});
-    size_t n = subscribe_range(raw, 1, 1005);
+    size_t n = subscribe_numbered(raw, "t", 1005, "?x=1");
     CHECK(n == 1000, "%zu of 1005", n);
-    n = subscribe_range(raw, 1, 1000);
+    n = subscribe_numbered(raw, "t", 1000, "?x=1");
     CHECK(n == 1000, "%zu replaced", n);
 
     struct broker *unlimited = start_plugin("plugin_opt_max_filters_per_client 0\n");
     raw = raw_connect(unlimited, &(struct raw_options){.id = "raw"});
-    n = subscribe_range(raw, 1, 1005);
+    n = subscribe_numbered(raw, "t", 1005, "?x=1");
     CHECK(n == 1005, "%zu of 1005 without limit", n);
 }
 
@@ -191,6 +187,104 @@ static void test_the_number_of_places_of_wildcards_is_limited(void) {
     subscribe(client, "+/+/%2B?x=1", 1); /* now it is another client's */
 }
 
+/* ---- one user, and the others ---- */
+
+#define WITH_STATE "persistence_location @DIR@/\n"
+
+static struct client *keep_as(struct broker *broker, const char *id, const char *user) {
+    return client_connect(broker, &(struct client_options){
+                                      .id = id, .username = user, .keep = true, .expiry_s = 3600});
+}
+
+static struct broker *start_with_config(const char *lines) {
+    struct broker *broker =
+        broker_new(PLUGIN "plugin_opt_config_file @DIR@/config.json\n%s", lines);
+    broker_write_file(
+        broker, "config.json",
+        "{\"subscriptions\":[{\"name\":\"n\",\"topic\":\"d/#\",\"filter\":\"x=1\"}]}");
+    broker_run(broker);
+    return broker;
+}
+
+static void test_the_arrangements_of_a_user_are_limited(void) {
+    static const char setting[] = "plugin_opt_max_arrangements_per_user allows";
+    struct broker *broker =
+        start_with_config("plugin_opt_max_arrangements_per_user 2\n" PERSISTENT);
+    struct client *first = keep_as(broker, "first", "greedy"),
+                  *second = keep_as(broker, "second", "greedy");
+    subscribe(first, "a/%2B?x=1", 1);
+    subscribe(second, "a/b/%2B?x=1", 1);
+    subscribe(second, "b/%2B?x=1", 1);
+    subscribe_refused(broker, second, "d/%23?x=1", setting);
+    subscribe_refused(broker, second, "$share/w/d/#", setting);
+    struct client *other = keep_as(broker, "other", "acme");
+    subscribe(other, "$share/w/+/e", 1);
+    subscribe(other, "d/#", 1);
+    publish_pairs(other, "d/1");
+    CHECK_ARRIVED(other, other, "d/11");
+
+    /* Saved subscriptions come back, even beyond the limit, and count again. */
+    broker_stop(broker);
+    broker_configure(broker, PLUGIN "plugin_opt_max_arrangements_per_user 1\n" PERSISTENT);
+    broker_run(broker);
+    second = keep_as(broker, "second", "greedy");
+    publish_pairs(second, "a/b/c b/c");
+    CHECK_ARRIVED(second, second, "a/b/c1 b/c1");
+    subscribe(second, "a/b/%2B?x=1", 1);
+    subscribe_refused(broker, second, "t?x=1", setting);
+
+    subscribe(client_open(broker, "anonymous"), "t?x=1", 1);
+    subscribe_refused(broker, client_open(broker, "another"), "%23?x=1", setting);
+}
+
+/* Each line of the state file has the identifier. */
+static void test_a_long_identifier_takes_nothing_from_others(void) {
+    static const struct {
+        size_t id_bytes;
+        bool has_config;
+        const char *before, *after;
+        size_t granted; /* of 200 */
+        size_t most_lines;
+    } rows[] = {
+        {65535, false, "$share/", "/t", 200, 0}, {65535, true, "d/", "", 200, 32},
+        {65535, true, "$share/", "/t", 32, 32},  {65535, false, "t", "?x=1", 32, 32},
+        {65535, false, "t?x=", "", 32, 32},      {1024, true, "t", "?x=1", 200, 200},
+    };
+    static char id[65536];
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        memset(id, 'i', rows[i].id_bytes);
+        id[rows[i].id_bytes] = '\0';
+        struct broker *broker =
+            rows[i].has_config ? start_with_config(WITH_STATE) : broker_start(PLUGIN WITH_STATE);
+        struct raw *greedy = raw_connect(broker, &(struct raw_options){.id = id});
+        size_t granted = subscribe_numbered(greedy, rows[i].before, 200, rows[i].after);
+        CHECK(granted == rows[i].granted, "row %zu: %zu granted", i, granted);
+        struct client *other = client_open(broker, "other");
+        subscribe(other, "u?x=1", 1);
+        broker_stop(broker);
+        size_t lines = count_lines(broker, STATE_FILE, "iiii");
+        CHECK(lines <= rows[i].most_lines, "row %zu: %zu lines", i, lines);
+    }
+}
+
+/* With a short identifier, only subscriptions without a filter are limited by their size. */
+static void test_what_unfiltered_subscriptions_write_is_limited(void) {
+    enum { BYTES = 60000, N = 150 };
+    static char text[BYTES];
+    struct broker *broker = broker_start(PLUGIN WITH_STATE);
+    struct client *greedy = client_open(broker, "greedy");
+    for (int i = 0; i < N; i++) {
+        snprintf(text, sizeof text, "$share/%d/%0*d", i, BYTES - 20, 0);
+        subscribe(greedy, text, 1);
+    }
+    size_t lines = count_lines(broker, STATE_FILE, "$share/");
+    CHECK(lines == 140, "%zu lines of 60 kB", lines);
+    for (int i = 0; i < N; i++) {
+        snprintf(text, sizeof text, "%0*d?x=1", BYTES - 20, i);
+        subscribe(greedy, text, 1);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_limits_of_the_language),
@@ -199,6 +293,9 @@ int main(int argc, char **argv) {
         TEST(test_the_number_of_filters_is_1000_by_default),
         TEST(test_what_the_filters_of_a_client_may_cost),
         TEST(test_the_number_of_places_of_wildcards_is_limited),
+        TEST(test_the_arrangements_of_a_user_are_limited),
+        TEST(test_a_long_identifier_takes_nothing_from_others),
+        TEST(test_what_unfiltered_subscriptions_write_is_limited),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

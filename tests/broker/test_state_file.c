@@ -388,7 +388,7 @@ static void test_the_file_does_not_grow_without_bound(void) {
         REQUIRE(bytes <= LIMIT, "after %d: %ld bytes", i, bytes);
     }
     CHECK((n_refused > 0) ==
-              (broker_log_count(broker, "refused: the state file cannot be written (") > 0),
+              (broker_log_count(broker, "changes filters faster than they can be saved") > 0),
           "%zu refused for another reason", n_refused);
 }
 

@@ -117,6 +117,7 @@ static void test_each_option(void) {
         {true, "max_waiting_bytes", "100"},
         {true, "publisher", "true"},
         {true, "max_retained_bytes", "100"},
+        {true, "max_arrangements_per_user", "100"},
         {true, "max_birth_bytes", "100"},
         {true, "per_topic", "true"},
         {true, "notes", "messages"},

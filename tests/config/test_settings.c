@@ -250,7 +250,8 @@ static void test_settings_refuse_unknown_options(void) {
         "; the options are enabled, dialects, retained, bridge_retained, mqtt3, tag_key, "
         "strict_integers, "
         "max_expression_bytes, max_filters_per_client, max_searches_per_client, "
-        "max_operators_per_client, max_payload_bytes, max_topics_per_client, max_topics, "
+        "max_operators_per_client, max_arrangements_per_user, "
+        "max_payload_bytes, max_topics_per_client, max_topics, "
         "max_waiting_bytes_per_client, max_waiting_bytes, max_retained_bytes, max_birth_bytes, "
         "per_topic, notes, state_file, config_file, cluster, publisher, control, control_users, "
         "sys_interval";

@@ -137,18 +137,22 @@ static void test_hidden_sessions_that_others_end(void) {
     CHECK(count_sessions() == 1, "%zu are left", count_sessions());
 }
 
-/* One client may not need many new patterns; those that are there already are free. */
+/* A user may not need many new patterns; those that are there already are free. */
 static void test_room(void) {
     start();
-    int maker = 0, other = 0;
-    CHECK(markers_room_for(&markers, "+/a", &maker, 2) == MARKERS_ROOM, "the first");
-    REQUIRE(marker_add(&markers, MARKER_END, "+/a", 0, &maker) != NULL, "memory");
-    REQUIRE(marker_add(&markers, MARKER_END, "b/+", 0, &maker) != NULL, "memory");
-    CHECK(markers_room_for(&markers, "#", &maker, 2) == MARKERS_TOO_MANY, "the third");
-    CHECK(markers_room_for(&markers, "+/other", &maker, 2) == MARKERS_ROOM, "an old one");
-    CHECK(markers_room_for(&markers, "#", &other, 2) == MARKERS_ROOM, "of somebody else");
-    markers_forget_maker(&markers, &maker);
-    CHECK(markers_room_for(&markers, "#", &maker, 2) == MARKERS_ROOM, "forgotten");
+    const struct marker_maker first = {.client = 1, .user = 7}, second = {.client = 2, .user = 7},
+                              other = {.client = 7, .user = 1};
+    CHECK(markers_room_for(&markers, "+/a", first, 2) == MARKERS_ROOM, "the first");
+    struct hidden_session *session = marker_add(&markers, MARKER_END, "+/a", 0, &first);
+    REQUIRE(session != NULL && marker_add(&markers, MARKER_END, "b/+", 0, &second) != NULL,
+            "memory");
+    CHECK(markers_room_for(&markers, "#", first, 2) == MARKERS_USER_FULL, "the third");
+    CHECK(markers_room_for(&markers, "#", first, 0) == MARKERS_ROOM, "without a limit");
+    CHECK(markers_room_for(&markers, "+/other", first, 2) == MARKERS_ROOM, "an old one");
+    CHECK(markers_room_for(&markers, "#", other, 2) == MARKERS_ROOM, "of somebody else");
+    marker_remove(&markers, session, "+/a", 0);
+    markers_remove_unused(&markers);
+    CHECK(markers_room_for(&markers, "#", first, 2) == MARKERS_ROOM, "one is gone");
 }
 
 int main(int argc, char **argv) {

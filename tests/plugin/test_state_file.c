@@ -207,12 +207,10 @@ static void test_changes_while_it_is_written_anew(void) {
     }
 }
 
-/* One client subscribes to the longest topic again and again, as long as it is not refused. */
+/* One client subscribes to the longest topic again and again. */
 static void subscribe_again(int times, bool with_ticks) {
     for (int i = 0; i < times; i++) {
-        if (state_file_error(world.file) == 0) {
-            CHECK(state_file_write(world.file, world_set_long()), "subscription %d", i);
-        }
+        state_file_write_anyway(world.file, world_set_long());
         CHECK(world_size("") <= 2 * 2 * LONG_TOPIC_BYTES + (8 << 20), "%zu bytes", world_size(""));
         if (with_ticks) {
             (void)world_tick();
@@ -220,12 +218,63 @@ static void subscribe_again(int times, bool with_ticks) {
     }
 }
 
-static void test_it_never_grows_beyond_its_limit(void) {
+static bool write_as(uint32_t user, struct subscription *subscription) {
+    subscription->session->user = user;
+    return state_file_write(world.file, subscription);
+}
+
+static void test_who_fills_it_is_stopped_alone(void) {
     world_set_up();
     world_open();
     subscribe_again(1000, true);
     subscribe_again(100, false);
+    CHECK(!write_as(0, world_set("same user", "t", "a=1", 0, 0)), "another client of that user");
+    CHECK(write_as(user_of("other"), world_set("other", "t", "a=1", 0, 0)), "another user");
+    CHECK(state_file_error(world.file) == 0, "%d", state_file_error(world.file));
+    for (int i = 0; i < 20; i++) {
+        (void)world_tick();
+    }
+    check_file("what was not written");
+    CHECK(state_file_write(world.file, world_set_long()), "it is still stopped");
+}
+
+/* Nothing else makes it worth rewriting. */
+static void test_what_a_long_identifier_could_not_write_is_saved_later(void) {
+    static char id[65536];
+    memset(id, 'i', sizeof id - 1);
+    for (int is_closed = 0; is_closed < 2; is_closed++) {
+        if (!is_closed) {
+            world_set_up();
+        }
+        world_open();
+        id[0] = (char)('a' + is_closed);
+        size_t n_written = 0;
+        for (int i = 0; i < 40; i++) {
+            char topic[16];
+            snprintf(topic, sizeof topic, "t%d", i);
+            n_written += state_file_write(world.file, world_set(id, topic, "a=1", 0, 0));
+        }
+        CHECK(n_written == 32, "%zu lines at once", n_written);
+        for (int i = 0; !is_closed && i < 50; i++) {
+            (void)world_tick();
+        }
+        if (!is_closed) {
+            check_file("after a while");
+        }
+        state_file_close(world.file);
+        world.file = NULL;
+        check_file("closed");
+    }
+}
+
+static void test_it_never_grows_beyond_its_limit(void) {
+    world_set_up();
+    world_open();
+    for (uint32_t user = 2; user < 200 && state_file_error(world.file) == 0; user++) {
+        CHECK(write_as(user, world_set_long()), "user %u", user);
+    }
     CHECK(state_file_error(world.file) == EBUSY, "%d", state_file_error(world.file));
+    CHECK(world_size("") <= 3 * 2 * LONG_TOPIC_BYTES + (8 << 20), "%zu bytes", world_size(""));
     while (state_file_error(world.file) != 0) {
         (void)world_tick();
     }
@@ -362,6 +411,8 @@ int main(int argc, char **argv) {
         TEST(test_a_link_stays),
         TEST(test_cut_at_every_byte),
         TEST(test_changes_while_it_is_written_anew),
+        TEST(test_who_fills_it_is_stopped_alone),
+        TEST(test_what_a_long_identifier_could_not_write_is_saved_later),
         TEST(test_it_never_grows_beyond_its_limit),
         TEST(test_a_copy_stays),
         TEST(test_changes_are_synced),
