@@ -181,12 +181,15 @@ static bool is_allowed(struct permissions *permissions, const struct mosquitto_e
     if (conditions->n == 0) {
         return true;
     }
-    bool is_decided = prepare(permissions, check, conditions->need_payload);
     bool is_write = conditions == &permissions->write;
-    for (uint32_t i = 0; i < conditions->n; i++) {
-        const struct condition *condition = &conditions->list[i];
+    if (!prepare(permissions, check, conditions->need_payload)) {
+        count_denied(permissions, conditions->list[0].denials, is_write, check);
+        return false;
+    }
+    const struct condition *end = conditions->list + conditions->n;
+    for (const struct condition *condition = conditions->list; condition != end; condition++) {
         condition->denials->has_judged = true;
-        if (!is_decided || !rule_part_allows(condition->filter, permissions->message.bound, is_write)) {
+        if (!rule_part_allows(condition->filter, permissions->message.bound, is_write)) {
             count_denied(permissions, condition->denials, is_write, check);
             return false;
         }
