@@ -15,7 +15,7 @@ struct expression {
     struct sf_rule_cache *cache;
     struct sf_rule_rest rest; /* for the client with this … */
     uint64_t client_number;   /* … number */
-    uint64_t sum_number;      /* of the last sum that has it */
+    uint64_t search_number;   /* of the last search that has found it */
     bool reads_client;
 };
 
@@ -30,10 +30,13 @@ struct rule_readers {
     char username[MAX_NAME_BYTES + 1];
     char clientid[MAX_NAME_BYTES + 1];
     bool has_username;
-    uint64_t client_number; /* counts clients, from 1 */
-    char *topic_filter;     /* of `sum`; NULL: there is none for this client */
-    struct sum sum;
-    uint64_t sum_number; /* counts sums, from 1 */
+    uint64_t client_number;    /* counts clients, from 1 */
+    char *topic_filter;        /* of `found`; NULL: none */
+    uint64_t search_number;    /* counts searches, from 1 */
+    const struct rule **found; /* one rule for each expression on that topic filter that reads the client */
+    size_t n_found;
+    struct sum sum; /* of these, for this client */
+    bool has_sum;
     size_t n;
     struct expression expressions[]; /* by sf_filter_id */
 };
@@ -45,8 +48,9 @@ struct rule_readers *rule_readers_new(const struct rules *rules) {
         n = read != NULL && sf_filter_id(read) >= n ? sf_filter_id(read) + 1 : n;
     }
     struct rule_readers *readers = calloc(1, sizeof *readers + n * sizeof readers->expressions[0]);
-    if (readers == NULL || (readers->client = sf_message_new(rules->schema)) == NULL) {
-        free(readers);
+    if (readers == NULL || (readers->found = calloc(n + 1, sizeof(struct rule *))) == NULL ||
+        (readers->client = sf_message_new(rules->schema)) == NULL) {
+        rule_readers_free(readers);
         return NULL;
     }
     readers->n = n;
@@ -70,6 +74,7 @@ void rule_readers_free(struct rule_readers *readers) {
     }
     sf_message_free(readers->client);
     free(readers->topic_filter);
+    free(readers->found);
     free(readers);
 }
 
@@ -87,11 +92,6 @@ static bool keep_name(char kept[MAX_NAME_BYTES + 1], const char *name) {
     return !is_same;
 }
 
-static void forget_sum(struct rule_readers *readers) {
-    free(readers->topic_filter);
-    readers->topic_filter = NULL;
-}
-
 static void set_client(const struct rules *rules, const char *username, const char *clientid) {
     struct rule_readers *readers = rules->readers;
     bool is_new = readers->client_number == 0 || readers->has_username != (username != NULL);
@@ -103,7 +103,7 @@ static void set_client(const struct rules *rules, const char *username, const ch
         sf_message_set_username(readers->client, username == NULL ? NULL : readers->username,
                                 strlen(readers->username));
         sf_message_set_clientid(readers->client, readers->clientid, strlen(readers->clientid));
-        forget_sum(readers);
+        readers->has_sum = false;
     }
 }
 
@@ -129,53 +129,59 @@ bool rules_can_hide(const struct rules *rules, const struct rule *rule, const ch
 
 /* ---- all rules on a topic filter ---- */
 
-struct adding {
+struct search {
     struct rule_readers *readers;
     const char *topic_filter;
-    bool failed; /* out of memory */
 };
 
 /* Members of a group have the same topic filter, and so the same rules. Only expressions that read the client can differ
  * between them. Each counts once, and their order does not matter. */
-static void add_rule(void *user, void *value) {
-    struct adding *adding = user;
-    struct rule_readers *readers = adding->readers;
+static void consider(void *user, void *value) {
+    const struct search *search = user;
+    struct rule_readers *readers = search->readers;
     const struct rule *rule = value;
     struct expression *expression = rule->read == NULL ? NULL : &readers->expressions[sf_filter_id(rule->read)];
-    if (expression == NULL || !expression->reads_client || expression->sum_number == readers->sum_number ||
-        !rule_is_for(rule, adding->topic_filter)) {
-        return;
-    }
-    expression->sum_number = readers->sum_number;
-    const struct sf_rule_rest *rest = find_rest(readers, rule->read);
-    if (rest == NULL) {
-        adding->failed = true;
-        return;
-    }
-    if (!rest->allows_all) {
-        readers->sum.hash[0] += rest->hash[0];
-        readers->sum.hash[1] += rest->hash[1];
-    }
-    if (rest->has_clientid) {
-        readers->sum.by_clientid = rule;
+    if (expression != NULL && expression->reads_client && expression->search_number != readers->search_number &&
+        rule_is_for(rule, search->topic_filter)) {
+        expression->search_number = readers->search_number;
+        readers->found[readers->n_found++] = rule;
     }
 }
 
-/* The sum for the client of set_client. NULL: out of memory. */
-static const struct sum *find_sum(const struct rules *rules, const char *topic_filter) {
+/* The result is kept for the next member. */
+static void find_rules(const struct rules *rules, const char *topic_filter) {
     struct rule_readers *readers = rules->readers;
     if (readers->topic_filter != NULL && strcmp(readers->topic_filter, topic_filter) == 0) {
+        return;
+    }
+    free(readers->topic_filter);
+    readers->topic_filter = strdup(topic_filter); /* without memory the next call searches again */
+    readers->search_number++;
+    readers->n_found = 0;
+    readers->has_sum = false;
+    topic_tree_visit_overlapping(rules->by_topic, topic_filter, consider, &(struct search){readers, topic_filter});
+}
+
+/* The sum of the rules of find_rules, for the client of set_client. NULL: out of memory. */
+static const struct sum *find_sum(struct rule_readers *readers) {
+    if (readers->has_sum) {
         return &readers->sum;
     }
-    forget_sum(readers);
     readers->sum = (struct sum){0};
-    readers->sum_number++;
-    struct adding adding = {.readers = readers, .topic_filter = topic_filter};
-    topic_tree_visit_overlapping(rules->by_topic, topic_filter, add_rule, &adding);
-    if (adding.failed) {
-        return NULL;
+    for (size_t i = 0; i < readers->n_found; i++) {
+        const struct sf_rule_rest *rest = find_rest(readers, readers->found[i]->read);
+        if (rest == NULL) {
+            return NULL;
+        }
+        if (!rest->allows_all) {
+            readers->sum.hash[0] += rest->hash[0];
+            readers->sum.hash[1] += rest->hash[1];
+        }
+        if (rest->has_clientid) {
+            readers->sum.by_clientid = readers->found[i];
+        }
     }
-    readers->topic_filter = strdup(topic_filter); /* without memory the sum is not kept */
+    readers->has_sum = true;
     return &readers->sum;
 }
 
@@ -183,7 +189,8 @@ char *rules_describe_member(const struct rules *rules, const char *topic_filter,
                             const char *username, const char *clientid, const struct rule **rule_out) {
     enum { HASH_BYTES = 1 + 2 * 16 };
     set_client(rules, username, clientid);
-    const struct sum *sum = find_sum(rules, topic_filter);
+    find_rules(rules, topic_filter);
+    const struct sum *sum = find_sum(rules->readers);
     *rule_out = sum == NULL ? NULL : sum->by_clientid;
     if (sum == NULL) {
         return NULL;
