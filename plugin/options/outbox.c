@@ -42,6 +42,15 @@ void outbox_count_sent(struct outbox *outbox) {
     }
 }
 
+void outbox_set_review(struct outbox *outbox, bool needs_review) {
+    if (needs_review && outbox->watch.prev == NULL) {
+        DL_APPEND2(outbox->outboxes->to_review, outbox, watch.prev, watch.next);
+    } else if (!needs_review && outbox->watch.prev != NULL) {
+        DL_DELETE2(outbox->outboxes->to_review, outbox, watch.prev, watch.next);
+        outbox->watch.prev = NULL;
+    }
+}
+
 void outbox_free(struct outbox *outbox) {
     INVARIANT(outbox->copies.handed == NULL && outbox->copies.unsent_alarms == NULL && outbox->ready == NULL);
     INVARIANT(outbox->budget.n_topics == 0 && outbox->budget.waiting_bytes == 0);

@@ -40,7 +40,7 @@ struct last_read {
     bool has_left;
 };
 
-/* What confirm.c knows about a client's queue in the broker. */
+/* What is known about a client's queue in the broker. */
 struct queue_watch {
     struct backlog backlog;
     struct last_read last_read;
@@ -57,7 +57,7 @@ struct queue_watch {
 /* What is on its way to one client. */
 struct outbox {
     struct pending_queue copies;   /* pending.c */
-    struct queue_watch watch;      /* confirm.c */
+    struct queue_watch watch;      /* confirm.c, traffic.c and retry.c */
     struct throttle_budget budget; /* throttle/ and pending.c */
     struct schedule *ready;        /* turns.c: those with unsent copies, in turns */
     bool has_alarms_with_per;      /* scheduler.c: a schedule with this alarm_outbox has had per: */
@@ -88,7 +88,7 @@ struct outboxes {
     struct outbox *active; /* those that may have something to send, in turns */
     uint32_t n_in_turn;    /* what the first active one has sent */
 
-    /* confirm.c */
+    /* confirm.c, traffic.c and retry.c */
     struct outbox *to_review; /* those with copies that did not leave at once */
     uint64_t reviewed_ms;
     uint64_t n_reads;           /* that were allowed for clients with an outbox, since `last` was handed over */
@@ -112,6 +112,9 @@ void outbox_rest(struct outbox *outbox);
 
 /* The first active outbox has sent a copy. After some of them the next client has its turn. */
 void outbox_count_sent(struct outbox *outbox);
+
+/* Add the outbox to those that retry.c looks after, or remove it. */
+void outbox_set_review(struct outbox *outbox, bool needs_review);
 
 /* Whether the outbox is waiting for its turn to send. */
 static inline bool outbox_is_active(const struct outbox *outbox) {

@@ -79,8 +79,9 @@ struct pending {
     struct queue_size ahead; /* backlog_bound at the handover */
     uint32_t departures_at_handover;
     enum pending_evidence evidence;
-    uint8_t qos;     /* with which it will leave */
-    uint8_t max_qos; /* of the subscription */
+    bool retries_soon; /* confirm_doubt */
+    uint8_t qos;       /* with which it will leave */
+    uint8_t max_qos;   /* of the subscription */
 };
 
 /* The pair that stands for a key in a map. Where pointers have 32 bits, the first takes the key's upper half. */
@@ -95,6 +96,15 @@ static inline struct pair pending_pair(const void *owner, uint64_t key) {
 
 static inline bool pending_is_handed(const struct pending *pending) {
     return pending->state != PENDING_UNSENT;
+}
+
+/* To go through the handed copies of an outbox from the newest to the oldest. NULL: there is none. */
+static inline struct pending *pending_last_handed(const struct outbox *outbox) {
+    return outbox->copies.handed == NULL ? NULL : outbox->copies.handed->prev_queued;
+}
+
+static inline struct pending *pending_handed_before(const struct pending *pending) {
+    return pending == pending->outbox->copies.handed ? NULL : pending->prev_queued;
 }
 
 /* Make sure that the next pending_new succeeds. false: out of memory. */

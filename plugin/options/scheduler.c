@@ -7,6 +7,7 @@
 #include "plugin/broker/invariant.h"
 #include "plugin/options/confirm.h"
 #include "plugin/options/ordering.h"
+#include "plugin/options/retry.h"
 #include "plugin/options/turns.h"
 #include "plugin/store/subscriptions.h"
 #include "util/clock.h"
@@ -72,7 +73,7 @@ bool scheduler_tick(struct scheduler *scheduler) {
     measure_queue_limit(scheduler);
     limit_warning_tick(&scheduler->outboxes.warnings, now_ms);
     confirm_settle(&scheduler->outboxes);
-    confirm_review(&scheduler->outboxes, now_ms);
+    retry_review(&scheduler->outboxes, now_ms);
     calendar_advance(&scheduler->calendar, now_ms);
     return scheduler->calendar.due != NULL || scheduler->outboxes.active != NULL;
 }
@@ -82,9 +83,9 @@ int scheduler_next_ms(const struct scheduler *scheduler) {
         return 1;
     }
     if (scheduler->calendar.n_filed == 0) {
-        return scheduler->outboxes.to_review == NULL ? -1 : CONFIRM_REVIEW_MS;
+        return scheduler->outboxes.to_review == NULL ? -1 : RETRY_REVIEW_MS;
     }
-    return calendar_next_ms(&scheduler->calendar, CONFIRM_REVIEW_MS);
+    return calendar_next_ms(&scheduler->calendar, RETRY_REVIEW_MS);
 }
 
 /* ---- schedules ---- */
@@ -518,7 +519,7 @@ void scheduler_reset_counters(struct scheduler *scheduler, const struct session 
 void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subscription) {
     struct session *session = subscription->session;
     if (subscription->remembers && session->outbox == NULL && outbox_get(&scheduler->outboxes, session) != NULL) {
-        confirm_begin(session->outbox);
+        backlog_reset(&session->outbox->watch.backlog, BACKLOG_ASSUMED);
     }
     struct schedule *schedule = *place_of(subscription);
     if (schedule != NULL && schedule->group == NULL) {

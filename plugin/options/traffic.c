@@ -2,13 +2,13 @@
 #include "plugin/options/traffic.h"
 
 #include "plugin/broker/quirks.h"
+#include "plugin/broker/user_property.h"
 #include "plugin/options/turns.h"
-#include "plugin/store/subscriptions.h"
 #include "util/clock.h"
 
 #include <string.h>
 
-/* ---- messages ---- */
+enum { MAX_WINDOW = 100 };
 
 /* The outbox of a registered client. NULL: it has none. */
 static struct outbox *find_outbox(const struct scheduler *scheduler, const struct mosquitto *client) {
@@ -18,6 +18,63 @@ static struct outbox *find_outbox(const struct scheduler *scheduler, const struc
     }
     const struct session *session = session_find(scheduler->subscriptions, mosquitto_client_id(client), hash);
     return session == NULL ? NULL : session->outbox;
+}
+
+/* ---- READ ---- */
+
+/* Another subscription of the client can have the same message. Only an alarm of `silent` has this User Property. */
+static bool may_be_alarm_of(const struct schedule *schedule, const struct mosquitto_evt_acl_check *check) {
+    static const char *const name = "silent";
+    return schedule->options->silent_s == 0 || user_property_find(check->properties, &name, 1) != NULL;
+}
+
+/* A restored alarm that the queue has is not sent again, or it would follow newer ones. The newest of a key is sent in any case:
+ * after a crash the queue can be old, and its equal message can be an earlier alarm. */
+static void finish_restored(const struct outbox *outbox, const struct mosquitto_evt_acl_check *check) {
+    struct pending *alarm = confirm_find_handed(outbox, NULL, check->topic, check->payload, check->payloadlen);
+    for (size_t i = 0; alarm != NULL && alarm->earlier_equal != NULL && i < MAX_OF_KEY; i++) {
+        alarm = alarm->earlier_equal; /* of equal alarms, the queue has the oldest */
+    }
+    if (alarm != NULL && alarm->newer != NULL && may_be_alarm_of(alarm->schedule, check)) {
+        confirm_finish(alarm);
+    }
+}
+
+/* The broker names a message in the queue of a returning client. */
+static void note_listed(struct outbox *outbox, const struct mosquitto_evt_acl_check *check) {
+    struct pending *pending =
+        confirm_find_handed(outbox, check->topic, check->topic, check->payload, check->payloadlen);
+    while (pending != NULL && pending->evidence != PENDING_UNLISTED) {
+        pending = pending->earlier_equal;
+    }
+    if (pending != NULL) {
+        pending->evidence = PENDING_LISTED;
+        pending->ahead = (struct queue_size){0};
+    } else if (check->qos == 2) {
+        /* The message may be waiting for PUBCOMP. Its PUBREL then fills the window without MESSAGE_OUT, so silence does not
+         * prove an empty queue. */
+        outbox->outboxes->is_window_in_use = true;
+    }
+}
+
+/* The broker may give an MQTT 3 client only one copy for all its subscriptions (F11). Such a client cannot tell copies apart, so
+ * the first that leaves confirms them all. */
+static bool may_merge_copies(const struct mosquitto *client) {
+    return mosquitto_client_protocol_version(client) < MQTT_PROTOCOL_V5;
+}
+
+static void note_read(struct outbox *outbox, const struct mosquitto_evt_acl_check *check, uint64_t event) {
+    struct last_read *last = &outbox->watch.last_read;
+    outbox->outboxes->n_reads++;
+    if (last->topic != check->topic || last->event != event) {
+        *last = (struct last_read){.topic = check->topic, .event = event};
+    } else if (last->has_left && may_merge_copies(check->client)) {
+        struct pending *pending =
+            confirm_find_handed(outbox, check->topic, check->topic, check->payload, check->payloadlen);
+        if (pending != NULL) {
+            confirm_finish(pending);
+        }
+    }
 }
 
 void traffic_expect_replays(struct scheduler *scheduler) {
@@ -39,7 +96,101 @@ void traffic_allowed(struct scheduler *scheduler, const struct mosquitto_evt_acl
         .event = event,
         .is_old = is_listed || (check->retain && event == scheduler->subscribed_at),
     };
-    confirm_allowed(outbox, check, &entry);
+    note_read(outbox, check, event);
+    backlog_add(&outbox->watch.backlog, &entry);
+    if (outbox == returning) {
+        note_listed(outbox, check);
+        finish_restored(outbox, check);
+    }
+}
+
+/* If the plugin has denied the last copy after all, this event may be about the next message. A probe corrects that. */
+void traffic_queued(struct scheduler *scheduler, const struct mosquitto_client_msg *copy) {
+    struct pending *pending = scheduler->outboxes.last;
+    if (copy->direction != mosq_bmd_out || pending == NULL || scheduler->outboxes.n_reads != 1 ||
+        strcmp(pending->outbox->session->id, copy->clientid) != 0) {
+        return;
+    }
+    if (copy->qos > 0 || pending->outbox->session->is_offline) { /* otherwise it bypasses the queue */
+        pending->ahead = (struct queue_size){0};
+    }
+}
+
+/* ---- MESSAGE_OUT ---- */
+
+/* Several subscriptions of a client can have copies of one message. The first with the right QoS leaves first. */
+static struct pending *find_leaving(const struct outbox *outbox, const struct mosquitto_evt_message *event) {
+    struct pending *found = confirm_find_handed(outbox, event->topic, event->topic, event->payload, event->payloadlen);
+    for (struct pending *each = found;
+         each != NULL && (each->order == found->order || found->state == PENDING_HANDED_REPLAY);
+         each = each->earlier_equal) {
+        if (each->qos == event->qos) {
+            found = each;
+        }
+    }
+    return found;
+}
+
+static void lose_those_before(const struct pending *left) {
+    for (struct pending *pending = pending_handed_before(left), *before; pending != NULL; pending = before) {
+        before = pending_handed_before(pending);
+        if (pending->order != left->order) {
+            confirm_lose(pending);
+        }
+    }
+}
+
+/* Copies up to this order were handed over before the message with this topic. 0: none are known to be. */
+static uint64_t order_before(const struct outbox *outbox, const char *topic) {
+    const struct landmark *newest = &outbox->watch.backlog.newest; /* also $SYS, which has no MESSAGE_IN */
+    const struct landmark *landmark =
+        newest->topic == topic ? newest : landmarks_place(&outbox->outboxes->landmarks, topic);
+    return landmark->topic == topic ? landmark->order : 0;
+}
+
+/* A message without a pending copy has left the queue, so the copies that were handed over before it are lost. retry.c would not
+ * notice that, because a busy client's queue may never stand still. */
+static void lose_overtaken(struct outbox *outbox, const char *topic) {
+    uint64_t order = order_before(outbox, topic);
+    struct pending *newest = NULL;
+    for (struct pending *each = outbox->copies.handed; each != NULL && each->order <= order; each = each->next_queued) {
+        newest = each;
+    }
+    for (struct pending *pending = newest, *before; pending != NULL; pending = before) {
+        before = pending_handed_before(pending);
+        confirm_lose(pending);
+    }
+}
+
+static void count_departure(struct outbox *outbox, const struct mosquitto_evt_message *event) {
+    outbox->watch.n_departures++;
+    if (!backlog_remove(&outbox->watch.backlog, event->topic, event->payloadlen)) {
+        for (struct pending *each = outbox->copies.handed; each != NULL; each = each->next_queued) {
+            each->ahead = BACKLOG_NO_BOUND;
+        }
+    }
+}
+
+/* Adapt the window and the time between retries to the speed of the client. */
+static void adapt_to_client(const struct pending *pending, uint8_t qos) {
+    struct outboxes *outboxes = pending->outbox->outboxes;
+    struct queue_watch *watch = &pending->outbox->watch;
+    if (pending->state == PENDING_HANDED_IN_WINDOW) { /* half of what has left while it was queued */
+        uint32_t half = (watch->n_departures - pending->departures_at_handover) / 2;
+        watch->window = half < MAX_WINDOW ? half + (half == 0) : MAX_WINDOW;
+    }
+    if (pending == outboxes->last && qos > 0) { /* it has left at once: the client keeps up again */
+        watch->n_doublings = 0;
+    }
+}
+
+/* A copy has left. If a newer one has overtaken it, the client now has an old value, so the next report must arrive. */
+static void finish_left(struct pending *pending) {
+    if (pending->duty == PENDING_OVERTAKEN) {
+        confirm_give_up(pending);
+    } else {
+        confirm_finish(pending);
+    }
 }
 
 bool traffic_left(struct scheduler *scheduler, const struct mosquitto_evt_message *event) {
@@ -47,7 +198,28 @@ bool traffic_left(struct scheduler *scheduler, const struct mosquitto_evt_messag
     if (outbox == NULL) {
         return false;
     }
-    confirm_left(outbox, event);
+    outbox->outboxes->is_window_in_use = true; /* also by a queued message with QoS 0 (docs/broker.md, F91) */
+    outbox->watch.last_read.has_left |= event->topic == outbox->watch.last_read.topic;
+    struct pending *pending = find_leaving(outbox, event);
+    if (event->qos == 0) {
+        backlog_bypass(&outbox->watch.backlog, event->topic, event->payloadlen);
+    } else {
+        if (pending == NULL) {
+            lose_overtaken(outbox, event->topic);
+        } else if (pending->state != PENDING_HANDED_REPLAY) { /* a retained message can be queued more than once */
+            lose_those_before(pending);
+        }
+        count_departure(outbox, event);
+    }
+    if (pending != NULL && pending->max_qos == 0 && event->qos > 0 && !may_merge_copies(event->client)) {
+        confirm_lose(pending); /* the copy that has left is that of an overlapping subscription */
+    } else if (pending != NULL) {
+        adapt_to_client(pending, event->qos);
+        finish_left(pending);
+    }
+    while (pending != NULL && may_merge_copies(event->client) && (pending = find_leaving(outbox, event)) != NULL) {
+        finish_left(pending);
+    }
     return outbox_is_active(outbox);
 }
 
@@ -78,16 +250,42 @@ void traffic_returning(struct scheduler *scheduler, struct session *session) {
         s = s->next_of_session;
     }
     struct outbox *outbox = s == NULL ? session->outbox : outbox_get(&scheduler->outboxes, session);
-    if (outbox != NULL) {
-        confirm_returning(outbox);
+    if (outbox == NULL) {
+        return;
     }
+    for (struct pending *each = outbox->copies.handed; each != NULL; each = each->next_queued) {
+        each->evidence = PENDING_UNLISTED;
+    }
+    backlog_reset(&outbox->watch.backlog, BACKLOG_KNOWN);
+    outbox->outboxes->returning = outbox;
+    outbox->outboxes->is_window_in_use = false;
+}
+
+/* The broker has listed the queue of a returning client, and has then removed the messages that are denied or have expired. If
+ * it has sent nothing into a free window since, the queue is empty. */
+static void lose_unlisted(struct outbox *outbox) {
+    bool is_empty = outbox == outbox->outboxes->returning && !outbox->outboxes->is_window_in_use;
+    if (outbox == outbox->outboxes->returning) {
+        outbox->outboxes->returning = NULL;
+    }
+    for (struct pending *pending = pending_last_handed(outbox), *before; pending != NULL; pending = before) {
+        before = pending_handed_before(pending);
+        if (is_empty || pending->evidence == PENDING_UNLISTED) {
+            confirm_lose(pending);
+        } else if (pending->message != NULL) {
+            pending_set_probe(pending, true); /* the client may have connected as another user */
+        }
+    }
+    outbox->watch.n_doublings = 0;
+    outbox_set_review(outbox, true);
+    outbox_wake(outbox);
 }
 
 void traffic_connected(struct session *session, const struct mosquitto *client) {
     bool was_offline = session->is_offline;
     session->is_offline = false;
     if (session->outbox != NULL) {
-        confirm_online(session->outbox);
+        lose_unlisted(session->outbox);
     }
     change_connection(session, client, !was_offline);
 }

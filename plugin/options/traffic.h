@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * traffic: passes the broker's events about messages and connections on to the outboxes and schedules that they concern. A
- * client's queue has the messages of all its subscriptions, so those without a filter count too.
+ * traffic: reads from the broker's events what has become of handed copies (confirm.h), and how full each client's queue is. The
+ * queue has the messages of all the client's subscriptions, so those without a filter count too.
  */
 #ifndef PLUGIN_TRAFFIC_H
 #define PLUGIN_TRAFFIC_H
@@ -23,16 +23,14 @@ void traffic_allowed(struct scheduler *scheduler, const struct mosquitto_evt_acl
 /* MESSAGE_OUT, before get: changes the payload. Returns whether the client's outbox has something to send now. */
 bool traffic_left(struct scheduler *scheduler, const struct mosquitto_evt_message *event);
 
-/* PERSIST_CLIENT_MSG_ADD. */
-static inline void traffic_queued(struct scheduler *scheduler, const struct mosquitto_client_msg *copy) {
-    if (copy->direction == mosq_bmd_out) {
-        confirm_queued(&scheduler->outboxes, copy->clientid, copy->qos);
-    }
-}
+/* PERSIST_CLIENT_MSG_ADD: a copy has found room in the queue of a persistent session. */
+void traffic_queued(struct scheduler *scheduler, const struct mosquitto_client_msg *copy);
 
 /* MESSAGE_IN. `order` is the highest message number so far. */
 static inline void traffic_published(struct scheduler *scheduler, const char *topic, uint64_t order) {
-    confirm_published(&scheduler->outboxes, topic, order);
+    if (scheduler->outboxes.to_review != NULL) {
+        *landmarks_place(&scheduler->outboxes.landmarks, topic) = (struct landmark){topic, order};
+    }
 }
 
 /* After any SUBSCRIBE: until the next event, retained messages count as replays. A live one among them only keeps the

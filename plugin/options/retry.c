@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/options/retry.h"
+
+#include "plugin/options/confirm.h"
+#include "plugin/options/turns.h"
+
+#include <utlist.h>
+
+enum {
+    PATIENCE_MS = 2000, /* with a queue that has moved and then stands still; it doubles with each try */
+    MAX_DOUBLINGS = 5,
+    STALLED_FACTOR = 30, /* if nothing has left since the handover: the client is probably just slow */
+};
+
+/* Whether anything depends on the fate of a copy. */
+static bool needs_answer(const struct pending *pending) {
+    return pending->message != NULL || pending->state == PENDING_HANDED_IN_WINDOW;
+}
+
+/* A copy without a message cannot be probed. */
+static bool is_in_doubt(const struct pending *pending) {
+    return needs_answer(pending) && (pending->message == NULL || !pending_has_found_room(pending));
+}
+
+/* Send the newest doubted copy with QoS 1 or 2 again: its departure settles the older ones. QoS 0 bypasses the queue, so send all
+ * such copies. A copy that may have expired is sent only if it has a repeat, which is another message. */
+static void try_again(struct outbox *outbox) {
+    bool has_tried = false, has_queued = false;
+    for (struct pending *pending = pending_last_handed(outbox), *before; pending != NULL; pending = before) {
+        before = pending_handed_before(pending);
+        bool has_repeat = pending->duty == PENDING_OWED && pending->content != PENDING_OWN_MESSAGE;
+        bool is_queued_again =
+            pending->duty == PENDING_OWED && pending->max_qos > 0 && pending_publish_qos(pending) > 0;
+        if ((is_in_doubt(pending) || (has_repeat && confirm_may_have_expired(pending))) &&
+            !(is_queued_again && has_queued)) {
+            has_tried = true;
+            has_queued |= is_queued_again;
+            confirm_lose(pending);
+        }
+    }
+    outbox->watch.window = outbox->copies.n_in_window + 1;
+    outbox->watch.n_doublings += has_tried && outbox->watch.n_doublings < MAX_DOUBLINGS;
+}
+
+/* The newest handed copy that passes a test. NULL: there is none. */
+static const struct pending *find_newest(const struct outbox *outbox, bool (*test)(const struct pending *)) {
+    const struct pending *pending = pending_last_handed(outbox);
+    while (pending != NULL && !test(pending)) {
+        pending = pending_handed_before(pending);
+    }
+    return pending;
+}
+
+static void examine_quiet(struct outbox *outbox, uint64_t now_ms, bool is_stalled) {
+    const struct pending *doubted = find_newest(outbox, is_in_doubt);
+    bool is_overdue =
+        doubted != NULL && (doubted->retries_soon || doubted->departures_at_handover != outbox->watch.n_departures);
+    bool awaits_probe = doubted != NULL && doubted->prev_probe != NULL;
+    if (find_newest(outbox, needs_answer) == NULL) {
+        outbox_set_review(outbox, false);
+    } else if ((is_overdue || is_stalled) && !awaits_probe) {
+        outbox->watch.quiet_since_ms = now_ms;
+        try_again(outbox);
+    }
+}
+
+static void review(struct outbox *outbox, uint64_t now_ms) {
+    struct queue_watch *watch = &outbox->watch;
+    if (watch->n_departures_seen != watch->n_departures) {
+        watch->n_departures_seen = watch->n_departures;
+        watch->quiet_since_ms = now_ms;
+    }
+    watch->is_congested = false;
+    uint64_t quiet_ms = now_ms - watch->quiet_since_ms;
+    uint64_t patience_ms = (uint64_t)PATIENCE_MS << watch->n_doublings;
+    if (quiet_ms >= patience_ms && now_ms >= watch->examined_ms + PATIENCE_MS) {
+        watch->examined_ms = now_ms;
+        examine_quiet(outbox, now_ms, quiet_ms >= STALLED_FACTOR * patience_ms);
+    }
+    struct schedule *schedule, *next;
+    DL_FOREACH_SAFE2(outbox->ready, schedule, next, turn.next) {
+        if (schedule->group != NULL) {
+            turns_enlist(schedule); /* another member may be faster */
+        }
+    }
+    outbox_wake(outbox);
+}
+
+void retry_review(struct outboxes *outboxes, uint64_t now_ms) {
+    if (now_ms < outboxes->reviewed_ms + RETRY_REVIEW_MS) {
+        return;
+    }
+    outboxes->reviewed_ms = now_ms;
+    struct outbox *outbox, *next;
+    DL_FOREACH_SAFE2(outboxes->to_review, outbox, next, watch.next) {
+        review(outbox, now_ms);
+    }
+}
