@@ -77,7 +77,7 @@ void confirm_restored(struct pending *alarm) {
     struct outbox *outbox = alarm->schedule->alarm_outbox;
     const struct deferred_message *message = alarm->message;
     if (map_reserve(&outbox->outboxes->by_identity)) {
-        alarm->ahead = BACKLOG_NO_BOUND;
+        alarm->ahead = ESTIMATE_NO_BOUND;
         pending_hand_over(alarm, PENDING_HANDED_RESTORED, outbox,
                           identify(outbox->outboxes, NULL, message->text, deferred_message_payload(message)));
     }
@@ -94,12 +94,12 @@ void confirm_hand_over(struct pending *pending, enum pending_state state, const 
     pending->retries_soon = false;
     pending->max_qos = MQTT_SUB_OPT_GET_QOS(receiver->terms.options);
     pending->qos = outbox_qos(check->qos, receiver);
-    pending->ahead = pending->qos == 0 ? BACKLOG_NO_BOUND : backlog_bound(&outbox->watch.backlog);
+    pending->ahead = pending->qos == 0 ? ESTIMATE_NO_BOUND : queue_estimate_bound(&outbox->watch.estimate);
     pending->departures_at_handover = outbox->watch.n_departures;
     pending_hand_over(
         pending, state, outbox,
         identify(outboxes, check->topic, check->topic, (struct sf_text){check->payload, check->payloadlen}));
-    if (outboxes->queue_limit.messages > 0 && outbox->watch.backlog.size.messages >= outboxes->queue_limit.messages) {
+    if (outboxes->queue_limit.messages > 0 && outbox->watch.estimate.size.messages >= outboxes->queue_limit.messages) {
         outboxes->has_long_queue = true;
     }
 }
@@ -163,7 +163,7 @@ void confirm_probed(struct pending *pending, enum probe_result result, uint64_t 
 }
 
 void confirm_doubt(struct pending *pending) {
-    pending->ahead = BACKLOG_NO_BOUND;
+    pending->ahead = ESTIMATE_NO_BOUND;
     pending->retries_soon = true;
 }
 

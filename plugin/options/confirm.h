@@ -8,7 +8,7 @@
  *
  * - A probe (deferred_send.h) shows whether access control denies the message.
  * - Only a full queue drops a copy. Some brokers say that a copy has found room (F79). Otherwise
- *   the backlog (backlog.h) shows whether the queue could be full.
+ *   the estimate (queue_estimate.h) shows whether the queue could be full.
  * - The queue is in order. When a message leaves it, the copies that were handed over earlier are lost (landmarks.h).
  * - When a client returns, the broker lists its queue (F13). The copies that it does not name are lost.
  *

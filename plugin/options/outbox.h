@@ -6,9 +6,9 @@
 #ifndef PLUGIN_OUTBOX_H
 #define PLUGIN_OUTBOX_H
 
-#include "plugin/options/backlog.h"
 #include "plugin/options/landmarks.h"
 #include "plugin/options/limit_warning.h"
+#include "plugin/options/queue_estimate.h"
 #include "throttle/throttle.h"
 #include "util/map.h"
 
@@ -36,13 +36,13 @@ struct alarm_observer {
 /* The last message that READ has allowed for a client. */
 struct last_read {
     const char *topic; /* only compared */
-    uint64_t event;    /* backlog_entry.event */
+    uint64_t event;    /* queue_entry.event */
     bool has_left;
 };
 
 /* What is known about a client's queue in the broker. */
 struct queue_watch {
-    struct backlog backlog;
+    struct queue_estimate estimate;
     struct last_read last_read;
     uint32_t n_departures;      /* QoS 1 and 2 messages that have left the queue */
     uint32_t n_departures_seen; /* at the last review */

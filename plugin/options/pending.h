@@ -76,7 +76,7 @@ struct pending {
 
     /* while it is handed, written by confirm.c */
     uint64_t order;          /* original.number */
-    struct queue_size ahead; /* backlog_bound at the handover */
+    struct queue_size ahead; /* queue_estimate_bound at the handover */
     uint32_t departures_at_handover;
     enum pending_evidence evidence;
     bool retries_soon; /* confirm_doubt */

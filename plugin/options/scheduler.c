@@ -519,7 +519,7 @@ void scheduler_reset_counters(struct scheduler *scheduler, const struct session 
 void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subscription) {
     struct session *session = subscription->session;
     if (subscription->remembers && session->outbox == NULL && outbox_get(&scheduler->outboxes, session) != NULL) {
-        backlog_reset(&session->outbox->watch.backlog, BACKLOG_ASSUMED);
+        queue_estimate_reset(&session->outbox->watch.estimate, ESTIMATE_ASSUMED);
     }
     struct schedule *schedule = *place_of(subscription);
     if (schedule != NULL && schedule->group == NULL) {

@@ -90,14 +90,14 @@ void traffic_allowed(struct scheduler *scheduler, const struct mosquitto_evt_acl
         return;
     }
     uint64_t event = scheduler->subscriptions->changes;
-    const struct backlog_entry entry = {
+    const struct queue_entry entry = {
         .landmark = {check->topic, is_listed ? 0 : order},
         .bytes = check->payloadlen,
         .event = event,
         .is_old = is_listed || (check->retain && event == scheduler->subscribed_at),
     };
     note_read(outbox, check, event);
-    backlog_add(&outbox->watch.backlog, &entry);
+    queue_estimate_add(&outbox->watch.estimate, &entry);
     if (outbox == returning) {
         note_listed(outbox, check);
         finish_restored(outbox, check);
@@ -142,7 +142,7 @@ static void lose_those_before(const struct pending *left) {
 
 /* Copies up to this order were handed over before the message with this topic. 0: none are known to be. */
 static uint64_t order_before(const struct outbox *outbox, const char *topic) {
-    const struct landmark *newest = &outbox->watch.backlog.newest; /* also $SYS, which has no MESSAGE_IN */
+    const struct landmark *newest = &outbox->watch.estimate.newest; /* also $SYS, which has no MESSAGE_IN */
     const struct landmark *landmark =
         newest->topic == topic ? newest : landmarks_place(&outbox->outboxes->landmarks, topic);
     return landmark->topic == topic ? landmark->order : 0;
@@ -164,9 +164,9 @@ static void lose_overtaken(struct outbox *outbox, const char *topic) {
 
 static void count_departure(struct outbox *outbox, const struct mosquitto_evt_message *event) {
     outbox->watch.n_departures++;
-    if (!backlog_remove(&outbox->watch.backlog, event->topic, event->payloadlen)) {
+    if (!queue_estimate_remove(&outbox->watch.estimate, event->topic, event->payloadlen)) {
         for (struct pending *each = outbox->copies.handed; each != NULL; each = each->next_queued) {
-            each->ahead = BACKLOG_NO_BOUND;
+            each->ahead = ESTIMATE_NO_BOUND;
         }
     }
 }
@@ -202,7 +202,7 @@ bool traffic_left(struct scheduler *scheduler, const struct mosquitto_evt_messag
     outbox->watch.last_read.has_left |= event->topic == outbox->watch.last_read.topic;
     struct pending *pending = find_leaving(outbox, event);
     if (event->qos == 0) {
-        backlog_bypass(&outbox->watch.backlog, event->topic, event->payloadlen);
+        queue_estimate_bypass(&outbox->watch.estimate, event->topic, event->payloadlen);
     } else {
         if (pending == NULL) {
             lose_overtaken(outbox, event->topic);
@@ -256,7 +256,7 @@ void traffic_returning(struct scheduler *scheduler, struct session *session) {
     for (struct pending *each = outbox->copies.handed; each != NULL; each = each->next_queued) {
         each->evidence = PENDING_UNLISTED;
     }
-    backlog_reset(&outbox->watch.backlog, BACKLOG_KNOWN);
+    queue_estimate_reset(&outbox->watch.estimate, ESTIMATE_KNOWN);
     outbox->outboxes->returning = outbox;
     outbox->outboxes->is_window_in_use = false;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The backlog beside a real queue: it is never too small, and exact unless messages were denied. */
-#include "plugin/options/backlog.h"
+ * The estimate beside a real queue: it is never too small, and exact unless messages were denied. */
+#include "plugin/options/queue_estimate.h"
 #include "tests/support/runner.h"
 
 #include <string.h>
@@ -11,7 +11,7 @@ enum { N_STEPS = 20000, N_TOPICS = 64, MAX_QUEUED = 20 };
 static const char topics[N_TOPICS]; /* only their addresses count */
 
 static struct world {
-    struct backlog backlog;
+    struct queue_estimate estimate;
     size_t queue[MAX_QUEUED]; /* the index of a topic, which is also the size of its payload */
     size_t n;
     uint64_t event;
@@ -43,9 +43,9 @@ static size_t new_message(void) {
 }
 
 static void allow(size_t message, bool is_old) {
-    const struct backlog_entry entry = {
+    const struct queue_entry entry = {
         {&topics[message], 1}, (uint32_t)message, world.event, is_old};
-    backlog_add(&world.backlog, &entry);
+    queue_estimate_add(&world.estimate, &entry);
 }
 
 static void queue(size_t message, bool is_old) {
@@ -56,7 +56,7 @@ static void queue(size_t message, bool is_old) {
 static bool depart(void) {
     size_t message = world.queue[0];
     memmove(world.queue, world.queue + 1, --world.n * sizeof world.queue[0]);
-    return backlog_remove(&world.backlog, &topics[message], (uint32_t)message);
+    return queue_estimate_remove(&world.estimate, &topics[message], (uint32_t)message);
 }
 
 static void step(void) {
@@ -71,7 +71,7 @@ static void step(void) {
         break;
     case 8: /* with QoS 0 */
         allow(message, false);
-        backlog_bypass(&world.backlog, &topics[message], (uint32_t)message);
+        queue_estimate_bypass(&world.estimate, &topics[message], (uint32_t)message);
         break;
     case 9:
         if (pick(10) == 0) {
@@ -94,14 +94,14 @@ static void step(void) {
 
 static void test_the_bound_holds(void) {
     world = (struct world){.random = 1};
-    backlog_reset(&world.backlog, BACKLOG_KNOWN);
+    queue_estimate_reset(&world.estimate, ESTIMATE_KNOWN);
     for (int i = 0; i < N_STEPS; i++) {
         step();
         uint64_t bytes = 0;
         for (size_t m = 0; m < world.n; m++) {
             bytes += world.queue[m];
         }
-        const struct queue_size bound = backlog_bound(&world.backlog);
+        const struct queue_size bound = queue_estimate_bound(&world.estimate);
         REQUIRE(bound.messages >= world.n && bound.bytes >= bytes, "step %d: too small", i);
         REQUIRE(world.has_denied || (bound.messages == world.n && bound.bytes == bytes),
                 "step %d: too large", i);
@@ -111,11 +111,11 @@ static void test_the_bound_holds(void) {
 static void test_the_first_departure_shows_whether_the_queue_was_empty(void) {
     for (size_t n_before = 0; n_before < 2; n_before++) {
         world = (struct world){.queue = {1}, .n = n_before};
-        backlog_reset(&world.backlog, BACKLOG_ASSUMED);
+        queue_estimate_reset(&world.estimate, ESTIMATE_ASSUMED);
         allow(2, true); /* denied */
         queue(3, true);
         CHECK(depart() == (n_before == 0), "%zu were there before", n_before);
-        CHECK((backlog_bound(&world.backlog).messages == UINT64_MAX) == (n_before > 0),
+        CHECK((queue_estimate_bound(&world.estimate).messages == UINT64_MAX) == (n_before > 0),
               "no bound is known");
     }
 }
@@ -123,23 +123,23 @@ static void test_the_first_departure_shows_whether_the_queue_was_empty(void) {
 /* A message with QoS 0 is counted at most once, and its address is free for the next message. */
 static void test_a_message_that_has_bypassed_the_queue_is_forgotten(void) {
     world = (struct world){0};
-    backlog_reset(&world.backlog, BACKLOG_KNOWN);
+    queue_estimate_reset(&world.estimate, ESTIMATE_KNOWN);
     queue(1, false);
     queue(2, false);
     allow(3, false);
-    backlog_bypass(&world.backlog, &topics[3], 3);
-    backlog_bypass(&world.backlog, &topics[3], 3); /* a later one that was not counted */
-    CHECK(backlog_bound(&world.backlog).messages == 2, "two are queued");
+    queue_estimate_bypass(&world.estimate, &topics[3], 3);
+    queue_estimate_bypass(&world.estimate, &topics[3], 3); /* a later one that was not counted */
+    CHECK(queue_estimate_bound(&world.estimate).messages == 2, "two are queued");
 
     world = (struct world){0};
-    backlog_reset(&world.backlog, BACKLOG_KNOWN);
+    queue_estimate_reset(&world.estimate, ESTIMATE_KNOWN);
     queue(1, false);
     world.event++;
     queue(2, false);
     world.event++;
     allow(1, false); /* the same message again, with QoS 0 */
-    backlog_bypass(&world.backlog, &topics[1], 1);
-    CHECK(depart() && backlog_bound(&world.backlog).messages == 1, "one is still queued");
+    queue_estimate_bypass(&world.estimate, &topics[1], 1);
+    CHECK(depart() && queue_estimate_bound(&world.estimate).messages == 1, "one is still queued");
 }
 
 int main(int argc, char **argv) {
