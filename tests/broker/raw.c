@@ -1,25 +1,21 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The raw client (see raw.h): a socket, and a reader that takes packets apart only as far as the cases need.
+ * The raw client (see raw.h).
  */
 #include "tests/broker/raw.h"
 #include "tests/broker/harness_internal.h"
 #include "tests/broker/packet.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define MAX_PACKET (1U << 20) /* bytes; what the cases get is much smaller */
-
 struct raw {
     int fd;
-    unsigned char *in; /* what has been received; MAX_PACKET bytes */
-    size_t in_bytes;
-    size_t used; /* the packet that was read last, at the front of `in` */
+    struct fields in;   /* what has been received */
+    struct rest unread; /* the end of `in` */
     struct raw_packet packet;
 };
 
@@ -51,138 +47,38 @@ bool raw_publish(struct raw *raw, uint16_t mid, const struct publish *publish) {
 }
 
 bool raw_ack(struct raw *raw, enum raw_type type, uint16_t mid) {
-    unsigned char body[] = {(unsigned char)(mid >> 8), (unsigned char)(mid & 0xFF)};
-    return raw_send_packet(raw, type | (type == RAW_PUBREL ? 2 : 0), body, sizeof body);
-}
-
-static bool send_filter(struct raw *raw, unsigned first_byte, uint16_t mid, const void *filter,
-                        size_t bytes, int options) {
-    struct fields body = {.n = 0};
     struct fields packet = {.n = 0};
-    put_u16(&body, mid);
-    put_varint(&body, 0); /* no properties */
-    put_text(&body, filter, bytes);
-    if (options >= 0) {
-        put_byte(&body, (unsigned)options);
-    }
-    put_packet(&packet, first_byte, &body);
+    put_ack(&packet, type, mid);
     return send_fields(raw, &packet);
 }
 
 bool raw_subscribe(struct raw *raw, uint16_t mid, const void *filter, size_t bytes,
                    unsigned options) {
-    return send_filter(raw, RAW_SUBSCRIBE | 2, mid, filter, bytes, (int)options);
+    struct fields packet = {.n = 0};
+    put_request(&packet, 5, RAW_SUBSCRIBE, mid, &(struct mqtt_entry){filter, bytes, options, 0});
+    return send_fields(raw, &packet);
 }
 
 bool raw_unsubscribe(struct raw *raw, uint16_t mid, const void *filter, size_t bytes) {
-    return send_filter(raw, RAW_UNSUBSCRIBE | 2, mid, filter, bytes, -1);
+    struct fields packet = {.n = 0};
+    put_request(&packet, 5, RAW_UNSUBSCRIBE, mid, &(struct mqtt_entry){filter, bytes, 0, 0});
+    return send_fields(raw, &packet);
 }
 
 /* ---- reading ---------------------------------------------------------------------------------------------------- */
 
-static void parse_publish(struct raw_packet *packet, struct rest *rest) {
-    packet->qos = (int)(packet->flags >> 1 & 3);
-    packet->retain = (packet->flags & 1) != 0;
-    packet->dup = (packet->flags & 8) != 0;
-    size_t bytes = 0;
-    const char *topic = take_text(rest, &bytes);
-    snprintf(packet->topic, sizeof packet->topic, "%.*s", (int)bytes, topic);
-    if (packet->qos > 0) {
-        packet->mid = take_u16(rest);
-    }
-    struct rest properties = take_properties(rest);
-    take_subscription_ids(&properties, &packet->id);
-    rest->bad |= properties.bad;
-    packet->payload = rest->at;
-    packet->payload_bytes = rest->left;
-}
-
-static void parse(struct raw_packet *packet) {
-    struct rest rest = {.at = packet->body, .left = packet->bytes};
-    switch (packet->type) {
-    case RAW_PUBLISH:
-        parse_publish(packet, &rest);
-        break;
-    case RAW_CONNACK:
-        take_byte(&rest);
-        packet->code = (int)take_byte(&rest);
-        break;
-    case RAW_SUBACK:
-    case RAW_UNSUBACK:
-        packet->mid = take_u16(&rest);
-        take_properties(&rest);
-        packet->code = (int)take_byte(&rest);
-        break;
-    case RAW_PUBACK:
-    case RAW_PUBREC:
-    case RAW_PUBREL:
-    case RAW_PUBCOMP:
-        packet->mid = take_u16(&rest);
-        packet->code = take_reason(&rest);
-        break;
-    case RAW_DISCONNECT:
-        packet->code = take_reason(&rest);
-        break;
-    default:
-        break;
-    }
-    REQUIRE(!rest.bad, "a packet 0x%02x of the broker is not well-formed", (unsigned)packet->type);
-}
-
-/* Whether `in` begins with a whole packet; then its header and all of its length. */
-static bool whole_packet(const struct raw *raw, size_t *header_out, size_t *bytes_out) {
-    size_t bytes = 0;
-    for (size_t i = 1; i < raw->in_bytes && i <= 4; i++) {
-        bytes |= (size_t)(raw->in[i] & 0x7F) << (7 * (i - 1));
-        if ((raw->in[i] & 0x80) == 0) {
-            *header_out = i + 1;
-            *bytes_out = bytes;
-            return raw->in_bytes >= i + 1 + bytes;
-        }
-    }
-    return false;
-}
-
-/* Receive something. False: the connection is closed. */
-static bool receive(struct raw *raw) {
-    int64_t deadline = harness_deadline();
-    REQUIRE(raw->in_bytes < MAX_PACKET, "a packet of the broker is too big");
-    for (;;) {
-        ssize_t got =
-            recv(raw->fd, raw->in + raw->in_bytes, MAX_PACKET - raw->in_bytes, MSG_DONTWAIT);
-        if (got > 0) {
-            raw->in_bytes += (size_t)got;
-            return true;
-        }
-        if (got == 0 || (errno != EAGAIN && errno != EINTR)) {
-            return false;
-        }
-        bool in_time = harness_wait(&raw->fd, 1, deadline);
-        REQUIRE(in_time, "nothing comes on the raw connection");
-    }
-}
-
 /* Read into raw->packet. */
 static void read_next(struct raw *raw) {
-    raw->in_bytes -= raw->used;
-    memmove(raw->in, raw->in + raw->used, raw->in_bytes);
-    raw->used = 0;
-
-    struct raw_packet *packet = &raw->packet;
-    memset(packet, 0, sizeof *packet);
-    size_t header = 0;
-    while (!whole_packet(raw, &header, &packet->bytes)) {
-        if (!receive(raw)) {
-            packet->type = RAW_CLOSED;
-            packet->bytes = 0;
+    while (!take_packet(&raw->unread, 5, &raw->packet)) {
+        int failure = packet_receive(raw->fd, &raw->in, &raw->unread, harness_deadline());
+        REQUIRE(failure != PACKET_STALLED, "nothing comes on the raw connection");
+        if (failure == PACKET_CLOSED) {
+            raw->packet = (struct raw_packet){.type = RAW_CLOSED};
             return;
         }
     }
-    packet->type = (enum raw_type)(raw->in[0] & 0xF0);
-    packet->flags = raw->in[0] & 0x0F;
-    packet->body = raw->in + header;
-    raw->used = header + packet->bytes;
-    parse(packet);
+    REQUIRE(!raw->unread.bad, "a packet 0x%02x of the broker is not well-formed",
+            (unsigned)raw->packet.type);
 }
 
 enum raw_type raw_read(struct raw *raw, struct raw_packet *packet_out) {
@@ -212,6 +108,7 @@ size_t raw_ping(struct raw *raw, struct raw_packet *published_out, size_t max) {
             if (n < max) {
                 published_out[n] = raw->packet;
                 published_out[n].body = NULL;
+                published_out[n].properties = NULL;
                 published_out[n].payload = NULL;
             }
             n++;
@@ -226,7 +123,7 @@ static void raw_free(void *user) {
     if (raw->fd >= 0) {
         close(raw->fd);
     }
-    free(raw->in);
+    fields_free(&raw->in);
     free(raw);
 }
 
@@ -235,8 +132,6 @@ struct raw *raw_open(struct broker *broker, unsigned listener) {
     REQUIRE(raw != NULL, "out of memory");
     raw->fd = -1;
     test_defer(raw_free, raw);
-    raw->in = malloc(MAX_PACKET);
-    REQUIRE(raw->in != NULL, "out of memory");
     raw->fd = packet_socket(broker, listener == 0 ? 1 : listener);
     REQUIRE(raw->fd >= 0, "connect: %s", strerror(errno));
     return raw;
@@ -276,9 +171,7 @@ void raw_disconnect(struct raw *raw) {
 }
 
 void raw_reset(struct raw *raw) {
-    const struct linger at_once = {.l_onoff = 1};
-    setsockopt(raw->fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
-    close(raw->fd);
+    packet_reset(raw->fd);
     raw->fd = -1;
 }
 

@@ -57,14 +57,19 @@ struct raw_packet {
     size_t bytes;
     /* Read from the body, where the type has it: */
     uint16_t mid;
-    int code;        /* CONNACK, acknowledgements, DISCONNECT; SUBACK and UNSUBACK: the first */
-    int qos;         /* PUBLISH */
-    bool retain;     /* PUBLISH */
-    bool dup;        /* PUBLISH */
-    char topic[256]; /* PUBLISH, cut */
+    int code;           /* CONNACK, acknowledgements, DISCONNECT; SUBACK and UNSUBACK: the first */
+    int qos;            /* PUBLISH */
+    bool retain;        /* PUBLISH */
+    bool dup;           /* PUBLISH */
+    char topic[256];    /* PUBLISH, cut */
+    size_t topic_bytes; /* PUBLISH: of the whole topic, which follows its length in body */
+    const unsigned char *properties; /* PUBLISH, in body */
+    size_t properties_bytes;
     const unsigned char *payload; /* PUBLISH, in body */
     size_t payload_bytes;
     uint32_t id; /* PUBLISH: the first Subscription Identifier, 0 if there is none */
+    size_t n_ids;
+    bool session_present; /* CONNACK */
 };
 
 /* Connect and read the CONNACK, which must accept. */
