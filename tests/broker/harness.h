@@ -80,6 +80,9 @@ void broker_reload(struct broker *broker);
 /* SIGUSR1: mosquitto.db is written now; returns when the broker has begun, so before it reads anything more. */
 void broker_save(struct broker *broker);
 
+/* Wait until SIGSTOP has stopped the broker's process. */
+void broker_await_frozen(struct broker *broker);
+
 bool broker_is_running(const struct broker *broker);
 
 /* The status of the last end, as broker_stop returns it. */

@@ -495,6 +495,12 @@ void broker_save(struct broker *broker) {
     signal_and_await(broker, SIGUSR1, "Saving in-memory database to ");
 }
 
+void broker_await_frozen(struct broker *broker) {
+    int status = 0;
+    REQUIRE(waitpid(broker->pid, &status, WUNTRACED) == broker->pid && WIFSTOPPED(status),
+            "it does not stop");
+}
+
 bool broker_is_running(const struct broker *broker) {
     return broker->pid != 0 && kill(broker->pid, 0) == 0;
 }

@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 enum { NO_MATCHING_SUBSCRIBERS = 0x10, MAX_ARRIVED = 1 << 16 };
@@ -281,10 +280,8 @@ void make_certificate(struct broker *broker) {
 }
 
 void freeze(struct broker *broker) {
-    pid_t pid = (pid_t)broker_pid(broker);
-    int status = 0;
-    kill(pid, SIGSTOP);
-    REQUIRE(waitpid(pid, &status, WUNTRACED) == pid && WIFSTOPPED(status), "it does not stop");
+    kill((pid_t)broker_pid(broker), SIGSTOP);
+    broker_await_frozen(broker);
 }
 
 void unfreeze(struct broker *broker) {

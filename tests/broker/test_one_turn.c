@@ -84,12 +84,13 @@ static void test_a_will_after_a_subscribe(void) {
 }
 
 static void test_sys_after_a_subscribe(void) {
-    begin(NO_STATE "sys_interval 1\n");
-    struct raw *reader = open_raw("reader");
+    begin(NO_STATE OTHER("command") "sys_interval 1\n");
+    struct raw *reader = open_raw("reader"), *admin = open_raw("admin");
     pass(2);
     raw_subscribe_granted(reader, "$SYS/broker/uptime", 0);
     raw_ping(reader, NULL, 0);
-    pause_broker();
+    raw_publish(admin, 0, &(struct publish){.topic = "$CONTROL/test/v1", .payload = "freeze"});
+    broker_await_frozen(broker);
     send_subscribe(reader, "freezer/1?changed:.t", 1);
     broker_pass_time(broker, 2000);
     CHECK(count_after_pause(reader) == 1, "the uptime");

@@ -123,10 +123,8 @@ static void run_both(void) {
 void brokers_start(void) {
     if (run.configuration.prefix != NULL) {
         const struct mqtt_connect options = {.id = "test-writer", .protocol = 5, .clean = true};
-        bool is_present;
         run.remote = broker_start(QUIET);
-        REQUIRE(wire_connect(&run.remote_writer, run.remote, &options, &is_present) == 0,
-                "the remote broker");
+        REQUIRE(wire_connect(&run.remote_writer, run.remote, &options) == 0, "the remote broker");
     }
     run.brokers[PLAIN] = new_broker(PLAIN);
     run.brokers[FILTERING] = new_broker(FILTERING);

@@ -15,8 +15,7 @@ static struct wire *wire_of(int client, int side) {
 
 static void connect_with(int number, const struct mqtt_connect *options) {
     for (int side = 0; side < SIDES; side++) {
-        bool is_present;
-        int code = wire_connect(wire_of(number, side), run.brokers[side], options, &is_present);
+        int code = wire_connect(wire_of(number, side), run.brokers[side], options);
         REQUIRE(code == 0, "step %u: CONNACK %d for client %d on broker %d", run.step, code, number,
                 side);
     }
@@ -158,9 +157,7 @@ static const char *maybe_shared(int reader, const char *plain) {
 
 static int subscribe_on(int side, int reader, const char *text, int qos) {
     const struct subscribe entry = {.topic = text, .qos = qos, .id = run.n_subscriptions};
-    int codes[WIRE_ENTRIES];
-    int failure = wire_subscribe(wire_of(reader, side), &entry, 1, codes);
-    return failure != 0 ? failure : codes[0];
+    return wire_subscribe(wire_of(reader, side), &entry);
 }
 
 static json_t *ask(json_t *command) {

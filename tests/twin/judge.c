@@ -4,6 +4,7 @@
  */
 #include "tests/twin/twin.h"
 
+#include <mosquitto.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -139,6 +140,29 @@ static bool came_early(int client, const struct wire_message *copy) {
     return false;
 }
 
+/* Whether the broker serves the topic filter `a` before `b`, if both match (F11 in docs/broker.md). */
+static bool comes_before(const char *a, const char *b) {
+    static const char order[] = {'\0', '+', '#'}; /* any other character comes before these */
+    for (; *a == *b && *a != '\0'; a++) {
+        b++;
+    }
+    const char *rank_a = memchr(order, *a, sizeof order);
+    const char *rank_b = memchr(order, *b, sizeof order);
+    return rank_b != NULL && (rank_a == NULL || rank_a < rank_b);
+}
+
+/* Exception 7 in main.c. */
+static bool looks_like_replay(const struct wire_message *copy) {
+    const struct twin_message *message = &run.messages[copy->number];
+    const struct subscription *own = &run.subscriptions[copy->id];
+    const struct subscription *newer = &run.subscriptions[message->follows];
+    bool matches = false;
+    return run.filters_retained && message->retain && !holds(newer->filter, copy->number) &&
+           own->client == newer->client && own->filter == NO_FILTER && own->time < newer->time &&
+           mosquitto_topic_matches_sub(newer->topic, message->topic, &matches) == 0 && matches &&
+           comes_before(own->topic, newer->topic);
+}
+
 static void compare(int client, const struct copies *plain, const struct copies *filtering) {
     size_t i = 0;
     size_t k = 0;
@@ -157,8 +181,10 @@ static void compare(int client, const struct copies *plain, const struct copies 
             }
             k++;
         } else {
-            if (is_wanted(expected) && !came_early(client, expected) && !has_old_filter(expected) &&
-                !has_other_copies(expected)) {
+            if (looks_like_replay(expected)) {
+                count("taken for a replay (exception 7)");
+            } else if (is_wanted(expected) && !came_early(client, expected) &&
+                       !has_old_filter(expected) && !has_other_copies(expected)) {
                 fail_copy(is_among(expected, filtering, k) ? "wrong order" : "lost", client,
                           expected);
             }

@@ -32,6 +32,8 @@
  * 6. Without its state file the plugin does not know the filters of sessions that a restart brings back. Until their clients
  *    subscribe again, they get what is not for them, and members of a share group get messages twice or not at all. With an
  *    old one it uses the filters, options and identifiers of that time.
+ * 7. A retained message whose PUBREL directly follows a SUBSCRIBE can be taken for a replay. Then the new filter decides about
+ *    the client's copies for unfiltered subscriptions that the broker serves before the new one.
  */
 #include "tests/twin/twin.h"
 
@@ -65,6 +67,9 @@ static const struct mix mixes[] = {
     {"roles-database", ROLES | DATABASE | SHARES | SESSIONS},
     {"roles-sqlite", ROLES | SQLITE | SHARES | SESSIONS},
     {"plugins", PUBLISHES | ADDS | SHARES | SESSIONS | WILLS},
+    {"turns", TURNS | RETAINED | FILTERS_RETAINED | SHARES | SESSIONS | WILLS},
+    {"turns-defaults", TURNS | DEFAULTS | RETAINED | FILTERS_RETAINED | SESSIONS | WILLS},
+    {"turns-kicks", TURNS | KICKS | MQTT3 | RETAINED | SHARES | SESSIONS | WILLS},
 };
 
 enum { MAX_KINDS = 32 };
@@ -103,7 +108,7 @@ void note(const char *format, ...) {
     run.history[run.step] = grown;
 }
 
-static void count(const char *kind) {
+void count(const char *kind) {
     size_t i = 0;
     while (i < MAX_KINDS - 1 && kinds[i].kind != NULL && strcmp(kinds[i].kind, kind) != 0) {
         i++;
@@ -313,6 +318,9 @@ static void run_mix(const struct mix *mix) {
     for (int side = 0; side < SIDES; side++) {
         run.brokers[side] = broker_new("%s", "");
         broker_expect_failure(run.brokers[side]); /* execute looks at the status */
+        if (has(TURNS)) {
+            broker_stop_clocks(run.brokers[side]);
+        }
         for (int i = 0; i < CLIENTS; i++) {
             run.clients[i].wires[side].fd = -1;
         }
@@ -328,7 +336,10 @@ static void run_mix(const struct mix *mix) {
     for (unsigned i = 0; i < runs && (good || run.go_on); i++) {
         read_skip();
         run.seed = seed + i;
-        run.steps = wanted.steps > 0 ? wanted.steps : test_long() ? 1000 : 300;
+        run.steps = wanted.steps > 0                 ? wanted.steps
+                    : test_long()                    ? 1000
+                    : has(TURNS) && !wanted.in_doubt ? 800
+                                                     : 300;
         good = execute() && good;
     }
     print_counts();

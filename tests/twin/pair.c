@@ -41,14 +41,18 @@ static const char *persistence(void) {
 
 /* In every other run there are rules. They allow everything, so nobody may notice them. (Share groups from before the plugin, and
  * those that other plugins make, have no rules in their names.) */
-static const char *write_rules(struct broker *broker) {
-    if ((run.seed + strlen(run.mix.name)) % 2 != 0 || has(LATE | ADDS)) {
+static const char *write_config_file(struct broker *broker) {
+    static const char rules[] = "\"rules\": [{\"name\": \"all\", \"topic\": \"#\","
+                                " \"read\": \".k = $username OR LENGTH($clientid) > 0\","
+                                " \"write\": \"$payload_bytes >= 0 OR UPPER($username) = 'C1'\"}]";
+    bool has_rules = (run.seed + strlen(run.mix.name)) % 2 == 0 && !has(LATE | ADDS);
+    if (!has_rules && !has(DEFAULTS)) {
         return "";
     }
-    broker_write_file(broker, "rules.json",
-                      "{\"rules\": [{\"name\": \"all\", \"topic\": \"#\","
-                      " \"read\": \".k = $username OR LENGTH($clientid) > 0\","
-                      " \"write\": \"$payload_bytes >= 0 OR UPPER($username) = 'C1'\"}]}");
+    char text[512];
+    snprintf(text, sizeof text, "{%s%s%s}", has_rules ? rules : "",
+             has_rules && has(DEFAULTS) ? ", " : "", has(DEFAULTS) ? pool_defaults : "");
+    broker_write_file(broker, "rules.json", text);
     return "plugin_opt_config_file @DIR@/rules.json\n";
 }
 
@@ -58,7 +62,7 @@ static void configure(enum side side) {
         snprintf(plugin, sizeof plugin,
                  "plugin %s\nplugin_opt_state_file %s\nplugin_opt_retained %s\n%s%s", run.plugin,
                  has(DATABASE | SQLITE) ? run.state_file : "none",
-                 run.filters_retained ? "filter" : "deliver", write_rules(run.brokers[side]),
+                 run.filters_retained ? "filter" : "deliver", write_config_file(run.brokers[side]),
                  run.options);
     }
     const char *quiet =
@@ -101,12 +105,10 @@ static void connect_admins(void) {
     const struct mqtt_connect options = {
         .id = "admin", .username = "admin", .protocol = 5, .clean = true};
     for (int side = 0; side < SIDES && !run.failed; side++) {
-        bool present = false;
-        int code = wire_connect(&run.admins[side], run.brokers[side], &options, &present);
+        int code = wire_connect(&run.admins[side], run.brokers[side], &options);
         for (size_t i = 0; i < N_ROWS(topics) && code == 0 && has(KICKS); i++) {
-            int granted[WIRE_ENTRIES];
             const struct subscribe subscribe = {.topic = topics[i], .retain_handling = 2};
-            code = wire_subscribe(&run.admins[side], &subscribe, 1, granted);
+            code = wire_subscribe(&run.admins[side], &subscribe);
         }
         if (code != 0) {
             fail("admin", "the admin cannot connect: %d", code);
@@ -116,7 +118,7 @@ static void connect_admins(void) {
 
 void start_brokers(bool first) {
     run.has_plugin = run.plugin != NULL && !(first && has(LATE));
-    run.filters_retained = run.has_plugin && run.seed % 4 == 0;
+    run.filters_retained = run.has_plugin && (run.seed % 4 == 0 || has(FILTERS_RETAINED));
     for (int side = 0; side < SIDES && !run.failed; side++) {
         if (first) {
             remove_files(run.brokers[side]);
@@ -171,7 +173,7 @@ int same_code(const char *what, int client, const int codes[SIDES]) {
         fail(codes[FILTERING] < 0 ? "no answer with the plugin" : "another answer",
              "c%d: %s: %d without the plugin, %d with it", client, what, codes[PLAIN],
              codes[FILTERING]);
-    } else if (codes[PLAIN] < 0 && (codes[PLAIN] != WIRE_CLOSED || client != run.victim)) {
+    } else if (codes[PLAIN] < 0 && (codes[PLAIN] != PACKET_CLOSED || client != run.victim)) {
         fail("no answer", "c%d: %s: %d, DISCONNECT 0x%02x", client, what, codes[PLAIN],
              (unsigned)run.clients[client].wires[PLAIN].disconnect_code);
     }

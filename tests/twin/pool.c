@@ -17,8 +17,6 @@ bool often(unsigned percent) {
     return below(100) < percent;
 }
 
-#define ONE_OF(table) ((table)[below((unsigned)N_ROWS(table))])
-
 /* ---- filters --------------------------------------------------------------------------------------------------- */
 
 /* k and n are the User Properties of these names, -1 when the message has none. */
@@ -67,6 +65,18 @@ unsigned pool_filter(void) {
     return !run.has_plugin ? NO_FILTER : 1 + below(n_filters - 1);
 }
 
+const char pool_defaults[] =
+    "\"subscriptions\": [{\"name\": \"d\", \"for\": \"$clientid IN ('c0', 'c1', 'c2')\","
+    " \"topic\": \"a/+\", \"filter\": \"k=1\"}]";
+
+unsigned pool_default_filter(const struct subscription *subscription) {
+    bool is_covered =
+        strcmp(subscription->topic, "a/b") == 0 || strcmp(subscription->topic, "a/+") == 0;
+    bool gets_it = has(DEFAULTS) && run.has_plugin && subscription->client <= 2 && is_covered &&
+                   subscription->group[0] == '\0';
+    return gets_it ? 1 : NO_FILTER;
+}
+
 bool holds(unsigned filter, unsigned message) {
     return filters[filter].holds(run.messages[message].k, run.messages[message].n);
 }
@@ -78,7 +88,7 @@ static const char *random_topic(void) {
         "a/b", "a/b", "a/b", "a/b",      "a/b/c",   "a/b/c", "a/c",
         "a/c", "a",   "b",   "$other/x", "a/b?k=1", "/b",    "a//b",
     };
-    return has(CROWD) && often(80) ? "a/b" : ONE_OF(topics);
+    return has(CROWD | TURNS) && often(has(CROWD) ? 80 : 40) ? "a/b" : ONE_OF(topics);
 }
 
 const char *pool_topic_filter(int protocol) {
@@ -95,7 +105,7 @@ const char *pool_topic_filter(int protocol) {
 
 const char *pool_group(void) {
     static const char *const groups[] = {"", "", "g", "g", "h"};
-    return has(SHARES) ? ONE_OF(groups) : "";
+    return has(SHARES) && (!has(TURNS) || often(60)) ? ONE_OF(groups) : "";
 }
 
 unsigned new_subscription(void) {

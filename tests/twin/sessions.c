@@ -27,6 +27,9 @@ static void forget_session(int client) {
 
 /* The brokers pass on the will of a client now. */
 static void pass_will_on(struct pair *pair) {
+    if (pair->will != 0) {
+        run.replaying = 0;
+    }
     run.messages[pair->will].time = ++run.time;
     pair->will = 0;
     pair->will_waits = false;
@@ -61,21 +64,28 @@ void notice_kick(int client, bool with_will) {
     leave(client, with_will);
 }
 
-void do_disconnect(int client) {
-    bool with_will = run.clients[client].protocol == 5 && often(20);
-    note("c%d disconnects%s", client, with_will ? ", with its will" : "");
+static void finish_leaving(struct move *move) {
     for (int side = 0; side < SIDES; side++) {
-        wire_disconnect(&run.clients[client].wires[side], with_will ? WITH_WILL : 0, NULL);
+        wire_await_closed(&run.clients[move->client].wires[side]);
     }
-    leave(client, with_will);
+    leave(move->client, move->with_will);
 }
 
-void do_drop(int client) {
-    note("c%d is lost", client);
+void plan_disconnect(struct move *move) {
+    struct pair *pair = &run.clients[move->client];
+    move->with_will = pair->protocol == 5 && often(20);
+    move->finish = finish_leaving;
+    note("c%d disconnects%s", move->client, move->with_will ? ", with its will" : "");
     for (int side = 0; side < SIDES; side++) {
-        wire_drop(&run.clients[client].wires[side]);
+        wire_put_disconnect(&pair->wires[side], move->with_will ? WITH_WILL : 0, NULL);
     }
-    leave(client, true);
+}
+
+void plan_drop(struct move *move) {
+    move->way = move->is_in_turn && often(40) ? BY_RESETTING : BY_CLOSING;
+    move->with_will = true;
+    move->finish = finish_leaving;
+    note("c%d is lost%s", move->client, move->way == BY_RESETTING ? ", with a TCP reset" : "");
 }
 
 /* ---- the beginning --------------------------------------------------------------------------------------------- */
@@ -97,70 +107,86 @@ static unsigned new_will(int protocol, bool *waits) {
     return will;
 }
 
-/* Connect to both brokers, and close the old connections. Returns whether the session was kept. */
-static bool connect_both(int client, const struct mqtt_connect *options) {
-    struct pair *pair = &run.clients[client];
+/* Wait for both CONNACKs, and close the old connections. Returns whether the session was kept. */
+static bool await_connacks(struct move *move) {
+    struct pair *pair = &run.clients[move->client];
     int codes[SIDES];
     bool present[SIDES];
     for (int side = 0; side < SIDES; side++) {
         struct wire *old = &pair->wires[side];
-        struct wire fresh;
-        wire_init(&fresh);
-        fresh.last_mid = old->last_mid;
-        codes[side] = wire_connect(&fresh, run.brokers[side], options, &present[side]);
+        codes[side] = wire_await(&move->fresh[side], RAW_CONNACK, 0);
+        present[side] = move->fresh[side].session_present;
         if (pair->online && wire_await_closed(old) != 0) {
-            fail("take-over", "c%d: the old connection stays open", client);
+            fail("take-over", "c%d: the old connection stays open", move->client);
         }
         wire_deinit(old); /* what it had received has been compared */
-        *old = fresh;
+        *old = move->fresh[side];
     }
-    same_code("CONNACK", client, codes);
+    same_code("CONNACK", move->client, codes);
     if (present[PLAIN] != present[FILTERING]) {
-        fail("session present", "c%d: %d without the plugin, %d with it", client, present[PLAIN],
-             present[FILTERING]);
+        fail("session present", "c%d: %d without the plugin, %d with it", move->client,
+             present[PLAIN], present[FILTERING]);
     }
-    note(present[PLAIN] ? " (session present)" : " (new session)");
+    note(" (c%d: %s)", move->client, present[PLAIN] ? "session present" : "new session");
     return present[PLAIN];
 }
 
-void do_connect(int client) {
-    struct pair *pair = &run.clients[client];
-    int protocol = client >= (int)n_clients() - (has(MQTT3) ? 3 : 1) ? 4 : 5;
-    bool clean = pair->protocol == 0 || often(20);
-    bool kept = has(SESSIONS) && (protocol == 5 ? often(85) : !clean);
-    note("c%d connects%s: MQTT %s%s%s", client, pair->online ? ", taking over" : "",
-         protocol == 5 ? "5" : "3.1.1", clean ? ", clean" : "", kept ? ", kept" : "");
-    bool waits = protocol == 5 && kept;
-    unsigned number = new_will(protocol, &waits);
-    struct publish will = publish_of(number);
-    bool present =
-        connect_both(client, &(struct mqtt_connect){
-                                 .id = name_of(client),
-                                 .username = has(ROLES) ? name_of(client) : NULL,
-                                 .protocol = protocol,
-                                 .clean = clean,
-                                 .expiry_s = kept && protocol == 5 ? LONG_S : 0,
-                                 .receive_maximum = (uint16_t)(often(50) ? 0 : 1 + below(3)),
-                                 .will = number == 0 ? NULL : &will,
-                                 .will_delay_s = waits ? LONG_S : 0,
-                             });
+static void finish_connect(struct move *move) {
+    struct pair *pair = &run.clients[move->client];
+    bool present = await_connacks(move);
+    run.replaying = 0;
     if (pair->will != 0) {
         pass_will_on(pair); /* if at all, then now */
     }
     if (pair->online) {
-        leave(client, false);
+        leave(move->client, false);
     }
     if (!present) {
-        forget_session(client);
+        forget_session(move->client);
     }
     pair->resumed = present;
-    pair->protocol = protocol;
-    pair->clean = clean;
-    pair->kept = kept;
-    pair->will = number;
-    pair->will_waits = waits;
+    pair->protocol = pair->wires[PLAIN].protocol;
+    pair->clean = move->wishes.clean;
+    pair->kept = move->wishes.kept;
+    pair->will = move->wishes.will;
+    pair->will_waits = move->wishes.will_waits;
+    pair->has_keepalive = move->wishes.has_keepalive;
     pair->online = true;
     pair->away = ++run.time;
+}
+
+void plan_connect(struct move *move) {
+    const int client = move->client;
+    const struct pair *pair = &run.clients[client];
+    int protocol = client >= (int)n_clients() - (has(MQTT3) ? 3 : 1) ? 4 : 5;
+    bool clean = pair->protocol == 0 || often(20);
+    bool kept = has(SESSIONS) && (protocol == 5 ? often(85) : !clean);
+    bool has_keepalive = has(TURNS) && often(25);
+    note("c%d connects%s: MQTT %s%s%s%s", client, pair->online ? ", taking over" : "",
+         protocol == 5 ? "5" : "3.1.1", clean ? ", clean" : "", kept ? ", kept" : "",
+         has_keepalive ? ", keepalive" : "");
+    bool waits = protocol == 5 && kept;
+    unsigned number = new_will(protocol, &waits);
+    const struct publish will = publish_of(number);
+    const struct mqtt_connect options = {
+        .id = name_of(client),
+        .username = has(ROLES) ? name_of(client) : NULL,
+        .protocol = protocol,
+        .clean = clean,
+        .expiry_s = kept && protocol == 5 ? LONG_S : 0,
+        .receive_maximum = (uint16_t)(often(50) ? 0 : 1 + below(3)),
+        .will = number == 0 ? NULL : &will,
+        .will_delay_s = waits ? LONG_S : 0,
+        .keepalive_s = has_keepalive ? 1 : 0,
+    };
+    for (int side = 0; side < SIDES; side++) {
+        wire_init(&move->fresh[side]);
+        move->fresh[side].last_mid = pair->wires[side].last_mid;
+        wire_open(&move->fresh[side], run.brokers[side], &options);
+    }
+    move->wishes = (struct wishes){clean, kept, waits, has_keepalive, number};
+    move->way = ON_A_NEW_CONNECTION;
+    move->finish = finish_connect;
 }
 
 /* ---- reading --------------------------------------------------------------------------------------------------- */
@@ -278,6 +304,9 @@ void do_expire(int client) {
     if (restarts) {
         note("; meanwhile ");
         restart(false);
+    } else if (has(TURNS)) {
+        note("; ");
+        do_turn_with_timeouts(client);
     }
     for (int side = 0; side < SIDES && !run.failed; side++) {
         char line[64];
@@ -292,8 +321,15 @@ void do_expire(int client) {
     }
     forget_session(client);
     int other = (int)below(n_clients());
-    if (!run.failed && run.clients[other].online) {
-        note("; ");
+    if (run.failed || !run.clients[other].online) {
+        return;
+    }
+    note("; ");
+    if (has(TURNS)) {
+        play(other, plan_hoard);
+        settle();
+        release_all();
+    } else {
         do_burst(other); /* before anything else happens */
     }
 }

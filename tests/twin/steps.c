@@ -8,7 +8,6 @@
 #include <string.h>
 
 enum {
-    BURST = 20,
     REFUSED = 0x80, /* and all reason codes above */
     NOT_AUTHORIZED = 0x87,
     MANY_SUBSCRIPTIONS = 6, /* of one client: then it subscribes only to what it has */
@@ -26,82 +25,128 @@ static int await_both(const char *what, int client, enum raw_type type,
     return same_code(what, client, codes);
 }
 
-static void flush(int client) {
-    for (int side = 0; side < SIDES; side++) {
-        wire_flush(&run.clients[client].wires[side]);
+static void finish_release(struct move *move) {
+    for (size_t i = 0; i < move->n && !run.failed; i++) {
+        run.messages[move->messages[i]].time = ++run.time;
+        run.messages[move->messages[i]].follows = move->is_in_turn ? run.replaying : 0;
+        await_both("PUBCOMP", move->client, RAW_PUBCOMP, move->mids[i]);
     }
 }
 
-/* Send the PUBREL of a message that is held back: now the brokers pass it on. */
-static void release(int client, size_t at) {
-    struct pair *pair = &run.clients[client];
-    unsigned number = pair->held[at].message;
-    uint16_t mids[SIDES];
-    memcpy(mids, pair->held[at].mids, sizeof mids);
+/* Add the PUBREL of a message that is held back: then the brokers pass it on. */
+static void add_release(struct move *move, size_t at) {
+    struct pair *pair = &run.clients[move->client];
+    note(" PUBREL #%u;", pair->held[at].message);
+    for (int side = 0; side < SIDES; side++) {
+        move->mids[move->n][side] = pair->held[at].mids[side];
+        wire_put_ack(&pair->wires[side], RAW_PUBREL, pair->held[at].mids[side]);
+    }
+    move->messages[move->n++] = pair->held[at].message;
+    move->finish = finish_release;
     pair->held[at] = pair->held[--pair->n_held];
-    note(" PUBREL #%u;", number);
-    run.messages[number].time = ++run.time;
-    for (int side = 0; side < SIDES; side++) {
-        wire_put_ack(&pair->wires[side], RAW_PUBREL, mids[side]);
-    }
-    flush(client);
-    await_both("PUBCOMP", client, RAW_PUBCOMP, mids);
 }
 
-static void hold(int client, unsigned number, const uint16_t mids[SIDES]) {
-    struct pair *pair = &run.clients[client];
-    pair->held[pair->n_held].message = number;
-    memcpy(pair->held[pair->n_held].mids, mids, sizeof pair->held[0].mids);
+static void release(int client, size_t at) {
+    struct move move = {.client = client};
+    add_release(&move, at);
+    make_move(&move);
+}
+
+static void hold(const struct move *move, size_t i) {
+    struct pair *pair = &run.clients[move->client];
+    pair->held[pair->n_held].message = move->messages[i];
+    memcpy(pair->held[pair->n_held].mids, move->mids[i], sizeof pair->held[0].mids);
     pair->n_held++;
-    if (pair->n_held == MAX_HELD || often(75)) {
-        release(client, pair->n_held - 1);
+    if (!move->is_in_turn && (pair->n_held == MAX_HELD || often(has(TURNS) ? 10 : 75))) {
+        release(move->client, pair->n_held - 1);
     }
 }
 
-/* Publish `n` messages in one write. */
-static void publish(int client, size_t n) {
-    struct pair *pair = &run.clients[client];
-    unsigned numbers[BURST];
-    uint16_t mids[BURST][SIDES];
-    bool clears = n == 1 && often(5);
-    note("c%d publishes", client);
-    for (size_t i = 0; i < n; i++) {
-        numbers[i] = clears ? new_clearing_message(pair->protocol) : new_message(pair->protocol);
-        note_message(numbers[i]);
-        run.messages[numbers[i]].time = ++run.time;
-        for (int side = 0; side < SIDES; side++) {
-            const struct publish publish = publish_of(numbers[i]);
-            mids[i][side] = wire_put_publish(&pair->wires[side], &publish);
-        }
+static void finish_publish(struct move *move) {
+    run.replaying = 0;
+    for (size_t i = 0; i < move->n; i++) {
+        run.messages[move->messages[i]].time = ++run.time;
     }
-    flush(client);
-    for (size_t i = 0; i < n && !run.failed; i++) {
-        int qos = run.messages[numbers[i]].qos;
+    for (size_t i = 0; i < move->n && !run.failed; i++) {
+        int qos = run.messages[move->messages[i]].qos;
         if (qos == 1) {
-            await_both("PUBACK", client, RAW_PUBACK, mids[i]);
+            await_both("PUBACK", move->client, RAW_PUBACK, move->mids[i]);
         } else if (qos == 2) {
-            int code = await_both("PUBREC", client, RAW_PUBREC, mids[i]);
+            int code = await_both("PUBREC", move->client, RAW_PUBREC, move->mids[i]);
             if (code >= 0 && code < REFUSED) {
-                hold(client, numbers[i], mids[i]);
+                hold(move, i);
             }
         }
     }
     for (int side = 0; side < SIDES && !run.failed; side++) {
-        wire_settle(&pair->wires[side]); /* QoS 0 has been passed on when this is answered */
+        wire_settle(&run.clients[move->client]
+                         .wires[side]); /* QoS 0 has been passed on when this is answered */
+    }
+}
+
+static void plan_messages(struct move *move, size_t n, bool is_qos_2) {
+    struct pair *pair = &run.clients[move->client];
+    bool clears = n == 1 && !is_qos_2 && !move->is_in_turn && often(5);
+    note("c%d publishes", move->client);
+    for (size_t i = 0; i < n; i++) {
+        move->messages[i] =
+            clears ? new_clearing_message(pair->protocol) : new_message(pair->protocol);
+        if (is_qos_2) {
+            run.messages[move->messages[i]].qos = 2;
+        }
+        note_message(move->messages[i]);
+        for (int side = 0; side < SIDES; side++) {
+            const struct publish publish = publish_of(move->messages[i]);
+            move->mids[i][side] = wire_put_publish(&pair->wires[side], &publish);
+        }
+    }
+    move->n = n;
+    move->finish = finish_publish;
+}
+
+static void plan_burst(struct move *move) {
+    plan_messages(move, BURST, false);
+}
+
+void plan_hoard(struct move *move) {
+    plan_messages(move, MAX_HELD - 1 - run.clients[move->client].n_held, true);
+}
+
+static void plan_all_releases(struct move *move) {
+    note("c%d:", move->client);
+    while (run.clients[move->client].n_held > 0) {
+        add_release(move, 0);
+    }
+}
+
+void plan_publish(struct move *move) {
+    size_t n = often(70) || run.victim != NOBODY ? 1 : 1 + below(3);
+    if (move->is_in_turn && run.clients[move->client].n_held + n >= MAX_HELD) {
+        plan_all_releases(move);
+    } else {
+        plan_messages(move, n, false);
+    }
+}
+
+void plan_release(struct move *move) {
+    if (run.clients[move->client].n_held > 0) {
+        plan_all_releases(move);
+    } else {
+        plan_publish(move);
     }
 }
 
 void do_burst(int client) {
-    publish(client, BURST);
+    play(client, plan_burst);
 }
 
 void do_publish(int client) {
     struct pair *pair = &run.clients[client];
-    if (pair->n_held > 0 && often(50)) {
+    if (pair->n_held > 0 && often(has(TURNS) ? 10 : 50)) {
         note("c%d:", client);
         release(client, below((unsigned)pair->n_held));
     } else {
-        publish(client, often(70) || run.victim != NOBODY ? 1 : 1 + below(3));
+        play(client, plan_publish);
     }
 }
 
@@ -181,7 +226,11 @@ static unsigned invent_subscription(int client) {
         strcpy(subscription->group, five ? pool_group() : "");
     }
     subscription->client = client;
-    subscription->filter = five && often(75) ? pool_filter() : NO_FILTER;
+    subscription->filter = five && often(has(TURNS) ? 60 : 75) ? pool_filter() : NO_FILTER;
+    if (subscription->filter == NO_FILTER) {
+        subscription->filter = pool_default_filter(subscription);
+        subscription->is_default = subscription->filter != NO_FILTER;
+    }
     subscription->gone = 1;
     choose_options(subscription);
     return id;
@@ -189,43 +238,18 @@ static unsigned invent_subscription(int client) {
 
 static void note_subscribe(unsigned id, const struct subscribe *subscribe) {
     static const char *const handling[] = {"", ", retained if new", ", retained never"};
-    note("c%d subscribes to %s as s%u, qos %d%s%s%s", run.subscriptions[id].client,
-         subscribe->topic, id, subscribe->qos, subscribe->no_local ? ", no local" : "",
+    note("c%d subscribes to %s%s as s%u, qos %d%s%s%s", run.subscriptions[id].client,
+         subscribe->topic, run.subscriptions[id].is_default ? " (default filter)" : "", id,
+         subscribe->qos, subscribe->no_local ? ", no local" : "",
          subscribe->retain_as_published ? ", retain as published" : "",
          handling[subscribe->retain_handling]);
 }
 
-static int subscribe_both(unsigned id) {
-    const struct subscription *subscription = &run.subscriptions[id];
-    struct pair *pair = &run.clients[subscription->client];
-    struct subscribe subscribe = {
-        .qos = subscription->qos,
-        .id = pair->protocol == 5 ? id : 0,
-        .no_local = subscription->no_local,
-        .retain_as_published = subscription->as_published,
-        .retain_handling = pair->protocol == 5 ? (int)below(3) : 0,
-    };
-    int codes[SIDES];
-    for (int side = 0; side < SIDES; side++) {
-        char text[TEXT_BYTES];
-        int granted[WIRE_ENTRIES];
-        write_subscription(side, subscription->group, subscription->topic, subscription->filter,
-                           text);
-        subscribe.topic = text;
-        codes[side] = wire_subscribe(&pair->wires[side], &subscribe, 1, granted);
-        codes[side] = codes[side] < 0 ? codes[side] : granted[0];
-        if (side == FILTERING) {
-            note_subscribe(id, &subscribe);
-        }
-    }
-    return same_code("SUBACK", subscription->client, codes);
-}
-
-static void do_subscribe(int client) {
-    unsigned id = invent_subscription(client);
-    struct subscription *subscription = &run.subscriptions[id];
+static void finish_subscribe(struct move *move) {
+    struct subscription *subscription = &run.subscriptions[move->subscription];
     unsigned old = find_subscription(subscription);
-    int code = subscribe_both(id);
+    int code = await_both("SUBACK", move->client, RAW_SUBACK, move->mids[0]);
+    run.replaying = move->has_replay ? move->subscription : 0;
     if (code < 0 || code >= REFUSED) {
         note(" (refused)");
         subscription->client = NOBODY;
@@ -233,10 +257,41 @@ static void do_subscribe(int client) {
     }
     subscription->gone = 0;
     subscription->time = ++run.time;
-    leave_other_groups(id);
+    leave_other_groups(move->subscription);
     if (old != 0) {
         run.subscriptions[old].gone = run.time;
     }
+}
+
+void plan_subscribe(struct move *move) {
+    struct pair *pair = &run.clients[move->client];
+    unsigned id = invent_subscription(move->client);
+    struct subscription *subscription = &run.subscriptions[id];
+    unsigned old = find_subscription(subscription);
+    if (move->is_in_turn && old != 0 && subscription->group[0] != '\0') {
+        subscription->filter =
+            run.subscriptions[old].filter; /* leave_other_groups would come too late */
+    }
+    struct subscribe subscribe = {
+        .qos = subscription->qos,
+        .id = pair->protocol == 5 ? id : 0,
+        .no_local = subscription->no_local,
+        .retain_as_published = subscription->as_published,
+        .retain_handling = pair->protocol == 5 ? (int)below(3) : 0,
+    };
+    for (int side = 0; side < SIDES; side++) {
+        char text[TEXT_BYTES];
+        write_subscription(side, subscription->group, subscription->topic,
+                           subscription->is_default ? NO_FILTER : subscription->filter, text);
+        subscribe.topic = text;
+        move->mids[0][side] = wire_put_subscribe(&pair->wires[side], &subscribe);
+        if (side == FILTERING) {
+            note_subscribe(id, &subscribe);
+        }
+    }
+    move->subscription = id;
+    move->has_replay = subscribe.retain_handling != 2 && subscription->group[0] == '\0';
+    move->finish = finish_subscribe;
 }
 
 /* Ask for a filter that is not valid, where the client may have a subscription already: that one stays as it is. */
@@ -250,39 +305,42 @@ static void do_subscribe_wrongly(int client) {
     }
     const struct subscription *subscription = &run.subscriptions[chosen];
     char text[TEXT_BYTES];
-    int granted[WIRE_ENTRIES];
     write_subscription(FILTERING, subscription->group, subscription->topic, n_filters, text);
     note("c%d subscribes to %s", client, text);
-    int code = wire_subscribe(&wires[FILTERING], &(struct subscribe){.topic = text}, 1, granted);
-    if (code != 0 || granted[0] != NOT_AUTHORIZED) {
-        fail("refusal", "c%d: %d instead of a refusal", client, code != 0 ? code : granted[0]);
+    int code = wire_subscribe(&wires[FILTERING], &(struct subscribe){.topic = text});
+    if (code != NOT_AUTHORIZED) {
+        fail("refusal", "c%d: %d instead of a refusal", client, code);
     }
     wires[PLAIN].last_mid = wires[FILTERING].last_mid;
 }
 
-static void do_unsubscribe(int client) {
+static void finish_unsubscribe(struct move *move) {
+    int code = await_both("UNSUBACK", move->client, RAW_UNSUBACK, move->mids[0]);
+    run.replaying = 0;
+    if (code >= 0 && code < REFUSED) {
+        run.subscriptions[move->subscription].gone = ++run.time;
+    }
+}
+
+void plan_unsubscribe(struct move *move) {
     size_t n = 0;
-    unsigned chosen = choose_subscription(client, &n);
-    if (chosen == 0) {
-        do_publish(client);
+    move->subscription = choose_subscription(move->client, &n);
+    if (move->subscription == 0) {
+        plan_publish(move);
         return;
     }
-    struct subscription *subscription = &run.subscriptions[chosen];
-    int codes[SIDES];
+    const struct subscription *subscription = &run.subscriptions[move->subscription];
     for (int side = 0; side < SIDES; side++) {
         char text[TEXT_BYTES];
         bool bare = side == FILTERING && often(50); /* the expression is not needed */
         write_subscription(side, subscription->group, subscription->topic,
                            bare ? NO_FILTER : subscription->filter, text);
-        codes[side] = wire_unsubscribe(&run.clients[client].wires[side], text);
+        move->mids[0][side] = wire_put_unsubscribe(&run.clients[move->client].wires[side], text);
         if (side == FILTERING) {
-            note("c%d unsubscribes from %s (s%u)", client, text, chosen);
+            note("c%d unsubscribes from %s (s%u)", move->client, text, move->subscription);
         }
     }
-    int code = same_code("UNSUBACK", client, codes);
-    if (code >= 0 && code < REFUSED) {
-        subscription->gone = ++run.time;
-    }
+    move->finish = finish_unsubscribe;
 }
 
 /* ---- steps ----------------------------------------------------------------------------------------------------- */
@@ -291,26 +349,32 @@ static const struct {
     unsigned weight;
     unsigned features; /* one of them must be there; 0: always */
     void (*act)(int client);
+    plan_fn *plan; /* instead of `act` */
 } actions[] = {
-    {40, 0, do_publish},
-    {5, 0, do_burst},
-    {60, VISITS, do_burst},
-    {22, 0, do_subscribe},
-    {7, 0, do_unsubscribe},
-    {2, 0, do_subscribe_wrongly},
-    {4, SESSIONS, do_connect},
-    {4, SESSIONS, do_drop},
-    {4, SESSIONS, do_disconnect},
-    {3, SESSIONS, do_deafen},
-    {2, DATABASE, do_save},
-    {3, DATABASE | SQLITE, do_restart},
-    {1, DATABASE | SQLITE | KICKS, do_reload},
-    {2, EXPIRY, do_expire},
-    {6, KICKS, do_kick},
-    {5, KICKS, do_kick_in_delivery},
-    {8, ROLES, do_change_role},
-    {10, PUBLISHES, do_publish_by_plugin},
-    {6, ADDS, do_subscribe_by_plugin},
+    {40, 0, .act = do_publish},
+    {5, 0, .act = do_burst},
+    {60, VISITS, .act = do_burst},
+    {22, 0, .plan = plan_subscribe},
+    {7, 0, .plan = plan_unsubscribe},
+    {2, 0, .act = do_subscribe_wrongly},
+    {4, SESSIONS, .plan = plan_connect},
+    {4, SESSIONS, .plan = plan_drop},
+    {4, SESSIONS, .plan = plan_disconnect},
+    {3, SESSIONS, .act = do_deafen},
+    {2, DATABASE, .act = do_save},
+    {3, DATABASE | SQLITE, .act = do_restart},
+    {1, DATABASE | SQLITE | KICKS, .act = do_reload},
+    {2, EXPIRY, .act = do_expire},
+    {6, KICKS, .act = do_kick},
+    {5, KICKS, .act = do_kick_in_delivery},
+    {8, ROLES, .act = do_change_role},
+    {10, PUBLISHES, .act = do_publish_by_plugin},
+    {6, ADDS, .act = do_subscribe_by_plugin},
+    {70, TURNS, .act = do_turn},
+    {4, TURNS, .act = do_turn_with_timeouts},
+    {10, TURNS, .act = do_expire},
+    {30, TURNS, .plan = plan_hoard},
+    {40, TURNS, .plan = plan_subscribe},
 };
 
 static bool is_possible(size_t action) {
@@ -326,7 +390,11 @@ static void do_online(int client) {
     for (size_t i = 0; i < N_ROWS(actions); i++) {
         unsigned weight = is_possible(i) ? actions[i].weight : 0;
         if (chosen < weight) {
-            actions[i].act(client);
+            if (actions[i].plan != NULL) {
+                play(client, actions[i].plan);
+            } else {
+                actions[i].act(client);
+            }
             return;
         }
         chosen -= weight;
@@ -337,7 +405,7 @@ void act(void) {
     int client = (int)below(n_clients());
     run.victim = NOBODY;
     if (!run.clients[client].online) {
-        do_connect(client);
+        play(client, plan_connect);
     } else if (run.clients[client].deaf && often(50)) {
         do_wake(client);
     } else {

@@ -13,6 +13,7 @@
  *     pair.c       a client or a broker, twice
  *     steps.c      what clients publish and subscribe to
  *     sessions.c   how connections, sessions and brokers end and come back
+ *     turns.c      several of these in one turn of the brokers' loops
  *     others.c     what other plugins do
  *     judge.c      whether the copies are right
  *     main.c       runs, and leaving steps out of a run that failed
@@ -32,7 +33,8 @@ enum side { PLAIN, FILTERING, SIDES };
 enum {
     CLIENTS = 16,
     MAX_STEPS = 20000,
-    MAX_HELD = 4, /* QoS 2 messages of one client without PUBREL */
+    BURST = 20,
+    MAX_HELD = 10, /* QoS 2 messages of one client without PUBREL */
     MAX_EARLY = 64,
     TOPIC_BYTES = WIRE_TOPIC_BYTES,
     TEXT_BYTES = 128,
@@ -58,6 +60,11 @@ enum feature {
     VISITS = 1 << 13,    /* somebody sends GETs to the brokers' HTTP listeners all the time */
     FORGETS = 1 << 14,   /* at a restart the plugin may have no state file, or an old one */
     CROWD = 1 << 15,     /* more clients, mostly on one topic */
+    TURNS =
+        1
+        << 16, /* several clients act in one turn; PUBRELs are held back for long; the clocks stand still */
+    DEFAULTS = 1 << 17,         /* the operator gives some clients a default filter */
+    FILTERS_RETAINED = 1 << 18, /* `retained filter` in all runs, otherwise in a quarter */
 };
 
 struct mix {
@@ -78,7 +85,8 @@ struct twin_message {
     bool retain;
     int k; /* User Properties; -1: missing */
     int n;
-    unsigned time; /* when the brokers gave it to the subscribers */
+    unsigned time;    /* when the brokers gave it to the subscribers */
+    unsigned follows; /* run.replaying at its PUBREL */
 };
 
 /* One entry of a SUBSCRIBE. Its index is its Subscription Identifier. */
@@ -87,6 +95,7 @@ struct subscription {
     char topic[TOPIC_BYTES];
     char group[4];   /* "": not shared */
     unsigned filter; /* in the pool */
+    bool is_default; /* its client has not written the filter */
     int qos;
     bool no_local;
     bool as_published; /* Retain As Published */
@@ -101,12 +110,13 @@ struct pair {
     int protocol; /* 0: it was never connected */
     bool online;
     bool deaf;
-    bool clean;      /* it last connected with Clean Start */
-    bool kept;       /* the session outlives the connection */
-    unsigned will;   /* a message; 0: none */
-    bool will_waits; /* it is delayed until the session ends */
-    unsigned away;   /* when it last did not take messages */
-    unsigned lost;   /* when its session last ended */
+    bool has_keepalive; /* it times out when time passes */
+    bool clean;         /* it last connected with Clean Start */
+    bool kept;          /* the session outlives the connection */
+    unsigned will;      /* a message; 0: none */
+    bool will_waits;    /* it is delayed until the session ends */
+    unsigned away;      /* when it last did not take messages */
+    unsigned lost;      /* when its session last ended */
     struct {
         unsigned message;
         uint16_t mids[SIDES];
@@ -117,6 +127,31 @@ struct pair {
         early[MAX_EARLY]; /* copies that only the broker without the plugin still has to send */
     size_t n_early;
 };
+
+/* What a client sends in one write. A plan_fn prepares it, and `finish` deals with the answers. Each of them sets the
+ * members that it needs. */
+struct move {
+    int client;
+    bool is_in_turn; /* other moves follow before this one is finished */
+    enum { ON_ITS_CONNECTION, ON_A_NEW_CONNECTION, BY_CLOSING, BY_RESETTING } way;
+    void (*finish)(struct move *move);
+
+    size_t n; /* packets */
+    uint16_t mids[BURST][SIDES];
+    unsigned messages[BURST];
+    unsigned subscription;
+    bool has_replay; /* the SUBSCRIBE asks for retained messages */
+    bool with_will;
+
+    /* CONNECT */
+    struct wire fresh[SIDES];
+    struct wishes {
+        bool clean, kept, will_waits, has_keepalive;
+        unsigned will;
+    } wishes; /* as in struct pair */
+};
+
+typedef void plan_fn(struct move *move);
 
 /* A message for one share group. */
 struct token {
@@ -150,6 +185,8 @@ struct run {
     size_t tokens_room;
     unsigned time; /* goes on with each event that matters for the order */
     unsigned step;
+    unsigned
+        replaying; /* the last SUBSCRIBE of this turn, if only PUBRELs and ends without a will have followed; or 0 */
     uint64_t random;
     char *history[MAX_STEPS];
     size_t published;      /* messages of all runs */
@@ -182,6 +219,9 @@ static inline unsigned n_clients(void) {
 /* Append to what is said about the present step. */
 void note(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
+/* Count something for the summary of a mix. `kind` is a literal. */
+void count(const char *kind);
+
 /* Say what is wrong. `kind` is a literal: failures of one kind have the same. */
 void fail(const char *kind, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
@@ -190,11 +230,17 @@ void fail(const char *kind, const char *format, ...) __attribute__((format(print
 unsigned below(unsigned n);
 bool often(unsigned percent);
 
+#define ONE_OF(table) ((table)[below((unsigned)N_ROWS(table))])
+
 extern const struct filter filters[]; /* and after them one that is not valid */
 extern const unsigned n_filters;
 
 /* An index in filters; NO_FILTER when there is no plugin. */
 unsigned pool_filter(void);
+
+/* The default filters as a member of the config_file, and what they give to a subscription: an index in filters. */
+extern const char pool_defaults[];
+unsigned pool_default_filter(const struct subscription *subscription);
 
 const char *pool_topic_filter(int protocol);
 const char *pool_group(void);
@@ -248,6 +294,12 @@ void act(void);
 
 void do_publish(int client);
 
+/* Publish as many messages with QoS 2 as the client can hold back. */
+plan_fn plan_hoard;
+
+/* plan_release sends all PUBRELs that the client has held back. Each publishes instead if it has nothing to do. */
+plan_fn plan_publish, plan_release, plan_subscribe, plan_unsubscribe;
+
 /* Publish many messages in one write, so that the brokers find them all at once. */
 void do_burst(int client);
 
@@ -262,9 +314,8 @@ unsigned find_subscription(const struct subscription *like);
 
 /* ---- sessions.c ------------------------------------------------------------------------------------------------ */
 
-void do_connect(int client);
-void do_disconnect(int client);
-void do_drop(int client);
+plan_fn plan_connect, plan_disconnect, plan_drop;
+
 void do_deafen(int client);
 void do_wake(int client);
 void do_expire(int client);
@@ -274,8 +325,22 @@ void do_save(int unused);
 void do_restart(int unused);
 void do_reload(int unused);
 
-/* Take note that another plugin has disconnected a client. */
+/* Take note that another plugin, or a timeout, has disconnected a client. */
 void notice_kick(int client, bool with_will);
+
+/* ---- turns.c --------------------------------------------------------------------------------------------------- */
+
+/* Send a move by itself, and finish it. `play` plans it first. */
+void make_move(struct move *move);
+void play(int client, plan_fn *plan);
+
+void do_turn(int unused);
+
+/* Some seconds pass in this turn. The client `absent` does nothing. */
+void do_turn_with_timeouts(int absent);
+
+/* A turn with all PUBRELs that were held back, and some wills. */
+void release_all(void);
 
 /* ---- others.c -------------------------------------------------------------------------------------------------- */
 

@@ -5,7 +5,6 @@
 #include "tests/twin/wire.h"
 #include "tests/broker/harness_internal.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -45,18 +44,42 @@ uint16_t wire_put_publish(struct wire *wire, const struct publish *publish) {
 }
 
 void wire_put_ack(struct wire *wire, enum raw_type type, uint16_t mid) {
+    put_ack(&wire->out, type, mid);
+}
+
+uint16_t wire_put_subscribe(struct wire *wire, const struct subscribe *subscribe) {
+    struct mqtt_entry entry = {subscribe->topic, strlen(subscribe->topic), (unsigned)subscribe->qos,
+                               subscribe->id};
+    if (wire->protocol == 5) {
+        entry.options |= (subscribe->no_local ? 0x04 : 0) |
+                         (subscribe->retain_as_published ? 0x08 : 0) |
+                         (unsigned)subscribe->retain_handling << 4;
+    }
+    put_request(&wire->out, wire->protocol, RAW_SUBSCRIBE, next_mid(wire), &entry);
+    return wire->last_mid;
+}
+
+uint16_t wire_put_unsubscribe(struct wire *wire, const char *topic) {
+    const struct mqtt_entry entry = {.filter = topic, .bytes = strlen(topic)};
+    put_request(&wire->out, wire->protocol, RAW_UNSUBSCRIBE, next_mid(wire), &entry);
+    return wire->last_mid;
+}
+
+void wire_put_disconnect(struct wire *wire, int reason, const uint32_t *expiry_s) {
     struct fields body = {.n = 0};
-    put_u16(&body, mid);
-    put_packet(&wire->out, type | (type == RAW_PUBREL ? 2 : 0), &body);
+    if (wire->protocol == 5) {
+        struct fields properties = {.n = 0};
+        if (expiry_s != NULL) {
+            put_byte(&properties, PROP_SESSION_EXPIRY);
+            put_u32(&properties, *expiry_s);
+        }
+        put_byte(&body, (unsigned)reason);
+        put_properties(&body, &properties);
+    }
+    put_packet(&wire->out, RAW_DISCONNECT, &body);
 }
 
 /* ---- reading --------------------------------------------------------------------------------------------------- */
-
-/* The Subscription Identifier among the properties of a PUBLISH; false when there are two: this broker sends each copy
- * apart. */
-static bool read_id(struct rest properties, uint32_t *id_out) {
-    return take_subscription_ids(&properties, id_out) <= 1 && !properties.bad;
-}
 
 static struct wire_message *new_message(struct wire *wire) {
     if (wire->n_received == wire->capacity) {
@@ -66,9 +89,7 @@ static struct wire_message *new_message(struct wire *wire) {
         wire->received = grown;
         wire->capacity = capacity;
     }
-    struct wire_message *message = &wire->received[wire->n_received++];
-    *message = (struct wire_message){.number = 0};
-    return message;
+    return &wire->received[wire->n_received++];
 }
 
 /* Acknowledge a message that was received. */
@@ -79,32 +100,30 @@ static void acknowledge(struct wire *wire, struct wire_message *message) {
     message->acknowledged = true;
 }
 
-static bool read_publish(struct wire *wire, unsigned flags, struct rest rest) {
+static bool read_publish(struct wire *wire, const struct raw_packet *packet) {
+    if (packet->n_ids > 1) {
+        return false; /* this broker sends each copy apart */
+    }
     struct wire_message *message = new_message(wire);
-    message->qos = flags >> 1 & 3;
-    message->retain = (flags & 1) != 0;
-    size_t topic_bytes;
-    const char *topic = take_text(&rest, &topic_bytes);
-    struct wire_content content = {.topic = {(const unsigned char *)topic, topic_bytes}};
-    if (message->qos > 0) {
-        message->mid = take_u16(&rest);
-    }
-    if (wire->protocol == 5) {
-        content.properties = take_properties(&rest);
-    }
-    content.payload = rest;
-    if (rest.bad || !read_id(content.properties, &message->id)) {
-        return false;
-    }
+    *message = (struct wire_message){.id = packet->id,
+                                     .mid = packet->mid,
+                                     .qos = (uint8_t)packet->qos,
+                                     .retain = packet->retain};
     if (wire->on_message != NULL) {
+        const struct wire_content content = {
+            .topic = {packet->body + 2, packet->topic_bytes},
+            .properties = {packet->properties, packet->properties_bytes},
+            .payload = {packet->payload, packet->payload_bytes},
+        };
         wire->on_message(wire, message, &content);
-    } else if (topic_bytes < WIRE_TOPIC_BYTES) {
-        memcpy(message->topic, topic, topic_bytes);
+    } else if (packet->topic_bytes < WIRE_TOPIC_BYTES) {
+        memcpy(message->topic, packet->topic, packet->topic_bytes);
     } else {
         return false;
     }
     char payload[16] = "";
-    memcpy(payload, rest.at, rest.left < sizeof payload - 1 ? rest.left : sizeof payload - 1);
+    memcpy(payload, packet->payload,
+           packet->payload_bytes < sizeof payload - 1 ? packet->payload_bytes : sizeof payload - 1);
     message->number = (unsigned)strtoul(payload, NULL, 10);
     if (!wire->deaf || message->qos == 0) {
         acknowledge(wire, message);
@@ -112,113 +131,57 @@ static bool read_publish(struct wire *wire, unsigned flags, struct rest rest) {
     return true;
 }
 
-static struct wire_answer *note_answer(struct wire *wire, enum raw_type type, uint16_t mid,
-                                       int code) {
-    static struct wire_answer too_many;
-    struct wire_answer *answer =
-        wire->n_answers < WIRE_ANSWERS ? &wire->answers[wire->n_answers++] : &too_many;
-    *answer = (struct wire_answer){.type = type, .mid = mid, .code = code};
-    return answer;
-}
-
 /* Deal with one packet. False: it does not belong here. */
-static bool read_packet(struct wire *wire, unsigned first_byte, struct rest rest) {
-    enum raw_type type = (enum raw_type)(first_byte & 0xF0);
-    uint16_t mid = 0;
-    switch (type) {
+static bool read_packet(struct wire *wire, const struct raw_packet *packet) {
+    switch (packet->type) {
     case RAW_PUBLISH:
         wire->n_progress++;
-        return read_publish(wire, first_byte & 0x0F, rest);
+        return read_publish(wire, packet);
     case RAW_PUBREL:
         wire->n_progress++;
-        wire_put_ack(wire, RAW_PUBCOMP, take_u16(&rest));
-        return !rest.bad;
-    case RAW_CONNACK: {
-        uint16_t present = (uint16_t)take_byte(&rest);
-        note_answer(wire, type, present, (int)take_byte(&rest));
-        return !rest.bad;
-    }
+        wire_put_ack(wire, RAW_PUBCOMP, packet->mid);
+        return true;
+    case RAW_DISCONNECT:
+        wire->disconnect_code = packet->code;
+        return true;
+    case RAW_CONNACK:
     case RAW_SUBACK:
-    case RAW_UNSUBACK: {
-        mid = take_u16(&rest);
-        if (wire->protocol == 5) {
-            take_properties(&rest);
-        }
-        struct wire_answer *answer = note_answer(wire, type, mid, 0);
-        for (size_t i = 0; i < WIRE_ENTRIES && rest.left > 0; i++) {
-            answer->codes[i] = (int)take_byte(&rest); /* MQTT 3.1.1 has none in UNSUBACK */
-        }
-        answer->code = answer->codes[0];
-        return !rest.bad && rest.left == 0;
-    }
+    case RAW_UNSUBACK:
     case RAW_PUBACK:
     case RAW_PUBREC:
     case RAW_PUBCOMP:
-        mid = take_u16(&rest);
-        note_answer(wire, type, mid, take_reason(&rest));
-        return !rest.bad;
     case RAW_PINGRESP:
-        note_answer(wire, type, 0, 0);
-        return true;
-    case RAW_DISCONNECT:
-        wire->disconnect_code = take_reason(&rest);
+        wire->session_present |= packet->session_present;
+        if (wire->n_answers < WIRE_ANSWERS) {
+            wire->answers[wire->n_answers++] =
+                (struct wire_answer){packet->type, packet->mid, packet->code};
+        }
         return true;
     default:
         return false;
     }
 }
 
-/* Deal with all whole packets that are there. */
-static bool read_packets(struct wire *wire) {
-    size_t used = 0;
-    bool good = true;
-    while (good && wire->in.n - used >= 2) {
-        struct rest rest = {.at = wire->in.bytes + used + 1, .left = wire->in.n - used - 1};
-        struct rest body = rest;
-        size_t bytes = take_varint(&body);
-        if (body.bad || body.left < bytes) {
-            break; /* not all of it is there */
+/* Receive something, and deal with all whole packets. 0, or negative. */
+static int receive(struct wire *wire, int64_t deadline_ms) {
+    int failure = packet_receive(wire->fd, &wire->in, &wire->unread, deadline_ms);
+    struct raw_packet packet;
+    while (failure == 0 && take_packet(&wire->unread, wire->protocol, &packet)) {
+        if (wire->unread.bad || !read_packet(wire, &packet)) {
+            failure = WIRE_GARBLED;
         }
-        unsigned first_byte = wire->in.bytes[used];
-        used += (size_t)(body.at - wire->in.bytes) - used + bytes;
-        body.left = bytes;
-        good = read_packet(wire, first_byte, body);
     }
-    wire->in.n -= used;
-    memmove(wire->in.bytes, wire->in.bytes + used, wire->in.n);
     if (wire->out.n > 0) {
         (void)wire_flush(wire); /* a connection that is closed shows when it is read */
     }
-    return good;
-}
-
-/* Receive something and deal with it. 0, or negative. */
-static int receive(struct wire *wire, int64_t deadline_ms) {
-    for (;;) {
-        if (wire->fd < 0) {
-            return WIRE_CLOSED;
-        }
-        static unsigned char part[1 << 16];
-        ssize_t got = recv(wire->fd, part, sizeof part, MSG_DONTWAIT);
-        if (got > 0) {
-            put(&wire->in, part, (size_t)got);
-            return read_packets(wire) ? 0 : WIRE_GARBLED;
-        }
-        if (got == 0 || (errno != EAGAIN && errno != EINTR)) {
-            return WIRE_CLOSED;
-        }
-        if (!harness_wait(&wire->fd, 1, deadline_ms)) {
-            return WIRE_STALLED;
-        }
-    }
+    return failure;
 }
 
 /* Whether the answer is there; it is taken out. */
-static bool take_answer(struct wire *wire, enum raw_type type, uint16_t mid,
-                        struct wire_answer *answer_out) {
+static bool take_answer(struct wire *wire, enum raw_type type, uint16_t mid, int *code_out) {
     for (size_t i = 0; i < wire->n_answers; i++) {
-        if (wire->answers[i].type == type && (wire->answers[i].mid == mid || type == RAW_CONNACK)) {
-            *answer_out = wire->answers[i];
+        if (wire->answers[i].type == type && wire->answers[i].mid == mid) {
+            *code_out = wire->answers[i].code;
             wire->n_answers--;
             memmove(wire->answers + i, wire->answers + i + 1,
                     (wire->n_answers - i) * sizeof *wire->answers);
@@ -228,23 +191,13 @@ static bool take_answer(struct wire *wire, enum raw_type type, uint16_t mid,
     return false;
 }
 
-/* Wait for an answer. 0, or negative. */
-static int await_answer(struct wire *wire, enum raw_type type, uint16_t mid,
-                        struct wire_answer *answer_out) {
-    int64_t deadline_ms = harness_deadline();
-    while (!take_answer(wire, type, mid, answer_out)) {
-        int failed = receive(wire, deadline_ms);
-        if (failed != 0) {
-            return failed;
-        }
-    }
-    return 0;
-}
-
 int wire_await(struct wire *wire, enum raw_type type, uint16_t mid) {
-    struct wire_answer answer = {.code = 0};
-    int failed = await_answer(wire, type, mid, &answer);
-    return failed != 0 ? failed : answer.code;
+    int64_t deadline_ms = harness_deadline();
+    int code = 0;
+    while (code == 0 && !take_answer(wire, type, mid, &code)) {
+        code = receive(wire, deadline_ms);
+    }
+    return code;
 }
 
 int wire_settle(struct wire *wire) {
@@ -254,7 +207,7 @@ int wire_settle(struct wire *wire) {
         before = wire->n_progress;
         put_packet(&wire->out, RAW_PINGREQ, &empty);
         if (!wire_flush(wire)) {
-            return WIRE_CLOSED;
+            return PACKET_CLOSED;
         }
         int failed = wire_await(wire, RAW_PINGRESP, 0);
         if (failed != 0) {
@@ -276,66 +229,33 @@ bool wire_wake(struct wire *wire) {
 
 /* ---- requests -------------------------------------------------------------------------------------------------- */
 
-int wire_connect(struct wire *wire, struct broker *broker, const struct mqtt_connect *options,
-                 bool *present_out) {
+void wire_open(struct wire *wire, struct broker *broker, const struct mqtt_connect *options) {
     wire->protocol = options->protocol;
     wire->disconnect_code = 0;
+    wire->session_present = false;
     wire->n_answers = 0;
-    wire->in.n = 0;
+    wire->unread = (struct rest){.left = 0};
     wire->out.n = 0;
-    *present_out = false;
     wire->fd = packet_socket(broker, options->listener == 0 ? 1 : options->listener);
-    if (wire->fd < 0) {
-        wire_lose(wire);
-        return WIRE_CLOSED;
-    }
     put_connect(&wire->out, options);
-    struct wire_answer answer = {.code = 0};
-    int failed = wire_flush(wire) ? await_answer(wire, RAW_CONNACK, 0, &answer) : WIRE_CLOSED;
-    *present_out = answer.mid != 0; /* where read_packet puts it */
-    return failed != 0 ? failed : answer.code;
 }
 
-int wire_subscribe(struct wire *wire, const struct subscribe *entries, size_t n,
-                   int codes_out[WIRE_ENTRIES]) {
-    struct fields body = {.n = 0};
-    uint16_t mid = next_mid(wire);
-    put_u16(&body, mid);
-    if (wire->protocol == 5) {
-        struct fields properties = {.n = 0};
-        if (entries[0].id > 0) {
-            put_byte(&properties, PROP_SUBSCRIPTION_ID);
-            put_varint(&properties, entries[0].id);
-        }
-        put_properties(&body, &properties);
-    }
-    for (size_t i = 0; i < n; i++) {
-        unsigned options = (unsigned)entries[i].qos;
-        if (wire->protocol == 5) {
-            options |= (entries[i].no_local ? 0x04 : 0) |
-                       (entries[i].retain_as_published ? 0x08 : 0) |
-                       (unsigned)entries[i].retain_handling << 4;
-        }
-        put_string(&body, entries[i].topic);
-        put_byte(&body, options);
-    }
-    put_packet(&wire->out, RAW_SUBSCRIBE | 2, &body);
-    struct wire_answer answer = {.code = 0};
-    int failed = wire_flush(wire) ? await_answer(wire, RAW_SUBACK, mid, &answer) : WIRE_CLOSED;
-    memcpy(codes_out, answer.codes, sizeof answer.codes);
-    return failed;
+/* Send what was appended, and wait for its answer. */
+static int ask(struct wire *wire, enum raw_type answer, uint16_t mid) {
+    return wire_flush(wire) ? wire_await(wire, answer, mid) : PACKET_CLOSED;
+}
+
+int wire_connect(struct wire *wire, struct broker *broker, const struct mqtt_connect *options) {
+    wire_open(wire, broker, options);
+    return ask(wire, RAW_CONNACK, 0);
+}
+
+int wire_subscribe(struct wire *wire, const struct subscribe *subscribe) {
+    return ask(wire, RAW_SUBACK, wire_put_subscribe(wire, subscribe));
 }
 
 int wire_unsubscribe(struct wire *wire, const char *topic) {
-    struct fields body = {.n = 0};
-    uint16_t mid = next_mid(wire);
-    put_u16(&body, mid);
-    if (wire->protocol == 5) {
-        put_varint(&body, 0); /* no properties */
-    }
-    put_string(&body, topic);
-    put_packet(&wire->out, RAW_UNSUBSCRIBE | 2, &body);
-    return wire_flush(wire) ? wire_await(wire, RAW_UNSUBACK, mid) : WIRE_CLOSED;
+    return ask(wire, RAW_UNSUBACK, wire_put_unsubscribe(wire, topic));
 }
 
 /* ---- the end of a connection ----------------------------------------------------------------------------------- */
@@ -365,21 +285,11 @@ int wire_await_closed(struct wire *wire) {
     } while (failed == 0);
     wire->n_received = kept;
     wire_lose(wire);
-    return failed == WIRE_STALLED ? failed : 0;
+    return failed == PACKET_STALLED ? failed : 0;
 }
 
 void wire_disconnect(struct wire *wire, int reason, const uint32_t *expiry_s) {
-    struct fields body = {.n = 0};
-    if (wire->protocol == 5) {
-        struct fields properties = {.n = 0};
-        if (expiry_s != NULL) {
-            put_byte(&properties, PROP_SESSION_EXPIRY);
-            put_u32(&properties, *expiry_s);
-        }
-        put_byte(&body, (unsigned)reason);
-        put_properties(&body, &properties);
-    }
-    put_packet(&wire->out, RAW_DISCONNECT, &body);
+    wire_put_disconnect(wire, reason, expiry_s);
     wire_flush(wire);
     wire_await_closed(wire);
 }

@@ -12,20 +12,11 @@
 #ifndef TEST_WIRE_H
 #define TEST_WIRE_H
 
-#include "tests/broker/harness.h"
 #include "tests/broker/packet.h"
-#include "tests/broker/raw.h"
-
-/* In place of a reason code, which is 0 to 255. */
-enum {
-    WIRE_CLOSED = -1,  /* the connection ended before the answer */
-    WIRE_STALLED = -2, /* no answer within the deadline */
-    WIRE_GARBLED = -3, /* a packet that does not belong here */
-};
 
 enum {
+    WIRE_GARBLED = -3, /* like the negative codes of packet.h: a packet that does not belong here */
     WIRE_TOPIC_BYTES = 32,
-    WIRE_ENTRIES = 4, /* of one SUBSCRIBE */
 };
 
 /* A message as received. Its payload begins with its number. */
@@ -51,7 +42,6 @@ struct wire_answer {
     enum raw_type type;
     uint16_t mid;
     int code;
-    int codes[WIRE_ENTRIES]; /* SUBACK: all, code is the first */
 };
 
 enum { WIRE_ANSWERS = 32 };
@@ -61,6 +51,7 @@ struct wire {
     int fd; /* -1: not connected */
     int protocol;
     bool deaf;
+    bool session_present; /* as the CONNACK said */
     uint16_t last_mid;
     int disconnect_code; /* of the DISCONNECT that the broker sent; 0: none */
     size_t n_progress;   /* PUBLISH and PUBREL packets read so far */
@@ -69,8 +60,9 @@ struct wire {
     size_t capacity;
     struct wire_answer answers[WIRE_ANSWERS];
     size_t n_answers;
-    struct fields in;  /* what has come and is not dealt with yet */
-    struct fields out; /* what wire_flush sends */
+    struct fields in;
+    struct rest unread; /* the end of `in`: a part of a packet */
+    struct fields out;  /* what wire_flush sends */
 
     /* If set, this is called for each message. Topics can have any length then, and are not in `received`. */
     void (*on_message)(struct wire *wire, const struct wire_message *message,
@@ -80,23 +72,24 @@ struct wire {
 void wire_init(struct wire *wire);
 void wire_deinit(struct wire *wire);
 
-/* Connect one that is not connected. The code of the CONNACK, or negative; *present_out: session present. */
-int wire_connect(struct wire *wire, struct broker *broker, const struct mqtt_connect *options,
-                 bool *present_out);
+/* Open the socket of one that is not connected, and append its CONNECT to what wire_flush sends. */
+void wire_open(struct wire *wire, struct broker *broker, const struct mqtt_connect *options);
 
-/* Subscribe with `n` entries, which have the first one's Subscription Identifier. 0 and for each the granted QoS or a
- * reason code; or negative as above. */
-int wire_subscribe(struct wire *wire, const struct subscribe *entries, size_t n,
-                   int codes_out[WIRE_ENTRIES]);
+/* The same, and wait for the CONNACK. Its code, or negative. */
+int wire_connect(struct wire *wire, struct broker *broker, const struct mqtt_connect *options);
+
+/* The granted QoS or a reason code; negative as above. */
+int wire_subscribe(struct wire *wire, const struct subscribe *subscribe);
 
 /* The reason code (MQTT 3.1.1: 0); negative as above. */
 int wire_unsubscribe(struct wire *wire, const char *topic);
 
-/* Append a PUBLISH to what wire_flush sends; returns its packet identifier (0 with QoS 0). */
+/* Append a packet to what wire_flush sends. Returns its packet identifier (0 with QoS 0). */
 uint16_t wire_put_publish(struct wire *wire, const struct publish *publish);
-
-/* Append an acknowledgement. */
+uint16_t wire_put_subscribe(struct wire *wire, const struct subscribe *subscribe);
+uint16_t wire_put_unsubscribe(struct wire *wire, const char *topic);
 void wire_put_ack(struct wire *wire, enum raw_type type, uint16_t mid);
+void wire_put_disconnect(struct wire *wire, int reason, const uint32_t *expiry_s);
 
 /* Send what was appended. False: the connection is closed. */
 bool wire_flush(struct wire *wire);
@@ -118,7 +111,7 @@ void wire_disconnect(struct wire *wire, int reason, const uint32_t *expiry_s);
 /* Close without DISCONNECT, and return when the broker has closed its side: then a will has been published. */
 void wire_drop(struct wire *wire);
 
-/* Wait until the broker closes the connection. 0, or WIRE_STALLED. */
+/* Wait until the broker closes the connection. 0, or PACKET_STALLED. */
 int wire_await_closed(struct wire *wire);
 
 /* The connection is gone, or the broker is: forget it, and what was not acknowledged. */

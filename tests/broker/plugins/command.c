@@ -13,11 +13,14 @@
  *     add <client> <id> <qos> <topic filter>   subscribe the client, with this Subscription Identifier
  *     remove <client> <topic filter>           unsubscribe it
  *     end-offline                              end all sessions that have no connection
+ *     freeze                                   stop the process here. After SIGCONT it reads all sockets before it looks
+ *                                              for timeouts
  *
  * Clients may have any user name, without a password.
  */
 #include "tests/broker/plugins/test_plugin.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -134,6 +137,8 @@ static int on_control(int event, void *event_data, void *user) {
         add(client, id, number, filter);
     } else if (strcmp(text, "end-offline") == 0) {
         end_offline();
+    } else if (strcmp(text, "freeze") == 0) {
+        (void)raise(SIGSTOP);
     } else if (sscanf(text, "remove %63s %255s", client, filter) == 2) {
         (void)mosquitto_subscription_delete(client, filter);
     } else {
