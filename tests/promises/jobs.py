@@ -160,7 +160,7 @@ ALARMS = [
     BECOMES,
     STAYS,
     SILENT,
-    replace(BECOMES, filter='becomes&.e[n:t].v>30'),
+    replace(BECOMES, filter="becomes&sql:.e[n:'t'].v > 30 OR .too_hot = TRUE"),  # no device has .too_hot
     replace(BECOMES, filter='becomes&by:3&.v>30', truth=is_hot_with_hysteresis),
     BECOMES_PER_DEVICE,
     replace(STAYS, filter='becomes:10s&get:.v&.v>30', payload=only_value),
