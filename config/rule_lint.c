@@ -115,7 +115,7 @@ static void note_habits(const struct notes *notes) {
         "only an acl_file replaces %u and %c, here they are plain text",
         "${...} is plain text in a topic",
         "* and > are plain text in a topic, whose wildcards are + and #",
-        "a slash at either end of a topic makes an empty level, which few messages have",
+        "a slash at either end makes an empty level, which is right only if your publishers write it too",
     };
     char *meant = malloc(strlen(notes->topic) + 2);
     unsigned habits = meant == NULL ? 0 : write_meant(notes->topic, meant);

@@ -18,7 +18,7 @@
 
 /* `text` has ' for ". */
 static void write_config(struct broker *broker, const char *text) {
-    char json[1024];
+    char json[8192];
     snprintf(json, sizeof json, "%s", text);
     for (char *quote = json; (quote = strchr(quote, '\'')) != NULL;) {
         *quote = '"';
@@ -178,6 +178,38 @@ static void test_a_sample_finds_it_among_other_messages(void) {
     CHECK(broker_log_count(broker, IDLE) == 1, "within a minute");
 }
 
+static void test_a_single_message_is_seen_after_a_flood(void) {
+    struct broker *broker = start_with("site/", "{'rules': [" RULE("r", "s/#") "]}");
+    struct client *client = open_mounted(broker, "client");
+    for (int i = 0; i < 5000; i++) {
+        client_publish_later(client, &(struct publish){.topic = "other"});
+    }
+    REQUIRE(client_flush(client), "closed");
+    for (int second = 0; second < 15; second++) {
+        pass_seconds(broker, client, 1);
+    }
+    publish(client, "s/1", "m", 1, NULL);
+    pass_seconds(broker, client, 59);
+    CHECK(broker_log_count(broker, IDLE) == 1, "within a minute");
+}
+
+static void test_each_of_many_rules_is_named(void) {
+    enum { N = 100 };
+    char config[8192] = "{'rules': [";
+    for (int i = 1; i <= N; i++) {
+        size_t used = strlen(config);
+        snprintf(config + used, sizeof config - used, RULE("r%d", "s/#") "%s", i,
+                 i < N ? "," : "]}");
+    }
+    struct broker *broker = start_with("site/", config);
+    struct client *client = open_mounted(broker, "client");
+    for (int round = 0; round < 3; round++) {
+        publish(client, "s/1", "m", 1, NULL);
+        pass_seconds(broker, client, 30);
+    }
+    CHECK(broker_log_count(broker, IDLE) == N, "%zu", broker_log_count(broker, IDLE));
+}
+
 static void test_correct_entries_are_not_named(void) {
     struct broker *broker = start_with(
         "site/",
@@ -257,6 +289,8 @@ int main(int argc, char **argv) {
         TEST(test_whether_a_rule_has_judged),
         TEST(test_a_missing_mount_point),
         TEST(test_a_sample_finds_it_among_other_messages),
+        TEST(test_a_single_message_is_seen_after_a_flood),
+        TEST(test_each_of_many_rules_is_named),
         TEST(test_correct_entries_are_not_named),
         TEST(test_a_rule_that_needs_plugin_opt_publisher),
         TEST(test_a_node_without_a_password),
