@@ -56,6 +56,9 @@ static void note_attributes(struct grep_notes *notes, const struct replay *repla
     if (!is_news(&notes->told_attributes, replay->message.form != FORM_RECORD)) {
         return;
     }
+    if (replay->subject->topic_filter && !replay->message.topic.data) {
+        complain("note: these lines have no topic, so the topic filter is ignored");
+    }
     for (size_t i = 0; i < n; i++) {
         if (strstr(sf_filter_text(replay->subject->filter, NULL), names[i])) {
             complain("note: these lines have no %s; record with mosquitto_sub -V 5 -F %%j",

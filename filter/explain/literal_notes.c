@@ -141,12 +141,14 @@ static bool add_pattern(struct choice *choice, struct sf_text text) {
     struct sf_buffer pattern = {.arena = choice->advice->why.arena};
     bool has_plus = false;
     bool has_other = false;
+    bool has_percent = false;
     if (node->type == SF_NODE_TEXT && node->op->test != sf_starts_with) {
         add_any(&pattern);
     }
     for (size_t at = 0; at < text.bytes; at++) {
         const char *fault = find_fault(choice, text, at, real_stars);
         if (fault == NULL) {
+            has_percent |= text.data[at] == '%';
             sf_buffer_add_char(&pattern, text.data[at]);
             continue;
         }
@@ -162,9 +164,10 @@ static bool add_pattern(struct choice *choice, struct sf_text text) {
     if (pattern.failed || (!has_plus && !has_other)) {
         return false;
     }
-    /* LIKE cannot count the levels of a + if the topic can have any number */
+    /* LIKE cannot count the levels of a + if the topic can have any number, and a % that was text would be a wildcard */
     choice->advice->is_incomplete |=
-        has_plus && (has_other || node->type == SF_NODE_TEXT || sf_text_has(text, '%'));
+        (has_plus && (has_other || has_percent || node->type == SF_NODE_TEXT)) ||
+        (has_percent && node->type != SF_NODE_LIKE);
     struct sf_node *condition = match_pattern(choice, sf_buffer_text(&pattern));
     add_other(choice, has_plus ? limit_levels(choice, text, condition) : condition);
     return true;
@@ -179,17 +182,18 @@ static bool is_kv(const struct choice *choice) {
 static void add_value(struct choice *choice, struct sf_text value) {
     const struct sf_field *field = &choice->node->first->field;
     const bool is_json = sf_field_is_path(field);
-    const char *word = sf_text_is_word(value, "true") ? "true" : "false";
-    if (is_json && sf_text_is_word(value, "null")) {
+    const bool is_true = sf_text_is_word(value, "true");
+    if (is_json && sf_text_is_word(value, "null") && !choice->is_negated) {
         blame(choice, "a field that is null counts as missing");
-        add_other(choice, new_condition(choice, "IS", value, choice->is_negated));
-        return;
-    }
-    if (is_json && sf_text_is_word(value, word) && !sf_text_starts_with(value, word)) {
-        blame(choice, "true and false are in lower case in JSON");
-        value.data = word;
-    }
-    if (!add_pattern(choice, value)) {
+        add_other(choice, new_condition(choice, "IS", value, false));
+    } else if (is_json && (is_true || sf_text_is_word(value, "false")) &&
+               !sf_text_starts_with(value, is_true ? "true" : "false")) {
+        blame(choice, "JSON has true and false in lower case, and TRUE of SQL takes any case");
+        const struct sf_node truth = {.type = SF_NODE_TRUTH, .is_true = is_true};
+        struct sf_node *test = new_condition(choice, choice->is_negated ? "<>" : "=", value, false);
+        test->first->next = sf_advice_copy(choice->advice, &truth);
+        add_other(choice, test);
+    } else if (!add_pattern(choice, value)) {
         const struct sf_node string = {.type = SF_NODE_STRING, .text = value};
         const struct sf_node literal = is_kv(choice) ? sf_advice_literal(field, value) : string;
         add_literal(choice, &literal);
@@ -287,7 +291,7 @@ static void mend_condition(struct sf_advice *advice, struct sf_text written, str
     struct sf_node *next = node->next;
     *node = *join(&choice);
     node->next = next;
-    advice->needs_sql |= node->type != SF_NODE_COMPARE || choice.literals->text.bytes == 0;
+    advice->needs_sql |= choice.others != NULL || node->type == SF_NODE_IN || choice.literals->text.bytes == 0;
 }
 
 void sf_advice_mend_literals(struct sf_advice *advice, struct sf_text written,

@@ -93,8 +93,8 @@ static void examine(struct search *search, const struct sf_field *field, struct 
     const uint32_t slot = sf_fields_find(&search->advice.filter->schema->fields, field);
     struct sf_text value;
     const enum form form = read_form(search->message, field, slot, &value);
-    /* .errors!=[] and $payload="ON" are right for such values */
-    if (form == LIST && !sf_text_starts_with(literal->text, "[")) {
+    /* .errors!=[] and $payload="ON" are right for such values, and .errors <> '' does not mean an element */
+    if (form == LIST && !(is_text && literal->text.bytes == 0) && !sf_text_starts_with(literal->text, "[")) {
         note_list(search, field);
     } else if (form == QUOTED && !sf_text_starts_with(literal->text, "\"")) {
         note_quoted(search, literal);

@@ -29,7 +29,8 @@ KEY_VALUE: list[Case] = [
     ('.s="ON"', ['ON'], ['OFF']),
     ('.s!=""', ['x'], ['']),
     (".s='a*'", ['ab'], ['ba']),
-    ('.s=True', [True], [False]),
+    ('.s=True', [True, 'True'], [False]),
+    ('.s=True|on', [True, 'on'], [False]),
     ('.s!=FALSE', [True], [False]),
     ('.s=null', [None], ['x']),
     ('.s=*', ['x'], [None]),
@@ -62,7 +63,8 @@ BY_MESSAGE: list[Case] = [
     ('.p=0', ['{"p":"0.00"}', '{"p":0}'], ['{"p":"0.10"}']),
 ]
 # These have no spelling that is right, so they get a reason and no filter.
-WITHOUT_ADVICE = ['$topic=a/%2B/b/%23', "sql:$topic CONTAINS '/%2B/set'", '.s=(ON|OFF)', '.s=|', '.s=' + '|'.join(['abc'] * 200)]
+WITHOUT_ADVICE = ['$topic=a/%2B/b/%23', "sql:$topic CONTAINS '/%2B/set'", '.s=(ON|OFF)', '.s=*50%',
+                  '.s=|', '.s=' + '|'.join(['abc'] * 200)]
 
 
 def run(*arguments: str, text: str = '') -> Result:
@@ -161,10 +163,11 @@ def test_a_payload_in_quotes() -> None:
 
 
 def test_options_with_an_operator() -> None:
-    for mistake, payloads, expected in (
-            ('changed:.v>1000', [800, 1100, 1200, 850, 820, 1150], [1, 5]),
-            ('get:.v&changed:.v=true', [True, False, True, True], [0, 2]),
-            ('becomes:.v<20&.v>0', [10, 9, 50, -1, 5], [0, 4])):
+    cases: list[Case] = [
+        ('changed:.v>1000', [800, 1100, 1200, 850, 820, 1150], [1, 5]),
+        ('get:.v&changed:.v=true', [True, False, True, True], [0, 2]),
+        ('becomes:.v<20&.v>0', [10, 9, 50, -1, 5], [0, 4])]
+    for mistake, payloads, expected in cases:
         new, old = re.findall(r'write (\S+) in place of (\w+:)', run('check', mistake).stderr)[0]
         assert grep(mistake.replace(old, new), [json.dumps({'v': v}) for v in payloads])[0] == expected, mistake
 
@@ -198,9 +201,10 @@ def test_what_filters_cannot_do() -> None:
 def test_only_filters_that_skip_retained_messages_get_a_note() -> None:
     for text in '$retain=false', '$retain!=true', 'sql:NOT $retain', 'sql:.a > 1 AND $retain = FALSE':
         assert 'Retain Handling 2' in run('check', text).stderr, text
-    for text in '$retain=true', 'sql:$retain', '.preset!=none', '$payload>0', 'sql:$payload = 0', '.s=a%7Cb':
+    for text in '$retain=true', 'sql:$retain', '.preset!=none', '.s!=NULL', '$payload>0', 'sql:$payload = 0', '.s=a%7Cb':
         assert run('check', text).stderr == '', text
-    assert run('match', '.errors!=[]', '--payload', '{"errors":[]}').stderr == ''
+    for text in '.errors!=[]', "sql:.errors <> ''":
+        assert run('match', text, '--payload', '{"errors":[]}').stderr == '', text
 
 
 def main() -> int:

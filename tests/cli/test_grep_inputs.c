@@ -217,6 +217,7 @@ static void test_lines_that_can_be_read_in_two_ways(void) {
         {"R 08:00:00 a/b '\"payload\":" WARM "' | sed 's/^/other /' | F grep -c .topic=a/b", 0, "1\n"},
         {"L 'a 1' | gzip | F grep changed", 65, NULL, "mosquitto_filter: line 1: this is compressed; pipe it through zcat\n"},
         {"L 'a 1' | F grep '$qos=0'", 1, NULL, "...these lines have no $qos"},
+        {"L 1 | F grep 'a/b?changed'", 0, "1\n", "...the topic filter is ignored"},
         {"L 1 | F grep '$topic=a'", 1, NULL, "...these lines have no $topic"},
     };
     check_rows(rows, N_ROWS(rows));
