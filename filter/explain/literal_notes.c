@@ -291,7 +291,8 @@ static void mend_condition(struct sf_advice *advice, struct sf_text written, str
     struct sf_node *next = node->next;
     *node = *join(&choice);
     node->next = next;
-    advice->needs_sql |= choice.others != NULL || node->type == SF_NODE_IN || choice.literals->text.bytes == 0;
+    advice->needs_sql |=
+        choice.others != NULL || node->type == SF_NODE_IN || choice.literals->text.bytes == 0;
 }
 
 void sf_advice_mend_literals(struct sf_advice *advice, struct sf_text written,

@@ -91,10 +91,14 @@ static void examine(struct search *search, const struct sf_field *field, struct 
         return;
     }
     const uint32_t slot = sf_fields_find(&search->advice.filter->schema->fields, field);
+    if (slot == SF_NO_SLOT) {
+        return; /* tag:A||* reads no tag */
+    }
     struct sf_text value;
     const enum form form = read_form(search->message, field, slot, &value);
     /* .errors!=[] and $payload="ON" are right for such values, and .errors <> '' does not mean an element */
-    if (form == LIST && !(is_text && literal->text.bytes == 0) && !sf_text_starts_with(literal->text, "[")) {
+    if (form == LIST && !(is_text && literal->text.bytes == 0) &&
+        !sf_text_starts_with(literal->text, "[")) {
         note_list(search, field);
     } else if (form == QUOTED && !sf_text_starts_with(literal->text, "\"")) {
         note_quoted(search, literal);

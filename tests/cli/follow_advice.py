@@ -203,8 +203,9 @@ def test_only_filters_that_skip_retained_messages_get_a_note() -> None:
         assert 'Retain Handling 2' in run('check', text).stderr, text
     for text in '$retain=true', 'sql:$retain', '.preset!=none', '.s!=NULL', '$payload>0', 'sql:$payload = 0', '.s=a%7Cb':
         assert run('check', text).stderr == '', text
-    for text in '.errors!=[]', "sql:.errors <> ''":
-        assert run('match', text, '--payload', '{"errors":[]}').stderr == '', text
+    for text in '.errors!=[]', "sql:.errors <> ''", 'tag:a||*':
+        result = run('match', text, '--payload', '{"errors":[]}')
+        assert result.returncode in (0, 1) and result.stderr == '', text
 
 
 def main() -> int:
