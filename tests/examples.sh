@@ -17,6 +17,9 @@ cd "$work"
 
 sed -n 's/^ \*     //p' examples/lines.c > commands
 test "$(sh -eu commands)" = '{"temp":26.5}'
+sed '$d' commands > options
+echo "./lines 'changed&.temp>25' 2>&1 | grep sf_compile_delivery" >> options
+sh -eu options
 
 sed -n 's/^ \*     //p' examples/consumer.c | sed '$d' > commands
 echo './consumer 2>&1 | grep "^usage: consumer "' >> commands
