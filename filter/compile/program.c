@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The size of programs, and a check that they are valid. */
+ * The size of programs, and the operands of their instructions. */
 #include "filter/compile/program.h"
-
-#include "filter/model/operator.h"
 
 enum sf_operands sf_operands_of(enum sf_opcode opcode) {
     static const enum sf_operands operands[SF_N_OPCODES] = {
@@ -23,97 +21,4 @@ bool sf_opcode_has_data(enum sf_opcode opcode) {
     enum sf_operands operands = sf_operands_of(opcode);
     return operands == SF_OPERANDS_FIELD_TEXT || operands == SF_OPERANDS_FIELD_OPERATOR ||
            operands == SF_OPERANDS_FIELD_SET;
-}
-
-/* Whether `bytes` bytes at the offset of an instruction are in the data. */
-static bool is_in_data(const struct sf_program *program, const struct sf_instruction *ip,
-                       uint64_t bytes) {
-    const struct sf_instruction *end = program->code + program->n_instructions;
-    /* of the data, counted from this instruction */
-    uint64_t start = (uint64_t)(end - ip) * sizeof *ip;
-    return ip->offset >= start && ip->offset - start <= program->data_bytes &&
-           bytes <= program->data_bytes - (ip->offset - start);
-}
-
-static bool is_set_valid(const struct sf_program *program, const struct sf_instruction *ip) {
-    uint64_t bytes = (uint64_t)ip->n_texts * sizeof(struct sf_set_text) +
-                     ip->n_numbers * sizeof(struct sf_set_number);
-    if (ip->n_numbers > SF_MAX_LIST || ip->offset % sizeof(uint64_t) != 0 ||
-        !is_in_data(program, ip, bytes)) {
-        return false;
-    }
-    const struct sf_set_text *texts = sf_instruction_data(ip);
-    for (uint32_t i = 0; i < ip->n_texts; i++) {
-        if (!is_in_data(program, ip, (uint64_t)texts[i].offset + texts[i].bytes)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static bool are_operands_valid(const struct sf_program *program, const struct sf_instruction *ip,
-                               uint32_t n_slots) {
-    switch (sf_operands_of((enum sf_opcode)ip->opcode)) {
-    case SF_OPERANDS_FIELD:
-    case SF_OPERANDS_FIELD_NUMBER:
-    case SF_OPERANDS_FIELD_RANGE:
-        return ip->slot < n_slots;
-    case SF_OPERANDS_FIELD_WORD:
-        return ip->slot < n_slots && ip->bytes <= sizeof ip->word;
-    case SF_OPERANDS_FIELD_TEXT:
-        return ip->slot < n_slots && is_in_data(program, ip, ip->bytes);
-    case SF_OPERANDS_FIELD_OPERATOR:
-        return ip->slot < n_slots && is_in_data(program, ip, ip->bytes) &&
-               ip->op < sf_n_operators &&
-               (ip->opcode == SF_OP_TEXT ? sf_operators[ip->op].test != NULL
-                                         : sf_operators[ip->op].type == SF_NODE_COMPARE);
-    case SF_OPERANDS_FIELD_SET:
-        return ip->slot < n_slots && is_set_valid(program, ip);
-    case SF_OPERANDS_FIELD_FIELD:
-        return ip->slot < n_slots && ip->other_slot < n_slots;
-    case SF_OPERANDS_NUMBERS:
-        return ip->left < program->n_numbers && ip->right < program->n_numbers;
-    case SF_OPERANDS_CALCULATE:
-        return ip->left < program->n_numbers && ip->right < program->n_numbers &&
-               ip->op < sf_n_operators && sf_operators[ip->op].calculate != NULL;
-    case SF_OPERANDS_NUMBER:
-    case SF_OPERANDS_LOAD_NUMBER:
-        return ip->result < program->n_numbers;
-    case SF_OPERANDS_LOAD_FIELD:
-        return ip->result < program->n_numbers && ip->other_slot < n_slots;
-    case SF_OPERANDS_TRUTHS:
-        return ip->left < program->n_truths && ip->right < program->n_truths;
-    case SF_OPERANDS_TRUTH:
-        return ip->left < program->n_truths;
-    case SF_OPERANDS_EACH:
-        return ip->result < program->n_truths && ip->other_slot < n_slots && ip->jump > 1 &&
-               ip->jump != SF_LAST && ip[ip->jump - 1].opcode == SF_OP_RETURN;
-    case SF_OPERANDS_STORE:
-        return ip->result < program->n_truths && ip->outer_depth < program->n_depths;
-    case SF_OPERANDS_GROUP:
-        return ip->outer_depth < program->n_depths;
-    case SF_OPERANDS_CONSTANT:
-    case SF_OPERANDS_RETURN:
-        return true;
-    }
-    return false;
-}
-
-bool sf_program_is_valid(const struct sf_program *program, uint32_t n_slots) {
-    uint32_t n = program->n_instructions;
-    if (n == 0 || program->code[n - 1].opcode != SF_OP_RETURN || program->n_depths == 0 ||
-        program->n_depths > SF_MAX_DEPTHS || program->n_numbers > SF_MAX_REGISTERS ||
-        program->n_truths > SF_MAX_REGISTERS) {
-        return false;
-    }
-    for (uint32_t i = 0; i < n; i++) {
-        const struct sf_instruction *ip = &program->code[i];
-        bool is_jump_valid = ip->jump < n - i || ip->jump == SF_LAST;
-        if (ip->opcode >= SF_N_OPCODES || !is_jump_valid ||
-            ip->step != sf_step_of(ip->opcode, ip->jump) ||
-            !are_operands_valid(program, ip, n_slots)) {
-            return false;
-        }
-    }
-    return true;
 }

@@ -214,7 +214,4 @@ bool sf_opcode_has_data(enum sf_opcode opcode);
 
 size_t sf_program_bytes(const struct sf_program *program);
 
-/* Whether a program only refers to data, registers and slots (below n_slots) that exist. For tests. */
-bool sf_program_is_valid(const struct sf_program *program, uint32_t n_slots);
-
 #endif

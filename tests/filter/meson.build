@@ -8,6 +8,7 @@ m_dep = cc.find_library('m', required: false)
 
 reference_sources = files(
     '../support/engine.c',
+    '../support/valid_program.c',
     '../support/json_reference.c',
     '../support/reference.c',
     '../support/reference_eval.c',

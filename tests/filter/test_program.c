@@ -9,6 +9,7 @@
 #include "filter/base/value.h"
 #include "filter/eval/filter.h"
 #include "tests/support/runner.h"
+#include "tests/support/valid_program.h"
 
 static const char *const expressions[] = {
     "location=roomA&value>25&text=longer than a word",
@@ -167,13 +168,13 @@ static void check_damages(const struct fixture *fixture, const char *expression)
     size_t bytes = sf_program_bytes(program);
     struct sf_program *copy = malloc(bytes);
     REQUIRE(copy != NULL, "%zu bytes", bytes);
-    CHECK(sf_program_is_valid(program, n_slots_of(fixture)), "%s", expression);
+    CHECK(program_is_valid(program, n_slots_of(fixture)), "%s", expression);
     for (size_t i = 0; i < N_ROWS(damages); i++) {
         for (uint32_t ip = 0; ip < program->n_instructions; ip++) {
             memcpy(copy, program, bytes);
             if (damages[i].is_sure == NULL || damages[i].is_sure(&copy->code[ip])) {
                 damages[i].apply(copy, &copy->code[ip]);
-                CHECK(!sf_program_is_valid(copy, n_slots_of(fixture)), "%s, instruction %u: %s",
+                CHECK(!program_is_valid(copy, n_slots_of(fixture)), "%s, instruction %u: %s",
                       expression, ip, damages[i].what);
             }
         }
@@ -186,8 +187,7 @@ static void test_program_damage_is_found(void) {
         static struct fixture fixture;
         compile(&fixture, expressions[i]);
         check_damages(&fixture, expressions[i]);
-        CHECK(!sf_program_is_valid(sf_filter_program(fixture.filter), 1), "%s: slots",
-              expressions[i]);
+        CHECK(!program_is_valid(sf_filter_program(fixture.filter), 1), "%s: slots", expressions[i]);
         undo_fixture(&fixture);
     }
 }

@@ -10,6 +10,7 @@
 
 #include "filter/eval/filter.h"
 #include "filter/host.h"
+#include "tests/support/valid_program.h"
 
 static const char *fault(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
@@ -266,8 +267,7 @@ static const char *check_properties(const struct sf_filter *filter) {
 }
 
 static const char *check_program(const struct sf_filter *filter) {
-    if (!sf_program_is_valid(sf_filter_program(filter),
-                             sf_fields_n_slots(&filter->schema->fields))) {
+    if (!program_is_valid(sf_filter_program(filter), sf_fields_n_slots(&filter->schema->fields))) {
         return fault("its program refers to what is not there");
     }
     struct engine_text program = {NULL, 0, 0};
