@@ -95,11 +95,10 @@ void content_deinit(struct content *content) {
 uint64_t content_hash_ends(const uint64_t key[2], uint64_t salt, const char *topic, struct sf_text payload,
                            size_t end_bytes) {
     uint64_t chain[2] = {key[0] ^ salt, key[1] ^ payload.bytes};
-    size_t head = payload.bytes < end_bytes ? payload.bytes : end_bytes;
-    size_t tail = payload.bytes - head < end_bytes ? payload.bytes - head : end_bytes;
-    if (tail > 0) {
-        chain[1] = sf_hash(chain, (struct sf_text){payload.data + payload.bytes - tail, tail});
+    if (payload.bytes > 2 * end_bytes) {
+        chain[1] = sf_hash(chain, (struct sf_text){payload.data + payload.bytes - end_bytes, end_bytes});
+        payload.bytes = end_bytes;
     }
-    chain[1] = sf_hash(chain, (struct sf_text){payload.data, head});
+    chain[1] = sf_hash(chain, payload);
     return sf_hash(chain, (struct sf_text){topic, strlen(topic)});
 }

@@ -10,14 +10,12 @@
 #include "plugin/store/broker_tree.h"
 #include "util/clock.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
 #define ROUTE DEFERRED_TOPICS "#" /* what the dispatcher and the route subscribe to */
 
 enum {
     PLACE_AT = sizeof DEFERRED_TOPICS - 1, /* in the topic */
     TOPIC_AT = PLACE_AT + 2,
+    NUMBER_BYTES = sizeof "4294967295",
     RUN_MS = 30,        /* the length of a run if a client waits … */
     QUIET_RUN_MS = 500, /* … and if none does: the broker then sleeps for 100 ms (F32). It delays timers and signals */
     RUN_STEPS = 100000, /* even if the clock stands still */
@@ -108,14 +106,23 @@ static void put_back(struct pending *pending) {
 
 /* ---- publishing ---- */
 
+/* Write a number at the end of `room`, and return its first digit. snprintf would add 4 % to each copy. */
+static const char *write_number(char room[NUMBER_BYTES], uint32_t number) {
+    char *first = room + NUMBER_BYTES - 1;
+    *first = '\0';
+    do {
+        *--first = (char)('0' + number % 10);
+        number /= 10;
+    } while (number > 0);
+    return first;
+}
+
 /* The properties that a copy is published with. false: out of memory. */
 static bool copy_properties(const struct pending *pending, mosquitto_property **copy_out) {
     const struct deferred_message *deferred = pending->message;
     const struct sf_delivery *delivery = pending->schedule->options;
-    char seconds[16];
-    if (delivery->silent_s > 0) {
-        snprintf(seconds, sizeof seconds, "%" PRIu32, delivery->silent_s);
-    }
+    char room[NUMBER_BYTES];
+    const char *seconds = write_number(room, delivery->silent_s);
     *copy_out = NULL;
     bool is_copied =
         (deferred->properties == NULL ||
@@ -228,12 +235,13 @@ static void route_probe(struct deferred_sender *sender, struct pending *pending,
 
 /* ---- events ---- */
 
-static void route_copy(struct deferred_sender *sender, struct pending *pending,
+/* false: the copy stays unsent. */
+static bool route_copy(struct deferred_sender *sender, struct pending *pending,
                        const struct mosquitto_evt_acl_check *check) {
     struct schedule *schedule = pending->schedule;
     struct subscription *receiver = pending == schedule->copies.unsent ? turns_receiver(schedule) : NULL;
     if (receiver == NULL) {
-        return;
+        return false;
     }
     uint8_t options = receiver->terms.options;
     if (schedule->options->silent_s > 0) { /* the alarm is not a state to retain */
@@ -242,10 +250,11 @@ static void route_copy(struct deferred_sender *sender, struct pending *pending,
     if (!map_reserve(&schedule->outboxes->by_identity) ||
         !route_to(sender, receiver, options, quirk_writable_topic(check->topic))) {
         end_run(sender);
-        return;
+        return false;
     }
     throttle_sent(schedule->throttle, pending->ticket.key, sender->now_ms);
     ordering_send(pending, receiver, check, ++sender->tracker->messages);
+    return true;
 }
 
 static void dispatch(struct deferred_sender *sender, const struct mosquitto_evt_acl_check *check) {
@@ -268,8 +277,7 @@ static void dispatch(struct deferred_sender *sender, const struct mosquitto_evt_
     }
     if (was_used && pending_is_handed(pending)) {
         route_probe(sender, pending, quirk_writable_topic(check->topic));
-    } else if (was_used) {
-        route_copy(sender, pending, check);
+    } else if (was_used && !route_copy(sender, pending, check)) {
         turns_enlist(pending->schedule);
     }
     sender->is_writable = false;

@@ -30,7 +30,8 @@ static bool must_wait_for_older(const struct schedule *schedule) {
     if (schedule->alarm_outbox != NULL && schedule->alarm_outbox->copies.unsent_alarms != first) {
         return true;
     }
-    return pending_is_blocked(first, outbox_qos(pending_publish_qos(first), schedule->subscription));
+    return first->older != NULL &&
+           pending_is_blocked(first, outbox_qos(pending_publish_qos(first), schedule->subscription));
 }
 
 /* Alarms wait here for an offline client, where no queue overflows. So does QoS 0 for a group: any member may return. */
