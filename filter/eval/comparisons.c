@@ -38,8 +38,9 @@ struct sf_comparison {
     uint32_t slots[]; /* of the fields that it reads */
 };
 
-static enum found classify(struct sf_text text) {
-    if (sf_number_parse(text).kind != SF_NUMBER_NONE) {
+/* `number` is what `text` converts to. */
+static enum found classify(struct sf_text text, struct sf_number number) {
+    if (number.kind != SF_NUMBER_NONE) {
         return FOUND_NUMBER;
     }
     if (sf_text_is_word(text, "true") || sf_text_is_word(text, "false")) {
@@ -61,7 +62,8 @@ static bool needs_numbers(const struct sf_node *node) {
 static bool is_number_or_truth(const struct sf_node *comparison, const struct sf_node *operand) {
     enum sf_kind kind = sf_node_kind(operand);
     if (kind == SF_KIND_STRING) {
-        return comparison->any && classify(operand->text) != FOUND_TEXT;
+        return comparison->any &&
+               classify(operand->text, sf_number_parse(operand->text)) != FOUND_TEXT;
     }
     return kind == SF_KIND_NUMBER || kind == SF_KIND_CONDITION;
 }
@@ -285,7 +287,7 @@ static enum found find_in_field(struct sf_message *message, uint32_t slot) {
     struct sf_text text;
     enum sf_content content = sf_read_text(message, slot, &text.data, &text.bytes);
     if (content == SF_CONTENT_TEXT || content == SF_CONTENT_NUMBER) {
-        return classify(text);
+        return classify(text, sf_message_number(message, slot)); /* converts only once */
     }
     return is_null(message, slot) ? FOUND_NULL : FOUND_NOTHING;
 }
@@ -300,7 +302,8 @@ static unsigned find_in_elements(struct sf_message *message, uint32_t slot) {
     }
     unsigned found = list->has_null ? FOUND_NULL : 0;
     for (uint32_t i = 0; i < list->n; i++) {
-        found |= classify((struct sf_text){list->texts[i], list->values[i].bytes});
+        const struct sf_text text = {list->texts[i], list->values[i].bytes};
+        found |= classify(text, sf_number_parse(text));
     }
     return found == 0 || list->is_cut ? FOUND_NOTHING : found;
 }
