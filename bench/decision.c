@@ -113,7 +113,7 @@ static void setup(const struct workload *workload, size_t n_clients) {
         calloc(3 * n_clients + 6, sizeof *bench.readers); /* each topic filter has two markers */
     if (bench.schema == NULL || bench.readers == NULL ||
         !store_init(&bench.store, NULL, NULL, error) ||
-        !delivery_init(&bench.delivery, &bench.store, bench.schema)) {
+        !delivery_init(&bench.delivery, &bench.store, bench.schema, &(struct settings){0})) {
         die("out of memory");
     }
     for (unsigned i = 0; i < n_clients; i++) {

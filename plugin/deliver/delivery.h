@@ -79,9 +79,9 @@ struct delivery {
     struct projection *projection; /* not used before a subscription has get: */
 };
 
-/* `delivery` must be zeroed; the other arguments must outlive it. false: out of memory; call delivery_deinit. */
-bool delivery_init(struct delivery *delivery, struct store *store, struct sf_schema *schema)
-    __attribute__((warn_unused_result));
+/* `delivery` must be zeroed, apart from `slips` and `projection`. `store` and `schema` must outlive it. false: out of memory; call delivery_deinit. */
+bool delivery_init(struct delivery *delivery, struct store *store, struct sf_schema *schema,
+                   const struct settings *settings) __attribute__((warn_unused_result));
 
 /* Free everything. A zeroed struct is allowed. */
 void delivery_deinit(struct delivery *delivery);

@@ -4,6 +4,7 @@
 #include "filter/base/hash.h"
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
+#include "plugin/broker/decoding.h"
 #include "plugin/broker/invariant.h"
 #include "plugin/options/confirm.h"
 #include "plugin/options/ordering.h"
@@ -261,13 +262,27 @@ static void *copy_original(const void *original) {
     return original_copy((struct original *)(uintptr_t)original);
 }
 
-void scheduler_init(struct scheduler *scheduler, struct subscriptions *subscriptions) {
+/* The settings have 0 for no limit. */
+static struct throttle_budget budget_of(size_t max_topics, size_t max_waiting_bytes) {
+    return (struct throttle_budget){.max_topics = max_topics == 0 ? SIZE_MAX : max_topics,
+                                    .max_waiting_bytes = max_waiting_bytes == 0 ? SIZE_MAX : max_waiting_bytes};
+}
+
+void scheduler_init(struct scheduler *scheduler, struct subscriptions *subscriptions, const struct settings *settings) {
     struct throttle_host *host = &scheduler->outboxes.host;
-    *host = (struct throttle_host){.copy = copy_original, .free = deferred_message_unref, .shares_copies = true};
+    *host = (struct throttle_host){
+        .copy = copy_original,
+        .free = deferred_message_unref,
+        .shares_copies = true,
+        .per_topic = settings->per_topic,
+        .formats = decoding_formats(),
+        .all = budget_of(settings->max_topics, settings->max_waiting_bytes),
+    };
     sf_hash_make_key(host->key);
     scheduler->subscriptions = subscriptions;
     scheduler->original.budget = &host->all;
-    scheduler_limit(scheduler, (struct scheduler_limits){0}, (struct scheduler_limits){0});
+    scheduler->spare = budget_of(settings->max_topics_per_client, settings->max_waiting_bytes_per_client);
+    scheduler->outboxes.client_limits = scheduler->spare;
     subscriptions->end_schedule = end_schedule;
     subscriptions->member_left = member_left;
     subscriptions->end_outbox = confirm_end;
@@ -484,17 +499,6 @@ enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subsc
 }
 
 /* ---- for operators ---- */
-
-static void set_limits(struct throttle_budget *budget, struct scheduler_limits limits) {
-    budget->max_topics = limits.topics == 0 ? SIZE_MAX : limits.topics;
-    budget->max_waiting_bytes = limits.waiting_bytes == 0 ? SIZE_MAX : limits.waiting_bytes;
-}
-
-void scheduler_limit(struct scheduler *scheduler, struct scheduler_limits client, struct scheduler_limits all) {
-    set_limits(&scheduler->outboxes.client_limits, client);
-    set_limits(&scheduler->spare, client);
-    set_limits(&scheduler->outboxes.host.all, all);
-}
 
 const struct throttle_counts *scheduler_counts(const struct subscription *subscription) {
     static const struct throttle_counts none;

@@ -9,6 +9,7 @@
 #ifndef PLUGIN_SCHEDULER_H
 #define PLUGIN_SCHEDULER_H
 
+#include "config/settings.h"
 #include "plugin/options/calendar.h"
 #include "plugin/options/pending.h"
 #include "throttle/sample.h"
@@ -41,8 +42,8 @@ struct scheduler {
     bool is_replay; /* set while READ is about a retained message for a SUBSCRIBE */
 };
 
-/* `scheduler` must be zeroed. */
-void scheduler_init(struct scheduler *scheduler, struct subscriptions *subscriptions);
+/* `scheduler` must be zeroed. `settings` is not kept. */
+void scheduler_init(struct scheduler *scheduler, struct subscriptions *subscriptions, const struct settings *settings);
 
 /* End all schedules. A zeroed struct is allowed. */
 void scheduler_deinit(struct scheduler *scheduler, const struct session *sessions);
@@ -111,12 +112,6 @@ enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subsc
     __attribute__((warn_unused_result));
 
 /* ---- for operators ---- */
-
-/* Set the limits, for each client and for all. 0: no limit. */
-struct scheduler_limits {
-    size_t topics, waiting_bytes;
-};
-void scheduler_limit(struct scheduler *scheduler, struct scheduler_limits client, struct scheduler_limits all);
 
 /* The counters of all subscriptions. */
 static inline const struct throttle_counts *scheduler_all_counts(const struct scheduler *scheduler) {

@@ -78,7 +78,7 @@ static void open_world(const char *clause) {
     world.clause = clause;
     world.schema = sf_schema_new();
     REQUIRE(world.schema != NULL && store_init(&world.store, NULL, NULL, error) &&
-                delivery_init(&world.delivery, &world.store, world.schema),
+                delivery_init(&world.delivery, &world.store, world.schema, &(struct settings){0}),
             "memory");
     static char identity;
     mosquitto_callback_register((mosquitto_plugin_id_t *)(void *)&identity, MOSQ_EVT_ACL_CHECK,
