@@ -29,7 +29,7 @@ enum cli_exit {
 struct cli {
     struct sf_options options;
     size_t max_payload_bytes;
-    bool per_topic;
+    enum per_topic per_topic;
     bool publisher;
     const struct format_topics *format; /* where --format applies; NULL: not given */
     struct sf_text payload;             /* without data: not given */

@@ -89,7 +89,7 @@ static const struct text details[] = {
                 "  --tag-key NAME            the property that carries the tag (TAGS)\n"
                 "  --strict-integers         RocketMQ's rule for integer literals\n"
                 "  --dialects LIST           the dialects that may be used (kv,sql,tag)\n"},
-    {"grep",    "  --per-topic               per: never joins topics\n"},
+    {"grep",    "  --per-topic[=device]      as plugin_opt_per_topic true, or device\n"},
     {"rules",   "  --publisher               the broker sets publisher, publisher_user and received\n"},
     {"check explain split", "\nExit status: 0 valid; 1 invalid;\n"},
     {"match",   "\nExit status: 0 match, or all lines answered; 1 no match; 2 invalid filter; 65 a bad line of input;\n"},

@@ -72,6 +72,16 @@ static bool set_format(struct cli *cli, const char *name) {
     return true;
 }
 
+/* `value` is NULL if the flag has none. */
+static bool set_per_topic(struct cli *cli, const char *value) {
+    if (value != NULL && !sf_text_is_word((struct sf_text){value, strlen(value)}, "device")) {
+        complain("--per-topic: '%s' is unknown; write --per-topic or --per-topic=device", value);
+        return false;
+    }
+    cli->per_topic = value == NULL ? PER_TOPIC_ON : PER_TOPIC_DEVICE;
+    return true;
+}
+
 /* Decoded in place. Spaces and line breaks, as xxd -p and od write them, are left out. */
 static bool set_payload_hex(struct cli *cli, char *digits) {
     size_t n = 0;
@@ -158,7 +168,7 @@ static const struct option long_options[] = {
     {"payload", required_argument, NULL, OPTION_PAYLOAD},
     {"payload-hex", required_argument, NULL, OPTION_PAYLOAD_HEX},
     {"max-payload-bytes", required_argument, NULL, OPTION_MAX_PAYLOAD_BYTES},
-    {"per-topic", no_argument, NULL, OPTION_PER_TOPIC},
+    {"per-topic", optional_argument, NULL, OPTION_PER_TOPIC},
     {"publisher", no_argument, NULL, OPTION_PUBLISHER},
     {"format", required_argument, NULL, OPTION_FORMAT},
     {"plain", no_argument, NULL, OPTION_PLAIN},
@@ -225,8 +235,7 @@ static bool take_option(struct cli *cli, int option, char *argument) {
     case OPTION_MAX_PAYLOAD_BYTES:
         return set_max_payload_bytes(cli, argument);
     case OPTION_PER_TOPIC:
-        cli->per_topic = true;
-        return true;
+        return set_per_topic(cli, argument);
     case OPTION_PUBLISHER:
         cli->publisher = true;
         return true;

@@ -190,7 +190,8 @@ void replay_wait(struct replay *replay, int fd) {
 
 enum cli_exit replay_begin(struct replay *replay, const struct cli *cli,
                            const struct subject *subject, const char *label) {
-    const struct simulator_settings settings = {.per_topic = cli->per_topic,
+    const struct simulator_settings settings = {.topic_filter = subject->topic_filter,
+                                                .per_topic = cli->per_topic,
                                                 .formats = &replay->formats};
     const struct simulator_receiver receiver = {
         .copy = defer, .free = end_copy, .receive = receive};

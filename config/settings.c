@@ -83,6 +83,18 @@ static bool read_enabled(const struct option *option, const char *text, void *me
     return good;
 }
 
+static bool read_per_topic(const struct option *option, const char *text, void *member) {
+    (void)option;
+    enum per_topic *per_topic = member;
+    bool is_on = false;
+    if (parse_bool(text, &is_on)) {
+        *per_topic = is_on ? PER_TOPIC_ON : PER_TOPIC_OFF;
+        return true;
+    }
+    *per_topic = PER_TOPIC_DEVICE;
+    return strcasecmp(text, "device") == 0;
+}
+
 static bool read_dialects(const struct option *option, const char *text, void *member) {
     (void)option;
     return settings_read_dialects(text, member);
@@ -160,7 +172,7 @@ const struct option settings_options[] = {
      SIZE_MAX},
     {"max_birth_bytes", "a number of bytes, or 0 (no limit)", OPTION_FIXED, read_number, AT(max_birth_bytes), 0,
      SIZE_MAX},
-    {"per_topic", "true or false", OPTION_FIXED, read_bool, AT(per_topic), 0, 0},
+    {"per_topic", "true, false or device", OPTION_FIXED, read_per_topic, AT(per_topic), 0, 0},
     {"notes", "filters or messages", OPTION_FIXED, read_word, AT(notes_from_messages), 0, 0},
     {"state_file", "the path of a file, or none", OPTION_FIXED, read_state_file, AT(state_file), 0, 0},
     {"config_file", "the path of a file", OPTION_FIXED, read_text, AT(config_file), 0, 0},

@@ -12,6 +12,7 @@
 #include "config/default_filters.h"
 #include "config/rules.h"
 #include "filter/subfilter.h"
+#include "formats/formats.h"
 
 #include <jansson.h>
 
@@ -54,8 +55,8 @@ struct settings {
 
     size_t max_retained_bytes; /* that the filters of one client read in one turn of the broker's loop; 0: no limit */
     size_t max_birth_bytes;    /* of all Sparkplug alias tables; 0: no limit */
-    bool per_topic;            /* per: never joins topics */
-    bool notes_from_messages;  /* clients also get notes that are drawn from messages */
+    enum per_topic per_topic;
+    bool notes_from_messages; /* clients also get notes that are drawn from messages */
 
     bool control;
     char *control_users;   /* who may use the control API, separated by commas; NULL: everybody */

@@ -95,9 +95,10 @@ The configuration of a new installation sets *mqtt3* and *retained* to *filter*.
 	The memory for the metric names of Sparkplug devices: 48 bytes plus the name for each metric. Beyond it, the least recently used birth
 	is dropped and logged. Default: 67108864.
 
-*plugin_opt_per_topic* true | false
+*plugin_opt_per_topic* true | false | device
 	With *true*, *per:.id* keeps topics apart, like *per:$topic,.id*. Set this if an ACL hides topics from subscribers: otherwise a hidden
-	message can hold back a visible one. It also keeps Sparkplug births and data apart (_sparkplug.md_). Default: false.
+	message can hold back a visible one. With Sparkplug, set *device*: it does the same, but the births, data and deaths
+	of one node or device still share their state (_sparkplug.md_). Default: false.
 
 *plugin_opt_notes* filters | messages
 	With *filters*, notes for a client depend only on what it has sent. With *messages*, it also gets notes that are drawn from messages,

@@ -74,8 +74,9 @@ The first seven should have the same values as in the broker's configuration.
 *--max-payload-bytes* _n_
 	Filters do not read longer payloads; 65536 unless given (*plugin_opt_max_payload_bytes*).
 
-*--per-topic*
-	Topics never share the state of delivery options (*plugin_opt_per_topic*).
+*--per-topic*, *--per-topic=device*
+	Topics never share the state of delivery options. With *device*, those of one Sparkplug node or device do
+	(*plugin_opt_per_topic*).
 
 *--publisher*
 	For *rules*: check the file for a broker that says who published each message (*plugin_opt_publisher*).

@@ -13,7 +13,7 @@
 /* What delivery options depend on, apart from the filter. */
 struct simulator_settings {
     const char *topic_filter; /* of the subscription; NULL: not known */
-    bool per_topic;
+    enum per_topic per_topic;
     const struct formats *formats; /* NULL: none */
     size_t max_topics;             /* 0: no limit */
 };

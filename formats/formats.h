@@ -62,6 +62,13 @@ bool formats_cover(const struct format_input *input);
 /* A node or device reports on three topics: its birth, its data and its death. */
 enum format_role { FORMAT_OTHER, FORMAT_BIRTH, FORMAT_DEATH };
 
+/* Which topics have a state of their own in delivery options (plugin_opt_per_topic). The fingerprint has these numbers. */
+enum per_topic {
+    PER_TOPIC_OFF,    /* per: joins any topics, and the three topics of a device are joined */
+    PER_TOPIC_ON,     /* no topics are joined */
+    PER_TOPIC_DEVICE, /* only the three topics of a device are joined */
+};
+
 /* Whether a topic has the births or deaths of a node or device. If so, the topic of its data is written. Certificates
  * are only copies of births, and do not count. */
 enum format_role formats_role(const struct formats *formats, const char *topic, char data_topic_out[BIRTH_TOPIC_BYTES]);

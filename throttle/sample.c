@@ -61,7 +61,12 @@ static uint64_t hash_payload(const struct throttle_host *host, struct throttle_m
 
 /* Whether two topics may share a key. Access control may hide one of them (docs/guarantees.md, promise 5). */
 static bool may_join_topics(const struct sf_delivery *delivery, const struct throttle_host *host) {
-    return !delivery->is_per_topic && !host->per_topic;
+    return !delivery->is_per_topic && host->per_topic == PER_TOPIC_OFF;
+}
+
+/* The same for the births, data and deaths of one Sparkplug node or device. */
+static bool may_join_births(const struct sf_delivery *delivery, const struct throttle_host *host) {
+    return !delivery->is_per_topic && host->per_topic != PER_TOPIC_ON;
 }
 
 static bool has_formats(const struct throttle_host *host) {
@@ -71,7 +76,7 @@ static bool has_formats(const struct throttle_host *host) {
 enum format_role sample_role(const struct sf_delivery *delivery, const struct throttle_host *host,
                              const struct throttle_message *message) {
     char data_topic[BIRTH_TOPIC_BYTES];
-    if (!has_formats(host) || !may_join_topics(delivery, host)) {
+    if (!has_formats(host) || !may_join_births(delivery, host)) {
         return FORMAT_OTHER;
     }
     return formats_role(host->formats, message->topic, data_topic);
@@ -84,7 +89,7 @@ hash_topic_with_formats(const struct sf_delivery *delivery, const struct throttl
     char data_topic[BIRTH_TOPIC_BYTES];
     const bool is_birth_or_death =
         formats_role(host->formats, message->topic, data_topic) != FORMAT_OTHER;
-    if (is_birth_or_death && may_join_topics(delivery, host)) {
+    if (is_birth_or_death && may_join_births(delivery, host)) {
         return hash(host, 0, data_topic, strlen(data_topic));
     }
     const uint64_t result = hash(host, 0, message->topic, message->topic_bytes);

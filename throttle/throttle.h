@@ -62,7 +62,7 @@ struct throttle_host {
     void (*free)(void *copy);
     /* Subscriptions share one copy. The host adds it to all.waiting_bytes, and refuses it beyond that limit. */
     bool shares_copies;
-    bool per_topic;                /* topics never share a key */
+    enum per_topic per_topic;
     const struct formats *formats; /* says which topics have births and deaths; NULL: none */
     struct throttle_budget all;    /* of all clients */
     uint64_t key[2];               /* random, for hashes: sf_hash_make_key */

@@ -179,7 +179,7 @@ static void note_format(struct slips *slips, const struct subscription *subscrip
                         .entry = entry,
                         .audience = subscription->terms.default_number == 0 ? EVERYBODY : NOTE_FOR_OPERATOR};
     format_lint(topics, topic, subscription->terms.filter, add_note, &slip);
-    if (has_format && slips->settings->per_topic && subscription->remembers) {
+    if (has_format && slips->settings->per_topic == PER_TOPIC_ON && subscription->remembers) {
         format_lint_per_topic(topic, subscription->terms.filter, add_note, &slip);
     }
     free(entry);

@@ -340,7 +340,7 @@ static void test_the_log_warns_of_what_does_not_go_with_sparkplug(void) {
           "the plugin");
     subscribe(client_open(broker, "data"), "spBv1.0/%2B/NDATA/%23?silent:1m&get:.", 0);
     subscribe(client_open(broker, "watch"), "spBv1.0/%23?silent:1m&get:.", 0);
-    CHECK(broker_await_line(broker, "plugin_opt_per_topic keeps", "watch"), "the setting");
+    CHECK(broker_await_line(broker, "plugin_opt_per_topic device joins", "watch"), "the setting");
 }
 
 int main(int argc, char **argv) {

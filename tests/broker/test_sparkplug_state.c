@@ -112,6 +112,9 @@ static void start(const char *file, const char *settings) {
                         settings);
     broker_write_file(broker, "config.json", file);
     broker_write_file(
+        broker, "device.acl",
+        "topic readwrite #\nuser reader\ntopic read #\ntopic deny spBv1.0/+/+/hidden\n");
+    broker_write_file(
         broker, "acl",
         "topic readwrite #\nuser reader\ntopic read #\ntopic deny spBv1.0/+/NBIRTH/#\n");
     broker_stop_clocks(broker);
@@ -221,8 +224,8 @@ static void test_in_the_console(void) {
     }
 }
 
-static void run_in_tool(const struct history *history) {
-    static const char script[] = "printf %s \"$2\" | \"$0\" grep --format sparkplug \"$1\" | "
+static void run_in_tool(const struct history *history, const char *flags) {
+    static const char script[] = "printf %s \"$2\" | \"$0\" grep --format sparkplug $3 \"$1\" | "
                                  "sed 's/.*\"payload\":\"\\(.*\\)\"}/\\1/' | xargs";
     struct step steps[MAX_STEPS + 1];
     char log[TEXT_BYTES] = "";
@@ -234,7 +237,10 @@ static void run_in_tool(const struct history *history) {
             "{\"tst\":\"2026-01-05T08:%02d:%02d+0000\",\"topic\":\"%s\",\"payloadHex\":\"%s\"}\n",
             steps[i].time_s / 60, steps[i].time_s % 60, steps[i].topic, hex_of(&steps[i]));
     }
-    const char *const arguments[] = {"sh", "-c", script, TEST_CLI, history->filter, log, NULL};
+    char subscription[TEXT_BYTES] = "";
+    APPEND(subscription, "%s?%s", topic_filter_of(history), history->filter);
+    const char *filter = history->topic_filter == NULL ? history->filter : subscription;
+    const char *const arguments[] = {"sh", "-c", script, TEST_CLI, filter, log, flags, NULL};
     struct program *tool = program_start((char *const *)(uintptr_t)arguments);
     check_result(history, program_read_line(tool));
     CHECK(program_end(tool, 0) == 0, "%s", history->filter);
@@ -242,9 +248,41 @@ static void run_in_tool(const struct history *history) {
 
 static void test_in_the_tool(void) {
     for (size_t i = 0; i < N_ROWS(histories); i++) {
-        if (histories[i].topic_filter == NULL) {
-            run_in_tool(&histories[i]);
-        }
+        run_in_tool(&histories[i], "");
+    }
+}
+
+/* ---- plugin_opt_per_topic device ---- */
+
+static void test_an_acl_hides_whole_nodes(void) {
+    static const struct history hidden[] = {
+        {"becomes&per:.metrics.T" HOT, "NDATA/hidden=91 NDATA/n=91", "91"},
+        {"silent:1m&per:.metrics.T" GET, "NDATA/n=1 +40 NBIRTH/hidden=1", "1"},
+    };
+    start(FORMATS "}", "plugin_opt_per_topic device\nacl_file @DIR@/device.acl\n");
+    for (size_t i = 0; i < N_ROWS(histories); i++) {
+        run_in_broker(&histories[i]);
+    }
+    for (size_t i = 0; i < N_ROWS(hidden); i++) {
+        run_in_broker(&hidden[i]);
+    }
+}
+
+static void test_broker_console_and_tool_agree_on_each_value(void) {
+    static const struct {
+        const char *value, *flag, *expected;
+    } rows[] = {{"false", "", "91"},
+                {"device", "--per-topic=device", "91 91"},
+                {"true", "--per-topic", "91 91 91"}};
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        const struct history history = {"becomes&per:.metrics.T" HOT,
+                                        "NDATA/n=91 NBIRTH/m=91 NDATA/m=91", rows[i].expected};
+        char setting[64] = "";
+        APPEND(setting, "plugin_opt_per_topic %s\n", rows[i].value);
+        start(FORMATS "}", setting);
+        run_in_broker(&history);
+        run_in_console(admin_open(broker, "admin"), &history);
+        run_in_tool(&history, rows[i].flag);
     }
 }
 
@@ -255,6 +293,8 @@ int main(int argc, char **argv) {
         TEST(test_a_birth_that_a_rule_hides_changes_nothing),
         TEST(test_in_the_console),
         TEST(test_in_the_tool),
+        TEST(test_an_acl_hides_whole_nodes),
+        TEST(test_broker_console_and_tool_agree_on_each_value),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -119,7 +119,7 @@ static void test_each_option(void) {
         {true, "max_retained_bytes", "100"},
         {true, "max_arrangements_per_user", "100"},
         {true, "max_birth_bytes", "100"},
-        {true, "per_topic", "true"},
+        {true, "per_topic", "device"},
         {true, "notes", "messages"},
         {false, "control_users", "admin"},
         {false, "state_file", "/tmp/other"},
