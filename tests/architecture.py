@@ -34,8 +34,8 @@ LAYERS = {
     'throttle': ENGINE + ['formats'],
     'config': ENGINE + ['util', 'formats'],
     'dryrun': ENGINE + ['util', 'throttle', 'formats'],
-    **stack(['plugin/broker', 'plugin/store', 'plugin/access', 'plugin/report', 'plugin/options', 'plugin/deliver',
-             'plugin/deferred', 'plugin/subscribe', 'plugin/admin', 'plugin'], SHARED + [MOSQUITTO]),
+    **stack(['plugin/broker', 'plugin/message', 'plugin/store', 'plugin/access', 'plugin/report', 'plugin/options',
+             'plugin/deliver', 'plugin/subscribe', 'plugin/admin', 'plugin'], SHARED + [MOSQUITTO]),
     'cli': SHARED + ['filter/json'],
 }
 

@@ -7,9 +7,9 @@
 #define PLUGIN_PERMISSIONS_H
 
 #include "config/rules.h"
-#include "plugin/broker/content.h"
 #include "plugin/broker/log.h"
-#include "plugin/broker/message.h"
+#include "plugin/message/content.h"
+#include "plugin/message/message.h"
 #include "util/text_buffer.h"
 
 #include <stdbool.h>

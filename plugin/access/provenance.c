@@ -2,9 +2,9 @@
 #include "plugin/access/provenance.h"
 
 #include "config/rules.h"
-#include "plugin/broker/content.h"
 #include "plugin/broker/log.h"
 #include "plugin/broker/user_property.h"
+#include "plugin/message/content.h"
 #include "util/clock.h"
 
 #include <inttypes.h>

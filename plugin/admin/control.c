@@ -10,8 +10,8 @@
 #include "plugin/admin/filter_list.h"
 #include "plugin/admin/rule_list.h"
 #include "plugin/broker/broker.h"
-#include "plugin/broker/decoding.h"
 #include "plugin/broker/log.h"
+#include "plugin/message/decoding.h"
 #include "util/clock.h"
 #include "util/json_text.h"
 

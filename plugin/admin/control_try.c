@@ -9,7 +9,7 @@
 #include "plugin/admin/timeline.h"
 #include "plugin/admin/trial.h"
 #include "plugin/broker/broker.h"
-#include "plugin/broker/decoding.h"
+#include "plugin/message/decoding.h"
 #include "plugin/store/subscription_text.h"
 
 #include <stdlib.h>

@@ -4,8 +4,8 @@
 #include "config/format_list.h"
 #include "config/rule_lint.h"
 #include "filter/base/hash.h"
-#include "plugin/broker/decoding.h"
 #include "plugin/broker/log.h"
+#include "plugin/message/decoding.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,8 +3,8 @@
 
 #include "dryrun/attributes.h"
 #include "filter/base/utf8.h"
-#include "plugin/broker/decoding.h"
 #include "plugin/broker/log.h"
+#include "plugin/message/decoding.h"
 #include "util/hex.h"
 #include "util/json_text.h"
 

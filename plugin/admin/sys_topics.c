@@ -3,7 +3,7 @@
 
 #include "config/fingerprint.h"
 #include "plugin/broker/broker.h"
-#include "plugin/broker/decoding.h"
+#include "plugin/message/decoding.h"
 #include "util/clock.h"
 
 #include <inttypes.h>

@@ -3,7 +3,7 @@
 
 #include "filter/host.h"
 #include "plugin/admin/sample_message.h"
-#include "plugin/broker/decoding.h"
+#include "plugin/message/decoding.h"
 #include "util/clock.h"
 
 static const double LAST_S = 253402300800; /* the year 10000 */

@@ -13,10 +13,10 @@
 #include "plugin/broker/quirks.h"
 #include "plugin/deliver/projection.h"
 #include "plugin/deliver/retained_budget.h"
-#include "plugin/deliver/tracker.h"
 #include "plugin/options/scheduler.h"
 #include "plugin/report/slips.h"
 #include "plugin/store/store.h"
+#include "plugin/store/tracker.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -11,9 +11,9 @@
 #define PLUGIN_PROJECTION_H
 
 #include "plugin/broker/broker.h"
-#include "plugin/broker/content.h"
-#include "plugin/broker/message.h"
 #include "plugin/deliver/projection_cache.h"
+#include "plugin/message/content.h"
+#include "plugin/message/message.h"
 #include "plugin/report/slips.h"
 #include "plugin/store/subscriptions.h"
 #include "util/json_text.h"

@@ -3,7 +3,7 @@
 
 #include "filter/base/hash.h"
 #include "filter/host.h"
-#include "plugin/broker/content.h"
+#include "plugin/message/content.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -10,7 +10,7 @@
 #define PLUGIN_PROJECTION_CACHE_H
 
 #include "filter/base/text.h"
-#include "plugin/broker/message.h"
+#include "plugin/message/message.h"
 #include "util/map.h"
 
 #include <stdbool.h>

@@ -6,8 +6,8 @@
 
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
-#include "plugin/broker/decoding.h"
 #include "plugin/broker/property_size.h"
+#include "plugin/message/decoding.h"
 
 enum {
     FREE_BYTES = 8000,   /* of each message: to send it without a filter takes as long */

@@ -2,8 +2,8 @@
 #include "plugin/options/confirm.h"
 
 #include "plugin/broker/broker.h"
-#include "plugin/broker/content.h"
 #include "plugin/broker/invariant.h"
+#include "plugin/message/content.h"
 #include "plugin/options/turns.h"
 #include "plugin/store/subscriptions.h"
 

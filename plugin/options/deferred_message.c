@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/options/deferred_message.h"
 
-#include "plugin/broker/decoding.h"
 #include "plugin/broker/property_size.h"
+#include "plugin/message/decoding.h"
 #include "throttle/throttle.h"
 
 #include <stdlib.h>

@@ -3,8 +3,8 @@
 
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
-#include "plugin/broker/decoding.h"
 #include "plugin/broker/invariant.h"
+#include "plugin/message/decoding.h"
 #include "plugin/options/confirm.h"
 #include "plugin/options/turns.h"
 #include "plugin/store/subscriptions.h"

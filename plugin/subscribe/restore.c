@@ -2,7 +2,7 @@
 #include "plugin/subscribe/restore.h"
 
 #include "plugin/broker/log.h"
-#include "plugin/deferred/deferred_state.h"
+#include "plugin/options/deferred_state.h"
 #include "plugin/store/persist_hooks.h"
 #include "plugin/subscribe/share_groups.h"
 
@@ -115,7 +115,8 @@ static void restore_now(struct restore *restore) {
         return;
     }
     share_groups_regroup_all(requests->store, requests->permissions);
-    deferred_state_restore(requests->store, requests->delivery, requests->permissions);
+    deferred_state_restore(requests->store, &requests->delivery->scheduler, &requests->delivery->tracker,
+                           requests->permissions);
     defaults_compare(requests->defaults);
     size_t n = requests->store->subscriptions.n_held;
     if (n > 0) {

@@ -3,7 +3,7 @@
  * The copies must not move while the engine has pointers to them. So if a message does not fit, it is bound again in a
  * larger block.
  */
-#include "plugin/broker/message.h"
+#include "plugin/message/message.h"
 
 #include "plugin/broker/quirks.h"
 

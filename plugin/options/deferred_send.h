@@ -18,9 +18,9 @@
 #define PLUGIN_DEFERRED_SEND_H
 
 #include "plugin/broker/self_check.h"
-#include "plugin/deliver/tracker.h"
 #include "plugin/options/traffic.h"
 #include "plugin/store/markers.h"
+#include "plugin/store/tracker.h"
 #include "util/text_buffer.h"
 
 #include <stdbool.h>

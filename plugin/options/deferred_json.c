@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/deferred/deferred_json.h"
+#include "plugin/options/deferred_json.h"
 
 #include "filter/base/utf8.h"
-#include "plugin/broker/decoding.h"
+#include "plugin/message/decoding.h"
 #include "util/hex.h"
 #include "util/text_hash.h"
 

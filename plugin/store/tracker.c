@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/deliver/tracker.h"
+#include "plugin/store/tracker.h"
 
 #include "config/rules.h"
 #include "plugin/broker/quirks.h"

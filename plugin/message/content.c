@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/broker/content.h"
+#include "plugin/message/content.h"
 
 #include "filter/base/hash.h"
 

@@ -7,7 +7,7 @@
 #define PLUGIN_MESSAGE_H
 
 #include "filter/subfilter.h"
-#include "plugin/broker/decoding.h"
+#include "plugin/message/decoding.h"
 
 #include <stdbool.h>
 #include <stddef.h>

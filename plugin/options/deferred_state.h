@@ -7,13 +7,15 @@
 #define PLUGIN_DEFERRED_STATE_H
 
 #include "plugin/access/permissions.h"
-#include "plugin/deliver/delivery.h"
+#include "plugin/options/scheduler.h"
 #include "plugin/store/store.h"
+#include "plugin/store/tracker.h"
 
 /* The broker ends: write all deferred messages to the state file, and close it. */
 void deferred_state_save(struct store *store);
 
 /* The subscriptions have their filters back: give them their deferred messages. The log counts those that are lost. */
-void deferred_state_restore(struct store *store, struct delivery *delivery, struct permissions *permissions);
+void deferred_state_restore(struct store *store, struct scheduler *scheduler, struct tracker *tracker,
+                            struct permissions *permissions);
 
 #endif

@@ -22,7 +22,7 @@
 #define PLUGIN_TRACKER_H
 
 #include "plugin/broker/broker.h"
-#include "plugin/broker/message.h"
+#include "plugin/message/message.h"
 #include "plugin/store/sections.h"
 #include "plugin/store/subscriptions.h"
 #include "util/text_buffer.h"

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/deferred/deferred_send.h"
+#include "plugin/options/deferred_send.h"
 
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
-#include "plugin/broker/decoding.h"
 #include "plugin/broker/quirks.h"
+#include "plugin/message/decoding.h"
 #include "plugin/options/ordering.h"
 #include "plugin/options/turns.h"
 #include "plugin/store/broker_tree.h"

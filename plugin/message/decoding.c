@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/broker/decoding.h"
+#include "plugin/message/decoding.h"
 
 #include "plugin/broker/load_order.h"
 #include "plugin/broker/log.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/deferred/deferred_state.h"
+#include "plugin/options/deferred_state.h"
 
 #include "filter/host.h"
-#include "plugin/deferred/deferred_json.h"
+#include "plugin/options/deferred_json.h"
 #include "plugin/store/subscription_text.h"
 #include "util/topics.h"
 
@@ -92,7 +92,8 @@ void deferred_state_save(struct store *store) {
 
 struct restoring {
     struct store *store;
-    struct delivery *delivery;
+    struct scheduler *scheduler;
+    struct tracker *tracker;
     struct permissions *permissions;
     struct mosquitto_evt_acl_check message; /* the last one in the file */
     enum restore_outcome reading;           /* of that message */
@@ -131,7 +132,7 @@ static const struct section *find_group_of(const struct store *store, const stru
 }
 
 static void read_message(struct restoring *restoring, const struct state_deferred *line) {
-    struct tracker *tracker = &restoring->delivery->tracker;
+    struct tracker *tracker = restoring->tracker;
     deferred_json_free(&restoring->message);
     restoring->id = deferred_json_message_id(line->waiting);
     restoring->split = NULL;
@@ -147,10 +148,9 @@ static void read_message(struct restoring *restoring, const struct state_deferre
 
 /* `subscription` may be NULL, or have another filter by now. */
 static void restore_for(struct restoring *restoring, struct subscription *subscription, const json_t *waiting) {
-    struct delivery *delivery = restoring->delivery;
     if (subscription != NULL && deferred_json_has_filter(waiting, subscription->terms.filter)) {
         enum restore_outcome outcome =
-            scheduler_restore(&delivery->scheduler, subscription, delivery->tracker.alone.message.bound,
+            scheduler_restore(restoring->scheduler, subscription, restoring->tracker->alone.message.bound,
                               &restoring->message, restoring->number, deferred_json_progress(waiting));
         restoring->n_lines[outcome]++;
     }
@@ -245,9 +245,13 @@ static void log_losses(const struct restoring *restoring) {
     }
 }
 
-void deferred_state_restore(struct store *store, struct delivery *delivery, struct permissions *permissions) {
-    struct restoring restoring = {
-        .store = store, .delivery = delivery, .permissions = permissions, .reading = RESTORE_DAMAGED};
+void deferred_state_restore(struct store *store, struct scheduler *scheduler, struct tracker *tracker,
+                            struct permissions *permissions) {
+    struct restoring restoring = {.store = store,
+                                  .scheduler = scheduler,
+                                  .tracker = tracker,
+                                  .permissions = permissions,
+                                  .reading = RESTORE_DAMAGED};
     char error[STATE_FILE_ERROR_BYTES];
     if (store->path != NULL && !state_file_read_deferred(store->path, restore_line, &restoring, error)) {
         log_error("some deferred messages and watchdogs were not restored: %s.", error);

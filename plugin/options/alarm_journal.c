@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/deferred/alarm_journal.h"
+#include "plugin/options/alarm_journal.h"
 
-#include "plugin/deferred/deferred_json.h"
+#include "plugin/options/deferred_json.h"
 
 #include <stdlib.h>
 
