@@ -31,6 +31,7 @@ struct filter_replay {
     struct ticket *unreported; /* their wait has ended, but the answer was full */
     bool failed;               /* out of memory */
     json_t *hint;              /* the probable mistake in the filter; NULL: none was found */
+    bool is_hint_of_json;      /* not of a plain value, which suggests $payload for any name */
     bool needs_no_hint;
     size_t examined_bytes; /* by the running command */
 };
@@ -109,10 +110,23 @@ static void forecast(void *user, uint64_t key, const void *copy, uint64_t left_m
 
 /* ---- the hint ---- */
 
-static void keep_hint(void *user, const char *text, size_t bytes) {
-    struct filter_replay *replay = user;
-    if (replay->hint == NULL) {
-        replay->hint = json_stringn(text, bytes);
+static void keep_first(void *user, const char *text, size_t bytes) {
+    json_t **note = user;
+    if (*note == NULL) {
+        *note = json_stringn(text, bytes);
+    }
+}
+
+static void examine(struct filter_replay *replay, const json_t *payload, bool is_decoded) {
+    const struct sf_text text = {json_string_value(payload), json_string_length(payload)};
+    json_t *note = NULL;
+    replay->examined_bytes += text.bytes;
+    sf_filter_write_missing(replay->trial.filter, replay->trial.message, text.data, text.bytes, true, keep_first,
+                            &note);
+    if (note != NULL) {
+        json_decref(replay->hint);
+        replay->hint = note;
+        replay->is_hint_of_json = is_decoded || strpbrk(text.data, "{[") != NULL;
     }
 }
 
@@ -126,10 +140,8 @@ static void find_hint(struct filter_replay *replay, json_t *described, enum thro
     if (state != THROTTLE_DROP ||
         (sf_filter_field(trial->filter, 1) == SF_NO_FIELD && sf_eval(trial->filter, trial->message) == SF_FALSE)) {
         replay->needs_no_hint = true;
-    } else if (replay->hint == NULL && payload != NULL && replay->examined_bytes < MAX_EXAMINED_BYTES) {
-        replay->examined_bytes += json_string_length(payload);
-        sf_filter_write_missing(trial->filter, trial->message, json_string_value(payload), json_string_length(payload),
-                                true, keep_hint, replay);
+    } else if (!replay->is_hint_of_json && payload != NULL && replay->examined_bytes < MAX_EXAMINED_BYTES) {
+        examine(replay, payload, json_object_get(described, "decoded") != NULL);
     }
 }
 

@@ -131,7 +131,7 @@ static void test_reasons_name_only_the_messages_of_the_replay(void) {
 static void test_the_hint_comes_from_any_message(void) {
 #define WITH(name) "{\\'" name "\\':50}"
     static const char *const rows[][3] = {
-        {"battery<20", "online|" WITH("battery") "|OFF",
+        {"battery<20", "4.5|" WITH("battery") "|7",
          "the message has no User Property battery; its payload has .battery"},
         {".batery<20", "online|" WITH("battery"), "the payload has no .batery; it has .battery"},
         {"changed:battery", "online|" WITH("battery"),
