@@ -28,6 +28,7 @@ expected = {
     'share/mosquitto-subscription-filter/web/examples/console',
     'share/mosquitto-subscription-filter/web/examples/prometheus',
     'share/mosquitto-subscription-filter/web/js',
+    'share/mosquitto-subscription-filter/web/vendor',
     'share/mosquitto-subscription-filter/web/mosquitto.conf.example',
     'share/mosquitto-subscription-filter/web/index.html',
     'share/mosquitto-subscription-filter/web/manual.html',

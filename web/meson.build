@@ -20,7 +20,8 @@ else
     install_data('manual.html', install_dir: page_dir)
 endif
 
-install_subdir('js', install_dir: page_dir, exclude_files: 'control.d.ts')
+install_subdir('js', install_dir: page_dir, exclude_files: ['autocompleter.d.ts', 'control.d.ts', 'json.d.ts'])
+install_subdir('vendor', install_dir: page_dir)
 foreach example : ['beside', 'bridge', 'cluster', 'console', 'prometheus']
     install_subdir('../examples' / example, install_dir: page_dir / 'examples')
 endforeach

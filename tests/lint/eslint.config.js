@@ -30,6 +30,8 @@ const globals = [
 ];
 
 module.exports = [{
+    ignores: ['web/vendor/'],
+}, {
     languageOptions: {
         ecmaVersion: 2022,
         sourceType: 'script',

@@ -23,6 +23,16 @@ if get_option('b_sanitize') == 'none'
         priority: 2,
         timeout: 600,
     )
+    test('web-reading',
+        import('python').find_installation('python3'),
+        args: files('test_reading.py'),
+        env: web_env,
+        suite: 'broker',
+        protocol: 'tap',
+        depends: plugin_module,
+        priority: 2,
+        timeout: 300,
+    )
     test('web-manual',
         import('python').find_installation('python3'),
         args: files('test_manual.py'),

@@ -1,11 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The page in a real browser, with a real broker. Prints TAP.
-
-    meson test -C build web-page
-
-saves pictures of the page into build/tests/web. docs/page-light.png and docs/page-dark.png are copies of them.
-"""
-import contextlib
+"""The page in a real browser, with a real broker. Prints TAP."""
 import http.server
 import json
 import os
@@ -13,79 +7,21 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 from pathlib import Path
 from random import Random
 
-from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Broker, Client, accepts_origin
-from cases import check, run_cases, to_close
-from webdriver import DOWN, END, ENTER, HOME, LEFT, RIGHT, TAB, UP, Browser, missing
+from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Client, accepts_origin
+from cases import check, to_close
+from page import (IS_LONG, READY, SOURCE, browser, check_accessibility, check_errors, main, only_long, open_editor, open_page, open_snippets,
+                  says, snippet, start, texts, try_filter)
+from webdriver import DOWN, END, ENTER, HOME, LEFT, RIGHT, TAB, UP
 
-SOURCE = os.environ['TEST_SOURCE_DIR']
-IS_LONG = 'TEST_LONG' in os.environ
-READY = "document.querySelector('#summary:not(:empty), #shown:not(:empty), #rules tr') != null"  # the plugin has answered, so messages come too
 HOSTILE = '''<img src=x onerror="hacked=1"><script>hacked=1</script>'"&amp;'''
 
 PROGRAMS = {'PATH': os.environ['MOSQUITTO_BIN'] + ':' + os.environ['PATH'], 'NODE_PATH': os.path.join(SOURCE, '.deps/mqttjs/node_modules')}
-
-browser: Browser
-
-
-def only_long(case):
-    return case if IS_LONG else None
-
-
-def start(*arguments, **options):
-    broker = Broker(*arguments, **options)
-    to_close.append(broker.close)
-    return broker
-
-
-def open_page(address, condition=READY):
-    browser.open(address)
-    browser.wait(condition)
-
-
-def says(selector, text):
-    """Wait until a part of the page contains a text. Any white space counts as one blank."""
-    browser.wait(f'document.querySelector({selector!r})?.innerText.replace(/\\s+/g, " ").includes({text!r})')
-
-
-def prepare():
-    browser.send('POST', '/url', {'url': 'about:blank'})  # the last page would try to reconnect
-    browser.errors()
-    browser.look(1280, 800)
-    browser.command('Input.dispatchMouseEvent', type='mouseMoved', x=0, y=0)  # a list under the pointer stands still
-
-
-def texts(selector):
-    return browser.run('return [...document.querySelectorAll(arguments[0])].map(element => element.textContent)', selector)
-
-
-def try_filter(topic, filter):
-    browser.run('location.hash = new URLSearchParams({topic: arguments[0], filter: arguments[1]})', topic, filter)
-
-
-def check_errors(but=None):
-    errors = browser.errors(but)
-    check(not errors, errors)
-
-
-def finish():
-    """An error of the page fails every case. Only connections may fail: some cases stop the broker, or lack a listener."""
-    check_errors(but='network')
-
-
-def snippet(name):
-    return browser.wait(f'document.querySelector(`[data-name="{name}"] pre`)?.textContent')
-
-
-def open_snippets():
-    browser.wait('!document.querySelector("#uses-details").hidden')
-    browser.click('#uses-details summary')
 
 
 # ---- try a filter ----
@@ -103,7 +39,7 @@ def test_filter_while_typing():
     browser.command('Input.insertText', text='𝄞>=5&')  # two units of JavaScript, which not every ChromeDriver can type
     browser.wait('document.querySelector("#underlined mark")?.previousSibling.data == "𝄞>=5&"')
     browser.type('#filter', "x='1'")
-    says('#summary', "the quotes are part of the value '1'")
+    says('#summary', 'the quotes are part of the value')
     browser.type('#topic', 'a/#/b')
     browser.type('#filter', 'x=1')
     browser.wait('document.querySelector("#topic").ariaInvalid == "true"')
@@ -112,6 +48,7 @@ def test_filter_while_typing():
 
 def test_message_that_is_edited():
     open_page(start().address + '#topic=t&filter=.temperature>20%26room%3Da')
+    open_editor()
     browser.type('#message-properties', 'room=b\nroom=a')
     browser.type('#message-payload', '{"temperature": 20.5}')
     says('#verdict', 'delivered')
@@ -162,21 +99,37 @@ def test_pasted_subscription_with_the_filter_in_its_share_name():
 def test_suggested_filters_deliver_the_message():
     broker = start()
     open_page(broker.address + '#topic=t&filter=')
-    broker.publish('t', '{"serial":"0x1F","zones":["porch"],"error":null,"id":18446744073709551615,"on":true,"v":2.5,'
-                        '"a":{"toString":1},"x.y [z]":"a&b=5% ","e":[{"n":"oil temp","v":-3}]}')
+    payload = ('{"serial":"0x1F","zones":["porch"],"error":null,"id":18446744073709551615,"on":true,"v":2.5,'
+               '"a":{"toString":1},"x.y [z]":"a&b=5% ","e":[{"n":"oil temp","v":-3}]}')
+    broker.publish('t', payload)
     says('#summary', 'Try .serial')
-    filters = browser.run('return [...document.querySelectorAll("#summary a")].map(a => a.textContent)')
-    check(filters == ['.serial=0x1F', '.zones[0]=porch', '.id>=18446744073709551615'], filters)
-    check(len(texts('#fields a')) == 8, texts('#fields a'))
-    for filter in texts('#fields a'):
-        browser.run('[...document.querySelectorAll("#fields a")].find(a => a.text == arguments[0]).click()', filter)
-        says('#underlined', filter)
-        browser.wait(f'document.querySelector("#fields a")?.text == {filter!r}')  # the field that it reads
-        says('#reason', ' is true')
+    check(texts('#summary a') == ['.serial=0x1F', '.zones[0]=porch'], texts('#summary a'))
+    filters = offered_filters()
+    check(len(filters) == 10 and 'sql:.error IS NULL' in filters, filters)
+    browser.type('#filter', 'sql:.v > 0 OR .w > 0')
+    browser.wait('document.querySelector("#payload [title]").title.includes("OR")')
+    filters += offered_filters()
+    check("sql:(.v > 0 OR .w > 0) AND .e[n:'oil temp'].v >= -3" in filters, filters)
+    for filter in filters:
+        check_delivers(broker, filter, payload)
+
+
+def offered_filters():
+    """What a click on each value of the message would make of the filter."""
+    return browser.run('return [...document.querySelectorAll("#viewer [title]")].map(row => row.title)')
+
+
+def check_delivers(broker, filter, payload):
+    subscriber = Client(broker)
+    subscriber.subscribe('other?' + filter.replace('+', '%2B').replace('#', '%23'))
+    subscriber.publish([('other', payload)])
+    subscriber.send()
+    check(subscriber.n_live == 1, f'{filter} does not deliver {payload!r}')
 
 
 def test_message_that_the_topic_filter_is_not_for():
     open_page(start().address + '#topic=home&filter=.temperature>20')
+    open_editor()
     for topic, verdict in (('home', 'delivered'), ('home/office/climate', 'another topic')):
         browser.type('#message-topic', topic)
         says('#verdict', verdict)
@@ -196,6 +149,7 @@ def test_does_a_client_get_this_message():
     open_page(broker.address + '#filters')
     browser.click('#filters a')
     browser.wait('["heating", "display", "dotless"].includes(document.querySelector("#client").value)')
+    open_editor()
     browser.type('#message-topic', 'home/bath/climate')
     for client, properties, verdict in (('heating', 'room=bath', 'passes'), ('heating', 'room=attic', 'held back'),
                                         ('display', '', 'unknown'), ('paced', '', 'passes'), ('nobody', '', '')):
@@ -226,7 +180,8 @@ def test_live_messages():
     check(browser.run('return [...document.querySelectorAll("#messages button")].map(b => b.innerText.includes("✓"))')
           == [True, False, False, True], browser.text('#messages'))
     browser.send('POST', f'/element/{browser.find("#messages li:nth-child(4) button")}/value', {'text': ENTER})
-    browser.wait('document.querySelector("#message-payload").value.startsWith("{")')
+    says('#payload', '1.50')
+    open_editor()
     check(browser.run('return document.querySelector("#message-payload").value') ==
           '{\n  "list": [\n    1.50,\n    {}\n  ],\n  "text": "a:b, {c}"\n}', 'readable, and nothing else changed')
     says('#reason', "room=a is true")
@@ -275,13 +230,13 @@ def test_what_arrives_when_and_how():
     says('#delivered', ', 1 would be delivered, and 1 would wait.')
     rows = [re.sub(r'\d\d:\d\d:\d\d', 'TIME', row).split('\n')
             for row in browser.run('return [...document.querySelectorAll("#messages button")].map(b => b.innerText)')]
-    check([(row[0], row[-1]) for row in rows] == [
+    check([(row[0], ' '.join(row[4:])) for row in rows] == [
         ('…', '3 (arrives at TIME)'), ('–', '.v=2'), ('–', '.v=0'), ('✓', '1.50')], rows)
     check(all('TIME' in row for row in rows), rows)
     browser.click('#messages li:nth-child(4) button')
     says('#value', 'The client gets 1.50')
     browser.click('#messages li:nth-child(2) button')
-    says('#reason', 'The delivery options hold it back.')
+    says('#reason', 'a newer message replaced it')
 
 
 def test_message_of_another_topic():
@@ -289,9 +244,11 @@ def test_message_of_another_topic():
     for topic in 'ab':
         broker.run('mosquitto_pub', '-r', '-t', topic, '-m', '1')
     open_page(broker.address + '#topic=a&filter=x%3D1')
-    browser.wait('document.querySelector("#message-topic").value == "a"')
+    says('#shown-topic', 'a')
+    says('#facts', 'retained')
     browser.type('#topic', 'b')
-    browser.wait('document.querySelector("#message-topic").value == "b"')
+    says('#shown-topic', 'b')
+    says('#facts', 'retained')
 
 
 def test_subscription_works_as_copied():
@@ -340,7 +297,7 @@ def test_entry_works_as_copied():
     open_page(start().address + '#topic=t/%2B&filter=')
     browser.type('#filter', """sql:."n" + 1 > 2""")
     open_snippets()
-    browser.type('#snippet-user', "o'brien")
+    browser.type('#entry-user', "o'brien")
     says('#uses', "o''brien")
     settings = '{"subscriptions": [%s]}' % snippet('Default filter')
     broker = start(plugin_options='plugin_opt_retained filter\nplugin_opt_config_file {folder}/given\n', files=[('given', settings)])
@@ -386,7 +343,7 @@ def test_sparkplug_keeps_its_names():
     birth(b'Temp')
     open_page(broker.address + '#topic=spBv1.0/%23&filter=')
     data()
-    says('#fields', '.metrics.Temp>=84')
+    says('#payload', 'metrics: Temp: 84')
     try_filter('spBv1.0/#', 'v=>5')  # nothing is decoded meanwhile
     says('#summary', 'a second operator')
     data()
@@ -397,6 +354,8 @@ def test_sparkplug_keeps_its_names():
     says('#delivered', ', 1 would be delivered')
     rows = [re.split('  |: a new', row)[0] for row in texts('#messages .content')]
     check(rows == ['.metrics.Flow=84', '.metrics.Flow=72', 'not decoded', '.metrics.Temp=84'], rows)
+    browser.click('#messages button')
+    open_editor()
     browser.type('#message-payload', '{"metrics":{"Flow":81}}')
     says('#verdict', 'delivered')
     browser.click('#publish')  # the edited JSON is not what a device would understand
@@ -412,13 +371,13 @@ PAYLOADS: list[tuple[str | bytes, str, list[str] | None]] = [
     ('21.5', '$payload=21.5', ['$payload>=21.5']),
     ('', 'empty', []),
     (b'\xff\xd8\x00', '3 bytes, not text: ff d8 00', []),
-    ('["a",{"b":null},[true]]', '[0]=a  [1].b=null', ['[0]=a', '[2][0]=true']),
+    ('["a",{"b":null},[true]]', '[0]=a  [1].b=null', ['[0]=a', 'sql:[1].b IS NULL', '[2][0]=true']),
     ('{"t":nan,"h":', '$payload={"t":nan,"h":', ['$payload={"t":nan,"h":']),
     ('OFF\r\n', '$payload=OFF', ['$payload=OFF']),
-    ('Lorem ipsum. ' * (3000 if IS_LONG else 100), '$payload=Lorem ipsum.', []),
+    ('Lorem ipsum. ' * (3000 if IS_LONG else 100), '$payload=Lorem ipsum.', ["sql:$payload STARTSWITH 'Lorem ipsum. Lorem ipsum. Lore'"]),
 ]
 ODD_PAYLOADS: list[tuple[str | bytes, str, list[str] | None]] = [
-    ('[' * 20000 + ']' * 20000, '$payload=[[[', []),
+    ('[' * 20000 + ']' * 20000, '$payload=[[[', None),
     ('{}', '$payload={}', None),
     ('null', '$payload=null', None),
     ('"ON"', '$payload="ON"', None),
@@ -439,21 +398,21 @@ def test_any_message():
     for i, (payload, _, _) in enumerate(PAYLOADS):
         broker.publish(f't/{i}', payload)
     says('#delivered', f'Of {len(PAYLOADS)} messages')
-    for i, (payload, beginning, expected) in enumerate(PAYLOADS):
+    for i, (payload, beginning, _) in enumerate(PAYLOADS):
         row = f'#messages li:nth-child({len(PAYLOADS) - i})'
         browser.run('document.querySelector(arguments[0]).click()', row + ' button')
-        browser.wait(f'document.querySelector("#message-topic").value == "t/{i}" && !document.querySelector("#reason").hidden')
+        browser.wait(f'document.querySelector("#shown-topic").textContent == "t/{i}" && !document.querySelector("#reason").hidden')
         check(browser.text('#verdict') == ('✓ delivered' if payload == 'ON' else '– held back'), (i, browser.text('#message-card')))
         check(texts(row + ' .content')[0].startswith(beginning), texts(row + ' .content'))
         check(texts('#plot-card:not([hidden])') == [], 'there is nothing to plot')
-        offered = texts('#fields a')
+    try_filter('t/+', '')
+    browser.wait('replay.expression == openFilter && !replay.isCounting && listed.length')
+    for i, (payload, _, expected) in enumerate(PAYLOADS):
+        browser.run('document.querySelector(arguments[0]).click()', f'#messages li:nth-child({len(PAYLOADS) - i}) button')
+        offered = offered_filters()
         check(expected in (None, offered), offered)
         for filter in offered:
-            subscriber = Client(broker)
-            subscriber.subscribe('other?' + filter.replace('+', '%2B').replace('#', '%23'))
-            subscriber.publish([('other', payload)])
-            subscriber.send()
-            check(subscriber.n_live == 1, f'{filter} does not deliver {payload!r}')
+            check_delivers(broker, filter, payload)
 
 
 @only_long
@@ -518,6 +477,7 @@ def test_recipes_of_the_manual():
         browser.paste('#topic')  # beside the # that is there
         browser.wait('feed.topic != "#" && replay?.feed == feed && document.querySelector("#filter").value != ""')
         open_snippets()
+        open_editor()
         subscribers = [Client(broker), Client(broker)]
         subscribers[0].subscribe(copy('Subscription'))
         subscribers[1].subscribe(copy('Node-RED').replace('$share/warm', '$share/other'))  # else the two would take turns
@@ -557,15 +517,16 @@ def test_publish():
     open_page(broker.address)
     says('#message-title', 'An example')
     check(copy('Subscription') == '#', 'the clipboard')
+    open_editor()
     browser.click('#publish')
     says('#messages', 'sensor/1/temperature .temperature=26.5 location=roomA')
-    says('#message-title', 'This message')
-    check(texts('#messages .property') == ['location=roomA'] and texts('#payload-fields a') == ['.temperature>=26.5'], 'apart')
+    check(texts('#messages .property') == ['location=roomA'], 'apart')
     Path(broker.folder, 'binary').write_bytes(b'\xff\r\n')
     broker.run('mosquitto_pub', '-r', '-t', 'raw', '-f', f'{broker.folder}/binary', '-D', 'publish', 'content-type', 'image/png',
                '-D', 'publish', 'user-property', 'a=b', 'c')
     says('#messages', 'not text')
     browser.click('#messages button')
+    open_editor()
     for topic, text in (('a/#', 'Write a topic without'), ('copy', 'Published')):
         browser.type('#message-topic', topic)
         browser.click('#publish')
@@ -590,7 +551,7 @@ def test_commands_contain_only_text():
         browser.wait('document.querySelector("#result").hidden && document.querySelector("#uses-details").hidden')
     # A user name is not part of the subscription, and the broker accepts characters that reverse the text.
     user, value = "\x1b[201~\x15'$(echo hit)\x0f\x7f\x9b", '\u202e"`echo hit`\\'
-    browser.run('document.querySelector("#snippet-user").value = arguments[0]', user)
+    browser.run('for (const field of document.querySelectorAll("#uses-details input")) field.value = arguments[0]', user)
     try_filter('t', 'a=' + value)
     says('#result', 'echo hit')
     for name in ('mosquitto_sub', 'MQTT.js', 'Python', 'Default filter'):
@@ -609,15 +570,15 @@ def test_keyboard():
     open_page(broker.address + '#topic=%23&filter=.a>57')
     Client(broker).publish([(f'{"xy"[i % 2]}/{i}', '{"a":%d,"b":2,"c":3}' % i) for i in range(60)])
     says('#delivered', 'Of 60 messages')
-    check(browser.run('return document.querySelector("#list-card").offsetHeight > 0.9 * innerHeight'), "the list has the window's height")
+    check(browser.run('return document.querySelector("#list-card").getBoundingClientRect().bottom > innerHeight - 20'), 'the list fills the window')
     browser.click('#filter')
-    for keys, place in ((TAB, 'result: Copy Subscription'), (TAB * 5, 'messages: y/59'), (DOWN * 3 + UP, 'messages: y/57'),
-                        (TAB, 'payload-fields: .a>=57'), (RIGHT, 'payload-fields: .b>=2'), (TAB, 'message-topic: ')):
+    for keys, place in ((TAB, 'result: Copy Subscription'), (TAB * 6, 'messages: y/59'), (DOWN * 3 + UP, 'messages: y/57'),
+                        (TAB, 'edit: Edit or publish …'), (TAB + DOWN, 'payload: b: 2'), (TAB, 'client: ')):
         browser.press(keys)
         check(focused() == place, (place, focused()))
     browser.click('#as-tree')
     check(texts('#messages .content') == ['1 of 30 topics matches'] * 2, texts('#messages .content'))
-    for keys, place in ((TAB * 2 + END, 'messages: ▸ y/'), (HOME + RIGHT + DOWN * 2, 'messages: 2'), (LEFT, 'messages: ▾ x/'), (LEFT, 'messages: ▸ x/')):
+    for keys, place in ((TAB * 3 + END, 'messages: ▸ y/'), (HOME + RIGHT + DOWN * 2, 'messages: 2'), (LEFT, 'messages: ▾ x/'), (LEFT, 'messages: ▸ x/')):
         browser.press(keys)
         check(focused() == place, (place, focused()))
     says('#reason', ".a is '2'")
@@ -844,11 +805,12 @@ def test_rules_are_tried_and_named():
     broker = start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/rules\n', files=[('rules', rule)])
     open_page(broker.address + '#topic=t/%23&filter=')
     says('#hidden-messages', 'Rule tenants shows you only messages with')
+    open_editor()
     browser.type('#message-properties', 'tenant=b')
     browser.click('[data-view=rules]')
     says('#access-verdict', 'denied')
     says('#access-reason', 'Rule tenants: ')
-    check(browser.text('#fields') == '', 'links to filters belong to the other tab')
+    check(browser.text('#publish') == '', 'it belongs to the other tab')
     browser.type('#access-user', 'boss')
     says('#access-verdict', 'allowed')
     browser.type('#access-user', '')
@@ -901,7 +863,8 @@ def test_nothing_that_clients_send_is_more_than_text():
     broker.publish(HOSTILE, HOSTILE, **{HOSTILE: HOSTILE})
     says('#messages', HOSTILE)
     browser.click('#messages button')
-    browser.wait(f'document.querySelector("#message-payload").value == {HOSTILE!r}')
+    for part in ('#shown-topic', '#payload', '#properties'):
+        says(part, HOSTILE)
     broker.publish('a\u202eb', json.dumps({HOSTILE: 1, '__proto__': {'toString': 1}}))
     browser.click('#as-tree')
     says('#messages', 'a\\u202eb .%3Cimg%20src%3Dx%20onerror%3D%22hacked%3D1%22%3E')
@@ -985,6 +948,7 @@ def test_configuration_in_the_documentation():
     browser.wait(READY)
     broker.publish('t', 'for everybody')
     says('#messages', 'for everybody')
+    open_editor()
     browser.type('#message-topic', 'forbidden')
     browser.click('#publish')
     says('#published', 'does not let this user publish')
@@ -1033,6 +997,7 @@ def test_example_with_tls_and_logins():
     browser.send('POST', '/refresh')
     open_snippets()
     says('#uses', '-u admin')
+    says('[data-name="Default filter"]', "$username = 'homeassistant'")
     check('secret' not in browser.text('#uses') and browser.text('#open-to-all') == '', browser.text('main'))
     check_programs(broker, MQTT_PASSWORD='secret', SSL_CERT_FILE=certificate, NODE_EXTRA_CA_CERTS=certificate)
     browser.click('#log-out')
@@ -1112,25 +1077,14 @@ def test_warns_of_a_vulnerable_broker():
             browser.type('[name=address]', f'localhost:{broker.websockets}')
             log_in('', '')
         if version in ('2.1.0', '2.1.1', '2.1.2'):
-            says('#vulnerable', f'Mosquitto {version} has a critical security hole if WebSockets are built in')
+            says('#vulnerable', f'Mosquitto {version} has a critical security hole if WebSockets are built in. Upgrade to 2.1.4')
+            says('#vulnerable', 'websockets_origin')
     for version, warns in (('2.1.0', True), ('2.1.3', False), ('2.1.2', True), ('2.1.10', False), ('2.1.20', False), ('12.1.1', False)):
         browser.run('showVersion(arguments[0])', 'mosquitto version ' + version)
         check(bool(browser.text('#vulnerable')) == warns, version)
 
 
-# ---- the demo, and its pictures ----
-
-def check_accessibility():
-    axe = Path(SOURCE, '.deps/axe/node_modules/axe-core/axe.min.js')
-    if not axe.exists():
-        return print('# not installed: axe-core')
-    if not browser.run('return "axe" in window'):
-        browser.command('Runtime.evaluate', expression=axe.read_text())
-    found = browser.run("""Object.defineProperty(document, 'hidden', {value: true, configurable: true}); // the console stops drawing
-        return axe.run({resultTypes: ['violations'], preload: false}).finally(() => delete document.hidden)
-            .then(({violations}) => violations.map(({id, nodes}) => [id, nodes[0].html, nodes[0].failureSummary]))""")
-    check(not found, found)
-
+# ---- the demo ----
 
 @only_long
 def test_login_is_accessible():
@@ -1139,23 +1093,15 @@ def test_login_is_accessible():
 
 
 def test_demo():
-    """What scripts/demo --web shows, which is also in the README."""
+    """What scripts/demo --web shows."""
     demo = subprocess.Popen([os.path.join(SOURCE, 'scripts/demo'), '--web'], stdout=subprocess.PIPE, text=True, start_new_session=True)
     to_close.append(lambda: (os.killpg(demo.pid, signal.SIGTERM), demo.wait(), demo.stdout.close()))  # background jobs ignore SIGINT
     address = next(match[0] for match in (re.search(r'http://\S+', line) for line in demo.stdout) if match)
     port = int(re.search(r':(\d+)', address)[1])
     check_other_sites_are_refused(port - 1, f'http://localhost:{port}')
     open_page(address)
-    browser.wait('document.querySelectorAll("#messages button").length >= 30')
     browser.wait('[...document.querySelectorAll("#messages button")].some(row => row.innerText.includes("office") && (row.click(), true))')
     says('#reason', '.temperature is')
-    folder = os.environ['TEST_PICTURES']
-    browser.run('showVersion("2.1.4")')  # the pictures are not about the broker that the tests have
-    for theme in ('light', 'dark'):
-        browser.look(1366, 1150, theme)
-        browser.wait('document.querySelector("#plot line")?.x2.baseVal.value < document.querySelector("#plot").clientWidth')
-        browser.save_picture(f'{folder}/page-{theme}.png')
-    browser.run('showVersion("2.1.2")')
     try_filter('#', '.temperature>22')
     open_snippets()
     browser.click('#as-tree')
@@ -1180,12 +1126,8 @@ def test_demo():
     browser.look(1240, 940)
     browser.click('[data-view=filters]')
     says('#filters', 'never matched')
-    browser.save_picture(f'{folder}/filters.png')
     check_errors()
 
 
 if __name__ == '__main__':
-    if missing():
-        sys.exit(run_cases({}, missing()))
-    with contextlib.closing(Browser()) as browser:
-        sys.exit(run_cases({name: case for name, case in globals().items() if case}, [], prepare, finish))
+    main(globals())

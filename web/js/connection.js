@@ -109,7 +109,8 @@ async function connect(address, user, password, {onmessage, onclose}) {
         throw new NoListener(
             `Nothing answers at ${address}. The broker needs a listener for WebSockets there` +
                 (address.startsWith('wss:') ? ', with a certificate that this browser trusts' : '') +
-                ':\n\nlistener 9001 127.0.0.1\nprotocol websockets',
+                `:\n\nlistener 9001 127.0.0.1\nprotocol websockets\n` +
+                (location.protocol == 'file:' ? '\nIf it has websockets_origin, open the console at that address, not from disk.' : `websockets_origin ${location.origin}`),
         );
     if (code == 0x86 || code == 0x87)
         throw new Failure(user ? 'The user name or the password is wrong.' : 'This broker asks for a user name and a password.');

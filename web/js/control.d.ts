@@ -8,6 +8,7 @@ type Spot = Counters<'offset' | 'length'>;
 interface Verdict {
     match?: boolean;
     reason?: string;
+    optionsReason?: string;
     remembers?: boolean;
     arrives?: number;
     payload?: string;
@@ -19,6 +20,7 @@ interface ReplayResult {
     state: 'delivered' | 'held back' | 'waits';
     arrives?: number;
     payload?: string;
+    optionsReason?: string;
     decoded?: string;
     undecodable?: string;
 }
@@ -56,7 +58,7 @@ interface Answers {
     listRefused: {refused: Problem[]};
     listNotes: {noted: Problem[]};
     listRules: {totalCount: number; rules: Rule[]};
-    replayFilter: {results: ReplayResult[]; filtersRetained: boolean; more?: true};
+    replayFilter: {results: ReplayResult[]; filtersRetained: boolean; more?: true; hint?: string};
     testFilter: ({valid: true} & Verdict) | ({valid: false; text: string} & Spot);
     testRules: {allowed: boolean; rule?: string; reason?: string; notes?: string[]};
     testDelivery: {

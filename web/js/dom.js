@@ -109,6 +109,15 @@ function soon(ms, action) {
     };
 }
 
+/** Undefined if the browser forbids it. @param {'sessionStorage' | 'localStorage'} name */
+function storage(name) {
+    try {
+        return window[name];
+    } catch {
+        return undefined;
+    }
+}
+
 /** @param {number} ms */
 const sleep = ms => new Promise(resolve => setTimeout(resolve, ms));
 

@@ -6,6 +6,7 @@
 'use strict';
 
 const MEGABYTE = 1 << 20;
+const [LOG_MESSAGES, LOG_BYTES] = [30000, 48 * MEGABYTE];
 
 /* A token bucket. A message costs one token, or one for each TOKEN_BYTES. */
 const BURST = 20000;
@@ -61,6 +62,34 @@ class Recent extends Map {
     }
 }
 
+/** The messages of all feeds so far. A new feed begins with those that its topic filter matches. */
+class Seen {
+    /** @type {Recent<number>} */
+    log = new Recent(LOG_MESSAGES, LOG_BYTES);
+    /** @type {Recent<string>} the last message of each topic, so that a busy topic does not displace a quiet one */
+    latest = new Recent(BURST, 32 * MEGABYTE);
+    #end = 0;
+
+    /** @param {Message} message */
+    add(message) {
+        this.log.set(this.#end++, message);
+        this.latest.set(message.topic, message);
+    }
+
+    clear() {
+        Object.assign(this, new Seen());
+    }
+
+    /** The oldest first. @param {string} topicFilter */
+    matching(topicFilter) {
+        const logged = new Set(this.log.values());
+        const older = [...this.latest.values()].filter(message => !logged.has(message));
+        return [...older, ...logged].filter(({topic}) => isFor(topicFilter, topic));
+    }
+}
+
+const seen = new Seen();
+
 /** A client that had subscribed at the time `since` would have got `retained`, and then `log`. */
 class Feed {
     static #lastId = 0;
@@ -68,10 +97,12 @@ class Feed {
     /** @type {Recent<string>} by topic */
     retained = new Recent(BURST, 32 * MEGABYTE);
     /** @type {Recent<number>} by number, from `first` to below `end` */
-    log = new Recent(30000, 48 * MEGABYTE, message => this.#age(message));
+    log = new Recent(LOG_MESSAGES, LOG_BYTES, message => this.#age(message));
     end = 0;
     /** @type {Recent<string>} the last message of each topic */
     latest = new Recent(BURST, 32 * MEGABYTE);
+    loaded = Infinity; /* the retained messages have numbers below this; Infinity: more may come */
+    hasGaps = false; /* it began with earlier messages, and has missed others of that time */
     hasPaused = false;
     isRefused = false;
     brokerHasDropped = false;
@@ -79,6 +110,8 @@ class Feed {
     /* Subscription Identifiers: this one for the retained messages, the next one for all later ones. */
     #id = (Feed.#lastId += 2);
     #subscription = '';
+    /** @type {Map<string, Message>} by topic: retained messages that were seen before, and that the broker will send again */
+    #expected = new Map();
     #tokens = BURST;
     #filledAt = performance.now();
     #pause = 0;
@@ -100,6 +133,19 @@ class Feed {
         return this.#brokerDrops == Infinity && this.end >= DEFAULT_MAX_QUEUED;
     }
 
+    /** Begin with the messages seen so far. @param {Feed} previous */
+    inherit(previous) {
+        const messages = seen.matching(this.topic);
+        if (messages.length == 0) return;
+        const isSample = previous.hasGaps || previous.hasPaused || previous.brokerHasDropped || seen.log.hasForgotten;
+        this.hasGaps = isSample || !covers(previous.topic, this.topic);
+        this.since = Math.min(messages[0].time, previous.since);
+        for (const message of messages) {
+            this.#add(message);
+            if (message.attributes.$retain) this.#expected.set(message.topic, message);
+        }
+    }
+
     async open() {
         /* An open filter opts out of a default filter. It is not used without need, because it counts in the statistics. */
         const optedOut = subscriptionOf(this.topic, '').text;
@@ -110,9 +156,14 @@ class Feed {
         mqtt?.subscribe(this.#subscription, WITHOUT_RETAINED);
         const {filters} = await ask('listFilters', {clientid: mqtt?.id});
         if (this.#isClosed) return;
-        if (filters.some(({given}) => given)) this.#subscription = optedOut;
+        if (filters.some(({given}) => given)) {
+            mqtt?.unsubscribe(this.#subscription); /* the plugin would report a subscription that replaces another */
+            this.#subscription = optedOut;
+        }
         mqtt?.subscribe(this.#subscription, QOS_2, this.#id).then(code => (this.isRefused = code >= 128));
         this.#resume();
+        const endLoading = () => (this.loaded = this.end);
+        ask('getStats').then(endLoading, endLoading); /* the answer follows the retained messages */
     }
 
     close() {
@@ -135,13 +186,23 @@ class Feed {
             this.brokerHasDropped ||= drops > this.#brokerDrops;
             this.#brokerDrops = drops;
         }
-        const id = publish.properties.subscriptionId;
-        if (this.#pause || (id != this.#id && id != this.#id + 1)) return;
-        const message = messageOf(publish, id == this.#id && publish.retain);
+        /* An odd identifier of an earlier feed: the message was on its way when the topic filter changed. */
+        const id = publish.properties.subscriptionId ?? 0;
+        if (this.#pause || !(id == this.#id || id == this.#id + 1 || (id % 2 == 1 && isFor(this.topic, publish.topic)))) return;
+        const expected = id == this.#id && publish.retain ? this.#expected.get(publish.topic) : undefined;
+        const message = messageOf(publish, id == this.#id && publish.retain && !expected);
+        this.#expected.delete(message.topic);
+        if (expected && expected.payload === message.payload && expected.payloadHex === message.payloadHex) return;
+        this.#add(message);
+        seen.add(message);
+        this.#pay(Math.max(1, message.bytes / TOKEN_BYTES));
+    }
+
+    /** @param {Message} message */
+    #add(message) {
         message.number = this.end++;
         this.log.set(message.number, message);
         this.latest.set(message.topic, message);
-        this.#pay(Math.max(1, message.bytes / TOKEN_BYTES));
     }
 
     /** Whether Sparkplug data was followed by a birth, after which its aliases may mean other metrics. @param {Message} message */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The chosen message: its editor, why the filter delivers it or not, and what the filters of a client do with it.
+ * The chosen message: why the filter delivers it or not, and what the filters of a client do with it.
  */
 'use strict';
 
@@ -14,37 +14,39 @@ const example = {
     time: Date.now(),
 };
 let chosen = example;
-/** @type {'placeholder' | 'received' | 'edited'} the next message replaces a placeholder */
+/** @typedef {'placeholder' | 'clicked' | 'edited'} Choice a placeholder is the example or the first message: the user has not chosen it */
+/** @type {Choice} */
 let chosenAs = 'placeholder';
 /** @type {Verdict | undefined} of the filter, for the chosen message alone */
 let verdict;
 
 /** Give the example a topic that a topic filter matches. @param {string} topicFilter */
 function adaptExample(topicFilter) {
-    if (chosen != example || !isTopicFilter(topicFilter)) return;
+    if (!isTopicFilter(topicFilter)) return;
     example.topic = topicFilter.replace(/^#$/, 'sensor/1/temperature').replace(/[+#]/g, '1');
-    fillEditor();
+    if (chosen == example) input('message-topic').value = example.topic;
 }
 
-function fillEditor() {
-    input('message-topic').value = chosen.topic;
-    input('message-properties').value = chosen.properties.map(pair => pair.join('=')).join('\n');
-    input('message-payload').value = readable(chosen.decoded ?? chosen.payload ?? '');
-}
-
-/** @param {Message} message */
-function choose(message) {
+/** @param {Message} message @param {Choice} how */
+function choose(message, how) {
     chosen = message;
-    chosenAs = 'received';
+    chosenAs = how;
     verdict = undefined;
-    show($('published'));
-    fillEditor();
     refreshSoon();
+}
+
+/** Show the first message of the feed, until the user chooses one or opens the editor. */
+function choosePlaceholder() {
+    const fits = chosen != example && (feed.topic == '' || isFor(feed.topic, chosen.topic));
+    if (fits || isEditing() || chosenAs == 'edited') return;
+    const first = [...feed.log.values()].find(message => !replay || replay.fates.has(message)) ?? example;
+    if (first != chosen) choose(first, 'placeholder');
 }
 
 /** The user has chosen a message. On a phone its card is below the list. @param {Message} message */
 function inspect(message) {
-    choose(message);
+    showEditor(false);
+    choose(message, 'clicked');
     showMessages();
     const card = $('message-card');
     const {top} = card.getBoundingClientRect();
@@ -52,59 +54,42 @@ function inspect(message) {
     if (top < 0 || (top > innerHeight - 100 && !isByKeyboard)) card.scrollIntoView({behavior: 'smooth'});
 }
 
-/** Only what was edited changes: the editor cannot show everything as it is. @param {Event} event */
-function editMessage({target}) {
-    const {id, value} = /** @type {HTMLInputElement} */ (target);
-    chosen = {...chosen};
-    if (id == 'message-topic') chosen.topic = value;
-    else if (id == 'message-properties') chosen.properties = [...value.matchAll(/^(.*?)=(.*)$/gm)].map(([, name, text]) => [name, text]);
-    else if (chosen.decoded !== undefined) chosen.decoded = value;
-    else Object.assign(chosen, {payload: value, payloadHex: undefined, undecodable: undefined, bytes: bytesOf(value).length});
-    chosenAs = 'edited';
-    show($('published'));
-    refreshSoon();
-}
-
-/** The fields of the chosen message, each with a filter that it satisfies. */
-const suggestions = () =>
-    fieldsFor(chosen, input('filter').value)
-        .map(field => ({...field, filter: filterFor(field)}))
-        .filter(({filter}) => filter);
-
-/** @param {{filter: string}} suggestion */
-const filterLink = ({filter}) => make('a.code', {href: addressOf(input('topic').value, filter)}, filter);
-
-function showFields() {
-    const found = suggestions();
-    const payload = found.filter(({isProperty}) => !isProperty).slice(0, 100);
-    const properties = found.filter(({isProperty}) => isProperty).slice(0, 100);
-    showItems($('payload-fields'), payload.map(filterLink));
-    showItems($('property-fields'), properties.map(filterLink));
-    $('payload-group').hidden = payload.length == 0;
-    $('property-group').hidden = properties.length == 0;
-    $('fields').hidden = found.length == 0;
-}
-
 function chosenTitle() {
-    if (chosen == example) return 'An example: edit it';
-    return chosenAs == 'edited' ? 'Your message' : 'This message';
+    if (chosen == example) return 'An example';
+    return chosenAs == 'edited' ? 'Your message' : 'Message';
+}
+
+/** What the broker has said about a message. @param {Message} message */
+function factsOf({attributes: {$qos, $retain}, isStored, time, bytes, decoded}) {
+    const size = (decoded ? 'decoded from ' : '') + counted(bytes, 'byte');
+    if (chosen == example || chosenAs == 'edited') return size;
+    return joinPresent(' · ', [!isStored && clockOf(time), `QoS ${$qos}`, $retain ? 'retained' : 'not retained', size]);
+}
+
+/** The part of the card that the tab "Rules" has too. */
+function showMessage() {
+    const isPlain = input('filter').value.trim() == '';
+    const filter = isPlain || $('filter').ariaInvalid == 'true' ? '' : input('filter').value;
+    show($('message-title'), chosenTitle());
+    show($('shown-topic'), chosen.topic);
+    show($('facts'), factsOf(chosen));
+    show($('edit'), editLabel());
+    show($('viewer-hint'), `Click a value to ${filter ? 'add it to the filter' : 'filter by it'}.`);
+    if (!isEditing()) showViewer(chosen, viewNow() == 'try' ? filter : undefined);
 }
 
 /** @returns {Fate | undefined} */
 function chosenFate() {
     const fate = replay?.fates.get(chosen);
     if (fate || verdict?.match === undefined) return fate;
-    const {arrives, payload} = verdict;
-    if (arrives === undefined) return {state: 'held back'};
-    return arrives * 1000 > Date.now() + 1 ? {state: 'waits', arrives, payload} : {state: 'delivered', payload};
+    const {arrives, payload, optionsReason} = verdict;
+    if (arrives === undefined) return {state: 'held back', optionsReason};
+    return arrives * 1000 > Date.now() + 1 ? {state: 'waits', arrives, payload, optionsReason} : {state: 'delivered', payload};
 }
 
 function showChosen() {
     const topicFilter = input('topic').value;
-    show($('message-title'), chosenTitle());
-    showFields();
-    show($('payload-kind'), chosen.decoded ? `Payload, decoded from ${counted(chosen.bytes, 'byte')}` : 'Payload');
-    input('message-payload').placeholder = payloadRemark(chosen);
+    showMessage();
     $('value').hidden = true;
     if (isTopicFilter(topicFilter) && !isFor(topicFilter, chosen.topic)) {
         showVerdict('verdict', false, '– another topic');
@@ -114,8 +99,7 @@ function showChosen() {
     const {sign, text} = wordsFor(fate, chosen);
     showVerdict('verdict', fate?.state == 'delivered', `${sign} ${text}`);
     showSentences('reason', [
-        (input('filter').value.trim() && verdict?.reason) || chosen.undecodable,
-        verdict?.match && fate?.state == 'held back' && 'The delivery options hold it back.',
+        fate?.optionsReason ?? ((input('filter').value.trim() && verdict?.reason) || chosen.undecodable),
         fate?.isUnfiltered && 'It arrives because it is retained.',
     ]);
     $('value').hidden = fate?.payload === undefined || fate.state == 'held back';
@@ -167,8 +151,5 @@ function triedItem({topic, expression, match, reason = '', remembers, notes = []
     );
 }
 
-$('message-card').oninput = editMessage;
-$('payload-fields').onkeydown = $('property-fields').onkeydown = event => void moveFocus(event, 'ArrowLeft', 'ArrowRight');
 $('client').onfocus = () =>
     ask('listFilters', {sort: 'clientid'}).then(({filters}) => suggest('clients', new Set(filters.map(({clientid}) => clientid))), textOf);
-fillEditor();

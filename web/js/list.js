@@ -6,9 +6,13 @@
 
 const PAGE_ROWS = 50;
 const OPEN_TOPICS = 12; /* a branch with no more than these is open at first */
+const CHARACTER_PIXELS = 7.9; /* in a row */
+const TWO_LINES = '(max-width: 560px)'; /* as in console.css */
 const byName = new Intl.Collator('en', {numeric: true}).compare;
 
 let nRows = PAGE_ROWS;
+let nameRoom = 0; /* characters that a topic may have in its row */
+let nameWidth = 0; /* of the longest so far: the column would jump if it also shrank */
 /** @type {Message[]} */
 let listed = [];
 /** @type {Map<string, number>} how many children a branch shows, where the user has chosen that; 0: it is closed */
@@ -16,6 +20,7 @@ const branchRows = new Map();
 
 function resetList() {
     nRows = PAGE_ROWS;
+    nameWidth = 0;
     showList(true);
 }
 
@@ -24,26 +29,38 @@ function showList(mayMove) {
     const isTree = input('as-tree').checked;
     const isPaused = !isTree && listed.length > 0 && (isInUse($('messages')) || $('messages').scrollTop > 0);
     if (!isTree && (mayMove || !isPaused)) listed = candidates().slice(-nRows - 1).reverse();
+    const width = $('list-card').clientWidth;
+    nameRoom = Math.floor((matchMedia(TWO_LINES).matches ? width - 150 : 0.5 * (width - 130)) / CHARACTER_PIXELS);
     const rows = isTree ? treeRows() : listRows();
+    $('messages').style.setProperty('--name', `${Math.min(nameWidth, nameRoom) * CHARACTER_PIXELS}px`);
     showItems($('messages'), rows);
     $('messages').role = isTree ? 'tree' : 'listbox';
     $('messages').hidden = rows.length == 0;
     showSentences('no-messages', rows.length ? [] : whyEmpty());
-    let hint = isPaused ? 'Paused while you read' : 'Choose one to see why';
-    if (isTree && feed.latest.hasForgotten) hint = 'Only the most recent topics are shown';
+    let hint = isPaused ? 'Paused while you read' : '';
+    if (isTree && feed.latest.hasForgotten) hint = 'Only recent topics';
     show($('list-hint'), rows.length ? hint : '');
 }
 
 function whyEmpty() {
-    if (feed.end == 0) return ['No message has arrived yet.', 'Wait for your devices, or edit the example and publish it.'];
-    return [replay?.end == 0 ? 'Counting …' : 'No message would be delivered.'];
+    if (replay?.isCounting) return ['Loading …'];
+    if (feed.end == 0) return ['No message has arrived yet.', 'Wait for your devices, or publish an example.'];
+    if (matchingSearch([...feed.latest.values()]).length == 0) return ['No topic contains this.'];
+    return ['No message would be delivered.'];
+}
+
+/** The messages whose topic contains each word of the search. @param {Message[]} messages */
+function matchingSearch(messages) {
+    const words = input('topic-search').value.toLowerCase().split(' ').filter(Boolean);
+    return words.length ? messages.filter(({topic}) => words.every(word => topic.toLowerCase().includes(word))) : messages;
 }
 
 /** The oldest first. */
 function candidates() {
-    if (input('delivered-only').checked) return [...(replay?.delivered.values() ?? [])];
+    if (input('delivered-only').checked) return matchingSearch([...(replay?.delivered.values() ?? [])]);
     const nAnswered = Math.max(0, (replay ?? feed).end - feed.first); /* on a busy broker, the others would fill the list */
-    return [...feed.retained.values()].concat([...feed.log.values()].slice(0, nAnswered));
+    const older = [...feed.latest.values()].filter(({number = 0}) => number < feed.first);
+    return matchingSearch(older.concat([...feed.log.values()].slice(0, nAnswered)));
 }
 
 function listRows() {
@@ -71,7 +88,7 @@ function firstByName(children, n) {
 function treeRows() {
     if (input('delivered-only').checked)
         return branchOf(new Map(candidates().map(message => [message.topic, message])).values(), '', 0);
-    return branchOf([...feed.latest.values()].map(lastAnswered), '', 0);
+    return branchOf(matchingSearch([...feed.latest.values()]).map(lastAnswered), '', 0);
 }
 
 /** "3 of 12 topics match". @param {Message[]} messages the last one of each topic */
@@ -108,12 +125,21 @@ function branchOf(messages, prefix, depth) {
     return rows;
 }
 
+/** Topics differ at their end, so a long one loses its first levels. @param {string} name @param {number} depth */
+function nameIn(name, depth) {
+    const indent = 2 * Math.min(depth, 8);
+    const cut = name.length + indent > nameRoom ? name.slice(0, -1).indexOf('/', name.length + indent - nameRoom + 1) : -1;
+    const shown = cut < 0 ? name.slice(-200) : '…' + name.slice(cut);
+    nameWidth = Math.max(nameWidth, shown.length + indent);
+    return make('span.code.name', cut < 0 ? {} : {title: name}, make('bdi', {dir: 'ltr'}, shown));
+}
+
 /** @param {number} depth @param {Element} button */
 function rowOf(depth, button) {
     const isTree = input('as-tree').checked;
     button.role = isTree ? 'treeitem' : 'option';
     if (isTree) button.ariaLevel = String(depth + 1);
-    return make('li', {role: 'none', style: `--indent: ${Math.min(depth, 8) * 16}px`}, button);
+    return make('li', {role: 'none', style: `--indent: ${2 * Math.min(depth, 8)}ch`}, button);
 }
 
 /**
@@ -122,7 +148,7 @@ function rowOf(depth, button) {
  * @param {string} name @param {string} detail @param {number} depth
  */
 function actionRow(action, attributes, name, detail, depth) {
-    const cells = [make('span.code.name', name.slice(0, 200)), make('span.code.soft.content', detail)];
+    const cells = [nameIn(name, depth), make('span.code.soft.content', make('span', detail))];
     const button = make('button.branch', {type: 'button', ...attributes}, ...cells);
     return rowOf(depth, clickable(() => (action(), showList(true)), button));
 }
@@ -132,34 +158,25 @@ function messageRow(message, name, depth) {
     const fate = replay?.fates.get(message);
     const {sign, text, isLate} = wordsFor(fate, message);
     const value = fate?.state == 'held back' ? undefined : fate?.payload;
-    const content = value === undefined ? summaryOf(message, input('filter').value) : [value.slice(0, 200)];
+    const content = value === undefined ? summaryOf(message, input('filter').value) : [make('span', value.slice(0, 200))];
     if (isLate) content.splice(1, 0, ' ', make('span.late', `(${text})`));
     const button = make(
         fate?.state == 'delivered' ? 'button' : 'button.dropped',
         {type: 'button', 'aria-selected': message == chosen},
         make('span.sign', make('span', {'aria-hidden': true}, sign), make('span.only-heard', text)),
         make('span.code.soft.time', message.isStored ? 'retained' : clockOf(message.time)),
-        make('span.code.name', make('bdi', {dir: 'ltr'}, name.slice(-200))),
+        nameIn(name, depth),
         make('span.code.content', ...content),
     );
     return rowOf(depth, clickable(() => inspect(message), button));
 }
 
-/** Right opens a branch. Left closes it, or goes to the branch above. @param {HTMLElement} row @param {boolean} isRight */
-function moveInTree(row, isRight) {
-    if (row.ariaExpanded == String(!isRight)) return row.click();
-    const rows = itemsOf($('messages'));
-    const above = rows.slice(0, rows.indexOf(row)).filter(({ariaLevel}) => Number(ariaLevel) < Number(row.ariaLevel));
-    if (!isRight) above.at(-1)?.focus();
-}
-
 $('messages').onkeydown = event => {
-    const row = moveFocus(event, 'ArrowUp', 'ArrowDown');
+    const row = moveFocus(event);
     if (row?.ariaSelected == 'false') row.click();
-    if (/^Arrow(Left|Right)$/.test(event.key) && event.target instanceof HTMLElement) moveInTree(event.target, event.key == 'ArrowRight');
 };
 
-$('list-options').onchange = () => {
+$('list-options').oninput = () => {
     $('messages').scrollTop = 0;
     resetList();
 };

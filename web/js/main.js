@@ -21,7 +21,9 @@ function readAddress() {
     /* The message is the same for filters and for rules. */
     const side = document.querySelector(`main > [data-view=${viewNow()}] .side`);
     if (side && !side.contains($('message-card'))) side.prepend($('message-card'));
-    if (topic !== null) $(given.has('client') ? 'client-card' : 'filter').scrollIntoView({block: 'nearest'});
+    /* A value of the message has changed the filter: the user may want to add another. */
+    if (topic !== null && !$('viewer').contains(document.activeElement))
+        $(given.has('client') ? 'client-card' : 'filter').scrollIntoView({block: 'nearest'});
     adaptExample(input('topic').value);
     $('try-link').setAttribute('href', tryAddress());
     refresh();
@@ -35,7 +37,7 @@ function showStats(stats) {
     show($('passed'), count(passed));
     show($('dropped'), count(dropped));
     show($('waiting'), waiting ? `, ${count(waiting)} waiting` : '');
-    $('open-to-all').hidden = stats.controlUsers;
+    showWarning('open-to-all', !stats.controlUsers);
     showSentences('notice', [
         stats.selfCheckFailed && "New filters are refused, because the plugin's self-check has failed. The broker's log says why.",
         !stats.stateFileWell && "New filters are refused, because the plugin's state file cannot be written. The broker's log says why.",
@@ -45,21 +47,6 @@ function showStats(stats) {
             !stats.deliver &&
             'Filters are switched off: in new subscriptions "?" is an ordinary character, and clients that send a filter get nothing.',
     ]);
-}
-
-const BROKER_VERSION = '$SYS/broker/version';
-
-/** @param {string} text that ends with the broker's version */
-function showVersion(text) {
-    const [version = ''] = /(?<![\d.])2\.1\.[0-2]$/.exec(text.trim()) ?? [];
-    show($('version'), version);
-    $('vulnerable').hidden = version == '';
-}
-
-/** $SYS may be off, or hidden from this user. A broker that serves the console also tells its version over HTTP. */
-function askVersion() {
-    mqtt?.subscribe(BROKER_VERSION, 0);
-    if (findListener('httpapi', false)) fetch('api/v1/version').then(answer => answer.text()).then(showVersion, () => {});
 }
 
 /** @param {Publish} publish */
@@ -79,6 +66,7 @@ async function refresh() {
     try {
         const [stats] = await Promise.all([ask('getStats'), VIEWS[viewNow()]()]);
         showStats(stats);
+        if (viewNow() == 'rules') showMessage();
     } catch (error) {
         showSentences('notice', [textOf(error)]);
     }
@@ -96,15 +84,6 @@ function tick() {
 
 const LOGIN_FIELDS = ['address', 'user', 'password'].map(input);
 const LOGIN_KEY = 'login ' + location.pathname;
-
-/** Undefined if the browser forbids it. */
-function tabStorage() {
-    try {
-        return sessionStorage;
-    } catch {
-        return undefined;
-    }
-}
 
 async function start() {
     const [address, user, password] = LOGIN_FIELDS;
@@ -136,7 +115,7 @@ async function logIn(event) {
     input('snippet-user').value = input('user').value;
     try {
         await start();
-        if (input('stay').checked) tabStorage()?.setItem(LOGIN_KEY, JSON.stringify(LOGIN_FIELDS.map(({value}) => value)));
+        if (input('stay').checked) storage('sessionStorage')?.setItem(LOGIN_KEY, JSON.stringify(LOGIN_FIELDS.map(({value}) => value)));
         $('log-out').hidden = input('user').value == '';
     } catch (error) {
         $('login').hidden = false;
@@ -147,13 +126,13 @@ async function logIn(event) {
 
 $('login').onsubmit = logIn;
 $('log-out').onclick = () => {
-    tabStorage()?.removeItem(LOGIN_KEY);
+    storage('sessionStorage')?.removeItem(LOGIN_KEY);
     location.replace(location.href.split('#')[0]); /* the address has the last topic, filter and client */
 };
 onhashchange = readAddress;
 setInterval(tick, 1000);
 findBroker().then(address => {
-    const values = JSON.parse(tabStorage()?.getItem(LOGIN_KEY) ?? 'null') ?? [address, '', ''];
+    const values = JSON.parse(storage('sessionStorage')?.getItem(LOGIN_KEY) ?? 'null') ?? [address, '', ''];
     LOGIN_FIELDS.forEach((field, i) => (field.value = values[i]));
     logIn();
 });

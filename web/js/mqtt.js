@@ -9,6 +9,7 @@
  * @property {[string, string][]} user
  * @property {string} [contentType]
  * @property {string} [responseTopic]
+ * @property {[string, string][]} [details] others that a person may want to read
  * @property {number} [subscriptionId]
  * @property {number} [maxPacketBytes]
  * @property {number} [keepAlive]
@@ -31,6 +32,11 @@ const decoder = new TextDecoder('utf-8', {fatal: true, ignoreBOM: true});
 
 /** @param {string} text */
 const bytesOf = text => encoder.encode(text);
+
+const HEX = Array.from({length: 256}, (_, byte) => byte.toString(16).padStart(2, '0'));
+
+/** @param {Uint8Array} bytes */
+const hexOf = bytes => Array.from(bytes, byte => HEX[byte]).join('');
 
 /** @param {Bytes[]} parts */
 function join(parts) {
@@ -77,6 +83,9 @@ class Reader {
     number16() {
         return (this.byte() << 8) | this.byte();
     }
+    number32() {
+        return this.number16() * 65536 + this.number16();
+    }
     /** @returns {number} */
     variable() {
         const byte = this.byte();
@@ -102,10 +111,12 @@ class Reader {
             else if (id == 0x0b) found.subscriptionId = this.variable();
             else if (id == 0x13) found.keepAlive = this.number16();
             else if (id == 0x24) found.maxQos = this.byte();
-            else if (id == 0x27) found.maxPacketBytes = this.number16() * 65536 + this.number16();
+            else if (id == 0x27) found.maxPacketBytes = this.number32();
+            else if (id == 0x02) (found.details ??= []).push(['Expires after', `${this.number32()} s`]);
+            else if (id == 0x09) (found.details ??= []).push(['Correlation Data', '0x' + hexOf(this.take(this.number16()).subarray(0, 100))]);
             else if ([0x01, 0x25, 0x28, 0x29, 0x2a].includes(id)) this.take(1);
             else if ([0x21, 0x22, 0x23].includes(id)) this.take(2);
-            else if ([0x02, 0x11].includes(id)) this.take(4);
+            else if (id == 0x11) this.take(4);
             else this.take(this.number16());
         }
         return found;

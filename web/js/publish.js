@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The button "Publish": it sends the chosen message to the broker's subscribers, without the retain flag.
+ * The editor of a message, and its button "Publish", which sends it to the broker's subscribers without the retain flag.
+ * The editor has the example or a message that the user has chosen, never one that has merely arrived.
  */
 'use strict';
 
@@ -11,6 +12,39 @@ const REFUSALS = {
     0x87: 'Access control or a rule does not let this user publish the message.',
     0x95: 'The message is too large for this broker.',
 };
+
+const isEditing = () => !$('editor').hidden;
+
+function editLabel() {
+    if (isEditing()) return 'Close the editor';
+    return chosenAs == 'placeholder' && chosen != example ? 'Write a message …' : 'Edit or publish …';
+}
+
+/** @param {boolean} isOpen */
+function showEditor(isOpen) {
+    $('editor').hidden = !isOpen;
+    $('viewer').hidden = isOpen;
+    if (!isOpen) return;
+    if (chosenAs == 'placeholder') choose(example, 'placeholder');
+    input('message-topic').value = chosen.topic;
+    input('message-properties').value = chosen.properties.map(pair => pair.join('=')).join('\n');
+    input('message-payload').value = readable(chosen.decoded ?? chosen.payload ?? '');
+    input('message-payload').placeholder = payloadRemark(chosen, 16);
+    show($('published'));
+}
+
+/** Only what was edited changes: the editor cannot show everything as it is. @param {Event} event */
+function editMessage({target}) {
+    const {id, value} = /** @type {HTMLInputElement} */ (target);
+    chosen = {...chosen};
+    if (id == 'message-topic') chosen.topic = value;
+    else if (id == 'message-properties') chosen.properties = [...value.matchAll(/^(.*?)=(.*)$/gm)].map(([, name, text]) => [name, text]);
+    else if (chosen.decoded !== undefined) chosen.decoded = value;
+    else Object.assign(chosen, {payload: value, payloadHex: undefined, undecodable: undefined, bytes: bytesOf(value).length});
+    chosenAs = 'edited';
+    show($('published'));
+    refreshSoon();
+}
 
 /** @param {Message} message */
 function payloadBytes({payload = '', payloadHex}) {
@@ -33,6 +67,11 @@ async function publishChosen() {
     if (code >= 128) throw new Failure(REFUSALS[code] ?? `The broker refuses the message (reason code 0x${code.toString(16)}).`);
 }
 
+$('editor').oninput = editMessage;
+$('edit').onclick = () => {
+    showEditor(!isEditing());
+    showChosen();
+};
 $('publish').onclick = async () => {
     show($('published'));
     try {

@@ -10,6 +10,7 @@
  * @property {ReplayResult['state']} state
  * @property {number} [arrives] in seconds since 1970
  * @property {string} [payload] what get: delivers
+ * @property {string} [optionsReason] why delivery options hold it back, or let it wait
  * @property {boolean} [isUnfiltered] it arrives although it does not match, because it is retained
  */
 /** @typedef {{message: Message, isStored: boolean}} Entry */
@@ -40,6 +41,8 @@ class Replay {
     nTooLarge = 0;
     nOutdated = 0;
     isStopped = false;
+    /** @type {string | undefined} the probable mistake, if nothing has matched */
+    hint;
 
     /** @type {Map<number, boolean>} by index: whether a message that waits is a stored one */
     #waiting = new Map();
@@ -47,6 +50,7 @@ class Replay {
     #waitingMessages = new Recent(BURST, 32 * MEGABYTE);
     #earlier; /* what the feed had at the start, and may forget before it is sent; the next one last */
     #next; /* in the feed's log, after those */
+    #endOfEarlier;
     #offset = 0; /* messages sent */
     #isBusy = false;
 
@@ -58,7 +62,12 @@ class Replay {
         this.hasSkipped = feed.retained.hasForgotten;
         const retained = [...feed.retained.values()].map(message => ({message, isStored: true}));
         this.#earlier = retained.concat([...feed.log.values()].map(entryOf)).reverse();
-        this.#next = feed.end;
+        this.#next = this.#endOfEarlier = feed.end;
+    }
+
+    /** Whether the counts still lack retained or earlier messages. */
+    get isCounting() {
+        return this.end < Math.max(this.#endOfEarlier, this.feed.loaded) || this.backlog > TOKENS_A_SECOND;
     }
 
     get backlog() {
@@ -100,7 +109,7 @@ class Replay {
 
     /** The next messages, as many as fit into one request. */
     #takeBatch() {
-        const room = requestRoom() - jsonBytes(this.expression);
+        const room = requestRoom() - jsonBytes([this.expression, this.feed.topic]);
         const batch = [];
         let used = 0;
         for (let entry; batch.length < BATCH_MESSAGES && used < BATCH_BYTES && (entry = this.#peek()); ) {
@@ -118,8 +127,9 @@ class Replay {
         const batch = this.#takeBatch();
         const [offset, end] = [this.#offset, this.#next - this.#earlier.length];
         this.#offset += batch.length;
-        const {results, filtersRetained, more} = await ask('replayFilter', {
+        const {results, filtersRetained, more, hint} = await ask('replayFilter', {
             expression: this.expression,
+            topicFilter: this.feed.topic,
             offset,
             messages: batch.map(entry => this.#describe(entry)),
             until: this.backlog == 0 ? Date.now() / 1000 : undefined,
@@ -130,6 +140,7 @@ class Replay {
             else this.#change(result, wasStored);
         }
         this.end = end;
+        this.hint = hint;
         return more;
     }
 
@@ -156,15 +167,16 @@ class Replay {
         this.#waiting.delete(result.index);
         this.#waitingMessages.delete(result.index);
         (isStored ? this.stored : this.live).waits--;
-        this.#record({payload: message && this.fates.get(message)?.payload, ...result}, message, isStored);
+        const {payload, optionsReason} = (message && this.fates.get(message)) ?? {};
+        this.#record({payload, optionsReason: result.state == 'waits' ? optionsReason : undefined, ...result}, message, isStored);
     }
 
     /** @param {ReplayResult & Fate} result @param {Message | undefined} message @param {boolean} isStored */
-    #record({index, state, arrives, payload, isUnfiltered}, message, isStored) {
+    #record({index, state, arrives, payload, optionsReason, isUnfiltered}, message, isStored) {
         (isStored ? this.stored : this.live)[state]++;
         if (state == 'waits') this.#waiting.set(index, isStored);
         if (!message) return;
-        this.fates.set(message, {state, arrives, payload, isUnfiltered});
+        this.fates.set(message, {state, arrives, payload, optionsReason, isUnfiltered});
         if (state == 'waits') this.#waitingMessages.set(index, message);
         if (state == 'delivered') this.delivered.set(index, message);
     }

@@ -60,7 +60,7 @@ const pythonSnippet = ({host, port, tls, user, subscription}) =>
 /** An entry for "subscriptions" in the config_file. @param {Subscription} subscription @param {string} user */
 function entrySnippet({topic, expression}, user) {
     const name = `${user} ${topic}`.replace(/[^\w-]+/g, ' ').slice(0, 64).trim() || 'default';
-    const who = `$username = '${user.replaceAll("'", "''")}'`;
+    const who = `$username = ${inSql(user)}`;
     return `{"name": ${quoted(name)}, "for": ${quoted(who)}, "topic": ${quoted(topic)}, "filter": ${quoted(expression)}}`;
 }
 
@@ -82,7 +82,20 @@ const nodeRedHelp = ({expression}) => [
     manualLink('clients.md#node-red'),
 ];
 
-const ENTRY_HELP = 'For Home Assistant and other programs that cannot write a filter. Add it to "subscriptions" in the config_file. ';
+/** Whether a topic filter covers a subscription by which Home Assistant finds its devices. @param {string} topic */
+function coversDiscovery(topic) {
+    const component = topic.split('/')[1] ?? 'sensor';
+    return ['+', '+/+'].some(device => covers(topic, `homeassistant/${component.replace('#', 'sensor')}/${device}/config`));
+}
+
+const DISCOVERY = "This topic filter also covers Home Assistant's discovery, so it would lose its devices. Choose a narrower one, such as zigbee2mqtt/+. ";
+
+/** @param {Subscription} subscription */
+const entryHelp = ({topic}) => [
+    coversDiscovery(topic) ? make('b.bad', DISCOVERY) : '',
+    'For Home Assistant and other programs that cannot write a filter. Add it to "subscriptions" in the config_file. ',
+    manualLink('subscriptions.md'),
+];
 
 /** @param {Subscription} subscription */
 function showSnippets(subscription) {
@@ -99,7 +112,7 @@ function showSnippets(subscription) {
     if (!/\?|%(23|2b|3f|25)/i.test(topic))
         rows.push(snippetRow('Node-RED', nodeRedSnippet(subscription), isPlain ? [] : nodeRedHelp(subscription)));
     if (!isPlain && topic == withoutGroup(topic))
-        rows.push(snippetRow('Default filter', entrySnippet(subscription, user || 'homeassistant'), [ENTRY_HELP, manualLink('subscriptions.md')]));
+        rows.push(snippetRow('Default filter', entrySnippet(subscription, input('entry-user').value), entryHelp(subscription)));
     rows.push(
         snippetRow('mosquitto_sub', shellSnippet(target)),
         snippetRow('Python', pythonSnippet(target)),

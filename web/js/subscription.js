@@ -118,3 +118,6 @@ function isFor(topicFilter, topic) {
         levels.every((level, i) => level == '+' || level == parts[i])
     );
 }
+
+/** Whether a topic filter matches all topics of another one. @param {string} wide @param {string} narrow */
+const covers = (wide, narrow) => isFor(wide, narrow) && (wide.endsWith('#') || !narrow.endsWith('#'));

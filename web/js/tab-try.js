@@ -18,9 +18,11 @@ let drawAgainAt = 0;
 async function watchTopic(topic) {
     if (topic == feed.topic || topic == ANSWERS || !isTopicFilter(topic)) return;
     if (performance.now() - topicTypedAt < TYPING_MS) return;
-    feed.close();
+    const previous = feed;
+    previous.close();
     feed = new Feed(topic);
-    if (chosenAs == 'received') chosenAs = 'placeholder';
+    feed.inherit(previous);
+    nameWidth = 0;
     try {
         await feed.open();
     } catch (error) {
@@ -41,6 +43,13 @@ function replayWith(expression) {
     if (replay) replay.isStopped = true;
     replay = expression === undefined ? undefined : new Replay(feed, expression);
     listed = [];
+}
+
+/** Forget the messages seen so far. */
+function startAnew() {
+    stopWatching();
+    seen.clear();
+    refresh();
 }
 
 async function advanceReplay() {
@@ -112,18 +121,21 @@ function showValidity(answer, subscription) {
     $('result').hidden = $('uses-details').hidden = !answer.valid || !isMqttString(subscription.text);
     show($('underlined'), ...(from >= 0 ? underline([...filter], [from, to]) : [filter]), '\n');
     if (!answer.valid) return show($('summary'), make('span.bad', answer.text));
-    const notes = [...topicNotes(topic), ...(answer.notes ?? [])].join(' · ');
-    const offers = suggestions().slice(0, 3).flatMap((suggestion, i) => [i ? ' or ' : 'Try ', filterLink(suggestion)]);
-    if (isPlain && !notes) show($('summary'), 'Without a filter everything is delivered. ', ...offers);
+    const hint = replay?.hint && `Nothing has matched: ${replay.hint}`;
+    const notes = joinPresent(' · ', [...topicNotes(topic), ...(answer.notes ?? []).filter(note => note != replay?.hint), hint ?? '']);
+    if (isPlain && !notes) show($('summary'), 'Without a filter everything is delivered. ', ...suggestions());
     else show($('summary'), make('span.only-heard', 'This filter is valid. '), make('span.no', notes));
     showSnippets(subscription);
 }
 
+/** Filters to begin with, from the chosen message. */
+function suggestions() {
+    const filters = fieldsFor(chosen, '').map(clauseFor).filter(filter => filter && filter.length <= 40).slice(0, 2);
+    return filters.flatMap((filter, i) => [i ? ' or ' : 'Try ', make('a.code', {href: addressOf(input('topic').value, filter)}, filter)]);
+}
+
 function showMessages() {
-    if (chosenAs == 'placeholder') {
-        const first = [...feed.log.values()].find(message => !replay || replay.fates.has(message));
-        if (first) choose(first);
-    }
+    choosePlaceholder();
     showCounts();
     showList();
     showPlot();
@@ -136,23 +148,24 @@ function howLong(ms) {
     return ms <= 60000 ? 'minute' : `${Math.ceil(ms / 60000)} minutes`;
 }
 
-/** @param {string} what @param {Replay['live']} tally */
-function countLine(what, {all, delivered, waits}) {
+/** @param {string} what @param {Replay['live']} tally @param {boolean} isCounting */
+function countLine(what, {all, delivered, waits}, isCounting) {
+    if (isCounting) return make('p.soft', `Still counting: of ${what} so far, `, make('b', count(delivered)), ' …');
     const rest = ` would be delivered${waits ? `, and ${count(waits)} would wait` : ''}.\u2003`;
-    return make('p', `Of ${what}, `, make('b.yes', count(delivered)), rest, shareBar(delivered / all));
+    return make('p', `Of ${what}, `, make(delivered + waits ? 'b.yes' : 'b.no', count(delivered)), rest, shareBar(delivered / all));
 }
 
 function showCounts() {
     $('counts').hidden = !replay;
     if (!replay) return;
-    const {stored, live, since, backlog, nUnfiltered, nTooLarge, nOutdated, hasSkipped} = replay;
+    const {stored, live, since, isCounting, nUnfiltered, nTooLarge, nOutdated, hasSkipped} = replay;
     const isPlain = input('filter').value.trim() == '';
     const lines = [];
-    if (stored.all) lines.push(countLine(counted(stored.all, 'retained message'), stored));
-    if (live.all) lines.push(countLine(`${counted(live.all, 'message')} in the last ${howLong(Date.now() - since)}`, live));
-    if (backlog > TOKENS_A_SECOND) lines.at(-1)?.append(make('span.soft', ` still counting, ${count(backlog)} to go`));
+    if (stored.all) lines.push(countLine(counted(stored.all, 'retained message'), stored, isCounting));
+    if (live.all) lines.push(countLine(`${counted(live.all, 'message')} in the last ${howLong(Date.now() - since)}`, live, isCounting));
     $('delivered').hidden = isPlain;
-    show($('delivered'), ...(lines.length ? lines : ['This filter is valid.']));
+    show($('delivered'), ...(lines.length ? lines : [isCounting ? make('p.soft', 'Still counting …') : 'This filter is valid.']));
+    $('gaps').hidden = !feed.hasGaps;
     showSentences('caveats', [
         nUnfiltered &&
             `This broker does not filter retained messages. With "plugin_opt_retained filter", ${count(stored.delivered - nUnfiltered)} would be delivered.`,
@@ -207,8 +220,8 @@ $('filter').oninput = event => {
     changeSubscription();
 };
 
-$('topic').onfocus = () => suggest('topics', feed.latest.keys());
-$('client').oninput = $('snippet-user').oninput = changeSubscription;
+$('anew').onclick = startAnew;
+$('client').oninput = $('uses-details').oninput = changeSubscription;
 $('examples').onclick = ({target}) => {
     if (!(target instanceof HTMLButtonElement)) return;
     input('filter').value = target.textContent ?? '';

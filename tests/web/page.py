@@ -1,0 +1,98 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""What the tests of the web console share: a browser, and the steps that a user takes in it."""
+import contextlib
+import os
+import sys
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from broker import Broker
+from cases import check, run_cases, to_close
+from webdriver import Browser, missing
+
+SOURCE = os.environ['TEST_SOURCE_DIR']
+IS_LONG = 'TEST_LONG' in os.environ
+READY = "document.querySelector('#summary:not(:empty), #shown:not(:empty), #rules tr') != null"  # the plugin has answered, so messages come too
+
+if missing():
+    sys.exit(run_cases({}, missing()))
+browser = Browser()
+
+
+def only_long(case: Callable[[], None]) -> Callable[[], None] | None:
+    return case if IS_LONG else None
+
+
+def start(*arguments: Any, **options: Any) -> Broker:
+    broker = Broker(*arguments, **options)
+    to_close.append(broker.close)
+    return broker
+
+
+def open_page(address: str, condition: str = READY) -> None:
+    browser.open(address)
+    browser.wait(condition)
+
+
+def says(selector: str, text: str) -> None:
+    """Wait until a part of the page contains a text. Any white space counts as one blank."""
+    browser.wait(f'document.querySelector({selector!r})?.innerText.replace(/\\s+/g, " ").includes({text!r})')
+
+
+def prepare() -> None:
+    browser.send('POST', '/url', {'url': 'about:blank'})  # the last page would try to reconnect
+    browser.errors()
+    browser.look(1280, 800)
+    browser.command('Input.dispatchMouseEvent', type='mouseMoved', x=0, y=0)  # a list under the pointer stands still
+
+
+def texts(selector: str) -> list[str]:
+    return browser.run('return [...document.querySelectorAll(arguments[0])].map(element => element.textContent)', selector)
+
+
+def try_filter(topic: str, filter: str) -> None:
+    browser.run('location.hash = new URLSearchParams({topic: arguments[0], filter: arguments[1]})', topic, filter)
+
+
+def check_errors(but: str | None = None) -> None:
+    errors = browser.errors(but)
+    check(not errors, errors)
+
+
+def finish() -> None:
+    """An error of the page fails every case. Only connections may fail: some cases stop the broker, or lack a listener."""
+    check_errors(but='network')
+
+
+def snippet(name: str) -> str:
+    return browser.wait(f'document.querySelector(`[data-name="{name}"] pre`)?.textContent')
+
+
+def open_snippets() -> None:
+    browser.wait('!document.querySelector("#uses-details").hidden')
+    browser.click('#uses-details summary')
+
+
+def open_editor() -> None:
+    browser.click('#edit')
+
+
+def check_accessibility() -> None:
+    axe = Path(SOURCE, '.deps/axe/node_modules/axe-core/axe.min.js')
+    if not axe.exists():
+        print('# not installed: axe-core')
+        return
+    if not browser.run('return "axe" in window'):
+        browser.command('Runtime.evaluate', expression=axe.read_text())
+    found = browser.run("""Object.defineProperty(document, 'hidden', {value: true, configurable: true}); // the console stops drawing
+        return axe.run({resultTypes: ['violations'], preload: false}).finally(() => delete document.hidden)
+            .then(({violations}) => violations.flatMap(({id, nodes}) => nodes.slice(0, 2).map(node => [id, node.html, node.failureSummary])))""")
+    # The filter is a text area, so that it wraps. ARIA's list of elements for the role combobox has only <input>.
+    found = [fault for fault in found if not (fault[0] == 'aria-allowed-role' and 'id="filter"' in fault[1])]
+    check(not found, found)
+
+
+def main(names: dict[str, Any]) -> None:
+    with contextlib.closing(browser):
+        sys.exit(run_cases({name: case for name, case in names.items() if case}, [], prepare, finish))

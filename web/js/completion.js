@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Completes topics, fields and delivery options while they are typed. The library autocompleter draws the list.
+ */
+'use strict';
+
+/** @typedef {{label: string, detail: string}} Offer */
+
+const MAX_OFFERS = 50;
+const MAX_KNOWN_FIELDS = 5000;
+const LEARNING_BYTES = 1000000; /* of messages, for each typed character */
+
+/** @type {WeakMap<Feed, {examined: WeakMap<Message, string>, fields: Map<string, Omit<Field, 'name'>>}>} */
+const learned = new WeakMap();
+
+/** The fields in the messages of the feed. The last message of each topic is examined first. */
+function knownFields() {
+    const {examined, fields} = learned.get(feed) ?? {examined: new WeakMap(), fields: new Map()};
+    learned.set(feed, {examined, fields});
+    let room = LEARNING_BYTES;
+    for (const message of [...feed.log.values(), ...feed.latest.values()].reverse()) {
+        if (examined.get(message) === textIn(message)) continue; /* the text changes when it is decoded */
+        if (room < 0 || fields.size >= MAX_KNOWN_FIELDS) break;
+        room -= weightOf(message);
+        examined.set(message, textIn(message));
+        for (const {path, sql, value} of fieldsOf(message))
+            if (!fields.has(path) && !/\[[1-9]\d*]/.test(path)) fields.set(path, {path, sql, value: value.slice(0, 40)});
+    }
+    return [...fields.values()];
+}
+
+/** The offers that contain what was typed; first those that begin with it. @param {Offer[]} offers @param {string} typed */
+function fitting(offers, typed) {
+    const wanted = typed.toLowerCase();
+    const rank = (/** @type {Offer} */ {label}) => Number(!label.toLowerCase().startsWith(wanted));
+    const found = offers.filter(({label}) => label.toLowerCase().includes(wanted));
+    if (found.length == 1 && found[0].label == typed) return [];
+    return found.sort((a, b) => rank(a) - rank(b) || a.label.length - b.label.length).slice(0, MAX_OFFERS);
+}
+
+/** @param {string} before the filter, up to the cursor @returns {[typed: string, offers: Offer[]]} */
+function filterOffers(before) {
+    const {dialect, expression} = partsOf(before);
+    const fields = () => knownFields().map(({path, sql, value}) => ({label: dialect ? sql : path, detail: value}));
+    if (dialect) {
+        const typed = expression.split(/[\s(,=<>]/).at(-1) ?? '';
+        const isInString = expression.split("'").length % 2 == 0;
+        return [typed, dialect == 'sql' && !isInString && /^[.[$"]/.test(typed) ? fields() : []];
+    }
+    const clause = before.split('&').at(-1)?.trimStart() ?? '';
+    const [, field] = /^(?:changed|except|get|only|per|unless|unless:changed):(?:.*,)?([^:]*)$/.exec(clause) ?? [];
+    if (field !== undefined) return [field, fields()];
+    const options = Object.entries(OPTIONS).map(([label, detail]) => ({label, detail}));
+    return [clause, before == '' || /[=<>]/.test(clause) ? [] : [...options, ...fields()]];
+}
+
+/** @param {string} before @returns {[typed: string, offers: Offer[]]} */
+const topicOffers = before => [before, /^$|[+#]/.test(before) ? [] : [...seen.latest.keys()].map(label => ({label, detail: ''}))];
+
+/** @param {string} id of a text field @param {typeof topicOffers} offersFor */
+function complete(id, offersFor) {
+    const field = input(id);
+    let typed = '';
+    autocomplete({
+        input: field,
+        container: $(id + '-offers'),
+        minLength: 0,
+        preventSubmit: autocomplete.PreventSubmit.OnSelect,
+        fetch(text, update, _, cursor) {
+            let offers;
+            [typed, offers] = offersFor(text.slice(0, cursor));
+            update(document.activeElement == field && /^($|[&,=<>!\s)])/.test(text.slice(cursor)) ? fitting(offers, typed) : []);
+        },
+        render: ({label, detail}) => make('div', make('span.code', label), ' ', make('span.soft', detail)),
+        onSelect({label}) {
+            const cursor = field.selectionStart ?? 0;
+            field.setRangeText(label, cursor - typed.length, cursor, 'end');
+            field.dispatchEvent(new Event('input'));
+            if (label.endsWith(':')) setTimeout(() => field.dispatchEvent(new Event('input'))); /* offer its fields */
+        },
+    });
+}
+
+complete('topic', topicOffers);
+complete('filter', filterOffers);

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The payload and the properties of a message, as a tree that folds. A click on a value adds a condition to the filter.
+ */
+'use strict';
+
+const OPEN_ROWS = 150; /* objects and lists are open at first, as long as the tree stays this short */
+const PAGE_MEMBERS = 100;
+const MAX_HEX_BYTES = 1024;
+
+/** @type {Map<string, number>} by path: how many members are shown, where the user has chosen that; 0: it is folded */
+const memberRows = new Map();
+/** @type {{message?: Message, text?: string, filter?: string}} what the tree shows. Drawing it each second would be too slow */
+let viewed = {};
+
+/** @param {Message} message @param {string | undefined} filter a valid one, or ''; undefined: values start no filter */
+function showViewer(message, filter) {
+    const text = textIn(message);
+    if (message == viewed.message && text === viewed.text && filter === viewed.filter) return;
+    if (message.topic != viewed.message?.topic) memberRows.clear();
+    viewed = {message, text, filter};
+    const root = payloadField(text, Infinity);
+    showTree('payload', text == '' ? [] : [root], filter);
+    showTree('properties', [...propertyFields(message), ...attributeFields(message)], filter);
+    showSentences('payload-remark', [text == '' && payloadRemark(message, MAX_HEX_BYTES)]);
+    $('properties-title').hidden = $('properties').hidden;
+}
+
+/** @param {Message} message @returns {Field[]} */
+function attributeFields({attributes: {$content_type, $response_topic}, details = []}) {
+    const rows = [['Content Type', $content_type, '$content_type'], ['Response Topic', $response_topic, '$response_topic'], ...details];
+    return rows.flatMap(([name = '', value, path = '']) => (value === undefined ? [] : {name, value, path, sql: path}));
+}
+
+/** @param {string} id @param {Field[]} fields @param {string | undefined} filter */
+function showTree(id, fields, filter) {
+    const reading = readingOf(filter ?? '');
+    /** @type {Element[]} */
+    const rows = [];
+
+    /** @param {Field} field @param {number} depth -1 for the payload's own object or list, which has no row */
+    function add(field, depth) {
+        const size = sizeOf(field.json);
+        const isRead = reading(field);
+        const isOpenAtFirst = depth < 0 || isRead == 'inside' || rows.length + size <= OPEN_ROWS;
+        const nShown = memberRows.get(field.path) ?? (isOpenAtFirst ? PAGE_MEMBERS : 0);
+        if (size == 0) return void rows.push(valueRow(field, depth, isRead == 'itself', filter));
+        if (depth >= 0) {
+            const cells = [nameCell(field), make('span.soft', nShown ? '' : previewOf(field))];
+            const attributes = {'aria-expanded': nShown > 0, 'data-read': isRead == 'itself' || (isRead == 'inside' && !nShown)};
+            rows.push(treeRow(depth, () => showMembers(field, nShown ? 0 : PAGE_MEMBERS), attributes, cells));
+        }
+        for (const member of membersOf(field, nShown)) add(member, depth + 1);
+        if (nShown && nShown < size)
+            rows.push(treeRow(depth + 1, () => showMembers(field, 2 * nShown), {}, [make('span.late', `Show more of ${count(size)}`)]));
+    }
+
+    for (const field of fields) add(field, sizeOf(field.json) ? -1 : 0);
+    showItems($(id), rows);
+    $(id).hidden = rows.length == 0;
+}
+
+/** @param {Field} field @param {number} n */
+function showMembers({path}, n) {
+    memberRows.set(path, n);
+    viewed.text = undefined;
+    if (viewed.message) showViewer(viewed.message, viewed.filter);
+}
+
+/** What stands for a folded object or list. @param {Field} field */
+const previewOf = ({json}) => (json instanceof Map ? `{${counted(json.size, 'field')}}` : `[${counted(sizeOf(json), 'element')}]`);
+
+/** @param {Field} field */
+const nameCell = ({name, path}) => make('span.key', path == '$payload' ? '' : name + ': ');
+
+/** @param {Field} field */
+function valueCell(field) {
+    const {json, value} = field;
+    if (typeof json == 'object') return make('span.soft', json instanceof Map ? '{}' : '[]');
+    if (json?.[0] == '"') return make('span.string', `"${value}"`);
+    return make(isNaN(numberIn(field)) ? (json ? 'span.word' : 'span.string') : 'span.numeral', value);
+}
+
+/** @param {Field} field @param {number} depth @param {boolean} isRead @param {string | undefined} filter */
+function valueRow(field, depth, isRead, filter) {
+    const isUsable = filter !== undefined && field.path != '';
+    const added = isUsable && filter ? withCondition(filter, field) : '';
+    const next = added || (isUsable && withCondition('', field));
+    const cells = [nameCell(field), valueCell(field), make('span.only-heard', isRead ? ', read by the filter' : '')];
+    if (!next) return treeRow(depth, () => {}, {'data-read': isRead}, cells);
+    const attributes = {'data-read': isRead, 'data-action': added ? 'add to filter' : 'new filter', title: next};
+    return treeRow(depth, () => (location.hash = addressOf(input('topic').value, next)), attributes, cells);
+}
+
+/** @param {number} depth @param {() => void} action @param {Attributes} attributes @param {Child[]} cells */
+function treeRow(depth, action, attributes, cells) {
+    const place = {type: 'button', role: 'treeitem', 'aria-level': depth + 1, style: `--depth: ${Math.min(depth, 10)}`};
+    const row = make('button', place, attributes, ...cells);
+    /* Selecting a value, to copy it, also ends with a click. */
+    row.onclick = ({detail, currentTarget}) => {
+        const selection = getSelection();
+        if (!(detail && selection?.type == 'Range' && selection.containsNode(/** @type {Node} */ (currentTarget), true))) action();
+    };
+    return row;
+}
+
+$('payload').onkeydown = $('properties').onkeydown = event => void moveFocus(event);
