@@ -849,6 +849,18 @@ def test_notes_on_rules():
     says('#access-reason', 'that of the client is $username')
 
 
+def test_which_rules_are_in_force():
+    rule = '{"rules": [{"name": "own", "topic": "s/#", "write": "TRUE"}]}'
+    broker = start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/rules\n', files=[('rules', rule)])
+    open_page(broker.address + '#rules')
+    says('#in-force', 'In force: 1 rule, 0 default filters and 0 formats.')
+    says('#rules', 'own It has judged no message yet. s/#')
+    broker.publish('s/1', 'judged')
+    says('#rules', 'own s/#')
+    browser.open(start().address + '#rules')
+    says('#in-force', 'The plugin has no config_file.')
+
+
 def test_nothing_that_clients_send_is_more_than_text():
     broker = start()
     broker.subscribe(HOSTILE, f"{HOSTILE}?sql:x = '{HOSTILE.replace(chr(39), chr(39) * 2)}'", f'{HOSTILE}?{HOSTILE}')

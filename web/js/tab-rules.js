@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The tab "Rules": what they have denied, and whether they allow the chosen message.
+ * The tab "Rules": what is in force, what they have denied, and whether they allow the chosen message.
  */
 'use strict';
 
@@ -20,9 +20,16 @@ const ruleRow = ({name, topic, read, write, judged, deniedReads, deniedWrites, n
         ...conditionCells('publish if', write, deniedWrites),
     );
 
+/** @param {Answers['getStats']} stats */
+function describeInForce({configFile, rules, defaultFilters, formats}) {
+    if (!configFile) return 'The plugin has no config_file. To have one, set plugin_opt_config_file directly below the line that loads it, and restart.';
+    return `In force: ${counted(rules, 'rule')}, ${counted(defaultFilters, 'default filter')} and ${counted(formats, 'format')}.`;
+}
+
 async function showRules() {
     const search = input('rule-search').value;
-    const [{rules, totalCount}] = await Promise.all([ask('listRules', {search, count: 100}), showAccess()]);
+    const [{rules, totalCount}, stats] = await Promise.all([ask('listRules', {search, count: 100}), ask('getStats'), showAccess()]);
+    show($('in-force'), describeInForce(stats));
     showRows('rules', rules.map(ruleRow));
     $('no-rules').hidden ||= search != '';
     $('rules-bar').hidden = !$('no-rules').hidden;
