@@ -222,7 +222,7 @@ static bool is_odd(struct sf_text name) {
            has_mod(name) || (sf_text_has(name, ' ') && sf_lexer_has_keyword(name));
 }
 
-static void note_name(const struct name *name, const struct sf_notes *notes) {
+static void note_name(const struct name *name, bool is_rule, const struct sf_notes *notes) {
     const struct sf_text text = name->field.name;
     const int n = (int)text.bytes;
     if (is_payload(text) || sf_notes_payload_prefix(text) > 0) {
@@ -232,6 +232,9 @@ static void note_name(const struct name *name, const struct sf_notes *notes) {
                 name->is_of_option ? "; fields are ignored as in changed&except:.time" : "");
     } else if (sf_foreign_is_clock(text)) {
         sf_note(notes, "%.*s is read as a User Property" SF_NO_CLOCK, n, text.data);
+    } else if (sf_option_find(text) != NULL && is_rule) {
+        sf_note(notes, "%.*s is read as a User Property; a rule has no delivery options", n,
+                text.data);
     } else if (sf_option_find(text) != NULL) {
         sf_note(notes, "%.*s is read as a User Property; the option is written as in %s", n,
                 text.data, sf_option_example(text));
@@ -254,13 +257,13 @@ static bool has_star(struct sf_text path) {
     return false;
 }
 
-bool sf_notes_on_names(const struct sf_filter *filter, const struct sf_notes *notes) {
+bool sf_notes_on_names(const struct sf_filter *filter, bool is_rule, const struct sf_notes *notes) {
     bool has_odd_key = false;
     bool is_starred = false;
     struct name name;
     for (size_t i = 0; name_at(filter, i, &name); i++) {
         if (is_property(&name)) {
-            note_name(&name, notes);
+            note_name(&name, is_rule, notes);
         } else if (name.dialect == SF_DIALECT_KV && has_mod(name.field.name)) {
             sf_note(notes, "MOD is part of a field's name here; sql: in front makes it SQL");
         }

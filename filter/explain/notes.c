@@ -109,8 +109,8 @@ static void note_second_name(struct noter *noter, const struct sf_node *comparis
     const bool is_client = left->field.source == SF_SOURCE_ATTRIBUTE &&
                            sf_attribute_is_of_client(left->field.attribute);
     struct sf_buffer meant = {.arena = &noter->arena};
-    if (is_client && !has_quotes(noter, right)) {
-        return; /* $username = owner */
+    if ((is_client || sf_foreign_is_client(name)) && !has_quotes(noter, right)) {
+        return; /* $username = owner is right, and owner = username lacks its $ */
     }
     if (sf_number_parse(name).kind != SF_NUMBER_NONE) {
         sf_buffer_add_string(&meant, "a number is written ");
@@ -364,7 +364,7 @@ void sf_filter_write_notes(const struct sf_filter *filter, const char *text, siz
     if (all) {
         sf_filter_write_tips(filter, write, user);
     }
-    noter.has_odd_key = sf_notes_on_names(filter, &noter.notes);
+    noter.has_odd_key = sf_notes_on_names(filter, noter.is_rule, &noter.notes);
     if (root != NULL) {
         note_tree(&noter, root);
     }

@@ -33,7 +33,7 @@ void sf_notes_write_option_field(struct sf_buffer *text, const struct sf_field *
 
 /* Write notes about the names that a filter reads, in its expression and its delivery options. True: a key is
  * probably something else, such as an option or SQL. Then advice on its value would mislead. */
-bool sf_notes_on_names(const struct sf_filter *filter, const struct sf_notes *notes);
+bool sf_notes_on_names(const struct sf_filter *filter, bool is_rule, const struct sf_notes *notes);
 
 /* The length of what other programs put before the fields of a payload, such as "msg.payload.". 0: nothing. */
 size_t sf_notes_payload_prefix(struct sf_text name);

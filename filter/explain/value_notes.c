@@ -47,13 +47,22 @@ struct search {
     bool is_noted;
 };
 
-static void note_list(struct search *search, const struct sf_field *field) {
+static void note_list(struct search *search, const struct sf_field *field, struct sf_text list,
+                      const struct sf_node *literal) {
+    const struct sf_text elements = sf_text_trim((struct sf_text){list.data + 1, list.bytes - 1});
+    const bool has_numbers = sf_is_digit(elements.data[0]) || elements.data[0] == '-';
+    const char *more = "";
+    if (literal->is_constant && !has_numbers) { /* .errors>0 */
+        more = ", but filters cannot count them";
+    } else if (elements.data[0] == '{') {
+        more = ", followed by a dot and the name of a member";
+    }
     struct sf_buffer name = {.arena = search->advice.why.arena};
     sf_notes_write_field(&name, sf_filter_dialect(search->advice.filter), field);
     if (!name.failed) {
         sf_note(&search->notes,
-                "%.*s is a list, and is compared as one text; for its elements write %.*s[*]",
-                (int)name.bytes, name.data, (int)name.bytes, name.data);
+                "%.*s is a list, and is compared as one text; for its elements write %.*s[*]%s",
+                (int)name.bytes, name.data, (int)name.bytes, name.data, more);
     }
     search->is_noted = true;
 }
@@ -99,7 +108,7 @@ static void examine(struct search *search, const struct sf_field *field, struct 
     /* .errors!=[] and $payload="ON" are right for such values, and .errors <> '' does not mean an element */
     if (form == LIST && !(is_text && literal->text.bytes == 0) &&
         !sf_text_starts_with(literal->text, "[")) {
-        note_list(search, field);
+        note_list(search, field, value, literal);
     } else if (form == QUOTED && !sf_text_starts_with(literal->text, "\"")) {
         note_quoted(search, literal);
     } else if (form == NUMBER_AS_TEXT && number.kind != SF_NUMBER_NONE &&

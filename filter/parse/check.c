@@ -3,6 +3,7 @@
  * Checks which operands can be combined (LANGUAGE, operands), and calculates constant numbers. */
 #include "filter/base/error.h"
 #include "filter/model/operator.h"
+#include "filter/parse/foreign.h"
 #include "filter/parse/parse.h"
 
 static const char *kind_name(enum sf_kind kind) {
@@ -95,6 +96,12 @@ static void check_not_meant_as_string(struct checker *checker, const struct sf_n
         return;
     }
     struct sf_quoted written;
+    if (checker->parse->has_client && sf_foreign_is_client(property->field.name)) {
+        sf_parse_refuse(checker->parse, SF_E_KIND, property->start, property->bytes,
+                        "this is the name of a User Property; that of the client is $%s",
+                        sf_quote(&written, property->field.name));
+        return;
+    }
     struct sf_quoted text;
     struct sf_buffer string = {.arena = checker->parse->arena};
     sf_buffer_add_quoted(&string, property->field.name, '\'');

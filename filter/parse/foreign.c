@@ -81,6 +81,11 @@ bool sf_foreign_is_clock(struct sf_text word) {
     return look_up(&clock_words, 1, word) != NULL;
 }
 
+bool sf_foreign_is_client(struct sf_text name) {
+    return sf_text_equal(name, (struct sf_text){"username", strlen("username")}) ||
+           sf_text_equal(name, (struct sf_text){"clientid", strlen("clientid")});
+}
+
 struct sf_text sf_foreign_function(struct sf_text text) {
     size_t n = 0;
     while (n < text.bytes && (sf_is_letter(text.data[n]) || text.data[n] == '_')) {

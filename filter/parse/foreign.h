@@ -18,6 +18,9 @@ struct sf_text sf_foreign_field(struct sf_text name);
 /* Whether a name is the present time in other languages. */
 bool sf_foreign_is_clock(struct sf_text word);
 
+/* Whether a name is $username or $clientid without its $. */
+bool sf_foreign_is_client(struct sf_text name);
+
 /* The name of the function that `text` begins to call. Empty: there is none, as in temp(C). */
 struct sf_text sf_foreign_function(struct sf_text text);
 

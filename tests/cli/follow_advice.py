@@ -146,6 +146,22 @@ def test_rules_have_no_escapes_and_no_retain_handling() -> None:
     assert result.returncode == 0 and not re.search('escape|Retain', result.stdout + result.stderr), result
 
 
+def test_a_rule_that_lacks_the_dollar_sign() -> None:
+    for field, message in ('.owner', ['--payload', '{"owner":"u"}']), ('owner', ['owner=u']):
+        result = rules({'rules': [{'name': 'a', 'topic': 't', 'read': f'{field} = username'}]})
+        assert "'username'" not in result.stderr, result.stderr
+        rule = {'name': 'a', 'topic': 't', 'read': f'{field} = ' + advice_in(result, 'of the client is ')}
+        assert [rules({'rules': [rule]}, '--topic', 't', '--user', user, *message).returncode for user in 'uv'] == [0, 1], rule
+    assert 'as in' not in rules({'rules': [{'name': 'a', 'topic': 't', 'read': 'changed'}]}).stderr
+
+
+def test_lists() -> None:
+    for text, payload, advice in (('.z=a', '["a"]', '.z[*]'), ('.z>0', '[-1, 5]', '.z[*]'),
+                                  ('.z>0', '[]', '.z[*], but filters cannot count them'),
+                                  ('.z=a', '[ {"n":"a"}]', '.z[*], followed by a dot and the name of a member')):
+        assert advice_in(run('match', text, '--payload', f'{{"z":{payload}}}'), 'elements write ') == advice, text
+
+
 def test_numbers_that_are_compared_as_text() -> None:
     for text, wanted, unwanted in BY_MESSAGE:
         for mistake in text, 'every:1s&' + text:
