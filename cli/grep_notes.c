@@ -86,14 +86,21 @@ static void note_topic_end(struct grep_notes *notes, const struct log_message *m
                                  (size_t)(message->payload.data - message->topic.data) +
                                      message->payload.bytes};
     const char *separator = message->has_columns ? NULL : log_prefix_guess_separator(both);
-    const bool is_suspected = log_prefix_is_suspected(message->topic, message->payload);
-    char way_out[128] = "remove all but time, topic and payload; man mosquitto_filter has examples";
+    const bool is_suspected =
+        !message->cli->last_word && log_prefix_is_suspected(message->topic, message->payload);
+    const bool has_words =
+        !message->has_columns && sf_text_has(words, ' ') && !strchr("{[\"", words.data[0]);
+    char way_out[160];
     if (separator) {
         snprintf(way_out, sizeof way_out, "use --separator '%s'", separator);
-    } else if (!is_suspected && !message->has_columns && sf_text_has(words, ' ') &&
-               !strchr("{[\"", words.data[0])) {
-        snprintf(way_out, sizeof way_out, "use --last-word for topics with spaces");
-    } else if (!is_suspected) {
+    } else if (has_words || is_suspected) {
+        snprintf(way_out, sizeof way_out, "%s%s%s",
+                 has_words ? "use --last-word for topics with spaces" : "",
+                 has_words && is_suspected ? ", or " : "",
+                 is_suspected
+                     ? "remove all but time, topic and payload; man mosquitto_filter has examples"
+                     : "");
+    } else {
         return;
     }
     struct sf_quoted topic, payload;
@@ -123,8 +130,9 @@ static void note_value(struct grep_notes *notes, struct replay *replay) {
 
 static void keep_hint(void *user, const char *text, size_t bytes) {
     struct grep_notes *notes = user;
-    if (notes->hint[0] == '\0') {
+    if (notes->hint[0] == '\0' || (notes->has_object && !notes->is_hint_final)) {
         snprintf(notes->hint, sizeof notes->hint, "%.*s", (int)bytes, text);
+        notes->is_hint_final = notes->has_object;
     }
 }
 
@@ -132,7 +140,8 @@ static void examine(struct grep_notes *notes, struct replay *replay) {
     const struct sf_filter *filter = replay->subject->filter;
     if (sf_eval(filter, replay->content) == SF_FALSE) {
         notes->is_spelt_right = sf_filter_field(filter, 1) == SF_NO_FIELD;
-    } else if (notes->hint[0] == '\0' && notes->n_examined < MAX_EXAMINED) {
+    } else if (!notes->is_hint_final && notes->n_examined < MAX_EXAMINED) {
+        notes->has_object = sf_text_starts_with(sf_text_trim(replay->message.payload), "{");
         notes->n_examined++;
         write_missing(filter, replay->content, &replay->input, keep_hint, notes);
         property_lint(filter, replay->content, log_message_has_property, &replay->message,

@@ -202,6 +202,7 @@ static void test_lines_that_can_be_read_in_two_ways(void) {
         {"L 'a/b c => " WARM "'" FOLLOW("a/b c?get:.t"), 0, "a/b c => 30\n"},
         {"L 'a/t: -5'" FOLLOW("a/t?changed"), 0, "a/t: -5\n"},
         {"L 'z/a 1' 'z/Living room/on 1' 'z/b c " WARM "'" FOLLOW("z/Living room/on?changed"), 0, "z/Living room/on 1\n"},
+        {"L 'Living room/t 1'" FOLLOW("Living room/t?changed"), 0, "Living room/t 1\n"},
         {"L '1501234567 1' '1501234568 1'" FOLLOW("changed"), 0, "1501234567 1\n1501234568 1\n"},
         {"L '2190000000 1' '2190000001 1'" FOLLOW("changed"), 0, "2190000000 1\n"},
         {"L '2190000000 " WARM "' '1501234567 " WARM "' | F grep -c changed", 0, "2\n",
@@ -272,6 +273,7 @@ static void test_hints(void) {
     static const struct row rows[] = {
         {"L '{}' '" WARM "' '" WARM "' | F grep 't>25'", 1, NULL,
          "mosquitto_filter: note: nothing has matched: the message has no User Property t; its payload has .t\n"},
+        {"L 'a 4.5' 'b " WARM "' 'a 4.5' | F grep 't>25'", 1, NULL, "...its payload has .t\n"},
         {"L '{\"Temp\":30}' '{\"temp\":20}' | F grep '.temp>25'", 1},
         {"L '{\"s\":\"ON\"}' | F grep '.s=\"ON\"'", 1, NULL, "...the quotes are part of the value"},
         {"R 08:00:00 a '\"properties\":{\"user-properties\":[{\"r\":\"A\"}]}' | F grep .r=A", 1, NULL, "...without the dot"},
