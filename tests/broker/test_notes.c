@@ -103,6 +103,41 @@ static void test_natural_tries(void) {
     CHECK(broker_log_count(broker, "\"formats\"") == 2, "the operator must add the format");
 }
 
+static void test_the_format_that_a_note_names(void) {
+    static const char temp_20[] = "\x12\x0a\x0a\x04Temp\x20\x03\x50\x14";
+    struct client *reader = open_with_notes(start_plugin(""), "reader");
+    subscribe(reader, "spBv1.0/%23?get:.metrics.Temp", 1);
+    const char *entry = strchr(next_note(reader), '{');
+    REQUIRE(entry != NULL, "%s", first_note(reader));
+    char file[200];
+    snprintf(file, sizeof file, "{\"formats\": [%.*s}]}", (int)strcspn(entry, "}"), entry);
+    struct broker *broker = broker_new(PLUGIN NO_STATE "plugin_opt_config_file @DIR@/f.json\n");
+    broker_write_file(broker, "f.json", file);
+    broker_run(broker);
+    struct client *writer = client_open(broker, "writer");
+    reader = open_with_notes(broker, "reader");
+    subscribe(reader, "spBv1.0/%23?get:.metrics.Temp", 1);
+    publish_json(writer, "spBv1.0/g/NBIRTH/n", temp_20);
+    await_last_note(broker);
+    CHECK_ARRIVED(reader, writer, "20");
+}
+
+/* The note on $retain=false advises this. */
+static void test_retain_handling_skips_only_stored_messages(void) {
+    struct broker *broker = start_plugin("");
+    struct client *writer = client_open(broker, "writer");
+    struct client *reader = client_open(broker, "reader");
+    client_publish(writer,
+                   &(struct publish){.topic = "t", .payload = "1", .qos = 1, .retain = true});
+    CHECK(client_subscribe_with(
+              reader,
+              &(struct subscribe){.topic = "t?$payload>0", .qos = 1, .retain_handling = 2}) == 1,
+          "granted");
+    client_publish(writer,
+                   &(struct publish){.topic = "t", .payload = "2", .qos = 1, .retain = true});
+    CHECK_ARRIVED(reader, writer, "2");
+}
+
 static void test_other_filters_have_none(void) {
     static const char *const subscriptions[] = {"t?temp>25",
                                                 "t?sql:a = 'b'",
@@ -684,6 +719,8 @@ int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_probable_mistakes),
         TEST(test_natural_tries),
+        TEST(test_the_format_that_a_note_names),
+        TEST(test_retain_handling_skips_only_stored_messages),
         TEST(test_other_filters_have_none),
         TEST(test_a_filter_of_an_mqtt_3_client),
         TEST(test_a_forgotten_dot),
