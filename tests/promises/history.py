@@ -136,6 +136,8 @@ def random_steps(random: Random, weights: dict[str, int], clients: list[str], de
             yield from ((name, *burst[first:first + at_once]) for first in range(0, len(burst), at_once))
         elif name == 'race':
             yield name, *devices.burst()[:8]
+        elif name == 'kill' and devices.chance(50):
+            yield name, *(replace(m, retain=False) for m in devices.burst()[:8] if not m.is_empty)
         elif name == 'secret':
             yield 'publish', replace(random.choice(devices.states), topic=SECRET, v=random.choice([20, 40]))
         elif name == 'noise':
@@ -194,12 +196,16 @@ def fixed_histories(store: str) -> dict[str, History]:
         return one([job, replace(jobs.CHANGED, topics='d/#')], ('deny',),
                    ('publish', hidden, hidden, Message('d/2', 2, 2), hot, replace(hot, is_cut=True), hot))
 
-    leave, wait = ('leave', 'client'), ('wait', 12_000)
+    leave, back, wait = ('leave', 'client'), ('come_back', 'client'), ('wait', 12_000)
     return {
         'presses': one([jobs.BUTTONS], leave, report(1, 2), wait, report(3, 4, 5, action=True), ('restart',)),
         'all-clear': one([jobs.BECOMES, jobs.ALL_CLEAR], leave, report(40, 20, 40, 20)),
         'queued-retained': one([jobs.EVERY], leave, report(1, 2, retain=True), wait, report(3, retain=True), wait, ('restart',)),
         'no-pubcomp': one([jobs.CHANGED], ('stall', 'client'), report(1), ('leave_midway', 'client'), report(2, retain=True), window=1),
+        'remembered-value': one([jobs.CHANGED], report(40), leave, back, report(40), ('cut', 'client'), back, report(40)),
+        'remembered-alarm': one([jobs.BECOMES], report(40), ('reload',), report(40), ('subscribe', 'client'), report(40), leave, back, report(40)),
+        'unsaved-alarms': History(store, [Subscriber(name, (jobs.SILENT, replace(jobs.BECOMES, topics='d/#'))) for name in ('away', 'slow')], [
+            ('leave', 'away'), ('stall', 'slow'), ('kill', Message('d/1', v=40))]),
         'denied-alarm': beside_denied(jobs.BECOMES_PER_DEVICE),
         'denied-value': beside_denied(jobs.CHANGED_PER_DEVICE),
         # The turn of the absent member gives an alarm the subscription's QoS. The next one must not overtake it.

@@ -129,7 +129,7 @@ def has_value(m: Message) -> bool:
 
 
 def is_alive(m: Message) -> bool | None:
-    return None if is_a(m, 'DEATH') else True
+    return None if is_a(m, 'DEATH', 'CMD') else True
 
 
 def for_plant(job: Job, **changes: Any) -> Job:

@@ -3,6 +3,7 @@
 import mmap
 import os
 import pwd
+import re
 import subprocess
 import tempfile
 from pathlib import Path
@@ -41,6 +42,7 @@ class Broker:
         with open(self.folder / 'clocks', 'w+b') as file:
             file.truncate(16)
             self.clocks = memoryview(mmap.mmap(file.fileno(), 0)).cast('q')
+        self.unread_log = open(self.folder / 'log', 'a+', errors='replace')
         self.clocks[WALL_AHEAD] = 1_800_000_000_000
 
     def write(self, name: str, text: str) -> None:
@@ -91,6 +93,11 @@ class Broker:
     def log(self) -> str:
         return (self.folder / 'log').read_text(errors='replace')
 
+    def newly_dropping(self) -> list[str]:
+        """The clients for which the broker has begun to drop messages since the last call. It says so once for a connection."""
+        return re.findall(r'^Outgoing messages are being dropped for client (\w+)\.$', self.unread_log.read(), re.MULTILINE)
+
     def close(self) -> None:
         self.kill()
+        self.unread_log.close()
         self.temporary.cleanup()

@@ -10,9 +10,10 @@ from history import SECRET
 from record import NEVER, Copy, Fault, Offer, Record, Subscription, Trouble
 
 SLACK = 2000  # a timer may be this late, because the clocks move in strides
-RECOVERY = 70_000  # after a fault that has held up copies, a repeat may take this long
+RECOVERY = 70_000  # after a dropped or denied copy, sending it again may take this long
 DOUBT = 12_000  # a message may wait this long behind one that is either queued or lost
-HOLD_UPS = (Fault.AWAY, Fault.SLOW, Fault.FULL, Fault.DENIED)
+HOLD_UPS = (Fault.AWAY, Fault.SLOW, Fault.FULL, Fault.DROPPED, Fault.DENIED)
+LOSSES = (Fault.DROPPED, Fault.DENIED)
 STARTS = (Fault.RESTART, Fault.KILL)
 
 
@@ -36,8 +37,9 @@ class Stream:
         for t in self.troubles:
             if t.start > end:
                 break
-            if t.fault in HOLD_UPS and t.end + RECOVERY >= start:
-                end = max(end, t.end + RECOVERY + duration)
+            recovered = t.end + (RECOVERY if t.fault in LOSSES else SLACK)
+            if t.fault in HOLD_UPS and recovered >= start:
+                end = max(end, recovered + duration)
         return end
 
     def has_qos_0(self, offer: Offer) -> bool:
@@ -47,12 +49,26 @@ class Stream:
     def is_retired(self, offer: Offer, until: int) -> bool:
         return any(o.message.is_empty and offer.number < o.number and o.time <= until for o in self.offers)
 
-    def excuse_repeat(self, start: int, end: int) -> bool:
-        """Each fault excuses one copy too many. One that holds up copies excuses one more whenever its duration doubles,
-        and one a minute. More is a flood. A client that only pauses excuses nothing."""
-        for t in (t for t in self.troubles if t.fault is not Fault.SLOW):
+    def causes_of_repeats(self, first: Offer) -> list[Fault]:
+        """What makes delivery options forget (docs/options.md), or doubt that `first` has arrived (docs/guarantees.md)."""
+        is_group = self.subscription.role == 'group'
+        faults = [*STARTS, Fault.DISSOLVED, Fault.FULL, Fault.DENIED]
+        if self.job.kind == 'values':
+            faults += [Fault.RELOAD] if is_group else [Fault.RELOAD, Fault.SUBSCRIBE]
+        if is_group:
+            faults += [Fault.AWAY]
+        if is_group or self.has_qos_0(first):
+            faults += [Fault.BROKEN]
+        return faults
+
+    def excuse_repeat(self, first: Offer, start: int, end: int) -> bool:
+        """Each cause excuses one copy too many. One that holds up copies excuses one more whenever its duration doubles,
+        and one a minute. More is a flood."""
+        for t in self.during(start, end, *self.causes_of_repeats(first)):
+            if t.fault in (Fault.RELOAD, Fault.SUBSCRIBE) and t.end < first.time:
+                continue
             seconds = (min(t.end, end) - t.start) // 1000 if t.fault in HOLD_UPS else 0
-            if t.start <= end and start <= t.end and self.excused[t] < 1 + seconds.bit_length() + seconds // 60:
+            if self.excused[t] < 1 + seconds.bit_length() + seconds // 60:
                 self.excused[t] += 1
                 return True
         return False
@@ -185,7 +201,7 @@ def check_unreadable_order(subscription: Subscription, found: dict[Hashable, Str
 
 def may_lose_value(stream: Stream, offer: Offer, deadline: int) -> bool:
     """The promise then begins with the device's next report."""
-    faults = [Fault.FULL, Fault.DENIED, Fault.KILL, Fault.DISSOLVED]
+    faults = [*LOSSES, Fault.KILL, Fault.DISSOLVED]
     if stream.has_qos_0(offer):
         faults += [Fault.AWAY, Fault.BROKEN]
     return bool(stream.during(offer.time, deadline, *faults)) or deadline > offer.time and stream.is_retired(offer, deadline)
@@ -250,7 +266,7 @@ def check_needless_values(stream: Stream, copies: list[Copy]) -> Iterator[Breach
         if is_news or renews_retained(stream, old, new) or follows_lost_change(stream, old, new) or follows_unreadable(stream, old, new):
             continue
         since = copies[i - 1].offer.time if i else 0  # `old` may stand in for a lost copy
-        if not stream.excuse_repeat(since, new.time):
+        if not stream.excuse_repeat(old.offer, since, new.time):
             yield Breach(2, 'a value is repeated without cause', stream, new.offer)
 
 
@@ -326,15 +342,16 @@ def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
         deadline = stream.deadline(offer.time, due - offer.time)
         if due > episode.end or deadline >= stream.subscription.end:
             return
-        may_merge = stream.subscription.role == 'group' or stream.during(0, deadline, *STARTS)
+        may_merge = stream.subscription.role == 'group' or stream.during(first.time, deadline, *STARTS)
         copies = stream.copies if deadline > due and may_merge else episode.copies
         if any(first.time + stream.job.time <= copy.time <= deadline for copy in copies):
             return
         # The broker does not say for which subscription a copy has left (docs/broker.md, F39).
         elsewhere = offer.number in stream.subscription.received and not episode.copies
-        if elsewhere and not stream.job.time and stream.during(offer.time, offer.time, Fault.FULL):
+        if elsewhere and not stream.job.time and stream.during(offer.time, offer.time, Fault.DROPPED):
             return
-        if not offer.is_replay and not may_lose_alarm(stream, offer, deadline):
+        is_unsaved = stream.during(offer.time, due, Fault.UNSAVED)
+        if not offer.is_replay and not is_unsaved and not may_lose_alarm(stream, offer, deadline):
             yield Breach(3 if stream.job.kind == 'silent' else 2, 'an alarm does not arrive', stream, offer)
             return
 
@@ -344,7 +361,7 @@ def check_alarm_is_true(stream: Stream, episode: Episode) -> Iterator[Breach]:
     for i, copy in enumerate(episode.copies):
         if not episode.has_lasted(stream.job.time, copy.time):
             yield Breach(2, 'a false alarm', stream, copy.offer)
-        elif i > 0 and not stream.excuse_repeat(start, copy.time):
+        elif i > 0 and not stream.excuse_repeat(episode.copies[i - 1].offer, start, copy.time):
             yield Breach(2, 'an alarm is repeated without cause', stream, copy.offer)
 
 

@@ -14,6 +14,8 @@ class Fault(Enum):
     SLOW = 'the client does not read'
     BROKEN = 'the connection is dead'
     FULL = 'the queue may be full'
+    DROPPED = 'the queue may be full, and the broker has logged that it drops messages'
+    UNSAVED = 'the broker will crash without having saved what it writes to this connection'
     DENIED = 'the ACL denies the topic'
     SUBSCRIBE = 'the client subscribes again'
     RELOAD = 'SIGHUP'

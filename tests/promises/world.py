@@ -25,7 +25,11 @@ class Client:
     connection: Connection | None = None
     absence: list[Trouble] = field(default_factory=list)  # these end when it reads again
     backlog: int = 0  # messages during the absence
+    is_dropping: bool = False  # the broker has said so since the client last connected
     unreleased: set[bytes] = field(default_factory=set)  # Connection.take
+
+    def may_get(self, m: Message) -> bool:
+        return m.topic == 'noise' or any(s.job.covers(m.topic) and (m.is_empty or s.job.truth(m)) for s in self.subscriptions)
 
 
 class World:
@@ -92,6 +96,14 @@ class World:
                     quiet_turns = 0
                     for received in connection.take(client.unreleased):
                         self.receive(client, received)
+        self.record_drops()
+
+    def record_drops(self) -> None:
+        for name in self.broker.newly_dropping():
+            self.clients[name].is_dropping = True
+        for client in self.clients.values():
+            if client.is_dropping and any(t.fault is Fault.FULL and t.end >= self.now for t in client.troubles):
+                self.add_trouble(client, Fault.DROPPED)
 
     def receive(self, client: Client, received: Received) -> None:
         if received.topic.startswith(NOTES):
@@ -127,16 +139,19 @@ class World:
         client.absence.append(Trouble(fault, self.now))
         client.troubles.append(client.absence[-1])
 
+    def add_trouble(self, client: Client, fault: Fault) -> None:
+        """It lasts until the client reads again."""
+        if not client.absence:
+            client.troubles.append(Trouble(fault, self.now, self.now))
+        elif all(trouble.fault is not fault for trouble in client.absence):
+            self.begin_absence(client, fault)
+
     def count_queued(self, client: Client, offered: int) -> None:
         """Record it if the client's queue could be full after `offered` more messages for each subscription."""
         if client.absence:
             client.backlog += offered
-        if max(offered, client.backlog) * len(client.subscriptions) <= self.history.queue:
-            return
-        if not client.absence:
-            client.troubles.append(Trouble(Fault.FULL, self.now, self.now))
-        elif all(trouble.fault is not Fault.FULL for trouble in client.absence):
-            self.begin_absence(client, Fault.FULL)
+        if max(offered, client.backlog) * len(client.subscriptions) > self.history.queue:
+            self.add_trouble(client, Fault.FULL)
 
     # ---- steps of devices and clocks ----
 
@@ -156,7 +171,7 @@ class World:
             for subscription in client.subscriptions:
                 subscription.offers += offers
         for client in self.clients.values():
-            self.count_queued(client, len(offers))
+            self.count_queued(client, sum(map(client.may_get, messages)))
         self.send(offers)
 
     def send(self, offers: list[Offer]) -> None:
@@ -212,6 +227,7 @@ class World:
     # ---- steps of clients ----
 
     def connect(self, client: Client) -> Connection:
+        client.is_dropping = False
         client.connection = Connection(self.broker.address, client.name, 'reader', client.subscriber.window)
         return client.connection
 
@@ -379,12 +395,22 @@ class World:
         self.broker.fail_to_start()
         self.start_again(Fault.RESTART)
 
-    def kill(self) -> None:
-        """The broker has just saved its own data: no plugin can make up for lost sessions and queues."""
+    def kill(self, *messages: Message) -> None:
+        """The broker has saved its sessions and retained messages: no plugin can make up for their loss. But after that save,
+        `messages` come and timers end."""
         if self.history.store == 'mosquitto.db':
             self.broker.process.send_signal(signal.SIGUSR1)
         elif self.set_back:
             self.step_clock(self.set_back)  # persist-sqlite saves nothing until then (docs/broker.md, F32)
         self.settle()
+        saved = self.now
+        if messages:
+            self.now += 1
+            self.publish(*messages)
+            self.settle()
+            self.wait(TIME + 2 * STRIDE)
+        for client in self.clients.values():
+            if messages and client.connection and client.absence and self.history.store == 'mosquitto.db':
+                client.troubles.append(Trouble(Fault.UNSAVED, saved, self.now))
         self.broker.kill()
         self.start_again(Fault.KILL)
