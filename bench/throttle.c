@@ -88,7 +88,7 @@ __attribute__((noinline)) static bool bench_message(struct row *row, int i) {
         .payload_bytes = row->payload_bytes,
         .content = row->message,
         .own = row->payload,
-        .copy_bytes = row->payload_bytes + 1,
+        .deferred_bytes = row->payload_bytes + 1,
     };
     return throttle_take(row->throttle, &message, truth, 1000) == THROTTLE_DELIVER;
 }

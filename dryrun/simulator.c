@@ -4,14 +4,14 @@
 #include "filter/base/hash.h"
 #include "filter/host.h"
 
-static void receive_early(void *user, const struct throttle_ticket *ticket, void *copy) {
+static void receive_early(void *user, const struct throttle_ticket *ticket, void *deferred) {
     struct simulator *simulator = user;
     const char *reason = simulator->reason_to_free;
     if (!ticket->is_repeat) {
-        simulator->receiver.receive(simulator->receiver.user, copy, simulator->now_ms);
+        simulator->receiver.receive(simulator->receiver.user, deferred, simulator->now_ms);
     }
     simulator->reason_to_free = THROTTLE_REASON_WHEN_DUE;
-    simulator->receiver.free(copy);
+    simulator->receiver.free(deferred);
     simulator->reason_to_free = reason;
 }
 
@@ -64,10 +64,10 @@ void simulator_advance(struct simulator *simulator, uint64_t now_ms) {
     }
     simulator->reason_to_free = THROTTLE_REASON_WHEN_DUE;
     for (uint64_t due_ms; (due_ms = simulator_next_ms(simulator)) < simulator->now_ms;) {
-        void *copy = throttle_due(simulator->throttle, due_ms);
-        if (copy != NULL) {
-            receiver->receive(receiver->user, copy, due_ms);
-            receiver->free(copy);
+        void *deferred = throttle_due(simulator->throttle, due_ms);
+        if (deferred != NULL) {
+            receiver->receive(receiver->user, deferred, due_ms);
+            receiver->free(deferred);
         }
     }
 }

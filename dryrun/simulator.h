@@ -21,8 +21,8 @@ struct simulator_settings {
 /* How the caller keeps and receives deferred messages. */
 struct simulator_receiver {
     void *(*copy)(const void *own); /* of simulator_message.own; NULL: out of memory */
-    void (*free)(void *copy);
-    void (*receive)(void *user, void *copy, uint64_t at_ms); /* `copy` is borrowed */
+    void (*free)(void *deferred);
+    void (*receive)(void *user, void *deferred, uint64_t at_ms); /* `deferred` is borrowed */
     void *user;
 };
 

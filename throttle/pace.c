@@ -37,14 +37,14 @@ static bool is_event(const struct throttle *throttle, const struct record *recor
 }
 
 /* Whether a message lacks the `changed` fields of a deferred message, and has no other value that differs from it. */
-static bool is_unrelated(const struct throttle *throttle, const struct deferred *deferred,
+static bool is_unrelated(const struct throttle *throttle, const struct deferral *deferral,
                          const struct sample *sample) {
     if (!throttle->delivery->has_changed || throttle->delivery->has_partial) {
         return false;
     }
     for (size_t i = 0; i < throttle->records.n_words; i++) {
-        bool is_in_both = sample->words[i] != WORD_MISSING && deferred->words[i] != WORD_MISSING;
-        if (is_in_both && (i < throttle->n_changed || sample->words[i] != deferred->words[i])) {
+        bool is_in_both = sample->words[i] != WORD_MISSING && deferral->words[i] != WORD_MISSING;
+        if (is_in_both && (i < throttle->n_changed || sample->words[i] != deferral->words[i])) {
             return false;
         }
     }
@@ -54,24 +54,24 @@ static bool is_unrelated(const struct throttle *throttle, const struct deferred 
 /* Whether the only deferred message of a record can arrive after a new one. A mirror would then retain the older. */
 static bool may_overtake(const struct throttle *throttle, const struct record *record,
                          const struct throttle_message *message, const struct sample *sample) {
-    const struct deferred *deferred = record->deferred;
-    return deferred->newer == NULL && !(deferred->is_mirrored && message->is_mirrored) &&
-           is_unrelated(throttle, deferred, sample);
+    const struct deferral *deferral = record->deferral;
+    return deferral->newer == NULL && !(deferral->is_mirrored && message->is_mirrored) &&
+           is_unrelated(throttle, deferral, sample);
 }
 
 /* ---- deferred messages ------------------------------------------------------------------------------------------- */
 
 void *pace_take_due(struct throttle *throttle, struct record *record,
                     struct throttle_ticket *ticket_out, uint64_t now_ms) {
-    const struct deferred *deferred = record->deferred;
-    *ticket_out = due_ticket(throttle, record->key, deferred->fields);
-    ticket_out->is_mirrored = deferred->is_mirrored;
+    const struct deferral *deferral = record->deferral;
+    *ticket_out = due_ticket(throttle, record->key, deferral->fields);
+    ticket_out->is_mirrored = deferral->is_mirrored;
     /* a restored message has no values if it could not be read */
-    if (has_changed(throttle, record, deferred->words, deferred->is_mirrored, now_ms) ||
-        !has_any(deferred->words, throttle->n_changed)) {
+    if (has_changed(throttle, record, deferral->words, deferral->is_mirrored, now_ms) ||
+        !has_any(deferral->words, throttle->n_changed)) {
         COUNT(throttle, late);
-        remember(throttle, record, deferred->words, deferred->is_losable, now_ms);
-        record->is_mirrored = deferred->is_mirrored;
+        remember(throttle, record, deferral->words, deferral->is_losable, now_ms);
+        record->is_mirrored = deferral->is_mirrored;
     } else {
         COUNT(throttle, unchanged);
         ticket_out->is_repeat = true;
@@ -81,16 +81,16 @@ void *pace_take_due(struct throttle *throttle, struct record *record,
 
 static void send_oldest(struct throttle *throttle, struct record *record, uint64_t now_ms) {
     struct throttle_ticket ticket;
-    void *copy = pace_take_due(throttle, record, &ticket, now_ms);
-    throttle->send_early(throttle->user, &ticket, copy);
+    void *deferred = pace_take_due(throttle, record, &ticket, now_ms);
+    throttle->send_early(throttle->user, &ticket, deferred);
 }
 
 void pace_release_topic(struct throttle *throttle, uint64_t topic, uint64_t now_ms) {
     struct records *records = &throttle->records;
     for (struct record *record = records_find_topic(records, topic); record != NULL;
          record = records_next_of_topic(records, record)) {
-        if (record->deferred != NULL) {
-            record->deferred->due_ms = 0; /* the heap puts them in their order */
+        if (record->deferral != NULL) {
+            record->deferral->due_ms = 0; /* the heap puts them in their order */
             records_move(records, record, PLACE_TIMED);
         }
     }
@@ -100,13 +100,13 @@ void pace_release_topic(struct throttle *throttle, uint64_t topic, uint64_t now_
 }
 
 /* A message that is delivered now replaces a deferred one. Those with other fields arrive before it. */
-static void replace_deferred(struct throttle *throttle, struct record *record,
+static void replace_deferral(struct throttle *throttle, struct record *record,
                              const struct throttle_message *message, const struct sample *sample,
                              uint64_t now_ms) {
-    while (record->deferred != NULL) {
-        if (place_for(throttle, record, message, sample) == &record->deferred &&
+    while (record->deferral != NULL) {
+        if (place_for(throttle, record, message, sample) == &record->deferral &&
             (sample->fields == THROTTLE_ALL_FIELDS ||
-             !is_unrelated(throttle, record->deferred, sample))) {
+             !is_unrelated(throttle, record->deferral, sample))) {
             throttle->ticket.is_owed = true;
             throttle->records.host->free(records_take(&throttle->records, record));
         } else {
@@ -116,18 +116,18 @@ static void replace_deferred(struct throttle *throttle, struct record *record,
 }
 
 /* A birth or death replaces nothing: the last values before it arrive first. */
-static void release_deferred(struct throttle *throttle, struct record *record, uint64_t now_ms) {
-    while (record->deferred != NULL) {
+static void release_deferral(struct throttle *throttle, struct record *record, uint64_t now_ms) {
+    while (record->deferral != NULL) {
         struct throttle_ticket ticket;
-        void *copy = pace_take_due(throttle, record, &ticket, now_ms);
+        void *deferred = pace_take_due(throttle, record, &ticket, now_ms);
         ticket.is_event = true;
-        throttle->send_early(throttle->user, &ticket, copy);
+        throttle->send_early(throttle->user, &ticket, deferred);
     }
 }
 
-static size_t count_deferred(const struct record *record) {
+static size_t count_deferral(const struct record *record) {
     size_t n = 0;
-    for (const struct deferred *each = record->deferred; each != NULL; each = each->newer) {
+    for (const struct deferral *each = record->deferral; each != NULL; each = each->newer) {
         n++;
     }
     return n;
@@ -137,18 +137,18 @@ static size_t count_deferred(const struct record *record) {
 static bool defer(struct throttle *throttle, struct record *record,
                   const struct throttle_message *message, const struct sample *sample,
                   uint64_t now_ms) {
-    bool joins_others = throttle->delivery->has_partial && record->deferred != NULL;
+    bool joins_others = throttle->delivery->has_partial && record->deferral != NULL;
     /* an event may have begun a later interval since the older message came */
-    uint64_t due_ms = record->deferred != NULL ? record->deferred->due_ms : record->until_ms;
+    uint64_t due_ms = record->deferral != NULL ? record->deferral->due_ms : record->until_ms;
     if (!defer_until(throttle, record, message, sample, due_ms)) {
         return false;
     }
     const struct records *records = &throttle->records;
-    if (records->subscriber != NULL && record->deferred->newer == NULL && !message->is_replay) {
-        peers_add(&records->host->peers, record->deferred, message, records->subscriber,
+    if (records->subscriber != NULL && record->deferral->newer == NULL && !message->is_replay) {
+        peers_add(&records->host->peers, record->deferral, message, records->subscriber,
                   throttle->filter);
     }
-    if (joins_others && count_deferred(record) > MAX_SHAPES) {
+    if (joins_others && count_deferral(record) > MAX_SHAPES) {
         send_oldest(throttle, record, now_ms);
     }
     return true;
@@ -159,8 +159,8 @@ static bool defer(struct throttle *throttle, struct record *record,
 static enum throttle_answer deliver(struct throttle *throttle, struct record *record,
                                     const struct throttle_message *message,
                                     const struct sample *sample, uint64_t now_ms) {
-    if (record->deferred != NULL && !may_overtake(throttle, record, message, sample)) {
-        replace_deferred(throttle, record, message, sample, now_ms);
+    if (record->deferral != NULL && !may_overtake(throttle, record, message, sample)) {
+        replace_deferral(throttle, record, message, sample, now_ms);
     }
     remember(throttle, record, sample->words, message->is_losable, now_ms);
     record->is_mirrored = message->is_mirrored;
@@ -171,11 +171,11 @@ static enum throttle_answer deliver(struct throttle *throttle, struct record *re
 static bool must_defer(const struct throttle *throttle, const struct record *record,
                        const struct throttle_message *message, const struct sample *sample,
                        uint64_t now_ms) {
-    if (record->deferred == NULL) {
+    if (record->deferral == NULL) {
         return is_running(throttle, record, now_ms) && !throttle->is_ending;
     }
     return has_interval(throttle, record) &&
-           (record->deferred->newer != NULL || !is_unrelated(throttle, record->deferred, sample) ||
+           (record->deferral->newer != NULL || !is_unrelated(throttle, record->deferral, sample) ||
             has_changed(throttle, record, sample->words, message->is_mirrored, now_ms));
 }
 
@@ -196,7 +196,7 @@ static enum throttle_answer pace(struct throttle *throttle, struct record *recor
     }
     COUNT(throttle, unchanged);
     throttle->ticket.is_repeat = true;
-    if (throttle->records.is_evictable && record->deferred == NULL) {
+    if (throttle->records.is_evictable && record->deferral == NULL) {
         records_move(&throttle->records, record, PLACE_IDLE); /* evict it last */
     }
     return THROTTLE_DROP;
@@ -204,20 +204,20 @@ static enum throttle_answer pace(struct throttle *throttle, struct record *recor
 
 /* Whether a retained message that is replayed may be older than the deferred one. */
 static bool is_replay_outdated(const struct throttle *throttle, const struct record *record) {
-    const struct deferred *deferred = record == NULL ? NULL : record->deferred;
-    while (deferred != NULL && deferred->newer != NULL) {
-        deferred = deferred->newer;
+    const struct deferral *deferral = record == NULL ? NULL : record->deferral;
+    while (deferral != NULL && deferral->newer != NULL) {
+        deferral = deferral->newer;
     }
-    return deferred != NULL && !deferred->is_replay &&
-           (!deferred->is_retained || throttle->records.has_topics);
+    return deferral != NULL && !deferral->is_replay &&
+           (!deferral->is_retained || throttle->records.has_topics);
 }
 
 static bool defers_retained(const struct record *record) {
-    const struct deferred *deferred = record->deferred;
-    while (deferred != NULL && !deferred->is_retained) {
-        deferred = deferred->newer;
+    const struct deferral *deferral = record->deferral;
+    while (deferral != NULL && !deferral->is_retained) {
+        deferral = deferral->newer;
     }
-    return deferred != NULL;
+    return deferral != NULL;
 }
 
 /* The payload is unreadable. Deliver it after the key's deferred messages, and treat the next as changed. */
@@ -228,7 +228,7 @@ static enum throttle_answer take_unreadable(struct throttle *throttle, struct re
     throttle->ticket.fields = sample->fields;
     throttle->ticket.is_event = throttle->delivery->has_partial;
     if (record != NULL) {
-        replace_deferred(throttle, record, message, sample, now_ms);
+        replace_deferral(throttle, record, message, sample, now_ms);
         record->is_delivered = false;
     }
     return THROTTLE_DELIVER;
@@ -241,8 +241,8 @@ enum throttle_answer pace_take(struct throttle *throttle, struct throttle_messag
         /* A mirror needs the retained message too. What is deferred follows it. */
         return message->is_mirrored && !defers_retained(record) ? THROTTLE_DELIVER : THROTTLE_DROP;
     }
-    if (record != NULL && record->deferred != NULL && skips_interval(throttle, message)) {
-        release_deferred(throttle, record, now_ms);
+    if (record != NULL && record->deferral != NULL && skips_interval(throttle, message)) {
+        release_deferral(throttle, record, now_ms);
     }
     if (!is_readable || !sample_values(throttle->filter, throttle->records.host, message, sample)) {
         return take_unreadable(throttle, record, message, sample, now_ms);

@@ -4,7 +4,7 @@
 /* ---- links ------------------------------------------------------------------------------------------------------- */
 
 /* Either may be NULL. */
-static void join(struct deferred *first, struct deferred *second) {
+static void join(struct deferral *first, struct deferral *second) {
     if (first != NULL) {
         peer_of(first)->next = second;
     }
@@ -13,7 +13,7 @@ static void join(struct deferred *first, struct deferred *second) {
     }
 }
 
-static bool has_deferred_for(const struct throttle_peers *peers, const struct sf_filter *filter) {
+static bool has_deferral_for(const struct throttle_peers *peers, const struct sf_filter *filter) {
     for (size_t i = 0; i < peers->n_filters; i++) {
         if (peers->filters[i] == filter) {
             return true;
@@ -22,69 +22,69 @@ static bool has_deferred_for(const struct throttle_peers *peers, const struct sf
     return false;
 }
 
-void peers_add(struct throttle_peers *peers, struct deferred *deferred,
+void peers_add(struct throttle_peers *peers, struct deferral *deferral,
                const struct throttle_message *message, const void *subscriber,
                const struct sf_filter *filter) {
-    struct peer *peer = peer_of(deferred);
+    struct peer *peer = peer_of(deferral);
     if (peers->number != message->number) {
         peers->number = message->number;
         peers->n_filters = 0;
-    } else if (peers->last != NULL && peers->last != deferred && peers->last != peer->prev) {
+    } else if (peers->last != NULL && peers->last != deferral && peers->last != peer->prev) {
         join(peer->prev, NULL);
         join(NULL, peer_of(peers->last)->next);
-        join(peers->last, deferred);
+        join(peers->last, deferral);
     }
-    if (peers->n_filters < THROTTLE_PEER_FILTERS && !has_deferred_for(peers, filter)) {
+    if (peers->n_filters < THROTTLE_PEER_FILTERS && !has_deferral_for(peers, filter)) {
         peers->filters[peers->n_filters++] = filter;
     }
     peer->subscriber = subscriber;
     peer->filter = filter;
-    peers->last = deferred;
+    peers->last = deferral;
 }
 
-void peers_remove(struct throttle_peers *peers, struct deferred *deferred) {
-    const struct peer *peer = peer_of(deferred);
+void peers_remove(struct throttle_peers *peers, struct deferral *deferral) {
+    const struct peer *peer = peer_of(deferral);
     join(peer->prev, peer->next);
-    if (peers->last == deferred) {
+    if (peers->last == deferral) {
         peers->last = NULL;
     }
 }
 
 /* ---- replacing --------------------------------------------------------------------------------------------------- */
 
-/* Whether `message` can replace `deferred` by changing only `copy` and `order`. is_losable is ignored: it matters only to
+/* Whether `message` can replace `deferral` by changing only its message and `order`. is_losable is ignored: it matters only to
  * throttles that compare values. Most payloads vary a little in size, so the new one may be slightly smaller. The old
  * size then stays charged, because updating the budgets would take two more cache misses. */
-static bool is_alike(const struct deferred *deferred, const struct throttle_message *message) {
-    return deferred->is_retained == message->is_retained &&
-           message->copy_bytes <= deferred->bytes &&
-           deferred->bytes - message->copy_bytes <= deferred->bytes / 8;
+static bool is_alike(const struct deferral *deferral, const struct throttle_message *message) {
+    return deferral->is_retained == message->is_retained &&
+           message->deferred_bytes <= deferral->bytes &&
+           deferral->bytes - message->deferred_bytes <= deferral->bytes / 8;
 }
 
 bool throttle_replace(struct throttle_host *host, const struct throttle_message *message,
                       const void *subscriber) {
     struct throttle_peers *peers = &host->peers;
     bool has_begun = peers->number == message->number && peers->last != NULL;
-    struct deferred *deferred = has_begun ? peer_of(peers->last)->next : NULL;
-    if (deferred == NULL) {
+    struct deferral *deferral = has_begun ? peer_of(peers->last)->next : NULL;
+    if (deferral == NULL) {
         return false;
     }
-    const struct peer *peer = peer_of(deferred);
-    if (peer->subscriber != subscriber || !has_deferred_for(peers, peer->filter) ||
-        deferred->order <= peers->forgotten || !is_alike(deferred, message)) {
+    const struct peer *peer = peer_of(deferral);
+    if (peer->subscriber != subscriber || !has_deferral_for(peers, peer->filter) ||
+        deferral->order <= peers->forgotten || !is_alike(deferral, message)) {
         return false;
     }
     if (peer->next != NULL) { /* load it while the host moves on to its next subscriber */
-        __builtin_prefetch(&peer->next->copy);
+        __builtin_prefetch(&peer->next->message);
         __builtin_prefetch(&peer_of(peer->next)->filter);
     }
-    void *copy = host->copy(message->own);
-    if (copy == NULL) {
+    void *deferred = host->copy(message->own);
+    if (deferred == NULL) {
         return false;
     }
-    host->free(deferred->copy);
-    deferred->copy = copy;
-    deferred->order = ++host->last_order;
-    peers->last = deferred;
+    host->free(deferral->message);
+    deferral->message = deferred;
+    deferral->order = ++host->last_order;
+    peers->last = deferral;
     return true;
 }

@@ -14,28 +14,28 @@
 #ifndef THROTTLE_PEERS_H
 #define THROTTLE_PEERS_H
 
-#include "throttle/deferred.h"
+#include "throttle/deferral.h"
 #include "throttle/throttle.h"
 
-/* Stored in deferred.words, which is unused because throttles with peers compare no values. */
+/* Stored in deferral.words, which is unused because throttles with peers compare no values. */
 struct peer {
-    struct deferred *next;
+    struct deferral *next;
     const void *subscriber; /* NULL: only throttle_take may replace it */
     const struct sf_filter *filter;
-    struct deferred *prev;
+    struct deferral *prev;
 };
 
-static inline struct peer *peer_of(struct deferred *deferred) {
-    return (struct peer *)deferred->words;
+static inline struct peer *peer_of(struct deferral *deferral) {
+    return (struct peer *)deferral->words;
 }
 
-/* Link `deferred` as the next peer, after throttle_take has stored `message` in it. It must be the only deferred
+/* Link `deferral` as the next peer, after throttle_take has stored `message` in it. It must be the only deferred
  * message of its record. */
-void peers_add(struct throttle_peers *peers, struct deferred *deferred,
+void peers_add(struct throttle_peers *peers, struct deferral *deferral,
                const struct throttle_message *message, const void *subscriber,
                const struct sf_filter *filter);
 
-/* Call this before `deferred` is freed. */
-void peers_remove(struct throttle_peers *peers, struct deferred *deferred);
+/* Call this before `deferral` is freed. */
+void peers_remove(struct throttle_peers *peers, struct deferral *deferral);
 
 #endif

@@ -23,14 +23,14 @@ static size_t record_size(const struct records *records) {
            records->n_comparison_words * sizeof(uint64_t);
 }
 
-static size_t deferred_size(const struct records *records) {
-    return sizeof(struct deferred) +
+static size_t deferral_size(const struct records *records) {
+    return sizeof(struct deferral) +
            (records->subscriber != NULL ? sizeof(struct peer) : words_bytes(records));
 }
 
 /* What a deferred message costs all clients together. */
 static size_t common_bytes(const struct records *records, size_t bytes) {
-    return records->host->shares_copies && bytes > 0 ? deferred_size(records) : bytes;
+    return records->host->shares_messages && bytes > 0 ? deferral_size(records) : bytes;
 }
 
 static bool has_room(const struct throttle_budget *budget, size_t more, size_t less) {
@@ -54,7 +54,7 @@ static void use_bytes(struct records *records, size_t more, size_t less) {
     records->waiting_bytes += more - less;
 }
 
-static void count_deferred(struct records *records, uint64_t more, uint64_t less) {
+static void count_deferral(struct records *records, uint64_t more, uint64_t less) {
     records->counts.waiting += more - less;
     records->budget->counts.waiting += more - less;
     records->host->all.counts.waiting += more - less;
@@ -261,8 +261,8 @@ static bool is_before(const struct record *a, const struct record *b) {
 }
 
 static void set_heap_key(struct record *record) {
-    record->heap_ms = record->deferred->due_ms;
-    record->heap_order = record->deferred->order;
+    record->heap_ms = record->deferral->due_ms;
+    record->heap_order = record->deferral->order;
 }
 
 static void put(struct records *records, uint32_t at, struct record *record) {
@@ -296,7 +296,7 @@ static void sink(struct records *records, uint32_t at, struct record *record) {
 
 /* Most messages replace one that is due at the same time. The heap learns their order only here. */
 struct record *records_first(struct records *records) {
-    while (records->heap[0]->heap_order != records->heap[0]->deferred->order) {
+    while (records->heap[0]->heap_order != records->heap[0]->deferral->order) {
         set_heap_key(records->heap[0]);
         sink(records, 0, records->heap[0]);
     }
@@ -344,7 +344,7 @@ void records_move(struct records *records, struct record *record, enum place pla
         unlist(records, record);
         set_heap_key(record);
         rise(records, records->n_timed++, record);
-    } else if (record->heap_ms != record->deferred->due_ms) {
+    } else if (record->heap_ms != record->deferral->due_ms) {
         set_heap_key(record);
         rise(records, record->place - PLACE_TIMED, record);
         sink(records, record->place - PLACE_TIMED, record);
@@ -422,115 +422,115 @@ void records_set_budget(struct records *records, struct throttle_budget *budget)
 /* ---- deferred messages ------------------------------------------------------------------------------------------- */
 
 /* NULL: out of memory. */
-static struct deferred *new_deferred(struct records *records) {
-    return reserve(records) ? calloc(1, deferred_size(records)) : NULL;
+static struct deferral *new_deferral(struct records *records) {
+    return reserve(records) ? calloc(1, deferral_size(records)) : NULL;
 }
 
-/* Store a message in `deferred`, instead of the one that is there. False: a limit is reached. */
+/* Store a message in `deferral`, instead of the one that is there. False: a limit is reached. */
 static bool keep_copy(struct records *records, const struct throttle_message *message,
-                      struct deferred *deferred) {
-    bool fits = may_use_bytes(records, message->copy_bytes, deferred->bytes);
-    void *copy = fits ? records->host->copy(message->own) : NULL;
-    if (copy == NULL) {
+                      struct deferral *deferral) {
+    bool fits = may_use_bytes(records, message->deferred_bytes, deferral->bytes);
+    void *deferred = fits ? records->host->copy(message->own) : NULL;
+    if (deferred == NULL) {
         return false;
     }
-    if (deferred->copy != NULL) {
-        records->host->free(deferred->copy);
+    if (deferral->message != NULL) {
+        records->host->free(deferral->message);
     }
-    use_bytes(records, message->copy_bytes, deferred->bytes);
-    deferred->copy = copy;
-    deferred->bytes = message->copy_bytes;
-    deferred->is_losable = message->is_losable;
-    deferred->is_retained = message->is_retained;
-    deferred->is_mirrored = message->is_mirrored;
-    deferred->is_replay = message->is_replay;
+    use_bytes(records, message->deferred_bytes, deferral->bytes);
+    deferral->message = deferred;
+    deferral->bytes = message->deferred_bytes;
+    deferral->is_losable = message->is_losable;
+    deferral->is_retained = message->is_retained;
+    deferral->is_mirrored = message->is_mirrored;
+    deferral->is_replay = message->is_replay;
     return true;
 }
 
 /* Move the message at `place` to the end of its list. */
-static void make_newest(struct deferred **place) {
-    struct deferred *deferred = *place;
-    *place = deferred->newer;
+static void make_newest(struct deferral **place) {
+    struct deferral *deferral = *place;
+    *place = deferral->newer;
     while (*place != NULL) {
         place = &(*place)->newer;
     }
-    deferred->newer = NULL;
-    *place = deferred;
+    deferral->newer = NULL;
+    *place = deferral;
 }
 
-bool records_defer(struct records *records, struct record *record, struct deferred **place,
+bool records_defer(struct records *records, struct record *record, struct deferral **place,
                    const struct throttle_message *message, uint64_t fields, const uint64_t *words,
                    uint64_t due_ms) {
     bool is_new = *place == NULL;
-    struct deferred *deferred = is_new ? new_deferred(records) : *place;
-    if (deferred == NULL || !keep_copy(records, message, deferred)) {
-        free(is_new ? deferred : NULL);
+    struct deferral *deferral = is_new ? new_deferral(records) : *place;
+    if (deferral == NULL || !keep_copy(records, message, deferral)) {
+        free(is_new ? deferral : NULL);
         return false;
     }
-    count_deferred(records, is_new ? 1 : 0, 0);
-    *place = deferred;
+    count_deferral(records, is_new ? 1 : 0, 0);
+    *place = deferral;
     if (records->subscriber != NULL) {
-        peer_of(record->deferred)->subscriber = NULL; /* until peers_add */
+        peer_of(record->deferral)->subscriber = NULL; /* until peers_add */
     }
-    if (deferred->newer != NULL) {
+    if (deferral->newer != NULL) {
         make_newest(place);
     }
-    deferred->fields = fields;
-    memcpy(deferred->words, words, words_bytes(records));
-    record->deferred->due_ms = due_ms;
-    record->deferred->order = ++records->host->last_order;
+    deferral->fields = fields;
+    memcpy(deferral->words, words, words_bytes(records));
+    record->deferral->due_ms = due_ms;
+    record->deferral->order = ++records->host->last_order;
     records_move(records, record, PLACE_TIMED);
     return true;
 }
 
 void *records_take(struct records *records, struct record *record) {
-    struct deferred *oldest = record->deferred;
-    void *copy = oldest->copy;
+    struct deferral *oldest = record->deferral;
+    void *deferred = oldest->message;
     use_bytes(records, 0, oldest->bytes);
-    count_deferred(records, 0, 1);
+    count_deferral(records, 0, 1);
     if (oldest->newer == NULL) {
         records_move(records, record, PLACE_IDLE);
     } else {
         oldest->newer->due_ms = oldest->due_ms;
         oldest->newer->order = oldest->order;
     }
-    record->deferred = oldest->newer;
+    record->deferral = oldest->newer;
     if (records->subscriber != NULL) {
         peers_remove(&records->host->peers, oldest);
     }
     free(oldest);
-    return copy;
+    return deferred;
 }
 
 void records_drop(struct records *records, struct record *record) {
-    while (record->deferred != NULL) {
+    while (record->deferral != NULL) {
         records->host->free(records_take(records, record));
     }
 }
 
 /* Give an idle record the same messages as a list has. False: a limit is reached. */
-static bool copy_deferred(struct records *records, struct record *record,
-                          const struct deferred *original, void *(*share)(void *copy)) {
-    for (struct deferred **end = &record->deferred; original != NULL; original = original->newer) {
-        struct deferred *deferred =
-            may_use_bytes(records, original->bytes, 0) ? new_deferred(records) : NULL;
-        if (deferred == NULL) {
+static bool copy_deferrals(struct records *records, struct record *record,
+                           const struct deferral *original, void *(*share)(void *deferred)) {
+    for (struct deferral **end = &record->deferral; original != NULL; original = original->newer) {
+        struct deferral *deferral =
+            may_use_bytes(records, original->bytes, 0) ? new_deferral(records) : NULL;
+        if (deferral == NULL) {
             return false;
         }
-        memcpy(deferred, original, sizeof *deferred + words_bytes(records));
-        deferred->copy = share(deferred->copy);
-        deferred->newer = NULL;
-        *end = deferred;
-        end = &deferred->newer;
-        use_bytes(records, deferred->bytes, 0);
-        count_deferred(records, 1, 0);
+        memcpy(deferral, original, sizeof *deferral + words_bytes(records));
+        deferral->message = share(deferral->message);
+        deferral->newer = NULL;
+        *end = deferral;
+        end = &deferral->newer;
+        use_bytes(records, deferral->bytes, 0);
+        count_deferral(records, 1, 0);
         records_move(records, record, PLACE_TIMED);
     }
     return true;
 }
 
 struct record *records_add_copy(struct records *records, struct record *original,
-                                void *(*share)(void *copy)) {
+                                void *(*share)(void *deferred)) {
     /* no eviction: it could hit the original */
     bool fits = records->budget->n_topics < records->budget->max_topics &&
                 records->host->all.n_topics < records->host->all.max_topics;
@@ -539,9 +539,9 @@ struct record *records_add_copy(struct records *records, struct record *original
         return NULL;
     }
     memcpy(record, original, record_size(records));
-    record->deferred = NULL;
+    record->deferral = NULL;
     insert(records, record, topic_of(records, original));
-    if (!copy_deferred(records, record, original->deferred, share)) {
+    if (!copy_deferrals(records, record, original->deferral, share)) {
         records_remove(records, record);
         return NULL;
     }

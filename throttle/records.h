@@ -8,7 +8,7 @@
 #ifndef THROTTLE_RECORDS_H
 #define THROTTLE_RECORDS_H
 
-#include "throttle/deferred.h"
+#include "throttle/deferral.h"
 #include "throttle/throttle.h"
 
 /* There may be a million of these. 64 bytes, 8 for each value, and 24 more with per:. */
@@ -21,11 +21,11 @@ struct record {
             struct record *newer;
         };
         struct {                 /* if it is timed: what the heap is sorted by */
-            uint64_t heap_ms;    /* deferred->due_ms */
-            uint64_t heap_order; /* deferred->order, or an earlier value of it (records_first) */
+            uint64_t heap_ms;    /* deferral->due_ms */
+            uint64_t heap_order; /* deferral->order, or an earlier value of it (records_first) */
         };
     };
-    struct deferred *deferred; /* the oldest; NULL: none */
+    struct deferral *deferral; /* the oldest; NULL: none */
     uint64_t until_ms;         /* every: the interval ends */
     uint64_t delivered_ms;     /* the last one */
     unsigned epoch : 27;       /* of the throttle at that time; 0: nothing was delivered */
@@ -90,7 +90,7 @@ SF_MUST_CHECK struct record *records_add(struct records *records, uint64_t key, 
 
 /* Add a copy of a record of another table. NULL: a limit is reached. */
 SF_MUST_CHECK struct record *records_add_copy(struct records *records, struct record *original,
-                                              void *(*share)(void *copy));
+                                              void *(*share)(void *deferred));
 
 /* The last message of a record had the topic with this hash. Only if `has_topics`. */
 void records_set_topic(struct records *records, struct record *record, uint64_t topic);
@@ -104,7 +104,7 @@ void records_remove(struct records *records, struct record *record);
 /* Defer a message with these values, as the newest. `place` is a link of the record's list: the message there is
  * replaced, or it is the end. All are due at `due_ms`. False: a limit is reached, and nothing has changed. */
 SF_MUST_CHECK bool records_defer(struct records *records, struct record *record,
-                                 struct deferred **place, const struct throttle_message *message,
+                                 struct deferral **place, const struct throttle_message *message,
                                  uint64_t fields, const uint64_t *words, uint64_t due_ms);
 
 /* Take out the oldest deferred message. After the last one the record is idle. */
@@ -113,7 +113,7 @@ SF_MUST_CHECK void *records_take(struct records *records, struct record *record)
 /* Free all deferred messages. */
 void records_drop(struct records *records, struct record *record);
 
-/* Move a record. PLACE_TIMED goes by deferred->due_ms; PLACE_IDLE: it was used just now. */
+/* Move a record. PLACE_TIMED goes by deferral->due_ms; PLACE_IDLE: it was used just now. */
 void records_move(struct records *records, struct record *record, enum place place);
 
 /* When the first record is due. One must be timed. */

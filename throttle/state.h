@@ -130,10 +130,10 @@ static inline struct record *get_record(struct throttle *throttle, struct thrott
 }
 
 /* The link to the deferred message that a new one would replace. It leads to NULL if there is none. */
-static inline struct deferred **place_for(const struct throttle *throttle, struct record *record,
+static inline struct deferral **place_for(const struct throttle *throttle, struct record *record,
                                           const struct throttle_message *message,
                                           const struct sample *sample) {
-    struct deferred **place = &record->deferred;
+    struct deferral **place = &record->deferral;
     while (*place != NULL &&
            ((*place)->is_mirrored != message->is_mirrored ||
             (throttle->delivery->has_partial && (*place)->fields != sample->fields))) {
@@ -173,7 +173,7 @@ static inline void remember(struct throttle *throttle, struct record *record, co
     record->is_delivered = true;
     record->is_losable = is_losable;
     throttle->has_losable |= is_losable;
-    if (record->deferred == NULL) {
+    if (record->deferral == NULL) {
         records_move(&throttle->records, record, PLACE_IDLE);
     }
 }

@@ -48,7 +48,7 @@ enum { THROTTLE_PEER_FILTERS = 16 };
 /* The current message's position in its list of peers (peers.h). */
 struct throttle_peers {
     uint64_t number;       /* of the message */
-    struct deferred *last; /* the peer that it was last stored in; NULL: that was freed */
+    struct deferral *last; /* the peer that it was last stored in; NULL: that was freed */
     /* last_order at the last throttle_forget. throttle_replace refuses peers that are not newer. */
     uint64_t forgotten;
     size_t n_filters;
@@ -57,11 +57,11 @@ struct throttle_peers {
 
 /* How the host keeps deferred messages. */
 struct throttle_host {
-    /* Copy the message throttle_message.own. NULL: there is no memory. */
+    /* Make a deferred message from throttle_message.own. NULL: there is no memory. */
     void *(*copy)(const void *own);
-    void (*free)(void *copy);
-    /* Subscriptions share one copy. The host adds it to all.waiting_bytes, and refuses it beyond that limit. */
-    bool shares_copies;
+    void (*free)(void *deferred);
+    /* Subscriptions share one deferred message. The host adds it to all.waiting_bytes, and refuses it beyond that limit. */
+    bool shares_messages;
     enum per_topic per_topic;
     const struct formats *formats; /* says which topics have births and deaths; NULL: none */
     struct throttle_budget all;    /* of all clients */
@@ -83,7 +83,7 @@ struct throttle_message {
     size_t payload_bytes;
     struct sf_message *content; /* with everything that filters can read */
     const void *own;            /* for throttle_host.copy */
-    size_t copy_bytes;          /* the memory that a copy takes */
+    size_t deferred_bytes;      /* the memory that it takes if it is deferred */
     uint64_t number;            /* unique and not 0; only needed after throttle_set_subscriber */
     bool is_losable;            /* a broken connection can lose it */
     bool is_retained;           /* it was published with the retain flag */
@@ -182,7 +182,7 @@ SF_MUST_CHECK void *throttle_due_or_repeat(struct throttle *throttle, uint64_t n
 /* With `partial`, per:, births and deaths, throttle_take can make older messages due, which must arrive before the new
  * one. It passes them to this function, as throttle_due_or_repeat would return them. The function must not change
  * the throttle. Set it before the first message. */
-typedef void throttle_early_fn(void *user, const struct throttle_ticket *ticket, void *copy);
+typedef void throttle_early_fn(void *user, const struct throttle_ticket *ticket, void *deferred);
 void throttle_on_early(struct throttle *throttle, throttle_early_fn *send, void *user);
 
 /* The host has sent a deferred message with this key only now, so the interval begins now. */
@@ -215,9 +215,9 @@ bool throttle_end_every(struct throttle *throttle, bool is_ending);
 void throttle_set_budget(struct throttle *throttle, struct throttle_budget *budget);
 
 /* Copy the keys of which `from` knows more, as far as the limits allow. Both have the same filter and host. `share` returns
- * another reference to a copy. */
+ * another reference to a deferred message. */
 void throttle_merge(struct throttle *throttle, const struct throttle *from,
-                    void *(*share)(void *copy));
+                    void *(*share)(void *deferred));
 
 /* ---- restarts ---------------------------------------------------------------------------------------------------- */
 
@@ -225,7 +225,7 @@ void throttle_merge(struct throttle *throttle, const struct throttle *from,
 const void *throttle_deferred(const struct throttle *throttle, uint64_t key);
 
 /* Receives a deferred message, and the time that is left until it is due. */
-typedef void throttle_save_fn(void *user, uint64_t key, const void *copy, uint64_t left_ms);
+typedef void throttle_save_fn(void *user, uint64_t key, const void *deferred, uint64_t left_ms);
 
 /* Call `save` for all deferred messages. Those of one key come in their order. */
 void throttle_save(const struct throttle *throttle, uint64_t now_ms, throttle_save_fn *save,

@@ -166,7 +166,7 @@ static bool may_be_queued(const struct pending *pending, uint64_t number) {
 }
 
 void deferred_json_write(struct deferred_lines *lines, const struct schedule *schedule,
-                         const struct saved_message *saved, uint64_t number) {
+                         const struct saved_deferral *saved, uint64_t number) {
     struct json_text *text = lines->text;
     const struct section *group = schedule->group;
     if (!sf_utf8_is_valid((struct sf_text){saved->message->text, saved->message->topic_bytes})) {

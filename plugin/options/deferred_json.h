@@ -34,7 +34,7 @@ struct deferred_lines {
 
 /* Add a line. `number` is for state_file_add_forget; 0: it has none. */
 void deferred_json_write(struct deferred_lines *lines, const struct schedule *schedule,
-                         const struct saved_message *saved, uint64_t number);
+                         const struct saved_deferral *saved, uint64_t number);
 
 /* Whether a piece is long enough, and can end before `next` without writing a message twice. */
 bool deferred_json_is_part(const struct deferred_lines *lines, const struct deferred_message *next);

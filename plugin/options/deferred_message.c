@@ -10,22 +10,22 @@
 
 enum { PROPERTY_BYTES = 128 }; /* what the broker allocates for one, apart from its content */
 
-void original_clear(struct original *original) {
-    deferred_message_unref(original->copy);
-    *original = (struct original){.budget = original->budget};
+void live_message_clear(struct live_message *live) {
+    deferred_message_unref(live->deferred);
+    *live = (struct live_message){.budget = live->budget};
 }
 
-void original_set(struct original *original, const struct mosquitto_evt_acl_check *check, uint64_t number) {
-    original_clear(original);
+void live_message_set(struct live_message *live, const struct mosquitto_evt_acl_check *check, uint64_t number) {
+    live_message_clear(live);
     const struct property_size properties = property_size(check->properties);
-    original->check = check;
-    original->number = number;
-    original->bytes = sizeof(struct deferred_message) + strlen(check->topic) + 1 + check->payloadlen +
-                      properties.n * PROPERTY_BYTES + properties.bytes;
+    live->check = check;
+    live->number = number;
+    live->bytes = sizeof(struct deferred_message) + strlen(check->topic) + 1 + check->payloadlen +
+                  properties.n * PROPERTY_BYTES + properties.bytes;
 }
 
-static struct deferred_message *make_copy(const struct original *original) {
-    const struct mosquitto_evt_acl_check *check = original->check;
+static struct deferred_message *new_deferred(const struct live_message *live) {
+    const struct mosquitto_evt_acl_check *check = live->check;
     size_t topic_bytes = strlen(check->topic);
     struct deferred_message *deferred = malloc(sizeof *deferred + topic_bytes + 1 + check->payloadlen);
     if (deferred == NULL) {
@@ -38,9 +38,9 @@ static struct deferred_message *make_copy(const struct original *original) {
     }
     *deferred = (struct deferred_message){
         .n_references = 1,
-        .bytes = original->bytes,
-        .budget = original->budget,
-        .number = original->number,
+        .bytes = live->bytes,
+        .budget = live->budget,
+        .number = live->number,
         .properties = properties,
         .payload_bytes = check->payloadlen,
         .topic_bytes = (uint32_t)topic_bytes,
@@ -56,12 +56,12 @@ static struct deferred_message *make_copy(const struct original *original) {
     return deferred;
 }
 
-struct deferred_message *original_copy(struct original *original) {
-    const struct throttle_budget *budget = original->budget;
-    if (original->copy == NULL && budget->waiting_bytes + original->bytes <= budget->max_waiting_bytes) {
-        original->copy = make_copy(original);
+struct deferred_message *live_message_defer(struct live_message *live) {
+    const struct throttle_budget *budget = live->budget;
+    if (live->deferred == NULL && budget->waiting_bytes + live->bytes <= budget->max_waiting_bytes) {
+        live->deferred = new_deferred(live);
     }
-    return original->copy == NULL ? NULL : deferred_message_ref(original->copy);
+    return live->deferred == NULL ? NULL : deferred_message_ref(live->deferred);
 }
 
 void *deferred_message_ref(void *deferred) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * deferred_message: a copy of a message that may have to be sent later. It never changes, and all subscribers share it.
+ * deferred_message: a message that the plugin keeps, because it may have to be sent later. It never changes, and all subscribers share it.
  */
 #ifndef PLUGIN_DEFERRED_MESSAGE_H
 #define PLUGIN_DEFERRED_MESSAGE_H
@@ -16,10 +16,10 @@ struct throttle_budget;
 
 struct deferred_message {
     size_t n_references;
-    size_t bytes;                   /* the memory that it takes … */
-    struct throttle_budget *budget; /* … of that of all clients */
+    size_t bytes;                   /* the memory that it takes */
+    struct throttle_budget *budget; /* of all clients; `bytes` counts against it */
     void *properties;               /* mosquitto_property */
-    uint64_t number;                /* of the original */
+    uint64_t number;                /* live_message.number */
     uint32_t payload_bytes;
     uint32_t topic_bytes;
     uint8_t qos;
@@ -31,21 +31,21 @@ static inline struct sf_text deferred_message_payload(const struct deferred_mess
     return (struct sf_text){message->text + message->topic_bytes + 1, message->payload_bytes};
 }
 
-/* The message that the broker is delivering. It is copied for the first subscriber that needs it. */
-struct original {
+/* The message that the broker is delivering. The first subscriber that must keep it makes a deferred message of it. */
+struct live_message {
     const struct mosquitto_evt_acl_check *check;
     uint64_t number; /* the same for all its subscribers, and higher for later messages */
-    size_t bytes;    /* of a copy */
+    size_t bytes;    /* of its deferred message */
     struct throttle_budget *budget;
-    struct deferred_message *copy; /* a reference; NULL: none yet */
+    struct deferred_message *deferred; /* a reference; NULL: none yet */
 };
 
 /* Go on to another message, or to none. */
-void original_set(struct original *original, const struct mosquitto_evt_acl_check *check, uint64_t number);
-void original_clear(struct original *original);
+void live_message_set(struct live_message *live, const struct mosquitto_evt_acl_check *check, uint64_t number);
+void live_message_clear(struct live_message *live);
 
-/* A reference to the copy. NULL: out of memory, or beyond the budget. */
-struct deferred_message *original_copy(struct original *original) __attribute__((warn_unused_result));
+/* A reference to its deferred message. NULL: out of memory, or beyond the budget. */
+struct deferred_message *live_message_defer(struct live_message *live) __attribute__((warn_unused_result));
 
 /* Take and give up a reference. The types are those that throttle/ calls. Giving up NULL is allowed. */
 void *deferred_message_ref(void *deferred);

@@ -13,7 +13,7 @@
 
 struct item {
     const struct schedule *schedule;
-    struct saved_message saved;
+    struct saved_deferral saved;
 };
 
 /* All deferred messages, in the order of publishing. So the subscribers of a message stand together, and share it. */
@@ -25,7 +25,7 @@ struct snapshot {
     bool has_queued_alarms;          /* the file has them from the journal, but the broker saves them now */
 };
 
-static void add_item(void *user, const struct saved_message *saved) {
+static void add_item(void *user, const struct saved_deferral *saved) {
     struct snapshot *snapshot = user;
     if (snapshot->items != NULL) {
         snapshot->items[snapshot->n] = (struct item){snapshot->schedule, *saved};

@@ -232,9 +232,9 @@ static bool owes_retained(const struct schedule *schedule, uint64_t key) {
     return false;
 }
 
-static void keep_message(struct pending *pending, struct original *original, enum pending_duty duty) {
-    if (duty != PENDING_NO_MESSAGE && pending_may_use(pending->schedule, original->bytes)) {
-        pending_set_message(pending, original_copy(original), duty);
+static void keep_message(struct pending *pending, struct live_message *live, enum pending_duty duty) {
+    if (duty != PENDING_NO_MESSAGE && pending_may_use(pending->schedule, live->bytes)) {
+        pending_set_message(pending, live_message_defer(live), duty);
     }
 }
 
@@ -248,7 +248,7 @@ static struct pending *new_live(struct schedule *schedule, const struct throttle
 }
 
 enum ordering_answer ordering_live(struct schedule *schedule, struct subscription *subscription,
-                                   struct original *original, bool is_replay) {
+                                   struct live_message *live, bool is_replay) {
     const struct throttle_ticket *ticket = throttle_ticket(schedule->throttle);
     if (ticket->fields == 0) { /* the throttle remembers nothing of it */
         return is_replay && owes_retained(schedule, ticket->key) ? ORDERING_HOLD_BACK : ORDERING_DELIVER_NOW;
@@ -261,9 +261,9 @@ enum ordering_answer ordering_live(struct schedule *schedule, struct subscriptio
     }
 
     bool is_online = !subscription->session->is_offline;
-    uint8_t qos = outbox_qos(original->check->qos, subscription);
+    uint8_t qos = outbox_qos(live->check->qos, subscription);
     enum pending_duty duty = duty_of(schedule, ticket, related, is_online && qos > 0);
-    bool is_behind = is_behind_other_keys(schedule, ticket, original->check->topic);
+    bool is_behind = is_behind_other_keys(schedule, ticket, live->check->topic);
     struct pending *pending = new_live(schedule, ticket, subscription->session);
     if (pending == NULL) {
         ordering_cancel(schedule, ticket->key);
@@ -273,7 +273,7 @@ enum ordering_answer ordering_live(struct schedule *schedule, struct subscriptio
 
     bool must_wait = replace_unsent(pending) || is_behind || pending_is_blocked(pending, qos) ||
                      must_keep_for_offline_client(schedule, subscription, qos);
-    keep_message(pending, original, must_wait ? PENDING_OWED : duty);
+    keep_message(pending, live, must_wait ? PENDING_OWED : duty);
     if (must_wait && pending->message != NULL) {
         pending->ticket.is_event |= is_online || qos > 0; /* the broker would have delivered it */
         turns_enlist(schedule);
@@ -282,8 +282,8 @@ enum ordering_answer ordering_live(struct schedule *schedule, struct subscriptio
     if (must_wait && !is_online && qos == 0) {
         note_dropped(schedule); /* the broker drops it */
     }
-    hand_over(pending, is_replay ? PENDING_HANDED_REPLAY : PENDING_HANDED_LIVE, subscription, original->check,
-              original->number);
+    hand_over(pending, is_replay ? PENDING_HANDED_REPLAY : PENDING_HANDED_LIVE, subscription, live->check,
+              live->number);
     return ORDERING_DELIVER_NOW;
 }
 
@@ -326,13 +326,13 @@ static void take_repeat(struct pending *pending, const struct throttle_ticket *t
     }
 }
 
-void ordering_repeat(struct schedule *schedule, struct original *original) {
+void ordering_repeat(struct schedule *schedule, struct live_message *live) {
     const struct throttle_ticket *ticket = throttle_ticket(schedule->throttle);
-    struct pending *pending = find_repeated(schedule, ticket, original->check->topic);
+    struct pending *pending = find_repeated(schedule, ticket, live->check->topic);
     if (pending == NULL) {
         return;
     }
-    struct deferred_message *repeat = pending_may_use(schedule, original->bytes) ? original_copy(original) : NULL;
+    struct deferred_message *repeat = pending_may_use(schedule, live->bytes) ? live_message_defer(live) : NULL;
     if (repeat != NULL) {
         take_repeat(pending, ticket, repeat);
     } else if (pending->duty != PENDING_OWED) {

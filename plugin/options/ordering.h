@@ -19,11 +19,11 @@ enum ordering_answer {
 
 /* READ: the throttle has let a message through. This reads the throttle's ticket. */
 enum ordering_answer ordering_live(struct schedule *schedule, struct subscription *subscription,
-                                   struct original *original, bool is_replay) __attribute__((warn_unused_result));
+                                   struct live_message *live, bool is_replay) __attribute__((warn_unused_result));
 
 /* READ: the throttle has held a message back as a repeat. It is sent instead if the copy that it repeats is lost. This reads
  * the throttle's ticket. */
-void ordering_repeat(struct schedule *schedule, struct original *original);
+void ordering_repeat(struct schedule *schedule, struct live_message *live);
 
 /* A deferred message is due, or has turned out to be a repeat. This takes over the reference. Returns its copy. NULL: it has
  * none. */

@@ -75,7 +75,7 @@ struct pending {
     uintptr_t identity;                          /* by which MESSAGE_OUT recognizes it */
 
     /* while it is handed, written by confirm.c */
-    uint64_t order;          /* original.number */
+    uint64_t order;          /* live.number */
     struct queue_size ahead; /* queue_estimate_bound at the handover */
     uint32_t departures_at_handover;
     enum pending_evidence evidence;

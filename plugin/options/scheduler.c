@@ -69,7 +69,7 @@ static void measure_queue_limit(struct scheduler *scheduler) {
 
 bool scheduler_tick(struct scheduler *scheduler) {
     uint64_t now_ms = (uint64_t)clock_ms();
-    original_clear(&scheduler->original);
+    live_message_clear(&scheduler->live);
     scheduler->n_ticks++;
     measure_queue_limit(scheduler);
     limit_warning_tick(&scheduler->outboxes.warnings, now_ms);
@@ -153,7 +153,7 @@ static struct schedule *get_schedule(struct scheduler *scheduler, struct subscri
     return *place;
 }
 
-static void report_state(void *schedule, const struct saved_message *saved) {
+static void report_state(void *schedule, const struct saved_deferral *saved) {
     pending_report(schedule, saved->key, saved->pending);
 }
 
@@ -258,8 +258,8 @@ void scheduler_join_group(struct schedule *schedule, struct section *group) {
 
 /* ---- the whole ---- */
 
-static void *copy_original(const void *original) {
-    return original_copy((struct original *)(uintptr_t)original);
+static void *defer_live(const void *live) {
+    return live_message_defer((struct live_message *)(uintptr_t)live);
 }
 
 /* The settings have 0 for no limit. */
@@ -271,16 +271,16 @@ static struct throttle_budget budget_of(size_t max_topics, size_t max_waiting_by
 void scheduler_init(struct scheduler *scheduler, struct subscriptions *subscriptions, const struct settings *settings) {
     struct throttle_host *host = &scheduler->outboxes.host;
     *host = (struct throttle_host){
-        .copy = copy_original,
+        .copy = defer_live,
         .free = deferred_message_unref,
-        .shares_copies = true,
+        .shares_messages = true,
         .per_topic = settings->per_topic,
         .formats = decoding_formats(),
         .all = budget_of(settings->max_topics, settings->max_waiting_bytes),
     };
     sf_hash_make_key(host->key);
     scheduler->subscriptions = subscriptions;
-    scheduler->original.budget = &host->all;
+    scheduler->live.budget = &host->all;
     scheduler->spare = budget_of(settings->max_topics_per_client, settings->max_waiting_bytes_per_client);
     scheduler->outboxes.client_limits = scheduler->spare;
     subscriptions->end_schedule = end_schedule;
@@ -295,7 +295,7 @@ void scheduler_deinit(struct scheduler *scheduler, const struct session *session
             *place_of(s) = NULL;
         }
     }
-    original_clear(&scheduler->original);
+    live_message_clear(&scheduler->live);
     INVARIANT(scheduler->outboxes.host.all.waiting_bytes == 0);
     free(scheduler->outboxes.spare);
     map_deinit(&scheduler->outboxes.by_key);
@@ -327,8 +327,8 @@ static struct throttle_message *describe(const struct schedule *schedule, const 
                                          uint64_t number) {
     struct scheduler *scheduler = schedule->scheduler;
     struct throttle_message *message = &scheduler->message;
-    if (scheduler->original.number != number) {
-        original_set(&scheduler->original, check, number);
+    if (scheduler->live.number != number) {
+        live_message_set(&scheduler->live, check, number);
         scheduler->now_ms = (uint64_t)clock_ms();
         *message = (struct throttle_message){
             .topic = check->topic,
@@ -336,15 +336,15 @@ static struct throttle_message *describe(const struct schedule *schedule, const 
             .payload = check->payload,
             .payload_bytes = check->payloadlen,
             .content = content,
-            .own = &scheduler->original,
+            .own = &scheduler->live,
             .number = number,
             .is_retained = check->retain,
             .is_replay = scheduler->is_replay,
             .cache = sample_cache_clear(&scheduler->cache),
         };
     }
-    scheduler->original.check = check;
-    message->copy_bytes = scheduler->original.bytes + schedule->name_bytes;
+    scheduler->live.check = check;
+    message->deferred_bytes = scheduler->live.bytes + schedule->name_bytes;
     message->is_mirrored = check->retain && is_mirror(subscription);
     message->is_losable = is_losable(schedule, subscription, check->qos);
     return message;
@@ -375,7 +375,7 @@ static enum throttle_answer ask(struct schedule *schedule, struct throttle_messa
     }
     if (all->counts.beyond_limit != before.beyond_limit) {
         limit_warning_not_remembered(&scheduler->outboxes.warnings, schedule_payer(schedule)->id, schedule->budget, all,
-                                     message->copy_bytes);
+                                     message->deferred_bytes);
     }
     return answer;
 }
@@ -398,12 +398,12 @@ bool scheduler_take(struct scheduler *scheduler, struct subscription *subscripti
     }
     enum throttle_answer answer = ask(schedule, message, truth);
     if (answer == THROTTLE_DELIVER) {
-        return ordering_live(schedule, subscription, &scheduler->original, message->is_replay) == ORDERING_DELIVER_NOW;
+        return ordering_live(schedule, subscription, &scheduler->live, message->is_replay) == ORDERING_DELIVER_NOW;
     }
     if (answer == THROTTLE_DEFER) {
         refile(schedule);
     } else if (schedule->copies.handed != NULL && throttle_ticket(schedule->throttle)->is_repeat) {
-        ordering_repeat(schedule, &scheduler->original);
+        ordering_repeat(schedule, &scheduler->live);
     }
     return false;
 }
@@ -419,9 +419,9 @@ struct saving {
     void *user;
 };
 
-static void save_deferred(void *user, uint64_t key, const void *copy, uint64_t left_ms) {
+static void save_deferred(void *user, uint64_t key, const void *message, uint64_t left_ms) {
     const struct saving *saving = user;
-    saving->save(saving->user, &(struct saved_message){.message = copy, .key = key, .left_ms = left_ms});
+    saving->save(saving->user, &(struct saved_deferral){.message = message, .key = key, .left_ms = left_ms});
 }
 
 /* The broker saves its queues itself. But it may have dropped QoS 0, an alarm or retained state, and a member of a group may not
@@ -442,7 +442,7 @@ static void save_pending(const struct pending *list, const struct saving *saving
     for (const struct pending *p = list; p != NULL; p = p->next) {
         if (must_be_saved(p)) {
             saving->save(saving->user,
-                         &(struct saved_message){.message = p->message, .key = p->ticket.key, .pending = p});
+                         &(struct saved_deferral){.message = p->message, .key = p->ticket.key, .pending = p});
         }
     }
 }
@@ -461,9 +461,9 @@ static bool restore_due(struct schedule *schedule, const struct subscription *su
     throttle_restore_due(schedule->throttle, message, scheduler->now_ms);
     struct throttle_ticket ticket = *throttle_ticket(schedule->throttle);
     /* The broker would have queued a message with QoS 1 or 2, so no newer one may replace it. */
-    ticket.is_event |= outbox_qos(scheduler->original.check->qos, subscription) > 0;
-    struct deferred_message *copy = original_copy(&scheduler->original);
-    struct pending *pending = copy == NULL ? NULL : ordering_due(schedule, &ticket, copy);
+    ticket.is_event |= outbox_qos(scheduler->live.check->qos, subscription) > 0;
+    struct deferred_message *deferred = live_message_defer(&scheduler->live);
+    struct pending *pending = deferred == NULL ? NULL : ordering_due(schedule, &ticket, deferred);
     if (pending != NULL && may_be_queued && schedule->alarm_outbox != NULL) {
         confirm_restored(pending);
         turns_enlist(schedule);

@@ -35,7 +35,7 @@ struct scheduler {
     uint64_t subscribed_at;  /* traffic.c: subscriptions.changes after the last SUBSCRIBE */
 
     /* the message that was offered last, for its next subscriber */
-    struct original original;
+    struct live_message live;
     struct sample_cache cache; /* of `message` */
     struct throttle_message message;
     uint64_t now_ms;
@@ -65,10 +65,10 @@ static inline bool scheduler_may_replace(const struct scheduler *scheduler, uint
  * true: the message is deferred, and there is nothing more to do. */
 static inline bool scheduler_replace(struct scheduler *scheduler, const struct subscription *subscription,
                                      const struct mosquitto_evt_acl_check *check, uint64_t number) {
-    if (scheduler->original.number != number) { /* another delivery has interrupted this one */
+    if (scheduler->live.number != number) { /* another delivery has interrupted this one */
         return false;
     }
-    scheduler->original.check = check;
+    scheduler->live.check = check;
     return throttle_replace(&scheduler->outboxes.host, &scheduler->message, subscription);
 }
 
@@ -87,13 +87,13 @@ int scheduler_next_ms(const struct scheduler *scheduler);
 void scheduler_observe(struct scheduler *scheduler, struct alarm_observer observer);
 
 /* A message that the broker's own persistence would not bring to the subscriber. */
-struct saved_message {
+struct saved_deferral {
     const struct deferred_message *message;
     uint64_t key;
     uint64_t left_ms;
     const struct pending *pending; /* NULL: it is not due yet. Those that are come first, the oldest first */
 };
-typedef void schedule_save_fn(void *user, const struct saved_message *saved);
+typedef void schedule_save_fn(void *user, const struct saved_deferral *saved);
 void schedule_save(const struct schedule *schedule, schedule_save_fn *save, void *user);
 
 /* How far such a message had come. */

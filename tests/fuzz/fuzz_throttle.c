@@ -128,7 +128,7 @@ static void take_message(const char *text, size_t bytes) {
         .payload = text + topic_bytes,
         .payload_bytes = bytes - topic_bytes,
         .content = run.message,
-        .copy_bytes = bytes,
+        .deferred_bytes = bytes,
         .is_losable = bytes % 2 == 1,
         .is_retained = bytes % 3 == 1,
         .is_replay = bytes % 6 == 4,

@@ -84,7 +84,7 @@ static enum throttle_answer publish(struct subscription *to, size_t topic, const
         .payload_bytes = strlen(payload),
         .content = world.content,
         .own = payload,
-        .copy_bytes = strlen(payload),
+        .deferred_bytes = strlen(payload),
     };
     if (sf_message_reset(world.content) != SF_OK) {
         return THROTTLE_DROP;

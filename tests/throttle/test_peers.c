@@ -177,7 +177,7 @@ static void publish(struct throttle_message message, const char *payload, uint64
     message.payload_bytes = strlen(payload);
     message.content = world.content;
     message.own = own;
-    message.copy_bytes = 100 + message.payload_bytes;
+    message.deferred_bytes = 100 + message.payload_bytes;
     REQUIRE(sf_message_reset(world.content) == SF_OK, "out of memory");
     (void)sf_message_set_payload(world.content, payload, strlen(payload));
     for (int i = SLOW; i <= FAST; i++) {

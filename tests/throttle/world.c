@@ -107,7 +107,7 @@ static struct throttle_message *make_message(const char *topic, const char *payl
         .payload_bytes = strlen(json),
         .content = world.message,
         .own = own,
-        .copy_bytes = strlen(own) + 1,
+        .deferred_bytes = strlen(own) + 1,
         .is_retained = is_retained,
         .is_replay = is_replay,
         .is_mirrored = is_retained && world.is_mirror,
