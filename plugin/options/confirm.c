@@ -14,7 +14,7 @@ enum { HASHED_BYTES = 64 };
 void confirm_finish(struct pending *pending) {
     struct schedule *schedule = pending->schedule;
     if (pending_is_handed(pending)) {
-        outbox_wake(pending->outbox); /* a place in the window is free */
+        outbox_wake(pending->handover.outbox); /* a place in the window is free */
     }
     pending_free(pending);
     turns_enlist(schedule);
@@ -41,7 +41,7 @@ void confirm_lose(struct pending *pending) {
     if (pending->content == PENDING_INEXACT_REPEAT) {
         forget(pending);
     }
-    outbox_wake(pending->outbox);
+    outbox_wake(pending->handover.outbox);
     pending_take_back(pending);
     turns_enlist(pending->schedule);
 }
@@ -77,7 +77,7 @@ void confirm_restored(struct pending *alarm) {
     struct outbox *outbox = alarm->schedule->alarm_outbox;
     const struct deferred_message *message = alarm->message;
     if (map_reserve(&outbox->outboxes->by_identity)) {
-        alarm->ahead = ESTIMATE_NO_BOUND;
+        alarm->handover.ahead = ESTIMATE_NO_BOUND;
         pending_hand_over(alarm, PENDING_HANDED_RESTORED, outbox,
                           identify(outbox->outboxes, NULL, message->text, deferred_message_payload(message)));
     }
@@ -89,13 +89,14 @@ void confirm_hand_over(struct pending *pending, enum pending_state state, const 
     struct outboxes *outboxes = outbox->outboxes;
     INVARIANT(!pending_is_handed(pending));
     outboxes->n_reads = 0;
-    pending->order = order;
-    pending->evidence = PENDING_NO_EVIDENCE;
-    pending->retries_soon = false;
-    pending->max_qos = MQTT_SUB_OPT_GET_QOS(receiver->terms.options);
-    pending->qos = outbox_qos(check->qos, receiver);
-    pending->ahead = pending->qos == 0 ? ESTIMATE_NO_BOUND : queue_estimate_bound(&outbox->watch.estimate);
-    pending->departures_at_handover = outbox->watch.n_departures;
+    const uint8_t qos = outbox_qos(check->qos, receiver);
+    pending->handover = (struct handover){
+        .order = order,
+        .ahead = qos == 0 ? ESTIMATE_NO_BOUND : queue_estimate_bound(&outbox->watch.estimate),
+        .n_departures = outbox->watch.n_departures,
+        .qos = qos,
+        .max_qos = MQTT_SUB_OPT_GET_QOS(receiver->terms.options),
+    };
     pending_hand_over(
         pending, state, outbox,
         identify(outboxes, check->topic, check->topic, (struct sf_text){check->payload, check->payloadlen}));
@@ -108,16 +109,17 @@ void confirm_hand_over(struct pending *pending, enum pending_state state, const 
 
 void confirm_inquire(struct pending *pending) {
     pending_set_probe(pending, true);
-    if (!pending->outbox->session->is_offline) {
-        outbox_set_review(pending->outbox, true);
-        outbox_wake(pending->outbox);
+    if (!pending->handover.outbox->session->is_offline) {
+        outbox_set_review(pending->handover.outbox, true);
+        outbox_wake(pending->handover.outbox);
     }
 }
 
 /* false: the copy leaves at once or never. The broker also queues QoS 0 if it has upgrade_outgoing_qos, or
  * queue_qos0_messages and the client is offline. Plugins cannot read these settings. */
 static bool may_be_queued(const struct pending *pending) {
-    return pending->max_qos > 0 || pending->outbox->session->is_offline || pending->evidence == PENDING_LISTED;
+    return pending->handover.max_qos > 0 || pending->handover.outbox->session->is_offline ||
+           pending->handover.evidence == PENDING_LISTED;
 }
 
 void confirm_settle(struct outboxes *outboxes) {
@@ -137,9 +139,9 @@ void confirm_settle(struct outboxes *outboxes) {
 static void note_allowed(struct pending *pending, uint64_t now_ms) {
     pending_set_probe(pending, false);
     pending_set_standby(pending, NULL);
-    if (pending->evidence == PENDING_NO_EVIDENCE) {
-        pending->evidence = PENDING_ALLOWED;
-        pending->outbox->watch.quiet_since_ms = now_ms;
+    if (pending->handover.evidence == PENDING_NO_EVIDENCE) {
+        pending->handover.evidence = PENDING_ALLOWED;
+        pending->handover.outbox->watch.quiet_since_ms = now_ms;
     }
     if (pending->duty == PENDING_KEPT && !pending->schedule->has_alarms) {
         pending_drop_message(pending);
@@ -149,9 +151,9 @@ static void note_allowed(struct pending *pending, uint64_t now_ms) {
 void confirm_probed(struct pending *pending, enum probe_result result, uint64_t now_ms) {
     INVARIANT(pending_is_handed(pending) && pending->message != NULL);
     if (result == PROBE_CONGESTED) {
-        pending->outbox->watch.is_congested = true; /* the next review probes it again */
-    } else if (result == PROBE_DENIED && pending->standby != NULL) {
-        pending_set_repeat(pending, deferred_message_ref(pending->standby), true);
+        pending->handover.outbox->watch.is_congested = true; /* the next review probes it again */
+    } else if (result == PROBE_DENIED && pending->handover.standby != NULL) {
+        pending_set_repeat(pending, deferred_message_ref(pending->handover.standby), true);
         confirm_lose(pending);
     } else if (result == PROBE_DENIED) {
         confirm_give_up(pending);
@@ -163,13 +165,13 @@ void confirm_probed(struct pending *pending, enum probe_result result, uint64_t 
 }
 
 void confirm_doubt(struct pending *pending) {
-    pending->ahead = ESTIMATE_NO_BOUND;
-    pending->retries_soon = true;
+    pending->handover.ahead = ESTIMATE_NO_BOUND;
+    pending->handover.retries_soon = true;
 }
 
 bool confirm_may_have_expired(const struct pending *pending) {
     bool is_deferred = pending->state == PENDING_HANDED_OFFLINE || pending->state == PENDING_HANDED_IN_WINDOW;
-    return pending->evidence == PENDING_LISTED && !is_deferred;
+    return pending->handover.evidence == PENDING_LISTED && !is_deferred;
 }
 
 /* ---- the client ---- */
@@ -183,8 +185,8 @@ void confirm_offline(struct outbox *outbox) {
 }
 
 void confirm_reload(struct outbox *outbox) {
-    for (struct pending *each = outbox->copies.to_probe; each != NULL; each = each->next_probe) {
-        if (each->evidence == PENDING_NO_EVIDENCE && !outbox->session->is_offline) {
+    for (struct pending *each = outbox->copies.to_probe; each != NULL; each = each->handover.next_probe) {
+        if (each->handover.evidence == PENDING_NO_EVIDENCE && !outbox->session->is_offline) {
             confirm_doubt(each);
         }
     }

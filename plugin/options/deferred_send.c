@@ -98,7 +98,7 @@ static struct pending *take(struct pending **place) {
 /* The dispatcher has not seen the message of this copy, so give the copy another turn. */
 static void put_back(struct pending *pending) {
     if (pending != NULL && pending_is_handed(pending)) {
-        outbox_wake(pending->outbox);
+        outbox_wake(pending->handover.outbox);
     } else if (pending != NULL) {
         turns_enlist(pending->schedule);
     }
@@ -150,7 +150,8 @@ static void publish(struct deferred_sender *sender, size_t place, struct pending
     sender->n_published++;
     put(&sender->places[place], pending);
     if (pending_is_handed(pending)) {
-        (void)mosquitto_broker_publish_copy(pending->outbox->session->id, DEFERRED_TOPICS, 0, NULL, 0, false, NULL);
+        (void)mosquitto_broker_publish_copy(pending->handover.outbox->session->id, DEFERRED_TOPICS, 0, NULL, 0, false,
+                                            NULL);
     }
     mosquitto_property *properties;
     if (text_buffer_join(&sender->topic, topic_of(place), deferred->text) && copy_properties(pending, &properties) &&
@@ -201,7 +202,7 @@ static void go_on(struct deferred_sender *sender, size_t place, bool was_used) {
 static void end_probe(struct deferred_sender *sender, enum probe_result result) {
     struct pending *pending = take(&sender->probed);
     sender->probe_topic = NULL;
-    if (pending != NULL && !pending->outbox->session->is_offline) {
+    if (pending != NULL && !pending->handover.outbox->session->is_offline) {
         confirm_probed(pending, result, sender->now_ms);
     }
 }
@@ -218,7 +219,7 @@ static bool is_probe(const struct deferred_sender *sender, const struct mosquitt
 
 static void route_probe(struct deferred_sender *sender, struct pending *pending, char *topic) {
     const struct schedule *schedule = pending->schedule;
-    const struct session *session = pending->outbox->session;
+    const struct session *session = pending->handover.outbox->session;
     struct subscription *receiver = schedule->subscription;
     if (receiver == NULL) {
         receiver = subscription_find(sender->tracker->subscriptions, session, schedule->group);

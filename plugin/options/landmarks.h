@@ -14,7 +14,7 @@ enum { LANDMARK_BITS = 12 };
 
 struct landmark {
     const char *topic; /* only compared */
-    uint64_t order;    /* copies up to this pending.order were handed over before the message */
+    uint64_t order;    /* copies up to this handover.order were handed over before the message */
 };
 
 /* The messages that clients have published lately. */

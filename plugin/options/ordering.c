@@ -68,8 +68,9 @@ static bool replace_unsent(struct pending *pending) {
 
 /* Whether a handed copy bypasses the queue in which an older one is. */
 static bool overtakes(const struct pending *newer, const struct pending *older) {
-    return newer->qos == 0 && older->outbox == newer->outbox && !newer->outbox->session->is_offline &&
-           (older->qos > 0 || older->evidence == PENDING_LISTED) && overlap(older, &newer->ticket);
+    return newer->handover.qos == 0 && older->handover.outbox == newer->handover.outbox &&
+           !newer->handover.outbox->session->is_offline &&
+           (older->handover.qos > 0 || older->handover.evidence == PENDING_LISTED) && overlap(older, &newer->ticket);
 }
 
 /* The broker gets a copy, so no older one may be sent after it. Those in the window keep their place there. */
@@ -128,7 +129,7 @@ static bool has_topic(const struct pending *pending, const char *topic) {
 /* The broker gets such a message, so neither it nor an older one of its topic may be sent again. */
 static void stop_owing_topic(struct pending *keyless, const char *topic) {
     pending_stop_owing(keyless); /* newer copies have other keys, so they would not keep it from following them */
-    if (keyless->outbox->session->is_offline && keyless->qos == 0) {
+    if (keyless->handover.outbox->session->is_offline && keyless->handover.qos == 0) {
         return; /* the broker drops it */
     }
     const struct pending *first = keyless->schedule->copies.handed;
@@ -271,7 +272,8 @@ enum ordering_answer ordering_live(struct schedule *schedule, struct subscriptio
         return ORDERING_DELIVER_NOW;
     }
 
-    bool must_wait = replace_unsent(pending) || is_behind || pending_is_blocked(pending, qos) ||
+    bool is_behind_own_key = replace_unsent(pending);
+    bool must_wait = is_behind_own_key || is_behind || pending_is_blocked(pending, qos) ||
                      must_keep_for_offline_client(schedule, subscription, qos);
     keep_message(pending, live, must_wait ? PENDING_OWED : duty);
     if (must_wait && pending->message != NULL) {
@@ -299,7 +301,7 @@ static struct pending *find_repeated(const struct schedule *schedule, const stru
         return NULL;
     }
     bool keeps_own = pending->duty == PENDING_OWED && pending->content == PENDING_OWN_MESSAGE &&
-                     !confirm_may_have_expired(pending) && !pending->outbox->session->is_offline &&
+                     !confirm_may_have_expired(pending) && !pending->handover.outbox->session->is_offline &&
                      has_topic(pending, topic);
     return keeps_own ? NULL : pending;
 }
@@ -307,10 +309,11 @@ static struct pending *find_repeated(const struct schedule *schedule, const stru
 static void take_repeat(struct pending *pending, const struct throttle_ticket *ticket,
                         struct deferred_message *repeat) {
     bool is_same_topic = has_topic(pending, repeat->text);
-    bool awaits_probe = pending->prev_probe != NULL;
+    bool awaits_probe = pending->handover.prev_probe != NULL;
     bool has_all_fields = (pending->ticket.fields & ~ticket->fields) == 0;
-    bool is_offline = pending->outbox->session->is_offline;
-    if (!is_same_topic && pending->evidence == PENDING_NO_EVIDENCE) { /* access control may deny only the first topic */
+    bool is_offline = pending->handover.outbox->session->is_offline;
+    if (!is_same_topic &&
+        pending->handover.evidence == PENDING_NO_EVIDENCE) { /* access control may deny only the first topic */
         if (awaits_probe && has_all_fields && !is_offline) {
             pending_set_standby(pending, repeat);
             return;

@@ -89,7 +89,7 @@ uint8_t pending_publish_qos(const struct pending *pending) {
 
 bool pending_has_found_room(const struct pending *pending) {
     INVARIANT(pending_is_handed(pending));
-    return queue_limit_has_room(pending->schedule->outboxes->queue_limit, pending->ahead);
+    return queue_limit_has_room(pending->schedule->outboxes->queue_limit, pending->handover.ahead);
 }
 
 /* No later message makes up for an alarm, a partial update or retained state. */
@@ -147,7 +147,8 @@ static void prepend_unsent(struct pending *pending) {
 
 static void unlink_unsent(struct pending *pending) {
     struct schedule *schedule = pending->schedule;
-    INVARIANT(pending->state == PENDING_UNSENT && pending->outbox == NULL && pending->prev_probe == NULL);
+    INVARIANT(pending->state == PENDING_UNSENT && pending->handover.outbox == NULL &&
+              pending->handover.prev_probe == NULL);
     DL_DELETE(schedule->copies.unsent, pending);
     if (schedule->alarm_outbox != NULL) {
         DL_DELETE2(schedule->alarm_outbox->copies.unsent_alarms, pending, prev_queued, next_queued);
@@ -166,34 +167,33 @@ static void withdraw(struct pending *pending) {
 
 void pending_set_probe(struct pending *pending, bool needs_probe) {
     INVARIANT(!needs_probe || (pending_is_handed(pending) && pending->message != NULL));
-    if (needs_probe && pending->prev_probe == NULL) {
-        DL_APPEND2(pending->outbox->copies.to_probe, pending, prev_probe, next_probe);
-    } else if (!needs_probe && pending->prev_probe != NULL) {
-        DL_DELETE2(pending->outbox->copies.to_probe, pending, prev_probe, next_probe);
-        pending->prev_probe = NULL;
+    if (needs_probe && pending->handover.prev_probe == NULL) {
+        DL_APPEND2(pending->handover.outbox->copies.to_probe, pending, handover.prev_probe, handover.next_probe);
+    } else if (!needs_probe && pending->handover.prev_probe != NULL) {
+        DL_DELETE2(pending->handover.outbox->copies.to_probe, pending, handover.prev_probe, handover.next_probe);
+        pending->handover.prev_probe = NULL;
     }
 }
 
 static void link_identity(struct pending *pending) {
-    struct map *by_identity = &pending->outbox->outboxes->by_identity;
-    const struct pair pair = {pending->outbox, (const void *)pending->identity};
-    pending->earlier_equal = map_get(by_identity, pair.a, pair.b);
-    pending->later_equal = NULL;
-    if (pending->earlier_equal != NULL) {
-        pending->earlier_equal->later_equal = pending;
+    struct map *by_identity = &pending->handover.outbox->outboxes->by_identity;
+    const struct pair pair = {pending->handover.outbox, (const void *)pending->handover.identity};
+    pending->handover.earlier_equal = map_get(by_identity, pair.a, pair.b);
+    if (pending->handover.earlier_equal != NULL) {
+        pending->handover.earlier_equal->handover.later_equal = pending;
     }
     set(by_identity, pair, pending);
 }
 
 static void unlink_identity(struct pending *pending) {
-    if (pending->earlier_equal != NULL) {
-        pending->earlier_equal->later_equal = pending->later_equal;
+    if (pending->handover.earlier_equal != NULL) {
+        pending->handover.earlier_equal->handover.later_equal = pending->handover.later_equal;
     }
-    if (pending->later_equal != NULL) {
-        pending->later_equal->earlier_equal = pending->earlier_equal;
+    if (pending->handover.later_equal != NULL) {
+        pending->handover.later_equal->handover.earlier_equal = pending->handover.earlier_equal;
     } else {
-        const struct pair pair = {pending->outbox, (const void *)pending->identity};
-        set(&pending->outbox->outboxes->by_identity, pair, pending->earlier_equal);
+        const struct pair pair = {pending->handover.outbox, (const void *)pending->handover.identity};
+        set(&pending->handover.outbox->outboxes->by_identity, pair, pending->handover.earlier_equal);
     }
 }
 
@@ -201,8 +201,8 @@ void pending_hand_over(struct pending *pending, enum pending_state state, struct
     INVARIANT(state != PENDING_UNSENT && pending->publication == NULL);
     unlink_unsent(pending);
     pending->state = state;
-    pending->outbox = outbox;
-    pending->identity = identity;
+    pending->handover.outbox = outbox;
+    pending->handover.identity = identity;
     DL_APPEND(pending->schedule->copies.handed, pending);
     DL_APPEND2(outbox->copies.handed, pending, prev_queued, next_queued);
     link_identity(pending);
@@ -211,7 +211,7 @@ void pending_hand_over(struct pending *pending, enum pending_state state, struct
 }
 
 void pending_take_back(struct pending *pending) {
-    struct outbox *outbox = pending->outbox;
+    struct outbox *outbox = pending->handover.outbox;
     INVARIANT(pending_is_handed(pending) && outbox != NULL);
     withdraw(pending);
     pending_set_probe(pending, false);
@@ -224,7 +224,7 @@ void pending_take_back(struct pending *pending) {
         outbox->outboxes->last = NULL;
     }
     pending->state = PENDING_UNSENT;
-    pending->outbox = NULL;
+    pending->handover = (struct handover){0};
     prepend_unsent(pending);
 }
 
@@ -258,8 +258,8 @@ void pending_set_repeat(struct pending *pending, struct deferred_message *repeat
 
 void pending_set_standby(struct pending *pending, struct deferred_message *repeat) {
     INVARIANT(pending_is_handed(pending));
-    deferred_message_unref(pending->standby);
-    pending->standby = repeat;
+    deferred_message_unref(pending->handover.standby);
+    pending->handover.standby = repeat;
 }
 
 void pending_stop_owing(struct pending *pending) {

@@ -54,6 +54,25 @@ enum pending_evidence {
     PENDING_LISTED,   /* the copy was in the queue when the client connected */
 };
 
+/* What only a handed copy has. */
+struct handover {
+    /* pending.c */
+    struct outbox *outbox;
+    struct deferred_message *standby;        /* a reference: a repeat that is sent if the probe is denied; NULL: none */
+    struct pending *prev_probe, *next_probe; /* utlist: outbox->copies.to_probe; prev_probe NULL: not in it */
+    struct pending *earlier_equal, *later_equal; /* with the same identity */
+    uintptr_t identity;                          /* by which MESSAGE_OUT recognizes the copy */
+
+    /* confirm.c and traffic.c */
+    uint64_t order;          /* live_message.number */
+    struct queue_size ahead; /* at most so much is before the copy in the client's queue */
+    uint32_t n_departures;   /* queue_watch.n_departures at the handover */
+    enum pending_evidence evidence;
+    bool retries_soon; /* confirm_doubt */
+    uint8_t qos;       /* with which the copy will leave */
+    uint8_t max_qos;   /* of the subscription */
+};
+
 struct pending {
     struct schedule *schedule;
     struct throttle_ticket ticket;
@@ -67,21 +86,7 @@ struct pending {
     struct pending *prev_queued, *next_queued; /* utlist: outbox->copies, handed or unsent_alarms */
     struct pending *older, *newer;             /* with the same key; with alarm_outbox also those of other schedules */
 
-    /* while it is handed */
-    struct outbox *outbox;
-    struct deferred_message *standby;        /* a reference: a repeat that is sent if the probe is denied; NULL: none */
-    struct pending *prev_probe, *next_probe; /* utlist: outbox->copies.to_probe; prev_probe NULL: not in it */
-    struct pending *earlier_equal, *later_equal; /* with the same identity */
-    uintptr_t identity;                          /* by which MESSAGE_OUT recognizes it */
-
-    /* while it is handed, written by confirm.c */
-    uint64_t order;          /* live.number */
-    struct queue_size ahead; /* queue_estimate_bound at the handover */
-    uint32_t departures_at_handover;
-    enum pending_evidence evidence;
-    bool retries_soon; /* confirm_doubt */
-    uint8_t qos;       /* with which it will leave */
-    uint8_t max_qos;   /* of the subscription */
+    struct handover handover; /* zeroed while it is unsent */
 };
 
 /* The pair that stands for a key in a map. Where pointers have 32 bits, the first takes the key's upper half. */
@@ -104,7 +109,7 @@ static inline struct pending *pending_last_handed(const struct outbox *outbox) {
 }
 
 static inline struct pending *pending_handed_before(const struct pending *pending) {
-    return pending == pending->outbox->copies.handed ? NULL : pending->prev_queued;
+    return pending == pending->handover.outbox->copies.handed ? NULL : pending->prev_queued;
 }
 
 /* Make sure that the next pending_new succeeds. false: out of memory. */

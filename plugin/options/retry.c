@@ -30,7 +30,7 @@ static void try_again(struct outbox *outbox) {
         before = pending_handed_before(pending);
         bool has_repeat = pending->duty == PENDING_OWED && pending->content != PENDING_OWN_MESSAGE;
         bool is_queued_again =
-            pending->duty == PENDING_OWED && pending->max_qos > 0 && pending_publish_qos(pending) > 0;
+            pending->duty == PENDING_OWED && pending->handover.max_qos > 0 && pending_publish_qos(pending) > 0;
         if ((is_in_doubt(pending) || (has_repeat && confirm_may_have_expired(pending))) &&
             !(is_queued_again && has_queued)) {
             has_tried = true;
@@ -53,9 +53,9 @@ static const struct pending *find_newest(const struct outbox *outbox, bool (*tes
 
 static void examine_quiet(struct outbox *outbox, uint64_t now_ms, bool is_stalled) {
     const struct pending *doubted = find_newest(outbox, is_in_doubt);
-    bool is_overdue =
-        doubted != NULL && (doubted->retries_soon || doubted->departures_at_handover != outbox->watch.n_departures);
-    bool awaits_probe = doubted != NULL && doubted->prev_probe != NULL;
+    bool is_overdue = doubted != NULL &&
+                      (doubted->handover.retries_soon || doubted->handover.n_departures != outbox->watch.n_departures);
+    bool awaits_probe = doubted != NULL && doubted->handover.prev_probe != NULL;
     if (find_newest(outbox, needs_answer) == NULL) {
         outbox_set_review(outbox, false);
     } else if ((is_overdue || is_stalled) && !awaits_probe) {

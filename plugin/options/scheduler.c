@@ -169,7 +169,7 @@ static void end_schedule(struct schedule *schedule) {
         observer->on_end(observer->user, schedule);
     }
     while (schedule->copies.handed != NULL) {
-        outbox_wake(schedule->copies.handed->outbox);
+        outbox_wake(schedule->copies.handed->handover.outbox);
         pending_free(schedule->copies.handed);
     }
     while (schedule->copies.unsent != NULL) {
@@ -434,7 +434,7 @@ static bool must_be_saved(const struct pending *pending) {
     if (!pending_is_handed(pending) || (schedule->has_alarms && schedule->group != NULL)) {
         return true;
     }
-    return (pending->qos == 0 || schedule->has_alarms || pending->ticket.is_mirrored) &&
+    return (pending->handover.qos == 0 || schedule->has_alarms || pending->ticket.is_mirrored) &&
            !pending_has_found_room(pending);
 }
 
@@ -536,7 +536,7 @@ void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subs
 /* With a subscription of QoS 0, the broker keeps nothing for an offline client. */
 static bool waits_for_client(const struct schedule *schedule) {
     const struct pending *pending = schedule->copies.handed;
-    while (pending != NULL && (pending->message == NULL || pending->max_qos > 0)) {
+    while (pending != NULL && (pending->message == NULL || pending->handover.max_qos > 0)) {
         pending = pending->next;
     }
     return pending != NULL;

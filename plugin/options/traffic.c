@@ -32,8 +32,8 @@ static bool may_be_alarm_of(const struct schedule *schedule, const struct mosqui
  * after a crash the queue can be old, and its equal message can be an earlier alarm. */
 static void finish_restored(const struct outbox *outbox, const struct mosquitto_evt_acl_check *check) {
     struct pending *alarm = confirm_find_handed(outbox, NULL, check->topic, check->payload, check->payloadlen);
-    for (size_t i = 0; alarm != NULL && alarm->earlier_equal != NULL && i < MAX_OF_KEY; i++) {
-        alarm = alarm->earlier_equal; /* of equal alarms, the queue has the oldest */
+    for (size_t i = 0; alarm != NULL && alarm->handover.earlier_equal != NULL && i < MAX_OF_KEY; i++) {
+        alarm = alarm->handover.earlier_equal; /* of equal alarms, the queue has the oldest */
     }
     if (alarm != NULL && alarm->newer != NULL && may_be_alarm_of(alarm->schedule, check)) {
         confirm_finish(alarm);
@@ -44,12 +44,12 @@ static void finish_restored(const struct outbox *outbox, const struct mosquitto_
 static void note_listed(struct outbox *outbox, const struct mosquitto_evt_acl_check *check) {
     struct pending *pending =
         confirm_find_handed(outbox, check->topic, check->topic, check->payload, check->payloadlen);
-    while (pending != NULL && pending->evidence != PENDING_UNLISTED) {
-        pending = pending->earlier_equal;
+    while (pending != NULL && pending->handover.evidence != PENDING_UNLISTED) {
+        pending = pending->handover.earlier_equal;
     }
     if (pending != NULL) {
-        pending->evidence = PENDING_LISTED;
-        pending->ahead = (struct queue_size){0};
+        pending->handover.evidence = PENDING_LISTED;
+        pending->handover.ahead = (struct queue_size){0};
     } else if (check->qos == 2) {
         /* The message may be waiting for PUBCOMP. Its PUBREL then fills the window without MESSAGE_OUT, so silence does not
          * prove an empty queue. */
@@ -108,11 +108,11 @@ void traffic_allowed(struct scheduler *scheduler, const struct mosquitto_evt_acl
 void traffic_queued(struct scheduler *scheduler, const struct mosquitto_client_msg *copy) {
     struct pending *pending = scheduler->outboxes.last;
     if (copy->direction != mosq_bmd_out || pending == NULL || scheduler->outboxes.n_reads != 1 ||
-        strcmp(pending->outbox->session->id, copy->clientid) != 0) {
+        strcmp(pending->handover.outbox->session->id, copy->clientid) != 0) {
         return;
     }
-    if (copy->qos > 0 || pending->outbox->session->is_offline) { /* otherwise it bypasses the queue */
-        pending->ahead = (struct queue_size){0};
+    if (copy->qos > 0 || pending->handover.outbox->session->is_offline) { /* otherwise it bypasses the queue */
+        pending->handover.ahead = (struct queue_size){0};
     }
 }
 
@@ -122,9 +122,9 @@ void traffic_queued(struct scheduler *scheduler, const struct mosquitto_client_m
 static struct pending *find_leaving(const struct outbox *outbox, const struct mosquitto_evt_message *event) {
     struct pending *found = confirm_find_handed(outbox, event->topic, event->topic, event->payload, event->payloadlen);
     for (struct pending *each = found;
-         each != NULL && (each->order == found->order || found->state == PENDING_HANDED_REPLAY);
-         each = each->earlier_equal) {
-        if (each->qos == event->qos) {
+         each != NULL && (each->handover.order == found->handover.order || found->state == PENDING_HANDED_REPLAY);
+         each = each->handover.earlier_equal) {
+        if (each->handover.qos == event->qos) {
             found = each;
         }
     }
@@ -134,7 +134,7 @@ static struct pending *find_leaving(const struct outbox *outbox, const struct mo
 static void lose_those_before(const struct pending *left) {
     for (struct pending *pending = pending_handed_before(left), *before; pending != NULL; pending = before) {
         before = pending_handed_before(pending);
-        if (pending->order != left->order) {
+        if (pending->handover.order != left->handover.order) {
             confirm_lose(pending);
         }
     }
@@ -153,7 +153,8 @@ static uint64_t order_before(const struct outbox *outbox, const char *topic) {
 static void lose_overtaken(struct outbox *outbox, const char *topic) {
     uint64_t order = order_before(outbox, topic);
     struct pending *newest = NULL;
-    for (struct pending *each = outbox->copies.handed; each != NULL && each->order <= order; each = each->next_queued) {
+    for (struct pending *each = outbox->copies.handed; each != NULL && each->handover.order <= order;
+         each = each->next_queued) {
         newest = each;
     }
     for (struct pending *pending = newest, *before; pending != NULL; pending = before) {
@@ -166,17 +167,17 @@ static void count_departure(struct outbox *outbox, const struct mosquitto_evt_me
     outbox->watch.n_departures++;
     if (!queue_estimate_remove(&outbox->watch.estimate, event->topic, event->payloadlen)) {
         for (struct pending *each = outbox->copies.handed; each != NULL; each = each->next_queued) {
-            each->ahead = ESTIMATE_NO_BOUND;
+            each->handover.ahead = ESTIMATE_NO_BOUND;
         }
     }
 }
 
 /* Adapt the window and the time between retries to the speed of the client. */
 static void adapt_to_client(const struct pending *pending, uint8_t qos) {
-    struct outboxes *outboxes = pending->outbox->outboxes;
-    struct queue_watch *watch = &pending->outbox->watch;
+    struct outboxes *outboxes = pending->handover.outbox->outboxes;
+    struct queue_watch *watch = &pending->handover.outbox->watch;
     if (pending->state == PENDING_HANDED_IN_WINDOW) { /* half of what has left while it was queued */
-        uint32_t half = (watch->n_departures - pending->departures_at_handover) / 2;
+        uint32_t half = (watch->n_departures - pending->handover.n_departures) / 2;
         watch->window = half < MAX_WINDOW ? half + (half == 0) : MAX_WINDOW;
     }
     if (pending == outboxes->last && qos > 0) { /* it has left at once: the client keeps up again */
@@ -184,12 +185,20 @@ static void adapt_to_client(const struct pending *pending, uint8_t qos) {
     }
 }
 
-/* A copy has left. If a newer one has overtaken it, the client now has an old value, so the next report must arrive. */
-static void finish_left(struct pending *pending) {
-    if (pending->duty == PENDING_OVERTAKEN) {
-        confirm_give_up(pending);
-    } else {
-        confirm_finish(pending);
+/* The message of a pending copy has left the broker. */
+static void conclude_left(struct outbox *outbox, struct pending *pending, const struct mosquitto_evt_message *event) {
+    bool is_merged = may_merge_copies(event->client);
+    if (pending->handover.max_qos == 0 && event->qos > 0 && !is_merged) {
+        confirm_lose(pending); /* the copy that has left is that of an overlapping subscription */
+        return;
+    }
+    adapt_to_client(pending, event->qos);
+    for (; pending != NULL; pending = is_merged ? find_leaving(outbox, event) : NULL) {
+        if (pending->duty == PENDING_OVERTAKEN) {
+            confirm_give_up(pending); /* the client now has an old value, so the next report must arrive */
+        } else {
+            confirm_finish(pending);
+        }
     }
 }
 
@@ -211,14 +220,8 @@ bool traffic_left(struct scheduler *scheduler, const struct mosquitto_evt_messag
         }
         count_departure(outbox, event);
     }
-    if (pending != NULL && pending->max_qos == 0 && event->qos > 0 && !may_merge_copies(event->client)) {
-        confirm_lose(pending); /* the copy that has left is that of an overlapping subscription */
-    } else if (pending != NULL) {
-        adapt_to_client(pending, event->qos);
-        finish_left(pending);
-    }
-    while (pending != NULL && may_merge_copies(event->client) && (pending = find_leaving(outbox, event)) != NULL) {
-        finish_left(pending);
+    if (pending != NULL) {
+        conclude_left(outbox, pending, event);
     }
     return outbox_is_active(outbox);
 }
@@ -254,7 +257,7 @@ void traffic_returning(struct scheduler *scheduler, struct session *session) {
         return;
     }
     for (struct pending *each = outbox->copies.handed; each != NULL; each = each->next_queued) {
-        each->evidence = PENDING_UNLISTED;
+        each->handover.evidence = PENDING_UNLISTED;
     }
     queue_estimate_reset(&outbox->watch.estimate, ESTIMATE_KNOWN);
     outbox->outboxes->returning = outbox;
@@ -270,7 +273,7 @@ static void lose_unlisted(struct outbox *outbox) {
     }
     for (struct pending *pending = pending_last_handed(outbox), *before; pending != NULL; pending = before) {
         before = pending_handed_before(pending);
-        if (is_empty || pending->evidence == PENDING_UNLISTED) {
+        if (is_empty || pending->handover.evidence == PENDING_UNLISTED) {
             confirm_lose(pending);
         } else if (pending->message != NULL) {
             pending_set_probe(pending, true); /* the client may have connected as another user */

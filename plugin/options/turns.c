@@ -12,7 +12,7 @@
 /* The copy that was handed over last does not count yet. Usually it leaves at once, and the client's turn goes on. */
 static bool is_open(const struct outbox *outbox) {
     const struct pending *last = outbox->outboxes->last;
-    bool is_last_in_window = last != NULL && last->outbox == outbox && last->state == PENDING_HANDED_IN_WINDOW;
+    bool is_last_in_window = last != NULL && last->handover.outbox == outbox && last->state == PENDING_HANDED_IN_WINDOW;
     uint32_t n_queued = outbox->copies.n_in_window - is_last_in_window;
     return outbox->session->is_offline || (!outbox->watch.is_congested && n_queued < outbox->watch.window);
 }
@@ -124,7 +124,7 @@ static struct pending *next_probe(const struct outbox *outbox) {
     struct pending *pending =
         outbox->session->is_offline || outbox->watch.is_congested ? NULL : outbox->copies.to_probe;
     while (pending != NULL && pending->publication != NULL) {
-        pending = pending->next_probe;
+        pending = pending->handover.next_probe;
     }
     return pending;
 }
