@@ -9,81 +9,36 @@ code takes other numbers. More than SLACK above the budget is a failure. --updat
 """
 import contextlib
 import json
-import os
 import pathlib
-import re
-import shutil
 import subprocess
 import sys
 import tempfile
-from typing import Callable, Iterator
+from typing import Iterator
 
 import crowd
 import rig
-import shapes
 import sparkplug
 
 SLACK = 0.03
-SHAPE_SLACK = 0.1  # in a real broker, the same build varies by some percent with the addresses of strings
-SKIPPED = 77
+CROWD_SLACK = 0.1  # in a real broker, the same build varies by some percent with the addresses of strings
 BUDGET = pathlib.Path(__file__).with_name("budget.json")
 CASES = ("different", "equal", "matching", "three", "beside", "plain")
 OPTIONS = {"changed": "held back by changed:.temperature", "elements": "held back by .gateways[*].rssi>-50, 3 elements"}
-# Cliffs: a list is searched for each message; work is repeated for each subscriber; one topic makes another expensive.
-SHAPES: list[Callable[[bool], shapes.Load]] = [shapes.rules_many, shapes.changed_object, shapes.every_shared, shapes.rule_elsewhere]
 
 
-def total(out: pathlib.Path) -> int:
-    totals = re.search(r"^totals: (\d+)", out.read_text(), re.MULTILINE)
-    return int(totals[1]) if totals else 0
-
-
-def count_in_broker(function: str, start: Callable[[contextlib.ExitStack, list[str]], rig.Mosquitto], run: Callable[[rig.Mosquitto], int]) -> float:
-    """Instructions in a callback of the plugin, for each message or copy: `run` says how many there were."""
+def count_crowd(mosquitto: str, plugin: str) -> float:
+    """In the access checks, for each message. Each kind of filter in crowd.py has a topic with 100 subscribers. Two kinds are left out,
+    because they depend on the turns of the broker's loop."""
+    kinds = {f"t{i}": kind for i, (name, kind) in enumerate(crowd.FILTERS.items()) if name not in ("churn", "digits as text")}
+    messages = [kind.message(k, topic) for topic, kind in kinds.items() for k in range(10)]
     with contextlib.ExitStack() as stack:
-        out = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()), "callgrind.out")
-        broker = start(stack, ["valgrind", "--tool=callgrind", f"--toggle-collect={function}", "--zero-before=on_unsubscribe",
-                               f"--callgrind-out-file={out}"])
-        broker.connect("start").request(rig.UNSUBSCRIBE, b"\0\1\0" + rig.text("start"), rig.UNSUBACK)
-        n = run(broker)
-        broker.stop()
-        instructions = total(out)
-    assert instructions > 0, f"no instruction was seen in {function}"
-    return instructions / n
-
-
-def count_load(load: shapes.Load, mosquitto: str, plugin: str) -> float:
-    """In the access checks, for each message."""
-    def run(broker: rig.Mosquitto) -> int:
-        broker.publish(load.messages)
-        broker.expect(load.copies * len(load.messages))
-        return len(load.messages)
-    return count_in_broker("on_acl_check", lambda stack, valgrind: load.start(stack, [*valgrind, mosquitto], plugin), run)
-
-
-def ordinary_filters() -> shapes.Load:
-    """Each kind of filter in crowd.py has a topic with 100 subscribers. Two kinds depend on the turns of the broker's loop."""
-    kinds = [shape for name, shape in crowd.FILTERS.items() if name not in ("churn", "digits as text")]
-    topics = [f"t{i}" for i in range(len(kinds))]
-    return shapes.Load([[kind.subscription(k, topic) for topic, kind in zip(topics, kinds)] for k in range(100)],
-                       [kind.message(k, topic) for topic, kind in zip(topics, kinds) for k in range(10)], copies=1)
-
-
-def count_get_late(mosquitto: str, plugin: str) -> float:
-    """In MESSAGE_OUT, for each copy: late copies of two messages of 60 KB share the work of get:. They come from the queue of a
-    session, all in one turn of the broker's loop. Deferred copies would depend on the clock, which empties the cache."""
-    def run(broker: rig.Mosquitto) -> int:
-        absent = broker.connect("late", persistent=True)
-        absent.request(rig.SUBSCRIBE, rig.subscription(["t?get:.temperature"])[:-1] + b"\1", rig.SUBACK)
-        absent.socket.sendall(rig.packet(rig.DISCONNECT, b""))
-        absent.input.read()  # until the broker has closed the connection
-        publisher = broker.connect("qos1")
-        for i in range(20):
-            payload = rig.compact(rig.reading(i % 2, history=[rig.reading(k) for k in range(700)]))
-            publisher.request(rig.PUBLISH | 2, rig.text("t") + b"\0\1\0" + payload, rig.PUBACK)
-        broker.subscribers = [broker.connect("late", persistent=True)]
-        return broker.expect(20)
-    return count_in_broker("on_message_out", lambda stack, valgrind: rig.Mosquitto(stack, [*valgrind, mosquitto], plugin), run)
+        broker = rig.CountedMosquitto(stack, ["--toggle-collect=on_acl_check", mosquitto], plugin,
+                                      [[kind.subscription(k, topic) for topic, kind in kinds.items()] for k in range(100)])
+        broker.publish(messages)
+        instructions = broker.publish(messages)
+        broker.expect(2 * len(messages))
+    assert instructions > 1000, "no instruction was seen in on_acl_check"
+    return instructions
 
 
 def count(function: str, command: list[str]) -> float:
@@ -96,7 +51,7 @@ def count(function: str, command: list[str]) -> float:
         if run.returncode != 0:
             sys.exit(f"{' '.join(command)}: exit status {run.returncode}\n{run.stdout}{run.stderr}")
         calls = int(run.stdout.split()[0])
-        instructions = total(out)
+        instructions = rig.instructions(out)
     if instructions < calls:
         sys.exit(f"{' '.join(command)}: no instruction was seen in {function}")
     return instructions / calls
@@ -116,17 +71,9 @@ def workloads(decision: str, engine: str, throttle: str) -> Iterator[tuple[str, 
 def main(arguments: list[str], update: bool) -> int:
     build, *programs, mosquitto, plugin = arguments
     budgets = json.loads(BUDGET.read_text())
-    os.environ.pop("MALLOC_PERTURB_", None)  # meson sets it, and then malloc and free fill their memory
-    if shutil.which("valgrind") is None:
-        print("skipped: no valgrind here")
-        return SKIPPED
+    rig.prepare_counting()
     counted = {name: round(count(function, command), 1) for name, function, command in workloads(*programs)}
-    for shape in SHAPES:
-        load = shape(True)
-        load.subscriptions, load.messages = load.subscriptions[:100], load.messages[:50]
-        counted[f"shape/{shape.__name__}"] = round(count_load(load, mosquitto, plugin), 1)
-    counted["shape/get_late"] = round(count_get_late(mosquitto, plugin), 1)
-    counted["shape/crowd"] = round(count_load(ordinary_filters(), mosquitto, plugin), 1)
+    counted["crowd"] = round(count_crowd(mosquitto, plugin), 1)
     binary, text = (sparkplug.LOADS[name].cost(mosquitto, plugin, 2000) for name in ("sparkplug", "json"))
     counted["sparkplug/100 json"] = round(100 * binary / text, 1)  # for each 100 instructions of the same message as JSON
     if update:
@@ -136,11 +83,11 @@ def main(arguments: list[str], update: bool) -> int:
         for name, instructions in counted.items():
             print(f"{name:20} {instructions:8.1f} instructions")
         print(f"not checked: {BUDGET.name} has no budget for {build}")
-        return SKIPPED
+        return rig.SKIPPED
     failed = False
     for name, instructions in counted.items():
         budget = budgets[build].get(name, 0)
-        slack = SHAPE_SLACK if name.startswith("shape/") else SLACK
+        slack = CROWD_SLACK if name == "crowd" else SLACK
         remark = ""
         if instructions > budget * (1 + slack):
             remark = "too many"

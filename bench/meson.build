@@ -40,7 +40,7 @@ if get_option('plugin')
         'alternatives': ['select_100'],
         'crowd': [],
         'pauses': ['filters', 'clients'],
-        'shapes': ['get_elsewhere', 'lists_collide', 'reconnect_clean', 'backlog'],
+        'shapes': ['backlog'],
         'stalls': ['subscribe', 'list-100', 'set-enabled', 'reload-users'],
     }
         command = [files(name + '.py'), '--mosquitto', bench_broker, '--plugin', plugin_module, '--floor', empty_plugin]
@@ -96,5 +96,9 @@ if get_option('plugin')
         timeout: 300,
         priority: 1,
     )
+    if build_name.endswith('-O2')
+        test('bench-shapes', import('python').find_installation('python3'), suite: 'bench', timeout: 600, priority: 1,
+            args: [files('shapes.py'), '--mosquitto', bench_broker, '--plugin', plugin_module, '--count'])
+    endif
     benchmark('instructions', import('python').find_installation('python3'), args: count_instructions, timeout: 300)
 endif

@@ -5,7 +5,9 @@ import contextlib
 import json
 import os
 import random
+import re
 import resource
+import shutil
 import signal
 import socket
 import struct
@@ -13,25 +15,29 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 TIMEOUT_S = 300
+SKIPPED = 77  # the exit status of a test that cannot run here
 CONNECT, CONNACK, PUBLISH, SUBSCRIBE, SUBACK, UNSUBSCRIBE, UNSUBACK, PINGREQ, PINGRESP = 0x10, 0x20, 0x30, 0x82, 0x90, 0xA2, 0xB0, 0xC0, 0xD0
 PUBACK, DISCONNECT = 0x40, 0xE0
 
 Properties = Sequence[tuple[str, str]]
 
 
-def prepare(description: str, names: Sequence[str]) -> argparse.Namespace:
-    """Read the command line, and let this process have many connections."""
+def prepare(description: str, names: Sequence[str], **switches: str) -> argparse.Namespace:
+    """Read the command line, and let this process have many connections. `switches` are further flags, with their help."""
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", default=names, metavar="NAME", help="run only these: " + ", ".join(names))
     parser.add_argument("--mosquitto", default=ROOT / ".deps/mosquitto/sbin/mosquitto")
     parser.add_argument("--plugin", default=ROOT / "build/plugin/mosquitto_subscription_filter.so")
     parser.add_argument("--floor", default=ROOT / "build/bench/bench_one_in.so", help="the empty plugin")
     parser.add_argument("--smoke", action="store_true", help="a short run that checks the deliveries, but no times")
+    for switch, explanation in switches.items():
+        parser.add_argument("--" + switch, action="store_true", help=explanation)
     arguments = parser.parse_args()
     for name in set(arguments.names) - set(names):
         parser.error(f"{name} is not one of {', '.join(names)}")
@@ -108,10 +114,10 @@ class Connection:
 
 
 class Client(Connection):
-    def __init__(self, port: int, name: str, persistent: bool) -> None:
+    def __init__(self, port: int, name: str, persistent: bool, user: str = "") -> None:
         super().__init__(port)
         flags, expiry = (b"\x80", b"\x11\xff\xff\xff\xff") if persistent else (b"\x82", b"")
-        body = text("MQTT") + b"\5" + flags + b"\0\0" + with_length(expiry) + text(name) + text(name)
+        body = text("MQTT") + b"\5" + flags + b"\0\0" + with_length(expiry) + text(name) + text(user or name)
         assert self.request(CONNECT, body, CONNACK)[1] == 0, "connection refused"
 
     def request(self, kind: int, body: bytes, answer: int) -> bytes:
@@ -214,6 +220,7 @@ class System:
 
 class Mosquitto(System):
     """It has a subscriber for each list in `subscriptions`. `settings` are further lines of its configuration."""
+    publisher: Client
 
     def __init__(self, stack: contextlib.ExitStack, command: Sequence[object], plugin: str | None,
                  subscriptions: Sequence[Sequence[str]] = (), config: object = None, settings: Sequence[str] = ()) -> None:
@@ -221,13 +228,36 @@ class Mosquitto(System):
         lines = [f"persistence_location {self.folder}"]
         if plugin:
             lines += [f"global_plugin {os.path.abspath(plugin)}"]
-        if config:
+        if config is not None:
             (self.folder / "config.json").write_bytes(compact(config))
             lines += [f"plugin_opt_config_file {self.folder}/config.json"]
         self.command = [*command, "-c", self.write_config([*lines, *settings])]
         self.start(self.command)
         self.publisher = self.connect("publisher")
-        self.subscribers = [self.connect(f"c{i}", topics) for i, topics in enumerate(subscriptions)]
+        self.add_subscribers(subscriptions)
+
+    def add_subscribers(self, subscriptions: Sequence[Sequence[str]]) -> None:
+        self.subscribers += [self.connect(f"c{i}", topics) for i, topics in enumerate(subscriptions)]
+
+    def close_subscribers(self) -> None:
+        while self.subscribers:
+            self.subscribers.pop(0).close()
+
+    def begin_reload(self, config: object) -> Callable[[], bool]:
+        """Replace the config_file, and send SIGHUP. The result tells whether the plugin has read the file."""
+        (self.folder / "config.json").write_bytes(compact(config))
+        log = self.folder / "0.log"
+        start = log.stat().st_size
+        self.processes[0].send_signal(signal.SIGHUP)
+        return lambda: b"' read: " in log.read_bytes()[start:]
+
+    def reload(self, config: object) -> None:
+        has_ended = self.begin_reload(config)
+        end = time.monotonic() + TIMEOUT_S
+        while not has_ended():
+            assert time.monotonic() < end, "the plugin has not read its config_file"
+            time.sleep(0.01)
+        self.publisher.sync()
 
     def stop(self) -> None:
         """In an orderly way."""
@@ -247,3 +277,42 @@ class Mosquitto(System):
         self.stack.callback(client.close)
         client.subscribe(topics)
         return client
+
+
+def instructions(report: Path) -> int:
+    """The total in a file that callgrind has written."""
+    return int(re.findall(rb"^totals: (\d+)", report.read_bytes(), re.MULTILINE)[0])
+
+
+def skip(reason: str) -> None:
+    print("skipped:", reason)
+    sys.exit(SKIPPED)
+
+
+def prepare_counting() -> None:
+    os.environ.pop("MALLOC_PERTURB_", None)  # meson sets it, and then malloc and free fill their memory
+    if shutil.which("valgrind") is None:
+        skip("valgrind is not installed")
+
+
+class CountedMosquitto(Mosquitto):
+    """Runs in callgrind, and reports instructions in place of µs. Options for callgrind can precede the program in `command`."""
+
+    def __init__(self, stack: contextlib.ExitStack, command: Sequence[object], plugin: str | None,
+                 subscriptions: Sequence[Sequence[str]] = (), config: object = None, settings: Sequence[str] = ()) -> None:
+        self.reports = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        self.totals: Counter[int] = Counter()  # by process
+        callgrind = ["valgrind", "--tool=callgrind", "--vgdb=no", "--read-inline-info=no", "--dump-line=no",
+                     "--dump-before=handle__unsubscribe", f"--callgrind-out-file={self.reports}/%p"]
+        super().__init__(stack, [*callgrind, *command], plugin, subscriptions, config, settings)
+
+    def cpu_us(self) -> float:
+        """At each UNSUBSCRIBE, callgrind reports the instructions since the one before."""
+        self.publisher.request(UNSUBSCRIBE, b"\0\1\0" + text("count"), UNSUBACK)
+        pid = self.processes[0].pid
+        for report in self.reports.glob(f"{pid}.*"):
+            self.totals[pid] += instructions(report)
+            report.unlink()
+        if pid not in self.totals:
+            skip("callgrind cannot count in a broker without symbols")
+        return self.totals[pid]

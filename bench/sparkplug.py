@@ -2,18 +2,16 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Instructions of the whole broker for a message of 10 metrics, as Sparkplug B and as the JSON that it decodes to.
 
-Callgrind counts two runs of different length; the difference leaves out start and end. The exit status is 1 if Sparkplug
-costs more than 2.2 times as much as JSON. To compare JSON with an older version, run "--plugin OLD.so json".
+The exit status is 1 if Sparkplug costs more than 2.2 times as much as JSON. To compare JSON with an older version,
+run "--plugin OLD.so json".
 """
-import re
 import struct
 import sys
-import tempfile
 from contextlib import ExitStack
 from dataclasses import dataclass
 
 from cluster import text
-from rig import PUBLISH, Mosquitto, message, prepare, with_length
+from rig import PUBLISH, CountedMosquitto, message, prepare, with_length
 
 LIMIT = 2.2
 FORMATS = {"formats": [{"topic": "spBv1.0/#", "format": "sparkplug"}]}
@@ -54,21 +52,16 @@ class Load:
     config: object = None
     readers: int = 1  # each has a filter of its own, which lets only message 0 through
 
-    def run(self, mosquitto: str, plugin: str, n: int) -> int:
-        with ExitStack() as stack:
-            counts = stack.enter_context(tempfile.NamedTemporaryFile("r"))
-            filters = [[f"+/plant/DDATA/%23?.metrics.Count<10000.{i + 1:03}"] for i in range(self.readers)]
-            command = ["valgrind", "--tool=callgrind", f"--callgrind-out-file={counts.name}", mosquitto]
-            broker = Mosquitto(stack, command, plugin, filters or [["+/plant/DDATA/%23?$qos=1", "other?.a=1"]], self.config)
-            broker.publish([as_sparkplug(0, "DBIRTH"), *(as_sparkplug(i) if self.is_sparkplug else as_json(i) for i in range(n))])
-            broker.expect(self.readers)
-            broker.stop()
-            report = counts.read()
-        return int(re.findall(r"^totals: (\d+)", report, re.MULTILINE)[0])
-
     def cost(self, mosquitto: str, plugin: str, n: int) -> float:
         """Instructions for each of n messages."""
-        return (self.run(mosquitto, plugin, 10 + n) - self.run(mosquitto, plugin, 10)) / n
+        filters = [[f"+/plant/DDATA/%23?.metrics.Count<10000.{i + 1:03}"] for i in range(self.readers)]
+        messages = [as_sparkplug(i) if self.is_sparkplug else as_json(i) for i in range(10 + n)]
+        with ExitStack() as stack:
+            broker = CountedMosquitto(stack, [mosquitto], plugin, filters or [["+/plant/DDATA/%23?$qos=1", "other?.a=1"]], self.config)
+            broker.publish([as_sparkplug(0, "DBIRTH"), *messages[:10]])
+            instructions = broker.publish(messages[10:])
+            broker.expect(self.readers)
+        return instructions
 
 
 LOADS = {
