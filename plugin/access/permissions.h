@@ -73,7 +73,7 @@ struct permissions {
     const struct rule *by_username; /* one of `write` that reads $username; NULL: none */
     struct text_buffer topic;
 
-    /* the message that ACL_CHECK(WRITE) has just allowed; the addresses are only compared */
+    /* The message that ACL_CHECK(WRITE) has just allowed. The addresses are only compared, and only by the next MESSAGE_IN. */
     struct {
         const struct mosquitto *client; /* NULL: none */
         const char *topic;
@@ -120,7 +120,7 @@ static inline bool permissions_may_come_in(struct permissions *permissions, cons
     return !permissions->has_write || rules_may_come_in(permissions, event);
 }
 
-/* Call this at all other events. */
+/* End `written` and `resumed`. Call this at all other events: each way of connecting ends with one (docs/broker.md, F17). */
 void permissions_event(struct permissions *permissions);
 
 /* BASIC_AUTH at a node of a cluster. `password` can be NULL. */

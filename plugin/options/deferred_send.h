@@ -12,7 +12,8 @@
  * The message keeps its retain flag. The dispatcher answers with an error, which keeps the broker from retaining it (F60).
  *
  * A *probe* takes the same way with QoS 0, and MESSAGE_OUT drops it (F44). If it does not get that far, access control has
- * denied it or the socket is full. An empty message directly before it, which needs no permission, tells which.
+ * denied it or the socket is full. An empty message directly before it, which needs no permission, tells which. The dispatcher's
+ * next READ ends a probe at the latest, or the removal of its route.
  */
 #ifndef PLUGIN_DEFERRED_SEND_H
 #define PLUGIN_DEFERRED_SEND_H

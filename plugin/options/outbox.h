@@ -33,7 +33,8 @@ struct alarm_observer {
     void *user;
 };
 
-/* The last message that READ has allowed for a client. */
+/* The last message that READ has allowed for a client. Another address or event ends it. A will can reuse the address without an
+ * event; then a dropped copy for an MQTT 3 client counts as delivered (docs/guarantees.md). */
 struct last_read {
     const char *topic; /* only compared */
     uint64_t event;    /* queue_entry.event */
@@ -80,7 +81,7 @@ struct outboxes {
     /* pending.c */
     struct map by_key;      /* (schedule or alarm_outbox, key) -> the newest copy */
     struct map by_identity; /* (outbox, identity) -> the copy that was handed over last */
-    struct pending *last;   /* was handed over just now, and may leave at once; NULL: none */
+    struct pending *last;   /* was handed over just now, and may leave at once; ends at confirm_settle. NULL: none */
     struct pending *spare;  /* memory for the next copy; NULL: none */
 
     /* outbox.c */
@@ -92,7 +93,7 @@ struct outboxes {
     struct outbox *to_review; /* those with copies that did not leave at once */
     uint64_t reviewed_ms;
     uint64_t n_reads;           /* that were allowed for clients with an outbox, since `last` was handed over */
-    struct outbox *returning;   /* its client is connecting; NULL: none */
+    struct outbox *returning;   /* its client is connecting, until it is online or offline; NULL: none */
     bool is_window_in_use;      /* the returning client may have unacknowledged messages */
     bool has_long_queue;        /* a copy was behind more messages than queue_limit has */
     struct landmarks landmarks; /* noted only while an outbox is to be reviewed */

@@ -23,7 +23,7 @@ struct mosquitto;
 struct kicked_group;
 
 struct kicks {
-    struct kicked_group *groups; /* by next */
+    struct kicked_group *groups; /* by next; ends with the kicked client's will or connection, or at the next event */
 };
 
 /* The broker asks whether a kicked client may keep the subscription `text`, which is in its tree. */

@@ -37,7 +37,7 @@ struct requests {
     struct sf_schema *schema;
     const char *refuse_all; /* why no filter can be accepted, and what to do; NULL: filters can be accepted */
 
-    /* the entry that was checked last */
+    /* The entry that was checked last. requests_commit ends it, or the next check if another plugin has denied it. */
     struct {
         const struct mosquitto *client;
         const char *buffer;       /* the broker's text, only compared; NULL: no entry */
