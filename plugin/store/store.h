@@ -119,9 +119,9 @@ struct session *store_session(const struct store *store, const struct mosquitto 
  * at each event that cannot come in the middle of a delivery. */
 void store_check_sessions(struct store *store);
 
-/* A client has connected with Clean Start. Call this before store_check_sessions, which would otherwise give the new session
+/* A client has connected. Call this before store_check_sessions, which would otherwise give a session with Clean Start
  * what a repair of markers had no memory for. */
-void store_start_clean(struct store *store, const struct mosquitto *client);
+void store_connected(struct store *store, const struct mosquitto *client);
 
 /* Set the counters of all subscriptions to 0. */
 void store_reset_counters(struct store *store);

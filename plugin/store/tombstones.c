@@ -37,6 +37,10 @@ bool tombstones_keep(struct tombstones *tombstones, struct subscription *subscri
     if (subscription->state == SUBSCRIPTION_HELD && !tombstones_have_room(subscription->session)) {
         return false;
     }
+    const struct session *session = subscription->session;
+    if (!session->may_be_saved && !saves->keeps_removed && mosquitto_client(session->id) == NULL) {
+        return false;
+    }
     bool until_end = !saves->has_saved || (saves->keeps_removed && why != BY_CLIENT);
     subscription->save = until_end ? ANY_SAVE : save;
     subscription_set_state(tombstones->subscriptions, subscription, SUBSCRIPTION_REMOVED);

@@ -9,9 +9,12 @@
  *     has ended, or another       bring it back at each restart,    saved after the end of the session, or of the next one
  *     plugin has removed it       in the next session too
  *
- * mosquitto.db has no share groups, so nothing is kept of them. If we do not know where the broker saves, we keep
- * filters until the session ends. If all together take more than 16 MB, the oldest are forgotten. One session
- * can take at most half of that; then no more of its subscriptions are kept.
+ * mosquitto.db has no share groups and no sessions with Clean Start, so nothing is kept of them. That keeps reconnects
+ * fast: kept subscriptions scatter the broker's own over the heap, and it walks these for each SUBSCRIBE (docs/broker.md,
+ * F76). If we do not know where the broker saves, we keep filters until the session ends.
+ *
+ * If all together take more than 16 MB, the oldest are forgotten. Of one session, no more are kept once they take
+ * session_max_bytes.
  *
  * A subscription that is replaced by another one of the client in the same share group cannot come back: for the broker's
  * stores both are one (persist_hooks.h). Version 1.0.0 had them save each group by the name that it has in the broker. Those

@@ -167,6 +167,32 @@ static void test_sessions_that_a_crash_brings_back_are_filtered(void) {
     }
 }
 
+/* mosquitto.db has a session that began with Clean Start only after its client has resumed it. */
+static void test_only_sessions_that_can_be_saved_keep_their_filters(void) {
+    struct broker *broker = broker_start(PLUGIN PERSISTENT);
+    struct client *reader =
+        client_connect(broker, &(struct client_options){.id = "reader", .expiry_s = 3600});
+    subscribe(reader, "t?x=1", 1);
+    client_disconnect(reader);
+    reader = keep(broker, "reader");
+    save(broker, reader);
+    client_disconnect(reader);
+    client_disconnect(client_open(broker, "reader")); /* ends the session */
+
+    struct client *guest = client_open(broker, "guest");
+    subscribe(guest, "t?x=1", 1);
+    client_disconnect(guest);
+    subscribe(client_open(broker, "other"), "u?x=1", 1);
+    CHECK(count_lines(broker, STATE_FILE, "{\"client\":\"guest\",\"topic\":\"t\"}") == 1,
+          "it is still remembered");
+    crash(broker);
+
+    struct client *writer = client_open(broker, "writer");
+    publish_pairs(writer, "t");
+    reader = keep(broker, "reader");
+    CHECK_ARRIVED(reader, writer, "t1");
+}
+
 /* The broker sends them at once when it starts again. */
 static void test_wills_of_clients_that_were_connected_at_the_crash(void) {
     static const char *const configs[] = {SQLITE, SQLITE "plugin_opt_db_file @DIR@/elsewhere\n"};
@@ -443,6 +469,7 @@ int main(int argc, char **argv) {
         TEST(test_unusual_names_come_back),
         TEST(test_subscriptions_are_as_old_as_the_last_save),
         TEST(test_sessions_that_a_crash_brings_back_are_filtered),
+        TEST(test_only_sessions_that_can_be_saved_keep_their_filters),
         TEST(test_wills_of_clients_that_were_connected_at_the_crash),
         TEST(test_any_session_can_get_a_filter),
         TEST(test_filters_hold_again_after_a_time_without_the_plugin),
