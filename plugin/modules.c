@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/modules.h"
+
+#include "plugin/options/deferred_state.h"
+
+#include <stdio.h>
+
+struct plugin plugin;
+
+bool modules_init(const struct settings *settings, char error[SETTINGS_ERROR_BYTES]) {
+    quirk_property_init();
+    plugin.settings = *settings;
+    plugin.reload = (struct reload){
+        .settings = &plugin.settings,
+        .configured = settings->live,
+        .permissions = &plugin.permissions,
+        .defaults = &plugin.defaults,
+    };
+    plugin.schema = sf_schema_new();
+    plugin.requests = (struct requests){
+        .store = &plugin.store,
+        .delivery = &plugin.delivery,
+        .refusals = &plugin.refusals,
+        .slips = &plugin.slips,
+        .self_check = &plugin.self_check,
+        .settings = &plugin.settings,
+        .permissions = &plugin.permissions,
+        .defaults = &plugin.defaults,
+        .schema = plugin.schema,
+    };
+    plugin.defaults = (struct defaults){
+        .settings = &plugin.settings,
+        .store = &plugin.store,
+        .delivery = &plugin.delivery,
+        .schema = plugin.schema,
+    };
+    plugin.sender = (struct deferred_sender){
+        .scheduler = &plugin.delivery.scheduler,
+        .tracker = &plugin.delivery.tracker,
+        .markers = &plugin.store.sections.markers,
+        .self_check = &plugin.self_check,
+    };
+    plugin.permissions.is_in_cluster = settings->cluster != NULL;
+    plugin.refusals.publish = settings->sys_interval_s != 0;
+    plugin.slips = (struct slips){
+        .notes.publish = plugin.refusals.publish,
+        .replacements.notes = &plugin.slips.notes,
+        .settings = &plugin.settings,
+        .subscriptions = &plugin.store.subscriptions,
+    };
+    plugin.delivery.slips = &plugin.slips;
+    plugin.delivery.projection = &plugin.projection;
+    snprintf(error, SETTINGS_ERROR_BYTES, "out of memory");
+    if (plugin.schema == NULL) {
+        return false;
+    }
+    decoding_init(settings->max_payload_bytes, settings->max_birth_bytes);
+    sf_schema_set_max_payload_bytes(plugin.schema, settings->max_payload_bytes);
+    bool is_ready = reload_first(&plugin.reload, error) && restore_read(&plugin.store, settings->state_file, error) &&
+                    delivery_init(&plugin.delivery, &plugin.store, plugin.schema, settings) &&
+                    projection_init(&plugin.projection, &plugin.store.subscriptions, &plugin.slips, plugin.schema,
+                                    settings->max_payload_bytes);
+    if (plugin.store.path != NULL) {
+        alarm_journal_init(&plugin.journal, &plugin.delivery.scheduler);
+    }
+    return is_ready;
+}
+
+void modules_deinit(void) {
+    deferred_state_save(&plugin.store);
+    control_deinit(&plugin.control_queue);
+    requests_deinit(&plugin.requests);
+    kicks_forget(&plugin.kicks);
+    deferred_send_deinit(&plugin.sender);
+    delivery_deinit(&plugin.delivery);
+    alarm_journal_deinit(&plugin.journal);
+    projection_deinit(&plugin.projection);
+    decoding_deinit();
+    permissions_deinit(&plugin.permissions);
+    defaults_deinit(&plugin.defaults);
+    store_deinit(&plugin.store);
+    refusals_deinit(&plugin.refusals);
+    slips_deinit(&plugin.slips);
+    sf_schema_free(plugin.schema);
+    settings_deinit(&plugin.settings);
+    memset(&plugin, 0, sizeof plugin);
+}
+
+/* ---- what operators see ---- */
+
+static void reset_stats(void) {
+    plugin.delivery.counts = (struct delivery_counts){0};
+    plugin.refusals.count = 0;
+    plugin.defaults.missing = 0;
+    plugin.slips.notes.count = 0;
+    permissions_reset_counters(&plugin.permissions);
+    store_reset_counters(&plugin.store);
+    scheduler_reset_counters(&plugin.delivery.scheduler, plugin.store.subscriptions.sessions);
+}
+
+struct control modules_control(void) {
+    const struct status status = {
+        .settings = &plugin.settings,
+        .store = &plugin.store,
+        .counts = &plugin.delivery.counts,
+        .throttle_counts = scheduler_all_counts(&plugin.delivery.scheduler),
+        .refusals = &plugin.refusals,
+        .reload = &plugin.reload,
+        .self_check_failure = plugin.self_check.failure,
+        .notes = &plugin.slips.notes,
+        .permissions = &plugin.permissions,
+        .defaults = &plugin.defaults,
+        .schema = plugin.schema,
+    };
+    return (struct control){
+        .status = status,
+        .subscriptions = &plugin.store.subscriptions,
+        .reload = &plugin.reload,
+        .reset_stats = reset_stats,
+    };
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * modules: all of the plugin's state, and how its parts are connected. A broker loads the plugin only once.
+ */
+#ifndef PLUGIN_MODULES_H
+#define PLUGIN_MODULES_H
+
+#include "plugin/admin/control.h"
+#include "plugin/admin/reload.h"
+#include "plugin/admin/sys_topics.h"
+#include "plugin/options/alarm_journal.h"
+#include "plugin/options/deferred_send.h"
+#include "plugin/store/kicks.h"
+#include "plugin/subscribe/restore.h"
+
+struct plugin {
+    mosquitto_plugin_id_t *id; /* NULL: not loaded */
+    const void *thread;        /* the broker's */
+    struct settings settings;
+    struct reload reload;
+    struct sf_schema *schema;
+    struct store store;
+    struct delivery delivery;
+    struct projection projection;
+    struct deferred_sender sender;
+    struct alarm_journal journal;
+    struct requests requests;
+    struct restore restore;
+    struct refusals refusals;
+    struct slips slips;
+    struct self_check self_check;
+    struct kicks kicks;
+    struct permissions permissions;
+    struct defaults defaults;
+    struct sys_topics sys_topics;
+    struct control_queue control_queue;
+    bool in_global_list; /* the plugin is loaded for all clients, not only for those of some listeners */
+    bool is_probing;     /* find_list is finding that out */
+    bool is_taking_over; /* from the DISCONNECT of a takeover until the new connection is accepted or ends */
+    bool has_ticked;
+    bool follows_queues; /* on_copy_queued is registered */
+};
+
+extern struct plugin plugin __attribute__((visibility("hidden")));
+
+/* Prepare everything that needs no events. The plugin owns `settings` from now on. false: `error` says why; call
+ * modules_deinit. */
+bool modules_init(const struct settings *settings, char error[SETTINGS_ERROR_BYTES])
+    __attribute__((warn_unused_result));
+
+/* Save the deferred messages, and free everything. */
+void modules_deinit(void);
+
+/* What operators see and change. */
+struct control modules_control(void);
+
+#endif
