@@ -231,10 +231,16 @@ typedef void throttle_save_fn(void *user, uint64_t key, const void *deferred, ui
 void throttle_save(const struct throttle *throttle, uint64_t now_ms, throttle_save_fn *save,
                    void *user);
 
-/* Defer a saved message again. silent: and becomes:<time> begin their time anew. False: it cannot be deferred, because of a
- * limit or because the options have changed. */
-SF_MUST_CHECK bool throttle_restore(struct throttle *throttle, struct throttle_message *message,
-                                    uint64_t now_ms, uint64_t left_ms);
+enum throttle_restored {
+    THROTTLE_RESTORED,
+    THROTTLE_NOT_DEFERRABLE, /* the options do not defer it, or its per: fields cannot be read */
+    THROTTLE_BEYOND_LIMIT,
+};
+
+/* Defer a saved message again. silent: and becomes:<time> begin their time anew. */
+SF_MUST_CHECK enum throttle_restored throttle_restore(struct throttle *throttle,
+                                                      struct throttle_message *message,
+                                                      uint64_t now_ms, uint64_t left_ms);
 
 /* Whether the time of a watchdog has already begun anew in a restart. It must not do so again, or a broker that is
  * restarted each night would keep silent:1d from ever firing. */

@@ -225,8 +225,8 @@ static void restore_line(void *user, const struct state_deferred *line) {
 static void log_losses(const struct restoring *restoring) {
     static const char *const reasons[RESTORE_OUTCOMES] = {
         [RESTORE_BEYOND_LIMIT] =
-            "they are beyond plugin_opt_max_topics, plugin_opt_max_waiting_bytes or the limits for "
-            "one client, or their per: fields cannot be read",
+            "they are beyond plugin_opt_max_topics, plugin_opt_max_waiting_bytes or the same limits for one client",
+        [RESTORE_UNREADABLE] = "their per: fields cannot be read",
         [RESTORE_DAMAGED] = "their messages in the state file are damaged or missing",
         [RESTORE_NO_MEMORY] = "out of memory",
     };

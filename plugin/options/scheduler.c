@@ -13,6 +13,7 @@
 #include "plugin/store/subscriptions.h"
 #include "util/clock.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -487,8 +488,14 @@ enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subsc
         bool is_restored = restore_due(schedule, subscription, message, progress.stage == SAVED_MAY_BE_QUEUED);
         return is_restored ? RESTORE_OK : RESTORE_NO_MEMORY;
     }
-    if (!throttle_restore(schedule->throttle, message, scheduler->now_ms, progress.left_ms)) {
-        return RESTORE_BEYOND_LIMIT;
+    errno = 0; /* for a throttle, a lack of memory is a limit too */
+    switch (throttle_restore(schedule->throttle, message, scheduler->now_ms, progress.left_ms)) {
+    case THROTTLE_NOT_DEFERRABLE:
+        return RESTORE_UNREADABLE;
+    case THROTTLE_BEYOND_LIMIT:
+        return errno == ENOMEM ? RESTORE_NO_MEMORY : RESTORE_BEYOND_LIMIT;
+    case THROTTLE_RESTORED:
+        break;
     }
     if (progress.keeps_time) {
         throttle_set_due(schedule->throttle, ticket->key, scheduler->now_ms + progress.left_ms);

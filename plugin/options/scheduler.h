@@ -103,7 +103,14 @@ struct saved_progress {
     bool keeps_time; /* throttle_keeps_time was true */
 };
 
-enum restore_outcome { RESTORE_OK, RESTORE_BEYOND_LIMIT, RESTORE_DAMAGED, RESTORE_NO_MEMORY, RESTORE_OUTCOMES };
+enum restore_outcome {
+    RESTORE_OK,
+    RESTORE_BEYOND_LIMIT,
+    RESTORE_UNREADABLE,
+    RESTORE_DAMAGED,
+    RESTORE_NO_MEMORY,
+    RESTORE_OUTCOMES
+};
 
 /* Take such a message back. For a share group, `subscription` is any member. */
 enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subscription *subscription,

@@ -49,6 +49,7 @@ static void test_the_log_counts_what_a_lower_limit_leaves_out(void) {
     stop_and_start();
     CHECK(broker_log_count(broker, ": 3 deferred messages and watchdogs were not restored") == 1,
           "the warning");
+    CHECK(broker_log_count(broker, "they are beyond plugin_opt_max_topics") == 1, "the reason");
     CHECK_DRAINED(slow_connect(), "cold cold");
 }
 
