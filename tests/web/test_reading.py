@@ -51,6 +51,12 @@ def has_value(selector: str, value: str) -> None:
     browser.wait(f'document.querySelector({selector!r}).value == {value!r}')
 
 
+def enter(selector: str, text: str) -> None:
+    """Like browser.type, but at once: the console would count anew for each key."""
+    browser.run('const field = document.querySelector(arguments[0]); field.focus(); field.select()', selector)
+    browser.command('Input.insertText', text=text)
+
+
 def offers(field: str) -> list[str]:
     return browser.wait(f'document.querySelector("#{field}-offers") && [...document.querySelectorAll("#{field}-offers .code")].map(o => o.textContent)')
 
@@ -143,30 +149,30 @@ def test_finding_among_many_topics() -> None:
     broker, client = open_home('#topic=%23&filter=.qos=0', n_retained=2500)
     says('#delivered', 'Of 2,501 retained messages, 500 would be delivered')
     says('#delivered', 'Of 5 messages')
-    browser.type('#topic-search', 'KITCH')
+    enter('#topic-search', 'KITCH')
     check(texts('#messages .name') == ['zigbee2mqtt/kitchen'], texts('#messages .name'))
     check(texts('#messages .content')[0].startswith('.battery=87'), 'timestamps come last')
-    browser.type('#topic-search', 'washer sens')
+    enter('#topic-search', 'washer sens')
     check(texts('#messages .content')[0].startswith('.ENERGY.Total=123.456'), 'timestamps come last')
-    browser.type('#topic-search', 'garage')
+    enter('#topic-search', 'garage')
     check(texts('#messages .name') == ['…/calibrated/state'], 'it is cut between levels')
     browser.click('#as-tree')
-    browser.type('#topic-search', 'ice2499')
+    enter('#topic-search', 'ice2499')
     says('#messages', 'device2499/config')
-    browser.type('#topic-search', 'cellar')
+    enter('#topic-search', 'cellar')
     says('#no-messages', 'No topic contains this.')
-    browser.type('#topic-search', ' ')
+    enter('#topic-search', ' ')
     browser.click('#as-list')
 
     for typed, expected in (('.ENERGY.Po', ['.ENERGY.Power']), ('every:1m&batt', ['.battery']), ('sql:.a = 1 OR .link', ['.linkquality']),
                             ('chan', ['changed', 'changed:']), ('changed:.battery,humi', ['.AM2301.Humidity'])):
-        browser.type('#filter', typed)
+        enter('#filter', typed)
         browser.wait(f'document.querySelector("#filter-offers .code")?.textContent == {expected[0]!r}')
         check(offers('filter')[:2] == expected, (typed, offers('filter')))
     check_accessibility()
     browser.press(ENTER)
     has_value('#filter', 'changed:.battery,.AM2301.Humidity')
-    browser.type('#topic', 'kitchen')
+    enter('#topic', 'kitchen')
     browser.wait('document.querySelector("#topic-offers")?.children.length == 1')
     browser.press(ENTER)
     has_value('#topic', 'zigbee2mqtt/kitchen')

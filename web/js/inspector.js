@@ -51,7 +51,8 @@ function inspect(message) {
     const card = $('message-card');
     const {top} = card.getBoundingClientRect();
     const isByKeyboard = $('messages').querySelector(':focus-visible') != null;
-    if (top < 0 || (top > innerHeight - 100 && !isByKeyboard)) card.scrollIntoView({behavior: 'smooth'});
+    const edge = Math.max(0, card.parentElement?.getBoundingClientRect().top ?? 0); /* its column may have scrolled */
+    if (top < edge || (top > innerHeight - 100 && !isByKeyboard)) card.scrollIntoView({behavior: 'smooth'});
 }
 
 function chosenTitle() {
@@ -63,7 +64,7 @@ function chosenTitle() {
 function factsOf({attributes: {$qos, $retain}, isStored, time, bytes, decoded}) {
     const size = (decoded ? 'decoded from ' : '') + counted(bytes, 'byte');
     if (chosen == example || chosenAs == 'edited') return size;
-    return joinPresent(' · ', [!isStored && clockOf(time), `QoS ${$qos}`, $retain ? 'retained' : 'not retained', size]);
+    return joinPresent(' · ', [!isStored && clockOf(time), `QoS ${$qos}`, $retain ? 'retained' : 'not\u00a0retained', size]);
 }
 
 /** The part of the card that the tab "Rules" has too. */

@@ -17,7 +17,8 @@ const isEditing = () => !$('editor').hidden;
 
 function editLabel() {
     if (isEditing()) return 'Close the editor';
-    return chosenAs == 'placeholder' && chosen != example ? 'Write a message …' : 'Edit or publish …';
+    if (chosenAs == 'placeholder' && chosen != example) return 'Write a message …';
+    return viewNow() == 'try' ? 'Edit or publish …' : 'Edit …';
 }
 
 /** @param {boolean} isOpen */

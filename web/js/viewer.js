@@ -6,7 +6,7 @@
 
 const OPEN_ROWS = 150; /* objects and lists are open at first, as long as the tree stays this short */
 const PAGE_MEMBERS = 100;
-const MAX_HEX_BYTES = 1024;
+const MAX_HEX_BYTES = 256;
 
 /** @type {Map<string, number>} by path: how many members are shown, where the user has chosen that; 0: it is folded */
 const memberRows = new Map();
