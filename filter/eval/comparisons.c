@@ -31,9 +31,10 @@ struct sf_comparison {
     struct sf_comparison *next;          /* in the order of the text */
     const struct sf_comparison *then[2]; /* by value: the one to ask next; NULL: the end */
     const struct sf_program *program;
-    uint16_t number;  /* of its bit */
-    uint8_t kept_for; /* enum found: if these make it unknown, it keeps its value */
-    bool is_negated;  /* `program` gives the opposite */
+    uint16_t number;   /* of its bit */
+    uint8_t kept_for;  /* enum found: if these make it unknown, it keeps its value */
+    uint8_t outweighs; /* enum found: if a list has these, its other elements do not count */
+    bool is_negated;   /* `program` gives the opposite */
     uint32_t n_slots;
     uint32_t slots[]; /* of the fields that it reads */
 };
@@ -71,7 +72,7 @@ static bool is_number_or_truth(const struct sf_node *comparison, const struct sf
 /* The value of sf_comparison.kept_for. */
 static unsigned find_kept_for(const struct sf_node *node) {
     if (needs_numbers(node)) {
-        /* A list with only numbers is unknown because other elements lack the field. */
+        /* A list with numbers is unknown because other elements have none. */
         return sf_node_elements(node) != NULL ? FOUND_ANY & ~FOUND_NUMBER : FOUND_ANY;
     }
     unsigned found = FOUND_NOTHING;
@@ -87,6 +88,12 @@ static unsigned find_kept_for(const struct sf_node *node) {
         }
     }
     return found;
+}
+
+/* Whether a comparison with [*] says that no element satisfies something, as <> and the forms with NOT do. */
+static bool is_about_all_elements(const struct sf_node *node, bool is_negated) {
+    bool is_unequal = node->type == SF_NODE_COMPARE && node->relation == (SF_LESS | SF_GREATER);
+    return (node->negated || is_unequal) != is_negated;
 }
 
 struct builder {
@@ -174,6 +181,10 @@ static void add_comparison(struct builder *builder, struct sf_node *node, struct
     comparison->then[true] = place.then[true];
     comparison->number = delivery->n_comparisons++;
     comparison->kept_for = (uint8_t)find_kept_for(node);
+    if (!is_about_all_elements(node, place.is_negated)) {
+        /* Otherwise an element that is always null would keep the alarm for ever. */
+        comparison->outweighs = FOUND_ANY & ~(comparison->kept_for | FOUND_NULL);
+    }
     comparison->is_negated = place.is_negated;
     delivery->comparisons = comparison;
 }
@@ -314,7 +325,11 @@ static bool is_kept(const struct sf_comparison *comparison, struct sf_message *m
     for (uint32_t i = 0; i < comparison->n_slots; i++) {
         uint32_t slot = comparison->slots[i];
         if (sf_fields_source(&message->schema->fields, slot) == SF_SOURCE_ELEMENTS) {
-            found |= find_in_elements(message, slot);
+            unsigned in_list = find_in_elements(message, slot);
+            if ((in_list & comparison->outweighs) != 0) {
+                in_list &= comparison->outweighs;
+            }
+            found |= in_list;
         } else {
             found |= find_in_field(message, slot);
         }

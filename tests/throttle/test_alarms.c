@@ -154,11 +154,20 @@ static const struct {
     /* lists */
     {".o[*]=cat", "='o':['cat']; 'x':1; 'o':['cat']; 'o':null; ='o':['cat']; 'o':[null]; ='o':['cat']; 'o':''; ='o':['cat']"},
     {".o[*]=cat", "='o':['cat']; 'o':[1,null]; ='o':['cat']"},
-    {".o[*]=1", "='o':['1']; 'o':null; 'o':[0,null]; 'o':[1]; 'o':['0']; ='o':['1']"},
+    {".o[*]=1", "='o':['1']; 'o':null; 'o':[null]; 'o':[1]; 'o':['0']; ='o':['1']"},
     {".o[*].s=on", "='o':[{'s':'on'},{}]; 'o':[{}]; 'o':[{'s':'on'}]; 'o':[{'s':'off'},{}]; ='o':[{'s':'on'}]"},
     {".o[*].z[*]=on", "='o':[{'z':['on']}]; 'o':[{'z':null}]; ='o':[{'z':['on']}]"},
     {".o[*].s=on", "='o':[{'s':'on'}]; 'o':[{'s':null,'s':'off'}]; ='o':[{'s':'on'}]"},
-    {".o[*].t>30", "='o':[{'t':35},{}]; 'o':[{'t':20},{'t':null}]; 'o':[{'t':'n/a'}]; 'o':7; 'o':[{'t':35}]; 'o':[{'t':20},{}]; ='o':[{'t':35}]"},
+    {".o[*].t>30", "='o':[{'t':35},{}]; 'o':[{},{'t':null}]; 'o':[{'t':'n/a'}]; 'o':7; 'o':[{'t':35}]; 'o':[{'t':20},{}]; ='o':[{'t':35}]"},
+    /* a probe that is not plugged in does not keep the others from ending an alarm */
+    {".o[*]>30", "='o':[35,null]; 'o':[null,'n/a']; 'o':[35,null]; 'o':[20,null]; ='o':[35,null]; 'o':[20,'n/a']; ='o':[35]"},
+    {".o[*]=1", "='o':[1,null]; 'o':[0,null]; ='o':[1,null]"},
+    {"sql:.o[*] = TRUE", "='o':[true,null]; 'o':[false,null]; ='o':[true,null]"},
+    {"sql:.o[*] > .max", "='o':[35],'max':30; 'o':[20,null]; 'o':[35],'max':30; 'o':[20,null],'max':30; ='o':[35],'max':30"},
+    /* one that drops out does not end an alarm about all elements */
+    {"sql:NOT .o[*] > 30", "='o':[20,20]; 'o':[20,null]; 'o':[20,20]; 'o':[35,null]; ='o':[20,20]"},
+    {"sql:.o[*] NOT BETWEEN 1 AND 9", "='o':[0,0]; 'o':[0,null]; 'o':[0,0]"},
+    {".o[*]!=1", "='o':[0,0]; 'o':[0,null]; 'o':[0,0]"},
     /* a message without the value of get: is no alarm, but its comparisons count */
     {"get:.m&sql:.a OR .b", "='a':true,'m':1; 'b':true; 'a':false; 'a':true,'m':1"},
     /* each value of per: has its own */
