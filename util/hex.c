@@ -2,6 +2,7 @@
 #include "util/hex.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* The value of each digit, plus 1. Comparing ranges takes several times as long. */
 static const unsigned char values[256] = {
@@ -22,12 +23,16 @@ bool hex_decode(struct sf_text digits, char *out) {
     return digits.bytes % 2 == 0;
 }
 
+/* clang-format off */
+#define ROW(x) x "0" x "1" x "2" x "3" x "4" x "5" x "6" x "7" x "8" x "9" x "a" x "b" x "c" x "d" x "e" x "f"
+static const char pairs[] = ROW("0") ROW("1") ROW("2") ROW("3") ROW("4") ROW("5") ROW("6") ROW("7")
+                            ROW("8") ROW("9") ROW("a") ROW("b") ROW("c") ROW("d") ROW("e") ROW("f");
+/* clang-format on */
+
 void hex_write(const void *data, size_t n, char *out) {
-    static const char digits[] = "0123456789abcdef";
     const unsigned char *bytes = data;
     for (size_t i = 0; i < n; i++) {
-        out[2 * i] = digits[bytes[i] >> 4];
-        out[2 * i + 1] = digits[bytes[i] & 15];
+        memcpy(out + 2 * i, pairs + 2 * bytes[i], 2);
     }
 }
 
