@@ -39,7 +39,7 @@ if get_option('plugin')
     foreach name, some : {
         'alternatives': ['select_100'],
         'crowd': [],
-        'pauses': ['filters', 'clients'],
+        'pauses': ['filters', 'clients', 'tenants'],
         'shapes': ['backlog'],
         'stalls': ['subscribe', 'list-100', 'set-enabled', 'reload-users'],
     }

@@ -5,14 +5,19 @@
   filters   one message of 65 KB, if a client has as many expensive filters as the default limits allow
   retained  one SUBSCRIBE whose filter reads 100 MB of retained messages, or as much as its budget allows
   clients   many clients change their subscriptions at once, and a new rule moves 8,000 members of shared subscriptions
+  tenants   a greedy user takes all that it can, mostly with an identifier of 65,535 bytes. Another user must lose nothing, and
+            wait at most 50 ms or twice as long as without the plugin. Otherwise the exit status is 1
 """
 import argparse
 import signal
 import statistics
+import sys
+import time
 from collections.abc import Callable, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
+from functools import partial
 
-from rig import DISCONNECT, SUBACK, SUBSCRIBE, UNSUBSCRIBE, Mosquitto, compact, message, packet, prepare, reading, subscription, text
+from rig import DISCONNECT, Client, SUBACK, SUBSCRIBE, UNSUBSCRIBE, Mosquitto, compact, message, packet, prepare, reading, subscription, text
 
 LONG = "x" * 245
 
@@ -123,8 +128,84 @@ def clients(arguments: argparse.Namespace) -> None:
     print(f"{new_rule(arguments):7.1f}  a new rule for 8,000 members of shared subscriptions")
 
 
+LONG_ID = "g" * 65535
+TENANT_RULES = {"rules": [{"name": "own", "topic": "sensors/#", "read": "tenant = $username"}],
+                "subscriptions": [{"name": "slow", "topic": "d/#", "filter": "every:1s"}]}
+GROUPS = [f"$share/{i}/t" for i in range(5000)]
+
+
+def arrangement(number: int) -> str:
+    return "/".join("%2B" if number >> bit & 1 else "a" for bit in range(11)) + "?x=1"
+
+
+# what it does: the config_file, and its connections, each with its identifier and one SUBSCRIBE
+GREEDY: dict[str, tuple[object, list[tuple[str, list[str]]]]] = {
+    "5,000 shared subscriptions": (None, [(LONG_ID, GROUPS)]),
+    "the same with rules": (TENANT_RULES, [(LONG_ID, GROUPS)]),
+    "10,000 subscriptions with a default filter": (TENANT_RULES, [(LONG_ID, [f"d/{i}" for i in range(10000)])]),
+    "200 changes of a filter": (TENANT_RULES, [(LONG_ID, [f"t?a={i}" for i in range(200)])]),
+    "63 sessions with 16 arrangements of wildcards each": (TENANT_RULES, [
+        (f"g{client}", [arrangement(1024 + 16 * client + i) for i in range(16)]) for client in range(63)]),
+}
+
+
+def beside_greedy(broker: Mosquitto, connections: list[tuple[str, list[str]]], has_rules: bool) -> tuple[float, float]:
+    """The longest wait of another tenant while the greedy client subscribes and leaves, and the largest state file in MB."""
+    acme, globex = broker.connect("acme"), broker.connect("globex")
+    waits, sizes = [], []
+
+    def turn(action: Callable[[], object]) -> None:
+        start = broker.cpu_us()
+        action()
+        waits.append((broker.cpu_us() - start) / 1000)
+        sizes.append((broker.folder / "subscription-filter.jsonl").stat().st_size / 1e6)
+
+    for name, entries in connections:
+        greedy = Client(broker.port, name, name != LONG_ID, "greedy")
+        broker.stack.callback(greedy.close)
+        turn(partial(greedy.request, SUBSCRIBE, subscription(entries), SUBACK))
+    turn(partial(acme.subscribe, ["sensors/%2B/temp?.v>1", "$share/w/sensors/#"]))
+    if has_rules:
+        globex.subscribe(["$share/w/sensors/#"])
+    broker.publish([message("sensors/1/temp", {"v": i % 2 + 1}, [("tenant", "acme")]) for i in range(20)])
+    broker.subscribers = [acme, globex]
+    broker.expect(20 + 10)
+    turn(lambda: (greedy.close(), acme.sync()))
+    end = time.monotonic() + 1.2  # the plugin cleans up once a second
+    while time.monotonic() < end:
+        turn(lambda: (time.sleep(0.002), acme.sync()))
+    return max(waits), max(sizes)
+
+
+def without_plugin(arguments: argparse.Namespace, name: str, entries: list[str]) -> float:
+    with ExitStack() as stack:
+        broker = Mosquitto(stack, [arguments.mosquitto], None)
+        greedy = stack.enter_context(closing(Client(broker.port, name, False, "greedy")))
+        start = broker.cpu_us()
+        greedy.request(SUBSCRIBE, subscription(entries), SUBACK)
+        cost = (broker.cpu_us() - start) / 1000
+    return cost
+
+
+def tenants(arguments: argparse.Namespace) -> None:
+    failed = []
+    for description, (config, connections) in GREEDY.items():
+        runs, floors = [], []
+        for _ in range(1 if arguments.smoke else 3):
+            with ExitStack() as stack:
+                broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, config=config)
+                runs.append(beside_greedy(broker, connections, config is not None))
+            floors.append(without_plugin(arguments, *connections[0]))
+        (wait_ms, file_mb), floor_ms = statistics.median_low(runs), statistics.median(floors)
+        print(f"{wait_ms:7.1f}  {description}; state file {file_mb:.1f} MB; {floor_ms:.1f} without the plugin", flush=True)
+        if wait_ms > max(50, 2 * floor_ms):  # the broker searches a client's subscriptions for each new one
+            failed.append(description)
+    if failed and not arguments.smoke:
+        sys.exit("another tenant waits too long: " + "; ".join(failed))
+
+
 def main() -> None:
-    parts = {"filters": filters, "retained": retained, "clients": clients}
+    parts = {"filters": filters, "retained": retained, "clients": clients, "tenants": tenants}
     arguments = prepare(__doc__, list(parts))
     for name in arguments.names:
         parts[name](arguments)

@@ -286,6 +286,22 @@ def reconnect(run: Run, hard: bool, persistent: bool = False, with_status: bool 
     return measure
 
 
+def start_watchdogs(run: Run, hard: bool) -> Callable[[], float]:
+    n = run.scaled(250)
+    broker = run.broker(settings=["persistence true"])
+    broker.connect("watcher", ["s/%23?silent:1h"] * hard, persistent=True)
+    broker.publish([message(f"s/{i}", "x" * 60000, retain=not hard) for i in range(n)])
+
+    def measure() -> float:
+        cost = broker.restart()
+        size = (broker.folder / "subscription-filter.jsonl").stat().st_size
+        assert (size > n * 60000) == hard, f"the state file has {size} bytes"
+        if hard and not run.arguments.count:
+            print(f"{'':20} {n * 0.06:.0f} MB of watchdogs: a state file of {size / 1e6:.0f} MB, a start of {cost / 1e6:.2f} s")
+        return cost
+    return measure
+
+
 class Shape(NamedTuple):
     limit: float
     counted_limit: float | None  # with --count; None: it measures amounts, which need no callgrind
@@ -324,6 +340,7 @@ SHAPES = {
     "reconnect_clean": Shape(1.5, 2.5, 3, reconnect, "5,000 clients reconnect and subscribe to three topics: filters / no plugin"),
     "reconnect_status": Shape(1.5, 2.5, 3, partial(reconnect, with_status=True), "the same, and each publishes a retained status"),
     "reconnect_persistent": Shape(1.5, 2.2, 3, partial(reconnect, persistent=True), "the same with persistent sessions"),
+    "start_watchdogs": Shape(8, 11.5, 3, start_watchdogs, "a start with 250 messages of 60 KB: watchdogs / retained"),
 }
 
 
