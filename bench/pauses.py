@@ -157,6 +157,7 @@ def beside_greedy(broker: Mosquitto, connections: list[tuple[str, list[str]]], h
     def turn(action: Callable[[], object]) -> None:
         start = broker.cpu_us()
         action()
+        acme.sync()
         waits.append((broker.cpu_us() - start) / 1000)
         sizes.append((broker.folder / "subscription-filter.jsonl").stat().st_size / 1e6)
 
@@ -170,10 +171,10 @@ def beside_greedy(broker: Mosquitto, connections: list[tuple[str, list[str]]], h
     broker.publish([message("sensors/1/temp", {"v": i % 2 + 1}, [("tenant", "acme")]) for i in range(20)])
     broker.subscribers = [acme, globex]
     broker.expect(20 + 10)
-    turn(lambda: (greedy.close(), acme.sync()))
+    turn(greedy.close)
     end = time.monotonic() + 1.2  # the plugin cleans up once a second
     while time.monotonic() < end:
-        turn(lambda: (time.sleep(0.002), acme.sync()))
+        turn(partial(time.sleep, 0.002))
     return max(waits), max(sizes)
 
 
