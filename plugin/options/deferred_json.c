@@ -58,53 +58,36 @@ static json_t *write_property(const mosquitto_property *property) {
     return written;
 }
 
-/* Whether a PUBLISH can have this property after those in `before`. Otherwise the client would close the connection. */
-static bool is_valid_property(const json_t *value, const mosquitto_property *before) {
-    json_int_t id = json_integer_value(json_array_get(value, 0));
-    const json_t *first = json_array_get(value, 1), *second = json_array_get(value, 2);
-    for (; id != MQTT_PROP_USER_PROPERTY && before != NULL; before = mosquitto_property_next(before)) {
-        if (mosquitto_property_identifier(before) == id) {
-            return false;
-        }
-    }
-    switch (id) {
-    case MQTT_PROP_USER_PROPERTY:
-        return json_is_string(first) && json_is_string(second);
-    case MQTT_PROP_CONTENT_TYPE:
-        return json_is_string(first);
-    case MQTT_PROP_RESPONSE_TOPIC:
-        return json_is_string(first) && (json_string_length(first) == 0 || is_topic(json_string_value(first)));
-    case MQTT_PROP_CORRELATION_DATA:
-        return json_is_string(first) && json_string_length(first) / 2 <= UINT16_MAX;
-    case MQTT_PROP_PAYLOAD_FORMAT_INDICATOR:
-        return json_is_integer(first) && (json_integer_value(first) == 0 || json_integer_value(first) == 1);
-    default:
-        return false;
-    }
-}
-
+/* Add a property, if a PUBLISH can have it after the earlier ones. Otherwise the client would close the connection. */
 static enum restore_outcome read_property(const json_t *value, mosquitto_property **properties) {
-    if (!is_valid_property(value, *properties)) {
-        return RESTORE_DAMAGED;
-    }
-    int id = (int)json_integer_value(json_array_get(value, 0));
+    const json_int_t id = json_integer_value(json_array_get(value, 0));
     const json_t *first = json_array_get(value, 1), *second = json_array_get(value, 2);
     const struct sf_text text = {json_string_value(first), json_string_length(first)};
+    const json_int_t number = json_is_integer(first) ? json_integer_value(first) : -1;
+    for (const mosquitto_property *p = *properties; id != MQTT_PROP_USER_PROPERTY && p != NULL;
+         p = mosquitto_property_next(p)) {
+        if (mosquitto_property_identifier(p) == id) {
+            return RESTORE_DAMAGED;
+        }
+    }
     enum restore_outcome outcome = RESTORE_OK;
     int rc = MOSQ_ERR_SUCCESS;
-    if (id == MQTT_PROP_USER_PROPERTY) {
-        rc = mosquitto_property_add_string_pair(properties, id, text.data, json_string_value(second));
-    } else if (id == MQTT_PROP_CORRELATION_DATA) {
+    if (id == MQTT_PROP_USER_PROPERTY && text.data != NULL && json_is_string(second)) {
+        rc = mosquitto_property_add_string_pair(properties, (int)id, text.data, json_string_value(second));
+    } else if (id == MQTT_PROP_CORRELATION_DATA && text.bytes / 2 <= UINT16_MAX) {
         char *data = NULL;
         outcome = read_bytes(text, &data);
         if (outcome == RESTORE_OK) {
-            rc = mosquitto_property_add_binary(properties, id, data, (uint16_t)(text.bytes / 2));
+            rc = mosquitto_property_add_binary(properties, (int)id, data, (uint16_t)(text.bytes / 2));
         }
         free(data);
-    } else if (id == MQTT_PROP_PAYLOAD_FORMAT_INDICATOR) {
-        rc = mosquitto_property_add_byte(properties, id, (uint8_t)json_integer_value(first));
+    } else if (id == MQTT_PROP_PAYLOAD_FORMAT_INDICATOR && (number == 0 || number == 1)) {
+        rc = mosquitto_property_add_byte(properties, (int)id, (uint8_t)number);
+    } else if (text.data != NULL && (id == MQTT_PROP_CONTENT_TYPE ||
+                                     (id == MQTT_PROP_RESPONSE_TOPIC && (text.bytes == 0 || is_topic(text.data))))) {
+        rc = mosquitto_property_add_string(properties, (int)id, text.data);
     } else {
-        rc = mosquitto_property_add_string(properties, id, text.data);
+        outcome = RESTORE_DAMAGED;
     }
     return rc == MOSQ_ERR_NOMEM ? RESTORE_NO_MEMORY : outcome;
 }
