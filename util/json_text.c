@@ -34,10 +34,6 @@ bool json_text_add(struct json_text *text, const json_t *value, size_t flags) {
     return !text->failed;
 }
 
-bool json_text_add_line(struct json_text *text, const json_t *value, size_t flags) {
-    return json_text_add(text, value, flags) && append("\n", 1, text) == 0;
-}
-
 bool json_text_open_object(struct json_text *text, const json_t *object, size_t flags) {
     if (!json_text_add(text, object, flags)) {
         return false;

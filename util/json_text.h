@@ -23,9 +23,6 @@ struct json_text {
 /* Append `value` (borrowed) as jansson writes it with `flags`. false: out of memory, or `value` is NULL. */
 bool json_text_add(struct json_text *text, const json_t *value, size_t flags) __attribute__((warn_unused_result));
 
-/* The same, and a line end. */
-bool json_text_add_line(struct json_text *text, const json_t *value, size_t flags) __attribute__((warn_unused_result));
-
 /* The same for an object that is not empty, without its closing brace: more members can follow. */
 bool json_text_open_object(struct json_text *text, const json_t *object, size_t flags)
     __attribute__((warn_unused_result));

@@ -77,47 +77,37 @@ static json_t *list_filters(struct batch *batch, json_t *command, const char **e
     return data;
 }
 
-/* ---- listRefused ---- */
+/* ---- listRefused, listNotes: the newest first ---- */
 
-/* The newest first. */
+/* Append `item` with its time, and take over both. Returns the list. NULL: out of memory, now or before. */
+static json_t *append_timed(json_t *items, json_t *item, time_t at_s) {
+    if (json_array_append_new(items, item) != 0 ||
+        json_object_set_new(item, "time", json_integer((json_int_t)at_s)) != 0) {
+        json_decref(items);
+        return NULL;
+    }
+    return items;
+}
+
 static json_t *list_refused(struct batch *batch, json_t *command, const char **error) {
     (void)command, (void)error;
     const struct refusals *refusals = batch->control->status.refusals;
     json_t *items = json_array();
-    bool done = items != NULL;
-    for (uint32_t i = 1; done && i <= REFUSALS_KEPT; i++) {
+    for (uint32_t i = 1; i <= REFUSALS_KEPT; i++) {
         const struct refusal *refusal = refusals->kept[(refusals->next + REFUSALS_KEPT - i) % REFUSALS_KEPT];
         if (refusal != NULL) {
-            json_t *item = refusal_json(refusal);
-            done = json_object_set_new(item, "time", json_integer((json_int_t)refusal->at_s)) == 0 &&
-                   json_array_append(items, item) == 0;
-            json_decref(item);
+            items = append_timed(items, refusal_json(refusal), refusal->at_s);
         }
-    }
-    if (!done) {
-        json_decref(items);
-        return NULL;
     }
     return json_pack("{sI, so}", "totalCount", (json_int_t)refusals->count, "refused", items);
 }
 
-/* ---- listNotes ---- */
-
-/* The newest first. */
 static json_t *list_notes(struct batch *batch, json_t *command, const char **error) {
     (void)command, (void)error;
     const struct note_queue *notes = batch->control->status.notes;
     json_t *items = json_array();
-    bool done = items != NULL;
-    for (uint32_t i = notes->kept.n; done && i > 0; i--) {
-        json_t *item = note_json(notes->kept.at[i - 1]);
-        done = json_object_set_new(item, "time", json_integer((json_int_t)notes->kept.at[i - 1]->at_s)) == 0 &&
-               json_array_append(items, item) == 0;
-        json_decref(item);
-    }
-    if (!done) {
-        json_decref(items);
-        return NULL;
+    for (uint32_t i = notes->kept.n; i > 0; i--) {
+        items = append_timed(items, note_json(notes->kept.at[i - 1]), notes->kept.at[i - 1]->at_s);
     }
     return json_pack("{sI, so}", "totalCount", (json_int_t)notes->count, "noted", items);
 }

@@ -68,7 +68,7 @@ void projection_cache_add(struct projection_cache *cache, const struct sf_filter
     result->decoding = message->decoding;
     content_keep(&result->content, check, cache->schema, check->payloadlen);
     cache->results = result;
-    cache->bytes += bytes + result->content.capacity;
+    cache->bytes += bytes + result->content.copies.capacity;
     /* if content_keep or map_put fails, lookups just miss */
     (void)!map_put(&cache->by_hash, cache, hash_message(cache, result->get, check), result);
 }

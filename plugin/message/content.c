@@ -3,8 +3,6 @@
 
 #include "filter/base/hash.h"
 
-#include <stdlib.h>
-
 /* The value to compare; NULL: no rule reads it. */
 static const char *value_to_keep(const mosquitto_property *property, const char *name, const struct sf_schema *schema) {
     if (name != NULL && !sf_schema_reads_property(schema, name, strlen(name))) {
@@ -43,16 +41,6 @@ static size_t count_bytes(const struct content *content) {
     return bytes;
 }
 
-static bool reserve(struct content *content, size_t bytes) {
-    if (bytes <= content->capacity) {
-        return true;
-    }
-    free(content->copies);
-    content->copies = malloc(2 * bytes);
-    content->capacity = content->copies == NULL ? 0 : 2 * bytes;
-    return content->copies != NULL;
-}
-
 /* Copy `bytes` to *end, and move *end after them. Returns the copy; NULL if `data` is NULL. */
 static const char *copy(char **end, const char *data, size_t bytes) {
     if (data == NULL) {
@@ -72,10 +60,10 @@ void content_keep(struct content *content, const struct mosquitto_evt_acl_check 
     content->payload_bytes = check->payloadlen;
     content->payload = check->payloadlen > 0 && check->payloadlen <= max_payload_bytes ? check->payload : NULL;
     if ((check->properties != NULL && !can_read) || !list_properties(content, check->properties, schema) ||
-        !reserve(content, count_bytes(content))) {
+        !text_buffer_reserve(&content->copies, count_bytes(content))) {
         return;
     }
-    char *end = content->copies;
+    char *end = content->copies.text;
     for (uint32_t i = 0; i < content->n_properties; i++) {
         struct kept_property *kept = &content->properties[i];
         kept->name = copy(&end, kept->name, text_bytes(kept->name));
@@ -86,9 +74,7 @@ void content_keep(struct content *content, const struct mosquitto_evt_acl_check 
 }
 
 void content_deinit(struct content *content) {
-    free(content->copies);
-    content->copies = NULL;
-    content->capacity = 0;
+    text_buffer_deinit(&content->copies);
     content->is_kept = false;
 }
 

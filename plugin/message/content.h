@@ -9,6 +9,7 @@
 #include "filter/base/text.h"
 #include "filter/subfilter.h"
 #include "plugin/broker/quirks.h"
+#include "util/text_buffer.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -30,8 +31,7 @@ struct content {
         const char *name;  /* NUL-terminated, like `value`; NULL: it has none, or an empty one */
         const char *value; /* NULL: no rule reads it */
     } properties[CONTENT_PROPERTIES];
-    char *copies;
-    size_t capacity;
+    struct text_buffer copies; /* of the texts above, one after another */
 };
 
 /* Copy from the message of `check` the values that the filters of `schema` read, and the payload if it has at most

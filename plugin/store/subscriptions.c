@@ -322,7 +322,6 @@ static size_t bytes_of(const struct subscription *subscription) {
 /* Count a subscription that is gone. `change` is 1, or -1 if it no longer is. */
 static void count_gone(struct subscriptions *subscriptions, const struct subscription *subscription, int change) {
     size_t bytes = bytes_of(subscription);
-    subscriptions->n_gone += (size_t)change;
     subscriptions->gone_bytes += (size_t)change * bytes;
     subscription->session->gone_bytes += (size_t)change * bytes;
     subscription->session->n_replaced += subscription->state == SUBSCRIPTION_REPLACED ? (uint32_t)change : 0;
