@@ -4,15 +4,20 @@
 #include "filter/base/hash.h"
 #include "filter/host.h"
 
-static void receive_early(void *user, const struct throttle_ticket *ticket, void *deferred) {
-    struct simulator *simulator = user;
+/* The wait of a deferred message has ended. */
+static void receive(struct simulator *simulator, const struct throttle_ticket *ticket, void *deferred, uint64_t at_ms) {
     const char *reason = simulator->reason_to_free;
     if (!ticket->is_repeat) {
-        simulator->receiver.receive(simulator->receiver.user, deferred, simulator->now_ms);
+        simulator->receiver.receive(simulator->receiver.user, deferred, at_ms);
     }
     simulator->reason_to_free = THROTTLE_REASON_WHEN_DUE;
     simulator->receiver.free(deferred);
     simulator->reason_to_free = reason;
+}
+
+static void receive_early(void *user, const struct throttle_ticket *ticket, void *deferred) {
+    struct simulator *simulator = user;
+    receive(simulator, ticket, deferred, simulator->now_ms);
 }
 
 bool simulator_init(struct simulator *simulator, struct sf_filter *filter, struct simulator_settings settings,
@@ -58,7 +63,6 @@ void simulator_list_waiting(const struct simulator *simulator, throttle_save_fn 
 }
 
 void simulator_advance(struct simulator *simulator, uint64_t now_ms) {
-    const struct simulator_receiver *receiver = &simulator->receiver;
     if (now_ms > simulator->now_ms) {
         simulator->now_ms = now_ms;
     }
@@ -66,8 +70,7 @@ void simulator_advance(struct simulator *simulator, uint64_t now_ms) {
     for (uint64_t due_ms; (due_ms = simulator_next_ms(simulator)) < simulator->now_ms;) {
         void *deferred = throttle_due(simulator->throttle, due_ms);
         if (deferred != NULL) {
-            receiver->receive(receiver->user, deferred, due_ms);
-            receiver->free(deferred);
+            receive(simulator, throttle_ticket(simulator->throttle), deferred, due_ms);
         }
     }
 }

@@ -71,6 +71,11 @@ struct sf_delivery {
 /* The options of a filter. NULL: it has none. */
 const struct sf_delivery *sf_filter_delivery(const struct sf_filter *filter);
 
+/* An sf_write_fn for a caller that only wants the result of sf_write_payload. */
+static inline void sf_write_nothing(void *user, const char *text, size_t bytes) {
+    (void)user, (void)text, (void)bytes;
+}
+
 static inline size_t sf_delivery_n(const struct sf_delivery *delivery, enum sf_option_list list) {
     return (size_t)(delivery->starts[list + 1] - delivery->starts[list]);
 }

@@ -12,13 +12,9 @@ _Static_assert((FIELD_BYTES + sizeof "; ") * MAX_NAMED + sizeof "and so on" <=
                    THROTTLE_REASON_BYTES,
                "a reason is never cut");
 
-static void ignore_text(void *user, const char *text, size_t bytes) {
-    (void)user, (void)text, (void)bytes;
-}
-
 static bool lacks_values(const struct throttle *throttle, const struct throttle_message *message) {
     return sf_delivery_n(throttle->delivery, SF_LIST_GET) > 0 &&
-           sf_write_payload(throttle->filter, message->content, ignore_text, NULL) ==
+           sf_write_payload(throttle->filter, message->content, sf_write_nothing, NULL) ==
                SF_CONTENT_MISSING;
 }
 

@@ -146,8 +146,8 @@ void throttle_set_subscriber(struct throttle *throttle, const void *subscriber);
 #define THROTTLE_NEVER UINT64_MAX
 uint64_t throttle_next_ms(const struct throttle *throttle);
 
-/* Take out a deferred message that is due. It counts as delivered, and the caller frees it. Call this
- * until it returns NULL: nothing more is due. */
+/* Take out a deferred message that is due. The caller frees it. It counts as delivered, unless its ticket has is_repeat:
+ * then `changed` holds it back. Call this until it returns NULL: nothing more is due. */
 SF_MUST_CHECK void *throttle_due(struct throttle *throttle, uint64_t now_ms);
 
 /* ---- for hosts that can lose a message --------------------------------------------------------------------------- */
@@ -176,11 +176,8 @@ static inline bool throttle_is_keyless(const struct throttle_ticket *ticket) {
 /* The ticket of the message that the last call was about. */
 const struct throttle_ticket *throttle_ticket(const struct throttle *throttle);
 
-/* Like throttle_due, but also returns the messages that `changed` holds back. Their tickets say so. */
-SF_MUST_CHECK void *throttle_due_or_repeat(struct throttle *throttle, uint64_t now_ms);
-
 /* With `partial`, per:, births and deaths, throttle_take can make older messages due, which must arrive before the new
- * one. It passes them to this function, as throttle_due_or_repeat would return them. The function must not change
+ * one. It passes them to this function, as throttle_due would return them. The function must not change
  * the throttle. Set it before the first message. */
 typedef void throttle_early_fn(void *user, const struct throttle_ticket *ticket, void *deferred);
 void throttle_on_early(struct throttle *throttle, throttle_early_fn *send, void *user);
@@ -237,17 +234,15 @@ enum throttle_restored {
     THROTTLE_BEYOND_LIMIT,
 };
 
-/* Defer a saved message again. silent: and becomes:<time> begin their time anew. */
+/* Defer a saved message again. silent: and becomes:<time> begin their time anew, unless `keeps_time`. */
 SF_MUST_CHECK enum throttle_restored throttle_restore(struct throttle *throttle,
                                                       struct throttle_message *message,
-                                                      uint64_t now_ms, uint64_t left_ms);
+                                                      uint64_t now_ms, uint64_t left_ms,
+                                                      bool keeps_time);
 
 /* Whether the time of a watchdog has already begun anew in a restart. It must not do so again, or a broker that is
  * restarted each night would keep silent:1d from ever firing. */
 bool throttle_keeps_time(const struct throttle *throttle, uint64_t key);
-
-/* For such a key, after throttle_restore: set when it is due. */
-void throttle_set_due(struct throttle *throttle, uint64_t key, uint64_t due_ms);
 
 /* Make the ticket of a message that was due before the restart. */
 void throttle_restore_due(struct throttle *throttle, struct throttle_message *message,

@@ -253,17 +253,13 @@ static bool trial_copy(struct trial *trial, const struct subscription *subscript
     return trial_compile(trial, &options, expression, bytes, NULL) == SF_OK;
 }
 
-static void discard(void *user, const char *text, size_t bytes) {
-    (void)user, (void)text, (void)bytes;
-}
-
 /* Whether the message lacks the value of the get: that holds for its topic. Then no subscription delivers it. */
 static bool lacks_value(const struct settings *settings, const struct subscription *holds, json_t *command) {
     struct trial trial = {.settings = settings};
     const char *error = NULL;
     bool lacks = holds != NULL && trial_copy(&trial, holds) &&
                  sample_message_bind(trial.message, command, true, &error) &&
-                 sf_write_payload(trial.filter, trial.message, discard, NULL) == SF_CONTENT_MISSING;
+                 sf_write_payload(trial.filter, trial.message, sf_write_nothing, NULL) == SF_CONTENT_MISSING;
     trial_deinit(&trial);
     return lacks;
 }

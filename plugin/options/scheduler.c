@@ -32,7 +32,7 @@ static void refile(struct schedule *schedule) {
 static size_t collect(struct schedule *schedule, uint64_t now_ms) {
     size_t n = 0;
     for (; n < COLLECT_IN_TURN && pending_reserve(schedule->outboxes); n++) {
-        struct deferred_message *message = throttle_due_or_repeat(schedule->throttle, now_ms);
+        struct deferred_message *message = throttle_due(schedule->throttle, now_ms);
         if (message == NULL) {
             break;
         }
@@ -482,14 +482,13 @@ enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subsc
     if (schedule == NULL) {
         return RESTORE_NO_MEMORY;
     }
-    const struct throttle_ticket *ticket = throttle_ticket(schedule->throttle);
     struct throttle_message *message = describe(schedule, subscription, content, check, number);
     if (progress.stage != SAVED_NOT_DUE) {
         bool is_restored = restore_due(schedule, subscription, message, progress.stage == SAVED_MAY_BE_QUEUED);
         return is_restored ? RESTORE_OK : RESTORE_NO_MEMORY;
     }
     errno = 0; /* for a throttle, a lack of memory is a limit too */
-    switch (throttle_restore(schedule->throttle, message, scheduler->now_ms, progress.left_ms)) {
+    switch (throttle_restore(schedule->throttle, message, scheduler->now_ms, progress.left_ms, progress.keeps_time)) {
     case THROTTLE_NOT_DEFERRABLE:
         return RESTORE_UNREADABLE;
     case THROTTLE_BEYOND_LIMIT:
@@ -497,10 +496,7 @@ enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subsc
     case THROTTLE_RESTORED:
         break;
     }
-    if (progress.keeps_time) {
-        throttle_set_due(schedule->throttle, ticket->key, scheduler->now_ms + progress.left_ms);
-    }
-    pending_report(schedule, ticket->key, NULL);
+    pending_report(schedule, throttle_ticket(schedule->throttle)->key, NULL);
     refile(schedule);
     return RESTORE_OK;
 }

@@ -224,7 +224,7 @@ static void pass_time(uint64_t ms) {
     world.now_ms += ms;
     for (size_t k = 0; k < 2 * N_SUBSCRIBERS; k++) {
         struct side *side = &world.subscribers[k / 2].sides[k % 2];
-        for (void *copy; (copy = throttle_due_or_repeat(side->throttle, world.now_ms)) != NULL;) {
+        for (void *copy; (copy = throttle_due(side->throttle, world.now_ms)) != NULL;) {
             send_deferred(side, throttle_ticket(side->throttle), copy);
         }
     }

@@ -78,7 +78,9 @@ void world_wait(struct world *w, uint64_t now_ms) {
         w->now_ms = next > w->now_ms ? next : w->now_ms;
         char *copy = throttle_due(w->throttle, w->now_ms);
         if (copy != NULL) {
-            write_down(copy);
+            if (!throttle_ticket(w->throttle)->is_repeat) {
+                write_down(copy);
+            }
             free_message(copy);
         }
     }
@@ -127,7 +129,7 @@ enum throttle_answer world_send(struct world *w, const char *topic, const char *
 }
 
 bool world_restore(struct world *w, const char *topic, const char *payload, uint64_t left_ms) {
-    return throttle_restore(w->throttle, make_message(topic, payload), w->now_ms, left_ms) ==
+    return throttle_restore(w->throttle, make_message(topic, payload), w->now_ms, left_ms, false) ==
            THROTTLE_RESTORED;
 }
 
