@@ -248,17 +248,16 @@ static struct pending *new_live(struct schedule *schedule, const struct throttle
     return pending_new(schedule, ticket);
 }
 
-enum ordering_answer ordering_live(struct schedule *schedule, struct subscription *subscription,
-                                   struct live_message *live, bool is_replay) {
+bool ordering_live(struct schedule *schedule, struct subscription *subscription, struct live_message *live,
+                   bool is_replay) {
     const struct throttle_ticket *ticket = throttle_ticket(schedule->throttle);
     if (ticket->fields == 0) { /* the throttle remembers nothing of it */
-        return is_replay && owes_retained(schedule, ticket->key) ? ORDERING_HOLD_BACK : ORDERING_DELIVER_NOW;
+        return !is_replay || !owes_retained(schedule, ticket->key);
     }
     const struct pending *related = find_related(schedule, ticket);
     if (is_replay && is_outdated(schedule, ticket, related)) {
         throttle_lost(schedule->throttle, ticket->key);
-        bool is_needed = ticket->is_mirrored && !owes_retained(schedule, ticket->key);
-        return is_needed ? ORDERING_DELIVER_NOW : ORDERING_HOLD_BACK;
+        return ticket->is_mirrored && !owes_retained(schedule, ticket->key);
     }
 
     bool is_online = !subscription->session->is_offline;
@@ -269,7 +268,7 @@ enum ordering_answer ordering_live(struct schedule *schedule, struct subscriptio
     if (pending == NULL) {
         ordering_cancel(schedule, ticket->key);
         throttle_lost(schedule->throttle, ticket->key);
-        return ORDERING_DELIVER_NOW;
+        return true;
     }
 
     bool is_behind_own_key = replace_unsent(pending);
@@ -279,14 +278,14 @@ enum ordering_answer ordering_live(struct schedule *schedule, struct subscriptio
     if (must_wait && pending->message != NULL) {
         pending->ticket.is_event |= is_online || qos > 0; /* the broker would have delivered it */
         turns_enlist(schedule);
-        return ORDERING_SEND_LATER;
+        return false;
     }
     if (must_wait && !is_online && qos == 0) {
         note_dropped(schedule); /* the broker drops it */
     }
     hand_over(pending, is_replay ? PENDING_HANDED_REPLAY : PENDING_HANDED_LIVE, subscription, live->check,
               live->number);
-    return ORDERING_DELIVER_NOW;
+    return true;
 }
 
 /* ---- repeats ---- */

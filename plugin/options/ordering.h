@@ -11,15 +11,10 @@
 
 struct subscription;
 
-enum ordering_answer {
-    ORDERING_DELIVER_NOW,
-    ORDERING_SEND_LATER, /* older copies come first, or the client is offline */
-    ORDERING_HOLD_BACK,  /* a replayed retained message is older than a copy that is on its way */
-};
-
-/* READ: the throttle has let a message through. This reads the throttle's ticket. */
-enum ordering_answer ordering_live(struct schedule *schedule, struct subscription *subscription,
-                                   struct live_message *live, bool is_replay) __attribute__((warn_unused_result));
+/* READ: the throttle has let a message through. This reads the throttle's ticket. Returns whether the message is delivered
+ * now. If not, it is sent later, or it is a replay and older than a copy that is on its way. */
+bool ordering_live(struct schedule *schedule, struct subscription *subscription, struct live_message *live,
+                   bool is_replay) __attribute__((warn_unused_result));
 
 /* READ: the throttle has held a message back as a repeat. It is sent instead if the copy that it repeats is lost. This reads
  * the throttle's ticket. */

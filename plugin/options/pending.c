@@ -129,22 +129,6 @@ void pending_report(struct schedule *schedule, uint64_t key, const struct pendin
 
 /* ---- unsent copies ---- */
 
-static void append_unsent(struct pending *pending) {
-    struct schedule *schedule = pending->schedule;
-    DL_APPEND(schedule->copies.unsent, pending);
-    if (schedule->alarm_outbox != NULL) {
-        DL_APPEND2(schedule->alarm_outbox->copies.unsent_alarms, pending, prev_queued, next_queued);
-    }
-}
-
-static void prepend_unsent(struct pending *pending) {
-    struct schedule *schedule = pending->schedule;
-    DL_PREPEND(schedule->copies.unsent, pending);
-    if (schedule->alarm_outbox != NULL) {
-        DL_PREPEND2(schedule->alarm_outbox->copies.unsent_alarms, pending, prev_queued, next_queued);
-    }
-}
-
 static void unlink_unsent(struct pending *pending) {
     struct schedule *schedule = pending->schedule;
     INVARIANT(pending->state == PENDING_UNSENT && pending->handover.outbox == NULL &&
@@ -211,6 +195,7 @@ void pending_hand_over(struct pending *pending, enum pending_state state, struct
 }
 
 void pending_take_back(struct pending *pending) {
+    struct schedule *schedule = pending->schedule;
     struct outbox *outbox = pending->handover.outbox;
     INVARIANT(pending_is_handed(pending) && outbox != NULL);
     withdraw(pending);
@@ -218,14 +203,17 @@ void pending_take_back(struct pending *pending) {
     pending_set_standby(pending, NULL);
     unlink_identity(pending);
     DL_DELETE2(outbox->copies.handed, pending, prev_queued, next_queued);
-    DL_DELETE(pending->schedule->copies.handed, pending);
+    DL_DELETE(schedule->copies.handed, pending);
     outbox->copies.n_in_window -= pending->state == PENDING_HANDED_IN_WINDOW;
     if (outbox->outboxes->last == pending) {
         outbox->outboxes->last = NULL;
     }
     pending->state = PENDING_UNSENT;
     pending->handover = (struct handover){0};
-    prepend_unsent(pending);
+    DL_PREPEND(schedule->copies.unsent, pending);
+    if (schedule->alarm_outbox != NULL) {
+        DL_PREPEND2(schedule->alarm_outbox->copies.unsent_alarms, pending, prev_queued, next_queued);
+    }
 }
 
 /* ---- messages ---- */
@@ -298,7 +286,10 @@ struct pending *pending_new(struct schedule *schedule, const struct throttle_tic
         pending->older->newer = pending;
     }
     set(&outboxes->by_key, key_pair(schedule, ticket->key), pending);
-    append_unsent(pending);
+    DL_APPEND(schedule->copies.unsent, pending);
+    if (schedule->alarm_outbox != NULL) {
+        DL_APPEND2(schedule->alarm_outbox->copies.unsent_alarms, pending, prev_queued, next_queued);
+    }
     charge(schedule, sizeof *pending, 0);
     outboxes->host.all.waiting_bytes += sizeof *pending;
     return pending;

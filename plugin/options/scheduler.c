@@ -399,7 +399,7 @@ bool scheduler_take(struct scheduler *scheduler, struct subscription *subscripti
     }
     enum throttle_answer answer = ask(schedule, message, truth);
     if (answer == THROTTLE_DELIVER) {
-        return ordering_live(schedule, subscription, &scheduler->live, message->is_replay) == ORDERING_DELIVER_NOW;
+        return ordering_live(schedule, subscription, &scheduler->live, message->is_replay);
     }
     if (answer == THROTTLE_DEFER) {
         refile(schedule);
