@@ -285,13 +285,14 @@ static struct sf_instruction *emit_text(struct compiler *c, enum sf_opcode opcod
     return instruction;
 }
 
-/* An integer beyond 64 bits does not fit into the instruction. */
+/* An integer beyond 64 bits does not fit into the instruction. <> is a negated =, as sf_incomparable expects. */
 static void emit_digits_comparison(struct compiler *c, const struct sf_node *field,
                                    struct sf_text digits, enum sf_relation relation,
                                    unsigned special, struct sf_group *group) {
-    const char *word = sf_relation_name(relation);
+    bool is_unequal = relation == (SF_LESS | SF_GREATER);
+    const char *word = sf_relation_name(is_unequal ? SF_EQUAL : relation);
     struct sf_instruction *compare =
-        emit_text(c, SF_OP_COMPARE_DIGITS, SF_OP_COMPARE_DIGITS, field, digits, true, group);
+        emit_text(c, SF_OP_COMPARE_DIGITS, SF_OP_COMPARE_DIGITS, field, digits, !is_unequal, group);
     compare->special = (uint8_t)special;
     compare->op = (uint64_t)(sf_operator_find((struct sf_text){word, strlen(word)}) - sf_operators);
 }

@@ -189,6 +189,8 @@ static void put_kv(struct generator *g) {
             snprintf(number, sizeof number, "%s%s", minus ? "-" : "",
                      gen_numbers[gen_pick(g, GEN_N_NUMBERS)]);
             put_escaped(g, number, "", "&=<>");
+        } else if (gen_chance(g, 5)) {
+            gen_put(g, "18446744073709551614"); /* beyond 64 bits with sign; payloads have it too */
         } else {
             put_escaped(g, pick_text(g), "", "&=<>");
         }
