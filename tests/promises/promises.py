@@ -68,7 +68,8 @@ class Stream:
             if t.fault in (Fault.RELOAD, Fault.SUBSCRIBE) and t.end < first.time:
                 continue
             seconds = (min(t.end, end) - t.start) // 1000 if t.fault in HOLD_UPS else 0
-            if self.excused[t] < 1 + seconds.bit_length() + seconds // 60:
+            is_double = t.fault is Fault.KILL and self.job.kind != 'values'  # a queued alarm comes again, and becomes forgets
+            if self.excused[t] < 1 + is_double + seconds.bit_length() + seconds // 60:
                 self.excused[t] += 1
                 return True
         return False
@@ -174,7 +175,10 @@ def check_order_across(subscriptions: list[Subscription]) -> Iterator[Breach]:
     newest: Counter[Hashable] = Counter()
     for (offer, stream), copy in sorted(firsts.items(), key=lambda item: item[1].place):
         series = copy.client, copy.topic, copy.qos
-        faults = [Fault.FULL, Fault.DENIED] + [Fault.AWAY] * (stream.subscription.role == 'group')  # it was another member's turn
+        faults = [Fault.FULL, Fault.DENIED]
+        # It was another member's turn. Or the broker keeps nothing, and each subscription sends its own value at the return.
+        if stream.subscription.role == 'group' or stream.subscription.qos == 0:
+            faults += [Fault.AWAY]
         if offer.number < newest[series]:
             # It may have waited behind older messages that a full queue had dropped.
             since = min(c.offer.time for c in firsts.values() if c.topic == copy.topic and c.time >= offer.time and c.offer.number <= offer.number)
