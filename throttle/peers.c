@@ -61,30 +61,24 @@ static bool is_alike(const struct deferral *deferral, const struct throttle_mess
            deferral->bytes - message->deferred_bytes <= deferral->bytes / 8;
 }
 
-bool throttle_replace(struct throttle_host *host, const struct throttle_message *message,
-                      const void *subscriber) {
+void **throttle_replace(struct throttle_host *host, const struct throttle_message *message,
+                        const void *subscriber) {
     struct throttle_peers *peers = &host->peers;
     bool has_begun = peers->number == message->number && peers->last != NULL;
     struct deferral *deferral = has_begun ? peer_of(peers->last)->next : NULL;
     if (deferral == NULL) {
-        return false;
+        return NULL;
     }
     const struct peer *peer = peer_of(deferral);
     if (peer->subscriber != subscriber || !has_deferral_for(peers, peer->filter) ||
         deferral->order <= peers->forgotten || !is_alike(deferral, message)) {
-        return false;
+        return NULL;
     }
     if (peer->next != NULL) { /* load it while the host moves on to its next subscriber */
         __builtin_prefetch(&peer->next->message);
         __builtin_prefetch(&peer_of(peer->next)->filter);
     }
-    void *deferred = host->copy(message->own);
-    if (deferred == NULL) {
-        return false;
-    }
-    host->free(deferral->message);
-    deferral->message = deferred;
     deferral->order = ++host->last_order;
     peers->last = deferral;
-    return true;
+    return &deferral->message;
 }

@@ -64,19 +64,10 @@ struct deferred_message *live_message_defer(struct live_message *live) {
     return live->deferred == NULL ? NULL : deferred_message_ref(live->deferred);
 }
 
-void *deferred_message_ref(void *deferred) {
-    struct deferred_message *message = deferred;
-    message->n_references++;
-    return message;
-}
-
-void deferred_message_unref(void *deferred) {
-    struct deferred_message *message = deferred;
-    if (message != NULL && --message->n_references == 0) {
-        mosquitto_property *properties = message->properties;
-        mosquitto_property_free_all(&properties);
-        message->budget->waiting_bytes -= message->bytes;
-        decoding_forget_copy(message->text + message->topic_bytes + 1);
-        free(message);
-    }
+void deferred_message_free(struct deferred_message *message) {
+    mosquitto_property *properties = message->properties;
+    mosquitto_property_free_all(&properties);
+    message->budget->waiting_bytes -= message->bytes;
+    decoding_forget_copy(message->text + message->topic_bytes + 1);
+    free(message);
 }

@@ -47,8 +47,21 @@ void live_message_clear(struct live_message *live);
 /* A reference to its deferred message. NULL: out of memory, or beyond the budget. */
 struct deferred_message *live_message_defer(struct live_message *live) __attribute__((warn_unused_result));
 
+/* Only for deferred_message_unref. */
+void deferred_message_free(struct deferred_message *message);
+
 /* Take and give up a reference. The types are those that throttle/ calls. Giving up NULL is allowed. */
-void *deferred_message_ref(void *deferred);
-void deferred_message_unref(void *deferred);
+static inline void *deferred_message_ref(void *deferred) {
+    struct deferred_message *message = deferred;
+    message->n_references++;
+    return message;
+}
+
+static inline void deferred_message_unref(void *deferred) {
+    struct deferred_message *message = deferred;
+    if (message != NULL && --message->n_references == 0) {
+        deferred_message_free(message);
+    }
+}
 
 #endif

@@ -64,12 +64,18 @@ static inline bool scheduler_may_replace(const struct scheduler *scheduler, uint
 /* READ, before the filter is evaluated: the fast path of `every` (throttle_replace). It does not read `subscription`.
  * true: the message is deferred, and there is nothing more to do. */
 static inline bool scheduler_replace(struct scheduler *scheduler, const struct subscription *subscription,
-                                     const struct mosquitto_evt_acl_check *check, uint64_t number) {
-    if (scheduler->live.number != number) { /* another delivery has interrupted this one */
+                                     uint64_t number) {
+    struct deferred_message *deferred = scheduler->live.deferred;
+    if (scheduler->live.number != number || deferred == NULL) { /* another delivery has interrupted this one */
         return false;
     }
-    scheduler->live.check = check;
-    return throttle_replace(&scheduler->outboxes.host, &scheduler->message, subscription);
+    void **place = throttle_replace(&scheduler->outboxes.host, &scheduler->message, subscription);
+    if (place == NULL) {
+        return false;
+    }
+    deferred_message_unref(*place);
+    *place = deferred_message_ref(deferred);
+    return true;
 }
 
 /* TICK. Returns whether there may be something to send. */

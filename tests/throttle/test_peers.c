@@ -148,8 +148,11 @@ static void begin(void) {
 
 static void offer(struct subscriber *subscriber, int i, struct throttle_message *message) {
     struct side *side = &subscriber->sides[i];
-    if (i == FAST && !message->is_replay &&
-        throttle_replace(&world.hosts[i], message, subscriber)) {
+    bool may_replace = i == FAST && !message->is_replay && !world.lacks_memory;
+    void **place = may_replace ? throttle_replace(&world.hosts[i], message, subscriber) : NULL;
+    if (place != NULL) {
+        free_message(*place);
+        *place = copy_message(message->own);
         world.n_replaced++;
         return;
     }
