@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Thousands of subscribers on one topic, each with a filter of its own. Each message is for one of them.
 
-  filters  10,000 subscribers: ordinary filters beside the cheapest. The exit status is 1 if one costs 25 % more.
-  growth   100 to 50,000 subscribers: a message, subscribing, and a start from mosquitto.db.
+  filters  10,000 subscribers: ordinary filters beside the cheapest. The exit status is 1 if one is above its limit.
+  growth   100 to 30,000 subscribers: a message, subscribing, and a start from mosquitto.db.
   memory   100,000 subscriptions on many topics.
 
 The brokers take turns, and the median round counts. Figures are their CPU time. In a round, each of 200 subscribers must get
@@ -23,7 +23,6 @@ from dataclasses import dataclass, replace
 
 from rig import Client, Mosquitto, message, prepare, reading
 
-LIMIT = 1.25
 BURST, N_READERS, MOST_CONNECTED = 10, 200, 10000
 
 
@@ -35,6 +34,7 @@ class Shape:
     plugin: str | None = "plugin"  # the argument that has its path; None: the suffix is part of the topic
     has_churn: bool = False  # a subscriber is replaced before each burst
     is_scattered: bool = False  # clients connect in random order before they subscribe, so the broker's list jumps through memory
+    limit: float = 1.25  # of its cost, divided by that of the cheapest filter
 
     def subscription(self, k: int, topic: str = "t") -> str:
         return topic + self.suffix(k)
@@ -66,7 +66,8 @@ FILTERS = {
     "list of 20": Shape(watch_list, lambda k: f"S{20 * k + k % 19}"),
     "two tags": Shape("?tag:d{}||all".format, "d{}".format, "TAGS"),
     "second clause": Shape("?.state=ON&.device=d{}".format, "d{}".format),
-    "churn": replace(CHEAPEST, has_churn=True),
+    # The broker searches all subscribers to remove or add one (docs/broker.md, F76), also for the end marker.
+    "churn": replace(CHEAPEST, has_churn=True, limit=1.5),
 }
 
 
@@ -130,10 +131,11 @@ def take_turns(crowds: Sequence[Crowd], rounds: int) -> list[tuple[float, ...]]:
 
 
 def filters(arguments: argparse.Namespace) -> None:
-    shapes = {"key in the topic": TOPIC, "empty plugin": EMPTY, **FILTERS,
-              "scattered": replace(CHEAPEST, is_scattered=True), "scattered, empty": replace(EMPTY, is_scattered=True)}
-    with ExitStack() as stack:
-        crowds = [Crowd(stack, arguments, shape, 20 if arguments.smoke else 10000) for shape in shapes.values()]
+    # Two crowds are made at a time. The scattered ones are far apart, because each needs 10,000 files meanwhile.
+    shapes = {"scattered, empty": replace(EMPTY, is_scattered=True), "key in the topic": TOPIC, "empty plugin": EMPTY, **FILTERS,
+              "scattered": replace(CHEAPEST, is_scattered=True)}
+    with ExitStack() as stack, ThreadPoolExecutor(2) as pool:
+        crowds = list(pool.map(lambda shape: Crowd(stack, arguments, shape, 20 if arguments.smoke else 10000), shapes.values()))
         costs = dict(zip(shapes, take_turns(crowds, 1 if arguments.smoke else 15)))
     print(f"{'10,000 subscribers':18}       µs  / short text (quartiles)")
     failed = []
@@ -141,14 +143,14 @@ def filters(arguments: argparse.Namespace) -> None:
         ratios = sorted(cost / max(cheapest, 1e-9) for cost, cheapest in zip(own, costs["short text"]))
         low, ratio, high = (ratios[len(ratios) * quarter // 4] for quarter in (1, 2, 3))
         print(f"{name:18} {statistics.median(own):8.1f}  {ratio:5.2f} ({low:.2f} to {high:.2f})", flush=True)
-        failed += [name] * (name in FILTERS and ratio > LIMIT)
+        failed += [name] * (name in FILTERS and ratio > shapes[name].limit)
     if failed and not arguments.smoke:
         sys.exit("beyond the limit: " + ", ".join(failed))
 
 
 def growth(arguments: argparse.Namespace) -> None:
     print("subscribers; then µs for a message, s to subscribe, s to start: plugin, empty plugin, key in the topic")
-    for n in [20] if arguments.smoke else [100, 1000, 10000, 50000]:
+    for n in [20] if arguments.smoke else [100, 1000, 10000, 30000]:
         with ExitStack() as stack, ThreadPoolExecutor(2) as pool:  # two brokers at a time, or this would take minutes more
             crowds = list(pool.map(lambda shape: Crowd(stack, arguments, shape, n, persistent=True), (CHEAPEST, EMPTY, TOPIC)))
             figures = [statistics.median(costs) for costs in take_turns(crowds, 1 if arguments.smoke else 7)]
