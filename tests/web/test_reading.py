@@ -179,15 +179,15 @@ def test_finding_among_many_topics() -> None:
     await_counts()
     says('#messages', '.battery=87')
 
-    # The counts are not final before the broker has sent all retained messages.
-    browser.run('''const counts = document.querySelector('#delivered');
-        window.finals = new Set();
-        new MutationObserver(() => /^Of .* retained/.test(counts.innerText) && finals.add(counts.firstChild.innerText.trim()))
-            .observe(counts, {subtree: true, childList: true, characterData: true});
-        seen.clear()''')
+    # The line stalls after the first verdicts.
+    browser.run('''const receive = mqtt.onmessage, held = [];
+        mqtt.onmessage = message => (replay.feed.topic == 'homeassistant/#' && replay.stored.all ? held.push(message) : receive(message));
+        window.release = () => held.forEach(mqtt.onmessage = receive)''')
     try_filter('homeassistant/#', '.qos=1')
-    says('#delivered', 'Of 2,500 retained')
-    check(browser.run('return [...finals]') == ['Of 2,500 retained messages, 500 would be delivered.'], browser.run('return [...finals]'))
+    browser.wait('replay.feed.topic == "homeassistant/#" && replay.stored.all && (showMessages(), true)')
+    says('#delivered', 'Still counting: of 200 retained messages so far, 40')
+    browser.run('release()')
+    says('#delivered', 'Of 2,500 retained messages, 500 would be delivered')
 
 
 def test_another_topic_filter_keeps_the_messages() -> None:
@@ -259,13 +259,13 @@ def test_console_is_no_problem() -> None:
     given = '{"subscriptions": [{"name": "all", "topic": "#", "filter": "changed"}]}'
     broker = start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/given\n', files=[('given', given)])
     open_page(broker.address)
-    for topic in ('#', 'tele/#', '#'):
+    for topic in ('#', 'spBv1.0/#', 'what?', '#'):
         try_filter(topic, '')
         await_counts()
     broker.subscribe('last', 'n?hum=1', 'n?hum=2')
     browser.click('[data-view=refused]')
     says('#noted', 'last')
-    check('filters-page' not in browser.text('main'), browser.text('main'))
+    check('filters-page' not in browser.text('#app') + ''.join(line for line in broker.log if 'note on' in line), browser.text('#app'))
 
 
 # ---- how it looks ----
