@@ -56,9 +56,12 @@ static struct deferred_message *new_deferred(const struct live_message *live) {
     return deferred;
 }
 
+bool live_message_fits(const struct live_message *live) {
+    return live->budget->waiting_bytes + live->bytes <= live->budget->max_waiting_bytes;
+}
+
 struct deferred_message *live_message_defer(struct live_message *live) {
-    const struct throttle_budget *budget = live->budget;
-    if (live->deferred == NULL && budget->waiting_bytes + live->bytes <= budget->max_waiting_bytes) {
+    if (live->deferred == NULL && live_message_fits(live)) {
         live->deferred = new_deferred(live);
     }
     return live->deferred == NULL ? NULL : deferred_message_ref(live->deferred);

@@ -44,7 +44,10 @@ struct live_message {
 void live_message_set(struct live_message *live, const struct mosquitto_evt_acl_check *check, uint64_t number);
 void live_message_clear(struct live_message *live);
 
-/* A reference to its deferred message. NULL: out of memory, or beyond the budget. */
+/* Whether the budget has room for its deferred message. */
+bool live_message_fits(const struct live_message *live);
+
+/* A reference to its deferred message. NULL: it does not fit, or out of memory. */
 struct deferred_message *live_message_defer(struct live_message *live) __attribute__((warn_unused_result));
 
 /* Only for deferred_message_unref. */

@@ -455,21 +455,23 @@ void schedule_save(const struct schedule *schedule, schedule_save_fn *save, void
     throttle_save(schedule->throttle, (uint64_t)clock_ms(), save_deferred, &saving);
 }
 
-/* false: out of memory. */
-static bool restore_due(struct schedule *schedule, const struct subscription *subscription,
-                        struct throttle_message *message, bool may_be_queued) {
+static enum restore_outcome restore_due(struct schedule *schedule, const struct subscription *subscription,
+                                        struct throttle_message *message, bool may_be_queued) {
     struct scheduler *scheduler = schedule->scheduler;
     throttle_restore_due(schedule->throttle, message, scheduler->now_ms);
     struct throttle_ticket ticket = *throttle_ticket(schedule->throttle);
     /* The broker would have queued a message with QoS 1 or 2, so no newer one may replace it. */
     ticket.is_event |= outbox_qos(scheduler->live.check->qos, subscription) > 0;
     struct deferred_message *deferred = live_message_defer(&scheduler->live);
-    struct pending *pending = deferred == NULL ? NULL : ordering_due(schedule, &ticket, deferred);
+    if (deferred == NULL) {
+        return live_message_fits(&scheduler->live) ? RESTORE_NO_MEMORY : RESTORE_BEYOND_LIMIT;
+    }
+    struct pending *pending = ordering_due(schedule, &ticket, deferred);
     if (pending != NULL && may_be_queued && schedule->alarm_outbox != NULL) {
         confirm_restored(pending);
         turns_enlist(schedule);
     }
-    return pending != NULL;
+    return pending == NULL ? RESTORE_NO_MEMORY : RESTORE_OK;
 }
 
 enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subscription *subscription,
@@ -484,8 +486,7 @@ enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subsc
     }
     struct throttle_message *message = describe(schedule, subscription, content, check, number);
     if (progress.stage != SAVED_NOT_DUE) {
-        bool is_restored = restore_due(schedule, subscription, message, progress.stage == SAVED_MAY_BE_QUEUED);
-        return is_restored ? RESTORE_OK : RESTORE_NO_MEMORY;
+        return restore_due(schedule, subscription, message, progress.stage == SAVED_MAY_BE_QUEUED);
     }
     errno = 0; /* for a throttle, a lack of memory is a limit too */
     switch (throttle_restore(schedule->throttle, message, scheduler->now_ms, progress.left_ms, progress.keeps_time)) {

@@ -337,6 +337,18 @@ static void test_alarms_that_a_limit_drops_are_logged(void) {
     }
 }
 
+static void test_the_log_names_the_limit_that_a_saved_alarm_is_beyond(void) {
+    begin(PERSISTENT);
+    raw_disconnect(slow_reader_of("t?silent:1s", 1));
+    report("t", padded(1, 3000));
+    pass(2);
+    broker_configure(broker, PLUGIN PERSISTENT "plugin_opt_max_waiting_bytes 2000\n");
+    stop_and_start();
+    CHECK(broker_log_count(
+              broker, "they are beyond plugin_opt_max_topics, plugin_opt_max_waiting_bytes") == 1,
+          "the reason");
+}
+
 /* The broker has saved the first alarm in its queue. The plugin has both in its state file. */
 static void test_a_watchdog_alarm_that_the_broker_has_saved_arrives_once(void) {
     begin(PERSISTENT);
@@ -407,6 +419,7 @@ int main(int argc, char **argv) {
         TEST(test_many_queued_copies_leave_memory_for_deferred_ones),
         TEST(test_no_alarm_follows_a_newer_one_that_could_not_wait),
         TEST(test_alarms_that_a_limit_drops_are_logged),
+        TEST(test_the_log_names_the_limit_that_a_saved_alarm_is_beyond),
         TEST(test_a_watchdog_alarm_that_the_broker_has_saved_arrives_once),
         TEST(test_the_copy_of_another_subscription_confirms_no_value),
         TEST(test_no_retained_value_follows_a_newer_message_that_could_not_wait),
