@@ -56,7 +56,7 @@ uint64_t simulator_next_ms(const struct simulator *simulator) {
     return simulator->throttle == NULL ? THROTTLE_NEVER : throttle_next_ms(simulator->throttle);
 }
 
-void simulator_list_waiting(const struct simulator *simulator, throttle_save_fn *visit, void *user) {
+void simulator_list_deferred(const struct simulator *simulator, throttle_save_fn *visit, void *user) {
     if (simulator->throttle != NULL) {
         throttle_save(simulator->throttle, simulator->now_ms, visit, user);
     }

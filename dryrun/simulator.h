@@ -63,7 +63,7 @@ void simulator_advance(struct simulator *simulator, uint64_t now_ms);
 uint64_t simulator_next_ms(const struct simulator *simulator);
 
 /* Call `visit` for each deferred message, in no order. */
-void simulator_list_waiting(const struct simulator *simulator, throttle_save_fn *visit, void *user);
+void simulator_list_deferred(const struct simulator *simulator, throttle_save_fn *visit, void *user);
 
 /* A message is published now. The receiver gets only those that were deferred. */
 SF_MUST_CHECK enum throttle_answer simulator_publish(struct simulator *simulator,

@@ -213,7 +213,7 @@ static bool pass_time(struct filter_replay *replay, const json_t *until, const c
     if (!trial_advance(&replay->simulator, until, error)) {
         return false;
     }
-    simulator_list_waiting(&replay->simulator, forecast, replay);
+    simulator_list_deferred(&replay->simulator, forecast, replay);
     return true;
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * invariant: assertions for builds with -Dassertions=true, which the tests use. Other builds have none, because an
- * assertion ends the whole broker.
+ * invariant: assertions for builds with -Dassertions=true, which the tests use. Other builds leave them out, because an
+ * assertion ends the whole broker. Only the list macros of utlist keep theirs in every build: a broken list would be worse.
  */
 #ifndef PLUGIN_INVARIANT_H
 #define PLUGIN_INVARIANT_H

@@ -112,7 +112,7 @@ static uint64_t mix_text(uint64_t hash, struct sf_text text) {
     return mix(mix(hash, sf_text_word(text.data + at, text.bytes - at)), text.bytes);
 }
 
-/* It only guards against chance, so it need not cost as much as SipHash. */
+/* This hash only tells apart messages that have the same address by chance, so it need not cost as much as SipHash. */
 static uint64_t hash_of(const struct format_input *input) {
     const struct sf_text topic = {input->topic, strlen(input->topic)};
     return mix_text(mix_text(state.formats.births.devices.key[0], topic), input->payload);

@@ -5,7 +5,7 @@
  * A copy can be read long after its message arrived, and several births later. Its bytes do not say which birth it
  * belongs to, because clocks can stand still or go back. But the broker keeps a payload at one address from MESSAGE_IN
  * until its last copy is sent (docs/broker.md, F51). So each arrival is noted by address, with its birth. A hash of topic
- * and payload guards against a message that got the address without MESSAGE_IN. Such a message has no birth, like those
+ * and payload reveals a message that got the address without MESSAGE_IN. Such a message has no birth, like those
  * from before a restart. Deferred messages are therefore saved with their JSON.
  *
  * Every module that reads payloads needs this state, so it is not passed around. */

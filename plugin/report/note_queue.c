@@ -121,13 +121,13 @@ void note_queue_add(struct note_queue *notes, const char *client_id, const char 
         append(&notes->kept, new_note(client_id, subscription, text));
     }
     if ((audience & NOTE_FOR_CLIENT) && notes->publish) {
-        append(&notes->outbox, new_note(client_id, subscription, text));
+        append(&notes->for_clients, new_note(client_id, subscription, text));
     }
 }
 
 void note_queue_deinit(struct note_queue *notes) {
     clear(&notes->kept);
-    clear(&notes->outbox);
+    clear(&notes->for_clients);
 }
 
 json_t *note_json(const struct note *note) {
@@ -177,9 +177,9 @@ void note_queue_tick(struct note_queue *notes, time_t now_s) {
             notes->kept.at[i]->is_sent = true;
         }
     }
-    for (uint32_t i = 0; i < notes->outbox.n; i++) {
-        publish(notes->outbox.at[i]);
+    for (uint32_t i = 0; i < notes->for_clients.n; i++) {
+        publish(notes->for_clients.at[i]);
     }
-    clear(&notes->outbox);
+    clear(&notes->for_clients);
     notes->is_sending = false;
 }

@@ -39,7 +39,7 @@ struct note_queue {
     bool publish;                    /* to $SYS */
     uint64_t count;                  /* for the operator, since the start, or the last resetStats */
     struct note_list kept;           /* for the operator */
-    struct note_list outbox;         /* for clients, until the next TICK */
+    struct note_list for_clients;    /* until the next TICK */
     uint32_t logged[NOTES_LOGGED];   /* hashes of notes that the log has; new ones replace old ones */
     time_t since_s;                  /* when the counts of lines began */
     unsigned lines;                  /* in the log since then */
