@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A guard against slower code that is not a clock: instructions per decision, evaluation, payload and new filter, counted by callgrind.
+"""Finds slower code without a clock: instructions per decision, evaluation, payload and new filter, counted by callgrind.
 
     budget.py BUILD DECISION ENGINE THROTTLE MOSQUITTO PLUGIN [--update]
 
