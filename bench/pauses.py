@@ -142,6 +142,7 @@ def arrangement(number: int) -> str:
 GREEDY: dict[str, tuple[object, list[tuple[str, list[str]]]]] = {
     "5,000 shared subscriptions": (None, [(LONG_ID, GROUPS)]),
     "the same with rules": (TENANT_RULES, [(LONG_ID, GROUPS)]),
+    "2,000 times the same shared subscription": (TENANT_RULES, [(LONG_ID, GROUPS[:1] * 2000)]),
     "10,000 subscriptions with a default filter": (TENANT_RULES, [(LONG_ID, [f"d/{i}" for i in range(10000)])]),
     "200 changes of a filter": (TENANT_RULES, [(LONG_ID, [f"t?a={i}" for i in range(200)])]),
     "63 sessions with 16 arrangements of wildcards each": (TENANT_RULES, [
