@@ -57,8 +57,9 @@ struct state_file {
     int64_t source_second;       /* in which … */
     size_t source_bytes;         /* … its changes have taken so much */
 
-    int new_fd;    /* of <path>.new; -1: the file is not being rewritten */
-    int new_error; /* why the last rewriting failed; 0: it has not */
+    int new_fd;         /* of <path>.new; -1: the file is not being rewritten */
+    int new_error;      /* why the last rewriting failed; 0: it has not */
+    int last_new_error; /* the same, but it stays during the next attempt */
     size_t new_bytes;
     int new_format;
     bool is_new_outdated;
@@ -248,6 +249,7 @@ static void rename_new(struct state_file *file) {
     file->fd = file->new_fd;
     file->new_fd = -1;
     file->error = 0;
+    file->last_new_error = 0;
     file->bytes = file->new_bytes;
     file->format = file->new_format;
     file->is_outdated = file->is_new_outdated;
@@ -360,20 +362,21 @@ static void write_source_changes(struct state_file *file) {
 
 /* ---- ticks ---- */
 
-int state_file_error(const struct state_file *file) {
-    if (file == NULL || file->error != 0) {
-        return file == NULL ? 0 : file->error;
-    }
-    if (file->bytes <= 3 * file->most_live_bytes + MAX_DEAD_BYTES) {
-        return 0;
-    }
-    return file->new_error != 0 ? file->new_error : EBUSY; /* the disk is slower than the clients */
-}
-
 /* Whether rewriting is behind. What is left until state_file_error is for those who write little, and for the lines that
  * remove all subscriptions. */
 static bool is_crowded(const struct state_file *file) {
     return file->bytes > 2 * file->most_live_bytes + MAX_DEAD_BYTES - MIN_DEAD_BYTES;
+}
+
+int state_file_error(const struct state_file *file) {
+    if (file == NULL || file->error != 0) {
+        return file == NULL ? 0 : file->error;
+    }
+    if (file->last_new_error != 0 && is_crowded(file)) {
+        return file->last_new_error;
+    }
+    return file->bytes > 3 * file->most_live_bytes + MAX_DEAD_BYTES ? EBUSY
+                                                                    : 0; /* the disk is slower than the clients */
 }
 
 static size_t place_of(struct state_writer writer) {
@@ -440,6 +443,9 @@ enum state_file_news state_file_tick(struct state_file *file) {
     }
     if (file->new_fd >= 0) {
         go_on(file);
+    }
+    if (file->new_error != 0) {
+        file->last_new_error = file->new_error;
     }
     bool was_failing = file->was_failing;
     file->was_failing = state_file_error(file) != 0;

@@ -105,6 +105,22 @@ static void test_the_folder_is_gone(void) {
 }
 
 /* An editor that saves, say. Nothing that we write later may be lost in it. */
+/* The only writer is stopped, so the file grows no further. The operator must learn the cause nevertheless. */
+static void test_no_new_file_can_be_made(void) {
+    world_set_up();
+    world_open();
+    char new_path[100];
+    snprintf(new_path, sizeof new_path, "%s.new", world.path);
+    REQUIRE(mkdir(new_path, 0700) == 0, "mkdir");
+    for (int i = 0; i < 100; i++) {
+        state_file_write_anyway(world.file, world_set_long());
+    }
+    CHECK(world_tick() == STATE_FILE_FAILING && state_file_error(world.file) == EEXIST, "%d",
+          state_file_error(world.file));
+    REQUIRE(rmdir(new_path) == 0, "rmdir");
+    mend();
+}
+
 static void test_somebody_changes_the_file(void) {
     world_set_up();
     world_open();
@@ -204,6 +220,7 @@ int main(int argc, char **argv) {
         TEST(test_full_disk),
         TEST(test_closing_after_a_full_disk),
         TEST(test_the_folder_is_gone),
+        TEST(test_no_new_file_can_be_made),
         TEST(test_somebody_changes_the_file),
         TEST(test_changes_without_memory),
         TEST(test_opening_without_memory),
