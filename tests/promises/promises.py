@@ -61,6 +61,11 @@ class Stream:
             faults += [Fault.BROKEN]
         return faults
 
+    def resends_alarms(self, t: Trouble) -> bool:
+        """Each start makes becomes forget. It also sends queued alarms again after a crash, or if the client has not returned since the start before."""
+        is_queue_unknown = any(len(self.during(away.start, t.start, *STARTS)) > 1 for away in self.during(t.start, t.start, Fault.AWAY))
+        return self.job.kind != 'values' and (t.fault is Fault.KILL or t.fault is Fault.RESTART and is_queue_unknown)
+
     def excuse_repeat(self, first: Offer, start: int, end: int) -> bool:
         """Each cause excuses one copy too many. One that holds up copies excuses one more whenever its duration doubles,
         and one a minute. More is a flood."""
@@ -68,8 +73,7 @@ class Stream:
             if t.fault in (Fault.RELOAD, Fault.SUBSCRIBE) and t.end < first.time:
                 continue
             seconds = (min(t.end, end) - t.start) // 1000 if t.fault in HOLD_UPS else 0
-            is_double = t.fault is Fault.KILL and self.job.kind != 'values'  # a queued alarm comes again, and becomes forgets
-            if self.excused[t] < 1 + is_double + seconds.bit_length() + seconds // 60:
+            if self.excused[t] < 1 + self.resends_alarms(t) + seconds.bit_length() + seconds // 60:
                 self.excused[t] += 1
                 return True
         return False
