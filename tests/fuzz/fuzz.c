@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Reports what a fuzz target has found. */
+ * What several fuzz targets need. */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "tests/fuzz/fuzz.h"
+#include "tests/support/reference.h"
 
 _Noreturn void fuzz_fault(const char *what, const void *data, size_t size) {
     const unsigned char *bytes = data;
@@ -19,4 +21,21 @@ _Noreturn void fuzz_fault(const char *what, const void *data, size_t size) {
     }
     fputs("\"\n", stderr);
     abort();
+}
+
+static void check_note(void *user, const char *text, size_t bytes) {
+    if (bytes == 0 || !ref_is_utf8(text, bytes) || memchr(text, '\n', bytes) != NULL) {
+        *(const char **)user = "a note is empty, not UTF-8, or more than a line";
+    }
+}
+
+const char *fuzz_check_notes(const struct sf_filter *filter, const char *text, size_t bytes,
+                             struct sf_message *message, const char *payload,
+                             size_t payload_bytes) {
+    const char *wrong = NULL;
+    sf_filter_write_notes(filter, text, bytes, true, check_note, (void *)&wrong);
+    (void)sf_eval(filter, message);
+    sf_filter_write_missing(filter, message, payload, payload_bytes, true, check_note,
+                            (void *)&wrong);
+    return wrong;
 }

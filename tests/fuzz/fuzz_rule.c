@@ -74,11 +74,14 @@ static void set_client(struct sf_message *message, const struct client *client) 
     sf_message_set_clientid(message, client->clientid, strlen(client->clientid));
 }
 
-static void set_message(struct sf_message *message, const struct input *input) {
+/* Returns the payload. */
+static const char *set_message(struct sf_message *message, const struct input *input) {
+    const char *payload = "";
     for (size_t i = FIRST_VALUE; i + 1 < input->n; i += 2) {
         const char *name = input->texts[i];
         const char *value = input->texts[i + 1];
         if (strcmp(name, "$payload") == 0) {
+            payload = value;
             (void)sf_message_set_payload(message, value, strlen(value));
         } else if (strcmp(name, "$topic") == 0) {
             sf_message_set_topic(message, value, strlen(value));
@@ -86,6 +89,7 @@ static void set_message(struct sf_message *message, const struct input *input) {
             (void)sf_message_add(message, name, strlen(name), value, strlen(value));
         }
     }
+    return payload;
 }
 
 /* ---- the rule -------------------------------------------------------------------------------- */
@@ -127,13 +131,16 @@ static void check_rule(const struct input *input, struct sf_schema *schema,
     }
     struct sf_message *message = sf_message_new(schema);
     fail_unless(message != NULL, "out of memory", input);
-    set_message(message, input);
+    const char *payload = set_message(message, input);
     for (size_t i = 0; i < N_CLIENTS; i++) {
         check_client(input, rule, rests[i], &clients[i], message);
     }
     fail_unless(strcmp(clients[0].rest, clients[1].rest) != 0 ||
                     (clients[0].truth == SF_TRUE) == (clients[1].truth == SF_TRUE),
                 "the same rest, but other answers", input);
+    const char *wrong = fuzz_check_notes(rule, input->texts[0], strlen(input->texts[0]), message,
+                                         payload, strlen(payload));
+    fail_unless(wrong == NULL, wrong, input);
     sf_message_free(message);
     for (size_t i = 0; i < N_CLIENTS; i++) {
         sf_filter_unref(rests[i]);

@@ -130,6 +130,29 @@ static void check_expression(const struct input *input, struct ref_text expressi
     }
 }
 
+static void check_notes(const struct input *input, struct ref_text expression) {
+    const struct ref_text payload = input->message.payload;
+    struct sf_schema *schema = sf_schema_new();
+    struct sf_filter *filter = NULL;
+    char *text = engine_exact_copy(expression.text, expression.bytes);
+    if (schema != NULL &&
+        sf_compile_delivery(schema, NULL, text, expression.bytes, &filter, NULL) == SF_OK) {
+        struct sf_message *message = sf_message_new(schema);
+        if (message == NULL || !engine_bind(message, &input->message)) {
+            abort();
+        }
+        const char *wrong =
+            fuzz_check_notes(filter, text, expression.bytes, message, payload.text, payload.bytes);
+        if (wrong != NULL) {
+            fuzz_fault(wrong, input->data, input->size);
+        }
+        sf_message_free(message);
+    }
+    free(text);
+    sf_filter_unref(filter);
+    sf_schema_free(schema);
+}
+
 /* ---- the expression in the share name -------------------------------------------------------- */
 
 /* The subscription string with its expression at the end. Free it with free(). */
@@ -178,9 +201,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         fuzz_fault("a part is outside of the subscription string", data, size);
     }
     check_topic(&input, (struct ref_text){text, split.topic_bytes});
-    check_expression(&input,
-                     (struct ref_text){text + split.expression_offset, split.expression_bytes},
-                     split.dialect);
+    const struct ref_text expression = {text + split.expression_offset, split.expression_bytes};
+    check_expression(&input, expression, split.dialect);
+    check_notes(&input, expression);
     free(text);
     return 0;
 }
