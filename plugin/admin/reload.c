@@ -34,9 +34,9 @@ static void log_note(void *user, const struct config_note *note) {
     if (n > MAX_LOGGED_NOTES) {
         counts->skipped++;
     } else if (note->is_warning) {
-        log_warning("%s \"%s\" on %s: %s.", note->kind, note->name, log_text(shown, note->topic), note->text);
+        log_warning("%s \"%s\" on %s: %s", note->kind, note->name, log_text(shown, note->topic), note->text);
     } else {
-        log_notice("%s \"%s\" on %s: %s.", note->kind, note->name, log_text(shown, note->topic), note->text);
+        log_notice("%s \"%s\" on %s: %s", note->kind, note->name, log_text(shown, note->topic), note->text);
     }
 }
 

@@ -145,13 +145,14 @@ static bool is_new(struct note_queue *notes, const struct note *note) {
     return is_new;
 }
 
+/* The line has no full stop, which would become part of a filter that ends the note. */
 static void write_log(struct note_queue *notes, const struct note *note) {
     uint8_t *lines = &notes->lines_of[hash_id(note) % NOTES_CLIENTS];
     if (notes->lines < LINES && *lines < LINES_OF_CLIENT && is_new(notes, note)) {
         char id[LOG_TEXT_BYTES], subscription[LOG_TEXT_BYTES];
         notes->lines++;
         ++*lines;
-        log_notice("client %s: note on subscription '%s': %s.", log_text(id, note->client),
+        log_notice("client %s: note on subscription '%s': %s", log_text(id, note->client),
                    log_text(subscription, note->subscription), note->text);
     }
 }
