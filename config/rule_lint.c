@@ -184,8 +184,18 @@ static void pass_on(void *user, const char *text, size_t bytes) {
     entry_note(notes->list, "\"%s\": %.*s", notes->part, (int)bytes, text);
 }
 
-/* username = 'staff' compares a User Property, which few publishers set. */
+/* username = 'staff' compares a User Property, which few publishers set, and owner = '%u' a text. */
 static void note_client(const struct notes *notes, const struct sf_filter *filter) {
+    static const char *const variables[] = {"'%u'",          "'%c'",          "'$username'", "'$clientid'",
+                                            "\"$username\"", "\"$clientid\"", "${"};
+    for (size_t i = 0; i < sizeof variables / sizeof variables[0]; i++) {
+        if (strstr(sf_filter_text(filter, NULL), variables[i]) != NULL) {
+            entry_note(notes->list,
+                       "\"%s\": nothing in quotes is replaced; the client has $username and $clientid, without quotes",
+                       notes->part);
+            break;
+        }
+    }
     const char *name;
     for (size_t i = 0; (name = sf_filter_property(filter, i, NULL)) != NULL; i++) {
         if (strcmp(name, "username") == 0 || strcmp(name, "clientid") == 0) {

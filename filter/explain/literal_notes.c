@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Mends literals that are compared as text, but mean something else: .s='ON', .s=ON|OFF, .on=True, .error=null, and
- * wildcards such as $topic!=ota/%23 or tag:order*. */
+ * wildcards such as $topic!=ota/%23 or .name=order*. */
 #include "filter/base/like.h"
 #include "filter/explain/advice.h"
 #include "filter/model/operator.h"
@@ -16,6 +16,10 @@ struct choice {
     struct sf_node *literals, **literals_end;
     struct sf_node *others, **others_end;
 };
+
+static bool is_kv(const struct choice *choice) {
+    return sf_filter_dialect(choice->advice->filter) == SF_DIALECT_KV;
+}
 
 static void blame(struct choice *choice, const char *why) {
     choice->is_mended = true;
@@ -70,7 +74,6 @@ static struct sf_text trim(struct sf_text text, char c) {
 static struct sf_text find_real_stars(const struct choice *choice, struct sf_text all) {
     const struct sf_text none = {all.data, 0};
     const struct sf_text inner = trim(all, '*');
-    const enum sf_dialect dialect = sf_filter_dialect(choice->advice->filter);
     if (!sf_text_has(all, '*') || !sf_text_has(choice->written, '*')) {
         return all;
     }
@@ -78,9 +81,9 @@ static struct sf_text find_real_stars(const struct choice *choice, struct sf_tex
         return sf_text_has(all, '%') ? all : none;
     }
     if (inner.bytes == 0) {
-        return all.bytes == 1 && dialect == SF_DIALECT_KV ? none : all;
+        return all.bytes == 1 && is_kv(choice) ? none : all;
     }
-    return dialect == SF_DIALECT_TAG || is_topic(&choice->node->first->field) ? none : inner;
+    return is_topic(&choice->node->first->field) ? none : inner;
 }
 
 /* Why the character at `at` is not the wildcard that is meant. NULL: none is meant. */
@@ -174,10 +177,6 @@ static bool add_pattern(struct choice *choice, struct sf_text text) {
 }
 
 /* ---- values ---- */
-
-static bool is_kv(const struct choice *choice) {
-    return sf_filter_dialect(choice->advice->filter) == SF_DIALECT_KV;
-}
 
 static void add_value(struct choice *choice, struct sf_text value) {
     const struct sf_field *field = &choice->node->first->field;
@@ -273,7 +272,6 @@ static void mend_condition(struct sf_advice *advice, struct sf_text written, str
     }
     for (const struct sf_node *value = node->first->next; value != NULL; value = value->next) {
         if (value->type != SF_NODE_STRING) {
-            advice->is_incomplete |= value->any; /* the tag * */
             add_literal(&choice, value);
         } else if (is_kv(&choice)) {
             add_alternatives(&choice, value->text);

@@ -54,32 +54,25 @@ void sf_note(const struct sf_notes *notes, const char *format, ...) {
     notes->write(notes->user, shown, used);
 }
 
-void sf_notes_write_field(struct sf_buffer *text, enum sf_dialect dialect,
+void sf_notes_write_field(struct sf_buffer *text, enum sf_dialect dialect, bool is_for_option,
                           const struct sf_field *field) {
-    if (dialect == SF_DIALECT_KV) {
-        sf_canonical_write_key(text, field);
-    } else {
+    if (dialect != SF_DIALECT_KV) {
         sf_canonical_write_field(text, field);
+        return;
     }
-}
-
-void sf_notes_write_option_field(struct sf_buffer *text, const struct sf_field *field) {
     struct sf_buffer key = {.arena = text->arena};
     sf_canonical_write_key(&key, field);
     text->failed |= key.failed;
     for (size_t i = 0; !key.failed && i < key.bytes; i++) {
-        if (key.data[i] == ' ' || key.data[i] == ',') {
-            sf_buffer_add_string(text, key.data[i] == ' ' ? "%20" : "%2C");
-        } else {
-            sf_buffer_add_char(text, key.data[i]);
-        }
+        const bool needs_escape = is_for_option && (key.data[i] == ' ' || key.data[i] == ',');
+        sf_buffer_print(text, needs_escape ? "%%%02X" : "%c", key.data[i]);
     }
 }
 
 /* A field in the dialect of the filter. */
 static struct sf_text field_text(struct noter *noter, const struct sf_field *field) {
     struct sf_buffer text = {.arena = &noter->arena};
-    sf_notes_write_field(&text, sf_filter_dialect(noter->filter), field);
+    sf_notes_write_field(&text, sf_filter_dialect(noter->filter), false, field);
     return text.failed ? (struct sf_text){"", 0} : sf_buffer_text(&text);
 }
 
@@ -97,7 +90,7 @@ static bool is_property(const struct sf_node *node) {
            !sf_foreign_is_clock(node->field.name);
 }
 
-/* room = kitchen, room = "kitchen", .temp > "25", .temp > limit */
+/* $username = admin, room = "kitchen", .temp > "25", .temp > limit */
 static void note_second_name(struct noter *noter, const struct sf_node *comparison) {
     const struct sf_node *left = comparison->first;
     const struct sf_node *right = left->next;
@@ -106,11 +99,9 @@ static void note_second_name(struct noter *noter, const struct sf_node *comparis
     }
     const struct sf_text shown = field_text(noter, &right->field);
     const struct sf_text name = right->field.name;
-    const bool is_client = left->field.source == SF_SOURCE_ATTRIBUTE &&
-                           sf_attribute_is_of_client(left->field.attribute);
     struct sf_buffer meant = {.arena = &noter->arena};
-    if ((is_client || sf_foreign_is_client(name)) && !has_quotes(noter, right)) {
-        return; /* $username = owner is right, and owner = username lacks its $ */
+    if (sf_foreign_is_client(name) && !has_quotes(noter, right)) {
+        return; /* owner = username lacks its $ */
     }
     if (sf_number_parse(name).kind != SF_NUMBER_NONE) {
         sf_buffer_add_string(&meant, "a number is written ");
@@ -126,17 +117,6 @@ static void note_second_name(struct noter *noter, const struct sf_node *comparis
         noter->has_name_note = true;
         sf_note(&noter->notes, "%.*s is read as a User Property; %.*s", (int)shown.bytes,
                 shown.data, (int)meant.bytes, meant.data);
-    }
-}
-
-/* .1 = 5 compares two numbers. */
-static void note_constant(struct noter *noter, const struct sf_node *number) {
-    struct sf_text digits = number->text;
-    if (digits.bytes > 1 && digits.data[0] == '.') {
-        sf_note(&noter->notes, "%.*s is a number; the field of that name is .\"%.*s\"",
-                (int)digits.bytes, digits.data, (int)digits.bytes - 1, digits.data + 1);
-    } else {
-        sf_note(&noter->notes, "this compares two numbers, and is the same for every message");
     }
 }
 
@@ -176,7 +156,9 @@ static void note_length(struct noter *noter, const struct sf_field *field) {
     if (field->source == SF_SOURCE_FUNCTION && sf_text_starts_with(field->name, "LENGTH(") &&
         field->argument->source == SF_SOURCE_PAYLOAD && sf_field_is_path(field->argument)) {
         const struct sf_text list = field->argument->name;
-        sf_note(&noter->notes, "LENGTH counts characters, and [] has two; " SF_NOT_EMPTY,
+        sf_note(&noter->notes,
+                "LENGTH counts characters, and [] has two; a list that is not empty has %.*s[*] IS "
+                "NOT NULL",
                 (int)list.bytes, list.data);
     }
 }
@@ -186,9 +168,6 @@ static void note_length(struct noter *noter, const struct sf_field *field) {
 static void note_comparison(struct noter *noter, const struct sf_node *node) {
     const struct sf_node *left = node->first;
     const struct sf_node *right = left->next;
-    if (left->type == SF_NODE_NUMBER && right->type == SF_NODE_NUMBER) {
-        note_constant(noter, left);
-    }
     if (left->type == SF_NODE_FIELD && noter->all) {
         note_length(noter, &left->field);
     }
@@ -245,83 +224,49 @@ static void note_unseen(struct noter *noter) {
     }
 }
 
-/* Whether the escape at text.data[at] is there on purpose: %2523 is the way to write %23. */
-static bool is_escaped_escape(struct sf_text text, size_t at) {
-    return at + 5 <= text.bytes && memcmp(text.data + at, "%25", 3) == 0 &&
-           sf_escape_is_wildcard(
-               (struct sf_text){(char[]){'%', text.data[at + 3], text.data[at + 4]}, 3}, 0);
-}
-
-/* LIKE '%250%' searches for %0%, because %25 is an escape. */
-static void note_pattern(struct noter *noter, struct sf_text pattern) {
-    struct sf_buffer better = {.arena = &noter->arena};
-    const char *first = NULL;
-    for (size_t i = 0; i < pattern.bytes; i++) {
-        size_t bytes = is_escaped_escape(pattern, i) ? 5 : 1;
-        bool is_escape = bytes == 1 && sf_escape_is_wildcard(pattern, i);
-        first = is_escape && first == NULL ? pattern.data + i : first;
-        sf_buffer_add(&better, pattern.data + i, bytes);
-        sf_buffer_add_string(&better, is_escape ? "25" : "");
-        i += bytes - 1;
-    }
-    if (first != NULL && !better.failed) {
-        char character = 0;
-        (void)sf_escape_decode((struct sf_text){first, 3}, &character);
-        sf_note(&noter->notes, "%.3s is an escape for %c; for a %% and %.2s write LIKE '%.*s'",
-                first, character, first + 1, (int)better.bytes, better.data);
-    }
-}
-
-/* The length of the string that begins after the quote at `at`. Quotes in it are doubled. */
-static size_t string_bytes(struct sf_text text, size_t at) {
-    size_t end = at + 1;
-    while (end < text.bytes &&
-           (text.data[end] != '\'' || (end + 1 < text.bytes && text.data[end + 1] == '\''))) {
-        end += text.data[end] == '\'' ? 2 : 1;
-    }
-    return end - at - 1;
-}
-
-/* Note the strings after LIKE, as they were written. */
-static void note_patterns(struct noter *noter) {
+/* LIKE '%250%' searches for %0%, because %25 is an escape. %2523 is right: it is the way to write %23. */
+static void note_pattern(struct noter *noter) {
     const struct sf_text text = noter->text;
-    for (size_t i = 0; i < text.bytes; i++) {
-        if (text.data[i] != '\'') {
+    for (size_t i = 0; i + strlen("'%25'") <= text.bytes; i++) {
+        const char *escape = text.data + i + 1;
+        if (text.data[i] != '\'' || !sf_escape_is_wildcard(text, i + 1) ||
+            (i + strlen("'%2523") < text.bytes && memcmp(escape, "%25", 3) == 0 &&
+             sf_escape_is_wildcard((struct sf_text){(char[]){'%', escape[3], escape[4]}, 3}, 0))) {
             continue;
         }
         const struct sf_text before = sf_text_trim((struct sf_text){text.data, i});
         if (before.bytes > 4 &&
             sf_text_is_word((struct sf_text){before.data + before.bytes - 4, 4}, "LIKE")) {
-            note_pattern(noter, (struct sf_text){text.data + i + 1, string_bytes(text, i)});
+            sf_note(&noter->notes,
+                    "%.3s is an escape for one character; for the wildcard %% and then %.2s, write "
+                    "%%25%.2s in place of %.3s",
+                    escape, escape + 1, escape + 1, escape);
         }
     }
 }
 
+/* Who writes %2A means that character. */
 static void note_tags(struct noter *noter, const struct sf_node *root) {
+    const char *odd = sf_text_has(noter->text, '*') ? ",; '\"|&!*" : ",; '\"|&!";
     for (const struct sf_node *tag = root->first; tag != NULL; tag = tag->next) {
-        for (size_t i = 0; tag->type == SF_NODE_STRING && i < tag->text.bytes; i++) {
-            if (strchr(",; '\"|", tag->text.data[i]) != NULL) {
-                sf_note(&noter->notes, "only || separates tags; everything else belongs to them");
+        for (size_t i = 0; tag->type == SF_NODE_STRING && !tag->any && i < tag->text.bytes; i++) {
+            if (strchr(odd, tag->text.data[i]) != NULL) {
+                sf_note(&noter->notes, "only || separates tags, and all else is part of a tag, * "
+                                       "too; options stand before tag:");
                 return;
             }
         }
     }
 }
 
-/* becomes:.battery<20 looks like an option, but is a key, and tag:A&every:10s has one tag. */
+/* becomes:.battery<20 looks like an option, but is a key. */
 static void note_option(struct noter *noter) {
-    char hint[SF_OPTION_HINT_BYTES] =
-        "options stand before the expression; this one is part of a tag";
-    bool is_tag = sf_filter_dialect(noter->filter) == SF_DIALECT_TAG;
-    bool is_meant = false;
-    size_t end = is_tag && noter->filter->delivery != NULL ? noter->text.bytes : 0;
-    for (size_t at = end; at < noter->text.bytes && !is_meant; at = end + 1) {
-        struct sf_text clause = sf_option_clause(noter->text, at, &end);
-        is_meant = is_tag ? at > 0 && sf_option_find(sf_option_name(clause)) != NULL
-                          : sf_option_hint(clause, hint);
-    }
-    if (is_meant) {
-        sf_note(&noter->notes, "%s", hint);
+    char hint[SF_OPTION_HINT_BYTES];
+    for (size_t at = 0, end = 0; at < noter->text.bytes; at = end + 1) {
+        if (sf_option_hint(sf_option_clause(noter->text, at, &end), hint)) {
+            sf_note(&noter->notes, "%s", hint);
+            return;
+        }
     }
 }
 
@@ -331,21 +276,19 @@ static void note_tree(struct noter *noter, struct sf_node *root) {
     const enum sf_dialect dialect = sf_filter_dialect(noter->filter);
     struct sf_advice advice = {
         .filter = noter->filter, .is_rule = noter->is_rule, .why.arena = &noter->arena};
-    if (dialect != SF_DIALECT_SQL) {
+    if (dialect == SF_DIALECT_KV) {
         note_option(noter);
     }
     if (dialect == SF_DIALECT_TAG) {
         note_tags(noter, root);
+        return;
     }
     note_conditions(noter, root);
     if (!noter->has_odd_key) {
         sf_advice_mend_literals(&advice, noter->text, root);
     }
-    if (dialect == SF_DIALECT_TAG && advice.why.bytes > 0) {
-        sf_advice_add_reason(&advice, "SQL has patterns, but reads only a message's last tag");
-    }
     if (dialect == SF_DIALECT_SQL && !noter->is_rule && advice.why.bytes == 0) {
-        note_patterns(noter);
+        note_pattern(noter);
     }
     sf_advice_write(&advice, root, &noter->notes);
 }

@@ -10,9 +10,6 @@
 
 enum { SF_NOTE_BYTES = 512 };
 
-/* A format for the path of a list. */
-#define SF_NOT_EMPTY "a list that is not empty has %.*s[*] IS NOT NULL"
-
 struct sf_notes {
     sf_write_fn *write;
     void *user;
@@ -22,12 +19,9 @@ struct sf_notes {
 void sf_note(const struct sf_notes *notes, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Write a field as the author of an expression in this dialect should write it. */
-void sf_notes_write_field(struct sf_buffer *text, enum sf_dialect dialect,
+/* Write a field as it should be written in this dialect. In a delivery option, spaces and commas are escaped too. */
+void sf_notes_write_field(struct sf_buffer *text, enum sf_dialect dialect, bool is_for_option,
                           const struct sf_field *field);
-
-/* The same for a delivery option, where spaces and commas must be escaped too. */
-void sf_notes_write_option_field(struct sf_buffer *text, const struct sf_field *field);
 
 /* ---- name_notes.c ---- */
 

@@ -58,7 +58,7 @@ static void note_list(struct search *search, const struct sf_field *field, struc
         more = ", followed by a dot and the name of a member";
     }
     struct sf_buffer name = {.arena = search->advice.why.arena};
-    sf_notes_write_field(&name, sf_filter_dialect(search->advice.filter), field);
+    sf_notes_write_field(&name, sf_filter_dialect(search->advice.filter), false, field);
     if (!name.failed) {
         sf_note(&search->notes,
                 "%.*s is a list, and is compared as one text; for its elements write %.*s[*]%s",

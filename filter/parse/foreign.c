@@ -3,16 +3,15 @@
 
 #include "filter/model/function.h"
 
-/* `words` are in lower case, with a blank after each. */
-struct spelling {
+/* Lists of words are in lower case, with a blank after each. */
+static const char clock_words[] =
+    "now currenttimestamp currentdate currenttime sysdate getdate date.now ";
+
+static const struct {
     const char *words;
     const char *ours;
-};
-
-static const struct spelling clock_words = {
-    "now currenttimestamp currentdate currenttime sysdate getdate date.now ", SF_NO_CLOCK};
-
-static const struct spelling functions[] = {
+} functions[] = {
+    {clock_words, SF_NO_CLOCK},
     {"time timestamp unixtimestamp age ", SF_NO_CLOCK},
     {"avg average mean median sum lag ", "; " SF_NO_MEAN},
     {"isdefined defined exists has isnotnull ",
@@ -39,16 +38,6 @@ static const struct spelling functions[] = {
     {"cast tonumber int float ", "; a text with a number needs no conversion: write .a > 5"},
 };
 
-static const struct spelling attributes[] = {
-    {"body payload message msg data ", "$payload"},
-    {"topic ", "$topic"},
-    {"qos ", "$qos"},
-    {"retain retained ", "$retain"},
-    {"contenttype ", "$content_type"},
-    {"responsetopic replyto ", "$response_topic"},
-    {"payloadbytes payloadlen ", "$payload_bytes"},
-};
-
 /* Whether `text` is the word at the start of `words`. */
 static bool is_first_word(struct sf_text text, const char *words) {
     for (size_t i = 0; i < text.bytes; i++) {
@@ -59,26 +48,24 @@ static bool is_first_word(struct sf_text text, const char *words) {
     return *words == ' ';
 }
 
-static const char *look_up(const struct spelling *table, size_t n, struct sf_text text) {
-    for (size_t i = 0; i < n; i++) {
-        for (const char *words = table[i].words; *words != '\0'; words = strchr(words, ' ') + 1) {
-            if (is_first_word(text, words)) {
-                return table[i].ours;
-            }
+static bool is_among(struct sf_text text, const char *words) {
+    while (*words != '\0' && !is_first_word(text, words)) {
+        words = strchr(words, ' ') + 1;
+    }
+    return *words != '\0';
+}
+
+const char *sf_foreign_advice(struct sf_text word) {
+    for (size_t i = 0; i < sizeof functions / sizeof functions[0]; i++) {
+        if (is_among(word, functions[i].words)) {
+            return functions[i].ours;
         }
     }
     return NULL;
 }
 
-const char *sf_foreign_advice(struct sf_text word) {
-    if (sf_foreign_is_clock(word)) {
-        return clock_words.ours;
-    }
-    return look_up(functions, sizeof functions / sizeof functions[0], word);
-}
-
 bool sf_foreign_is_clock(struct sf_text word) {
-    return look_up(&clock_words, 1, word) != NULL;
+    return is_among(word, clock_words);
 }
 
 bool sf_foreign_is_client(struct sf_text name) {
@@ -95,18 +82,4 @@ struct sf_text sf_foreign_function(struct sf_text text) {
     const struct sf_text rest = {text.data + n, text.bytes - n};
     const bool is_known = sf_foreign_advice(word) != NULL || sf_function_find(word) != NULL;
     return sf_text_starts_with(rest, is_known ? "(" : "(.") ? word : (struct sf_text){0};
-}
-
-struct sf_text sf_foreign_field(struct sf_text name) {
-    const char *dot = memchr(name.data, '.', name.bytes);
-    const size_t end = dot == NULL ? name.bytes : (size_t)(dot - name.data);
-    const char *ours = look_up(attributes, sizeof attributes / sizeof attributes[0],
-                               (struct sf_text){name.data + 1, end - 1});
-    if (ours != NULL && dot == NULL) {
-        return (struct sf_text){ours, strlen(ours)};
-    }
-    if (ours != NULL && strcmp(ours, "$payload") == 0) {
-        return (struct sf_text){dot, name.bytes - end};
-    }
-    return (struct sf_text){0};
 }

@@ -11,10 +11,6 @@
  * case and underscores do not count. NULL: the word is not known. */
 const char *sf_foreign_advice(struct sf_text word);
 
-/* What a name with a $ means, such as $contentType or $body.temperature: a system attribute or a path. Without data: it
- * is not known. */
-struct sf_text sf_foreign_field(struct sf_text name);
-
 /* Whether a name is the present time in other languages. */
 bool sf_foreign_is_clock(struct sf_text word);
 

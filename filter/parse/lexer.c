@@ -364,8 +364,7 @@ static bool read_attribute(struct sf_lexer *lexer, struct sf_token *token) {
         return read_path(lexer, token, payload_end);
     }
     if (!sf_field_find_attribute(token->text, lexer->parse->has_client, &token->field)) {
-        sf_parse_refuse_attribute(lexer->parse, token->start, token->text,
-                                  "a property of that name needs double quotes");
+        sf_parse_refuse_attribute(lexer->parse, token->start, token->text);
         return false;
     }
     return finish(lexer, token, SF_TOKEN_FIELD, end - token->start);
@@ -511,6 +510,9 @@ static bool refuse_character(struct sf_lexer *lexer, const struct sf_token *toke
     const char *hint = "";
     for (size_t i = 0; i < sizeof hints / sizeof hints[0]; i++) {
         hint = hints[i].c == c ? hints[i].text : hint;
+    }
+    if (c == '%' && lexer->parse->has_client && sf_is_letter(char_at(lexer, token->start + 1))) {
+        hint = "; the client has $username and $clientid"; /* %u and %c of an acl_file */
     }
     struct sf_quoted quoted;
     sf_parse_refuse(lexer->parse, SF_E_SYNTAX, token->start, 1, "unexpected character %s%s",

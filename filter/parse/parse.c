@@ -35,8 +35,7 @@ struct sf_node *sf_parse_refuse(struct sf_parse *parse, enum sf_status code, siz
     return NULL;
 }
 
-void sf_parse_refuse_attribute(struct sf_parse *parse, size_t start, struct sf_text name,
-                               const char *otherwise) {
+void sf_parse_refuse_attribute(struct sf_parse *parse, size_t start, struct sf_text name) {
     struct sf_field field;
     struct sf_quoted quoted;
     sf_quote(&quoted, name);
@@ -47,18 +46,15 @@ void sf_parse_refuse_attribute(struct sf_parse *parse, size_t start, struct sf_t
     const struct sf_text word = {name.data + 1, name.bytes - 1};
     if (sf_foreign_is_clock(word) || sf_text_is_word(word, "time") ||
         sf_text_is_word(word, "timestamp")) {
-        otherwise = &SF_NO_CLOCK[strlen("; ")];
-    }
-    const struct sf_text meant = sf_foreign_field(name);
-    struct sf_quoted ours;
-    if (meant.data != NULL) {
         sf_parse_refuse(parse, SF_E_NAME, start, name.bytes,
-                        "%s is not a system attribute; write %s", quoted.text,
-                        sf_quote(&ours, meant));
+                        "%s is not a system attribute" SF_NO_CLOCK, quoted.text);
         return;
     }
-    sf_parse_refuse(parse, SF_E_NAME, start, name.bytes, "%s is not a system attribute; %s",
-                    quoted.text, otherwise);
+    sf_parse_refuse(
+        parse, SF_E_NAME, start, name.bytes,
+        "%s is not a system attribute; %sthe message has $topic, $payload, $payload_bytes, $qos, "
+        "$retain, $content_type, $response_topic, and fields as in .temp",
+        quoted.text, parse->has_client ? "the client has $username and $clientid; " : "");
 }
 
 struct sf_node *sf_parse_no_memory(struct sf_parse *parse) {

@@ -49,9 +49,8 @@ struct sf_node *sf_parse_refuse(struct sf_parse *parse, enum sf_status code, siz
 /* Zeroed memory from the arena. NULL: out of memory, which is recorded. */
 void *sf_parse_alloc(struct sf_parse *parse, size_t bytes);
 
-/* Refuse `name`, which begins with a $. `otherwise` says how a User Property of that name is written. */
-void sf_parse_refuse_attribute(struct sf_parse *parse, size_t start, struct sf_text name,
-                               const char *otherwise);
+/* Refuse `name`, which begins with a $. */
+void sf_parse_refuse_attribute(struct sf_parse *parse, size_t start, struct sf_text name);
 
 /* Record that memory ran out. Returns NULL. */
 struct sf_node *sf_parse_no_memory(struct sf_parse *parse);

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * The key-value dialect: key=value&key>value. The text is split before escapes are decoded. */
-#include <stdio.h>
-
 #include "filter/base/error.h"
 #include "filter/model/operator.h"
 #include "filter/parse/foreign.h"
@@ -46,15 +44,14 @@ static bool has_escaped_operator(struct sf_text clause) {
     return false;
 }
 
+#define USE_SQL "; an SQL expression begins with sql:, as in sql:.a = 'x' OR .b > 5"
+
 /* A hint for a clause that looks like SQL. */
 static const char *hint(struct sf_text clause) {
-    bool is_json = clause.bytes > 0 && clause.data[0] == '.';
-    const char *use_or = is_json ? "; OR is written as in sql:.a = 1 OR .b = 2"
-                                 : "; OR is written as in sql:a = 1 OR b = 2";
-    return sf_lexer_has_keyword(clause)                     ? "; an SQL expression begins with sql:"
-           : memchr(clause.data, '|', clause.bytes) != NULL ? use_or
-           : has_unequal(clause)                            ? "; for not equal write !="
-                                                            : "";
+    if (sf_lexer_has_keyword(clause) || sf_text_has(clause, '|')) {
+        return USE_SQL;
+    }
+    return has_unequal(clause) ? "; for not equal write !=" : "";
 }
 
 /* Whether a clause is a short word or number, such as Offline. */
@@ -70,24 +67,23 @@ static void refuse_no_operator(struct sf_parse *parse, struct sf_text text, size
     struct sf_quoted quoted;
     const struct sf_text name = sf_option_name(text);
     const char *advice = hint(text);
-    const char *value = "";
     sf_quote(&quoted, text);
     if (sf_option_is_clause(text)) { /* nobody has read the options */
         advice = "; delivery options need sf_compile_delivery";
     } else if (has_escaped_operator(text)) {
         advice = "; operators are not escaped";
     } else if (sf_foreign_function(text).bytes > 0) {
-        advice = "; an SQL expression begins with sql:";
+        advice = USE_SQL;
     } else if (advice[0] == '\0' && is_word(text)) {
-        advice = "; for the whole payload write $payload=";
-        value = quoted.text;
+        advice =
+            ", as in .state=ON, $payload=ON for a whole payload, or sql:$payload CONTAINS 'ON'";
     } else if (parse->has_options && name.bytes < text.bytes && is_word(name)) {
         advice = ", or an option: every, changed, becomes, silent, get, by, refresh, unless, per, "
                  "except, only, partial";
     }
     sf_parse_refuse(parse, SF_E_OPERATOR, start, text.bytes,
-                    "\"%s\" has no operator; expected key=value (or != > < >= <=)%s%s", quoted.text,
-                    advice, value);
+                    "\"%s\" has no operator; expected key=value (or != > < >= <=)%s", quoted.text,
+                    advice);
 }
 
 /* What was probably meant by a clause with another operator at `second`. */
@@ -97,10 +93,14 @@ static const char *likely_meaning(struct sf_text body, const struct clause *clau
         return body.data[second] == '<' ? " <=, or" : " >=, or";
     }
     if (second == value && sf_relation_is_equality(clause->relation)) {
-        return clause->relation == SF_EQUAL ? " =, or" : " !=, or";
+        return clause->relation == SF_EQUAL ? " =, with no quotes around the value, or"
+                                            : " !=, with no quotes around the value, or";
     }
     const struct sf_text text = {body.data + clause->start, clause->bytes};
-    return second > value && hint(text)[0] == '\0' ? " & between two conditions, or" : "";
+    if (second == value || hint(text)[0] != '\0') {
+        return "";
+    }
+    return " & between two conditions, each with its field first, as in .t>20&.t<25, or";
 }
 
 /* Read the operator whose first = < or > is at `at`. */
@@ -159,7 +159,7 @@ static bool add_name(struct sf_parse *parse, struct sf_text raw, size_t start,
         return refuse_key(parse, start, raw.bytes,
                           raw.bytes == 0 ? "a name is missing after the dot"
                           : sf_lexer_has_keyword(raw)
-                              ? "conditions are joined with &; an SQL expression begins with sql:"
+                              ? "conditions are joined with &" USE_SQL
                               : "in the name of a field write . [ ], a \" at the start and "
                                 "blanks at the ends as %HH");
     }
@@ -250,18 +250,12 @@ bool sf_parse_key(struct sf_parse *parse, struct sf_text key, size_t start,
         return read_path(parse, key, start, 1, field_out);
     }
     if (key.data[0] == '$' && !sf_field_find_attribute(key, false, field_out)) {
-        char hint[128];
-        struct sf_quoted rest;
-        snprintf(hint, sizeof hint, "the User Property of that name is written %%24%s",
-                 sf_quote(&rest, (struct sf_text){key.data + 1, key.bytes - 1}));
-        sf_parse_refuse_attribute(parse, start, key, hint);
+        sf_parse_refuse_attribute(parse, start, key);
         return false;
     }
     if (key.data[0] == '{') {
-        return refuse_key(
-            parse, start, key.bytes,
-            "a field of a JSON payload is written .name; a User Property of that name "
-            "%7B...");
+        return refuse_key(parse, start, key.bytes,
+                          "a filter is neither JSON nor a template; it is written as in .temp>25");
     }
     struct sf_text name;
     if (key.data[0] != '$') {

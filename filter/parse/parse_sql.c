@@ -66,7 +66,8 @@ static const char *foreign_advice(const struct parser *parser) {
 /* A hint for an unexpected token. */
 static const char *hint(const struct parser *parser) {
     if (is_query(parser->lexer.text)) {
-        return "; write only the condition, without SELECT ... WHERE";
+        return "; write only the condition after WHERE, with a dot before each field of the "
+               "payload, as in .temp > 25 AND .room = 'hall'";
     }
     if (is_next(parser, SF_TOKEN_NULL)) {
         return "; IS NULL and IS NOT NULL ask whether a value is missing";

@@ -253,15 +253,6 @@ static bool is_patient(const struct sf_filter *filter) {
     return delivery != NULL && sf_delivery_has_alarms(delivery);
 }
 
-/* The messages are gone, so nobody knows what their values were. */
-static void tell_other_values(struct slip *slip, const struct sf_filter *filter) {
-    bool reads_path = sf_filter_path(filter, 0, NULL) != NULL;
-    bool reads_all = strstr(sf_filter_text(filter, NULL), "$payload") != NULL;
-    write_note(slip, "no message has matched so far, which may be right. Letter case matters%s%s",
-               reads_all ? ", and so do quotes around the payload; only sql: takes 0.0 for 0" : "",
-               reads_path ? "; if a field is a list, [*] after it stands for any element" : "");
-}
-
 static void tell_silence(struct slip *slip, const struct section *section) {
     char topic[LOG_TEXT_BYTES];
     write_note(slip,
@@ -285,7 +276,7 @@ static void look_at(struct slips *slips, struct newcomer *newcomer) {
     char *entry = is_false || is_silent ? entry_of(subscription) : NULL;
     struct slip slip = {.slips = slips, .client_id = newcomer->client, .entry = entry, .audience = NOTE_FOR_CLIENT};
     if (entry != NULL && is_false) {
-        tell_other_values(&slip, subscription->terms.filter);
+        write_note(&slip, "no message has matched so far, which may be right. Letter case matters");
         forget(newcomer);
     } else if (entry != NULL) {
         tell_silence(&slip, subscription->section);

@@ -138,6 +138,29 @@ static void test_retain_handling_skips_only_stored_messages(void) {
     CHECK_ARRIVED(reader, writer, "2");
 }
 
+/* Filters do not know the time. The note names what keeps old messages from a client. */
+static void test_message_expiry_drops_old_messages(void) {
+    struct broker *broker = broker_new(PLUGIN NO_STATE);
+    broker_stop_clocks(broker);
+    broker_run(broker);
+    struct client *writer = client_open(broker, "writer");
+    struct client *asker = open_with_notes(broker, "asker");
+    subscribe(asker, "other?sql:.tst > now - 600", 1);
+    broker_pass_time(broker, 1000);
+    CHECK(client_await(asker, 1) && strstr(first_note(asker), "Message Expiry Interval"), "%s",
+          first_note(asker));
+    struct client *reader = keep(broker, "reader");
+    subscribe(reader, "t?$payload>0", 1);
+    client_disconnect(reader);
+    client_publish(writer,
+                   &(struct publish){.topic = "t", .payload = "1", .qos = 1, .expiry_s = 600});
+    broker_pass_time(broker, 601000);
+    client_publish(writer,
+                   &(struct publish){.topic = "t", .payload = "2", .qos = 1, .expiry_s = 600});
+    client_reconnect(reader);
+    CHECK_ARRIVED(reader, writer, "2");
+}
+
 static void test_other_filters_have_none(void) {
     static const char *const subscriptions[] = {"t?temp>25",
                                                 "t?sql:a = 'b'",
@@ -169,6 +192,13 @@ static void test_a_filter_of_an_mqtt_3_client(void) {
     CHECK(strstr(note, "for MQTT 3 clients a ? is an ordinary character") != NULL, "'%s'", note);
     await_last_note(broker);
     CHECK(client_count(reader) == 1, "no filter was meant: %zu", client_count(reader));
+    const char *version = strstr(first_note(reader), "Connect with MQTT ");
+    REQUIRE(version != NULL, "%s", first_note(reader));
+    reader = client_connect(
+        broker, &(struct client_options){.id = "new",
+                                         .protocol = version[strlen("Connect with MQTT ")] - '0'});
+    subscribe(reader, "t?room=a", 1);
+    check_filtered(reader, client_open(broker, "writer"), "t", "with that version");
 }
 
 /* ---- what messages show ---- */
@@ -335,7 +365,6 @@ static void test_a_filter_that_is_always_false(void) {
     publish_json(writer, "t/1/u", "{\"state\":\"ON\"}");
     const char *note = next_note(reader);
     CHECK(strstr(note, "Letter case matters") != NULL, "%s", note);
-    CHECK(strstr(note, "[*]") != NULL, "the field may be a list: %s", note);
     CHECK(client_fence(right, writer) == 1, "%zu", client_count(right));
 
     subscribe(reader, "t/+/u?.state=on", 1);
@@ -457,6 +486,23 @@ static void test_a_default_filter_that_a_wider_subscription_misses(void) {
     }
 }
 
+static void test_the_topic_that_gets_the_default_filter(void) {
+    struct broker *broker = broker_new(PLUGIN NO_STATE "plugin_opt_config_file @DIR@/f.json\n");
+    broker_write_file(
+        broker, "f.json",
+        "{\"subscriptions\": [{\"name\": \"a\", \"topic\": \"z/+\", \"filter\": \"room=a\"}]}");
+    broker_run(broker);
+    subscribe(client_open(broker, "wide"), "z/#", 1);
+    REQUIRE(broker_await_log(broker, "Subscribe to those only"), "no note");
+    char topic[20];
+    REQUIRE(sscanf(strstr(broker_log(broker), "more topics than"), "more topics than %19[^.]",
+                   topic) == 1,
+            "no topic");
+    struct client *reader = client_open(broker, "reader");
+    subscribe(reader, topic, 1);
+    check_filtered(reader, client_open(broker, "writer"), "z/a", topic);
+}
+
 /* ---- malformed packets ---- */
 
 static void subscribe_malformed(struct broker *broker, const char *id, uint32_t expiry_s) {
@@ -483,6 +529,11 @@ static void test_a_wildcard_that_is_not_escaped(void) {
               strstr(text_in(newest, "text"), hint),
           "%zu: %s", json_array_size(refused), text_in(newest, "text"));
     CHECK(broker_log_count(broker, hint) == 2, "once for each client");
+    struct client *reader = client_open(broker, "reader");
+    subscribe(reader, strstr(text_in(newest, "text"), "as in ") + strlen("as in "), 1);
+    publish(admin, "home/a/b", "other", 1, "2");
+    publish(admin, "home/a/b", "meant", 1, "1");
+    CHECK_ARRIVED(reader, admin, "meant");
     for (char id[] = "a"; id[0] <= 'z'; id[0]++) {
         subscribe_malformed(broker, id, 0);
     }
@@ -565,6 +616,50 @@ static void test_with_and_without_a_filter_in_one_group(void) {
     subscribe(reader, "$share/g/t", 1);
     subscribe(reader, "$share/g/t?.v>25", 1);
     CHECK(strstr(next_note(reader), "give each its own share name"), "%s", first_note(reader));
+    subscribe(reader, "$share/h/t", 1);
+    client_clear(reader);
+    struct client *writer = client_open(broker, "writer");
+    publish_json(writer, "t", "{\"v\":20}");
+    publish_json(writer, "t", "{\"v\":30}");
+    CHECK_ARRIVED(reader, writer, "{\"v\":20} {\"v\":30} {\"v\":30}");
+}
+
+/* Each pair is told to use a second connection. There both get what they ask for, the retained message too. */
+static void test_a_second_connection(void) {
+    static const struct {
+        const char *subscriptions[2], *arrived[2];
+    } rows[] = {
+        {{"t/a?.a<2", "t/a?.b>5"}, {"{\"a\":1,\"b\":5}", "{\"a\":2,\"b\":6}"}},
+        {{"t/a?get:.a", "t/a?get:.b"}, {"1 2", "5 6"}},
+        {{"t/a?get:.a", "t/%2B?get:.b"}, {"1 2", "5 6"}},
+        {{"t/a?get:.a", "t/a?.a=2"}, {"1 2", "{\"a\":2,\"b\":6}"}},
+        {{"t/a?get:.a", "t/%23?.a=2"}, {"1 2", "{\"a\":2,\"b\":6}"}},
+        {{"t/a?every:1h&get:.a", "t/a?.b>5"}, {"1", "{\"a\":2,\"b\":6}"}},
+    };
+    struct broker *broker = start_plugin(FROM_MESSAGES "plugin_opt_retained filter\n");
+    struct client *writer = client_open(broker, "writer");
+    client_publish(writer,
+                   &(struct publish){
+                       .topic = "t/a", .payload = "{\"a\":1,\"b\":5}", .qos = 1, .retain = true});
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        char id[] = {(char)('a' + i), '\0'};
+        struct client *both = open_with_notes(broker, id);
+        struct client *readers[] = {client_open(broker, "first"), client_open(broker, "second")};
+        for (size_t k = 0; k < N_ROWS(readers); k++) {
+            subscribe(both, rows[i].subscriptions[k], 1);
+            subscribe(readers[k], rows[i].subscriptions[k], 1);
+        }
+        publish_json(writer, "t/a", "{\"a\":2,\"b\":6}");
+        size_t n = 0;
+        do {
+            REQUIRE(client_await(both, ++n), "%s gets no note", rows[i].subscriptions[1]);
+        } while (strstr(client_message(both, n - 1)->payload, "use a second connection") == NULL);
+        client_disconnect(both);
+        for (size_t k = 0; k < N_ROWS(readers); k++) {
+            CHECK_ARRIVED(readers[k], writer, rows[i].arrived[k]);
+            client_disconnect(readers[k]);
+        }
+    }
 }
 
 /* Share names would give both subscriptions the same value. */
@@ -721,6 +816,7 @@ int main(int argc, char **argv) {
         TEST(test_natural_tries),
         TEST(test_the_format_that_a_note_names),
         TEST(test_retain_handling_skips_only_stored_messages),
+        TEST(test_message_expiry_drops_old_messages),
         TEST(test_other_filters_have_none),
         TEST(test_a_filter_of_an_mqtt_3_client),
         TEST(test_a_forgotten_dot),
@@ -736,10 +832,12 @@ int main(int argc, char **argv) {
         TEST(test_resetting_counters_causes_no_note),
         TEST(test_not_equal_on_a_list),
         TEST(test_a_default_filter_that_a_wider_subscription_misses),
+        TEST(test_the_topic_that_gets_the_default_filter),
         TEST(test_a_wildcard_that_is_not_escaped),
         TEST(test_a_second_filter_for_the_same_topic_filter),
         TEST(test_with_and_without_a_filter),
         TEST(test_with_and_without_a_filter_in_one_group),
+        TEST(test_a_second_connection),
         TEST(test_two_different_gets),
         TEST(test_numbers_and_quotes_in_a_bare_payload),
         TEST(test_other_topics_after_a_reconnect_replace_nothing),

@@ -420,6 +420,54 @@ static void test_notes_name_the_cause(void) {
           "logged");
 }
 
+/* The word after `before` in the log. Valid until the next call. */
+static const char *advised(const char *before) {
+    static char word[100];
+    broker_pass_time(broker, 1000);
+    REQUIRE(broker_await_log(broker, before), "no note has '%s'", before);
+    const char *start = strstr(broker_log(broker), before) + strlen(before);
+    snprintf(word, sizeof word, "%.*s", (int)strcspn(start, " ,;\n"), start);
+    return word;
+}
+
+static void test_the_advice_on_every_loses_no_update(void) {
+    char text[300];
+    start("{" FORMATS "}", "");
+    report(BIRTH, NAMED("Temp"));
+    reader_of("careless", ALL_DATA "every:1m");
+    snprintf(text, sizeof text, ALL_DATA "every:1m&%s", advised("Other clients can add "));
+    struct client *lossy = reader_of("lossy", text);
+    snprintf(text + strlen(text), 110, "&%s", advised("loses updates. Add "));
+    struct client *partial = reader_of("partial", text);
+    snprintf(text, sizeof text, ALL_DATA "every:1m&%s", advised("a single metric, such as "));
+    struct client *single = reader_of("single", text);
+    report(DATA, VALUE(1));
+    report(DATA, VALUE(2));
+    report(DATA, OTHER_VALUE);
+    broker_pass_time(broker, 61000);
+    static const char second[] = "{\"timestamp\":7,\"metrics\":{\"Temp\":2},\"count\":1}";
+    CHECK(client_await(lossy, 2) && client_count_payload(lossy, second) == 0, "without the advice");
+    CHECK(client_await(partial, 3) && client_count_payload(partial, second) == 1, "partial");
+    CHECK(client_await(single, 2), "the deferred message");
+    CHECK_ARRIVED(single, node, "1 2");
+}
+
+static void test_the_advice_on_per_topic_lets_a_birth_reset_an_alarm(void) {
+    static const char alarm[] = "spBv1.0/%23?becomes&get:.metrics.Temp&.metrics.Temp>1";
+    char setting[200];
+    start("{" FORMATS "}", "plugin_opt_per_topic true\n");
+    reader_of("reader", alarm);
+    snprintf(setting, sizeof setting, "plugin_opt_per_topic %s\n",
+             advised("healthy devices. plugin_opt_per_topic "));
+    start("{" FORMATS "}", setting);
+    struct client *reader = reader_of("reader", alarm);
+    for (int i = 0; i < 2; i++) {
+        report(BIRTH, NAMED("Temp"));
+        report(DATA, VALUE(5));
+    }
+    CHECK_ARRIVED(reader, node, "5 5");
+}
+
 #define TRY(command, topic, hex)                                                                   \
     "{'command':'" command "','topic':'" topic "','payloadHex':'" hex "'"
 
@@ -480,6 +528,8 @@ int main(int argc, char **argv) {
         TEST(test_a_reload_keeps_births_but_no_outdated_ones),
         TEST(test_a_message_is_decoded_once_and_only_if_needed),
         TEST(test_notes_name_the_cause),
+        TEST(test_the_advice_on_every_loses_no_update),
+        TEST(test_the_advice_on_per_topic_lets_a_birth_reset_an_alarm),
         TEST(test_the_control_api_tries_binary_payloads),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));

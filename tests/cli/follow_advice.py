@@ -1,13 +1,28 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Follows the advice of mosquitto_filter where the mistake was, and checks on messages that it does what was meant.
 
-Advice that is a whole filter is crossed with delivery options, further clauses, default filters and rules. test_advice.c has the advice on
-single names and words.
+Whoever adds advice adds a case that takes the spelling from the real message. These are all places that advise, and who follows them:
+
+    filter/explain/advice.c, literal_notes.c   whole filters                         KEY_VALUE, SQL: crossed with options, default filters, rules
+    filter/explain/value_notes.c               examine                               BY_MESSAGE, test_lists, test_a_payload_in_quotes
+    filter/explain/notes.c, name_notes.c       note_*, doubt_*                       EXAMPLES, EDITS, test_advice.c
+    filter/explain/suggest.c                   note_field                            test_advice.c
+    filter/parse/lexer.c, parse*.c, check.c    refuse_*, hint, likely_meaning        EXAMPLES, EDITS, test_advice.c
+    filter/parse/foreign.c                     functions                             EXAMPLES, test_advice.c
+    filter/parse/options*.c                    rows, other_words, sf_option_hint     OPTIONS, test_options_with_an_operator
+    config/rule_lint.c                         note_topic                            tests/config/test_rules_file.c
+    config/rule_lint.c, entries.c              the other notes, entry_read_topic     RULES, test_a_rule_*
+    config/default_filters.c                   note_anonymous, note_hidden           test_entries_of_default_filters
+    cli/grep_notes.c, subject.c                flags and recordings                  test_flags, test_grep_inputs.c
+    dryrun/as_sent.c, *_lint.c                 topics, properties                    EDITS, test_advice.c
+    dryrun/format_lint.c                       formats, get:., partial, per_topic    tests/broker/test_notes.c, test_sparkplug.c
+    plugin/report/                             second connection, share names, ...   tests/broker/test_notes.c
 """
 import json
 import re
 import subprocess
 import sys
+import tempfile
 from collections.abc import Iterator
 from typing import Any
 
@@ -63,8 +78,92 @@ BY_MESSAGE: list[Case] = [
     ('.p=0', ['{"p":"0.00"}', '{"p":0}'], ['{"p":"0.10"}']),
 ]
 # These have no spelling that is right, so they get a reason and no filter.
-WITHOUT_ADVICE = ['$topic=a/%2B/b/%23', "sql:$topic CONTAINS '/%2B/set'", '.s=(ON|OFF)', '.s=*50%',
+WITHOUT_ADVICE = ['$topic=a/%2B/b/%23', "sql:$topic CONTAINS '/%2B/set'", '.s=(ON|OFF)', '.s=*50%', 'tag:a*||b*',
                   '.s=|', '.s=' + '|'.join(['abc'] * 200)]
+
+# A mistake, the example in its message, the filter that is made of it, the payloads that it delivers, and those that it does not.
+OR_SAMPLES = ['{"a":"x"}', '{"b":6}'], ['{"a":"y","b":5}']
+WARM = ['{"temp":26}'], ['{"temp":25}']
+PYTHON, TEMPLATE = "payload['a']['b']>1", '{{ value_json.temp | float > 25 }}'
+EXAMPLES: list[tuple[str, str, str, list[str], list[str]]] = [
+    *((text, 'as in (.*?)(?:; write|$)', '{}', *OR_SAMPLES) for text in (
+        '.a=x or .b>5', '.a=x||.b>5', '.a IN (1)', 'exists(.a)', 'select(.b > 5 and .a == "x")', '.b>5 and .c like 1', '.a and .b=1')),
+    *((text, 'as in (.*)', '{}', *WARM) for text in (TEMPLATE, '{"temp":25}=1', '.temp | float > 25')),
+    ('$body.temp>25', 'as in (.*)', '{}>25', *WARM),
+    ('sql:$temp > 25', 'as in (.*)', 'sql:{} > 25', *WARM),
+    ("sql:SELECT * FROM 't' WHERE temp > 25", 'as in (.*)', 'sql:{}', ['{"temp":26,"room":"hall"}'], ['{"temp":26,"room":"a"}']),
+    ('20<.t<25', 'as in (.*?),', '{}', ['{"t":22}'], ['{"t":20}', '{"t":25}']),
+    ('ON', 'as in (.*?),', '{}', ['{"state":"ON"}'], ['{"state":"OFF"}']),
+    ('ON', r', (\S+) for a whole', '{}', ['ON'], ['NONE']),
+    ('ON', 'or (sql:.*)', '{}', ['{"s":"ON"}'], ['{"s":"OFF"}']),
+    (PYTHON, r'as in (\S+)', '{}>1', ['{"a":{"b":2}}'], ['{"a":{"b":1}}']),
+    (PYTHON, r' or (\S+)', '{}>1', ['{"a":[{"b":2}]}'], ['{"a":[{"b":1}]}']),
+    *((text, 'whole payload is (.*)', '{}>100', ['101'], ['100']) for text in ('>100', '.>100')),
+    ('.z[-1]>1', r'written (\S+):', '.z{}>1', ['{"z":[2,0]}'], ['{"z":[0,2]}']),
+    *((text, r'any element (?:of a list )?is (\[\S\])', '.z{}>1', ['{"z":[0,2]}'], ['{"z":[0]}']) for text in ('.z[]>1', '.z.*>1')),
+    ('.z[]>1', 'is 7 is (.*)', '.z{}.v>1', ['{"z":[{"id":7,"v":2}]}'], ['{"z":[{"id":8,"v":2}]}']),
+    *((text, r'(\[name:\S+\])', form, ['{"z":[{"name":"temp","v":2}]}'], ['{"z":[{"name":"a","v":2}]}']) for text, form in (
+        (".z[name:'temp'].v>1", '.z{}.v>1'), ('sql:.z[name:temp].v > 1', 'sql:.z{}.v > 1'))),
+    ("sql:'yard' IN .zones", 'as in (.*)', 'sql:{}', ['{"zones":["a","yard"]}'], ['{"zones":["backyard"]}']),
+    ("sql:ARRAY_CONTAINS(.a, 'x')", 'write (.*)', 'sql:{}', ['{"a":["y","x"]}'], ['{"a":["xy"]}']),
+    ('sql:array_length(.a) > 0', 'write (.*)', 'sql:{}', ['{"a":[0]}'], ['{"a":[]}']),
+    ("sql:.msg ILIKE '%error%'", 'write (.*)', 'sql:{}', ['{"msg":"An ERROR"}'], ['{"msg":"fine"}']),
+    ("sql:.d > '2026-05-01'", r'; (\w+) finds', "sql:.d {} '2026-05'", ['{"d":"2026-05-02"}'], ['{"d":"2026-04-30"}']),
+    ('sql:.a <> NULL', 'write (.*)', 'sql:{}', ['{"a":0}'], ['{"a":null}', '{}']),
+    *((text, '; (IS NULL) and', 'sql:.a {}', ['{"a":null}', '{}'], ['{"a":0}']) for text in ('sql:.a IN (NULL)', 'sql:.a > NULL')),
+    ('sql:NOT.on', 'missing: (.*)', 'sql:{}', ['{"on":false}'], ['{"on":true}']),
+    ('sql:.a = ""', 'string is (.*)', 'sql:.a = {}', ['{"a":""}'], ['{"a":"x"}']),
+    ('sql:.a = \u2018x\u2019', 'is written (.*)', 'sql:.a = {}', ['{"a":"x"}'], ['{"a":"y"}']),
+    ('sql:$payloadLen > 2', r'(\S+bytes)', 'sql:{} > 2', ['abc'], ['ab']),
+]
+# A mistake, what in it is replaced, the replacement in its message, the payloads that are then delivered, and those that are not.
+ONE_AND_TWO = ['{"a":1,"b":2}'], ['{"a":1}', '{"b":2}']
+NOT_ONE = ['{"a":2}'], ['{"a":1}']
+EDITS: list[tuple[str, str, str, list[str], list[str]]] = [
+    ('.a=>2', '=>', 'write (.*?),', *NOT_ONE),
+    ('sql:.a=>2', '=>', 'write (.*)', *NOT_ONE),
+    ('.a<>1', '<>', 'not equal write (.*?);', *NOT_ONE),
+    ('.a! =1', '! =', 'is written (.*?);', *NOT_ONE),
+    ('sql:.a ! 1', '!', 'NOT or (.*)', *NOT_ONE),
+    ('sql:! .a = 1', '!', r'write (\w+)', *NOT_ONE),
+    ('sql:.a --1 = 3', '--', 'minus write (.*)', *NOT_ONE),
+    ("sql:.a + 1 = 3", '+', r'(%2B)', *NOT_ONE),
+    ('sql:.a = 2 | .b = 2', '|', r'write (\w+)', *NOT_ONE),
+    ('sql:.a = 1 & .b = 2', '&', r'write (\w+)', *ONE_AND_TWO),
+    ('.a=1,.b=2', ',', r'write (\S+) between', *ONE_AND_TWO),
+    ('.a=x=y', '=y', r'(%\w\w) if', ['{"a":"x="}'], ['{"a":"x"}']),
+    ('.a MOD 2=0', '', r'(\S+) in front', *NOT_ONE),
+    ('.b<.a', '', r'only (\S+) reads', ['{"a":2,"b":1}'], ['{"a":1,"b":1}']),
+    ('length(.a)=2', '', r'only (\S+) has', ['{"a":"ab"}'], ['{"a":"a"}']),
+    ("sql:.a LIKE '%250%'", '%25', r'write (\S+) in place', ['{"a":"R-250-a"}'], ['{"a":"10"}']),
+    ("sql:.a LIKE '%23Vi%'", '%23', r'write (\S+) in place', ['{"a":"123Vi4"}'], ['{"a":"#Vi"}']),
+]
+# A mistake, the beginning of the example in its message, payloads that are sent ten seconds apart, and the indexes of those that arrive.
+TEMPERATURES = [{'temperature': t} for t in (20, 20.2, 20.6)], [0, 2]
+BATTERIES = [{'battery': b} for b in (19, 18, 21, 19, 22, 19)]
+SAME_BUT_TIME = [{'a': a, 'time': i} for i, a in enumerate((1, 1, 2))], [0, 2]
+PAUSE: list[Any] = [None] * 100
+POWERS = [{'power': p, 'id': p % 2} for p in range(4)]
+OPTIONS: list[tuple[str, str, list[Any], list[int]]] = [
+    *((text, 'changed:.temp', *TEMPERATURES) for text in ('delta:1', 'deadband:1', 'by:1', 'changed&by:1', 'changed:.t&by:', 'changed:.t>1')),
+    *((text, 'becomes&.', BATTERIES, [0, 3, 5]) for text in ('once&.a>1', 'becomes')),
+    *((text, 'becomes&by', BATTERIES, [0, 5]) for text in ('hysteresis:2', 'becomes&by:2%&.a>1', 'becomes&by:2&.a=1')),
+    *((text, 'changed&except', *SAME_BUT_TIME) for text in ('ignore:.time', 'except:.time')),
+    *((text, 'changed&refresh', [{'a': 1}] * 62, [0, 60]) for text in ('heartbeat:10m', 'refresh:10m')),
+    *((text, 'every:1m', [{'power': p} for p in range(4)], [0, 3]) for text in ('throttle:5', 'debounce:5', 'avg:.t', 'only:.power', 'partial')),
+    *((text, 'silent:15m', POWERS + PAUSE + POWERS, [3]) for text in ('watchdog:5', 'heartbeat:5', 'sql:.t > NOW()')),
+    ('debounce:5', 'silent:', POWERS, [0, 1, 2]),
+    ('debounce:5', 'becomes:', [{'state': 'ON'}, {'state': 'OFF'}, {'state': 'ON'}, *PAUSE, {'state': 'OFF'}], [2]),
+    ('for:10m', 'becomes:', [{'contact': False}, {'contact': True}, {'contact': False}, *PAUSE, {'contact': True}], [2]),
+    ('per:.id', 'every:1', POWERS + POWERS, [0, 1, 6, 7]),
+    ('unless:.action', 'every:1', [{'action': 'a'}, {'action': 'b'}, {'action': 'c'}], [0, 1, 2]),
+]
+# The "read" of a rule that lets each user read what it owns, what in it is replaced, and the replacement in its message.
+RULES = [(f'{field} = {name}', name, r'client has (\S+)') for field in ('owner', '.owner')
+         for name in ('${username}', '$user', '%u', "'%u'", "'$username'", "'${username}'")] + [
+    ('owner = "$username"', '"$username"', r'client has (\S+)'),
+    ('sql:owner = $username', 'sql:', '()without sql:'),
+    ('owner = $username AND $username = ann', 'ann', r'a text is written (\S+)')]
 
 
 def run(*arguments: str, text: str = '') -> Result:
@@ -77,14 +176,15 @@ def advice_in(result: Result, before: str = '; write ') -> str:
     return found[0]
 
 
-def grep(text: str, payloads: list[str], topics: list[str] | None = None, tags: list[str] | None = None) -> tuple[list[int], list[str]]:
-    """The indexes of the messages that arrive, and what does. They are an hour apart."""
-    log = [{'tst': 1767600000 + 3600 * i, 'topic': topics[i] if topics else 't', 'qos': 0, 'payload': payload,
-            'properties': {'user-properties': [{'TAGS': tags[i]}] if tags else []}} for i, payload in enumerate(payloads)]
+def grep(text: str, payloads: list[str], topics: list[str] | None = None, tags: list[str] | None = None,
+         step_s: int = 3600) -> tuple[list[int], list[str]]:
+    """The indexes of the messages that arrive, and what does. An empty payload is a pause."""
+    log = [{'tst': 1767600000 + step_s * i, 'topic': topics[i] if topics else 't', 'qos': 0, 'payload': payload,
+            'properties': {'user-properties': [{'TAGS': tags[i]}] if tags else []}} for i, payload in enumerate(payloads) if payload]
     result = run('grep', text, text=''.join(json.dumps(line) + '\n' for line in log))
     assert result.returncode in (0, 1) and not result.stderr, f'{text}: {result.stderr}'
     lines = [json.loads(line) for line in result.stdout.splitlines()]
-    return [(line['tst'] - 1767600000) // 3600 for line in lines], [line['payload'] for line in lines]
+    return [(line['tst'] - 1767600000) // step_s for line in lines], [line['payload'] for line in lines]
 
 
 def messages(mistake: str, values: list[Any]) -> tuple[list[str], list[str]]:
@@ -95,7 +195,7 @@ def messages(mistake: str, values: list[Any]) -> tuple[list[str], list[str]]:
 
 def check_filter(advice: str, mistake: str, wanted: list[Any], unwanted: list[Any]) -> None:
     topics, payloads = messages(mistake, wanted + unwanted)
-    arrived, contents = grep(advice, payloads, topics, tags=wanted + unwanted + wanted + unwanted if 'tag:' in mistake else None)
+    arrived, contents = grep(advice, payloads, topics)
     expected = list(range(len(wanted)))
     if '.ok' not in mistake:
         expected += [i + len(wanted + unwanted) for i in expected]
@@ -111,8 +211,6 @@ def crossed() -> Iterator[Case]:
     for text, wanted, unwanted in SQL:
         for form in 'sql:{}', 'every:1s&get:.id&sql:({}) AND .ok = 1':
             yield form.format(text.replace('#', '%23').replace('+', '%2B')), wanted, unwanted
-    for form in '{}', 'get:.id&{}':
-        yield form.format('tag:a*||*b||c'), ['ax', 'xb', 'c'], ['xa', 'cc']
 
 
 def test_subscriptions() -> None:
@@ -153,6 +251,95 @@ def test_a_rule_that_lacks_the_dollar_sign() -> None:
         rule = {'name': 'a', 'topic': 't', 'read': f'{field} = ' + advice_in(result, 'of the client is ')}
         assert [rules({'rules': [rule]}, '--topic', 't', '--user', user, *message).returncode for user in 'uv'] == [0, 1], rule
     assert 'as in' not in rules({'rules': [{'name': 'a', 'topic': 't', 'read': 'changed'}]}).stderr
+
+
+def find(pattern: str, result: Result) -> str:
+    found = re.search(pattern, result.stderr, re.MULTILINE)
+    assert found, f'{result.args[1:]} has no {pattern}: {result.stderr}'
+    return found[1]
+
+
+def test_examples() -> None:
+    for mistake, pattern, form, wanted, unwanted in EXAMPLES:
+        advice = form.format(find(pattern, run('check', mistake)))
+        assert grep(advice, wanted + unwanted)[1] == wanted, f'{mistake}: {advice}'
+
+
+def test_edits() -> None:
+    for mistake, old, pattern, wanted, unwanted in EDITS:
+        advice = mistake.replace(old, find(pattern, run('check', mistake)), 1)
+        assert grep(advice, wanted + unwanted)[1] == wanted, f'{mistake}: {advice}'
+
+
+def test_examples_of_options_do_what_they_say() -> None:
+    for mistake, start, payloads, expected in OPTIONS:
+        advice = find(f'({re.escape(start)}[^ ;\n]*)', run('check', mistake))
+        log = [json.dumps(payload) if payload else '' for payload in payloads]
+        assert grep(advice, log, step_s=10)[0] == expected, f'{mistake}: {advice}'
+
+
+def test_tags() -> None:
+    separator = find(r'only (\S+) separates', run('check', 'tag:a,b'))
+    assert grep(f'tag:a{separator}b', ['1', '2', '3'], tags=['a', 'b', 'c'])[0] == [0, 1]
+    prefix = find(r'options stand before (\S+)', run('check', 'tag:a&changed'))
+    assert grep(f'changed&{prefix}a', ['1', '1', '2'], tags=['a', 'a', 'b'])[0] == [0]
+
+
+def test_a_dot_too_much() -> None:
+    name = find(r'has the User Property (\w+), which is written without the dot', run('match', '.x=1', '--payload', '5', 'x=1'))
+    assert [run('match', f'{name}=1', f'x={x}').returncode for x in (1, 2)] == [0, 1]
+
+
+def test_flags() -> None:
+    line = 't {"a":1,"b":"' + 'x' * 70000 + '"}\n'
+    assert run('grep', find(r'use (--\S+)', run('grep', '.a=1', text=line)), '80000', '.a=1', text=line).stdout == line
+    result = run('match', '.a=1')
+    assert run('match', '.a=1', find(r'use (--\S+)', result), '{"a":1}').returncode == 0
+    for text in 'every:1m', '$qos=0':  # grep() writes the records of mosquitto_sub -F %j
+        with tempfile.NamedTemporaryFile('w') as log:
+            print('t 1', file=log, flush=True)
+            assert find(r'record with mosquitto_sub .*(-F \S+)', run('grep', text, log.name)) == '-F %j'
+        assert grep(text, ['1'])[0] == [0]
+
+
+def test_a_rule_that_names_the_client() -> None:
+    for text, old, pattern in RULES:
+        rule = {'name': 'a', 'topic': 't', 'read': text}
+        rule['read'] = text.replace(old, find(pattern, rules({'rules': [rule]})))
+        message = ['--topic', 't', '--payload', '{"owner":"ann"}', 'owner=ann']
+        assert [rules({'rules': [rule]}, '--user', user, *message).returncode for user in ('ann', 'bob')] == [0, 1], rule
+
+
+def test_a_rule_that_reads_the_publisher() -> None:
+    rule = {'name': 'a', 'topic': 't', 'write': "publisher_user = 'ann'"}
+    for flags in (), ('--publisher',):
+        better = rule | {'write': find(r'use \$clientid and (\$\w+)', rules({'rules': [rule]}, *flags)) + " = 'ann'"}
+        message = [*flags, '--write', '--topic', 't', 'publisher_user=ann']
+        assert [rules({'rules': [better]}, '--user', user, *message).returncode for user in ('ann', 'bob')] == [0, 1], better
+
+
+def test_a_rule_that_lacks_its_format() -> None:
+    config = {'rules': [{'name': 'a', 'topic': 'site/spBv1.0/#', 'read': '.metrics.Secret IS NULL'}]}
+    config['formats'] = [json.loads(find('add ({.*}) to "formats"', rules(config)))]
+    for name, status in ('Public', 0), ('Secret', 1):
+        birth = b'\x12\x0c\x0a\x06' + name.encode() + b'\x20\x03\x50\x14'
+        assert rules(config, '--topic', 'site/spBv1.0/g/NBIRTH/n', '--payload-hex', birth.hex()).returncode == status, name
+
+
+def test_entries_of_default_filters() -> None:
+    def given(*entries: dict[str, str]) -> str:
+        return rules({'subscriptions': entries}, '--subscribe', 'z/a').stdout.splitlines()[0]
+
+    wide = {'name': 'wide', 'topic': 'z/#', 'filter': 'changed'}
+    narrow = {'name': 'narrow', 'topic': 'z/a', 'filter': 'every:1m'}
+    assert find('"(.*)" stands before it.*change their order', rules({'subscriptions': [wide, narrow]})).endswith('wide')
+    assert given(narrow, wide) == 'every:1m'
+    others = wide | {'for': "$username <> 'db'"}
+    others['for'] += find('add( OR .*) if', rules({'subscriptions': [others]}))
+    assert given(others) == 'changed'
+    for topic in 'z/#?changed', 'z/%23?changed':
+        key = find(r'belongs? in "(\w+)"', rules({'subscriptions': [{'name': 'a', 'topic': topic}]}))
+        assert given({'name': 'a', 'topic': 'z/#', key: 'changed'}) == 'changed'
 
 
 def test_lists() -> None:

@@ -79,10 +79,12 @@ static void test_fields_that_were_meant(void) {
         {"", ".energy.power", "{\"ENERGY\":{\"Power\":85}}"},
         {"sql:", ".Power", "{\"a\":[\"Power\",{}],\"ENERGY\":{\"Power\":85}}"},
         {"", "rssi", "{\"up\":{\"rx-info\":[{\"rssi\":85}]}}"},
+        {"", ".temp", "{\"a\":{\"b\":{\"temp\":1}},\"temp \":null,\"c\":{\"temp\":85}}"},
+        {"", "payload.temp", "{\"temp2\":1,\"payload\":{\"temp\":85}}"},
         /* in a list */
+        {"", ".temp", "[{\"temp\":1},{\"temp\":85}]"},
         {"", ".e[n:temp].vallue", "{\"e\":[{\"n\":\"temp\",\"value\":85}]}"},
         {"sql:", ".E[n:'it''s'].v", "{\"e\":[{\"n\":\"it's\",\"v\":85}]}"},
-        {"", "e[n:temp].v", "{\"e\":[{\"n\":\"temp\",\"v\":85}]}"},
         {"", ".list.0", "{\"list\":[85]}"},
         {"sql:", ".list.\"1\".value", "{\"list\":[1,{\"value\":85}]}"},
         {"", ".list.*", "{\"list\":[1,85]}"},
@@ -174,10 +176,6 @@ static void test_spellings(void) {
          NULL},
         {"1.7.0>20", "JSON payload is ", NULL, "%s>20", "{\"1.7.0\":21}", NULL},
         {"sql:\"1.7.0\">20", "JSON payload is ", NULL, "sql:%s>20", "{\"1.7.0\":21}", NULL},
-        {"a.b c>20", "JSON payload is ", NULL, "%s>20", "{\"a\":{\"b c\":21}}", NULL},
-        {"a[*].b[1]>20", "JSON payload is ", NULL, "%s>20", "{\"a\":[{\"b\":[1,21]}]}", NULL},
-        {"temp[C]>20", "JSON payload is ", NULL, "%s>20", "{\"temp[C]\":21}", NULL},
-        {"a[1]b>20", "JSON payload is ", NULL, "%s>20", "{\"a[1]b\":21}", NULL},
         {"value_json.battery>20", "JSON payload is ", NULL, "%s>20", "{\"battery\":21}", NULL},
         {"get:power", "JSON payload is ", NULL, "get:%s", "{\"power\":21}", NULL},
         {"get:Oil%20Temp", "JSON payload is ", NULL, "get:%s", "{\"Oil Temp\":21}", NULL},
@@ -186,16 +184,11 @@ static void test_spellings(void) {
         {"sql:LENGTH(.errors) > 0", "not empty has ", NULL, "sql:%s", "{\"errors\":[1]}", NULL},
         {"payload>20", "itself is ", NULL, "%s>20", "21", NULL},
         {"sql:payload>20", "itself is ", NULL, "sql:%s>20", "21", NULL},
-        {"sql:name LIKE '%250%'", "write ", NULL, "sql:name %s", "", "name=R-250-a"},
-        {"sql:code LIKE '%23Vi3%'", "write ", NULL, "sql:code %s", "", "code=123Vi345"},
-        {"sql:code NOT LIKE '%2B%25a'", "write ", NULL, "sql:code %s", "", "code=x2By25a"},
-        {"sql:code LIKE 'it''s%25'", "write ", NULL, "sql:code %s", "", "code=it's x25"},
         {"sql:action = myAction", "a text is written ", NULL, "sql:action = %s", "",
          "action=myAction"},
         {".e[*].n=a&.e[*].v>3", "as in ", NULL, "%s=1",
          "{\"list\":[{\"name\":\"temp\",\"value\":1}]}", NULL},
         {"changed:!.snr", "as in ", NULL, "%s", "{\"a\":1}", NULL},
-        {"sql:.1 = 5", "of that name is ", NULL, "sql:%s = 5", "{\"1\":5}", NULL},
         {"sql:.params.switch:0.apower > 10", "write ", " for", "sql:%s.apower > 10",
          "{\"params\":{\"switch:0\":{\"apower\":11}}}", NULL},
         {"sql:.params.switch-0.apower > 10", "write ", " for", "sql:%s.apower > 10",
@@ -209,14 +202,7 @@ static void test_spellings(void) {
         {"sql:.s = \"it's\"", "text is written ", NULL, "sql:.s = %s", "{\"s\":\"it's\"}", NULL},
         {"sql:r = \"a b\"", "text is written ", NULL, "sql:r = %s", "", "r=a b"},
         {"sql:\"EU\" = r", "text is written ", NULL, "sql:%s = r", "", "r=EU"},
-        {"sql:$body.temperature > 30", "; write ", NULL, "sql:%s > 30", "{\"temperature\":31}",
-         NULL},
-        {"$body.a.b>30", "; write ", NULL, "%s>30", "{\"a\":{\"b\":31}}", NULL},
-        {"sql:$body = 'ON'", "; write ", NULL, "sql:%s = 'ON'", "ON", NULL},
-        {"$size=5", "is written ", NULL, "%s=5", "", "$size=5"},
         {"a===5", "write ", ",", "a%s5", "", "a=5"},
-        {"a=1|b=2", "OR is written as in ", ";", "%s", "", "b=2"},
-        {".a=1||.b=2", "OR is written as in ", ";", "%s", "{\"b\":2}", NULL},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         char output[TEXT], advice[TEXT], better[2 * TEXT];
@@ -324,15 +310,13 @@ static void test_other_languages(void) {
     }
 }
 
-static void test_the_length_of_a_list_or_string(void) {
+static void test_the_length_of_a_list(void) {
     char output[TEXT], condition[TEXT], advice[2 * TEXT];
     run(".zones.length>0", "{\"zones\":[\"yard\"]}", NULL, output);
     take("a list", output, "not empty has ", NULL, condition);
     snprintf(advice, sizeof advice, "sql:%s", condition);
     CHECK(run(advice, "{\"zones\":[\"yard\"]}", NULL, output) == 0, "%s", advice);
     CHECK(run(advice, "{\"zones\":[]}", NULL, output) == 1, "%s", advice);
-    run("sql:.name.size > 0", "{\"name\":\"a\"}", NULL, output);
-    CHECK(strstr(output, "LENGTH(.name)"), "%s", output);
     run(".box.length>0", "{\"box\":{\"width\":1}}", NULL, output);
     CHECK(!strstr(output, "note:"), "%s", output);
 }
@@ -348,7 +332,7 @@ static void test_refusals_name_the_way_out(void) {
         {"IS_DEFINED(.x)", "an SQL expression begins with sql:"},
         {"sql:array_length(.a) > 0", ".a[*] IS NOT NULL"},
         {"sql:ARRAY_CONTAINS(.a, 'x')", ".a[*] = 'x'"},
-        {"sql:$contentType = 'a'", "write $content_type"},
+        {"sql:$contentType = 'a'", "$content_type"},
         {"sql:.s IN ['a', 'b']", "stands in parentheses"},
         {"20<.t<25", "write & between two conditions"},
         {"every:1m,changed", "& joins options"},
@@ -379,7 +363,7 @@ static void test_natural_guesses(void) {
         {"n MOD 2=0", "sql: in front makes it SQL"},
         {"not .motion=true", "sql: in front makes it SQL"},
         {"becomes:.s=ON|OFF", "becomes& in place of becomes:"},
-        {"becomes&until:.m>22&.m<20", "there is no option until:"},
+        {"becomes&until:.m>22&.m<20", "there is no such option"},
         {"sql:.tst > CURRENT_TIMESTAMP - 600", "CURRENT_TIMESTAMP is read as a User Property"},
         {"sql:.tst > CURRENT_TIMESTAMP", "CURRENT_TIMESTAMP is read as a User Property"},
     };
@@ -432,7 +416,7 @@ int main(int argc, char **argv) {
         TEST(test_topics),
         TEST(test_slashes_at_the_ends_get_only_a_doubt),
         TEST(test_other_languages),
-        TEST(test_the_length_of_a_list_or_string),
+        TEST(test_the_length_of_a_list),
         TEST(test_refusals_name_the_way_out),
         TEST(test_natural_guesses),
         TEST(test_right_filters_have_no_notes),

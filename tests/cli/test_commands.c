@@ -155,10 +155,10 @@ static void test_check_notes_slips(void) {
         {{"check", ".from=%2B49|%2B1"}, 0, "valid\n", "...write sql:.from IN ('%2B49', '%2B1')\n"},
         {{"check", "a='"}, 0, "valid\n"},
         {{"check", "a=it's 'x'"}, 0, "valid\n"},
-        {{"check", "sq:a=1"}, 0, "valid\n", "...with the key \"sq:a\"; sql: in front"},
+        {{"check", "sq:a=1"}, 0, "valid\n", "...sq:a is read as a User Property; sql: in front"},
         {{"check", "SQL a=1"}, 0, "valid\n",
-         "mosquitto_filter: note: this is key=value with the key \"SQL a\"; sql: in front makes it SQL, tag: a list of tags\n"},
-        {{"check", "room and value=1"}, 0, "valid\n", "...the blanks belong to the key"},
+         "mosquitto_filter: note: SQL a is read as a User Property, with its blanks; a field of the payload begins with a dot, & joins clauses, and sql: in front makes it SQL\n"},
+        {{"check", "room and value=1"}, 0, "valid\n", "...with its blanks"},
         {{"check", "square=5&selected=true&tagged=a&kvm=1"}, 0, "valid\n"},
         {{"check", "tag:A|B"}, 0, "valid\n", "...only || separates tags"},
         {{"check", "tag:A,B"}, 0, "valid\n", "...only || separates tags"},
@@ -198,7 +198,7 @@ static void test_match_notes_slips(void) {
         {{"match", "room='a'", "room='a'"}, 0, "match\nroom='a' is true: room is ''a''\n",
          "mosquitto_filter: note: the quotes are part of the value, and key=value needs none; write room=a\n"},
         {{"match", "sql:a LIKE '%250%'", "a=10"}, 0, "match\na LIKE '%0%' is true: a is '10'\n",
-         "mosquitto_filter: note: %25 is an escape for %; for a % and 25 write LIKE '%25250%'\n"},
+         "mosquitto_filter: note: %25 is an escape for one character; for the wildcard % and then 25, write %2525 in place of %25\n"},
     };
     check_rows(rows, N_ROWS(rows));
 }

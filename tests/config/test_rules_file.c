@@ -174,7 +174,7 @@ static void test_notes(void) {
         {"'topic': 't', 'read': '$username = \\\"staff\\\"'", "a text is written 'staff'"},
         {"'topic': 't', 'read': 'username = staff'",
          "staff is read as a User Property; a text is written 'staff'"},
-        {"'topic': 't', 'read': '$username = owner OR $username IS NULL'", ""},
+        {"'topic': 't', 'read': 'owner = $username OR $username IS NULL'", ""},
         {"'topic': 't', 'read': 'username = staff'",
          "username is a User Property of the message; that of the client is $username"},
         {"'topic': 't', 'read': 'clientid = staff'", "that of the client is $clientid"},

@@ -240,7 +240,7 @@ static void test_notes(void) {
         {"becomes:.battery<20", "write becomes& in place of becomes:"},
         {"changed:.t>0.5", "as in changed:.temperature&by:0.5"},
         {".a=1&get:.t=5", "as in get:.power&.power>5"},
-        {"tag:A||B&every:10s", "before the expression"},
+        {"tag:A||B&every:10s", "options stand before tag:"},
     };
     struct sf_schema *schema = sf_schema_new();
     for (size_t i = 0; i < N_ROWS(texts); i++) {
