@@ -80,7 +80,7 @@ static void note_property(const struct name *property, const struct sf_notes *no
                 (int)name.bytes, name.data, attribute + 1, attribute);
         return;
     }
-    if (sf_text_has(name, '[')) {
+    if (sf_text_has(name, '[') || sf_text_has(name, '|') || sf_text_has(name, '*')) {
         sf_note(
             notes,
             "%.*s is a User Property; a field of a JSON payload is written as in .a.b or .a[0].b",
@@ -229,13 +229,22 @@ bool sf_notes_on_names(const struct sf_filter *filter, bool is_rule, const struc
 
 void sf_filter_write_tips(const struct sf_filter *filter, sf_write_fn *write, void *user) {
     sf_filter_write_value_note(filter, NULL, write, user);
-    bool knows_dots = sf_filter_path(filter, 0, NULL) != NULL;
+    const struct sf_notes notes = {write, user};
+    const bool knows_dots = sf_filter_path(filter, 0, NULL) != NULL;
     struct name name;
-    for (size_t i = 0; name_at(filter, i, &name); i++) {
-        if (is_property(&name) && (name.is_of_option || !knows_dots) &&
-            !has_payload_prefix(name.field.name) && doubt_name(&name, false).why == NULL) {
-            note_property(&name, &(struct sf_notes){write, user});
-            return;
+    for (size_t i = 0, n = 0; n < 2 && name_at(filter, i, &name); i++) {
+        const struct sf_text text = name.field.name;
+        if (!is_property(&name) || (knows_dots && !name.is_of_option) || has_payload_prefix(text) ||
+            doubt_name(&name, false).why != NULL) {
+            continue;
+        }
+        if (n++ == 0) {
+            note_property(&name, &notes);
+        } else {
+            sf_note(
+                &notes,
+                "%.*s is a User Property; so is every name that does not begin with a dot or a $",
+                (int)text.bytes, text.data);
         }
     }
 }

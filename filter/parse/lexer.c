@@ -378,9 +378,10 @@ static bool refuse_run_on(struct sf_lexer *lexer, const struct sf_token *token, 
         at++;
     }
     struct sf_quoted quoted;
-    sf_parse_refuse(lexer->parse, SF_E_NUMBER, token->start, at - token->start,
-                    "%s is not a number; if a number ends before it, put a blank there",
-                    sf_quote(&quoted, slice(lexer, token->start, at)));
+    sf_parse_refuse(
+        lexer->parse, SF_E_NUMBER, token->start, at - token->start,
+        "%s is not a number; a number has no unit, and needs a blank before a word such as AND",
+        sf_quote(&quoted, slice(lexer, token->start, at)));
     return false;
 }
 

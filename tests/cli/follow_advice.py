@@ -96,7 +96,7 @@ EXAMPLES: list[tuple[str, str, str, list[str], list[str]]] = [
     ('ON', 'as in (.*?),', '{}', ['{"state":"ON"}'], ['{"state":"OFF"}']),
     ('ON', r', (\S+) for a whole', '{}', ['ON'], ['NONE']),
     ('ON', 'or (sql:.*)', '{}', ['{"s":"ON"}'], ['{"s":"OFF"}']),
-    (PYTHON, r'as in (\S+)', '{}>1', ['{"a":{"b":2}}'], ['{"a":{"b":1}}']),
+    *((text, r'as in (\S+)', '{}>1', ['{"a":{"b":2}}'], ['{"a":{"b":1}}']) for text in (PYTHON, 'value_json.a.b | float > 1', 'a.*>1')),
     (PYTHON, r' or (\S+)', '{}>1', ['{"a":[{"b":2}]}'], ['{"a":[{"b":1}]}']),
     *((text, 'whole payload is (.*)', '{}>100', ['101'], ['100']) for text in ('>100', '.>100')),
     ('.z[-1]>1', r'written (\S+):', '.z{}>1', ['{"z":[2,0]}'], ['{"z":[0,2]}']),
@@ -283,6 +283,12 @@ def test_tags() -> None:
     assert grep(f'tag:a{separator}b', ['1', '2', '3'], tags=['a', 'b', 'c'])[0] == [0, 1]
     prefix = find(r'options stand before (\S+)', run('check', 'tag:a&changed'))
     assert grep(f'changed&{prefix}a', ['1', '1', '2'], tags=['a', 'a', 'b'])[0] == [0]
+
+
+def test_several_names_without_a_dot() -> None:
+    result = run('check', 'a>0&b>0&c>0')
+    advice = find('JSON payload is (.*)', result) + '>0&.' + find(r'(\w+) is a User Property; so is every name', result) + '>0&.c>0'
+    assert grep(advice, ['{"a":1,"b":1,"c":1}', '{"a":1,"b":0,"c":1}'])[0] == [0], advice
 
 
 def test_a_dot_too_much() -> None:

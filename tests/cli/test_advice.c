@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TEXT = 512 };
+enum { TEXT = 1024 };
 
 /* Run `check`, or `match` with a payload. Its whole output is in `out`. Returns the exit status. */
 static int run(const char *expression, const char *payload, const char *property, char out[TEXT]) {
@@ -20,7 +20,7 @@ static int run(const char *expression, const char *payload, const char *property
         call.arguments[4] = property;
     }
     REQUIRE(cli_run(&call, &result), "%s", expression);
-    snprintf(out, TEXT, "%.250s%.250s", result.out, result.err);
+    snprintf(out, TEXT, "%.400s%.600s", result.out, result.err);
     int status = result.exit_code;
     cli_result_free(&result);
     return status;

@@ -31,8 +31,7 @@ static void join(const char *const *arguments, char *out, size_t bytes) {
 
 /* Take out the note that all filters on User Properties get: see test_check_notes_the_payload. */
 static void drop_property_note(char *text) {
-    char *found = strstr(text, " is a User Property; ");
-    if (found) {
+    for (char *found; (found = strstr(text, " is a User Property; "));) {
         char *end = found + strcspn(found, "\n") + 1;
         while (found > text && found[-1] != '\n') {
             found--;
