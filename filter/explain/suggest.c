@@ -18,6 +18,9 @@ enum {
     MAX_PATH_BYTES = 200,
     MAX_SEARCHES = 8, /* for one message; each reads the payload three times */
     MAX_SEARCHED_BYTES = 2 * SF_MAX_PAYLOAD_BYTES,
+    MAX_WORK =
+        400000, /* for one message; to compare a step costs STEP_WORK and the length of the field */
+    STEP_WORK = 16,
 };
 
 /* The cost of a difference. A path can have any number of small ones, and one guess. */
@@ -35,6 +38,7 @@ struct search {
     const struct sf_filter *filter;
     struct sf_text payload;
     size_t searches_left;
+    size_t work;
     bool is_for_option;
     bool is_optional; /* most messages rightly lack the field, as with unless: */
     bool all;         /* see sf_filter_write_missing */
@@ -113,6 +117,7 @@ static void consider(struct search *search) {
     bool is_deeper = false; /* .Power for .ENERGY.Power */
     for (size_t i = search->here.n; i-- > 0 && cost < search->best_cost;) {
         struct step *step = &search->here.list[i];
+        search->work += STEP_WORK + all.bytes;
         if (step->is_element) {
             step->text = take_index(&rest);
         } else if (rest.bytes > 0) {
@@ -139,7 +144,8 @@ static const char *walk(struct search *search, const struct sf_json *json, const
     struct step *step = &search->here.list[search->here.n++];
     for (bool is_first = true; sf_json_next(json, &cursor); is_first = false) {
         *step = (struct step){cursor.name, !cursor.is_object};
-        if (cursor.is_object ? *cursor.at != 'n' : is_first) { /* null is no value */
+        const bool counts = cursor.is_object ? *cursor.at != 'n' : is_first; /* null is no value */
+        if (counts && search->work < MAX_WORK) {
             consider(search);
         }
         cursor.at = walk(search, json, cursor.at);
