@@ -6,10 +6,10 @@ Whoever adds advice adds a case that takes the spelling from the real message. T
     filter/explain/advice.c, literal_notes.c   whole filters                         KEY_VALUE, SQL: crossed with options, default filters, rules
     filter/explain/value_notes.c               examine                               BY_MESSAGE, test_lists, test_a_payload_in_quotes
     filter/explain/notes.c, name_notes.c       note_*, doubt_*                       EXAMPLES, EDITS, test_advice.c
-    filter/explain/suggest.c                   note_field                            test_advice.c
+    filter/explain/suggest.c                   note_field                            test_a_plain_number, test_advice.c
     filter/parse/lexer.c, parse*.c, check.c    refuse_*, hint, likely_meaning        EXAMPLES, EDITS, test_advice.c
     filter/parse/foreign.c                     functions                             EXAMPLES, test_advice.c
-    filter/parse/options*.c                    rows, other_words, sf_option_hint     OPTIONS, test_options_with_an_operator
+    filter/parse/options*.c                    rows, other_words, sf_option_hint     OPTIONS, test_*options*
     config/rule_lint.c                         note_topic                            tests/config/test_rules_file.c
     config/rule_lint.c, entries.c              the other notes, entry_read_topic     RULES, test_a_rule_*
     config/default_filters.c                   note_anonymous, note_hidden           test_entries_of_default_filters
@@ -108,9 +108,13 @@ EXAMPLES: list[tuple[str, str, str, list[str], list[str]]] = [
     ("sql:ARRAY_CONTAINS(.a, 'x')", 'write (.*)', 'sql:{}', ['{"a":["y","x"]}'], ['{"a":["xy"]}']),
     ('sql:array_length(.a) > 0', 'write (.*)', 'sql:{}', ['{"a":[0]}'], ['{"a":[]}']),
     ("sql:.msg ILIKE '%error%'", 'write (.*)', 'sql:{}', ['{"msg":"An ERROR"}'], ['{"msg":"fine"}']),
+    ("sql:.a = 'it's'", 'is written (.*)', "sql:.a = 'it{}s'", ['{"a":"it\'s"}'], ['{"a":"its"}']),
     ("sql:.d > '2026-05-01'", r'; (\w+) finds', "sql:.d {} '2026-05'", ['{"d":"2026-05-02"}'], ['{"d":"2026-04-30"}']),
     ('sql:.a <> NULL', 'write (.*)', 'sql:{}', ['{"a":0}'], ['{"a":null}', '{}']),
     *((text, '; (IS NULL) and', 'sql:.a {}', ['{"a":null}', '{}'], ['{"a":0}']) for text in ('sql:.a IN (NULL)', 'sql:.a > NULL')),
+    ('a.b>1', 'JSON payload is (.*)', '{}>1', ['{"a":{"b":2}}'], ['{"a":{"b":1}}']),
+    ('.z[n=a].v>1', r'(\[key:value\])', '.z{}.v>1', ['{"z":[{"key":"value","v":2}]}'], ['{"z":[{"key":"a","v":2}]}']),
+    ('.z[id:ns=2].v>1', r'(%\w\w) for a =', '.z[id:ns{}2].v>1', ['{"z":[{"id":"ns=2","v":2}]}'], ['{"z":[{"id":"ns","v":2}]}']),
     ('sql:NOT.on', 'missing: (.*)', 'sql:{}', ['{"on":false}'], ['{"on":true}']),
     ('sql:.a = ""', 'string is (.*)', 'sql:.a = {}', ['{"a":""}'], ['{"a":"x"}']),
     ('sql:.a = \u2018x\u2019', 'is written (.*)', 'sql:.a = {}', ['{"a":"x"}'], ['{"a":"y"}']),
@@ -133,6 +137,8 @@ EDITS: list[tuple[str, str, str, list[str], list[str]]] = [
     ('.a=1,.b=2', ',', r'write (\S+) between', *ONE_AND_TWO),
     ('.a=x=y', '=y', r'(%\w\w) if', ['{"a":"x="}'], ['{"a":"x"}']),
     ('.a MOD 2=0', '', r'(\S+) in front', *NOT_ONE),
+    ('sq:.a=2', 'sq:', r'(\S+) in front', *NOT_ONE),
+    ('changed:.a b', ' ', 'a space as (.*)', ['{"a b":1}'], ['{"a b":1,"c":2}']),
     ('.b<.a', '', r'only (\S+) reads', ['{"a":2,"b":1}'], ['{"a":1,"b":1}']),
     ('length(.a)=2', '', r'only (\S+) has', ['{"a":"ab"}'], ['{"a":"a"}']),
     ("sql:.a LIKE '%250%'", '%25', r'write (\S+) in place', ['{"a":"R-250-a"}'], ['{"a":"10"}']),
@@ -289,6 +295,23 @@ def test_several_names_without_a_dot() -> None:
     result = run('check', 'a>0&b>0&c>0')
     advice = find('JSON payload is (.*)', result) + '>0&.' + find(r'(\w+) is a User Property; so is every name', result) + '>0&.c>0'
     assert grep(advice, ['{"a":1,"b":1,"c":1}', '{"a":1,"b":0,"c":1}'])[0] == [0], advice
+
+
+def test_parts_of_options() -> None:
+    cases: list[tuple[str, str, str, list[Any], list[int]]] = [
+        ('every:1.5m', 'as in (.*?),', 'every:{}', [{'a': i} for i in range(12)], [0, 9, 11]),
+        ('changed&except:time', 'with a dot: (.*)', 'changed&except:{}', *SAME_BUT_TIME),
+        ('changed:', 'such as (.*)', 'changed:{}', [{'temperature': t, 'i': i} for i, t in enumerate((1, 1, 2))], [0, 2]),
+        ('changed:.temperature&by:0,5', 'like (.*?),', 'changed:.temperature&by:{}', *TEMPERATURES),
+        ('every:1m&unless:changed', 'as in (.*)', 'every:1m&{}', [{'state': s} for s in 'ABC'], [0, 1, 2])]
+    for mistake, pattern, form, payloads, expected in cases:
+        advice = form.format(find(pattern, run('check', mistake)))
+        assert grep(advice, [json.dumps(payload) for payload in payloads], step_s=10)[0] == expected, f'{mistake}: {advice}'
+
+
+def test_a_plain_number() -> None:
+    field = find('which is read with (.*)', run('match', 'power>100', '--payload', '230.5'))
+    assert grep(f'{field}>100', ['230.5', '99'])[0] == [0]
 
 
 def test_a_dot_too_much() -> None:
