@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "filter/base/utf8.h"
 #include "tests/fuzz/fuzz.h"
-#include "tests/support/reference.h"
 
 _Noreturn void fuzz_fault(const char *what, const void *data, size_t size) {
     const unsigned char *bytes = data;
@@ -24,7 +24,8 @@ _Noreturn void fuzz_fault(const char *what, const void *data, size_t size) {
 }
 
 static void check_note(void *user, const char *text, size_t bytes) {
-    if (bytes == 0 || !ref_is_utf8(text, bytes) || memchr(text, '\n', bytes) != NULL) {
+    if (bytes == 0 || sf_utf8_valid_bytes(text, bytes) < bytes ||
+        memchr(text, '\n', bytes) != NULL) {
         *(const char **)user = "a note is empty, not UTF-8, or more than a line";
     }
 }
