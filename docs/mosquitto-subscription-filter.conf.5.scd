@@ -19,7 +19,7 @@ of the configuration, because it removes the expression from a subscription befo
 
 If a setting is unknown, given twice or out of range, the broker does not start, and the log says why.
 
-The configuration of a new installation sets *mqtt3* and *retained* to *filter*.
+The configuration of our Debian package and Docker image sets *mqtt3* and *retained* to *filter*.
 
 # SETTINGS
 
