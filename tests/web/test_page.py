@@ -804,7 +804,7 @@ def test_rules_are_tried_and_named():
     rule = '{"rules": [{"name": "tenants", "topic": "t/#", "read": "$username = \'boss\' OR tenant = \'a\'"}]}'
     broker = start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/rules\n', files=[('rules', rule)])
     open_page(broker.address + '#topic=t/%23&filter=')
-    says('#hidden-messages', 'Rule tenants shows you only messages with')
+    says('#hidden-messages', 'On t/#, rule tenants shows you only messages with')
     open_editor()
     browser.type('#message-properties', 'tenant=b')
     browser.click('[data-view=rules]')

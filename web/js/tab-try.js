@@ -101,7 +101,7 @@ async function showHiding() {
     const {rules, totalCount} = await ask('listRules', {topic: feed.topic || '#', ...who, onlyHiding: true, count: MAX_HIDING_RULES});
     showSentences('hidden-messages', [
         feed.isRefused && `The broker has refused this user's subscription to ${feed.topic}.`,
-        ...rules.map(({hides, name, read}) => hides && `Rule ${name} shows you only messages with ${read}.`),
+        ...rules.map(({hides, name, topic, read}) => hides && `On ${topic}, rule ${name} shows you only messages with ${read}.`),
         totalCount > rules.length && `In all, ${count(totalCount)} rules can hide messages from you.`,
     ]);
 }
