@@ -104,6 +104,30 @@ def test_whole_message_is_in_view_and_builds_the_filter() -> None:
     has_value('#filter', 'every:1m&.TempUnit=C&$content_type=application/json')
 
 
+def test_only_whole_names_are_marked() -> None:
+    _, client = open_home()
+    client.publish([('names', '{"temp":1,"temp-max":2,"温度":3,"温度上限":4,"室外":{"温度":5}}')])
+    click_row('#messages', 'names')
+    for path, row in (('.temp-max', 'temp-max: 2'), ('.温度上限', '温度上限: 4'), ('.室外.温度', '温度: 5')):
+        enter('#filter', path + '>0')
+        says('#reason', path)
+        marked = texts('#payload [data-read=true]')
+        check(marked == [row + ', read by the filter'], marked)
+
+
+def test_enter_takes_no_outdated_offer() -> None:
+    open_home()
+    says('#messages', 'kitchen')
+    for rest, expected in (('ery<20', '.battery<20'), ('er', '.battery')):
+        enter('#filter', '.batt')
+        check(offers('filter') == ['.battery'], offers('filter'))
+        # A busy page gets the last keys at once, before it can renew the offers.
+        value = browser.run("""document.execCommand('insertText', false, arguments[0]);
+            document.activeElement.dispatchEvent(new KeyboardEvent('keydown', {key: 'Enter'}));
+            return document.activeElement.value""", rest)
+        check(value == expected, value)
+
+
 def test_long_messages_are_drawn_in_parts() -> None:
     _, client = open_home()
     client.publish([('devices', json.dumps([{'name': f'lamp{i}', 'power': i, 'note': 'x' * 60} for i in range(1500)])),

@@ -60,20 +60,20 @@ const topicOffers = before => [before, /^$|[+#]/.test(before) ? [] : [...seen.la
 /** @param {string} id of a text field @param {typeof topicOffers} offersFor */
 function complete(id, offersFor) {
     const field = input(id);
-    let typed = '';
     autocomplete({
         input: field,
         container: $(id + '-offers'),
         minLength: 0,
         preventSubmit: autocomplete.PreventSubmit.OnSelect,
         fetch(text, update, _, cursor) {
-            let offers;
-            [typed, offers] = offersFor(text.slice(0, cursor));
+            const [typed, offers] = offersFor(text.slice(0, cursor));
             update(document.activeElement == field && /^($|[&,=<>!\s)])/.test(text.slice(cursor)) ? fitting(offers, typed) : []);
         },
         render: ({label, detail}) => make('div', make('span.code', label), ' ', make('span.soft', detail)),
         onSelect({label}) {
             const cursor = field.selectionStart ?? 0;
+            const [typed, offers] = offersFor(field.value.slice(0, cursor));
+            if (!fitting(offers, typed).some(offer => offer.label == label)) return; /* keys have come faster than the list was renewed */
             field.setRangeText(label, cursor - typed.length, cursor, 'end');
             field.dispatchEvent(new Event('input'));
             if (label.endsWith(':')) setTimeout(() => field.dispatchEvent(new Event('input'))); /* offer its fields */

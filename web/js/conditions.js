@@ -42,10 +42,13 @@ const looseSpelling = text => text.replace(/%[0-7][\da-f]/gi, decodeURIComponent
  */
 function readingOf(filter) {
     const text = looseSpelling(filter);
+    const inName = String.raw`\p{L}\p{M}\p{N}_` + (partsOf(filter).dialect == 'sql' ? '' : '\\-'); /* in SQL, - subtracts */
+    const joinsBefore = new RegExp(`[${inName}.\\]=]$`, 'u');
+    const joinsAfter = new RegExp(`^[${inName}.[]`, 'u');
     return ({path}) => {
         const spellings = [path, path.replace(/\[[^\]]*]/g, '[*]')].map(looseSpelling).filter(Boolean);
-        const rests = spellings.flatMap(spelling => text.split(spelling).filter((_, i, around) => i > 0 && !/[\w.\]=]$/.test(around[i - 1])));
-        if (rests.some(rest => !/^[\w.[]/.test(rest))) return 'itself';
+        const rests = spellings.flatMap(spelling => text.split(spelling).filter((_, i, around) => i > 0 && !joinsBefore.test(around[i - 1])));
+        if (rests.some(rest => !joinsAfter.test(rest))) return 'itself';
         return rests.some(rest => /^[.[]/.test(rest)) ? 'inside' : undefined;
     };
 }
