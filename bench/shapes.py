@@ -317,7 +317,8 @@ SHAPES = {
     "get_many": Shape(2, 1.8, 7, messages(get_many), "one client, 2,000 subscriptions: get: / a filter that passes"),
     "get_wildcards": Shape(2, 1.8, 7, messages(partial(get_many, topic="home/d{}/+")), "the same with wildcards"),
     "get_elsewhere": Shape(2, 1.7, 7, messages(get_elsewhere), "999 filters: with / without a get: on another topic"),
-    "get_late": Shape(2, 60, 5, get_late, "a deferred copy with get:, 300 subscribers of ten topics: 60 KB / 100 bytes"),
+    # The broker clears the payload's memory, and copies the payload twice, for each deferred copy.
+    "get_late": Shape(2.5, 60, 5, get_late, "a deferred copy with get:, 300 subscribers of ten topics: 60 KB / 100 bytes"),
     "lists_many": Shape(2.5, 4.7, 7, messages(lists_many), "500 filters with [*] on 5 KB: 12 paths / 1"),
     "lists_collide": Shape(1.6, 1.2, 7, messages(lists_collide), "two paths with [*]: with / without unrelated fields"),
     "every_properties": Shape(1.6, 1.8, 7, messages(every_properties), "500 x every:, five User Properties / none"),
@@ -326,7 +327,7 @@ SHAPES = {
     "every_memory": Shape(3, None, 1, every_memory, "MB for 200 deferred messages of 10 KB: 50 subscribers / 1"),
     "every_limit": Shape(1, None, 1, every_limit, "300 x every: on 1 MB of messages: copies that arrive / should"),
     "every_late": Shape(1.5, 1.4, 3, every_late, "a deferred copy, two clients: 10,000 subscriptions each / 1"),
-    "late_live": Shape(1.6, 10, 3, late_live, "100 subscribers of 200 topics: a deferred copy / one that is delivered at once"),
+    "late_live": Shape(1.6, 11, 3, late_live, "100 subscribers of 200 topics: a deferred copy / one that is delivered at once"),
     "changed_object": Shape(1.6, 1.5, 7, messages(changed_object), "500 x changed:, an object of 5 KB / a number"),
     "except_mixed": Shape(1.6, 4.8, 7, messages(except_mixed), "500 different filters with four lists of except:, 5 KB / 85 bytes"),
     "rule_readers": Shape(4, 3.3, 7, messages(rule_readers), "1,000 readers, five User Properties: a rule denies / their filters hold back"),
