@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * A birth is read twice: to measure the table, and to fill it. The block holds the definitions, the buckets of two
- * chained hash tables, and the names. They refer to each other by index, so equal births give equal bytes. */
+ * A birth is read twice: to measure the table, and to fill it. One allocation holds the definitions, the buckets of
+ * two chained hash tables, and the names. They refer to each other by index, so equal births give equal bytes. */
 #include "formats/alias_table.h"
 
 #include "filter/base/hash.h"
@@ -88,7 +88,8 @@ bool alias_table_equal(const struct alias_table *a, const struct alias_table *b)
 
 /* ---- building ---- */
 
-/* A name may be repeated, as with historical values. The index of its first definition is the scope of its members. */
+/* Make the definition `at` findable by name. A birth may repeat a name, as with historical values. Only its first
+ * definition is linked, and that index is the scope of the members of all of them. */
 static void index_name(struct alias_table *table, uint32_t at, struct sf_text name) {
     struct definition *definition = &table->definitions[at];
     uint32_t *chain = name_chain(table, definition->scope, name);

@@ -24,13 +24,14 @@ struct definition {
 
 struct alias_table;
 
-/* Publishers choose names and aliases, so they are hashed with the secret `key`. New, for free(). NULL: `fault` says why. */
+/* Read the table from a birth's payload. Publishers choose names and aliases, so these are hashed with the secret
+ * `key`. New, for free(). NULL: `fault` says why. */
 struct alias_table *alias_table_new(struct sf_text birth, const uint64_t key[2], struct fault *fault)
     __attribute__((warn_unused_result));
 
 size_t alias_table_bytes(const struct alias_table *table);
 
-/* Whether two births, read with the same key, define the same. */
+/* Whether two tables have the same definitions. Both must have been made with the same key. */
 bool alias_table_equal(const struct alias_table *a, const struct alias_table *b);
 
 /* NULL: not defined, or `table` is NULL. */

@@ -18,7 +18,7 @@ void births_init(struct births *births, size_t max_bytes) {
 
 /* ---- devices ---- */
 
-/* A device is known by the topic of its births. Empty: that is too long. */
+/* Write the name of a device, which is the topic of its births. Empty: that topic is too long. */
 static struct sf_text device_name(const struct sparkplug_topic *topic, char out[BIRTH_TOPIC_BYTES]) {
     return sparkplug_write_topic(topic, SPARKPLUG_BIRTH, out, BIRTH_TOPIC_BYTES);
 }
@@ -70,7 +70,7 @@ static void dispute_followers(struct birth *node) {
 
 /* ---- the birth of a message ---- */
 
-/* 0: it has none. */
+/* 0: the payload has no timestamp. */
 static uint64_t timestamp_of(const struct sparkplug_message *message) {
     struct fault ignored; /* whoever decodes the message finds it again */
     fault_init(&ignored, message->payload);
@@ -86,7 +86,8 @@ static bool is_from_rival(const struct birth *birth, const struct sparkplug_mess
                                                   : rivals->has_several || rivals->other == message->publisher;
 }
 
-/* Where the order is certain, timestamps do not matter: a node's clock can go back. */
+/* Whether DATA was sent before the birth that arrived ahead of it. Timestamps decide only if MQTT does not guarantee
+ * the order of the two, because a node's clock can go back. */
 static bool was_overtaken(const struct birth *birth, const struct sparkplug_message *message) {
     if (message->publisher == 0 || (message->publisher == birth->publisher && message->qos <= birth->qos)) {
         return false;
@@ -240,7 +241,8 @@ static const char *add(struct births *births, const struct sparkplug_topic *topi
     return NULL;
 }
 
-/* An equal birth has arrived. */
+/* `learned` has the same definitions as `birth`. Keep `birth`, and update it unless `learned` is an older stored
+ * copy. */
 static void confirm(struct births *births, const struct sparkplug_topic *topic, struct birth *birth,
                     const struct birth *learned) {
     birth->was_stored &= learned->was_stored;
@@ -256,14 +258,15 @@ static void confirm(struct births *births, const struct sparkplug_topic *topic, 
     touch(births, birth);
 }
 
-/* Takes learned.table. Returns NULL, or the reason why the device's aliases are unknown now. */
+/* Make `learned` the device's last birth, unless it is a stored copy that is not newer. Keeps or frees learned.table.
+ * Returns NULL, or the reason why the device's aliases are unknown now. */
 static const char *replace(struct births *births, const struct sparkplug_topic *topic, struct birth learned) {
     struct birth *last = last_birth(births, topic);
     const char *reason = NULL;
     if (last != NULL && alias_table_equal(last->table, learned.table)) {
         confirm(births, topic, last, &learned);
     } else if (last != NULL && learned.was_stored && learned.timestamp <= last->timestamp) {
-        last->is_disputed = true; /* it is outdated, or the node's clock has gone back */
+        last->is_disputed = true; /* either birth may be the current one: a node's clock can go back */
         reason = "a retained birth or certificate differs from the last birth, but is not newer";
     } else {
         births_forget(births, topic);

@@ -6,8 +6,9 @@
  *
  * - A bridge sends retained messages again at each connect (docs/broker.md, F36). So retained DATA belongs to no birth, and
  *   a certificate or retained birth only counts for DATA with a later timestamp.
- * - A birth can overtake DATA that has a higher QoS or takes another way. It does not count for such DATA if that is older.
- * - After a node's birth, its devices must be born again. Otherwise their births were lost. */
+ * - A birth can overtake DATA that has a higher QoS or another publisher. If such DATA has an earlier timestamp, it
+ *   belongs to no birth.
+ * - After a node's birth, its devices must be born again. Until then, their messages belong to no birth. */
 #ifndef FORMATS_BIRTHS_H
 #define FORMATS_BIRTHS_H
 
@@ -20,18 +21,18 @@ struct sparkplug_topic;
 
 enum { BIRTH_TOPIC_BYTES = 1024 + 1 }; /* a birth on a longer topic is not learned */
 
-/* The publishers of later births that were not accepted. */
+/* The clients that have sent a birth for a device since its last accepted one (births_announce). */
 struct rivals {
-    bool has_publisher; /* that of the accepted birth */
-    bool has_several;   /* others than `other` too */
-    uint32_t other;     /* 0: none */
+    bool has_publisher; /* the publisher of the accepted birth is among them */
+    bool has_several;   /* so are clients other than that publisher and `other` */
+    uint32_t other;     /* the latest of them, apart from that publisher; 0: none */
 };
 
 struct birth {
     struct alias_table *table; /* NULL: dropped to make room */
     uint64_t number;           /* no other birth has it */
     uint64_t timestamp;
-    uint64_t since;   /* the earliest timestamp of the equal births in a row */
+    uint64_t since;   /* the earliest timestamp of this birth and its unchanged repeats */
     bool was_stored;  /* it is only known from a certificate or retained message */
     bool is_disputed; /* the node may be using another birth */
     uint8_t qos;
@@ -41,13 +42,13 @@ struct birth {
     size_t n_holders;
     size_t bytes;
     struct birth *prev, *next; /* in births.by_use or births.replaced, while it has a table */
-    struct birth *node;        /* of a device, the birth that it followed; NULL: not known */
-    struct birth *followers;   /* of a node, the births that have it as their `node` */
+    struct birth *node;        /* for a device: the birth of its node that came before; NULL: not known */
+    struct birth *followers;   /* for a node: the births that have this one as their `node` */
     struct birth *prev_follower, *next_follower;
 };
 
 struct births {
-    struct sf_intern devices; /* the owner of each is its last birth */
+    struct sf_intern devices; /* birth topics; the `owner` of each entry is its last birth */
     struct birth *by_use;     /* the last births; the first was unused for longest */
     struct birth *replaced;   /* earlier births that are still held, the oldest first; they are dropped before by_use */
     size_t count;             /* of devices with a birth */
@@ -63,11 +64,12 @@ void births_init(struct births *births, size_t max_bytes);
 /* Release all births first. A zeroed struct is allowed. */
 void births_deinit(struct births *births);
 
-/* A birth was sent, and may yet be denied. Anybody can send one, so a denied birth changes nothing. But if DATA of the same
- * publisher is accepted afterwards, that was the node, and its aliases are in doubt. */
+/* Note the publisher of a birth that may yet be denied. Anybody can send one, so a denied birth changes no aliases. But
+ * if DATA of that publisher is accepted afterwards, it is the real node, and the last accepted birth becomes
+ * disputed. */
 void births_announce(struct births *births, const struct sparkplug_message *message);
 
-/* A birth has arrived. If it cannot be read or kept, its device has none from now on. */
+/* Make an accepted birth the last one of its device. If it cannot be read or kept, the device has no birth. */
 void births_learn(struct births *births, const struct sparkplug_message *message);
 
 /* The device of this topic has no birth from now on. */
@@ -76,10 +78,10 @@ void births_forget(struct births *births, const struct sparkplug_topic *topic);
 /* The birth that a message belongs to if it arrives now. NULL: none, or it is in doubt. */
 struct birth *births_find(const struct births *births, const struct sparkplug_message *message);
 
-/* The same for a message that does arrive. Its birth becomes the last one to be dropped. */
+/* Like births_find, for a message that was accepted. The birth becomes the last to be dropped for lack of room. */
 struct birth *births_use(struct births *births, const struct sparkplug_message *message);
 
-/* Keep a birth beyond the next one of its device. It can still lose its table. */
+/* Keep a birth in memory until births_release, even if a newer one replaces it. Its table may still be dropped. */
 static inline void births_hold(struct birth *birth) {
     birth->n_holders++;
 }

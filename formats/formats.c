@@ -13,7 +13,7 @@ const struct format_topics format_all_topics = {2, (char *[]){(char[]){"#"}, (ch
 struct last_decoded {
     struct json_writer result;
     uint64_t birth; /* its number; 0: none */
-    bool retain;    /* only a reason depends on it */
+    bool retain;    /* it changes only the text of a fault, never the JSON */
     struct sf_text payload;
     struct text_buffer topic;
     char room[]; /* max_payload_bytes for the payload, and as many for its JSON */
@@ -44,7 +44,7 @@ bool format_topics_overlap(const struct format_topics *topics, const char *topic
     return false;
 }
 
-/* false: it is not a Sparkplug message. An empty one is not, except for a death, which says enough by its topic. */
+/* false: the input is not a Sparkplug message. An empty payload counts only for a death that is not retained. */
 static bool read_message(const struct format_input *input, struct sparkplug_message *message_out) {
     message_out->payload = input->payload.bytes > 0 ? input->payload : (struct sf_text){"", 0};
     message_out->publisher = input->publisher;
@@ -104,7 +104,7 @@ struct birth *formats_learn(const struct format_input *input) {
     if (format_topics_overlap(input->formats->topics, input->topic)) {
         births_learn(births, &message);
     } else if (!message.topic.is_certificate) {
-        births_forget(births, &message.topic); /* its topic may be listed again later */
+        births_forget(births, &message.topic); /* a reload may list its topic again: keep no outdated birth */
     }
     return NULL;
 }
@@ -151,7 +151,8 @@ static bool allocate_last(struct formats *formats) {
     return true;
 }
 
-/* Nobody may miss a death, so get:. delivers an empty object for it (sf_decode_fn). */
+/* Return `reason` for a payload that cannot be decoded. A death also gets the JSON {}, so that subscribers with get:.
+ * still receive it (sf_decode_fn). */
 static const char *refuse(const struct format_input *input, const char *reason, struct sf_text *json_out) {
     struct sparkplug_topic topic;
     const bool is_death = sparkplug_read_topic(input->topic, &topic) && topic.verb == SPARKPLUG_DEATH;

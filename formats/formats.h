@@ -16,10 +16,10 @@ struct format_topics {
     char **filters;
 };
 
-/* Every Sparkplug topic, and the certificates. */
+/* Topic filters that match every Sparkplug topic, also the copies of births in $sparkplug/certificates/. */
 extern const struct format_topics format_all_topics;
 
-/* Whether they have a topic, or any topic of a topic filter. `topics` can be NULL. */
+/* Whether one of `topics` matches `topic`. If that is a topic filter: any of its topics. `topics` can be NULL. */
 bool format_topics_overlap(const struct format_topics *topics, const char *topic);
 
 struct formats {
@@ -62,15 +62,16 @@ bool formats_cover(const struct format_input *input);
 /* A node or device reports on three topics: its birth, its data and its death. */
 enum format_role { FORMAT_OTHER, FORMAT_BIRTH, FORMAT_DEATH };
 
-/* Which topics have a state of their own in delivery options (plugin_opt_per_topic). The fingerprint has these numbers. */
+/* Which topics may share a key, and so their state, in delivery options (plugin_opt_per_topic). Do not change the
+ * numbers: config/fingerprint.c hashes them. */
 enum per_topic {
-    PER_TOPIC_OFF,    /* per: joins any topics, and the three topics of a device are joined */
-    PER_TOPIC_ON,     /* no topics are joined */
-    PER_TOPIC_DEVICE, /* only the three topics of a device are joined */
+    PER_TOPIC_OFF,    /* with per:, any topics may; so do the birth, data and death of a device */
+    PER_TOPIC_ON,     /* none */
+    PER_TOPIC_DEVICE, /* only the birth, data and death of a device */
 };
 
-/* Whether a topic has the births or deaths of a node or device. If so, the topic of its data is written. Certificates
- * are only copies of births, and do not count. */
+/* Whether a topic carries the births or deaths of a node or device. If so, write its DATA topic to `data_topic_out`.
+ * Certificates are only copies of births, and give FORMAT_OTHER. */
 enum format_role formats_role(const struct formats *formats, const char *topic, char data_topic_out[BIRTH_TOPIC_BYTES]);
 
 /* Whether a topic has the commands for a node or device. `formats` can be NULL. */
@@ -79,7 +80,7 @@ bool formats_is_command(const struct formats *formats, const char *topic);
 /* Whether a topic filter has the level NCMD or DCMD. */
 bool format_names_commands(const char *topic_filter);
 
-/* Call this for a message that may not be accepted (births_announce). */
+/* Call this for a message that may yet be denied. If it is a birth, its publisher is noted (births_announce). */
 void formats_announce(const struct format_input *input);
 
 /* Call this for every accepted message, in the order of arrival. It learns births, and returns the birth that any other
@@ -91,7 +92,7 @@ struct birth *formats_learn(const struct format_input *input);
 const char *formats_decode(const struct format_input *input, struct sf_text *json_out)
     __attribute__((warn_unused_result));
 
-/* The same for a message that arrived earlier, with what formats_learn returned then. NULL: that is not known. */
+/* Like formats_decode, for a message that arrived earlier. `birth` is what formats_learn returned then, or NULL. */
 const char *formats_decode_with(const struct format_input *input, const struct birth *birth, struct sf_text *json_out)
     __attribute__((warn_unused_result));
 

@@ -120,8 +120,8 @@ static bool is_same_real(double a, double b, bool is_float) {
     return is_float ? (float)a == (float)b : a == b;
 }
 
-/* The fast way, for what sensors usually send. Digits and scale are exact as doubles, so dividing them rounds as reading
- * the text would. false: nothing was added. */
+/* Add a number with few digits, as sensors usually send, without snprintf. `digits` and `scale` are exact as doubles,
+ * so their quotient is what a reader of the text would get. false: nothing was added. */
 static bool add_short_real(struct json_writer *out, double number, bool is_float) {
     if (is_float && number > (1 << FLT_MANT_DIG)) {
         return false; /* 1e11 would be 99999997952 */
@@ -146,7 +146,7 @@ static void add_long_real(struct json_writer *out, double number, bool is_float)
     } while (digits++ < DBL_DECIMAL_DIG && !is_same_real(strtod(text, NULL), number, is_float));
     const size_t point = strspn(text, "0123456789e+-");
     writer_add_bytes(out, text, point);
-    if (text[point] != '\0') { /* it is that of the locale */
+    if (text[point] != '\0') { /* replace the locale's decimal point with "." */
         writer_add(out, ".");
         writer_add(out, text + point + strcspn(text + point, "0123456789"));
     }

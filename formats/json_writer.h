@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * json_writer: writes JSON into a buffer of fixed size. A full buffer is a fault, which also stops the reader. */
+ * json_writer: writes JSON into a buffer of fixed size. A full buffer sets `fault`, which also stops decoding. */
 #ifndef FORMATS_JSON_WRITER_H
 #define FORMATS_JSON_WRITER_H
 
@@ -47,7 +47,7 @@ void writer_add_base64(struct json_writer *out, struct sf_text bytes);
 void writer_add_unsigned(struct json_writer *out, uint64_t number);
 void writer_add_signed(struct json_writer *out, int64_t number);
 
-/* With as few digits as give the number back at its width. NaN and the infinities are strings. */
+/* Add a number with as few digits as read back as the same float or double. NaN and the infinities become strings. */
 void writer_add_real(struct json_writer *out, double number, bool is_float);
 
 #endif

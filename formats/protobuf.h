@@ -6,7 +6,7 @@
 
 #include "formats/fault.h"
 
-/* So that the cursor and the field stay in registers. */
+/* Inlining keeps the read position and the current field in registers. */
 #define PB_INLINE static inline __attribute__((always_inline))
 
 /* Wire types as bits, because a field may allow several. */
@@ -32,7 +32,7 @@ static inline struct sf_text pb_take(struct sf_text *rest, size_t bytes) {
     return taken;
 }
 
-/* Of at most eight bytes. */
+/* Read a little-endian number of at most eight bytes. */
 static inline uint64_t pb_little_endian(struct sf_text text) {
     uint64_t bits = 0;
 #pragma GCC unroll 8

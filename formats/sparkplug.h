@@ -38,7 +38,7 @@ bool sparkplug_read_topic(const char *topic, struct sparkplug_topic *topic_out) 
 struct sf_text sparkplug_write_topic(const struct sparkplug_topic *topic, enum sparkplug_verb verb, char *out,
                                      size_t out_bytes);
 
-/* The will of a node. It has one metric, bdSeq. */
+/* Whether the topic is an NDEATH. That is the will of a node, and has one metric, bdSeq. */
 static inline bool sparkplug_is_node_death(const struct sparkplug_topic *topic) {
     return topic->verb == SPARKPLUG_DEATH && topic->head.data[topic->head.bytes - 1] == 'N';
 }

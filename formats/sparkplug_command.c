@@ -10,7 +10,7 @@ enum part {
     PROPERTIES,
     METADATA,
     IS_DEFINITION,
-    VALUE, /* the JSON has it, or it only says when and of which type the value is */
+    VALUE, /* harmless: the JSON shows the field, or it is only a timestamp, a type or the like */
     PAYLOAD,
     METRIC,
     TEMPLATE,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * One pass over the metrics writes "metrics". The few messages that have "quality" or "history" take another for each. */
+ * One pass over the metrics writes "metrics". "quality" and "history" take a pass each, but few messages have them. */
 #include "formats/sparkplug_json.h"
 
 #include "formats/sparkplug_command.h"
@@ -24,7 +24,7 @@ struct decoder {
 
 /* Walks through the metrics of the payload, or the members of a template. */
 struct cursor {
-    const struct cursor *parent; /* it is at the template; NULL: there is none */
+    const struct cursor *parent; /* the cursor at the enclosing template; NULL: there is none */
     unsigned depth;
     uint32_t scope;
     struct sf_text rest;
@@ -56,7 +56,8 @@ static void refuse_alias(const struct decoder *decoder, const struct sparkplug_m
     }
 }
 
-/* A name is enough, except in a command: the device may go by the alias. NULL: there is none, or none is needed. */
+/* Find the birth's definition of the current metric. An unknown alias is a fault. The alias of a metric with a name is
+ * ignored, except in a command, where the device may go by it. NULL: there is no definition, or none is needed. */
 static const struct definition *find_definition(const struct decoder *decoder, const struct cursor *cursor) {
     const struct sparkplug_metric *metric = &cursor->metric;
     if (metric->name.bytes > 0 && !(decoder->is_command && metric->has_alias)) {
@@ -72,7 +73,7 @@ static const struct definition *find_definition(const struct decoder *decoder, c
     return definition;
 }
 
-/* A rule must see what the device will see. */
+/* Set a fault if the device might read this metric of a command differently than a rule does. */
 static void check_command(const struct decoder *decoder, const struct sparkplug_metric *metric,
                           const struct definition *definition) {
     struct fault *fault = &decoder->out->fault;
@@ -94,7 +95,7 @@ static bool has_one_metric(struct sf_text payload, struct fault *fault) {
     return sparkplug_next_metric(&payload, 0, &metric, fault) && !sparkplug_next_metric(&payload, 0, &metric, fault);
 }
 
-/* A node's death is read without its birth. But some nodes leave out the name or the type of bdSeq. */
+/* Supply the name and type of bdSeq, which some nodes leave out of their death. No birth is used to read a death. */
 static void complete_bdseq(const struct decoder *decoder, struct sparkplug_metric *metric) {
     static const struct sf_text name = {"bdSeq", sizeof "bdSeq" - 1};
     if (metric->value.number != VALUE_INT && metric->value.number != VALUE_LONG) {
@@ -175,7 +176,7 @@ static void write_metrics(struct decoder *decoder, const struct cursor *parent) 
 
 /* ---- "quality" ---- */
 
-/* It has the shape of "metrics", without what is good. Returns whether that leaves anything. */
+/* Write an object like "metrics", with the quality of each metric that is not good. Returns whether there is any. */
 static bool write_quality(const struct decoder *decoder, const struct cursor *parent) {
     struct json_writer *out = decoder->out;
     writer_add(out, "{");
@@ -203,7 +204,7 @@ static bool write_quality(const struct decoder *decoder, const struct cursor *pa
 
 /* ---- "history" ---- */
 
-/* Write an entry up to the value of `metric`. A member stands inside its templates, as in "metrics". */
+/* Write an entry of "history" up to the value of `metric`. A member is nested in its templates, as in "metrics". */
 static void open_entry(struct json_writer *out, const struct cursor *cursor, const struct sparkplug_metric *metric) {
     if (cursor->parent != NULL) {
         open_entry(out, cursor->parent, metric);
@@ -254,7 +255,8 @@ static void write_header(struct decoder *decoder) {
     if (header.body.number != 0) {
         writer_next(out, "\"body\":");
         writer_add_base64(out, header.body.content);
-        decoder->count += decoder->is_command && header.body.content.bytes > 0; /* ".count = 1" must mean one thing */
+        /* Count the body of a command, so that a rule with ".count = 1" refuses a metric plus a body. */
+        decoder->count += decoder->is_command && header.body.content.bytes > 0;
     }
 }
 

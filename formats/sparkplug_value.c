@@ -33,13 +33,14 @@ static void refuse_type(struct json_writer *out, enum sparkplug_type type) {
 
 /* ---- numbers ---- */
 
-/* Extend the sign of a number of `bytes`. A larger one is never masked, or 65546 would pass a rule as 10. */
+/* Extend the sign of a number that is `bytes` wide. A number that does not fit stays as it is: cut to 16 bits, 65546
+ * would pass a rule as 10. */
 static uint64_t extend_sign(uint64_t bits, unsigned bytes) {
     const unsigned sign = 8 * bytes - 1;
     return bits >> sign == 1 ? bits | UINT64_MAX << sign : bits;
 }
 
-/* An Int8 of -23 comes as 233 or as 4294967273, depending on the encoder. */
+/* A signed value as 64 bits. An Int8 of -23 comes as 233 or as 4294967273, depending on the encoder. */
 static uint64_t signed_bits(const struct pb_field *value, enum sparkplug_type type) {
     const uint64_t bits = extend_sign(value->bits, types[type].bytes);
     return value->number == VALUE_INT ? extend_sign(bits, 4) : bits;
@@ -144,7 +145,7 @@ static bool has_room(size_t n_columns, struct fault *fault) {
     return !fault->is_set;
 }
 
-/* One type, or several that are packed. */
+/* Append the column types in one field of a dataset: a single varint, or several that are packed. */
 static void read_types(struct sf_text rest, struct columns *columns, struct fault *fault) {
     while (rest.bytes > 0 && has_room(columns->n_types, fault)) {
         uint64_t number;
@@ -200,7 +201,7 @@ static void write_row(struct json_writer *out, struct sf_text row, const struct 
     writer_add(out, "}");
 }
 
-/* Not inline: the columns are large. */
+/* Not inline: `columns` would enlarge the stack frame for every other value. */
 __attribute__((noinline)) static void write_dataset(struct json_writer *out, struct sf_text dataset, bool is_command) {
     static const struct pb_schema schema = {{[DATASET_ROWS] = PB_BYTES}};
     struct columns columns;

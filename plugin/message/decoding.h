@@ -19,14 +19,14 @@
 
 #include <jansson.h>
 
-/* Counts the changes of "formats". 0: there have never been any, and nothing is decoded. */
+/* Counts the changes of "formats" in the config_file. 0: no format was ever set, and nothing is decoded. */
 extern uint64_t decoding_version __attribute__((visibility("hidden")));
 
-/* How a bound message is decoded. */
+/* What decoding_bind notes about a message, to decode it when a filter needs a field. */
 struct decoding {
     struct format_input input;
     bool has_format;
-    bool is_arriving; /* WRITE comes before MESSAGE_IN */
+    bool is_arriving; /* the check is WRITE, so MESSAGE_IN has not noted an arrival yet */
     uint64_t arrival; /* its number; 0: none was noted */
     uint64_t version;
 };
@@ -34,21 +34,21 @@ struct decoding {
 void decoding_init(size_t max_payload_bytes, size_t max_birth_bytes);
 void decoding_deinit(void);
 
-/* For counters, and for messages that are only tried. */
+/* The plugin's formats, with their births and counters. */
 struct formats *decoding_formats(void);
 
 /* `topics` must live until the next call. Births are kept. */
 void decoding_set_topics(const struct format_topics *topics);
 
-/* false: the next two functions would do nothing. This is faster than calling them. */
+/* A quick test before decoding_announce and decoding_message_in. false: they would do nothing for this topic. */
 static inline bool decoding_may_apply(const char *topic) {
     return decoding_version != 0 && formats_may_cover(topic);
 }
 
-/* A client has sent a message that may not be accepted. */
+/* Call this for a message that may yet be denied. If it is a birth, its publisher is noted (births_announce). */
 void decoding_announce(const struct mosquitto *client, const char *topic, const void *payload, size_t bytes);
 
-/* MESSAGE_IN, when the message is accepted. */
+/* Call this in MESSAGE_IN for an accepted message. It learns a birth, or notes which birth the message belongs to. */
 void decoding_message_in(const struct mosquitto_evt_message *message);
 
 /* The broker has copied the payload at `from` to `to`. The copy keeps its birth. */
@@ -61,10 +61,10 @@ void decoding_forget_copy(const void *payload);
 /* The JSON of a message that depends on a birth, to save with it. New. NULL: there is none, or out of memory. */
 json_t *decoding_save(const char *topic, struct sf_text payload) __attribute__((warn_unused_result));
 
-/* A saved message was read. `saved` is from decoding_save, or NULL; a reference is kept. */
+/* Let a message from the state file decode to `saved`, which is from decoding_save, or NULL. A reference is kept. */
 void decoding_restore(const char *topic, struct sf_text payload, json_t *saved);
 
-/* Log lost births. The first call warns of a dangerous plugin. */
+/* Log lost births. The first call warns if mosquitto_sparkplug_aware.so is loaded, which can crash the broker. */
 void decoding_tick(time_t now_s);
 
 /* The slow part of decoding_bind. */
@@ -81,7 +81,8 @@ static inline void decoding_bind(struct decoding *decoding, struct sf_message *m
     }
 }
 
-/* Whether `check`, which has the payload of the message that was bound on `topic`, also has its meaning. */
+/* Whether `check` decodes to the same JSON as the message that decoding_bind saw on `topic`. The caller has found their
+ * payloads equal. */
 bool decoding_is_same(const struct decoding *decoding, struct sf_text topic,
                       const struct mosquitto_evt_acl_check *check);
 
