@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * A deferral is one subscription's hold on a deferred message, with the time at which it is due.
- * A record has one for each shape (`partial`), mirrored or not. All are due with the first. */
+ * A record has a list of them. With `partial` there is one for each shape (set of field names), and mirrored messages
+ * have their own. The whole list is due at the time of its first deferral. */
 #ifndef THROTTLE_DEFERRAL_H
 #define THROTTLE_DEFERRAL_H
 
@@ -12,13 +13,13 @@
 struct deferral {
     struct deferral *newer;
     uint64_t due_ms;
-    uint64_t fields; /* for its ticket */
+    uint64_t fields; /* for throttle_ticket.fields, when the message is due */
     void *message;   /* the host's deferred message */
     size_t bytes;    /* as charged to the budgets */
     uint64_t order;  /* of those that are due at the same time, the smallest comes first */
     bool is_losable, is_retained, is_mirrored, is_replay; /* as in struct throttle_message */
     bool was_restored;                                    /* its time began before a restart */
-    uint64_t words[]; /* of the message, as in struct record; or a struct peer */
+    uint64_t words[]; /* the message's values (struct sample), or a struct peer */
 };
 
 #endif

@@ -6,7 +6,8 @@
 
 #include "throttle/state.h"
 
-/* Decide about a message that satisfies the expression. `sample` has its key. `is_readable`: for get:. */
+/* Decide about a message that satisfies the expression. The caller sets sample->key. `is_readable` is false if get:
+ * cannot read the payload. */
 enum throttle_answer pace_take(struct throttle *throttle, struct throttle_message *message,
                                struct sample *sample, bool is_readable, uint64_t now_ms);
 

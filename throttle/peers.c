@@ -3,7 +3,7 @@
 
 /* ---- links ------------------------------------------------------------------------------------------------------- */
 
-/* Either may be NULL. */
+/* Link two peers in this order. Either may be NULL. */
 static void join(struct deferral *first, struct deferral *second) {
     if (first != NULL) {
         peer_of(first)->next = second;
@@ -74,7 +74,7 @@ void **throttle_replace(struct throttle_host *host, const struct throttle_messag
         deferral->order <= peers->forgotten || !is_alike(deferral, message)) {
         return NULL;
     }
-    if (peer->next != NULL) { /* load it while the host moves on to its next subscriber */
+    if (peer->next != NULL) { /* prefetch the next peer while the host moves on to its subscriber */
         __builtin_prefetch(&peer->next->message);
         __builtin_prefetch(&peer_of(peer->next)->filter);
     }

@@ -20,7 +20,7 @@
 /* Stored in deferral.words, which is unused because throttles with peers compare no values. */
 struct peer {
     struct deferral *next;
-    const void *subscriber; /* NULL: only throttle_take may replace it */
+    const void *subscriber; /* NULL: only throttle_take may replace the message */
     const struct sf_filter *filter;
     struct deferral *prev;
 };

@@ -7,7 +7,8 @@
 #include <math.h>
 #include <stdio.h>
 
-enum { MAX_NAMED = 3, FIELD_BYTES = 180 }; /* fields of `changed` in one reason; the text of each */
+/* A reason names at most MAX_NAMED fields of `changed`, with at most FIELD_BYTES of text for each. */
+enum { MAX_NAMED = 3, FIELD_BYTES = 180 };
 _Static_assert((FIELD_BYTES + sizeof "; ") * MAX_NAMED + sizeof "and so on" <=
                    THROTTLE_REASON_BYTES,
                "a reason is never cut");

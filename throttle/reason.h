@@ -13,7 +13,7 @@ enum { THROTTLE_REASON_BYTES = 600 };
 void throttle_write_reason(const struct throttle *throttle, struct throttle_message *message,
                            enum throttle_answer answer, char reason[THROTTLE_REASON_BYTES]);
 
-/* Why throttle_take frees a deferred message when it gets the message `newer`. Static. */
+/* Why throttle_take frees a deferred message when it gets the message `newer`. Returns a static string. */
 const char *throttle_reason_to_replace(const struct throttle *throttle,
                                        const struct throttle_message *newer, enum sf_truth truth);
 

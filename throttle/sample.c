@@ -36,7 +36,8 @@ static uint64_t hash_value(const struct throttle_host *host, struct throttle_mes
     return result;
 }
 
-/* A value as a word. Most are short, and need no hash: the last byte says how long they are. */
+/* Encode a value in 64 bits. Up to seven bytes are stored as they are, and the last byte encodes their length, or null.
+ * Longer values are hashed. */
 static uint64_t word_of(const struct throttle_host *host, struct throttle_message *message,
                         bool is_null, struct sf_text text) {
     char bytes[sizeof(uint64_t)] = {0};
@@ -59,7 +60,8 @@ static uint64_t hash_payload(const struct throttle_host *host, struct throttle_m
 
 /* ---- topics ---------------------------------------------------------------------------------------------------- */
 
-/* Whether two topics may share a key. Access control may hide one of them (docs/guarantees.md, promise 5). */
+/* Whether per: may give two topics the same key. That can be switched off, because access control may hide one of the
+ * topics from the subscriber (docs/guarantees.md, promise 5). */
 static bool may_join_topics(const struct sf_delivery *delivery, const struct throttle_host *host) {
     return !delivery->is_per_topic && host->per_topic == PER_TOPIC_OFF;
 }
@@ -82,7 +84,8 @@ enum format_role sample_role(const struct sf_delivery *delivery, const struct th
     return formats_role(host->formats, message->topic, data_topic);
 }
 
-/* The result for a birth or death depends on the options, so it is not kept. Not inline: the buffer is large. */
+/* Hash the topic when Sparkplug is configured. The hash for a birth or death depends on the subscription's
+ * options, so it is not cached in the message. Not inline: the buffer is large. */
 __attribute__((noinline)) static uint64_t
 hash_topic_with_formats(const struct sf_delivery *delivery, const struct throttle_host *host,
                         struct throttle_message *message) {
@@ -125,7 +128,7 @@ bool sample_key(const struct sf_delivery *delivery, const struct throttle_host *
             key = hash_value(host, message, ~(key + i), text); /* i tells the fields apart */
         }
     }
-    /* without one of the fields, other topics may mean something else */
+    /* Add the topic to the key, unless the message has all per: fields and topics may share a key. */
     *key_out = is_whole ? key : key ^ sample_topic(delivery, host, message);
     return true;
 }
@@ -211,7 +214,7 @@ static bool is_empty_container(struct sf_text text) {
            sf_text_trim((struct sf_text){text.data + 1, text.bytes - 2}).bytes == 0;
 }
 
-/* An empty text, list or object, false in any letter case, 0 and null say nothing. */
+/* Whether a value triggers unless:. An empty text, list or object, false in any letter case, 0 and null do not. */
 static bool says_something(enum sf_content content, struct sf_text text) {
     double number;
     bool is_there = content == SF_CONTENT_TEXT || content == SF_CONTENT_NUMBER;
@@ -247,7 +250,7 @@ static void add_to_hash(void *user, const char *text, size_t bytes) {
         hash_value(hasher->host, hasher->message, hasher->hash, (struct sf_text){text, bytes});
 }
 
-/* `changed` without fields compares what is delivered: with get: that is not the whole payload. */
+/* Hash the payload for a `changed` without fields. With get:, hash only what the subscriber would receive. */
 static void read_payload(const struct sf_filter *filter, const struct throttle_host *host,
                          struct throttle_message *message, struct sample *sample) {
     struct hasher hasher = {.host = host, .message = message};
@@ -267,7 +270,7 @@ static bool needs_digests(const struct sf_delivery *delivery) {
     return delivery->starts[SF_LIST_EXCEPT] < delivery->starts[SF_LIST_PARTIAL + 1];
 }
 
-/* The digest of all values but those of the lists from except: to `last`. */
+/* A hash of the payload's values, without the fields of except:, and of only: too if `last` is SF_LIST_ONLY. */
 static uint64_t digest_without(const struct sf_delivery *delivery, const struct throttle_host *host,
                                struct throttle_message *message, enum sf_option_list last) {
     const uint32_t *ignored = delivery->slots + delivery->starts[SF_LIST_EXCEPT];
@@ -295,8 +298,9 @@ static uint64_t shape_of(const struct throttle_host *host, struct throttle_messa
     return *shape;
 }
 
-/* Fields for a ticket: 31 bits of a hash, and the same bits inverted. Messages with such fields all stay in order, and
- * only one with the same hash makes another obsolete. */
+/* Turn the hash of a set of field names into throttle_ticket.fields: 31 of its bits, and the same bits inverted. So no
+ * result contains all bits of a different one, and only a message of the same shape makes another obsolete. All results
+ * have FIELDS_REST, which keeps their messages in order. */
 static uint64_t fields_of_shape(uint64_t shape) {
     const uint64_t mask = INT32_MAX;
     return FIELDS_REST | (~shape & mask) << 31 | (shape & mask);
@@ -313,7 +317,8 @@ static bool read_digests(const struct sf_delivery *delivery, const struct thrott
     if (sf_delivery_n(delivery, SF_LIST_EXCEPT) > 0 && has_fields) {
         sample->words[0] = digest_without(delivery, host, message, SF_LIST_EXCEPT);
     }
-    if (sf_delivery_n(delivery, SF_LIST_ONLY) > 0) { /* a field of except: is no event either */
+    if (sf_delivery_n(delivery, SF_LIST_ONLY) > 0) {
+        /* a change in a field of except: or only: is not an event */
         sample->words[sample_n_words(delivery) - 1] =
             has_fields ? digest_without(delivery, host, message, SF_LIST_ONLY)
                        : hash_payload(host, message);
@@ -328,7 +333,8 @@ static bool read_digests(const struct sf_delivery *delivery, const struct thrott
 
 /* ---- the whole sample -------------------------------------------------------------------------------------------- */
 
-/* A bit for each of `n` values that is there. If there are not enough bits, the set of these values is like a shape. */
+/* throttle_ticket.fields for `n` values: one bit for each that the message has. With more than 63, a hash of which ones
+ * it has is used instead (fields_of_shape). */
 static uint64_t fields_of(const struct sf_delivery *delivery, const struct throttle_host *host,
                           const uint64_t *words, size_t n) {
     if (n > 63) {
@@ -400,12 +406,12 @@ void sample_unreadable(const struct sf_delivery *delivery, const struct throttle
 
 /* ---- comparing --------------------------------------------------------------------------------------------------- */
 
-/* How wrong the difference of two doubles can be. 12345678.1 and 12345678.2 must differ by 0.1. */
+/* A bound for the rounding error of a - b. It lets 12345678.1 and 12345678.2 count as differing by 0.1. */
 static double rounding(double a, double b) {
     return (fabs(a) + fabs(b)) * DBL_EPSILON;
 }
 
-/* Whether two words that are not equal differ by enough. */
+/* Whether two unequal words differ by as much as by: demands. If one is not a number, they always do. */
 static bool differs_by(const struct sf_delivery *delivery, uint64_t word, uint64_t old_word) {
     double number = sample_number(word);
     double old = sample_number(old_word);

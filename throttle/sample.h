@@ -10,21 +10,23 @@
 
 enum { MAX_WORDS = 2 * SF_MAX_OPTION_FIELDS + 1, WORD_MISSING = 0 };
 
-/* The bit in throttle_ticket.fields for all of a message that has no bit of its own. */
+/* The bit in throttle_ticket.fields that stands for the rest of a message, apart from its compared fields. */
 #define FIELDS_REST (UINT64_C(1) << 63)
 
-/* Each value is one word. First come those of `changed`; without fields it has one, for the whole payload. Then come
- * those whose change is an event: the fields of unless:changed, and one for all that only: does not name. */
+/* The compared values of a message, each encoded or hashed as a *word* of 64 bits. First come the fields of `changed`,
+ * or one word for the whole payload if it names none. Then come the values whose change is delivered at once: the
+ * fields of unless:changed, and one word for all fields that only: does not name. */
 struct sample {
     uint64_t key;
-    uint64_t fields; /* for its ticket; with `partial` they are equal for messages of one shape */
-    bool is_event;   /* whatever was delivered before */
+    /* throttle_ticket.fields; with `partial`, equal for messages with the same field names */
+    uint64_t fields;
+    bool is_event; /* deliver the message at once, whatever was delivered before */
     uint64_t words[MAX_WORDS];
 };
 
 enum { N_CACHED = 16 };
 
-/* What subscriptions have calculated from one message, for the next ones. */
+/* Results for the current message. The first subscription that needs one calculates it, and later ones reuse it. */
 struct sample_cache {
     const struct sf_filter *filter; /* whose values are in `last`; NULL: nobody's */
     uint64_t shape;                 /* sf_digest_shape; 0: not needed yet */
@@ -56,7 +58,7 @@ static inline struct sample_cache *sample_cache_clear(struct sample_cache *cache
     return cache;
 }
 
-/* The number of values of `changed`, and of all. */
+/* How many words of a sample belong to `changed`, and how many it has in all. */
 size_t sample_n_changed(const struct sf_delivery *delivery);
 size_t sample_n_words(const struct sf_delivery *delivery);
 
@@ -80,7 +82,7 @@ static inline uint64_t sample_topic(const struct sf_delivery *delivery,
 bool sample_key(const struct sf_delivery *delivery, const struct throttle_host *host,
                 struct throttle_message *message, uint64_t *key_out);
 
-/* A key for a message without one. Only an equal message has the same. */
+/* A substitute key for a message whose per: fields cannot be read. It is a hash of topic and payload. */
 uint64_t sample_own_key(const struct sf_delivery *delivery, const struct throttle_host *host,
                         struct throttle_message *message);
 
@@ -88,7 +90,8 @@ uint64_t sample_own_key(const struct sf_delivery *delivery, const struct throttl
 bool sample_values(const struct sf_filter *filter, const struct throttle_host *host,
                    struct throttle_message *message, struct sample *sample_out);
 
-/* Make the sample of a message that cannot be read. It keeps its key, and has a shape of its own. */
+/* Make the sample of an unreadable message: all values are missing, and the key stays. With `partial`, only an equal
+ * payload has the same `fields`. */
 void sample_unreadable(const struct sf_delivery *delivery, const struct throttle_host *host,
                        struct throttle_message *message, struct sample *sample_out);
 
@@ -106,7 +109,7 @@ static inline bool sample_differs(const uint64_t *words, const uint64_t *old_wor
 bool sample_has_changed(const struct sf_delivery *delivery, const uint64_t *words,
                         const uint64_t *old_words);
 
-/* The number in a word of `changed` with by:. NaN: it has another value. */
+/* The number in a word of `changed` with by:. NaN: the field is missing, or is not a number. */
 double sample_number(uint64_t word);
 
 /* Update the remembered values of the comparisons of `becomes` with what the message says. */

@@ -25,7 +25,8 @@ static ssize_t read_all(int fd, char *text) {
     return -1;
 }
 
-/* Windows programs may write a byte order mark, or UTF-16, where the first character has a byte 0. */
+/* Whether the text is UTF-16, as Windows programs may write: it starts with that byte order mark, or its first
+ * character has a zero byte. */
 static bool is_utf16(const char *text, size_t bytes) {
     return bytes >= 2 &&
            (memcmp(text, "\xFF\xFE", 2) == 0 || memcmp(text, "\xFE\xFF", 2) == 0 || text[0] == '\0' || text[1] == '\0');

@@ -10,8 +10,8 @@
 #include <stddef.h>
 #include <string.h>
 
-/* Has no text when zeroed. The functions below return false if memory runs out, and leave the buffer unchanged unless
- * they say otherwise. */
+/* A zeroed buffer is valid, and has no text. The functions below return false if memory runs out, and leave the buffer
+ * unchanged unless they say otherwise. */
 struct text_buffer {
     char *text; /* NUL-terminated; NULL: it has no memory yet */
     size_t capacity;

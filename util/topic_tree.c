@@ -161,7 +161,7 @@ void topic_tree_free(struct topic_tree *tree) {
 
 struct search {
     const struct topic_tree *tree;
-    bool expands_wildcards; /* those of the text that is searched for */
+    bool expands_wildcards; /* + and # in the searched text match any level */
     topic_visit_fn *visit;
     void *user;
 };

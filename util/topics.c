@@ -66,7 +66,8 @@ bool topic_is_filter(const char *text) {
 
 /* ---- characters that were not meant ---- */
 
-/* Control and format characters. Those that change others, as in emojis or Persian, are part of what people see. */
+/* Whether a character is an invisible control or format character. Joiners and others that change how their neighbours
+ * look, as in emojis or Persian, count as visible. */
 static bool is_unseen(uint32_t code) {
     static const struct {
         uint32_t first;

@@ -13,11 +13,12 @@ bool topic_filters_overlap(const char *a, const char *b);
 /* Whether every topic that matches `inner` also matches `outer`. Both are topic filters. */
 bool topic_filter_is_within(const char *inner, const char *outer);
 
-/* Whether wildcards stand alone in their levels, and # in the last one. Share groups are not for rules. */
+/* Whether `text` is a valid topic filter: 1 to 65,535 bytes, with wildcards alone in their levels, and # only in the
+ * last. $share/… is refused, because rules cannot name share groups. */
 bool topic_is_filter(const char *text);
 
-/* Copy a topic filter as it was meant: without blanks at its ends, and without characters that nobody can see. People copy them
- * from web pages, and no message has such a topic. New, for free(); NULL: out of memory. */
+/* Copy a topic filter without blanks at its ends, and without invisible characters. People paste those from web pages,
+ * and the filter then matches no message. New, for free(); NULL: out of memory. */
 char *topic_clean(const char *text) __attribute__((warn_unused_result));
 
 #endif
