@@ -10,7 +10,8 @@
 
 #include <assert.h>
 
-/* How many running callbacks may have come in the middle of a delivery. Weak: all files share one. */
+/* The number of running callbacks that the broker may have called in the middle of a delivery. The symbol is weak, so
+ * that all files share one counter. */
 __attribute__((weak)) unsigned invariant_deliveries;
 
 #define INVARIANT(condition) assert(condition)
@@ -25,8 +26,8 @@ __attribute__((weak)) unsigned invariant_deliveries;
 
 #endif
 
-/* During a delivery the broker walks its subscriptions. Nothing that it may come to can be removed, and nothing logged
- * (docs/broker.md, F15). */
+/* Marks code that removes subscriptions or logs. Neither is safe during a delivery, while the broker walks its
+ * subscriptions (docs/broker.md, F15). */
 #define NOT_DURING_DELIVERY() INVARIANT(invariant_deliveries == 0)
 
 #endif

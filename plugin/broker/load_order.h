@@ -11,7 +11,8 @@
 
 #include <stdbool.h>
 
-/* `is_loaded`: it already is. MOSQ_ERR_SUCCESS; otherwise `error` says why not, and what to do. */
+/* Returns MOSQ_ERR_SUCCESS if the plugin can be loaded. Otherwise `error` says why not, and what to do. `is_loaded`:
+ * this broker has loaded the plugin before. */
 int load_order_check(bool is_loaded, char error[SETTINGS_ERROR_BYTES]) __attribute__((warn_unused_result));
 
 /* Whether another plugin is loaded. If so, writes its file to `path`, ready for the log. */

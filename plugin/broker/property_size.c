@@ -9,7 +9,8 @@ static size_t measure_and_free(char *text) {
     return bytes;
 }
 
-/* A broker that was built with make only hands out copies. */
+/* The bytes of a property's strings or binary data, measured on copies. A broker that was built with make exports no
+ * function that gives the length. */
 static size_t measure_copy(const mosquitto_property *property) {
     int id = mosquitto_property_identifier(property);
     char *name = NULL, *value = NULL;

@@ -3,12 +3,14 @@
 
 #include "plugin/broker/log.h"
 
-/* The broker's log names the session if it drops a message. No client can have a control character in its identifier. */
+/* The identifier of the hidden session. It explains itself, because the broker logs it when the queue is full. The
+ * control character keeps real clients from using it. */
 static const char id[] = "\x01" PLUGIN_NAME " (a test of the queue limits; no client is affected)";
 
 enum { MAX_BYTES = 1 << 27 }; /* the largest power of two that a payload can have */
 
-/* How many of `n` messages the empty queue accepts. The message only claims its size: the broker never reads it. */
+/* How many of `n` messages the empty queue accepts. Each claims a payload of `bytes` but has none: the broker never
+ * reads it. */
 static uint64_t fill(uint64_t n, uint32_t bytes) {
     struct mosquitto_base_msg message = {.store_id = PLUGIN_STORE_ID, .payloadlen = bytes, .qos = 1};
     struct mosquitto_client_msg copy = {
@@ -27,7 +29,7 @@ static uint64_t fill(uint64_t n, uint32_t bytes) {
         n_accepted++;
     }
     (void)mosquitto_persist_client_msg_clear(&copy);
-    (void)mosquitto_persist_base_msg_delete(PLUGIN_STORE_ID); /* if no queue has had it */
+    (void)mosquitto_persist_base_msg_delete(PLUGIN_STORE_ID); /* needed only if the queue accepted no copy */
     return n_accepted;
 }
 

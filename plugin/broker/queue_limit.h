@@ -14,8 +14,8 @@ struct queue_size {
     uint64_t bytes; /* of payloads */
 };
 
-/* A lower bound for both limits, with at most `max_messages`. Zeros: they cannot be measured. If the broker reaches a limit,
- * it logs a line, so do not call this during a delivery. */
+/* Measure a lower bound for both limits, trying at most `max_messages` messages. Returns zeros if they cannot be
+ * measured. The broker logs a line when the queue is full, so do not call this during a delivery. */
 struct queue_size queue_limit_measure(uint64_t max_messages);
 
 /* Whether the broker accepts another message for a queue of this size. */

@@ -28,7 +28,8 @@ bool quirk_add_hidden_session(const char *id, const char *username) {
     return mosquitto_persist_client_add(&client) == MOSQ_ERR_SUCCESS;
 }
 
-/* The broker adds `next` to `now` and sends no TICK before the wall clock has reached the sum. So `now` is long ago. */
+/* The broker sends no TICK before the wall clock has reached now + next. With `now` set to 0 that time has always
+ * passed, even if the clock is set back. */
 void quirk_request_tick(struct mosquitto_evt_tick *tick, int ms) {
     tick->now_s = 0;
     tick->now_ns = 0;
@@ -38,8 +39,8 @@ void quirk_request_tick(struct mosquitto_evt_tick *tick, int ms) {
     }
 }
 
-/* Libraries open their epoll instances with close-on-exec; the broker does not. An instance is recognized by removing a file
- * that it does not have: that changes nothing, and fails with ENOENT. */
+/* Look for the only epoll instance without close-on-exec: libraries set that flag, the broker does not. To recognize an
+ * instance, try to remove a new file from it. That changes nothing, and only epoll answers ENOENT. */
 int quirk_find_epoll(void) {
     int found = -1, n_found = 0;
     int new_file = eventfd(0, EFD_CLOEXEC);
@@ -66,7 +67,7 @@ static int ignore_event(int event, void *event_data, void *user) {
     return MOSQ_ERR_SUCCESS;
 }
 
-/* Close all files, and allow no new ones. */
+/* Keep the child process from logging: close all its files, and allow no new ones. */
 static void be_silent(void) {
     const struct rlimit none = {0};
     (void)setrlimit(RLIMIT_NOFILE, &none);
@@ -75,9 +76,9 @@ static void be_silent(void) {
     }
 }
 
-/* No function, event or file says so: the broker only refuses callbacks for persistence then, but it
- * also logs an error, whose cause people would look for. So a child process asks, whose log nobody sees. The broker has no other
- * threads yet, and no clients. */
+/* The only sign of `persistence true` is that the broker refuses callbacks for persistence events. It also logs an
+ * error then, which would worry the operator. So a child process that cannot log tries to register one. fork is safe
+ * here: the broker has no other threads yet, and no clients. */
 bool quirk_has_builtin_persistence(mosquitto_plugin_id_t *id) {
     pid_t child = fork();
     if (child == 0) {
@@ -100,7 +101,7 @@ struct quirk_property quirk_property = {
     .value_bytes = mosquitto_property_string_value_length,
 };
 
-/* How a mosquitto_property begins. */
+/* The first members of the broker's private struct mosquitto_property. */
 struct property_layout {
     const void *next;
     struct property_string {
@@ -141,7 +142,8 @@ static uint16_t read_value_bytes(const mosquitto_property *property) {
     return value_of(property).bytes;
 }
 
-/* No pointer is followed before the identifier and both lengths were found in their places. */
+/* Whether a test property reads correctly through struct property_layout. The identifier and both lengths are checked
+ * first, so that no wrong pointer is followed. */
 static bool has_known_layout(void) {
     static const char name[] = "layout", value[] = "of a property";
     mosquitto_property *test = NULL;

@@ -22,9 +22,9 @@
 
 struct self_check {
     const char *failure; /* the check that failed, a static string; NULL: none has */
-    bool has_passed;     /* and nothing has failed since */
-    unsigned n_tries;    /* another plugin can spoil one by disconnecting all clients */
-    unsigned n_sessions; /* that have subscribed in this try */
+    bool has_passed;     /* the check has passed, and nothing has failed since */
+    unsigned n_tries;    /* the check is tried again if another plugin disconnects all clients during it */
+    unsigned n_sessions; /* hidden sessions that have subscribed in this try */
     unsigned n_reads;
     bool is_topic_changed;
     unsigned n_retained_reads;
@@ -35,13 +35,14 @@ static inline bool self_check_is_topic(const char *topic) {
     return strncmp(topic, SELF_CHECK_TOPICS, sizeof SELF_CHECK_TOPICS - 1) == 0;
 }
 
-/* READ on such a topic. Returns the answer, which is never yes. */
+/* Answer READ for a topic that self_check_is_topic accepts. The answer never allows the delivery. */
 int self_check_read(struct self_check *self_check, const struct mosquitto_evt_acl_check *check);
 
 /* Call this at each TICK. `self_check` begins zeroed. */
 void self_check_tick(struct self_check *self_check, const struct mosquitto_evt_tick *tick);
 
-/* Another module has seen the broker behave differently. The first `failure` (static) is logged. */
+/* Report that the broker does not behave as expected; new filters are then refused. `failure` must be a static string.
+ * Only the first one is logged. */
 void self_check_fail(struct self_check *self_check, const char *failure);
 
 #endif

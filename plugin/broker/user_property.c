@@ -46,7 +46,7 @@ int user_property_add(struct mosquitto_evt_message *message, const struct user_p
         }
     }
     if (rc != MOSQ_ERR_SUCCESS && is_first) {
-        mosquitto_property_free_all(&message->properties); /* the broker only frees the list that it had */
+        mosquitto_property_free_all(&message->properties); /* the broker would not free a list that we began */
     }
     return rc;
 }

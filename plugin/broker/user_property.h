@@ -16,8 +16,8 @@ struct user_property {
     const char *value; /* NULL: the message does not get this one */
 };
 
-/* The first User Property of `list` that has one of the names; NULL: none has. If memory runs out, any one counts, so that none
- * gets through. */
+/* The first User Property of `list` that has one of the names, or NULL. A property that cannot be read for lack of
+ * memory counts as a match, so that a forged one never gets through. */
 const mosquitto_property *user_property_find(const mosquitto_property *list, const char *const *names, size_t n);
 
 /* For MESSAGE_IN: add `n` User Properties to the message. MOSQ_ERR_SUCCESS, or MOSQ_ERR_NOMEM, which the callback must return:

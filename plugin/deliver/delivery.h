@@ -5,7 +5,7 @@
  *
  * If that is in doubt, all filters that the client has for the topic are asked, and one that is satisfied is enough. If
  * none is, but the client also has subscriptions without a filter, the copy may be for one of them and is delivered too.
- * So a doubt loses no message.
+ * No message is lost that way.
  */
 #ifndef PLUGIN_DELIVERY_H
 #define PLUGIN_DELIVERY_H
@@ -28,15 +28,15 @@ struct delivery_counts {
     uint64_t unknown;   /* held back because a value was missing or could not be converted */
     uint64_t undecided; /* held back because memory ran out */
     uint64_t too_long;  /* messages with a payload of more than max_payload_bytes, which filters did not read */
-    uint64_t retained_held_back; /* unread, beyond max_retained_bytes */
+    uint64_t retained_held_back; /* retained messages held back unread, because of max_retained_bytes */
 
     /* Bytes are added once for each message, not for each copy. Read them with delivery_dropped_bytes. */
     uint64_t dropped_before; /* `dropped` when the last message began */
-    uint64_t bytes_before;
-    uint32_t payload_bytes; /* of that message */
+    uint64_t bytes_before;   /* delivery_dropped_bytes at that time */
+    uint32_t payload_bytes;  /* of that message */
 };
 
-/* The payloads of all copies that were held back. */
+/* The total payload bytes of all copies that were held back. */
 static inline uint64_t delivery_dropped_bytes(const struct delivery_counts *counts) {
     return counts->bytes_before + (counts->dropped - counts->dropped_before) * counts->payload_bytes;
 }
@@ -45,15 +45,15 @@ static inline uint64_t delivery_dropped_bytes(const struct delivery_counts *coun
 enum replay {
     REPLAY_NONE,
     REPLAY_ALL,
-    REPLAY_FILTERED, /* those that match */
-    REPLAY_TO_NODE,  /* those, and what another node of the cluster cannot get elsewhere */
+    REPLAY_FILTERED, /* those that satisfy the filter */
+    REPLAY_TO_NODE,  /* the same, and those that a cluster node cannot get elsewhere (cluster_must_replay) */
 };
 
-/* What guards compare (host.h). It is read once for each message. */
+/* The value of one field of a message, as guards compare it (host.h). It is read once for each message. */
 struct message_key {
-    uint64_t message;   /* its number */
-    uint64_t falsifies; /* the same if filters are false whose guards exclude the key; 0: they are not */
-    bool is_unknown;    /* they are unknown */
+    uint64_t message;   /* the number of the message that `key` was read from */
+    uint64_t falsifies; /* equals `message` if a filter is false when its guard excludes `key`; otherwise 0 */
+    bool is_unknown;    /* such a filter is unknown instead, as when the field is missing */
     struct sf_key key;
 };
 
@@ -66,14 +66,14 @@ struct delivery {
     struct scheduler scheduler;
     const struct subscription *allowed_by; /* whose filter let this copy through; READ sets it to NULL afterwards */
 
-    /* These hold for one message. They name it by its number (tracker.h), so the next message ends them. */
+    /* Caches for one message. Each entry has the message's number (tracker.h), so it is stale for the next one. */
     uint64_t *answers; /* by filter id: number of the message << ANSWER_BITS | what evaluate returned */
     size_t n_answers;
     struct message_key *keys; /* by key id */
     size_t n_keys;
     uint64_t lacks_key; /* the number of the last message with a key that is_unknown */
 
-    enum replay replay; /* for tracker.replay */
+    enum replay replay; /* which retained messages the new subscription, tracker.replay, gets */
     struct retained_budget retained_budget;
     struct slips *slips;           /* not used before a subscription is `watched` */
     struct projection *projection; /* not used before a subscription has get: */
@@ -100,7 +100,8 @@ bool delivery_decide(struct delivery *delivery, struct fan_out *now, const struc
                      struct subscription *member);
 bool delivery_find(struct delivery *delivery, const struct mosquitto_evt_acl_check *check, bool is_allowed);
 
-/* The Bloom filter of a list is outside the array of recipients. Fetch a later one now: it probably has the same key. */
+/* Prefetch the Bloom filter of a later recipient's guard: Bloom filters lie outside the array of recipients. That guard
+ * probably compares the same key. */
 static inline void prefetch_list(const struct fan_out *now, const struct sf_key *key) {
     enum { AHEAD = 8 };
     if (now->next->guard.n_words != 0 && now->end - now->next > AHEAD && now->next[AHEAD].guard.n_words != 0) {

@@ -30,7 +30,7 @@ void projection_deinit(struct projection *projection) {
 
 /* ---- which get: applies ---- */
 
-/* The order of characters in which two topic filters for the same topic differ: the more specific one comes first. */
+/* Ranks the first character in which two topic filters for the same topic differ. A lower rank is more specific. */
 static int rank(char c) {
     return c == '#' ? 3 : c == '+' ? 2 : c == '\0' ? 0 : 1;
 }
@@ -47,7 +47,7 @@ static bool is_more_specific(const struct subscription *one, const struct subscr
 
 struct choice {
     const char *topic;
-    bool has_own_filter;             /* the client has written one for this topic */
+    bool has_own_filter;             /* the client has written a filter for this topic */
     struct subscription *own;        /* the most specific of these with get: */
     struct subscription *by_default; /* the same among default filters */
 };
@@ -85,7 +85,7 @@ static struct session *session_of(const struct projection *projection, const str
 
 /* ---- the value ---- */
 
-/* Bind a message that is not the one that was read last. false: out of memory. */
+/* Prepare a new message for get:, and keep a copy of its content to recognize it later. false: out of memory. */
 static bool bind_new(struct projection *projection, const struct mosquitto_evt_acl_check *check) {
     projection->filter = NULL;
     projection->content.is_kept = false;
@@ -93,7 +93,7 @@ static bool bind_new(struct projection *projection, const struct mosquitto_evt_a
         return false;
     }
     projection->generation = sf_schema_generation(projection->schema);
-    /* of a longer payload, content would only compare the length */
+    /* Keep no content for a longer payload: only its length would be compared, which could confuse two messages. */
     if (check->payloadlen <= projection->max_payload_bytes) {
         content_keep(&projection->content, check, projection->schema, projection->max_payload_bytes);
     }
@@ -108,7 +108,8 @@ static bool is_bound(const struct projection *projection, const struct mosquitto
 /* Make the payload that `filter` delivers for the bound message, in projection->text. */
 static enum sf_content make(struct projection *projection, const struct sf_filter *filter,
                             const struct mosquitto_evt_acl_check *check) {
-    message_set_payload(&projection->message, check); /* if it was not read yet: that of an equal message may be gone */
+    /* Use this copy's payload: that of an earlier, equal message may have been freed. */
+    message_set_payload(&projection->message, check);
     if (projection->filter != filter || projection->changes != projection->subscriptions->changes) {
         projection->text.used = 0;
         projection->text.failed = false;
@@ -139,7 +140,7 @@ bool projection_may_read(struct projection *projection, const struct mosquitto_e
     bool is_only_one = subscription != NULL && subscription->has_value && session->n_values == 1;
     struct subscription *applying = is_only_one ? NULL : projection_find(session, check->topic);
     if (applying == NULL || applying == subscription) {
-        return true; /* its filter has looked for the value */
+        return true; /* no get: applies, or the subscription's own filter has already checked for the value */
     }
     bool has_value = projection_has_value(projection, applying->terms.filter, check);
     if (!applying->has_value_note) {
@@ -151,8 +152,8 @@ bool projection_may_read(struct projection *projection, const struct mosquitto_e
 
 /* ---- MESSAGE_OUT ---- */
 
-/* Whether it is one of the broker's own bridges, which can inherit the session of a client. Only they are connected and have no
- * address. */
+/* Whether the client is one of the broker's own bridges, which can inherit the session of a client. Of all connected
+ * clients, only bridges have no address. */
 static bool is_bridge(const struct mosquitto *client) {
     return mosquitto_client_address(client) == NULL;
 }
@@ -189,7 +190,8 @@ void projection_replace(struct projection *projection, struct mosquitto_evt_mess
         .retain = event->retain && event->payloadlen == 0, /* a deletion is not an empty Sparkplug death */
     };
     struct sf_text value;
-    /* Without a value, the copy was queued before the client asked for it. It cannot be dropped here (F10). */
+    /* A message without the value is sent unchanged. It was queued before the client asked for get:, and MESSAGE_OUT
+     * cannot drop it (F10). */
     if (applying == NULL || is_bridge(event->client) ||
         !find_value(projection, applying->terms.filter, &check, &value)) {
         return;

@@ -26,11 +26,11 @@ struct projection {
     const struct subscriptions *subscriptions;
     const struct sf_schema *schema;
     size_t max_payload_bytes;       /* of the schema */
-    struct message message;         /* the one that was read last: it is read once for all its readers … */
-    struct content content;         /* … and recognized by this */
-    uint64_t generation;            /* of the schema when it was read */
+    struct message message;         /* the last message read, parsed once for all its subscribers */
+    struct content content;         /* a copy of that message, to recognize it */
+    uint64_t generation;            /* of the schema when that message was read */
     uint64_t changes;               /* subscriptions->changes when `text` was made */
-    const struct sf_filter *filter; /* `text` is what it delivers; NULL: there is none */
+    const struct sf_filter *filter; /* the filter that `text` was made for; NULL: `text` is not valid */
     enum sf_content found;          /* as sf_write_payload says */
     struct json_text text;
     struct projection_cache cache;
@@ -45,13 +45,13 @@ bool projection_init(struct projection *projection, const struct subscriptions *
 /* Free everything. A zeroed struct is allowed. */
 void projection_deinit(struct projection *projection);
 
-/* Delivery options must hear of a deletion, whatever guards and get: say. */
+/* Whether the message deletes a retained one. Delivery options must see it, whatever guards and get: say. */
 static inline bool is_deletion(const struct mosquitto_evt_acl_check *check) {
     return check->retain && check->payloadlen == 0;
 }
 
-/* Whether the message has something that the option get: of `filter` delivers, or is a deletion, or cannot be read: then it is delivered as it
- * is. */
+/* false: the message lacks the value that the option get: of `filter` asks for. A deletion or an unreadable message
+ * gives true, and is delivered unchanged. */
 bool projection_has_value(struct projection *projection, const struct sf_filter *filter,
                           const struct mosquitto_evt_acl_check *check);
 

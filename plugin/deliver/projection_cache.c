@@ -10,7 +10,7 @@
 
 struct projected {
     struct projected *next;
-    uint64_t get; /* hash_get */
+    uint64_t get; /* identifies the get: option; see hash_get */
     struct sf_text topic;
     struct sf_text text;
     struct decoding decoding; /* only compared */

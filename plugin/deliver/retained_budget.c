@@ -10,12 +10,13 @@
 #include "plugin/message/decoding.h"
 
 enum {
-    FREE_BYTES = 8000,   /* of each message: to send it without a filter takes as long */
-    OPERATOR_BYTES = 16, /* an operator takes as long as reading these */
-    DECODING_BYTES = 10, /* so does decoding one byte */
+    FREE_BYTES = 8000,   /* not charged for each message: sending it unfiltered takes as long */
+    OPERATOR_BYTES = 16, /* an operator takes as long as reading this many bytes */
+    DECODING_BYTES = 10, /* decoding one byte, of Sparkplug for example, takes as long as reading this many */
 };
 
-/* A payload is read once, and each search goes through a text that can be all of it. */
+/* Estimate the work of `filter` on a message, in bytes. The payload is parsed once, and each search in the filter may
+ * scan all of the payload and the properties. */
 static uint64_t bytes_to_read(const struct retained_budget *budget, const struct sf_filter *filter,
                               const struct mosquitto_evt_acl_check *check) {
     bool reads_payload = check->payloadlen <= budget->max_payload_bytes &&

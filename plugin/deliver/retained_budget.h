@@ -17,9 +17,9 @@ struct retained_budget {
     size_t max_bytes;                  /* 0: no limit */
     size_t max_payload_bytes;          /* filters do not read longer payloads */
     const struct mosquitto *client;    /* only compared. In one turn, the broker serves one client after another */
-    uint64_t bytes;                    /* that its filters have read */
+    uint64_t bytes;                    /* charged to `client` in this turn */
     uint64_t n_held_back;              /* since the last TICK */
-    char first_client[LOG_TEXT_BYTES]; /* that missed one of them */
+    char first_client[LOG_TEXT_BYTES]; /* the first client that missed a message since the last TICK */
 };
 
 /* Whether `filter` may decide about one more retained message. If so, the client is charged for it. */

@@ -3,9 +3,9 @@
 
 #include "plugin/broker/broker.h"
 
-enum { KEPT_BYTES = 72 << 10 }; /* the broker copies the text, and makes a list of its levels */
+enum { KEPT_BYTES = 72 << 10 }; /* to remove a subscription, the broker copies its text and lists its levels */
 
-static void *kept; /* NULL: there was no memory */
+static void *kept; /* the reserve for broker_tree_remove; NULL: it could not be allocated */
 
 void broker_tree_init(void) {
     if (kept == NULL) {

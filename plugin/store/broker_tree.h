@@ -3,8 +3,8 @@
  * broker_tree: the broker's tree of subscriptions, as this plugin changes it.
  *
  * A subscription that cannot be removed would go on bringing its client messages that are not for it. But the broker needs
- * memory to remove one (docs/broker.md, F40). So this module keeps some for the time when there is none left, and removing
- * does not fail.
+ * memory to remove one (docs/broker.md, F40). So this module keeps a reserve, and frees it when a
+ * removal runs out of memory.
  */
 #ifndef PLUGIN_BROKER_TREE_H
 #define PLUGIN_BROKER_TREE_H
@@ -13,7 +13,7 @@
 
 #include <stdbool.h>
 
-/* Keep memory from now on, if there is any; and give it back. */
+/* init allocates the reserve of memory for broker_tree_remove, if it can. deinit frees it. */
 void broker_tree_init(void);
 void broker_tree_deinit(void);
 
@@ -23,8 +23,8 @@ bool broker_tree_add(const struct subscription *subscription) __attribute__((war
 /* Remove the subscription of a client to `text`, in the broker's form. Returns whether the broker had it. */
 bool broker_tree_remove(const char *client_id, const char *text);
 
-/* Whether the broker has a subscription. Does not change its place. Can be called while the broker delivers a
- * message. */
+/* Whether the broker has a subscription. The order of subscribers does not change, so this can be called while the
+ * broker delivers a message. */
 bool broker_tree_has(const struct subscription *subscription);
 
 #endif

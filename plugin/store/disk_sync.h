@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * disk_sync: brings a file to the disk in a thread of the C library, so that the broker does not wait. All functions
+ * disk_sync: flushes a file to disk in a thread of the C library, so that the broker does not wait. All functions
  * return 0 or a value of errno.
  */
 #ifndef PLUGIN_DISK_SYNC_H
@@ -16,10 +16,10 @@ struct disk_sync {
 
 int disk_sync_begin(struct disk_sync *sync, int fd);
 
-/* The result of a running sync. EINPROGRESS: it is not over. */
+/* The result of a sync that was begun, without waiting. EINPROGRESS: it is still running. */
 int disk_sync_end(struct disk_sync *sync);
 
-/* Wait for the result, if it is running. */
+/* Wait for a running sync, and return its result. Returns 0 if none is running. */
 int disk_sync_await(struct disk_sync *sync);
 
 #endif

@@ -4,7 +4,8 @@
 #include "plugin/broker/quirks.h"
 #include "plugin/store/subscription_text.h"
 
-/* The text is the broker's, and it only frees it after this event. The persistence plugins come after us. */
+/* Rewrite the name of a share group in place, to the one that the client uses. Persistence plugins get the event after
+ * us, and save that name. The broker only frees the text afterwards. */
 static int on_subscription(int event, void *event_data, void *user) {
     (void)event, (void)user;
     struct mosquitto_evt_persist_subscription *change = event_data;

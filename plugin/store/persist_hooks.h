@@ -16,8 +16,8 @@
 
 #include <stdbool.h>
 
-/* Whether the broker leaves it to persistence plugins to save its sessions: `persistence` is off. Then this changes what
- * they are told. Call it before they are loaded. */
+/* If `persistence` is off, register the callbacks that change what persistence plugins are told. Returns whether they
+ * were registered. Call this before those plugins are loaded. */
 bool persist_hooks_begin(mosquitto_plugin_id_t *id);
 
 #endif

@@ -19,7 +19,7 @@ struct state_lock {
  * value of errno. */
 int state_lock_take(struct state_lock *lock, const char *path) __attribute__((warn_unused_result));
 
-/* A zeroed lock is allowed. */
+/* Release the lock and remove its file. A zeroed lock is allowed. */
 void state_lock_release(struct state_lock *lock);
 
 #endif

@@ -7,10 +7,11 @@
 
 #include "plugin/store/state_file.h"
 
-/* `error` is from state_file_error. */
+/* Log that the file cannot be written, and that new filters are refused. `error` is from state_file_error. */
 void state_log_failure(const char *path, int error);
 
-/* `loss` and `error` are from state_file_close. The file should have had `n_deferred` messages and watchdogs. */
+/* Log what was not saved when the broker stopped, if anything. `loss` and `error` are from state_file_close.
+ * `n_deferred` is the number of deferred messages and watchdogs that should have been saved. */
 void state_log_loss(const char *path, enum state_file_loss loss, int error, size_t n_deferred);
 
 #endif

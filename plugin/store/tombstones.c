@@ -58,7 +58,7 @@ bool tombstones_is_past(struct tombstones *tombstones, struct subscription *subs
     if (mosquitto_client(subscription->session->id) != NULL) {
         return false;
     }
-    subscription->save = save; /* the session is over; the next save is the first one without it */
+    subscription->save = save; /* the session has ended: keep the tombstone only until the next save */
     return !tombstones->saves.has_saved;
 }
 

@@ -40,7 +40,7 @@ struct tombstones {
 void tombstones_init(struct tombstones *tombstones, struct subscriptions *subscriptions, const char *folder);
 void tombstones_deinit(struct tombstones *tombstones);
 
-/* Call this when an event begins. */
+/* Call this when an event begins: the broker may have saved since the last one. */
 void tombstones_begin_event(struct tombstones *tombstones);
 
 /* Whether the broker may bring back members of share groups. */
@@ -51,8 +51,8 @@ static inline bool tombstones_have_room(const struct session *session) {
     return session->gone_bytes < session_max_bytes(session);
 }
 
-/* The broker no longer has a subscription, or is about to remove it. true: it may come back, and is SUBSCRIPTION_REMOVED
- * now. false: free it. */
+/* Call this when the broker has removed a subscription, or is about to. true: it may come back, and is
+ * SUBSCRIPTION_REMOVED now. false: the caller must free it. */
 bool tombstones_keep(struct tombstones *tombstones, struct subscription *subscription, enum ended why);
 
 /* Whether a subscription that was kept cannot come back any more, or there is no room for it. */

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Only a topic that is longer than a client can send needs more memory later. */
+/* Reserves room for the longest topic that a client can send, so that deliveries need not allocate it. */
 static bool fan_out_init(struct fan_out *fan_out, struct sf_schema *schema) {
     return message_init(&fan_out->message, schema) && text_buffer_reserve(&fan_out->topic_text, UINT16_MAX);
 }
@@ -96,13 +96,13 @@ static struct fan_out *start_message(struct tracker *tracker, struct fan_out *fa
 
 /* ---- members ---- */
 
-/* READ was about this member. */
+/* Record that the broker has called READ for this member. */
 static void note_asked(struct fan_out *now, struct subscription *member) {
     now->n_asked++;
     member->asked = (uint32_t)now->number;
 }
 
-/* The same for all from `first` to `next`. */
+/* Record the same for the members from `first` up to `next`, which the fast path has passed without recording. */
 static void note_run(struct fan_out *now) {
     for (; now->first != now->next; now->first++) {
         note_asked(now, now->section->listed[now->first - now->section->recipients]);
@@ -120,7 +120,7 @@ static void expect_nobody(struct fan_out *now) {
     now->end = NULL;
 }
 
-/* READ is probably for the member with this recipient next. */
+/* Expect the next READ for the member with this recipient (tracker_is_expected). */
 static void expect(struct fan_out *now, struct recipient *recipient) {
     now->first = recipient;
     now->next = recipient;
@@ -141,8 +141,8 @@ static bool is_gone(struct tracker *tracker, const struct subscription *subscrip
     return true;
 }
 
-/* READ was not called for all members of the section. Each missing one must be gone, or be the publisher with no-local.
- * Otherwise another plugin has moved it out of the markers. */
+/* The broker has skipped members of the section. That is normal for those that are gone, and for the publisher with No
+ * Local. Any other was moved out of the markers by another plugin: put the section in doubt. */
 __attribute__((noinline)) static void check_missing(struct tracker *tracker, const struct fan_out *fan_out) {
     const struct subscription *publisher = NULL;
     for (const struct subscription *member = fan_out->section->members; member != NULL; member = member->next) {
@@ -164,7 +164,8 @@ __attribute__((noinline)) static void check_missing(struct tracker *tracker, con
 
 /* ---- markers ---- */
 
-/* The broker is done with the section. */
+/* The broker is done with the section: expect no more members. Unless a share group follows, go back to the delivery
+ * that this one interrupted, if any. */
 static void leave(struct tracker *tracker) {
     struct fan_out *now = tracker->now;
     now->section = NULL;
@@ -190,7 +191,8 @@ static bool is_inside(const struct tracker *tracker, const struct mosquitto_evt_
     return tracker->now != NULL && tracker->now->topic == check->topic && tracker->now->section != NULL;
 }
 
-/* The broker comes to a section. NULL: too many deliveries have interrupted each other. */
+/* Begin to follow the broker through a section, and return the state of its message. NULL: too many deliveries have
+ * interrupted each other, and the section is now in doubt. */
 static struct fan_out *enter(struct tracker *tracker, const struct mosquitto_evt_acl_check *check,
                              struct section *section) {
     struct fan_out *now = tracker->now;
@@ -249,7 +251,7 @@ static void at_group(struct tracker *tracker, const struct mosquitto_evt_acl_che
     struct fan_out *entered = group == NULL ? NULL : enter(tracker, check, group);
     if (entered != NULL) {
         entered->next_group = group->next;
-        if (group->n_members == 0) { /* the broker has no such group any more */
+        if (group->n_members == 0) { /* the broker has dropped the empty group, so no READ follows */
             leave(tracker);
         }
     }
@@ -260,10 +262,12 @@ static void read_marker(struct tracker *tracker, const struct mosquitto_evt_acl_
     if (!marker_read_id(id, &marker)) {
         return;
     }
-    if (check->retain) { /* a replay passes no marker. Log lines can interrupt it, but they are not retained */
+    /* A retained message that reaches a marker is a live one, so the retained messages for a new subscription have
+     * ended. Other messages do not show that: log lines can come in between. */
+    if (check->retain) {
         tracker_end_replay(tracker);
     }
-    if (is_inside(tracker, check)) { /* its end, or it has none */
+    if (is_inside(tracker, check)) { /* any marker ends the current section, even if its end marker is missing */
         leave_checked(tracker);
     }
     if (marker.kind == MARKER_END) {
@@ -325,7 +329,9 @@ static bool has_all(struct tracker *tracker, const struct session *session) {
     return s == NULL;
 }
 
-/* READ for a client with filters, outside the markers. If all its subscriptions have filters, one of them was moved. */
+/* Classify a READ outside the markers for a client with filters. It is for a retained message, a deferred copy, or a
+ * subscription without a filter. If it can be none of these, another plugin has moved a filtered subscription, and the
+ * copy is in doubt. */
 static struct copy for_outsider(struct tracker *tracker, const struct mosquitto_evt_acl_check *check,
                                 const struct session *session) {
     if (check->retain && tracker->replay_client == check->client &&
@@ -378,7 +384,7 @@ static struct copy for_client(struct tracker *tracker, const struct mosquitto_ev
             return copy;
         }
         if (section->shared == NULL) {
-            return plain; /* to the same topic filter */
+            return plain; /* the client subscribes to this topic filter without a filter */
         }
         leave_checked(tracker); /* the client is in another group: this group is gone, or was moved */
     }
@@ -395,8 +401,8 @@ static struct copy for_unregistered(struct tracker *tracker, const struct mosqui
     if (marker_is_id(id) || !is_inside(tracker, check)) {
         return plain;
     }
-    bool has_successor =
-        mosquitto_client_sub_count(mosquitto_client(id)) > 0; /* then our subscriptions belong to the successor */
+    /* If a new connection with this identifier has subscriptions, the stored filters belong to that connection. */
+    bool has_successor = mosquitto_client_sub_count(mosquitto_client(id)) > 0;
     struct subscription *member = has_successor ? NULL : tracker->now->section->members;
     while (member != NULL && strcmp(member->session->id, id) != 0) {
         member = member->next;

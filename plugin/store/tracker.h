@@ -14,9 +14,11 @@
  *
  *     a section       ends at the next marker for the same message
  *     a share group   ends at the next READ, whichever client and message that is about
- *     a replay        ends at a will's WRITE, and when a retained message passes a marker. A READ for a topic that the new
- *                     subscription does not match is no part of it. docs/guarantees.md has the one case that remains
- *     a route         serves one READ, which directly follows the dispatcher's (deferred_send.h)
+ *     a replay        (the retained messages for a new subscription) ends at a client's WRITE, also for a will, and
+ *                     when a retained message passes a marker. A READ for a topic that the new subscription does not
+ *                     match is no part of it. docs/guarantees.md has the one case that remains
+ *     a route         (the temporary subscription for a deferred copy) serves one READ, directly after that of the
+ *                     hidden session which dispatches the copy (deferred_send.h)
  */
 #ifndef PLUGIN_TRACKER_H
 #define PLUGIN_TRACKER_H
@@ -39,7 +41,7 @@ struct fan_out {
     const void *properties;
     uint32_t payload_bytes;
     uint32_t n_asked;        /* members of this section that READ was about, without those from `first` to `next` */
-    uint64_t changes;        /* subscriptions.changes when it began: after further ones nothing here is valid */
+    uint64_t changes;        /* subscriptions.changes at the start; if that differs now, this state is stale */
     uint64_t number;         /* from tracker.messages: unique */
     struct section *section; /* where the broker is now; NULL: between two share groups */
     struct section *last;    /* the section that it entered last for this message; NULL: none yet */
@@ -54,7 +56,8 @@ struct fan_out {
     bool reads_payload; /* some filter reads the payload */
     struct message message;
 
-    struct text_buffer topic_text; /* if there was no memory for it, the message is evaluated anew in each section */
+    /* A copy of the topic. If memory for it ran out, the message is evaluated anew in each section. */
+    struct text_buffer topic_text;
 };
 
 struct tracker {
@@ -74,7 +77,7 @@ struct tracker {
         struct subscription *subscription; /* that gets the copy; NULL: there is no route */
         const struct mosquitto *client;
         const char *topic; /* the broker's text, only compared; NULL: READ has come */
-        uint8_t qos;       /* that its publisher used. An alarm is published with a higher one */
+        uint8_t qos;       /* of the original message; the plugin publishes an alarm with a higher QoS */
     } route;
 };
 
@@ -103,12 +106,13 @@ void tracker_deinit(struct tracker *tracker);
 /* Forget the last message. Call this at each event that cannot come in the middle of a delivery. */
 void tracker_event(struct tracker *tracker);
 
-/* The retained messages that follow are live ones. */
+/* End the retained messages for a new subscription. From now on, a message with the retain flag is a live one. */
 static inline void tracker_end_replay(struct tracker *tracker) {
     tracker->replay_client = NULL;
 }
 
-/* Whether READ is for the member that is expected next. Nearly always it is. Then increase now->next. */
+/* Whether READ is for the member that is expected next, as it nearly always is. If so, the caller must advance
+ * now->next. */
 static inline bool tracker_is_expected(const struct tracker *tracker, const struct mosquitto_evt_acl_check *check,
                                        uint32_t hash) {
     const struct fan_out *now = tracker->now;
@@ -116,7 +120,7 @@ static inline bool tracker_is_expected(const struct tracker *tracker, const stru
            now->next->client == check->client && now->next->hash == hash && now->topic == check->topic;
 }
 
-/* What any other READ is about. */
+/* Find out what a READ is about if tracker_is_expected says no. */
 struct copy tracker_find(struct tracker *tracker, const struct mosquitto_evt_acl_check *check);
 
 /* The first subscription with a filter, from `from` on in the list of its session, that matches a topic. NULL: none. */

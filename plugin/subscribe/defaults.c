@@ -52,12 +52,13 @@ static const struct default_filter *find_entry(const struct defaults *defaults, 
                                 mosquitto_client_id(client));
 }
 
-/* As in terms.default_number. */
+/* The position of an entry in the list, from 1, as in terms.default_number. 0 for NULL. */
 static uint16_t number_of(const struct defaults *defaults, const struct default_filter *entry) {
     return entry == NULL ? 0 : (uint16_t)(entry - defaults->default_filters->list + 1);
 }
 
-/* Find the filter without regard to `enabled`. */
+/* Find and compile the default filter for a subscription, even if the setting `enabled` is off. false: there is none,
+ * or memory ran out. */
 static bool find(struct defaults *defaults, const struct mosquitto *client, const char *topic, struct terms *terms) {
     const struct default_filter *entry = find_entry(defaults, client, topic);
     if (entry == NULL || entry->filter == NULL) {
@@ -72,7 +73,7 @@ static bool find(struct defaults *defaults, const struct mosquitto *client, cons
         !delivery_reserve(defaults->delivery, filter)) {
         sf_filter_unref(filter);
         defaults_missing(defaults, client, topic, terms->default_number,
-                         "out of memory"); /* it was compiled when it was read */
+                         "out of memory"); /* the only possible cause: the filter compiled when it was read */
         return false;
     }
     terms->filter = filter;
@@ -96,8 +97,8 @@ struct changes {
     bool is_unfinished;
 };
 
-/* Compare one subscription with the list, and free it if its filter is taken away. One that is gone may come back, so
- * it keeps its filter unless the list is empty. */
+/* Update one subscription's default filter from the list, or free the subscription if the list no longer gives it one.
+ * A subscription that is gone may come back, so it keeps its filter unless the list is empty. */
 static void compare(struct defaults *defaults, struct subscription *subscription, struct changes *changes) {
     const struct mosquitto *client = mosquitto_client(subscription->session->id);
     struct terms terms = subscription->terms;
@@ -121,7 +122,8 @@ static void compare(struct defaults *defaults, struct subscription *subscription
     store_change(defaults->store, subscription, terms);
 }
 
-/* Whether a filter that ends has delivered what was waiting, or is to be compared for another reason. */
+/* Whether to compare this subscription with the list now. With `only_ending`, that is only one whose old filter had to
+ * deliver its deferred messages first, and has done so. */
 static bool is_ready(struct subscription *subscription, bool only_ending, struct changes *changes) {
     bool is_ending = subscription->schedule != NULL && subscription->schedule->is_ending;
     bool is_due = only_ending && is_ending && scheduler_end_every(subscription, true);
@@ -129,7 +131,8 @@ static bool is_ready(struct subscription *subscription, bool only_ending, struct
     return !only_ending || (is_ending && !is_due);
 }
 
-/* `only_ending`: those that have ended meanwhile. To find the filters of all takes long. */
+/* Compare the subscriptions that have default filters with the list. That is slow, so `only_ending` limits it to those
+ * whose change had to wait for deferred messages. */
 static void compare_all(struct defaults *defaults, bool only_ending) {
     struct changes changes = {0};
     struct subscription *subscription = subscriptions_first(defaults->store->subscriptions.sessions);
@@ -170,7 +173,8 @@ void defaults_connected(struct defaults *defaults, const struct mosquitto *clien
 }
 
 void defaults_tick(struct defaults *defaults) {
-    /* Deferred copies take a few ticks, unless their client is slow or away. */
+    /* Deferred copies usually leave within a few ticks, so check at each of the first ones. After that their client is
+     * slow or away: check every SLOW_MS. */
     enum { QUICK_TICKS = 8, SLOW_MS = 100 };
     if (defaults->is_unfinished &&
         (defaults->n_ticks++ < QUICK_TICKS || clock_ms() >= defaults->compared_ms + SLOW_MS)) {

@@ -4,9 +4,9 @@
  * not count for the client's limits, and where it cannot be set, the client gets every message, as if there were none.
  *
  *     SUBSCRIBE          requests_commit asks defaults_find
- *     SIGHUP, a restart  defaults_compare changes or takes away what the list gives no longer. It gives nothing new: clients
- *                        expect that a subscription stays as it was made
- *     TICK               defaults_tick does the same for filters that had to deliver first what was waiting for every:<time>
+ *     SIGHUP, a restart  defaults_compare changes or removes filters to match the list. It adds none: clients expect
+ *                        that a subscription stays as it was made
+ *     TICK               defaults_tick does the same for filters that first had to deliver what every: had deferred
  */
 #ifndef PLUGIN_DEFAULTS_H
 #define PLUGIN_DEFAULTS_H
@@ -25,8 +25,8 @@ struct defaults {
     struct delivery *delivery;
     struct sf_schema *schema;
     uint64_t missing;   /* subscriptions that were made without their filter */
-    bool is_unfinished; /* defaults_compare must come again */
-    unsigned n_ticks;   /* since that began, or a client came back */
+    bool is_unfinished; /* some changes wait for deferred messages; defaults_tick completes them */
+    unsigned n_ticks;   /* TICKs since that wait began, or since a client came back */
     int64_t compared_ms;
     bool has_logged_missing; /* since the last SIGHUP */
 };
@@ -42,11 +42,12 @@ void defaults_deinit(struct defaults *defaults);
 bool defaults_find(struct defaults *defaults, const struct mosquitto *client, const char *topic, struct terms *terms)
     __attribute__((warn_unused_result));
 
-/* A subscription was made without the filter of this entry. */
+/* Count a subscription that should have got this entry's filter, but did not. The first case since the list was set is
+ * logged, with `why`. */
 void defaults_missing(struct defaults *defaults, const struct mosquitto *client, const char *topic,
                       uint16_t default_number, const char *why);
 
-/* Compare all filters that were given with the list. The log says how many were changed or taken away. */
+/* Update all default filters that clients have from the list. The log says how many were changed or taken away. */
 void defaults_compare(struct defaults *defaults);
 
 /* The same for a session that `client` resumes, perhaps as another user. This may free the session. */
@@ -54,7 +55,7 @@ void defaults_connected(struct defaults *defaults, const struct mosquitto *clien
 
 void defaults_tick(struct defaults *defaults);
 
-/* The name of an entry. NULL: the client wrote the filter. */
+/* The name of the list's entry with this number. NULL: there is none, as for a filter that the client wrote. */
 const char *defaults_name(const struct defaults *defaults, uint16_t default_number);
 
 #endif

@@ -22,7 +22,7 @@ struct restore {
     mosquitto_plugin_id_t *id; /* of this plugin */
     struct requests *requests;
     bool done;
-    bool has_persist_events; /* `persistence` is off, so the broker accepts callbacks for them */
+    bool has_persist_events; /* `persistence` is off, so the broker accepts callbacks for persistence events */
 };
 
 /* Find the state file and read it. `option` is plugin_opt_state_file; NULL: not set. false: `error` says what is wrong and what to

@@ -11,8 +11,9 @@
 
 struct mosquitto;
 
-/* What decides which messages a client gets as a member of a share group: the `filter` of section_for_group. `plain` is the
- * subscription. *rule_out: see rules_describe_member; NULL is allowed. New; free it with free. NULL: out of memory. */
+/* A text that says which messages a client gets as a member of a share group: its `filter`, and what the rules let it
+ * read. Members with equal texts take turns (section_for_group). `plain` is the subscription without its filter.
+ * *rule_out: see rules_describe_member; NULL is allowed. The caller frees the text. NULL: out of memory. */
 char *share_groups_describe_member(const struct permissions *permissions, const struct mosquitto *client,
                                    const char *plain, const char *filter, const struct rule **rule_out);
 
