@@ -9,11 +9,11 @@
 
 /* One line of the file. */
 struct journal_entry {
-    struct schedule *schedule; /* NULL: it has ended, and is only in journal->changed */
+    struct schedule *schedule; /* NULL: the entry has ended, and is only in journal->changed */
     uint64_t key;
-    const struct pending *alarm; /* NULL: it is the watchdog of the key */
+    const struct pending *alarm; /* NULL: the entry is the watchdog of `key` */
     uint64_t number;
-    size_t bytes;                                      /* of its line; 0: no file has it */
+    size_t bytes;                                      /* of its line; 0: not written yet */
     struct journal_entry *prev, *next;                 /* journal->entries */
     struct journal_entry *prev_changed, *next_changed; /* journal->changed; prev_changed NULL: not in it */
     struct journal_entry *prev_sibling, *next_sibling; /* schedule->journal_entries */
@@ -66,7 +66,7 @@ static void end_entry(struct alarm_journal *journal, struct journal_entry *entry
     }
 }
 
-/* Without memory the message is not written, and survives only an orderly stop. */
+/* Add an entry for the next TICK to write. If memory runs out, the message survives only an orderly stop. */
 static void add_entry(struct alarm_journal *journal, const struct journal_entry *wanted) {
     const struct pair pair = pair_of(wanted);
     struct journal_entry *entry = malloc(sizeof *entry);
@@ -84,7 +84,8 @@ static void add_entry(struct alarm_journal *journal, const struct journal_entry 
     }
 }
 
-/* The new line comes first: a crash in between repeats an alarm, but loses none. */
+/* Replace the entry of a watchdog or alarm. The new line is written before the old one is forgotten, so a crash in
+ * between repeats an alarm, but loses none. */
 static void on_change(void *user, struct schedule *schedule, uint64_t key, const struct pending *alarm) {
     struct alarm_journal *journal = user;
     const struct journal_entry wanted = {.schedule = schedule, .key = key, .alarm = alarm};

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * alarm_journal: keeps armed watchdogs and undelivered alarms in the state file, so that they survive a crash. A key is
- * written when it is armed, due or disarmed, but not when a new message replaces the armed one. So healthy sensors cause
- * no writes, and after a crash an alarm has an older payload.
+ * written when it is armed, due or disarmed, but not when a new message replaces the armed one. So healthy sensors
+ * cause no writes, and after a crash an alarm has an older payload.
  *
- * Each watchdog and each alarm is a line with a number. A TICK writes it, and forgets the number when it has ended. Every
- * file gets the lines in the order of their numbers, so alarms come back in their order.
+ * Each watchdog and each alarm is a line with a number. A TICK writes new lines, and a "forget" line for each one that
+ * has ended. Every file gets the lines in the order of their numbers, so alarms come back in their order.
  */
 #ifndef PLUGIN_ALARM_JOURNAL_H
 #define PLUGIN_ALARM_JOURNAL_H
@@ -14,14 +14,14 @@
 #include "plugin/store/state_file.h"
 
 struct alarm_journal {
-    struct state_source source;    /* first: its functions get this address */
+    struct state_source source;    /* first, so that its callbacks can cast it to the journal */
     struct map by_pair;            /* (schedule, key) or (alarm, NULL) -> entry */
     struct journal_entry *entries; /* utlist, by number */
     struct journal_entry *changed; /* utlist, the oldest change first */
     uint64_t last_number;
-    bool is_copying;                    /* to a new file, which lacks … */
-    struct journal_entry *next_to_copy; /* … the entries from here on … */
-    struct json_text forgotten;         /* … and these lines */
+    bool is_copying;                    /* the entries are being copied to a new state file */
+    struct journal_entry *next_to_copy; /* the first entry that the new file lacks */
+    struct json_text forgotten;         /* "forget" lines that the new file lacks */
 };
 
 /* Follow the schedules of `scheduler` from now on. `journal` must be zeroed. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * calendar: schedules by the time at which their next message is due (a timing wheel). A TICK looks only at the slots that
- * have passed since the last one, however many schedules there are.
+ * calendar: sorts schedules by the time at which their next message is due (a timing wheel). A TICK looks only at the
+ * slots that have passed since the last one, however many schedules there are.
  */
 #ifndef PLUGIN_CALENDAR_H
 #define PLUGIN_CALENDAR_H
@@ -11,10 +11,10 @@
 
 enum {
     CALENDAR_SLOT_MS = 10,
-    N_CALENDAR_SLOTS = 2048, /* what is due later than they reach comes round again */
+    N_CALENDAR_SLOTS = 2048, /* a schedule that is due beyond the last slot is filed again from there */
 };
 
-/* The part of a schedule that the calendar uses. Zeroed: no message is due at a time. */
+/* The part of a schedule that the calendar uses. Zeroed: the schedule is not in the calendar. */
 struct calendar_entry {
     struct calendar_entry **list;       /* a slot, or calendar.due */
     struct calendar_entry *prev, *next; /* utlist, in that list */
@@ -22,13 +22,13 @@ struct calendar_entry {
 };
 
 struct calendar {
-    struct calendar_entry *due; /* a message may be due now; in turns */
+    struct calendar_entry *due; /* schedules that may have a due message; they take turns */
     struct calendar_entry *slots[N_CALENDAR_SLOTS];
-    uint64_t slot;  /* the one that was looked at last */
+    uint64_t slot;  /* the last slot that has passed, as time / CALENDAR_SLOT_MS */
     size_t n_filed; /* schedules in all these lists */
 };
 
-/* Look at a schedule at this time; UINT64_MAX: never. If it is filed for an earlier one, it stays there. */
+/* File a schedule for `due_ms`; UINT64_MAX: never. One that is filed for an earlier time stays there. */
 void calendar_file(struct calendar *calendar, struct calendar_entry *entry, uint64_t due_ms);
 
 /* Put a schedule at the end of `due`. */

@@ -21,7 +21,7 @@ void confirm_finish(struct pending *pending) {
 }
 
 static void forget(const struct pending *pending) {
-    if (pending->ticket.fields != 0) { /* 0: newer copies carry all its fields, so nothing is lost */
+    if (pending->ticket.fields != 0) { /* with 0, newer copies have all its fields, so nothing is lost */
         throttle_lost(pending->schedule->throttle, pending->ticket.key);
     }
 }
@@ -31,7 +31,7 @@ void confirm_give_up(struct pending *pending) {
     confirm_finish(pending);
 }
 
-/* Of several copies, lose the newest first: then they are sent again in their order. */
+/* Call this for the newest lost copy first. Each becomes the first unsent one, so they keep their order. */
 void confirm_lose(struct pending *pending) {
     INVARIANT(pending_is_handed(pending));
     if (pending->duty != PENDING_OWED) {
@@ -57,8 +57,8 @@ void confirm_lose_all(struct outbox *outbox, const struct schedule *schedule) {
 
 /* ---- handing over ---- */
 
-/* READ and MESSAGE_OUT have the same address for the topic (F42). The broker reuses addresses, so the topic and both ends
- * of the payload count too. */
+/* A hash by which MESSAGE_OUT recognizes a copy. READ and MESSAGE_OUT have the same address for the topic (F42). The
+ * broker reuses addresses, so the topic and both ends of the payload count too. */
 static uintptr_t identify(const struct outboxes *outboxes, const char *address, const char *topic,
                           struct sf_text payload) {
     return (uintptr_t)content_hash_ends(outboxes->host.key, (uintptr_t)address, topic, payload, HASHED_BYTES);
@@ -115,8 +115,9 @@ void confirm_inquire(struct pending *pending) {
     }
 }
 
-/* false: the copy leaves at once or never. The broker also queues QoS 0 if it has upgrade_outgoing_qos, or
- * queue_qos0_messages and the client is offline. Plugins cannot read these settings. */
+/* Whether the broker may have queued a copy. Otherwise the copy leaves at once or never. The broker also queues QoS 0
+ * if it has upgrade_outgoing_qos, or queue_qos0_messages and the client is offline. Plugins cannot read these
+ * settings. */
 static bool may_be_queued(const struct pending *pending) {
     return pending->handover.max_qos > 0 || pending->handover.outbox->session->is_offline ||
            pending->handover.evidence == PENDING_LISTED;
@@ -158,7 +159,7 @@ void confirm_probed(struct pending *pending, enum probe_result result, uint64_t 
     } else if (result == PROBE_DENIED) {
         confirm_give_up(pending);
     } else if (!may_be_queued(pending)) {
-        confirm_lose(pending); /* it would have left before the probe */
+        confirm_lose(pending); /* the copy is not queued and has not left, so it was dropped */
     } else {
         note_allowed(pending, now_ms);
     }

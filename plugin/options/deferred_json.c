@@ -49,7 +49,7 @@ static json_t *write_property(const mosquitto_property *property) {
         (void)mosquitto_property_read_byte(property, id, &byte, false);
         written = json_pack("[i, i]", id, byte);
         break;
-    default: /* others are not for subscribers */
+    default: /* other properties are not passed on to subscribers */
         break;
     }
     mosquitto_free(name);
@@ -58,7 +58,8 @@ static json_t *write_property(const mosquitto_property *property) {
     return written;
 }
 
-/* Add a property, if a PUBLISH can have it after the earlier ones. Otherwise the client would close the connection. */
+/* Add a saved property to the list. One that a PUBLISH must not have, or not twice, is RESTORE_DAMAGED: the client
+ * would close the connection. */
 static enum restore_outcome read_property(const json_t *value, mosquitto_property **properties) {
     const json_int_t id = json_integer_value(json_array_get(value, 0));
     const json_t *first = json_array_get(value, 1), *second = json_array_get(value, 2);
@@ -143,7 +144,8 @@ static bool add_message(struct json_text *text, const struct deferred_message *m
            add_decoded(text, message) && (message->properties == NULL || add_properties(text, message->properties));
 }
 
-/* A line of the journal, which has a number, is not written again when its alarm is handed over. */
+/* Whether the broker's saved queue may have this alarm too. A journal line (`number` is not 0) always says so, because
+ * it is not written again when the alarm is handed over. */
 static bool may_be_queued(const struct pending *pending, uint64_t number) {
     return pending != NULL && pending->schedule->has_alarms && (pending_is_handed(pending) || number != 0);
 }
@@ -153,9 +155,9 @@ void deferred_json_write(struct deferred_lines *lines, const struct schedule *sc
     struct json_text *text = lines->text;
     const struct section *group = schedule->group;
     if (!sf_utf8_is_valid((struct sf_text){saved->message->text, saved->message->topic_bytes})) {
-        return; /* only a plugin can publish such a topic */
+        return; /* not saved: JSON needs UTF-8, and only a plugin can publish such a topic */
     }
-    /* The journal's lines stay in the file while time passes. */
+    /* Journal lines never have keeps_time: their left_ms becomes outdated while they stay in the file. */
     bool keeps_time = number == 0 && saved->pending == NULL && throttle_keeps_time(schedule->throttle, saved->key);
     bool done =
         state_file_begin_line(text, group == NULL ? schedule->subscription : group->members) &&
@@ -189,7 +191,7 @@ struct saved_progress deferred_json_progress(const json_t *waiting) {
 }
 
 bool deferred_json_has_filter(const json_t *waiting, const struct sf_filter *filter) {
-    const json_t *hash = json_object_get(waiting, "filter"); /* format 2 has none */
+    const json_t *hash = json_object_get(waiting, "filter"); /* format 2 has no hash, so any filter matches */
     return hash == NULL || json_integer_value(hash) == hash_of(filter);
 }
 

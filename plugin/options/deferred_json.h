@@ -8,15 +8,15 @@
  *     properties   an array for each: its number in MQTT and its value, or the name and value of a User Property
  *     message      a number that identifies the message in this file; missing before version 1.3.0
  *     left_ms      until it is due
- *     keeps_time   a watchdog goes on with left_ms; otherwise its time begins anew
+ *     keeps_time   a watchdog goes on with left_ms; otherwise its timer starts again
  *     due          it was on its way to the client
  *     queued       it is an alarm, and the broker's saved queue may have it too; missing before version 1.3.0
  *     filter       a hash of the filter that deferred it
  *     group        the share group in the broker's form; "client" is one of its members
- *     members      how many it had
+ *     members      how many members the group had
  *
- * A line without topic and payload has the message of the previous line, for another subscriber. If "message" differs, that
- * line was deleted.
+ * A line without topic and payload has the message of the previous line, for another subscriber. If their "message"
+ * numbers differ, somebody has deleted the line with the message.
  */
 #ifndef PLUGIN_DEFERRED_JSON_H
 #define PLUGIN_DEFERRED_JSON_H
@@ -36,7 +36,7 @@ struct deferred_lines {
 void deferred_json_write(struct deferred_lines *lines, const struct schedule *schedule,
                          const struct saved_deferral *saved, uint64_t number);
 
-/* Whether a piece is long enough, and can end before `next` without writing a message twice. */
+/* Whether the lines fill a part (STATE_FILE_PART_BYTES) and can end before `next` without writing a message twice. */
 bool deferred_json_is_part(const struct deferred_lines *lines, const struct deferred_message *next);
 
 struct saved_progress deferred_json_progress(const json_t *waiting);
@@ -47,7 +47,7 @@ bool deferred_json_has_filter(const json_t *waiting, const struct sf_filter *fil
 /* Whether the line has the message itself. Otherwise it refers to that of the previous line. */
 bool deferred_json_has_message(const json_t *waiting);
 
-/* Its "message"; 0: it has none. */
+/* The "message" number of a line. 0: it has none. */
 json_int_t deferred_json_message_id(const json_t *waiting);
 
 /* Read the message into a zeroed `check`. Call deferred_json_free in any case. */

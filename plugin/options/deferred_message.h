@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * deferred_message: a message that the plugin keeps, because it may have to be sent later. It never changes, and all subscribers share it.
+ * deferred_message: a message that the plugin keeps, because it may have to be sent later. It never changes, and all
+ * subscribers share it.
  */
 #ifndef PLUGIN_DEFERRED_MESSAGE_H
 #define PLUGIN_DEFERRED_MESSAGE_H
@@ -40,20 +41,20 @@ struct live_message {
     struct deferred_message *deferred; /* a reference; NULL: none yet */
 };
 
-/* Go on to another message, or to none. */
+/* Make `live` describe another message, or none. Both release the deferred message of the previous one. */
 void live_message_set(struct live_message *live, const struct mosquitto_evt_acl_check *check, uint64_t number);
 void live_message_clear(struct live_message *live);
 
-/* Whether the budget has room for its deferred message. */
+/* Whether the budget has room to defer the live message. */
 bool live_message_fits(const struct live_message *live);
 
-/* A reference to its deferred message. NULL: it does not fit, or out of memory. */
+/* A new reference to the deferred message, which the first call makes. NULL: over budget, or out of memory. */
 struct deferred_message *live_message_defer(struct live_message *live) __attribute__((warn_unused_result));
 
 /* Only for deferred_message_unref. */
 void deferred_message_free(struct deferred_message *message);
 
-/* Take and give up a reference. The types are those that throttle/ calls. Giving up NULL is allowed. */
+/* Take and release a reference. They use void * because throttle/ calls them. Releasing NULL is allowed. */
 static inline void *deferred_message_ref(void *deferred) {
     struct deferred_message *message = deferred;
     message->n_references++;

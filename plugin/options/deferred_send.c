@@ -13,12 +13,14 @@
 #define ROUTE DEFERRED_TOPICS "#" /* what the dispatcher and the route subscribe to */
 
 enum {
-    PLACE_AT = sizeof DEFERRED_TOPICS - 1, /* in the topic */
+    PLACE_AT = sizeof DEFERRED_TOPICS - 1, /* offset of the place's digit in the topic */
     TOPIC_AT = PLACE_AT + 2,
     NUMBER_BYTES = sizeof "4294967295",
-    RUN_MS = 30,        /* the length of a run if a client waits … */
-    QUIET_RUN_MS = 500, /* … and if none does: the broker then sleeps for 100 ms (F32). It delays timers and signals */
-    RUN_STEPS = 100000, /* even if the clock stands still */
+    RUN_MS = 30, /* a run ends after this time if a client is waiting */
+    /* A run ends after this time even if no client is waiting, because it delays timers and signals. The time is long
+     * because the broker then sleeps for 100 ms (F32). */
+    QUIET_RUN_MS = 500,
+    RUN_STEPS = 100000, /* a run ends after so many messages, even if the clock stands still */
 };
 
 void deferred_send_deinit(struct deferred_sender *sender) {
@@ -43,7 +45,8 @@ static bool has_route(const struct deferred_sender *sender, const struct subscri
            !subscription->session->is_offline && tracker->route.client == mosquitto_client(subscription->session->id);
 }
 
-/* false: out of memory, or the session has expired. */
+/* Subscribe the client to ROUTE, and remove another client's route. false: out of memory, or the session has
+ * expired. */
 static bool add_route(struct deferred_sender *sender, struct subscription *subscription, uint8_t options) {
     struct tracker *tracker = sender->tracker;
     const struct mosquitto_subscription route = {
@@ -139,7 +142,7 @@ static const char *topic_of(size_t place) {
     return place == 0 ? DEFERRED_TOPICS "0/" : DEFERRED_TOPICS "1/";
 }
 
-/* If these two fail, the dispatcher misses a message, which the next TICK notices. */
+/* publish_empty and publish ignore errors: the dispatcher then misses a message, and a later TICK recovers. */
 static void publish_empty(struct deferred_sender *sender, size_t place) {
     sender->n_published++;
     (void)mosquitto_broker_publish_copy(NULL, topic_of(place), 0, NULL, 0, false, NULL);
@@ -172,7 +175,8 @@ static void end_run(struct deferred_sender *sender) {
     sender->n_steps = RUN_STEPS;
 }
 
-/* A run goes on while the broker has nothing else to do. That is checked once a millisecond. */
+/* Whether the run must end. After RUN_MS it goes on only while no socket needs the broker, which is checked once a
+ * millisecond. */
 static bool is_run_over(struct deferred_sender *sender) {
     uint64_t run_ms = sender->now_ms - sender->began_ms;
     if (run_ms >= RUN_MS && sender->checked_ms != sender->now_ms) {
@@ -184,7 +188,8 @@ static bool is_run_over(struct deferred_sender *sender) {
     return sender->n_steps >= RUN_STEPS;
 }
 
-/* Fill the place that has become free. `was_used`: the outcome of its copy may bring more work. */
+/* Publish the next copy in the free place, or an empty message if more copies may follow. `was_used`: the place had a
+ * copy, whose outcome may let others be sent. */
 static void go_on(struct deferred_sender *sender, size_t place, bool was_used) {
     if (sender->n_published == 0 || is_run_over(sender)) {
         return;
@@ -207,7 +212,8 @@ static void end_probe(struct deferred_sender *sender, enum probe_result result) 
     }
 }
 
-/* After a probe that was denied, another message can have its address (F12). */
+/* Whether this MESSAGE_OUT is for the current probe. The topic's address is not enough: after a denied probe, another
+ * message can have it (F12). */
 static bool is_probe(const struct deferred_sender *sender, const struct mosquitto_evt_message *event) {
     if (event->topic != sender->probe_topic || event->client != sender->tracker->route.client || event->qos > 0 ||
         sender->probed == NULL) {
@@ -225,7 +231,7 @@ static void route_probe(struct deferred_sender *sender, struct pending *pending,
         receiver = subscription_find(sender->tracker->subscriptions, session, schedule->group);
     }
     put(&sender->probed, pending);
-    if (receiver == NULL || receiver->state != SUBSCRIPTION_HELD) { /* it has left the group */
+    if (receiver == NULL || receiver->state != SUBSCRIPTION_HELD) { /* the client has left the share group */
         end_probe(sender, PROBE_ALLOWED);
     } else if (!sender->is_writable || session->is_offline || !route_to(sender, receiver, 0, topic)) {
         end_probe(sender, PROBE_CONGESTED);
@@ -236,7 +242,7 @@ static void route_probe(struct deferred_sender *sender, struct pending *pending,
 
 /* ---- events ---- */
 
-/* false: the copy stays unsent. */
+/* Route an unsent copy to its receiver, and hand it over. false: the copy stays unsent. */
 static bool route_copy(struct deferred_sender *sender, struct pending *pending,
                        const struct mosquitto_evt_acl_check *check) {
     struct schedule *schedule = pending->schedule;
@@ -245,7 +251,7 @@ static bool route_copy(struct deferred_sender *sender, struct pending *pending,
         return false;
     }
     uint8_t options = receiver->terms.options;
-    if (schedule->options->silent_s > 0) { /* the alarm is not a state to retain */
+    if (schedule->options->silent_s > 0) { /* an alarm of `silent` is never sent with the retain flag */
         options &= (uint8_t)~MQTT_SUB_OPT_RETAIN_AS_PUBLISHED;
     }
     if (!map_reserve(&schedule->outboxes->by_identity) ||
@@ -259,7 +265,7 @@ static bool route_copy(struct deferred_sender *sender, struct pending *pending,
 }
 
 static void dispatch(struct deferred_sender *sender, const struct mosquitto_evt_acl_check *check) {
-    tracker_event(sender->tracker); /* the broker publishes this between two events */
+    tracker_event(sender->tracker); /* the broker delivers a plugin's message between two events */
     sender->tracker->route.topic = NULL;
     sender->now_ms = (uint64_t)clock_ms();
     end_probe(sender, PROBE_DENIED);
@@ -286,7 +292,8 @@ static void dispatch(struct deferred_sender *sender, const struct mosquitto_evt_
 }
 
 int deferred_send_dispatch(struct deferred_sender *sender, const struct mosquitto_evt_acl_check *check) {
-    if (marker_is_id(mosquitto_client_id(check->client)) && sender->n_published > 0) { /* not a client's old route */
+    /* Act only on the dispatcher's READ. A client that still has an old route gets a READ too. */
+    if (marker_is_id(mosquitto_client_id(check->client)) && sender->n_published > 0) {
         dispatch(sender, check);
     }
     return check->retain ? QUIRK_DO_NOT_RETAIN : MOSQ_ERR_ACL_DENIED;
@@ -301,7 +308,7 @@ bool deferred_send_message_out(struct deferred_sender *sender, struct mosquitto_
         end_probe(sender, PROBE_ALLOWED);
         return false;
     }
-    /* An acknowledgement has made room. A run that TICK begins could start 100 ms later. */
+    /* If the client can take more copies now, begin a run at once. The next TICK could be 100 ms away. */
     if (traffic_left(sender->scheduler, event) && sender->n_steps == 0 && sender->n_published == 0 &&
         sender->dispatcher != NULL) {
         begin_run(sender);
@@ -316,7 +323,8 @@ void deferred_send_remove_route(struct deferred_sender *sender) {
     }
 }
 
-/* The dispatcher has missed a message: memory ran out, or another plugin has ended its session. */
+/* The dispatcher has missed a message: memory ran out, or another plugin has ended its session. Remove it, so that the
+ * next run adds a new one, and give the published copies another turn. */
 static void recover(struct deferred_sender *sender) {
     marker_remove(sender->markers, sender->dispatcher, ROUTE, 0);
     sender->dispatcher = NULL;
@@ -326,7 +334,7 @@ static void recover(struct deferred_sender *sender) {
 }
 
 void deferred_send_tick(struct deferred_sender *sender, struct mosquitto_evt_tick *tick) {
-    /* A run that MESSAGE_OUT has begun may start only after this TICK. */
+    /* Recover only at the second TICK: a run that MESSAGE_OUT has begun may start after the first. */
     sender->n_ticks = sender->n_published == 0 ? 0 : sender->n_ticks + 1;
     if (sender->n_ticks > 1) {
         recover(sender);

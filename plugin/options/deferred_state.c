@@ -16,13 +16,14 @@ struct item {
     struct saved_deferral saved;
 };
 
-/* All deferred messages, in the order of publishing. So the subscribers of a message stand together, and share it. */
+/* All deferred messages, in the order of publishing. The subscribers of a message are then adjacent, and the file has
+ * the message only once. */
 struct snapshot {
-    struct state_source source; /* first: its functions get this address */
-    struct item *items;         /* NULL: they are only counted */
+    struct state_source source; /* first, so that its callbacks can cast it to the snapshot */
+    struct item *items;         /* NULL: add_item only counts */
     size_t n, n_written;
     const struct schedule *schedule; /* whose messages are being added */
-    bool has_queued_alarms;          /* the file has them from the journal, but the broker saves them now */
+    bool has_queued_alarms;          /* the broker saves handed alarms now, so their journal lines must go */
 };
 
 static void add_item(void *user, const struct saved_deferral *saved) {
@@ -95,17 +96,17 @@ struct restoring {
     struct scheduler *scheduler;
     struct tracker *tracker;
     struct permissions *permissions;
-    struct mosquitto_evt_acl_check message; /* the last one in the file */
-    enum restore_outcome reading;           /* of that message */
+    struct mosquitto_evt_acl_check message; /* the last message read from the file */
+    enum restore_outcome reading;           /* of reading that message */
     uint64_t number;                        /* of that message */
     json_int_t id;                          /* of that message in the file */
-    const struct section *split;            /* the first of the groups that have got it by restore_split; NULL: none */
+    const struct section *split; /* the first group that restore_split has given that message to; NULL: none */
     size_t n_lines[RESTORE_OUTCOMES];
     size_t n_without_group;           /* lines of share groups that have not come back */
-    char first_group[LOG_TEXT_BYTES]; /* the topic filter of the first */
+    char first_group[LOG_TEXT_BYTES]; /* the topic filter of the first such line */
 };
 
-/* The share groups on the topic filter of this one. */
+/* All share groups that have the same topic filter as the shared subscription `name`. */
 static const struct section *groups_beside(const struct store *store, const char *name) {
     const struct shared_topic *shared = shared_topic_find(&store->sections, name + share_topic_offset(name));
     return shared == NULL ? NULL : shared->groups;
@@ -124,7 +125,8 @@ static const struct section *find_group(const struct store *store, const char *n
 static const struct section *find_group_of(const struct store *store, const struct state_deferred *line) {
     const char *name = json_string_value(json_object_get(line->waiting, "group"));
     const struct section *group = find_group(store, name);
-    /* Up to version 1.2.0 a name had the rules, each on a new line. No group has such a name now. */
+    /* Up to version 1.2.0, a group's name included its rules, each after "%0A". No group has such a name now, so find
+     * the group through the line's client. */
     const struct mosquitto *client =
         group == NULL && name != NULL && strstr(name, "%0A") != NULL ? mosquitto_client(line->client) : NULL;
     const struct subscription *member = client == NULL ? NULL : store_find(store, client, line->topic);
@@ -146,7 +148,7 @@ static void read_message(struct restoring *restoring, const struct state_deferre
     }
 }
 
-/* `subscription` may be NULL, or have another filter by now. */
+/* Restore the last message read for a subscription. Do nothing if that is NULL, or has another filter by now. */
 static void restore_for(struct restoring *restoring, struct subscription *subscription, const json_t *waiting) {
     if (subscription != NULL && deferred_json_has_filter(waiting, subscription->terms.filter)) {
         enum restore_outcome outcome =
@@ -163,7 +165,8 @@ static bool is_alarm_of(const struct section *group, const struct state_deferred
            deferred_json_has_filter(line->waiting, group->members->terms.filter);
 }
 
-/* New rules may have split a share group. Give an alarm to each part that may read it, once. false: it is no alarm. */
+/* New rules may have split a share group into several. Give the line's alarm once to each of them that may read it.
+ * false: none of them has this filter with alarms. */
 static bool restore_split(struct restoring *restoring, const struct state_deferred *line) {
     const struct section *group = groups_beside(restoring->store, line->topic);
     while (group != NULL && !is_alarm_of(group, line)) {
@@ -183,7 +186,8 @@ static bool restore_split(struct restoring *restoring, const struct state_deferr
     return true;
 }
 
-/* Whether the last message in the file is the one that this line was written for. Somebody may have deleted or changed a line. */
+/* Whether the last message read is the one that this line was written for. Somebody may have deleted or changed a
+ * line. */
 static bool has_its_message(const struct restoring *restoring, const struct state_deferred *line) {
     return json_is_object(line->waiting) && deferred_json_message_id(line->waiting) == restoring->id &&
            topic_filters_overlap(line->topic + share_topic_offset(line->topic), restoring->message.topic);

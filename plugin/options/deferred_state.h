@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * deferred_state: deferred messages survive a restart in the state file. An orderly stop saves all of them. While the
- * broker runs, the file has only those of alarms (alarm_journal.h): after a crash, a saved value could follow a newer one.
+ * broker runs, the file has only watchdogs and alarms (alarm_journal.h): after a crash, a saved value could follow a
+ * newer one.
  */
 #ifndef PLUGIN_DEFERRED_STATE_H
 #define PLUGIN_DEFERRED_STATE_H

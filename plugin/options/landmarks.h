@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * landmarks: shows that a message which leaves the broker is newer than a pending copy, without following it through the
- * queue. A landmark is the address of a new message's topic (docs/broker.md, F51), and the message number at that time. A
- * landmark never becomes wrong: if the broker reuses the address, that message is newer still. So any landmark may be
- * overwritten.
+ * landmarks: shows that a message which leaves a client's queue is newer than a pending copy. The queue is in order, so
+ * that copy is lost. A landmark is the address of a new message's topic (docs/broker.md, F51), and the message number
+ * at that time. A landmark never becomes wrong: if the broker reuses the address, that message is newer still. So any
+ * landmark may be overwritten.
  */
 #ifndef PLUGIN_LANDMARKS_H
 #define PLUGIN_LANDMARKS_H

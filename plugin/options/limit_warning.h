@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * limit_warning: tells the operator what the limits of delivery options have cost a client. Each kind of loss is logged at most
- * once a minute. Noting one does not log, so READ may do it (docs/broker.md, F15).
+ * limit_warning: tells the operator what the limits of delivery options have cost a client. Each kind of loss is logged
+ * at most once a minute. Only limit_warning_tick logs, so READ may call the other functions (docs/broker.md, F15).
  */
 #ifndef PLUGIN_LIMIT_WARNING_H
 #define PLUGIN_LIMIT_WARNING_H
@@ -13,8 +13,8 @@ enum limit_loss { LIMIT_NOT_REMEMBERED, LIMIT_ALARM_DROPPED, N_LIMIT_LOSSES };
 
 struct limit_warning {
     uint64_t n;                  /* losses since the last line */
-    char client[LOG_TEXT_BYTES]; /* of the first */
-    const char *setting;         /* NULL: memory has run out */
+    char client[LOG_TEXT_BYTES]; /* the client that had the first of these losses */
+    const char *setting;         /* the limit that was reached; NULL: out of memory */
     size_t value;
     uint64_t quiet_until_ms;
 };

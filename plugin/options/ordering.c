@@ -17,7 +17,8 @@ static bool overlap(const struct pending *older, const struct throttle_ticket *t
     return (older->ticket.fields & ticket->fields) != 0;
 }
 
-/* A mirror retains the message that arrives last, whatever its fields. */
+/* Whether `older` must arrive before `newer`: they have a field in common, or the subscriber retains both, as a bridge
+ * does. Such a *mirror* keeps the message that arrives last, whatever its fields. */
 static bool must_precede(const struct pending *older, const struct pending *newer) {
     return overlap(older, &newer->ticket) || (older->ticket.is_mirrored && newer->ticket.is_mirrored);
 }
@@ -33,7 +34,7 @@ static struct pending *find_related(const struct schedule *schedule, const struc
     return NULL;
 }
 
-/* An event is lost for lack of memory. The newer message makes up for it, unless it is an alarm. */
+/* A copy is dropped for lack of memory. Warn only if it is an alarm: a newer message makes up for any other. */
 static void note_dropped(const struct schedule *schedule) {
     struct outboxes *outboxes = schedule->outboxes;
     if (schedule->has_alarms) {
@@ -42,7 +43,8 @@ static void note_dropped(const struct schedule *schedule) {
     }
 }
 
-/* Free the unsent copies that a new one makes obsolete. Returns whether it must wait behind one that stays. */
+/* Free the unsent copies that a new copy makes obsolete. Returns whether the new copy must wait behind one that
+ * stays. */
 static bool replace_unsent(struct pending *pending) {
     INVARIANT(!pending_is_handed(pending) && pending->newer == NULL);
     bool has_room = pending_may_use(pending->schedule, 0), must_wait = false;
@@ -62,18 +64,20 @@ static bool replace_unsent(struct pending *pending) {
         }
         older = next;
     }
-    /* Beyond MAX_OF_KEY, assume an unsent copy. Not for alarms: their unsent copies are the newest of their key. */
+    /* If there are more than MAX_OF_KEY older copies, wait: one of the rest may be unsent. A client's alarms need not
+     * wait, because their unsent copies are the newest of their key. */
     return must_wait || (older != NULL && pending->schedule->alarm_outbox == NULL);
 }
 
-/* Whether a handed copy bypasses the queue in which an older one is. */
+/* Whether `newer` leaves at once with QoS 0, while `older` is still in the same client's queue. */
 static bool overtakes(const struct pending *newer, const struct pending *older) {
     return newer->handover.qos == 0 && older->handover.outbox == newer->handover.outbox &&
            !newer->handover.outbox->session->is_offline &&
            (older->handover.qos > 0 || older->handover.evidence == PENDING_LISTED) && overlap(older, &newer->ticket);
 }
 
-/* The broker gets a copy, so no older one may be sent after it. Those in the window keep their place there. */
+/* A copy has been handed over: make sure that no older copy of its key is sent after it. Older copies in the window
+ * (turns.h) stay pending, because they still take room in the queue. */
 static void replace_older(struct pending *pending) {
     struct pending *older = pending->older;
     for (size_t i = 0; older != NULL; i++) {
@@ -86,7 +90,8 @@ static void replace_older(struct pending *pending) {
         } else if (i >= MAX_OF_KEY || (!pending_is_handed(older) && must_precede(older, pending))) {
             confirm_give_up(older);
         } else if (must_precede(older, pending)) {
-            /* the throttle remembers nothing of a deletion or an unreadable message */
+            /* Leave the older copy only the fields that the new one lacks: if it is lost, only these matter. A deletion
+             * or an unreadable message keeps no fields, because the throttle remembers no values of it. */
             *fields = *fields == THROTTLE_ALL_FIELDS ? 0 : *fields & ~pending->ticket.fields;
             pending_drop_message(older);
         }
@@ -94,7 +99,8 @@ static void replace_older(struct pending *pending) {
     }
 }
 
-/* The same for a client's alarms. Queued ones keep their messages for the journal: a crash can lose the broker's queue. */
+/* An alarm has been handed over: make sure that no older alarm of its key is sent to the client again. Handed alarms
+ * keep their messages for the journal, because a crash can lose the broker's queue. */
 static void replace_older_alarms(struct pending *pending) {
     struct pending *older = pending->older;
     for (size_t i = 0; older != NULL && i < MAX_OF_KEY; i++) {
@@ -103,7 +109,7 @@ static void replace_older_alarms(struct pending *pending) {
         if (pending_is_handed(older)) {
             pending_stop_owing(older);
             older->ticket.fields = is_own ? 0 : older->ticket.fields;
-        } else if (is_own) { /* there was no memory to wait behind it */
+        } else if (is_own) { /* the new alarm had no memory to wait behind this unsent one */
             note_dropped(older->schedule);
             pending_free(older);
         }
@@ -126,11 +132,13 @@ static bool has_topic(const struct pending *pending, const char *topic) {
     return pending->message != NULL && strcmp(pending->message->text, topic) == 0;
 }
 
-/* The broker gets such a message, so neither it nor an older one of its topic may be sent again. */
+/* A deletion or an unreadable message (`keyless`) has been handed over. Make sure that neither it nor an older copy
+ * with its topic is sent again. */
 static void stop_owing_topic(struct pending *keyless, const char *topic) {
-    pending_stop_owing(keyless); /* newer copies have other keys, so they would not keep it from following them */
+    /* Newer copies have other keys, so nothing would keep a resent `keyless` from arriving after them. */
+    pending_stop_owing(keyless);
     if (keyless->handover.outbox->session->is_offline && keyless->handover.qos == 0) {
-        return; /* the broker drops it */
+        return; /* the broker drops `keyless`, so the older copies stay owed */
     }
     const struct pending *first = keyless->schedule->copies.handed;
     struct pending *pending = keyless;
@@ -147,7 +155,7 @@ static bool has_unsent(const struct schedule *schedule, const char *topic) {
     const struct outbox *outbox = schedule->alarm_outbox;
     const struct pending *each = outbox != NULL ? outbox->copies.unsent_alarms : schedule->copies.unsent;
     if (each != NULL && decoding_may_apply(topic)) {
-        return true; /* births and data have different topics, but share their state */
+        return true; /* assume so: Sparkplug births and data have different topics, but share their state */
     }
     for (size_t i = 0; each != NULL; i++) {
         if (i == MAX_OF_KEY || has_topic(each, topic)) {
@@ -195,8 +203,8 @@ void ordering_send(struct pending *pending, const struct subscription *receiver,
 
 /* ---- live messages ---- */
 
-/* Whether a copy for an offline client waits in the plugin: another member of its group can take it, or the broker would drop
- * an alarm or a group's message that has QoS 0. */
+/* Whether the plugin keeps an alarm or a group's message instead of handing it over for an offline client. It does if
+ * another member of the group is online, or if the QoS is 0, which the broker would drop. */
 static bool must_keep_for_offline_client(const struct schedule *schedule, const struct subscription *subscription,
                                          uint8_t qos) {
     if (!subscription->session->is_offline || (!schedule->has_alarms && schedule->group == NULL)) {
@@ -205,13 +213,14 @@ static bool must_keep_for_offline_client(const struct schedule *schedule, const 
     return qos == 0 || turns_is_anybody_online(schedule);
 }
 
-/* What happens if a live copy is lost. `related`: find_related. */
+/* Decide what happens if a live copy is lost. `related` is the result of find_related. */
 static enum pending_duty duty_of(const struct schedule *schedule, const struct throttle_ticket *ticket,
                                  const struct pending *related, bool may_be_queued) {
     if (ticket->is_owed || ticket->is_mirrored || (related != NULL && related->duty == PENDING_OWED)) {
         return PENDING_OWED;
     }
-    /* `changed` holds back the repeats of a queued copy. A probe shows that it is queued rather than denied. */
+    /* With `changed`, keep the message for a probe. Its repeats are held back, so the plugin must find out whether the
+     * copy is queued or denied. */
     return schedule->options->has_changed && may_be_queued ? PENDING_KEPT : PENDING_NO_MESSAGE;
 }
 
@@ -222,7 +231,7 @@ static bool is_outdated(const struct schedule *schedule, const struct throttle_t
     return !replaces_deferred && related != NULL && related->duty == PENDING_OWED && !related->message->retain;
 }
 
-/* Whether a mirror gets the retained message of a key without a replay. */
+/* Whether an owed copy already brings the retained message of this key to a mirror, so that no replay is needed. */
 static bool owes_retained(const struct schedule *schedule, uint64_t key) {
     const struct pending *pending = pending_newest(schedule, key);
     for (size_t i = 0; pending != NULL && i < MAX_OF_KEY; i++, pending = pending->older) {
@@ -239,7 +248,7 @@ static void keep_message(struct pending *pending, struct live_message *live, enu
     }
 }
 
-/* A new copy that can be handed over. NULL: out of memory. */
+/* A new unsent copy, with the memory to hand it over reserved. NULL: out of memory. */
 static struct pending *new_live(struct schedule *schedule, const struct throttle_ticket *ticket,
                                 struct session *session) {
     if (outbox_get(schedule->outboxes, session) == NULL || !map_reserve(&schedule->outboxes->by_identity)) {
@@ -251,7 +260,7 @@ static struct pending *new_live(struct schedule *schedule, const struct throttle
 bool ordering_live(struct schedule *schedule, struct subscription *subscription, struct live_message *live,
                    bool is_replay) {
     const struct throttle_ticket *ticket = throttle_ticket(schedule->throttle);
-    if (ticket->fields == 0) { /* the throttle remembers nothing of it */
+    if (ticket->fields == 0) { /* the message has no key, so it needs no pending copy */
         return !is_replay || !owes_retained(schedule, ticket->key);
     }
     const struct pending *related = find_related(schedule, ticket);
@@ -276,12 +285,13 @@ bool ordering_live(struct schedule *schedule, struct subscription *subscription,
                      must_keep_for_offline_client(schedule, subscription, qos);
     keep_message(pending, live, must_wait ? PENDING_OWED : duty);
     if (must_wait && pending->message != NULL) {
-        pending->ticket.is_event |= is_online || qos > 0; /* the broker would have delivered it */
+        /* If the broker would have delivered or queued this copy, a newer one must not replace it. */
+        pending->ticket.is_event |= is_online || qos > 0;
         turns_enlist(schedule);
         return false;
     }
     if (must_wait && !is_online && qos == 0) {
-        note_dropped(schedule); /* the broker drops it */
+        note_dropped(schedule); /* the copy could not be kept, and the broker drops it */
     }
     hand_over(pending, is_replay ? PENDING_HANDED_REPLAY : PENDING_HANDED_LIVE, subscription, live->check,
               live->number);
@@ -290,8 +300,9 @@ bool ordering_live(struct schedule *schedule, struct subscription *subscription,
 
 /* ---- repeats ---- */
 
-/* The handed copy whose message a repeat replaces. NULL: none. An owed copy keeps its own message, unless the client may never
- * get that: it has expired, its member is offline, or per: joins it with a topic that access control treats differently. */
+/* The handed copy whose message a repeat replaces. NULL: none. An owed copy keeps its own message, unless the client
+ * may never get that message: it may have expired, or its member of the group is offline, or the repeat has another
+ * topic (with per:), which access control may treat differently. */
 static struct pending *find_repeated(const struct schedule *schedule, const struct throttle_ticket *ticket,
                                      const char *topic) {
     struct pending *pending = find_related(schedule, ticket);

@@ -9,7 +9,8 @@
 
 #include <utlist.h>
 
-/* Copies in a row for one client. Going on to the next makes the broker search the subscriptions of both. */
+/* How many copies one client gets in a row. Switching clients is slow: the broker searches the subscriptions of
+ * both. */
 enum { TURN = 256 };
 
 struct outbox *outbox_get(struct outboxes *outboxes, struct session *session) {

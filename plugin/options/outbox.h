@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * outbox: the state of one client that uses delivery options, and what all such clients share. Each part names the module that
- * writes it.
+ * outbox: the state of one client that uses delivery options, and what all such clients share. Each part names the
+ * module that writes it.
  */
 #ifndef PLUGIN_OUTBOX_H
 #define PLUGIN_OUTBOX_H
@@ -25,16 +25,18 @@ struct pending_queue {
     uint32_t n_in_window;          /* PENDING_HANDED_IN_WINDOW */
 };
 
-/* Follows the schedules with alarms, also during a delivery. Zeroed: nobody does. */
+/* Callbacks for changes of watchdogs and alarms. They can be called during a delivery. Zeroed: there are none. */
 struct alarm_observer {
-    /* An alarm has got or lost its message. NULL: the key was armed or disarmed; replacing its message does not count. */
+    /* `alarm` has got or lost its message. If `alarm` is NULL, the watchdog of `key` was armed or disarmed. Replacing
+     * the message of an armed watchdog is not reported. */
     void (*on_change)(void *user, struct schedule *schedule, uint64_t key, const struct pending *alarm);
     void (*on_end)(void *user, struct schedule *schedule);
     void *user;
 };
 
-/* The last message that READ has allowed for a client. Another address or event ends it. A will can reuse the address without an
- * event; then a dropped copy for an MQTT 3 client counts as delivered (docs/guarantees.md). */
+/* The last message that READ has allowed for a client. A READ with another topic address, or after another event, is
+ * for a new message. A will can reuse the address without an event; then a dropped copy for an MQTT 3 client counts as
+ * delivered (docs/guarantees.md). */
 struct last_read {
     const char *topic; /* only compared */
     uint64_t event;    /* queue_entry.event */
@@ -46,12 +48,12 @@ struct queue_watch {
     struct queue_estimate estimate;
     struct last_read last_read;
     uint32_t n_departures;      /* QoS 1 and 2 messages that have left the queue */
-    uint32_t n_departures_seen; /* at the last review */
+    uint32_t n_departures_seen; /* n_departures at the last review (retry.c) */
     uint64_t quiet_since_ms;
     uint64_t examined_ms;       /* when the copies in a quiet queue were last looked at */
     uint32_t n_doublings;       /* of the time after which a copy is sent again */
     uint32_t window;            /* how many copies may be PENDING_HANDED_IN_WINDOW */
-    bool is_congested;          /* the socket took nothing: wait for the next review */
+    bool is_congested;          /* a probe could not be sent: send nothing until the next review */
     struct outbox *prev, *next; /* utlist: outboxes.to_review; prev NULL: not in it */
 };
 
@@ -60,7 +62,7 @@ struct outbox {
     struct pending_queue copies;   /* pending.c */
     struct queue_watch watch;      /* confirm.c, traffic.c and retry.c */
     struct throttle_budget budget; /* throttle/ and pending.c */
-    struct schedule *ready;        /* turns.c: those with unsent copies, in turns */
+    struct schedule *ready;        /* turns.c: schedules with unsent copies; they take turns */
     bool has_alarms_with_per;      /* scheduler.c: a schedule with this alarm_outbox has had per: */
 
     /* outbox.c writes the rest */
@@ -81,21 +83,21 @@ struct outboxes {
     /* pending.c */
     struct map by_key;      /* (schedule or alarm_outbox, key) -> the newest copy */
     struct map by_identity; /* (outbox, identity) -> the copy that was handed over last */
-    struct pending *last;   /* was handed over just now, and may leave at once; ends at confirm_settle. NULL: none */
+    struct pending *last;   /* the copy just handed over, until confirm_settle; it may leave at once. NULL: none */
     struct pending *spare;  /* memory for the next copy; NULL: none */
 
     /* outbox.c */
     size_t n;
-    struct outbox *active; /* those that may have something to send, in turns */
-    uint32_t n_in_turn;    /* what the first active one has sent */
+    struct outbox *active; /* outboxes that may have something to send; they take turns */
+    uint32_t n_in_turn;    /* copies that the first active outbox has sent in its turn */
 
     /* confirm.c, traffic.c and retry.c */
-    struct outbox *to_review; /* those with copies that did not leave at once */
+    struct outbox *to_review; /* outboxes with copies that did not leave at once */
     uint64_t reviewed_ms;
-    uint64_t n_reads;           /* that were allowed for clients with an outbox, since `last` was handed over */
-    struct outbox *returning;   /* its client is connecting, until it is online or offline; NULL: none */
+    uint64_t n_reads;           /* READs allowed for clients with an outbox since `last` was handed over */
+    struct outbox *returning;   /* the outbox whose client is reconnecting now; NULL: none */
     bool is_window_in_use;      /* the returning client may have unacknowledged messages */
-    bool has_long_queue;        /* a copy was behind more messages than queue_limit has */
+    bool has_long_queue;        /* a queue may have reached queue_limit, so measure up to a higher limit */
     struct landmarks landmarks; /* noted only while an outbox is to be reviewed */
 };
 
@@ -105,13 +107,13 @@ struct outbox *outbox_get(struct outboxes *outboxes, struct session *session) __
 /* Free an outbox without copies. */
 void outbox_free(struct outbox *outbox);
 
-/* The outbox may have something to send now. */
+/* Add the outbox to the active ones, if it has copies to send or to probe. */
 void outbox_wake(struct outbox *outbox);
 
-/* The outbox has nothing to send. */
+/* Remove the outbox from the active ones, which ends its turn. */
 void outbox_rest(struct outbox *outbox);
 
-/* The first active outbox has sent a copy. After some of them the next client has its turn. */
+/* Count a copy that the first active outbox has sent. After TURN copies, the next client has its turn. */
 void outbox_count_sent(struct outbox *outbox);
 
 /* Add the outbox to those that retry.c looks after, or remove it. */

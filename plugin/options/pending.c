@@ -42,7 +42,7 @@ struct pending *pending_newest(const struct schedule *schedule, uint64_t key) {
     return map_get(&schedule->outboxes->by_key, pair.a, pair.b);
 }
 
-/* Set a pair that the map has or has room for. NULL removes it. */
+/* Store `value` under `pair`, which the map must have or have room for. A NULL value removes the pair. */
 static void set(struct map *map, struct pair pair, struct pending *value) {
     if (value == NULL) {
         map_remove(map, pair.a, pair.b);
@@ -92,14 +92,15 @@ bool pending_has_found_room(const struct pending *pending) {
     return queue_limit_has_room(pending->schedule->outboxes->queue_limit, pending->handover.ahead);
 }
 
-/* No later message makes up for an alarm, a partial update or retained state. */
+/* Whether `newer` must wait for a handed copy that may have been dropped. That is so if `newer` cannot make up for it:
+ * `older` is an alarm, a partial update or retained state. */
 static bool blocks(const struct pending *older, const struct pending *newer, uint8_t qos) {
     const struct schedule *schedule = older->schedule;
     if (!pending_is_handed(older) || older->duty != PENDING_OWED) {
         return false;
     }
     if (schedule->has_alarms) {
-        return qos == 0 || !pending_has_found_room(older); /* QoS 0 would overtake the queue */
+        return qos == 0 || !pending_has_found_room(older); /* with QoS 0, `newer` would overtake the queue */
     }
     bool is_irreplaceable = (older->ticket.is_mirrored && !newer->ticket.is_mirrored) ||
                             (schedule->options->has_partial && !pending_covers(newer, older));
@@ -141,7 +142,8 @@ static void unlink_unsent(struct pending *pending) {
 
 /* ---- handed copies ---- */
 
-/* The message that deferred_send.c has published for this copy is out of date. */
+/* Detach a copy from the message that deferred_send.c has published for it. That outdated message then goes to
+ * nobody. */
 static void withdraw(struct pending *pending) {
     if (pending->publication != NULL) {
         *pending->publication = NULL;

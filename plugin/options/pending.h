@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * pending: the copies that delivery options have let through, until they have left the broker. This module keeps their
- * lists and counts their memory. ordering.h makes them, turns.h picks the next to send, and confirm.h finds out what became of them.
+ * lists and counts their memory. ordering.h makes them, turns.h picks the next to send, and confirm.h finds out what
+ * became of them.
  *
  *     due --> unsent ------ sent -------> handed ---- MESSAGE_OUT ----> gone
  *               ^                          ^  |
@@ -19,7 +20,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { MAX_OF_KEY = 128 }; /* older copies that a new one is compared with */
+enum { MAX_OF_KEY = 128 }; /* a new copy is compared with at most so many older ones */
 
 /* Who has the copy, and how the broker got it. */
 enum pending_state {
@@ -33,17 +34,17 @@ enum pending_state {
 
 /* What happens if the copy is lost. */
 enum pending_duty {
-    PENDING_NO_MESSAGE, /* the throttle forgets it, so the device's next report arrives */
-    PENDING_KEPT,       /* the same. The message is kept only for a probe, or for the alarm journal */
+    PENDING_NO_MESSAGE, /* the throttle forgets the copy, so the device's next report arrives */
+    PENDING_KEPT,       /* as above; the message is kept only for a probe or the alarm journal */
     PENDING_OWED,       /* its message is sent again */
-    PENDING_OVERTAKEN,  /* a newer copy has arrived first: lost or not, let the next report through */
+    PENDING_OVERTAKEN,  /* a newer copy has arrived first: the throttle forgets this one, lost or not */
 };
 
 /* Which message the copy keeps. */
 enum pending_content {
     PENDING_OWN_MESSAGE,
     PENDING_REPEAT,         /* a later message that the throttle has held back, because it repeats this copy */
-    PENDING_INEXACT_REPEAT, /* the same, but its values may differ from those that the throttle remembers */
+    PENDING_INEXACT_REPEAT, /* a repeat whose values may differ from those that the throttle remembers */
 };
 
 /* What the broker has shown about a handed copy. */
@@ -60,15 +61,15 @@ struct handover {
     struct outbox *outbox;
     struct deferred_message *standby;        /* a reference: a repeat that is sent if the probe is denied; NULL: none */
     struct pending *prev_probe, *next_probe; /* utlist: outbox->copies.to_probe; prev_probe NULL: not in it */
-    struct pending *earlier_equal, *later_equal; /* with the same identity */
-    uintptr_t identity;                          /* by which MESSAGE_OUT recognizes the copy */
+    struct pending *earlier_equal, *later_equal; /* handed copies with the same identity */
+    uintptr_t identity;                          /* a hash by which MESSAGE_OUT recognizes the copy */
 
     /* confirm.c and traffic.c */
     uint64_t order;          /* live_message.number */
-    struct queue_size ahead; /* at most so much is before the copy in the client's queue */
+    struct queue_size ahead; /* upper bound for what is ahead of the copy in the client's queue */
     uint32_t n_departures;   /* queue_watch.n_departures at the handover */
     enum pending_evidence evidence;
-    bool retries_soon; /* confirm_doubt */
+    bool retries_soon; /* set by confirm_doubt: retry.c does not wait long for this copy */
     uint8_t qos;       /* with which the copy will leave */
     uint8_t max_qos;   /* of the subscription */
 };
@@ -80,11 +81,11 @@ struct pending {
     enum pending_duty duty;
     enum pending_content content;
     struct deferred_message *message; /* a reference; NULL with PENDING_NO_MESSAGE and PENDING_OVERTAKEN */
-    struct pending **publication;     /* where deferred_send.c refers to it; NULL: nowhere */
+    struct pending **publication;     /* deferred_send.c's pointer to this copy; NULL: not published now */
 
     struct pending *prev, *next;               /* utlist: schedule->copies, unsent or handed */
     struct pending *prev_queued, *next_queued; /* utlist: outbox->copies, handed or unsent_alarms */
-    struct pending *older, *newer;             /* with the same key; with alarm_outbox also those of other schedules */
+    struct pending *older, *newer;             /* copies of the same key; with alarm_outbox, of all its schedules */
 
     struct handover handover; /* zeroed while it is unsent */
 };
@@ -123,18 +124,19 @@ void pending_free(struct pending *pending);
 /* The newest copy with this key. With alarm_outbox it may be that of another schedule. NULL: there is none. */
 struct pending *pending_newest(const struct schedule *schedule, uint64_t key);
 
-/* Whether a copy has all that an older one of its key has. */
+/* Whether `newer` makes `older` obsolete: it has all the fields of `older`, and the subscriber retains it if it retains
+ * `older`. */
 bool pending_covers(const struct pending *newer, const struct pending *older);
 
-/* The QoS with which a copy is published. An alarm gets that of its subscription: most sensors publish with QoS 0, and would
- * not repeat an alarm that a dead connection has lost. */
+/* The QoS with which a copy is published. An alarm gets at least that of its subscription: most sensors publish with
+ * QoS 0, and would not repeat an alarm that a dead connection has lost. */
 uint8_t pending_publish_qos(const struct pending *pending);
 
 /* Whether a handed copy has found room in the broker's queue for certain. */
 bool pending_has_found_room(const struct pending *pending);
 
-/* Whether an unsent copy must wait, because an older one may have been dropped and could not be sent again after it. `qos`: with
- * which this one would leave. In a share group, only an alarm with QoS 0 waits, and only for its turn. */
+/* Whether an unsent copy must wait, because an older one may have been dropped and could not be sent again after it.
+ * `qos` is the QoS with which the unsent copy would leave. In a share group, only an alarm with QoS 0 is blocked. */
 bool pending_is_blocked(const struct pending *pending, uint8_t qos);
 
 /* Replace the message. The copy takes over the reference. NULL leaves it with PENDING_NO_MESSAGE. */
@@ -144,28 +146,28 @@ void pending_drop_message(struct pending *pending);
 /* Replace the message by a repeat, which is owed. `has_all_fields`: it has all the fields of the copy's ticket. */
 void pending_set_repeat(struct pending *pending, struct deferred_message *repeat, bool has_all_fields);
 
-/* Replace the standby of a handed copy. The copy takes over the reference. */
+/* Replace handover.standby, the repeat to send if the probe is denied. The copy takes over the reference. */
 void pending_set_standby(struct pending *pending, struct deferred_message *repeat);
 
-/* A handed copy must not be sent again. */
+/* Do not send a handed copy again if it is lost. It keeps its message. */
 void pending_stop_owing(struct pending *pending);
 
-/* A newer copy passes a queued one. */
+/* Mark a queued copy that a newer one has bypassed, and release its message. */
 void pending_set_overtaken(struct pending *pending);
 
-/* The broker has an unsent copy now. Call map_reserve for by_identity first. */
+/* Turn an unsent copy into a handed one. Call map_reserve for by_identity first. */
 void pending_hand_over(struct pending *pending, enum pending_state state, struct outbox *outbox, uintptr_t identity);
 
-/* A handed copy is unsent again, and comes first. */
+/* Turn a handed copy back into an unsent one, the first to be sent. */
 void pending_take_back(struct pending *pending);
 
 /* Add a handed copy to those to probe, or remove it. */
 void pending_set_probe(struct pending *pending, bool needs_probe);
 
-/* Whether pending copies may use so much more memory. They leave a quarter of each limit to the throttle. */
+/* Whether pending copies may use `bytes` more memory. They leave a quarter of each limit to the throttle. */
 bool pending_may_use(const struct schedule *schedule, size_t bytes);
 
-/* Tell the observer of a change. */
+/* Tell the alarm observer (outbox.h) that `alarm` has changed. NULL: the watchdog of `key` has. */
 void pending_report(struct schedule *schedule, uint64_t key, const struct pending *alarm);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * queue_estimate: an upper bound for the size of a client's queue in the broker. It counts the messages that READ has allowed,
- * minus those that have left. The broker drops a copy only if the queue is full, so a copy behind a small estimate is
- * certainly queued, unless access control has denied it.
+ * queue_estimate: an upper bound for the size of a client's queue in the broker. It counts the messages that READ has
+ * allowed, minus those that have left. The broker drops a copy only if the queue is full, so a copy behind a small
+ * estimate is certainly queued, unless access control has denied it.
  *
  * Denied, dropped and expired messages never leave, and make the bound too high. The queue is in order, so the bound is
  * exact again when the newest message leaves.
@@ -17,14 +17,14 @@
 
 enum estimate_state {
     ESTIMATE_UNKNOWN, /* the broker has restored the queue, or it was filled before the counting began */
-    ESTIMATE_ASSUMED, /* the client has just subscribed, so its queue was probably empty. The first departure shows it */
+    ESTIMATE_ASSUMED, /* a new subscriber's queue is assumed to be empty, until a message leaves it */
     ESTIMATE_KNOWN,
 };
 
 struct queue_estimate {
     enum estimate_state state;
     struct queue_size size;
-    const char *last_added;         /* its topic, only compared; NULL: it has left */
+    const char *last_added;         /* the topic of the last message added, only compared; NULL: it has left */
     struct landmark newest;         /* the newest message that is in the queue only once; topic NULL: none */
     uint64_t newest_at;             /* queue_entry.event of that message */
     struct queue_size after_newest; /* the part of `size` behind that message */
@@ -53,7 +53,7 @@ void queue_estimate_add(struct queue_estimate *estimate, const struct queue_entr
 bool queue_estimate_remove(struct queue_estimate *estimate, const char *topic, uint32_t bytes)
     __attribute__((warn_unused_result));
 
-/* MESSAGE_OUT with QoS 0. The message may have been counted, but has bypassed the queue. */
+/* MESSAGE_OUT with QoS 0: the message has bypassed the queue. If it was the last one added, subtract it again. */
 void queue_estimate_bypass(struct queue_estimate *estimate, const char *topic, uint32_t bytes);
 
 #endif

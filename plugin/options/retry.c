@@ -7,23 +7,25 @@
 #include <utlist.h>
 
 enum {
-    PATIENCE_MS = 2000, /* with a queue that has moved and then stands still; it doubles with each try */
+    PATIENCE_MS = 2000, /* how long a queue may stand still before a retry; doubles with each retry */
     MAX_DOUBLINGS = 5,
-    STALLED_FACTOR = 30, /* if nothing has left since the handover: the client is probably just slow */
+    STALLED_FACTOR = 30, /* patience factor if nothing has left since the handover: the client is just slow */
 };
 
-/* Whether anything depends on the fate of a copy. */
+/* Whether it matters if a handed copy is lost: it keeps a message, or has a place in the window (turns.h). */
 static bool needs_answer(const struct pending *pending) {
     return pending->message != NULL || pending->state == PENDING_HANDED_IN_WINDOW;
 }
 
-/* A copy without a message cannot be probed. */
+/* Whether a handed copy may be lost, and that matters. A copy without a message cannot be probed, so it is in doubt
+ * even if the queue had room. */
 static bool is_in_doubt(const struct pending *pending) {
     return needs_answer(pending) && (pending->message == NULL || !pending_has_found_room(pending));
 }
 
-/* Send the newest doubted copy with QoS 1 or 2 again: its departure settles the older ones. QoS 0 bypasses the queue, so send all
- * such copies. A copy that may have expired is sent only if it has a repeat, which is another message. */
+/* Treat the copies in doubt as lost, so that owed ones are sent again. With QoS 1 or 2, send only the newest: when it
+ * leaves the queue, the older ones are settled too. QoS 0 bypasses the queue, so send all such copies. A copy that may
+ * have expired is sent again only if a later repeat has replaced its message. */
 static void try_again(struct outbox *outbox) {
     bool has_tried = false, has_queued = false;
     for (struct pending *pending = pending_last_handed(outbox), *before; pending != NULL; pending = before) {
@@ -80,7 +82,7 @@ static void review(struct outbox *outbox, uint64_t now_ms) {
     struct schedule *schedule, *next;
     DL_FOREACH_SAFE2(outbox->ready, schedule, next, turn.next) {
         if (schedule->group != NULL) {
-            turns_enlist(schedule); /* another member may be faster */
+            turns_enlist(schedule); /* another member of the group may be able to take the copy */
         }
     }
     outbox_wake(outbox);

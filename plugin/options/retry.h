@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * retry: sends a copy again if its fate stays in doubt (confirm.h): the client's queue may have been full, and now stands
- * still. When the new copy leaves the queue, that shows which of the earlier ones were dropped.
+ * retry: sends a copy again if its fate stays in doubt (confirm.h): the client's queue may have been full, and now
+ * stands still. When the new copy leaves the queue, that shows which of the earlier ones were dropped.
  */
 #ifndef PLUGIN_RETRY_H
 #define PLUGIN_RETRY_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * schedule: the state of one subscription with delivery options, or of one share group. scheduler.c makes and ends it. Each
- * part names the module that writes it.
+ * schedule: the state of one subscription with delivery options, or of one share group. scheduler.c makes and ends it.
+ * Each part names the module that writes it.
  */
 #ifndef PLUGIN_SCHEDULE_H
 #define PLUGIN_SCHEDULE_H
@@ -41,16 +41,16 @@ struct schedule {
     const struct sf_delivery *options; /* of the filter */
     struct subscription *subscription; /* NULL: the schedule belongs to `group` */
     struct section *group;
-    /* The alarms of a topic keep their order across a client's subscriptions, so its outbox lists them. NULL: the schedule has no alarms,
-     * or belongs to a share group. */
+    /* The alarms of a topic keep their order across a client's subscriptions, so its outbox lists them. NULL: the
+     * schedule has no alarms, or belongs to a share group. */
     struct outbox *alarm_outbox;
-    size_t name_bytes;    /* charged with each message: the state file repeats the names of its subscriber */
+    size_t name_bytes;    /* charged with each message, since the state file repeats long IDs and topic filters */
     uint64_t number;      /* unique */
-    uint64_t merged_from; /* the number of the schedule whose keys it has copied last */
+    uint64_t merged_from; /* `number` of the schedule that was last merged into this one */
     uint64_t merged_at;   /* scheduler.n_ticks at that time: a group is merged once, not once for each member */
     bool has_alarms;      /* sf_delivery_has_alarms */
-    bool is_moving;       /* with the last member of its group */
-    bool is_ending;       /* scheduler_end_every */
+    bool is_moving;       /* the last member of its group is taking it to another group */
+    bool is_ending;       /* the filter is about to end, so `every` defers nothing (scheduler_end_every) */
 };
 
 /* The client against whose limits the schedule counts. */

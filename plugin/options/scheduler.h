@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * scheduler: what subscriptions with options remember (docs/options.md). throttle/ decides; this module says whose schedule it
- * is, and finds those in which a message is due.
+ * scheduler: what subscriptions with options remember (docs/options.md). throttle/ decides about each message. This
+ * module finds the schedule of a subscription, and the schedules in which a message is due.
  *
- * A *schedule* belongs to one subscription, or to a share group. It begins with the first message, and ends with the filter,
- * the subscription, or the last member of the group.
+ * A *schedule* belongs to one subscription, or to a share group. It begins with the first message, and ends with the
+ * filter, the subscription, or the last member of the group.
  */
 #ifndef PLUGIN_SCHEDULER_H
 #define PLUGIN_SCHEDULER_H
@@ -27,14 +27,14 @@ struct subscriptions;
 struct scheduler {
     struct subscriptions *subscriptions;
     struct outboxes outboxes;
-    struct throttle_budget spare; /* for a share group, if there is no memory for that of a member */
+    struct throttle_budget spare; /* a share group's budget if there is no memory for a member's outbox */
     struct calendar calendar;
     uint64_t n_made;
     uint64_t n_ticks;
     uint64_t measured_up_to; /* the max_messages of queue_limit_measure; 0: the limit is not measured */
     uint64_t subscribed_at;  /* traffic.c: subscriptions.changes after the last SUBSCRIBE */
 
-    /* the message that was offered last, for its next subscriber */
+    /* The last message offered to a throttle. Its next subscriber reuses these values. */
     struct live_message live;
     struct sample_cache cache; /* of `message` */
     struct throttle_message message;
@@ -51,8 +51,8 @@ void scheduler_deinit(struct scheduler *scheduler, const struct session *session
 /* The schedule of a subscription, or of its share group. NULL: it has none yet. */
 struct schedule *scheduler_find(struct subscription *subscription);
 
-/* READ: whether a message goes out now. `truth` is what the filter of the subscription says, and `content` has the whole
- * message. `number` is the same for all copies of a message. */
+/* READ: whether a message goes out now. `truth` is what the filter of the subscription says, and `content` has the
+ * whole message. `number` is the same for all copies of a message. */
 bool scheduler_take(struct scheduler *scheduler, struct subscription *subscription, enum sf_truth truth,
                     struct sf_message *content, const struct mosquitto_evt_acl_check *check, uint64_t number);
 
@@ -92,17 +92,17 @@ int scheduler_next_ms(const struct scheduler *scheduler);
 /* Let `observer` follow all alarms from now on. */
 void scheduler_observe(struct scheduler *scheduler, struct alarm_observer observer);
 
-/* A message that the broker's own persistence would not bring to the subscriber. */
+/* A message for the state file: the broker's own persistence would not bring it to the subscriber. */
 struct saved_deferral {
     const struct deferred_message *message;
     uint64_t key;
     uint64_t left_ms;
-    const struct pending *pending; /* NULL: it is not due yet. Those that are come first, the oldest first */
+    const struct pending *pending; /* NULL: not due yet. Due messages are saved first, the oldest first */
 };
 typedef void schedule_save_fn(void *user, const struct saved_deferral *saved);
 void schedule_save(const struct schedule *schedule, schedule_save_fn *save, void *user);
 
-/* How far such a message had come. */
+/* How far a saved message had come before the restart. */
 struct saved_progress {
     enum { SAVED_NOT_DUE, SAVED_DUE, SAVED_MAY_BE_QUEUED } stage;
     uint64_t left_ms;
@@ -118,7 +118,7 @@ enum restore_outcome {
     RESTORE_OUTCOMES
 };
 
-/* Take such a message back. For a share group, `subscription` is any member. */
+/* Give a saved message back to its subscription. For a share group, `subscription` is any member. */
 enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subscription *subscription,
                                        struct sf_message *content, const struct mosquitto_evt_acl_check *check,
                                        uint64_t number, struct saved_progress progress)
@@ -138,18 +138,21 @@ void scheduler_reset_counters(struct scheduler *scheduler, const struct session 
 
 /* ---- when the state ends ---- */
 
-/* Before and after a member moves to another share group, which gets a copy of what the old one remembers. */
+/* Call these before and after a member moves to another share group. The new group gets a copy of what the old one
+ * remembers. */
 struct schedule *scheduler_leave_group(const struct subscription *member);
 void scheduler_join_group(struct schedule *schedule, struct section *group);
 
-/* The client has subscribed, perhaps again with the same text. */
+/* The client has subscribed, perhaps again with the same text. `every` and `changed` then forget what they have
+ * delivered, except in a share group. */
 void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subscription);
 
-/* The operator changes or takes away a filter (`is_ending` false: not after all). true: messages that `every` has
- * deferred are on their way, so call it again later. */
+/* The operator is changing or removing a filter: make all that `every` has deferred due now. `is_ending` false: the
+ * filter stays after all. Returns true while such messages are on their way; call it again later. */
 bool scheduler_end_every(struct subscription *subscription, bool is_ending) __attribute__((warn_unused_result));
 
-/* The broker reads its configuration again. */
+/* The broker reloads its configuration, so access control and queue limits may change. Forget the values that `changed`
+ * has delivered, and measure the limits again. */
 void scheduler_reload(struct scheduler *scheduler);
 
 #endif

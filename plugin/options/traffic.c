@@ -22,14 +22,16 @@ static struct outbox *find_outbox(const struct scheduler *scheduler, const struc
 
 /* ---- READ ---- */
 
-/* Another subscription of the client can have the same message. Only an alarm of `silent` has this User Property. */
+/* Whether a queued message can be an alarm of this schedule, rather than the same message for another subscription. An
+ * alarm of `silent` must have the User Property "silent". */
 static bool may_be_alarm_of(const struct schedule *schedule, const struct mosquitto_evt_acl_check *check) {
     static const char *const name = "silent";
     return schedule->options->silent_s == 0 || user_property_find(check->properties, &name, 1) != NULL;
 }
 
-/* A restored alarm that the queue has is not sent again, or it would follow newer ones. The newest of a key is sent in any case:
- * after a crash the queue can be old, and its equal message can be an earlier alarm. */
+/* The broker lists a queued message: if it is a restored alarm, do not send that again, or it would follow newer ones.
+ * The newest alarm of a key is sent in any case: after a crash the queue can be old, and an equal message in it can be
+ * an earlier alarm. */
 static void finish_restored(const struct outbox *outbox, const struct mosquitto_evt_acl_check *check) {
     struct pending *alarm = confirm_find_handed(outbox, NULL, check->topic, check->payload, check->payloadlen);
     for (size_t i = 0; alarm != NULL && alarm->handover.earlier_equal != NULL && i < MAX_OF_KEY; i++) {
@@ -40,7 +42,7 @@ static void finish_restored(const struct outbox *outbox, const struct mosquitto_
     }
 }
 
-/* The broker names a message in the queue of a returning client. */
+/* The broker lists a message in the queue of a returning client. Mark its copy as queued. */
 static void note_listed(struct outbox *outbox, const struct mosquitto_evt_acl_check *check) {
     struct pending *pending =
         confirm_find_handed(outbox, check->topic, check->topic, check->payload, check->payloadlen);
@@ -51,14 +53,14 @@ static void note_listed(struct outbox *outbox, const struct mosquitto_evt_acl_ch
         pending->handover.evidence = PENDING_LISTED;
         pending->handover.ahead = (struct queue_size){0};
     } else if (check->qos == 2) {
-        /* The message may be waiting for PUBCOMP. Its PUBREL then fills the window without MESSAGE_OUT, so silence does not
-         * prove an empty queue. */
+        /* The message may be waiting for PUBCOMP. Its PUBREL then fills the window without MESSAGE_OUT, so silence does
+         * not prove an empty queue. */
         outbox->outboxes->is_window_in_use = true;
     }
 }
 
-/* The broker may give an MQTT 3 client only one copy for all its subscriptions (F11). Such a client cannot tell copies apart, so
- * the first that leaves confirms them all. */
+/* The broker may give an MQTT 3 client only one copy for all its subscriptions (F11). Such a client cannot tell copies
+ * apart, so the first that leaves confirms them all. */
 static bool may_merge_copies(const struct mosquitto *client) {
     return mosquitto_client_protocol_version(client) < MQTT_PROTOCOL_V5;
 }
@@ -104,21 +106,24 @@ void traffic_allowed(struct scheduler *scheduler, const struct mosquitto_evt_acl
     }
 }
 
-/* If the plugin has denied the last copy after all, this event may be about the next message. A probe corrects that. */
+/* Note that the copy just handed over is queued. If the plugin has denied that copy after all, the event may be about
+ * the next message; a probe corrects that mistake. */
 void traffic_queued(struct scheduler *scheduler, const struct mosquitto_client_msg *copy) {
     struct pending *pending = scheduler->outboxes.last;
     if (copy->direction != mosq_bmd_out || pending == NULL || scheduler->outboxes.n_reads != 1 ||
         strcmp(pending->handover.outbox->session->id, copy->clientid) != 0) {
         return;
     }
-    if (copy->qos > 0 || pending->handover.outbox->session->is_offline) { /* otherwise it bypasses the queue */
+    /* QoS 0 for an online client bypasses the queue. */
+    if (copy->qos > 0 || pending->handover.outbox->session->is_offline) {
         pending->handover.ahead = (struct queue_size){0};
     }
 }
 
 /* ---- MESSAGE_OUT ---- */
 
-/* Several subscriptions of a client can have copies of one message. The first with the right QoS leaves first. */
+/* The handed copy that MESSAGE_OUT is about. NULL: there is none. If several subscriptions of the client have copies of
+ * the message, the oldest with the event's QoS leaves first. */
 static struct pending *find_leaving(const struct outbox *outbox, const struct mosquitto_evt_message *event) {
     struct pending *found = confirm_find_handed(outbox, event->topic, event->topic, event->payload, event->payloadlen);
     for (struct pending *each = found;
@@ -140,16 +145,19 @@ static void lose_those_before(const struct pending *left) {
     }
 }
 
-/* Copies up to this order were handed over before the message with this topic. 0: none are known to be. */
+/* The highest handover.order of the copies that were handed over before the message with this topic address. 0: it is
+ * not known. */
 static uint64_t order_before(const struct outbox *outbox, const char *topic) {
-    const struct landmark *newest = &outbox->watch.estimate.newest; /* also $SYS, which has no MESSAGE_IN */
+    /* Try the newest queued message first. It may be a $SYS message, which has no MESSAGE_IN and so no other
+     * landmark. */
+    const struct landmark *newest = &outbox->watch.estimate.newest;
     const struct landmark *landmark =
         newest->topic == topic ? newest : landmarks_place(&outbox->outboxes->landmarks, topic);
     return landmark->topic == topic ? landmark->order : 0;
 }
 
-/* A message without a pending copy has left the queue, so the copies that were handed over before it are lost. retry.c would not
- * notice that, because a busy client's queue may never stand still. */
+/* A message without a pending copy has left the queue, so the copies that were handed over before it are lost. retry.c
+ * would not notice that, because a busy client's queue may never stand still. */
 static void lose_overtaken(struct outbox *outbox, const char *topic) {
     uint64_t order = order_before(outbox, topic);
     struct pending *newest = NULL;
@@ -176,16 +184,17 @@ static void count_departure(struct outbox *outbox, const struct mosquitto_evt_me
 static void adapt_to_client(const struct pending *pending, uint8_t qos) {
     struct outboxes *outboxes = pending->handover.outbox->outboxes;
     struct queue_watch *watch = &pending->handover.outbox->watch;
-    if (pending->state == PENDING_HANDED_IN_WINDOW) { /* half of what has left while it was queued */
+    /* The new window is half the number of messages that left while this copy was queued. */
+    if (pending->state == PENDING_HANDED_IN_WINDOW) {
         uint32_t half = (watch->n_departures - pending->handover.n_departures) / 2;
         watch->window = half < MAX_WINDOW ? half + (half == 0) : MAX_WINDOW;
     }
-    if (pending == outboxes->last && qos > 0) { /* it has left at once: the client keeps up again */
+    if (pending == outboxes->last && qos > 0) { /* the copy has left at once, so reset the time between retries */
         watch->n_doublings = 0;
     }
 }
 
-/* The message of a pending copy has left the broker. */
+/* The message of a handed copy has left the broker. Settle that copy, or for an MQTT 3 client all its copies. */
 static void conclude_left(struct outbox *outbox, struct pending *pending, const struct mosquitto_evt_message *event) {
     bool is_merged = may_merge_copies(event->client);
     if (pending->handover.max_qos == 0 && event->qos > 0 && !is_merged) {
@@ -207,7 +216,9 @@ bool traffic_left(struct scheduler *scheduler, const struct mosquitto_evt_messag
     if (outbox == NULL) {
         return false;
     }
-    outbox->outboxes->is_window_in_use = true; /* also by a queued message with QoS 0 (docs/broker.md, F91) */
+    /* Any message that leaves may take a place in the broker's in-flight window, even a queued one with QoS 0
+     * (docs/broker.md, F91). */
+    outbox->outboxes->is_window_in_use = true;
     outbox->watch.last_read.has_left |= event->topic == outbox->watch.last_read.topic;
     struct pending *pending = find_leaving(outbox, event);
     if (event->qos == 0) {
@@ -215,7 +226,9 @@ bool traffic_left(struct scheduler *scheduler, const struct mosquitto_evt_messag
     } else {
         if (pending == NULL) {
             lose_overtaken(outbox, event->topic);
-        } else if (pending->state != PENDING_HANDED_REPLAY) { /* a retained message can be queued more than once */
+            /* Older copies are lost. A replay does not prove that, because a retained message can be queued more than
+         * once. */
+        } else if (pending->state != PENDING_HANDED_REPLAY) {
             lose_those_before(pending);
         }
         count_departure(outbox, event);
@@ -228,7 +241,8 @@ bool traffic_left(struct scheduler *scheduler, const struct mosquitto_evt_messag
 
 /* ---- connections ---- */
 
-/* The broker notices a dead connection after one and a half keepalives. Losable messages since then may be lost. */
+/* The earliest time at which a broken connection may have died: two keepalives ago, because the broker notices after
+ * one and a half. 0: at any time. */
 static uint64_t dead_since_ms(const struct mosquitto *client) {
     uint64_t now_ms = (uint64_t)clock_ms();
     uint64_t dead_ms = (uint64_t)mosquitto_client_keepalive(client) * 2 * 1000;
@@ -264,8 +278,9 @@ void traffic_returning(struct scheduler *scheduler, struct session *session) {
     outbox->outboxes->is_window_in_use = false;
 }
 
-/* The broker has listed the queue of a returning client, and has then removed the messages that are denied or have expired. If
- * it has sent nothing into a free window since, the queue is empty. */
+/* A client has connected: treat the handed copies that the broker has not listed in its queue as lost, and probe the
+ * others. After the listing, the broker removes denied and expired messages. So if it has sent nothing although its
+ * in-flight window is free, the queue is empty, and all copies are lost. */
 static void lose_unlisted(struct outbox *outbox) {
     bool is_empty = outbox == outbox->outboxes->returning && !outbox->outboxes->is_window_in_use;
     if (outbox == outbox->outboxes->returning) {
@@ -295,7 +310,7 @@ void traffic_connected(struct session *session, const struct mosquitto *client) 
 
 void traffic_disconnected(struct session *session, const struct mosquitto *client, bool is_broken) {
     if (session->outbox != NULL) {
-        confirm_offline(session->outbox); /* also ends a return that has broken off before CONNECT */
+        confirm_offline(session->outbox); /* also ends a reconnect that has failed before the CONNECT event */
     }
     if (!session->is_offline) {
         session->is_offline = true;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * traffic: reads from the broker's events what has become of handed copies (confirm.h), and how full each client's queue is. The
- * queue has the messages of all the client's subscriptions, so those without a filter count too.
+ * traffic: reads from the broker's events what has become of handed copies (confirm.h), and how full each client's
+ * queue is. The queue has the messages of all the client's subscriptions, so those without a filter count too.
  */
 #ifndef PLUGIN_TRAFFIC_H
 #define PLUGIN_TRAFFIC_H
@@ -26,21 +26,21 @@ bool traffic_left(struct scheduler *scheduler, const struct mosquitto_evt_messag
 /* PERSIST_CLIENT_MSG_ADD: a copy has found room in the queue of a persistent session. */
 void traffic_queued(struct scheduler *scheduler, const struct mosquitto_client_msg *copy);
 
-/* MESSAGE_IN. `order` is the highest message number so far. */
+/* MESSAGE_IN: note a landmark (landmarks.h) for the message. `order` is the highest message number so far. */
 static inline void traffic_published(struct scheduler *scheduler, const char *topic, uint64_t order) {
     if (scheduler->outboxes.to_review != NULL) {
         *landmarks_place(&scheduler->outboxes.landmarks, topic) = (struct landmark){topic, order};
     }
 }
 
-/* After any SUBSCRIBE: until the next event, retained messages count as replays. A live one among them only keeps the
- * estimate of the queue high for longer. */
+/* After any SUBSCRIBE: count retained messages as replays until the next event. If a live message is mistaken for one,
+ * the estimate of the queue only stays high for longer. */
 void traffic_expect_replays(struct scheduler *scheduler);
 
 /* ---- connections ---- */
 
-/* A new connection takes over the session. The broker lists its queue next (docs/broker.md, F13). One of the next two
- * functions ends that, or the end of the session. */
+/* A new connection takes over the session. The broker lists its queue next (docs/broker.md, F13). The listing ends with
+ * traffic_connected, traffic_disconnected or the end of the session. */
 void traffic_returning(struct scheduler *scheduler, struct session *session);
 
 /* The client has connected, or its connection has ended. `is_broken`: without DISCONNECT. */

@@ -9,7 +9,8 @@
 
 /* ---- receivers ---- */
 
-/* The copy that was handed over last does not count yet. Usually it leaves at once, and the client's turn goes on. */
+/* Whether a client can be sent another deferred message: it is offline, or its window and its socket have room. The
+ * copy that was handed over last does not count yet, because it usually leaves at once. */
 static bool is_open(const struct outbox *outbox) {
     const struct pending *last = outbox->outboxes->last;
     bool is_last_in_window = last != NULL && last->handover.outbox == outbox && last->state == PENDING_HANDED_IN_WINDOW;
@@ -34,7 +35,8 @@ static bool must_wait_for_older(const struct schedule *schedule) {
            pending_is_blocked(first, outbox_qos(pending_publish_qos(first), schedule->subscription));
 }
 
-/* Alarms wait here for an offline client, where no queue overflows. So does QoS 0 for a group: any member may return. */
+/* Rate a subscription as the receiver of the first unsent copy. An offline client is UNFIT for alarms: they wait in the
+ * plugin, where no queue overflows. So does a group's message with QoS 0, because any member may return. */
 static enum fitness fitness_of(const struct schedule *schedule, const struct subscription *subscription) {
     const struct outbox *outbox = outbox_get(schedule->outboxes, subscription->session);
     if (outbox == NULL || must_wait_for_older(schedule)) {
@@ -115,7 +117,7 @@ static void enlist(struct schedule *schedule) {
 void turns_enlist(struct schedule *schedule) {
     enlist(schedule);
     const struct pending *alarm = schedule->alarm_outbox == NULL ? NULL : schedule->alarm_outbox->copies.unsent_alarms;
-    if (alarm != NULL && alarm->schedule != schedule) { /* it may have been behind a copy of this schedule */
+    if (alarm != NULL && alarm->schedule != schedule) { /* the client's next alarm may have waited for this schedule */
         enlist(alarm->schedule);
     }
 }
@@ -129,13 +131,13 @@ static struct pending *next_probe(const struct outbox *outbox) {
     return pending;
 }
 
-/* The copy to publish while an unsent one is on its way to the dispatcher. A client's alarms keep their order, so the next
- * one can belong to another subscription. Without it the client's turn would end after each alarm. */
+/* The copy to publish next if `pending` is already published (deferred_send.h). A client's alarms keep their order, so
+ * the next one can belong to another subscription. Otherwise the client's turn would end after each alarm. */
 static struct pending *unsent_after(const struct pending *pending) {
     return pending->schedule->alarm_outbox == NULL ? pending->next : pending->next_queued;
 }
 
-/* The subscriptions of a client take turns too. */
+/* The next unsent copy for a client, whose schedules take turns. NULL: there is none, or the client cannot take it. */
 static struct pending *next_unsent(struct outbox *outbox) {
     while (outbox->ready != NULL && is_open(outbox)) {
         struct schedule *schedule = outbox->ready;
