@@ -22,16 +22,16 @@ enum { DEFAULT_FILTERS_MAX = 10000 };
 struct default_filter {
     json_t *source; /* as the operator wrote it */
     const char *name;
-    char *topic;                  /* a topic filter, without what its author cannot see (topic_clean) */
+    char *topic;                  /* without invisible characters and outer blanks (topic_clean) */
     struct sf_filter *for_client; /* a rule about $username and $clientid; NULL: for every client */
-    struct sf_filter *filter;     /* NULL: none, an exception to what follows */
+    struct sf_filter *filter;     /* NULL: these clients get no filter, whatever later entries say */
     json_t *notes;                /* for its author: a list of sentences */
 };
 
 /* The entries of one file. They never change; if the file changes, it is read into a new struct. */
 struct default_filters {
     struct sf_schema *schema;  /* only for these entries */
-    struct sf_message *client; /* for `for_client` */
+    struct sf_message *client; /* has the names of the client that `for_client` is evaluated for */
     json_t *names;             /* for entry_find */
     struct topic_tree *by_topic;
     size_t n;

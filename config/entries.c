@@ -128,7 +128,8 @@ json_t *entry_begin(struct entry_reader *reader) {
 char *entry_read_topic(const struct entry_reader *reader) {
     const char *sent = json_string_value(json_object_get(json_array_get(reader->list, reader->index), "topic"));
     char *topic = topic_clean(sent == NULL ? "" : sent);
-    if (topic != NULL && !topic_is_filter(topic) && sent != NULL) { /* " " is a topic */
+    /* Cleaning can leave nothing of a valid topic such as " ". Then use the topic as it was written. */
+    if (topic != NULL && !topic_is_filter(topic) && sent != NULL) {
         free(topic);
         topic = strdup(sent);
     }

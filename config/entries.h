@@ -15,8 +15,8 @@
 struct entry_reader {
     const char *kind;           /* what errors call an entry: "rule" */
     const json_t *list;         /* an array */
-    const char *const *members; /* that an entry can have; the last one is "comment" */
-    json_t *names;              /* an object that gets the index of each entry, by its name; NULL: they have none */
+    const char *const *members; /* the keys that an entry can have; the last one is "comment" */
+    json_t *names;              /* gets the index of each entry, by its name; NULL: entries have no names */
     size_t index;               /* of the present entry */
     const char *name;           /* of this entry; NULL: it has no valid one */
     char *error;                /* RULES_ERROR_BYTES */
@@ -25,7 +25,8 @@ struct entry_reader {
 /* Begin with the entry reader->index: read its name, and refuse members that it cannot have. NULL: refused. */
 json_t *entry_begin(struct entry_reader *reader) __attribute__((warn_unused_result));
 
-/* Its "topic", without what its author cannot see (topic_clean). New, for free(). NULL: refused. */
+/* The "topic" of the present entry, without invisible characters and outer blanks (topic_clean). New, for free(). NULL:
+ * refused. */
 char *entry_read_topic(const struct entry_reader *reader) __attribute__((warn_unused_result));
 
 /* Whether two filters (NULL: none) mean the same. */

@@ -10,7 +10,7 @@ static uint32_t add_number(uint32_t hash, uint64_t number) {
     return hash;
 }
 
-/* The canonical text is the same for all spellings. */
+/* Hash a filter (NULL: none) by its canonical text, which is the same for all spellings. */
 static uint32_t add_part(uint32_t hash, const struct sf_filter *part) {
     return text_hash(hash, part == NULL ? "" : sf_filter_text(part, NULL));
 }
@@ -46,14 +46,16 @@ uint32_t config_fingerprint(const struct settings *settings, const struct rules 
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         version = add_number(version, numbers[i]);
     }
-    for (size_t i = 0; rules != NULL && i < rules->n; i++) { /* a sum, as their order does not matter */
+    /* The order of rules and formats does not matter, so their hashes are added. */
+    for (size_t i = 0; rules != NULL && i < rules->n; i++) {
         const struct rule *rule = &rules->list[i];
         version += add_part(add_part(text_hash(start, rule->topic), rule->read), rule->write);
     }
     for (size_t i = 0; rules != NULL && i < rules->formats.n; i++) {
         version += text_hash(start, rules->formats.filters[i]);
     }
-    for (size_t i = 0; default_filters != NULL && i < default_filters->n; i++) { /* the first that fits counts */
+    /* The order of default filters matters, so their hashes are chained. */
+    for (size_t i = 0; default_filters != NULL && i < default_filters->n; i++) {
         const struct default_filter *entry = &default_filters->list[i];
         version = add_part(add_part(text_hash(version, entry->topic), entry->for_client), entry->filter);
     }

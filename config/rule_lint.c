@@ -127,7 +127,7 @@ static void note_habits(const struct notes *notes) {
     free(meant);
 }
 
-/* Somebody wrote a whole subscription string, or only its escapes. */
+/* Add a note if the topic is written like a subscription string: with ?expression, or with the escapes %23 and %2B. */
 static void note_filter(const struct notes *notes) {
     char *topic = strdup(notes->topic);
     if (topic == NULL) {
@@ -184,7 +184,8 @@ static void pass_on(void *user, const char *text, size_t bytes) {
     entry_note(notes->list, "\"%s\": %.*s", notes->part, (int)bytes, text);
 }
 
-/* username = 'staff' compares a User Property, which few publishers set, and owner = '%u' a text. */
+/* Note two wrong ways to name the client: username = 'staff' reads a User Property, and owner = '%u' compares with
+ * plain text. */
 static void note_client(const struct notes *notes, const struct sf_filter *filter) {
     static const char *const variables[] = {"'%u'",          "'%c'",          "'$username'", "'$clientid'",
                                             "\"$username\"", "\"$clientid\"", "${"};
@@ -210,7 +211,7 @@ static void note_part(struct notes *notes, const char *part, const struct sf_fil
     if (filter == NULL) {
         return;
     }
-    bool is_write = strcmp(part, "write") == 0; /* equal texts are one filter */
+    bool is_write = strcmp(part, "write") == 0; /* by name: equal "read" and "write" are one filter object */
     notes->part = part;
     sf_filter_write_notes(filter, json_string_value(source), json_string_length(source), false, pass_on, notes);
     note_client(notes, filter);
@@ -282,8 +283,9 @@ static bool is_decoded(const struct format_topics *formats, const char *topic) {
     return false;
 }
 
-/* Where a rule is only for Sparkplug, every field counts. Elsewhere most are those of JSON payloads. A topic such as
- * servers/# is seldom a mount point, so there the note is only for rules that a missing format would open. */
+/* Whether a rule seems to read Sparkplug payloads. On a spBv1.0/ topic, any field of the payload counts; elsewhere only
+ * .metrics does. A topic such as servers/# is seldom a mount point, so there the rule must also have IS NULL, which
+ * allows everything if the format is missing. */
 static bool may_need_format(const struct rule *rule, const struct format_topics *formats) {
     if (strstr(rule->topic, "spBv1.0/") != NULL) {
         return reads_field(rule->read, ".") || reads_field(rule->write, ".");
@@ -317,8 +319,8 @@ void rule_lint_formats(struct rules *rules, const struct format_topics *formats)
 
 /* ---- plugin_opt_publisher ---- */
 
-/* The first property of that setting that a filter (NULL: none) reads; NULL: none. Many clients have a `received` of their
- * own, so `with_received` says whether that one counts. */
+/* The first User Property of plugin_opt_publisher that `filter` (NULL: none) reads. NULL: it reads none. Many clients
+ * set a `received` of their own, so that name counts only `with_received`. */
 static const char *find_publisher(const struct sf_filter *filter, bool with_received) {
     const char *name;
     for (size_t i = 0; filter != NULL && (name = sf_filter_property(filter, i, NULL)) != NULL; i++) {

@@ -13,20 +13,20 @@ enum { MAX_NAME_BYTES = 1000 }; /* of a user name or client identifier; the rest
 /* A `read` that one or more rules have. */
 struct expression {
     struct sf_rule_cache *cache;
-    struct sf_rule_rest rest; /* for the client with this … */
-    uint64_t client_number;   /* … number */
+    struct sf_rule_rest rest; /* what remains of the expression for one client */
+    uint64_t client_number;   /* of that client (rule_readers.client_number) */
     uint64_t search_number;   /* of the last search that has found it */
     bool reads_client;
 };
 
-/* What all rules on a topic filter leave for a client. */
+/* What remains of all `read` rules on a topic filter once a client's names are filled in. */
 struct sum {
     uint64_t hash[2];               /* 0, 0: they treat this client like all, or allow it everything */
     const struct rule *by_clientid; /* NULL: none */
 };
 
 struct rule_readers {
-    struct sf_message *client; /* has these names */
+    struct sf_message *client; /* has `username` and `clientid` */
     char username[MAX_NAME_BYTES + 1];
     char clientid[MAX_NAME_BYTES + 1];
     bool has_username;
@@ -35,7 +35,7 @@ struct rule_readers {
     uint64_t search_number;    /* counts searches, from 1 */
     const struct rule **found; /* one rule for each expression on that topic filter that reads the client */
     size_t n_found;
-    struct sum sum; /* of these, for this client */
+    struct sum sum; /* of the rules in `found`, for `client` */
     bool has_sum;
     size_t n;
     struct expression expressions[]; /* by sf_filter_id */
@@ -107,7 +107,7 @@ static void set_client(const struct rules *rules, const char *username, const ch
     }
 }
 
-/* What `read` leaves for the client of set_client. NULL: out of memory. */
+/* What remains of `read` once the names from set_client are filled in. NULL: out of memory. */
 static const struct sf_rule_rest *find_rest(struct rule_readers *readers, const struct sf_filter *read) {
     struct expression *expression = &readers->expressions[sf_filter_id(read)];
     if (expression->client_number != readers->client_number &&
@@ -148,7 +148,7 @@ static void consider(void *user, void *value) {
     }
 }
 
-/* The result is kept for the next member. */
+/* Fill readers->found for a topic filter. The result is kept, because the group's next member needs the same. */
 static void find_rules(const struct rules *rules, const char *topic_filter) {
     struct rule_readers *readers = rules->readers;
     if (readers->topic_filter != NULL && strcmp(readers->topic_filter, topic_filter) == 0) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * rule_readers: what the `read` rules leave for one client, whatever the message. This decides who can share a group.
+ * rule_readers: what remains of the `read` rules once a client's $username and $clientid are filled in. This decides
+ * who can share a group.
  *
  * Thousands of rules may apply to a topic filter, and a client may have thousands of shared subscriptions. So equal
  * expressions are simplified once, and the results for the last client and topic filter are kept.
@@ -18,9 +19,10 @@ struct rule_readers *rule_readers_new(const struct rules *rules) __attribute__((
 /* NULL is allowed. */
 void rule_readers_free(struct rule_readers *readers);
 
-/* Describe which messages a member of a share group on `topic_filter` can get: its own `filter`, and a hash of what the
- * rules leave for it. Members with the same text can take turns. *rule_out is set to a rule that treats each client
- * differently, by $clientid, or to NULL. `username` can be NULL. New, for free(); NULL: out of memory. */
+/* Describe which messages a member of a share group on `topic_filter` can get: its own `filter`, and a hash of what
+ * remains of the rules for this client. Members with the same text can take turns. *rule_out is set to a rule that
+ * treats each client differently, by $clientid, or to NULL. `username` can be NULL. New, for free(); NULL: out of
+ * memory. */
 char *rules_describe_member(const struct rules *rules, const char *topic_filter, const char *filter,
                             const char *username, const char *clientid, const struct rule **rule_out)
     __attribute__((warn_unused_result));

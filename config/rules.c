@@ -58,7 +58,7 @@ static bool read_rule(struct entry_reader *reader, struct rules *rules) {
     return rule->read != NULL || rule->write != NULL || entry_refuse(reader, "it needs a \"read\" or a \"write\"");
 }
 
-/* There are none if memory runs out. */
+/* Give each rule its notes. If memory runs out, they are missing. */
 static void write_notes(struct rules *rules) {
     struct sf_message *empty = sf_message_new(rules->schema);
     for (size_t i = 0; i < rules->n && empty != NULL; i++) {

@@ -45,16 +45,18 @@ struct settings {
     bool strict_integers;
     size_t max_payload_bytes; /* 0: payloads are never read */
 
-    /* what filters with options may remember; 0: no limit */
+    /* how much delivery options may remember; 0: no limit */
     size_t max_topics_per_client;
     size_t max_topics;
     size_t max_waiting_bytes_per_client;
     size_t max_waiting_bytes;
 
-    size_t max_arrangements_per_user; /* of wildcards, that its clients were the first to need; 0: no limit */
+    /* How many new arrangements of wildcards (a/+, a/b/#, …) the clients of one user may introduce. 0: no limit. */
+    size_t max_arrangements_per_user;
 
-    size_t max_retained_bytes; /* that the filters of one client read in one turn of the broker's loop; 0: no limit */
-    size_t max_birth_bytes;    /* of all Sparkplug alias tables; 0: no limit */
+    /* How many retained bytes one client's filters may read in one turn of the broker's loop. 0: no limit. */
+    size_t max_retained_bytes;
+    size_t max_birth_bytes; /* of all Sparkplug alias tables; 0: no limit */
     enum per_topic per_topic;
     bool notes_from_messages; /* clients also get notes that are drawn from messages */
 
@@ -66,7 +68,7 @@ struct settings {
     char *tag_key;         /* owned, like all texts here */
     char *state_file;      /* NULL: the default path; "none": no state file */
     char *config_file;     /* NULL: none */
-    bool may_wait;         /* config_file can be a pipe whose writer is slow: never in the broker */
+    bool may_wait;         /* reading config_file may block, as on a pipe; only the tool sets this */
 };
 
 /* Write the defaults, changed by `options` (borrowed), to *settings_out. Release them with settings_deinit. false:

@@ -90,7 +90,7 @@ static void edit(const struct config_text *text, const char *value, struct json_
     json_text_write(out, text->data + brace + 1, text->bytes - brace - 1);
 }
 
-/* Why the text is not written. NULL: it is. */
+/* Write the text to `path`. Returns NULL, or the reason why that failed. */
 static const char *write_text(const char *path, const struct json_text *text) {
     if (text->failed) {
         return "out of memory";

@@ -35,7 +35,7 @@ struct plugin {
     struct sys_topics sys_topics;
     struct control_queue control_queue;
     bool in_global_list; /* the plugin is loaded for all clients, not only for those of some listeners */
-    bool is_probing;     /* find_list is finding that out */
+    bool is_probing;     /* find_list (plugin.c) is ending a test session, to set in_global_list */
     bool is_taking_over; /* from the DISCONNECT of a takeover until the new connection is accepted or ends */
     bool has_ticked;
     bool follows_queues; /* on_copy_queued is registered */
@@ -51,7 +51,7 @@ bool modules_init(const struct settings *settings, char error[SETTINGS_ERROR_BYT
 /* Save the deferred messages, and free everything. */
 void modules_deinit(void);
 
-/* What operators see and change. */
+/* The state that the control API and $SYS read, and that commands change. */
 struct control modules_control(void);
 
 #endif

@@ -20,7 +20,7 @@ static struct lost_node {
     uint32_t hash; /* of its name */
     enum {
         LOST_EMPTY,
-        LOST_SUBSCRIBED, /* in this connection it gets its own retained messages back */
+        LOST_SUBSCRIBED, /* the node gets its own retained messages back in this connection */
         LOST_RECOVERED,
     } state;
 } lost[MAX_LOST];
@@ -68,7 +68,7 @@ static const mosquitto_property *find_mark(const mosquitto_property *properties)
 static bool is_known(const char *node) {
     struct text_buffer id = {0};
     if (!text_buffer_join(&id, BRIDGE_PREFIX, node)) {
-        return true; /* as without memory for its mark */
+        return true; /* out of memory: treat the node as one that we have a bridge to */
     }
     const struct mosquitto *bridge = mosquitto_client(id.text);
     text_buffer_deinit(&id);
@@ -125,7 +125,8 @@ static bool needs_own_messages(const char *name) {
     return node != NULL && node->state != LOST_RECOVERED;
 }
 
-/* We have no bridge to ourselves either: what was published here has a mark if we had lost it and got it back. */
+/* A marked message is replayed to a node that cannot get it from its origin. is_known is false for our own name too, so
+ * this includes our own messages, which have a mark if we lost them and got them back. */
 bool cluster_must_replay(const struct mosquitto_evt_acl_check *check) {
     char *node = cluster_is_node(check->client) ? read_mark(check->properties) : NULL;
     bool is_own = node != NULL && strcmp(node, name_of(check->client)) == 0;
@@ -138,8 +139,9 @@ bool cluster_may_write(const struct mosquitto_evt_acl_check *check) {
     return find_mark(check->properties) == NULL;
 }
 
-/* Each refused message with QoS 2 takes a place of the sender's window until the next connection, and 20 stop the line. So
- * retained ones, which come in numbers, are delivered, but not kept. */
+/* Refuse a message from another node. A retained one with QoS 2 is delivered instead, but not stored. Those come in
+ * large numbers, and each refusal with QoS 2 takes a place in the sender's window until it reconnects: 20 would stall
+ * the bridge. */
 static int refuse(struct mosquitto_evt_message *message) {
     if (message->qos < 2 || !message->retain) {
         return MOSQ_ERR_ACL_DENIED;
@@ -154,7 +156,9 @@ int cluster_mark(struct mosquitto_evt_message *message, const char *here) {
         return user_property_add(message, &(struct user_property){MARK, sender}, 1);
     }
     char *node = read_mark(message->properties);
-    /* A sender that has lost its data got this from us, or from a node like us. What we have may be newer by now. */
+    /* The message has a mark already. Accept a retained one whose origin is this node, the sender, or a node that we
+     * have no bridge to. Accept none from a sender that has lost its data: it got the message from us or another node,
+     * and our version may be newer. */
     bool is_needed = message->retain && node != NULL && find_lost(sender) == NULL &&
                      (strcmp(node, here) == 0 || strcmp(node, sender) == 0 || !is_known(node));
     mosquitto_free(node);

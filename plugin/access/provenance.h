@@ -21,8 +21,9 @@ struct mosquitto_evt_message;
  * like the will of a refused client (F81), so the properties must name this client and its user. */
 bool provenance_may_write(const struct mosquitto_evt_acl_check *check, bool may_be_marked);
 
-/* For MESSAGE_IN: add the properties. MOSQ_ERR_SUCCESS; MOSQ_ERR_ACL_DENIED: a bridge of this broker brings them;
- * MOSQ_ERR_NOMEM. Not for messages from another node of a cluster, where they were published. */
+/* For MESSAGE_IN: add the properties. MOSQ_ERR_SUCCESS; MOSQ_ERR_ACL_DENIED: the message has them already, which only a
+ * bridge of this broker can cause; MOSQ_ERR_NOMEM. Do not call this for a message from another node of a cluster: that
+ * node has added them. */
 int provenance_mark(struct mosquitto_evt_message *message);
 
 #endif

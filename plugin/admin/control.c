@@ -25,9 +25,9 @@
 enum {
     MAX_PAYLOAD_BYTES = 1 << 20,
     MAX_COMMANDS = 100,         /* of one message */
-    KEYS_BYTES = 200,           /* of one command */
+    KEYS_BYTES = 200,           /* for the list of the keys that one command accepts */
     MAX_LISTED_BYTES = 1 << 20, /* of the filters in all answers to one message, about */
-    FULL_BYTES = 4 << 20,       /* of the answers to one message: no further listRules is run */
+    FULL_BYTES = 4 << 20,       /* listRules is refused once the answer to a message is this long */
     DUMP_FLAGS = JSON_COMPACT | JSON_REAL_PRECISION(15),
     MAX_WAITING = 32, /* messages whose commands are not finished */
     SLICE_MS = 10,    /* no command begins later than this in one TICK */
@@ -35,7 +35,7 @@ enum {
 
 /* One message with commands. */
 struct batch {
-    const struct control *control; /* while it is worked on */
+    const struct control *control; /* valid only during control_go_on */
     struct replays *replays;
     struct batch *next;
     json_t *asker; /* [client identifier, user name] */
@@ -178,7 +178,8 @@ static json_t *get_stats(struct batch *batch, json_t *command, const char **erro
 static json_t *reset_stats(struct batch *batch, json_t *command, const char **error) {
     (void)command, (void)error;
     json_t *data = json_object();
-    if (data != NULL) { /* an error means that nothing has been done, here and below */
+    /* Allocate the answer first, here and in set_enabled: a command that fails must have changed nothing. */
+    if (data != NULL) {
         batch->control->reset_stats();
         decoding_formats()->n_decoded = decoding_formats()->n_undecodable = 0;
     }
@@ -218,8 +219,8 @@ static json_t *test_delivery(struct batch *batch, json_t *command, const char **
 
 static const struct command {
     const char *name;
-    const char *keys; /* that it reads, with blanks between them */
-    bool is_logged;   /* it changes something */
+    const char *keys; /* the keys that the command reads, with blanks between them */
+    bool is_logged;   /* because the command changes something */
     /* The "data" of the answer, new. NULL: *error says what is wrong, or stays NULL when memory is short
      * or the command is unfinished. */
     json_t *(*handle)(struct batch *batch, json_t *command, const char **error);
@@ -237,7 +238,7 @@ static const struct command {
     {"setEnabled", "enabled", true, set_enabled},
 };
 
-/* `rules`: a list that belongs into `data`, or NULL. */
+/* Append `data`. If `rules` is not NULL, its rows become the member "rules" of `data`. */
 static bool write_data(struct json_text *text, const json_t *data, const struct rule_list *rules) {
     if (rules == NULL) {
         return json_text_add(text, data, DUMP_FLAGS);
@@ -271,7 +272,7 @@ static void answer(struct batch *batch, const char *name, const json_t *correlat
     }
 }
 
-/* `command`: NULL for something that is not a command. */
+/* Log a command and its error, if it has one. `command` is NULL if the client has sent something else. */
 static void log_command(const struct batch *batch, const json_t *command, const char *error) {
     char shown[LOG_TEXT_BYTES];
     struct json_text text = {0};
@@ -363,7 +364,7 @@ static void free_batch(struct batch *batch) {
     free(batch);
 }
 
-/* Without the byte order mark that some programs on Windows write. */
+/* Parse JSON. Skip the byte order mark that some programs on Windows write. */
 static json_t *parse(const char *text, size_t bytes) {
     static const char mark[] = "\xEF\xBB\xBF";
     size_t skipped = bytes >= strlen(mark) && memcmp(text, mark, strlen(mark)) == 0 ? strlen(mark) : 0;
@@ -449,7 +450,8 @@ void control_go_on(struct control_queue *queue, const struct control *control) {
 void control_handle(struct control_queue *queue, const struct control *control,
                     const struct mosquitto_evt_control *event) {
     if (!control_access_admits(control->status.settings, event->client)) {
-        return; /* a bridge of this broker, for which there is no WRITE (docs/broker.md, F28) */
+        /* The WRITE check has denied other clients. But this broker's own bridges skip it (docs/broker.md, F28). */
+        return;
     }
     bool is_idle = queue->first == NULL;
     struct batch *batch = new_batch(event, queue->n >= MAX_WAITING);

@@ -24,7 +24,7 @@ void control_access_warn(const struct settings *settings);
 /* Whether plugin_opt_control_users admits a client. */
 bool control_access_admits(const struct settings *settings, const struct mosquitto *client);
 
-/* For ACL_CHECK, with any topic. */
+/* For ACL_CHECK: whether the client may send a command, or read this answer. true for all other topics. */
 bool control_access_may_write(const struct settings *settings, const struct mosquitto_evt_acl_check *check);
 bool control_access_may_read(const struct settings *settings, const struct mosquitto_evt_acl_check *check);
 

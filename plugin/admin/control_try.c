@@ -245,7 +245,7 @@ json_t *control_try_rules(const struct status *status, json_t *command, const ch
 /* Compile the filter of a subscription again. false: out of memory. */
 static bool trial_copy(struct trial *trial, const struct subscription *subscription) {
     struct sf_options options = settings_compile_options(trial->settings);
-    options.dialects = SF_DIALECT_ALL; /* existing filters stay in force */
+    options.dialects = SF_DIALECT_ALL; /* the settings may have become stricter since the SUBSCRIBE */
     options.max_expression_bytes = SIZE_MAX;
     trial->topic_filter = section_topic(subscription->section);
     size_t bytes = 0;
@@ -253,7 +253,8 @@ static bool trial_copy(struct trial *trial, const struct subscription *subscript
     return trial_compile(trial, &options, expression, bytes, NULL) == SF_OK;
 }
 
-/* Whether the message lacks the value of the get: that holds for its topic. Then no subscription delivers it. */
+/* Whether the message lacks the value that get: of the subscription `holds` (NULL: none) asks for. That get: applies to
+ * all of the client's subscriptions on this topic, so then none of them delivers the message. */
 static bool lacks_value(const struct settings *settings, const struct subscription *holds, json_t *command) {
     struct trial trial = {.settings = settings};
     const char *error = NULL;

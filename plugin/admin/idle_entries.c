@@ -18,7 +18,7 @@ struct entry {
     const char *name;
     const char *topic;
     const struct sf_filter *filters[2]; /* equal filters are one object */
-    bool has_judged;                    /* only rules know this without a sample */
+    bool has_judged;                    /* a message has reached this rule; false for the other kinds */
 };
 
 static struct entry get_entry(const struct idle_entries *idle, size_t number) {
@@ -81,7 +81,7 @@ static void consider_default_filter(void *user, void *entry) {
     consider(search, search->idle->permissions->rules->n + index);
 }
 
-/* A mount point need not end with a slash, so it can end anywhere in the topic. */
+/* Match all entries against the topic, and against each of its suffixes: a mount point need not end with a slash. */
 static void look_at(struct idle_entries *idle, const char *topic) {
     const struct rules *rules = idle->permissions->rules;
     for (struct search search = {idle, topic, 0}; topic[search.mount_bytes] != '\0'; search.mount_bytes++) {
@@ -97,7 +97,8 @@ static void look_at(struct idle_entries *idle, const char *topic) {
     }
 }
 
-/* A fixed gap could always miss a topic whose messages come in turn with others. */
+/* Choose at random how many messages pass until the next sample. A fixed gap could always miss a topic whose messages
+ * alternate with others. */
 static void draw_gap(struct idle_entries *idle) {
     idle->random = idle->random * 6364136223846793005U + 1;
     idle->countdown = 1 + (idle->random >> 32) % idle->max_gap;
@@ -109,7 +110,7 @@ void idle_entries_sample(struct idle_entries *idle, const char *topic) {
     }
     if (++idle->n_samples == SAMPLES_PER_SECOND) {
         idle->n_samples = 0;
-        idle->max_gap *= 2; /* each second halves it */
+        idle->max_gap *= 2; /* sample less often; idle_entries_tick halves the gap each second */
     }
     draw_gap(idle);
 }

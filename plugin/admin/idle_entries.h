@@ -32,7 +32,7 @@ struct idle_suspect {
 /* Entries are numbered: rules first, then default filters, then formats. Has none when zeroed. */
 struct idle_entries {
     uint64_t countdown; /* messages until the next sample; 0: there is none */
-    uint64_t max_gap;   /* between two samples. It follows the traffic, so that there are some dozens in a second */
+    uint64_t max_gap;   /* the most messages between two samples; adapts to give some dozen samples a second */
     uint64_t random;
     unsigned n_samples; /* since max_gap was doubled */
     time_t ticked_s;

@@ -98,7 +98,8 @@ static uint64_t hash_of(const struct config_text *text) {
     return sf_hash((const uint64_t[2]){0, 0}, (struct sf_text){text->data, text->bytes});
 }
 
-/* Compiling thousands of rules takes long, and most signals come from log rotation. */
+/* Whether this text is in force already, so that it need not be compiled. Thousands of rules take long, and most
+ * signals come from log rotation. */
 static bool is_in_force(const struct reload *file, const struct config_text *text) {
     return file->permissions->rules != NULL && hash_of(text) == file->text_hash;
 }
@@ -124,7 +125,7 @@ static bool apply_text(struct reload *file, const struct config_text *text, char
     return true;
 }
 
-/* `change` says what is different. false: nothing has changed. */
+/* Read the config_file and put it in force. `change` gets the differences. false: see `error`; nothing has changed. */
 static bool apply(struct reload *file, char change[CHANGE_BYTES], char error[SETTINGS_ERROR_BYTES]) {
     struct config_text text;
     change[0] = '\0';
@@ -182,7 +183,8 @@ bool reload_again(struct reload *file) {
     return is_read;
 }
 
-/* The operator may have changed the file since the last SIGHUP. Then it must be valid, and stays out of force. */
+/* Write "enabled" into the config_file. If the operator has edited the file since the last SIGHUP, it must be valid,
+ * and those edits take effect only at the next SIGHUP. */
 static bool write_enabled(struct reload *file, struct config_text *text, enum filtering enabled,
                           char error[SETTINGS_ERROR_BYTES]) {
     bool was_in_force = is_in_force(file, text);

@@ -13,9 +13,9 @@
 enum {
     MAX_REPLAYS = 16,
     MAX_MESSAGES = 1000,        /* in one command */
-    MAX_RESULTS = 2000,         /* an answer with so many takes no more news of earlier messages */
+    MAX_RESULTS = 2000,         /* in one answer; further results of deferred messages wait for the next */
     MAX_TOPICS = 100000,        /* whatever the settings allow */
-    N_FORECAST = 200,           /* of the newest messages, those that wait are told when they will arrive */
+    N_FORECAST = 200,           /* only so many of the newest messages get a forecast if they are deferred */
     MAX_EXAMINED_BYTES = 64000, /* of payloads in one command, for a hint; each is read several times */
     IDLE_MS = 3 * 60 * 1000,
 };
@@ -28,10 +28,10 @@ struct filter_replay {
     struct simulator simulator;
     json_int_t n_messages;
     json_t *results;           /* of the running command; NULL between commands */
-    struct ticket *unreported; /* their wait has ended, but the answer was full */
+    struct ticket *unreported; /* deferred messages that have ended, but did not fit into the answer */
     bool failed;               /* out of memory */
     json_t *hint;              /* the probable mistake in the filter; NULL: none was found */
-    bool is_hint_of_json;      /* not of a plain value, which suggests $payload for any name */
+    bool is_hint_of_json;      /* `hint` is from JSON, and final; one from a plain value is a guess */
     bool needs_no_hint;
     size_t examined_bytes; /* by the running command */
 };
@@ -86,7 +86,8 @@ static void report_ended(struct filter_replay *replay) {
     }
 }
 
-/* The message that is being published does not wait yet: take reports it. */
+/* The simulator is done with a deferred message: report whether it has arrived. There is no report if no command is
+ * running, or if the ticket is for the message that is being published, which take() reports. */
 static void free_ticket(void *copy) {
     struct ticket *ticket = copy;
     struct filter_replay *replay = ticket->replay;

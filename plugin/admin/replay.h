@@ -17,8 +17,8 @@ struct replays {
     struct filter_replay *list; /* the least recently used one first */
 };
 
-/* The "data" of the answer, new. `owner` is any value that identifies the client; it is kept. NULL: *error (a static
- * string) says what is wrong, or stays NULL if memory ran out; the client's replay has ended. */
+/* The "data" of the answer, new. `owner` is any value that identifies the client; the replay keeps a reference. NULL:
+ * *error (a static string) says what is wrong, or stays NULL if memory ran out; the client's replay has ended. */
 json_t *replays_run(struct replays *replays, const struct settings *settings, json_t *owner, json_t *command,
                     const char **error);
 

@@ -157,7 +157,7 @@ void sample_message_add_decoded(const json_t *described, json_t *answer) {
 
 /* ---- binding ---- */
 
-/* The texts that stand beside properties and attributes. */
+/* Set the "topic" and "payload" of `described` in the message. false: one of them is not a string. */
 static bool set_texts(struct sf_message *message, json_t *described) {
     const json_t *topic = json_object_get(described, "topic"), *payload = json_object_get(described, "payload");
     if ((topic != NULL && !json_is_string(topic)) || (payload != NULL && !json_is_string(payload))) {

@@ -20,9 +20,9 @@
 
 #define SAMPLE_MESSAGE_KEYS "topic payload payloadHex decoded undecodable properties attributes"
 
-/* Bind the message that `described` (borrowed) describes. `is_whole`: without a payload it has an empty one, as every real
- * message; otherwise the payload is missing. false: *error (a static text) says what is wrong, or stays NULL if
- * memory ran out. `message` NULL: as if memory had run out. */
+/* Bind the message that `described` (borrowed) describes. If it has no "payload", `is_whole` gives it an empty one, as
+ * a real message has; otherwise the payload is missing. false: *error (a static text) says what is wrong, or stays NULL
+ * if memory ran out. `message` NULL: as if memory had run out. */
 bool sample_message_bind(struct sf_message *message, json_t *described, bool is_whole, const char **error)
     __attribute__((warn_unused_result));
 

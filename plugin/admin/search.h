@@ -21,7 +21,7 @@ struct search {
 void search_init(struct search *search, const char *part);
 void search_deinit(struct search *search);
 
-/* Whether `text` contains the part. NULL does not. */
+/* Whether `text` contains the `part` of search_init. false if `text` is NULL. */
 bool search_finds(struct search *search, const char *text);
 
 #endif

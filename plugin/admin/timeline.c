@@ -3,7 +3,7 @@
 
 #include "plugin/admin/sample_message.h"
 
-/* The answer of a message stands for it while it waits. */
+/* The simulator's "copy" of a deferred message is just a pointer to its answer, so that arrive() can add the time. */
 static void *keep_answer(const void *own) {
     return (void *)(uintptr_t)own;
 }
@@ -32,7 +32,7 @@ json_t *timeline_take(struct timeline *timeline, json_t *described, struct sf_me
         return NULL;
     }
     json_t *answer = sample_message_judge(filter, message);
-    if (!timeline->is_whole) { /* testDelivery has it once for all subscriptions */
+    if (!timeline->is_whole) { /* testDelivery adds "decoded" itself, once for all subscriptions */
         sample_message_add_decoded(described, answer);
     }
     if (answer != NULL) {

@@ -18,7 +18,7 @@ struct timeline {
     bool failed;   /* out of memory */
 };
 
-/* The filter of `trial` is kept. false: out of memory. End it in both cases. */
+/* The filter of `trial` is kept. false: out of memory. Call timeline_end in both cases. */
 bool timeline_begin(struct timeline *timeline, const struct trial *trial, bool is_whole)
     __attribute__((warn_unused_result));
 
@@ -27,7 +27,7 @@ bool timeline_begin(struct timeline *timeline, const struct trial *trial, bool i
  * text) says what is wrong, or stays NULL if memory ran out; only timeline_end may follow. */
 json_t *timeline_take(struct timeline *timeline, json_t *described, struct sf_message *message, const char **error);
 
-/* No further message comes: what waits arrives. false: out of memory. */
+/* Let all deferred messages arrive, after the last timeline_take. false: out of memory. */
 bool timeline_finish(struct timeline *timeline) __attribute__((warn_unused_result));
 
 void timeline_end(struct timeline *timeline);

@@ -29,7 +29,7 @@ void trial_deinit(struct trial *trial) {
     sf_schema_free(trial->schema);
 }
 
-/* 0 is no limit. */
+/* The stricter of two limits, where 0 means no limit. */
 static size_t lower_limit(size_t a, size_t b) {
     return a != 0 && (b == 0 || a < b) ? a : b;
 }

@@ -10,7 +10,7 @@
 
 #include <jansson.h>
 
-/* Begin with only `settings`. */
+/* Initialize `settings`, and leave the rest zero. */
 struct trial {
     const struct settings *settings;
     const char *topic_filter; /* borrowed until the simulator has begun; NULL: not known */
@@ -27,7 +27,8 @@ void trial_deinit(struct trial *trial);
 /* The settings with which a simulator behaves like one client of this broker. */
 struct simulator_settings trial_simulator_settings(const struct trial *trial);
 
-/* Go to a time in seconds since 1970. NULL is now at first, and later the time before. false: see *error. */
+/* Advance the simulator to `time`, in seconds since 1970. NULL means the present for the first message, and no change
+ * for later ones. false: see *error. */
 SF_MUST_CHECK bool trial_advance(struct simulator *simulator, const json_t *time, const char **error);
 
 /* Publish a message that sample_message_bind has bound with these arguments. `own`, `reason_out`: see

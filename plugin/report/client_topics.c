@@ -39,7 +39,7 @@ static bool escape_id(const char *id, char out[ID_BYTES]) {
     return true;
 }
 
-/* The part after <kind>/. NULL: `topic` is another one. */
+/* The client identifier in a refused/… or notes/… topic, still escaped. NULL: `topic` is neither. */
 static const char *find_id(const char *topic) {
     size_t head = sizeof PREFIX - 1;
     for (size_t i = 0; strncmp(topic, PREFIX, head) == 0 && i < sizeof kinds / sizeof kinds[0]; i++) {
@@ -56,7 +56,9 @@ bool client_topics_may_read(const char *topic, const char *client_id) {
     const char *id = find_id(topic);
     if (id != NULL && client_id != NULL && strcmp(client_id, "count") == 0 &&
         strcmp(topic, PREFIX "notes/count") == 0) {
-        return false; /* an ACL that allows notes/%c does not mean this counter, which hidden messages can move */
+        /* An ACL for notes/%c must not give the client "count" this counter: it also counts notes about messages that
+         * the client may not read. */
+        return false;
     }
     return id == NULL || strcmp(id, "count") == 0 ||
            (client_id != NULL && escape_id(client_id, escaped) && strcmp(id, escaped) == 0);

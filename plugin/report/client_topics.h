@@ -14,7 +14,8 @@
  * memory runs out. */
 void client_topics_publish(const char *kind, const char *client_id, const json_t *value);
 
-/* Whether a client may read `topic`. Topics of others are denied; all that is not about one client is allowed at once. */
+/* Whether a client may read `topic`. It may not read the refused/… and notes/… topics of other clients. Topics outside
+ * these two are always allowed. */
 bool client_topics_may_read(const char *topic, const char *client_id);
 
 /* Whether a subscription to this topic filter can get notes. */

@@ -35,9 +35,9 @@ struct note_list {
 };
 
 struct note_queue {
-    bool is_sending;                 /* a log line can be a message itself: no notes about those */
-    bool publish;                    /* to $SYS */
-    uint64_t count;                  /* for the operator, since the start, or the last resetStats */
+    bool is_sending;                 /* drop new notes: log lines are messages too, and could cause more */
+    bool publish;                    /* clients get their notes on $SYS */
+    uint64_t count;                  /* of the operator's notes, since the start or the last resetStats */
     struct note_list kept;           /* for the operator */
     struct note_list for_clients;    /* until the next TICK */
     uint32_t logged[NOTES_LOGGED];   /* hashes of notes that the log has; new ones replace old ones */

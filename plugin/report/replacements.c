@@ -12,7 +12,7 @@
 
 enum {
     NOTE_BYTES = 768,
-    WAY_BYTES = 660,     /* a way out that would be longer does not spell out the subscriptions */
+    WAY_BYTES = 660,     /* for the advice; if it would be longer, it leaves out the subscriptions */
     MOST_OF_CLIENT = 20, /* notes between two TICKs */
 };
 
@@ -21,7 +21,7 @@ enum {
 static uint32_t hash_of(const struct replacements *replacements, const struct mosquitto *client, const char *text) {
     uint32_t id_hash = mosquitto_client_id_hashv(client);
     uint32_t connection = replacements->connections[id_hash % REPLACEMENTS_CLIENTS];
-    return text_hash(id_hash + (connection << 8), text); /* the lowest byte is mixed with that of the text */
+    return text_hash(id_hash + (connection << 8), text); /* shifted, because the text is mixed into the lowest byte */
 }
 
 /* Remember whether the client is subscribed to `text` without a filter. Returns whether it was. */
@@ -100,8 +100,8 @@ static void add_note(struct replacements *replacements, const struct mosquitto *
     free(entry);
 }
 
-/* A client can replace thousands of filters at once, and writing a note takes longer than all the rest. It is told about the
- * first ones. */
+/* Count a replacement, and return whether the client has had too many since the last TICK to get a note. A client can
+ * replace thousands of filters at once, and the note is the slowest part of each. */
 static bool has_replaced_many(struct replacements *replacements, const struct mosquitto *client) {
     replacements->n_of_last = replacements->last == client ? replacements->n_of_last + 1 : 1;
     replacements->last = client;

@@ -27,8 +27,8 @@ enum {
     MOST_WORK = 60000, /* between two TICKs: a few ms, as a payload is read several times */
     LEAST_WORK = 1000, /* for a short payload */
     OVERLAP_WORK = 10, /* to compare two subscriptions */
-    FIRST_MS =
-        3000, /* messages that come so early may be retained ones, and another may follow that satisfies the filter */
+    /* Say "no message has matched" no earlier than this: the first messages may be old retained ones. */
+    FIRST_MS = 3000,
     MOST_TIPS = 100, /* of all clients between two TICKs */
     ENOUGH = 20,     /* messages without a value, until the operator is told */
     EVERYBODY = NOTE_FOR_CLIENT | NOTE_FOR_OPERATOR,
@@ -85,7 +85,7 @@ static bool has_judged(const struct subscription *subscription) {
     return (uint32_t)subscription_dropped(subscription) != subscription->unjudged;
 }
 
-/* ---- tips: most filters that get one are right, so only readers of notes do ---- */
+/* ---- tips: notes on filters that are probably right, only for clients that subscribe to their notes ---- */
 
 static void give_tip(struct slips *slips, const struct subscription *subscription) {
     if (++slips->n_tips > MOST_TIPS || subscription->state != SUBSCRIPTION_HELD ||
@@ -99,7 +99,8 @@ static void give_tip(struct slips *slips, const struct subscription *subscriptio
     free(entry);
 }
 
-/* A client subscribes to its notes. It may have subscribed with filters just before. */
+/* A client subscribes to its notes. Give it the tips for the filters that it has already, and remember it for later
+ * ones. */
 static void add_reader(struct slips *slips, const struct mosquitto *client) {
     uint32_t hash = mosquitto_client_id_hashv(client);
     const struct session *session = session_find(slips->subscriptions, mosquitto_client_id(client), hash);
@@ -160,7 +161,8 @@ void slips_note_missed_default(struct slips *slips, const struct default_filters
     }
 }
 
-/* It must subscribe with a filter, which holds back nothing that it needs. */
+/* Whether the subscriber is another node of the cluster. Nodes get no warning about filters on Sparkplug topics: they
+ * have to use the filter `cluster IS NULL`, which holds back nothing that they need. */
 static bool is_other_node(const struct slips *slips, const struct subscription *subscription) {
     return slips->settings->cluster != NULL && cluster_is_node(mosquitto_client(subscription->session->id));
 }
@@ -200,7 +202,8 @@ static const struct subscription *find_other_get(struct slips *slips, const stru
     return NULL;
 }
 
-/* With different topic filters this may be meant, because the more specific one decides. Then only the client is told. */
+/* Add a note if another subscription of the client has a different get: for some of the same topics. If their topic
+ * filters differ, that may be intended, as the more specific one decides. Then only the client gets the note. */
 static void note_other_get(struct slips *slips, const struct subscription *subscription) {
     const struct subscription *other = find_other_get(slips, subscription);
     if (other == NULL) {
@@ -237,7 +240,7 @@ static void add_newcomer(struct slips *slips, const struct subscription *subscri
     }
 }
 
-/* NULL: it is gone. */
+/* The subscription of a newcomer. NULL: it no longer exists. */
 static const struct subscription *find(const struct slips *slips, const struct newcomer *newcomer) {
     const struct session *session = session_find(slips->subscriptions, newcomer->client, newcomer->hash);
     const struct subscription *s = session == NULL ? NULL : session->subscriptions;
@@ -391,8 +394,9 @@ static void explain(struct slip *slip, const struct subscription *subscription, 
     }
 }
 
-/* One message may rightly lack a field, so after the first one the operator is only told of a forgotten dot. So may many
- * below a wildcard, where lamps publish beside batteries: there it takes a field that was probably meant. */
+/* Add a note about a message that was held back for a missing value. One message may rightly lack a field, so for the
+ * first one the operator is told only of a forgotten dot. Below a wildcard, many messages may rightly lack it, so there
+ * a later note needs a similar field or a decoding fault. */
 static void examine(struct slips *slips, struct subscription *subscription, struct sf_message *message,
                     const struct mosquitto_evt_acl_check *check, bool is_first) {
     char *entry = entry_of(subscription);
@@ -423,7 +427,7 @@ void slips_watch(struct slips *slips, struct subscription *subscription, struct 
         subscription->watched = 0;
     } else if (is_spelt_right || (nth > 1 && nth < ENOUGH)) {
         subscription->watched--;
-    } else if (slips->work <= MOST_WORK) { /* otherwise the next message will do */
+    } else if (slips->work <= MOST_WORK) { /* over the limit of work, a later message is examined instead */
         subscription->watched--;
         examine(slips, subscription, message, check, nth == 1);
     }

@@ -20,17 +20,17 @@ struct mosquitto_evt_acl_check;
 struct subscription;
 struct subscriptions;
 
-/* How many copies that a new filter holds back because of a missing value are counted. */
+/* SLIPS_WATCHED: slips_watch looks at this many copies that a new filter holds back because of a missing value. */
 enum { SLIPS_WATCHED = 30, SLIPS_NEWCOMERS = 32, SLIPS_FLAWLESS = 1024, SLIPS_READERS = 4096 };
 
-/* A new subscription that has got nothing yet. If no message comes, or its guard (host.h) excludes all of them, only the
- * counters show it. */
+/* A new subscription that has got nothing yet. Each TICK checks the counters of one, because slips_watch is not called
+ * if no message comes, or if the filter's guard (host.h) excludes all of them. */
 struct newcomer {
     char *client;     /* owned, like `text`; NULL: no newcomer */
-    char *text;       /* in the broker's tree */
+    char *text;       /* the subscription as the broker stores it */
     uint32_t hash;    /* of the session */
     int64_t since_ms; /* clock_ms */
-    bool is_told;     /* that no message has come */
+    bool is_told;     /* the client has got the note that no message has come */
 };
 
 struct slips {
@@ -42,7 +42,7 @@ struct slips {
     unsigned next_newcomer;
     unsigned looked_at;
     uint32_t flawless[SLIPS_FLAWLESS]; /* hashes of expressions that got no note: many clients send the same */
-    bool readers[SLIPS_READERS];       /* by the hash of its identifier: such a client has subscribed to notes */
+    bool readers[SLIPS_READERS];       /* which clients have subscribed to notes, by a hash of the identifier */
     unsigned n_tips;                   /* since the last TICK */
     size_t work;                       /* bytes of payloads since the last TICK, about */
 };
@@ -52,18 +52,19 @@ struct slips {
 void slips_note_filter(struct slips *slips, const char *client_id, const char *entry, const struct sf_filter *filter,
                        const char *expression, size_t expression_bytes);
 
-/* A client subscribes without a filter. `why` a '?' in `entry` does not begin one. */
+/* A client subscribes without a filter. `why` (NULL: no note) explains why a '?' in `entry` does not begin one. */
 void slips_note_plain(struct slips *slips, const char *client_id, const char *entry, const char *why);
 
-/* The client has this subscription from now on. */
+/* A subscription has been made. Add the notes that need no message, and begin to watch what it holds back. */
 void slips_begin(struct slips *slips, struct subscription *subscription);
 
 /* The client has got no default filter for `text`. Tell the operator if it would get one for a part of these topics. */
 void slips_note_missed_default(struct slips *slips, const struct default_filters *default_filters,
                                const struct mosquitto *client, const char *text);
 
-/* A copy for another subscription of the client has the value that get: of this one delivers, or does not arrive
- * because the message lacks it. It can be called in the middle of a delivery. */
+/* Add a note that get: of this subscription has affected a copy for another subscription of the client: the copy had
+ * only the value (`has_value`), or was held back because the value is missing. It can be called in the middle of a
+ * delivery. */
 void slips_note_value(struct slips *slips, const struct subscription *subscription, bool has_value);
 
 /* The filter of a subscription, whose `watched` is not 0, has held back a message because a value is missing. After the first
@@ -72,8 +73,9 @@ void slips_note_value(struct slips *slips, const struct subscription *subscripti
 void slips_watch(struct slips *slips, struct subscription *subscription, struct sf_message *message,
                  const struct mosquitto_evt_acl_check *check);
 
-/* The filter of a subscription delivers its first message. If that is because of the form of a value, as with a list
- * in .tags!=a, it will deliver all others too. It can be called in the middle of a delivery. */
+/* The filter of a subscription delivers its first message. Add a note if it matched only because of the form of a
+ * value, as a list does in .tags!=a: then all other messages will match too. It can be called in the middle of a
+ * delivery. */
 void slips_first_delivery(struct slips *slips, const struct subscription *subscription, struct sf_message *message);
 
 /* Send the notes. Call this at each TICK. */
