@@ -53,7 +53,9 @@ static enum cli_exit leave_out(struct search *search, const struct line *line) {
     search->is_wrong |= !message->is_cut_off || is_open;
     if (++search->n_left_out <= MAX_NAMED) {
         complain("line %zu is left out: %s", line->number,
-                 is_open ? "a message must be on one line, as jq -c writes it" : message->fault);
+                 is_open ? "a message must be on one line, as jq -c writes it; jq -c '.[]' splits "
+                           "a list of them"
+                         : message->fault);
     }
     return search->n_read == 0 && (is_open || search->n_left_out == MAX_NAMED) ? CLI_DATA : CLI_OK;
 }

@@ -132,6 +132,10 @@ const struct default_filter *default_filters_find_missed(const struct default_fi
 
 /* ---- notes ---- */
 
+static void note_for(void *user, const char *text, size_t bytes) {
+    entry_note(user, "\"for\": %.*s", (int)bytes, text);
+}
+
 static void note_filter(void *user, const char *text, size_t bytes) {
     entry_note(user, "\"filter\": %.*s", (int)bytes, text);
 }
@@ -190,6 +194,11 @@ static void write_notes(const struct default_filters *default_filters, struct de
                     "\"filter\"");
     if (entry->filter != NULL) {
         sf_filter_write_notes(entry->filter, json_string_value(filter), json_string_length(filter), false, note_filter,
+                              entry->notes);
+    }
+    if (entry->for_client != NULL) {
+        const json_t *source = json_object_get(entry->source, "for");
+        sf_filter_write_notes(entry->for_client, json_string_value(source), json_string_length(source), false, note_for,
                               entry->notes);
     }
     note_anonymous(default_filters, entry);

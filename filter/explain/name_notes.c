@@ -120,6 +120,9 @@ static struct doubt doubt_key(struct sf_text key) {
     if (function.bytes > 0) {
         return (struct doubt){", because only sql: has functions", sf_foreign_advice(function)};
     }
+    if (begins_with(key, "select ")) {
+        return (struct doubt){"; write only the condition after WHERE, as in sql:.temp > 25"};
+    }
     if (sf_text_has(key, ' ')) {
         return (struct doubt){", with its blanks; a field of the payload begins with a dot, & "
                               "joins clauses, and sql: in front makes it SQL"};

@@ -186,6 +186,11 @@ static bool read_selector_part(struct sf_parse *parse, struct sf_text raw, size_
 /* Add [5], [*] or [key:value] to a path. `raw` is at `start`, and begins with the bracket. */
 static bool add_element(struct sf_parse *parse, struct sf_text raw, size_t start,
                         struct sf_buffer *path) {
+    if (sf_text_starts_with(raw, "[?")) {
+        return refuse_key(parse, start, raw.bytes,
+                          "a condition has no brackets; it is .price<10 for a field, and "
+                          ".items[*].price<10 for any element of a list");
+    }
     if (memchr(raw.data, ']', raw.bytes) != raw.data + raw.bytes - 1) {
         return refuse_key(parse, start, raw.bytes, SF_PATH_INDEX_RULE);
     }

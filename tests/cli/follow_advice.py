@@ -89,6 +89,9 @@ EXAMPLES: list[tuple[str, str, str, list[str], list[str]]] = [
     *((text, 'as in (.*?)(?:; write|$)', '{}', *OR_SAMPLES) for text in (
         '.a=x or .b>5', '.a=x||.b>5', '.a IN (1)', 'exists(.a)', 'select(.b > 5 and .a == "x")', '.b>5 and .c like 1', '.a and .b=1')),
     *((text, 'as in (.*)', '{}', *WARM) for text in (TEMPLATE, '{"temp":25}=1', '.temp | float > 25')),
+    ('SELECT payload.temp FROM "t" WHERE payload.temp > 25', 'as in (.*)', '{}', *WARM),
+    ('kv:$[?(@.price < 10)]', r'(\S+) for a field', '{}', ['{"price":5}'], ['{"price":10}']),
+    ('kv:$.items[?(@.price<10)]', r'(\S+) for any', '{}', ['{"items":[{"price":20},{"price":5}]}'], ['{"items":[{"price":10}]}']),
     ('$body.temp>25', 'as in (.*)', '{}>25', *WARM),
     ('sql:$temp > 25', 'as in (.*)', 'sql:{} > 25', *WARM),
     ("sql:SELECT * FROM 't' WHERE temp > 25", 'as in (.*)', 'sql:{}', ['{"temp":26,"room":"hall"}'], ['{"temp":26,"room":"a"}']),
@@ -287,7 +290,7 @@ def test_examples_of_options_do_what_they_say() -> None:
 def test_tags() -> None:
     separator = find(r'only (\S+) separates', run('check', 'tag:a,b'))
     assert grep(f'tag:a{separator}b', ['1', '2', '3'], tags=['a', 'b', 'c'])[0] == [0, 1]
-    prefix = find(r'options stand before (\S+)', run('check', 'tag:a&changed'))
+    prefix = find(r'options stand before (\S+),', run('check', 'tag:a&changed'))
     assert grep(f'changed&{prefix}a', ['1', '1', '2'], tags=['a', 'a', 'b'])[0] == [0]
 
 
@@ -366,6 +369,9 @@ def test_entries_of_default_filters() -> None:
     others = wide | {'for': "$username <> 'db'"}
     others['for'] += find('add( OR .*) if', rules({'subscriptions': [others]}))
     assert given(others) == 'changed'
+    some = wide | {'for': "$username = 'tele*'"}
+    some['for'] = find('; write (.*)', rules({'subscriptions': [some]}))
+    assert rules({'subscriptions': [some]}, '--subscribe', 'z/a', '--user', 'telegraf').stdout.startswith('changed'), some
     for topic in 'z/#?changed', 'z/%23?changed':
         key = find(r'belongs? in "(\w+)"', rules({'subscriptions': [{'name': 'a', 'topic': topic}]}))
         assert given({'name': 'a', 'topic': 'z/#', key: 'changed'}) == 'changed'
