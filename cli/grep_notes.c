@@ -17,7 +17,7 @@ static bool is_news(bool *told, bool condition) {
     return news;
 }
 
-/* Messages that the broker would treat differently, or that filters cannot read. */
+/* Print a note if the broker would treat this message differently, or if filters cannot read it. */
 static void note_input(struct grep_notes *notes, struct replay *replay, bool is_recorded) {
     const struct log_message *message = &replay->message;
     const struct sf_delivery *options = sf_filter_delivery(replay->subject->filter);
@@ -48,7 +48,8 @@ static void note_input(struct grep_notes *notes, struct replay *replay, bool is_
     }
 }
 
-/* What the filter reads, but only a record has. */
+/* Print a note if the filter reads an attribute such as $qos that this line lacks. Only mosquitto_sub -F %j prints them
+ * all. */
 static void note_attributes(struct grep_notes *notes, const struct replay *replay) {
     static const char *const names[] = {"$qos", "$retain", "$content_type", "$response_topic",
                                         "$topic"};

@@ -13,8 +13,8 @@ struct grep_notes {
     bool told_number, told_topic_end;
     bool is_settled;     /* a message has matched, or the hint was given */
     bool is_spelt_right; /* a message had the filter's only field */
-    bool has_object;     /* the message that is being examined */
-    bool is_hint_final;  /* it is from a JSON object; one from a plain number is only a guess */
+    bool has_object;     /* the payload that is being examined is a JSON object */
+    bool is_hint_final;  /* `hint` is from a JSON object; one from a plain number is only a guess */
     unsigned n_examined;
     size_t parsed_bytes;
     char hint[512]; /* the field that was probably meant */

@@ -10,11 +10,11 @@
 
 /* Begin with zeros. */
 struct log_clock {
-    bool is_live;          /* the last line */
-    uint64_t line_ms;      /* its time, since the first line */
+    bool is_live;          /* the last line was live */
+    uint64_t line_ms;      /* the time of the last line, since the first line */
     int64_t read_ms;       /* when it was read: clock_ms */
-    struct log_time stamp; /* the last one */
-    int64_t stamp_ms;      /* its time */
+    struct log_time stamp; /* the last time stamp that was read */
+    int64_t stamp_ms;      /* the time of that stamp, since the first line */
 };
 
 /* A line was read, and line_ms becomes its time. `stamp` is TIME_NONE if it has none. */

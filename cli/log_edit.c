@@ -57,7 +57,7 @@ static void add_silence(struct edit *edit, const struct log_record *record, unsi
     const struct sf_text properties = record->values[LOG_PROPERTIES].json;
     const struct sf_text topic = record->values[LOG_TOPIC].json;
     if (is_container(list)) {
-        bool is_object = list.data[0] == '{'; /* mosquitto_sub 2.0 */
+        bool is_object = list.data[0] == '{'; /* as mosquitto_sub 2.0 prints them */
         go_to_end(edit, list);
         sf_buffer_print(&edit->new, is_object ? "\"silent\":\"%u\"" : "{\"silent\":\"%u\"}",
                         seconds);
@@ -103,7 +103,7 @@ static void add_plain(void *buffer, const char *text, size_t bytes) {
     sf_buffer_add(buffer, text, bytes);
 }
 
-/* The member "payloadHex" with its name. Without data: there is none. */
+/* The member "payloadHex" in the line, from its name to the end of its value. Its data is NULL if there is none. */
 static struct sf_text find_hex(const struct log_message *message) {
     static const char name[] = "\"payloadHex\"";
     const struct sf_text value = message->record.values[LOG_PAYLOAD_HEX].json;

@@ -50,8 +50,8 @@ static bool read_properties(json_t *properties, struct sf_text json) {
     return good;
 }
 
-/* mosquitto_sub prints a payload up to its first NUL. Nothing is missed if that only ends a text. With -F %J, the
- * length includes the quotes of a string. */
+/* Whether mosquitto_sub has cut the payload: it prints only up to the first NUL. A NUL that just ends a text does not
+ * count. With -F %J, the length includes the quotes of a string. */
 static bool is_incomplete(const struct log_message *message) {
     const struct log_record_value *printed = &message->record.values[LOG_PAYLOAD];
     const struct sf_text text = message->payload;
@@ -63,7 +63,8 @@ static bool is_incomplete(const struct log_message *message) {
 static enum cli_exit read_hex(struct log_message *message, const struct log_record_value *hex) {
     struct json_text *binary = &message->binary;
     binary->used = 0;
-    json_text_write(binary, hex->json.data, hex->json.bytes); /* for the room */
+    /* Reserve room for hex_decode. These bytes are overwritten. */
+    json_text_write(binary, hex->json.data, hex->json.bytes);
     if (binary->failed) {
         return out_of_memory();
     }
@@ -98,8 +99,8 @@ static enum cli_exit read_record(struct log_message *message) {
     return CLI_OK;
 }
 
-/* A payload can have members such as "topic", "tst" and "qos" too, as those of OwnTracks do. So the first record needs
- * one that only records have. */
+/* Whether a JSON line is a record of mosquitto_sub, not a bare payload. Payloads can have "topic", "tst" and "qos" too,
+ * as those of OwnTracks do. So the first record of a file needs a member that only records have. */
 static bool is_record(const struct log_message *message) {
     static const enum log_record_member signs[] = {LOG_PAYLOAD,      LOG_PAYLOAD_BYTES,
                                                    LOG_PAYLOAD_HEX,  LOG_USER_PROPERTIES,
@@ -138,8 +139,8 @@ static size_t find_topic_end(struct sf_text text, bool is_last_word) {
     return (size_t)(end - text.data);
 }
 
-/* What stands between topic and payload. If the time is followed by more than blanks, so is the topic. Without data: a
- * space. */
+/* The separator between topic and payload: that of --separator, or else the one after the time, if it is more than
+ * spaces and occurs again. Its data is NULL if the separator is a space. */
 static struct sf_text find_separator(const struct log_message *message, struct sf_text text) {
     if (message->cli->separator) {
         return (struct sf_text){message->cli->separator, strlen(message->cli->separator)};
@@ -183,7 +184,7 @@ static bool read_verbose(struct log_message *message, struct sf_text text) {
     return take_payload(message, FORM_VERBOSE, payload) == CLI_OK;
 }
 
-/* 08:00:00 ON */
+/* Whether the line is a time and one word, as in "08:00:00 ON". The word is then the payload. */
 static bool is_word_after_time(const struct log_message *message, struct sf_text text) {
     size_t n = 0;
     while (n < text.bytes && sf_is_letter(text.data[n])) {
@@ -242,7 +243,7 @@ static enum cli_exit read_message(struct log_message *message, const struct line
     if (result == CLI_OK && is_record(message)) {
         return read_record(message);
     }
-    /* a title above JSON lines looks like a topic and a payload */
+    /* A title above JSON lines looks like a topic and a payload, so the form may change after one such line. */
     bool follows_title = form == FORM_VERBOSE && text.data[0] == '{' && message->n_verbose == 1;
     bool may_be_payload = form == FORM_UNKNOWN || form == FORM_JSON || follows_title;
     if (may_be_payload && result == CLI_OK) {
@@ -267,8 +268,8 @@ static bool has_topic(struct sf_text text) {
                                : !strchr("[\"", text.data[0]) && sf_text_has(text, ' ');
 }
 
-/* A count of seconds before a payload can be a serial number, which is the topic. It is taken for one if it is in the
- * future, or if the lines before it had no time. */
+/* Read the time at the start of a line. A bare number there can also be a topic, such as a serial number. It is taken
+ * as the topic if, as a time, it is in the future, or if the lines before it had no time. */
 static struct log_prefix read_prefix(struct log_message *message, struct sf_text text) {
     const struct log_prefix none = {0};
     const struct log_prefix prefix = log_prefix_read(text);

@@ -15,7 +15,8 @@ static size_t skip(struct sf_text text, size_t at, const char *set) {
 
 /* ---- a time ---- */
 
-/* Colons and dashes count only before a blank: 08:00:27:12:34:56 is a topic, and -5 a payload. */
+/* Skip the separator after a time. Colons and dashes count only before a blank: 08:00:27:12:34:56 is a topic, and -5 a
+ * payload. */
 static size_t skip_separator(struct sf_text line, size_t at) {
     at = skip(line, at, " \t,;|");
     const size_t word_end = skip(line, at, ":-=>");
@@ -28,7 +29,8 @@ struct log_prefix log_prefix_read(struct sf_text line) {
     const struct sf_text stamp = {line.data + has_brackets, line.bytes - has_brackets};
     struct log_prefix prefix = {0};
     size_t end = log_time_read_prefix(stamp, &prefix.time);
-    if (end == stamp.bytes && end > strlen(" -1200")) { /* that is a payload, not a zone */
+    /* A number such as -1200 at the end of the line is the payload, not a zone. Read the time without it. */
+    if (end == stamp.bytes && end > strlen(" -1200")) {
         const struct sf_text shorter = {stamp.data, end - strlen(" -1200")};
         if (stamp.data[shorter.bytes] == ' ' && is_one_of(stamp.data[shorter.bytes + 1], "+-")) {
             end = log_time_read_prefix(shorter, &prefix.time);
@@ -46,7 +48,7 @@ struct log_prefix log_prefix_read(struct sf_text line) {
 
 /* ---- other text ---- */
 
-/* 08:00, 20260105T080000 */
+/* Whether a topic looks like a time, such as 08:00 or 20260105T080000. */
 static bool is_like_a_time(struct sf_text topic) {
     return topic.bytes >= strlen("08:00") && skip(topic, 0, "0123456789") < topic.bytes &&
            skip(topic, 0, "0123456789:.-_+TZ ") == topic.bytes;

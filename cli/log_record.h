@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Reads a line of JSON that tells of a message, and gives the characters that stand there. A JSON library makes 21.5 of
- * 21.50, and refuses 20 digits, or °C of a Windows program, which is not UTF-8. The broker reads all of them. So the line is
- * read by the same reader as payloads.
+ * Reads a line of JSON that describes a message, and gives its values exactly as they are written. A JSON library turns
+ * 21.50 into 21.5, and refuses 20 digits, or °C of a Windows program, which is not UTF-8. The broker reads all of them.
+ * So the line is read by the same reader as payloads.
  */
 #ifndef CLI_LOG_RECORD_H
 #define CLI_LOG_RECORD_H

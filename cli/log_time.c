@@ -16,7 +16,7 @@ static size_t count_digits(const char *text) {
     return strspn(text, "0123456789");
 }
 
-/* After a comma, other numbers of digits are the next column. */
+/* Add a fraction of a second to *ms. After a comma it must have 3, 6, 9 … digits; other numbers are the next column. */
 static const char *read_fraction(const char *at, int64_t *ms) {
     const size_t n = *at == '.' || *at == ',' ? count_digits(at + 1) : 0;
     if (n == 0 ||
@@ -44,7 +44,7 @@ static const char *read_half_of_day(const char *at, struct tm *tm) {
     return at + strlen(" AM");
 }
 
-/* +01, +0100 or +01:00. After a blank only the last two, because it may be the payload. */
+/* Read an offset from UTC: +01, +0100 or +01:00. After a blank, +01 does not count, because it may be the payload. */
 static const char *read_offset(const char *at, int64_t *offset_ms) {
     const char *sign = at + (*at == ' ');
     const size_t n = *sign == '+' || *sign == '-' ? count_digits(sign + 1) : 0;
@@ -62,7 +62,7 @@ static const char *read_offset(const char *at, int64_t *offset_ms) {
     return minutes ? minutes + 2 : sign + 3;
 }
 
-/* mosquitto_sub 2.0 prints Z+0100. */
+/* Read UTC, GMT or Z, and an offset. Both can be there: mosquitto_sub 2.0 prints Z+0100. */
 static const char *read_zone(const char *at, int64_t *offset_ms) {
     if (has_word(at, "UTC") || has_word(at, "GMT")) {
         at += strlen(" UTC");
@@ -153,7 +153,8 @@ static const char *read_date(const char *text, const struct date *date, struct l
     return end;
 }
 
-/* Most lines of a log without times fail here, which is much quicker than trying each format. */
+/* Whether the first colon is between digits. This rejects most lines without a time much faster than trying each
+ * format. */
 static bool has_clock(const char *text) {
     const char *colon = strchr(text, ':');
     return colon && colon != text && sf_is_digit(colon[-1]) && sf_is_digit(colon[1]);
@@ -201,7 +202,8 @@ static const char *read_count(const char *text, struct log_time *time) {
     return end;
 }
 
-/* Other numbers at the start of a line are topics, such as the serial number of a device. */
+/* Whether a time is between 2014 and 2039. Other numbers at the start of a line are topics, such as the serial number
+ * of a device. */
 static bool is_recent(const struct log_time *time) {
     return time->ms[0] >= INT64_C(1400000000000) && time->ms[0] < INT64_C(2200000000000);
 }
@@ -233,7 +235,7 @@ bool log_time_read_member(struct sf_text text, struct log_time *time_out) {
 
 /* ---- differences ---- */
 
-/* The difference of two times of day, from -`back_ms` on. */
+/* Bring a difference of two times of day into the 24 hours that begin at -`back_ms`. */
 static int64_t within_a_day(int64_t ms, int64_t back_ms) {
     return ((ms + back_ms) % DAY_MS + DAY_MS) % DAY_MS - back_ms;
 }

@@ -16,7 +16,8 @@ bool replay_is_complete(const struct replay *replay) {
            (replay->cli->quiet && replay->n_selected > 0);
 }
 
-/* The fate of a message is known. `text` is its line, without the line feed. */
+/* A message was delivered or held back for good: count and print its line, if it is selected. `text` is the line,
+ * without the line feed. */
 static void conclude(struct replay *replay, size_t line_number, struct sf_text text,
                      bool is_delivered) {
     if (is_delivered == replay->cli->invert || replay_is_complete(replay)) {
@@ -36,7 +37,7 @@ static void conclude(struct replay *replay, size_t line_number, struct sf_text t
         fwrite(text.data, 1, text.bytes, stdout);
     }
     putchar('\n');
-    (void)output_error(); /* it keeps the reason */
+    (void)output_error(); /* saves errno if the write has failed */
 }
 
 static struct sf_text whole_line(const struct replay *replay) {
@@ -100,7 +101,8 @@ static const struct sf_delivery *options_of(const struct replay *replay) {
 static bool lacks_hex(const struct replay *replay) {
     struct format_input published = replay->input;
     if (replay->message.is_incomplete) {
-        published.payload = (struct sf_text){"", 1}; /* it was not empty, whatever is left of it */
+        /* The payload was cut at a NUL, so it was not empty, even if nothing is left of it. */
+        published.payload = (struct sf_text){"", 1};
     }
     return formats_cover(&published) && !replay->message.record.values[LOG_PAYLOAD_HEX].json.data;
 }

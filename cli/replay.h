@@ -16,11 +16,11 @@ struct replay {
     struct simulator simulator;
     struct log_clock clock;
     struct formats formats;
-    struct log_message message; /* the last one, like the next four */
+    struct log_message message; /* the last message; the next four members are about it too */
     struct json_text topic;     /* with a NUL */
     struct format_input input;
     struct sf_message *content;
-    bool is_subscribed; /* to its topic */
+    bool is_subscribed; /* the topic filter matches its topic */
     bool has_matched;   /* any message was delivered or deferred */
     size_t n_selected;
     bool failed; /* out of memory */
@@ -39,7 +39,8 @@ bool replay_is_complete(const struct replay *replay);
 /* Return when `fd` has input, or the replay is complete. In a live pipe, deferred messages arrive meanwhile. */
 void replay_wait(struct replay *replay, int fd);
 
-/* The log is over: what waits for every: arrives. Afterwards only n_selected can be read. */
+/* End of the log: deliver the messages that every: has deferred, and free the replay. Afterwards only n_selected can be
+ * read. */
 void replay_end(struct replay *replay);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * simulator: which messages a subscriber would get, and when. It is always connected and may read everything. Delivery
- * options run in the same code as in the broker (throttle/), but the caller says what time it is.
+ * simulator: which messages a subscriber would get, and when. The subscriber is always connected and may read
+ * everything. Delivery options run in the same code as in the broker (throttle/), but the caller says what time it is.
  */
 #ifndef DRYRUN_SIMULATOR_H
 #define DRYRUN_SIMULATOR_H
@@ -34,7 +34,8 @@ struct simulator_message {
     bool is_replay;             /* it is retained, and comes because of a SUBSCRIBE */
     struct sf_message *content; /* everything that filters can read */
     const void *own;
-    /* NULL, or THROTTLE_REASON_BYTES for why delivery options hold it back or defer it. Otherwise it gets "". */
+    /* NULL, or a buffer of THROTTLE_REASON_BYTES. It gets the reason why delivery options hold the message back or
+     * defer it, or else "". */
     char *reason_out;
 };
 

@@ -37,7 +37,7 @@ static void note_unseen(const struct noter *noter) {
     free(clean);
 }
 
-/* Some publishers have such topics, so there is no advice. */
+/* Note a slash at either end of the topic. Some publishers use such topics, so the note suggests no correction. */
 static void note_slashes(const struct noter *noter) {
     static const char first[] = "its topic begins with a /, which is right only if the publisher's topics do too";
     static const char last[] = "its topic ends with a /, which is right only if the publisher's topics do too";

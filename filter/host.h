@@ -117,8 +117,9 @@ bool sf_comparisons_hold(const struct sf_delivery *delivery, const uint64_t *val
 
 /* ---- digests of JSON payloads ------------------------------------------------------------------------------------ */
 
-/* Whether the payload is a JSON object or list (SF_CONTENT_TEXT), has no fields (SF_CONTENT_MISSING), or cannot be read.
- * Only in the first case it has digests. A living filter must read a path, or have `partial`. */
+/* Whether the payload is a JSON object or list (SF_CONTENT_TEXT), has no fields (SF_CONTENT_MISSING), or cannot be
+ * read. Only in the first case it has digests. The payload is parsed only if some filter of the schema reads a path or
+ * has `partial`, so such a filter must exist. */
 enum sf_content sf_message_structure(struct sf_message *message);
 
 /* A hash of all fields and their values, without those in the slots `ignored` (of at most two options). White space,
@@ -153,8 +154,8 @@ struct sf_rule_rest {
     bool has_clientid; /* the text contains the client identifier */
 };
 
-/* Remembers the rests of one rule. Clients that satisfy the same conditions have the same rest, unless the rule
- * compares their names with the message. NULL is an empty cache. */
+/* Caches the sf_rule_rest results of one rule. Clients that satisfy the same conditions have the same rest, unless the
+ * rule compares their names with the message. NULL is an empty cache. */
 struct sf_rule_cache;
 
 /* `client` has only $username and $clientid. This makes *cache if it is NULL. SF_OK or SF_E_NOMEM. */
@@ -167,9 +168,10 @@ void sf_rule_cache_free(struct sf_rule_cache *cache);
 
 /* ---- guards ---------------------------------------------------------------------------------------------------- */
 
-/* A guard shows that a filter is not true without running it. It is a set of values of which one field must have one: a
- * range, or a list. Most filters have guards. A host with many filters reads each field once for each message, as a
- * key. It keeps a guard next to its own data for the filter, so it rarely has to read the filter itself. */
+/* A guard shows that a filter is not true without running it. It is a range or a list of values, and the filter can be
+ * true only if a certain field has one of them. Most filters have guards. A host with many filters reads each field
+ * once for each message, as a key. It keeps a guard next to its own data for the filter, so it rarely has to read the
+ * filter itself. */
 
 /* A value in the form that guards compare. Different values may have the same key. */
 struct sf_key {
@@ -196,7 +198,7 @@ struct sf_guard {
  * NULL is allowed and has no guard. */
 struct sf_guard sf_filter_guard(const struct sf_filter *filter, unsigned number);
 
-/* The key ids of all living filters are below this number. */
+/* The key ids of all filters that exist in the schema are below this number. */
 size_t sf_schema_n_key_ids(const struct sf_schema *schema);
 
 /* What sf_eval would give if a guard excludes the key of a message. */

@@ -8,7 +8,7 @@
 #include "filter/base/buffer.h"
 #include "filter/base/hash.h"
 
-/* With these, a Bloom filter takes less than one key in 500 for a member. */
+/* With these values, a Bloom filter has less than one false positive in 500 keys. */
 enum { BITS_OF_KEY = 6, KEYS_IN_WORD = 3 };
 
 /* ---- keys ------------------------------------------------------------------------------------------------------ */
@@ -52,11 +52,11 @@ struct need {
     size_t end;
 };
 
-/* Each has another key id. */
+/* What a condition needs of several fields. No two entries have the same key id. */
 struct needs {
     struct need at[SF_MAX_GUARDS];
     uint8_t n;
-    bool is_whole; /* there is one, and all conditions compare its key */
+    bool is_whole; /* n is 1, and all conditions compare that key */
 };
 
 struct walk {
@@ -155,7 +155,7 @@ static void need_number(struct walk *walk, const struct sf_node *field, enum sf_
     };
 }
 
-/* `is_clause`: it is of the dialect kv or tag. */
+/* Write what the comparison of `left` with `right` needs. `is_clause`: it is written in the dialect kv or tag. */
 static void of_comparison(struct walk *walk, const struct sf_node *left, enum sf_relation relation,
                           const struct sf_node *right, bool is_clause, struct needs *out) {
     bool is_compared = left->type == SF_NODE_FIELD && relation != (SF_LESS | SF_GREATER);

@@ -32,7 +32,8 @@ static inline enum sf_key_type sf_key_type(uint32_t id) {
     return (enum sf_key_type)(id % SF_N_KEY_TYPES);
 }
 
-/* The key of a missing value. No number has this order, and hardly a Bloom filter all these bits. */
+/* The key of a missing value. Guards exclude it: no number has this order, and a Bloom filter rarely has all these
+ * bits. */
 #define SF_MISSING_KEY ((struct sf_key){.order = UINT64_MAX, .bits = UINT64_MAX})
 
 struct sf_key sf_key_of_text(struct sf_text text);

@@ -31,9 +31,9 @@ struct sf_comparison {
     struct sf_comparison *next;          /* in the order of the text */
     const struct sf_comparison *then[2]; /* by value: the one to ask next; NULL: the end */
     const struct sf_program *program;
-    uint16_t number;   /* of its bit */
-    uint8_t kept_for;  /* enum found: if these make it unknown, it keeps its value */
-    uint8_t outweighs; /* enum found: if a list has these, its other elements do not count */
+    uint16_t number;   /* of the bit in which the host remembers its last value */
+    uint8_t kept_for;  /* enum found: if it is unknown because of these, its bit stays as it was */
+    uint8_t outweighs; /* enum found: if a list has these, is_kept ignores its other elements */
     bool is_negated;   /* `program` gives the opposite */
     uint32_t n_slots;
     uint32_t slots[]; /* of the fields that it reads */
@@ -59,7 +59,7 @@ static bool needs_numbers(const struct sf_node *node) {
     return is_order || (is_arithmetic && !node->is_constant);
 }
 
-/* In kv, 1 and false are strings in the tree. */
+/* Whether an operand is a number or a truth value. In kv, 1 and false are strings in the tree, and count too. */
 static bool is_number_or_truth(const struct sf_node *comparison, const struct sf_node *operand) {
     enum sf_kind kind = sf_node_kind(operand);
     if (kind == SF_KIND_STRING) {
@@ -69,10 +69,11 @@ static bool is_number_or_truth(const struct sf_node *comparison, const struct sf
     return kind == SF_KIND_NUMBER || kind == SF_KIND_CONDITION;
 }
 
-/* The value of sf_comparison.kept_for. */
+/* Which contents of a field (enum found) leave the remembered bit of this comparison unchanged, if they make the
+ * comparison unknown. */
 static unsigned find_kept_for(const struct sf_node *node) {
     if (needs_numbers(node)) {
-        /* A list with numbers is unknown because other elements have none. */
+        /* Numbers in a list do not keep the bit: such a list is unknown only because other elements have none. */
         return sf_node_elements(node) != NULL ? FOUND_ANY & ~FOUND_NUMBER : FOUND_ANY;
     }
     unsigned found = FOUND_NOTHING;
@@ -182,7 +183,8 @@ static void add_comparison(struct builder *builder, struct sf_node *node, struct
     comparison->number = delivery->n_comparisons++;
     comparison->kept_for = (uint8_t)find_kept_for(node);
     if (!is_about_all_elements(node, place.is_negated)) {
-        /* Otherwise an element that is always null would keep the alarm for ever. */
+        /* Let the elements that can be compared decide. An element that is always null would otherwise keep the alarm
+         * raised for ever. */
         comparison->outweighs = FOUND_ANY & ~(comparison->kept_for | FOUND_NULL);
     }
     comparison->is_negated = place.is_negated;
@@ -221,7 +223,8 @@ static void add_in(struct builder *builder, const struct sf_node *node, struct p
     }
 }
 
-/* Of (a OR b) = TRUE, this is a OR b; for = FALSE it negates `place`. NULL: `node` is something else. */
+/* For (a OR b) = TRUE, return the condition a OR b. For = FALSE, also negate `place`. NULL: `node` is something
+ * else. */
 static struct sf_node *find_compared_condition(const struct sf_node *node, struct place *place) {
     if (node->type != SF_NODE_COMPARE) {
         return NULL;
@@ -319,7 +322,8 @@ static unsigned find_in_elements(struct sf_message *message, uint32_t slot) {
     return found == 0 || list->is_cut ? FOUND_NOTHING : found;
 }
 
-/* Whether a comparison that is unknown for the message keeps its value. */
+/* A comparison is unknown for this message. Returns true if the bit that `becomes` remembers for it stays as earlier
+ * messages left it, as for a missing field. false: the bit is cleared, which can end the alarm. */
 static bool is_kept(const struct sf_comparison *comparison, struct sf_message *message) {
     unsigned found = 0;
     for (uint32_t i = 0; i < comparison->n_slots; i++) {

@@ -14,7 +14,7 @@ SF_MUST_CHECK enum sf_status sf_comparisons_compile(struct sf_delivery *delivery
 
 void sf_comparisons_free(struct sf_delivery *delivery);
 
-/* The memory that they take. */
+/* The memory that the comparisons of `delivery` take. */
 size_t sf_comparisons_bytes(const struct sf_delivery *delivery);
 
 #endif

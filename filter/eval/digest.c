@@ -82,7 +82,8 @@ static bool is_ignored(struct digest *digest, const char *value) {
     return *digest->ignored == value;
 }
 
-/* Of several members with one name the last counts, so they are numbered like elements. */
+/* The hash of a member's path. If a name is repeated, filters read the last member, so order matters: each repeat gets
+ * a different hash. */
 static uint64_t path_of_member(struct digest *digest, uint64_t object, struct sf_text name) {
     uint64_t path = hash(digest, object, OF_MEMBER, name);
     return see_path(digest, path) == PATH_NEW ? path : path + ++digest->n_repeated;

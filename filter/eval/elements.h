@@ -19,16 +19,16 @@ struct sf_elements {
     bool is_list;     /* false: there is something else, or nothing */
     bool has_absent;  /* somewhere there is no value, or no list */
     bool has_null;    /* somewhere there is null */
-    bool is_cut;      /* there are more values */
+    bool is_cut;      /* the list has more than SF_MAX_ELEMENTS values */
     bool is_repeated; /* a member on the way has the same name as another one */
     struct sf_value *values;
     const char **texts;
 };
 
-/* Make room, if any filter needs it. SF_OK or SF_E_NOMEM. */
+/* Allocate the message's cache of elements, if any filter has a path with [*]. SF_OK or SF_E_NOMEM. */
 SF_MUST_CHECK enum sf_status sf_elements_reserve(struct sf_message *message);
 
-/* The payload has changed. message->elements must not be NULL. */
+/* Empty the cache of elements, as for a new payload. message->elements must not be NULL. */
 void sf_elements_forget(struct sf_message *message);
 
 /* The values of a field with [*]. Valid until another such field is read. */

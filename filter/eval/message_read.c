@@ -12,7 +12,8 @@
 
 /* ---- the payload ----------------------------------------------------------------------------------------------- */
 
-/* NUL, 0xFE or 0xFF: in UTF-16 and UTF-32 they are around the first character of JSON, and never in UTF-8. */
+/* Whether a byte is NUL, 0xFE or 0xFF. JSON in UTF-16 or UTF-32 has these around its first character; JSON in UTF-8
+ * never does. */
 static bool is_of_utf16(char c) {
     return c == '\0' || (unsigned char)c >= 0xFE;
 }
@@ -139,7 +140,8 @@ struct sf_number sf_message_number(struct sf_message *message, uint32_t at) {
     bool is_real = (value->state & SF_VALUE_REAL) != 0;
     bool has_text = (value->state & SF_VALUE_ABSENT) == 0;
     if (is_real && has_text && (value->rank.whole == INT64_MAX || value->rank.whole == INT64_MIN)) {
-        return sf_number_parse((struct sf_text){message->texts[at], value->bytes}); /* all digits */
+        /* The rank has overflowed, so parse the text again to get all digits. */
+        return sf_number_parse((struct sf_text){message->texts[at], value->bytes});
     }
     return sf_number_of_rank(is_real ? SF_NUMBER_REAL : SF_NUMBER_INTEGER, value->rank);
 }
@@ -189,7 +191,7 @@ __attribute__((noinline)) static void compute_function(struct sf_message *messag
     const struct sf_value *value = sf_message_value(message, argument, 0);
     struct sf_number number = sf_number_none();
     if ((value->state & SF_VALUE_ABSENT) != 0) {
-        return; /* it may still come */
+        return; /* store no result: the argument may still be set */
     }
     message->touched[message->n_touched++] = slot;
     bool is_too_long = value->bytes > sf_max_folded_bytes(message->schema);
@@ -223,7 +225,7 @@ __attribute__((noinline)) static void find_in_payload(struct sf_message *message
     }
 }
 
-/* A value seems to be missing. Perhaps the payload was not read yet, or a function not calculated. */
+/* Fill a slot that is empty so far, by reading the payload or calculating a function, if that was not done yet. */
 static void fetch(struct sf_message *message, uint32_t at) {
     enum sf_source source = sf_fields_source(&message->schema->fields, at);
     if (message->decode != NULL && message->has_unread_payload &&

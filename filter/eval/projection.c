@@ -40,7 +40,8 @@ static void write_object(const struct sf_delivery *delivery, struct sf_message *
     write(user, "}", 1);
 }
 
-/* A subscriber who asks for values cannot read a payload that was not decoded. Only get:. may have a substitute. */
+/* The payload could not be decoded, and is not delivered. If the option is `get:.`, write the JSON that the decoder has
+ * given in its place, if any. Otherwise the value is missing. */
 static enum sf_content write_substitute(const struct sf_filter *filter, struct sf_message *message,
                                         sf_write_fn *write, void *user) {
     const struct sf_delivery *delivery = filter->delivery;

@@ -39,7 +39,7 @@ struct sf_node *sf_advice_operator(struct sf_advice *advice, const char *word,
 struct sf_node sf_advice_literal(const struct sf_field *field, struct sf_text value) {
     const enum sf_number_kind kind = sf_number_parse(value).kind;
     const bool is_number = kind == SF_NUMBER_INTEGER || kind == SF_NUMBER_REAL;
-    /* 007 and +49 are codes */
+    /* 007 and +49 are codes, not numbers, so they stay strings */
     const bool is_code = is_number && value.bytes > 1 &&
                          (value.data[0] == '+' || (value.data[0] == '0' && value.data[1] != '.'));
     if (sf_field_kind(field) == SF_KIND_CONDITION) {

@@ -10,7 +10,7 @@
 /* Begin with zeros, `filter`, `is_rule` and why.arena. */
 struct sf_advice {
     const struct sf_filter *filter;
-    bool is_rule;         /* it has no prefix and no escapes */
+    bool is_rule;         /* the filter is a rule: SQL without a prefix and without escapes */
     bool needs_sql;       /* key-value cannot say what the tree says now */
     bool is_incomplete;   /* a mistake could not be mended, so the note has only the reasons */
     struct sf_buffer why; /* `failed` is set whenever memory runs out */

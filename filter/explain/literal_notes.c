@@ -9,7 +9,7 @@
 /* A condition that compares a field with literals, and what it becomes: one of `literals`, or one of `others`. */
 struct choice {
     struct sf_advice *advice;
-    struct sf_text written; /* the filter: who writes %2A or %22 means that character */
+    struct sf_text written; /* the filter as sent: an escaped * or quote is meant literally */
     const struct sf_node *node;
     bool is_negated;
     bool is_mended;
@@ -36,7 +36,7 @@ static void add_other(struct choice *choice, struct sf_node *condition) {
     choice->others_end = &condition->next;
 }
 
-/* The field of the choice with an operator. */
+/* A new condition that applies the operator `word` to the field of `choice`. */
 static struct sf_node *new_condition(struct choice *choice, const char *word, struct sf_text text,
                                      bool is_negated) {
     struct sf_node *field = sf_advice_copy(choice->advice, choice->node->first);
@@ -167,7 +167,8 @@ static bool add_pattern(struct choice *choice, struct sf_text text) {
     if (pattern.failed || (!has_plus && !has_other)) {
         return false;
     }
-    /* LIKE cannot count the levels of a + if the topic can have any number, and a % that was text would be a wildcard */
+    /* Give no corrected filter if LIKE cannot say the same: it cannot limit a + to one level if the depth is open, and
+     * a literal % would become a wildcard. */
     choice->advice->is_incomplete |=
         (has_plus && (has_other || has_percent || node->type == SF_NODE_TEXT)) ||
         (has_percent && node->type != SF_NODE_LIKE);
@@ -234,7 +235,7 @@ static void add_alternatives(struct choice *choice, struct sf_text value) {
         add_value(choice, value);
         return;
     }
-    /* (ON|OFF) and ^a|b$ are regular expressions */
+    /* (ON|OFF) and ^a|b$ are regular expressions, for which no corrected filter is given */
     choice->advice->is_incomplete |= sf_text_has(value, '(') || value.data[0] == '^';
     for (; part.bytes > 0 || rest.bytes > 0; part = take_alternative(choice, &rest)) {
         if (sf_text_trim(part).bytes > 0) {
@@ -282,7 +283,7 @@ static void mend_condition(struct sf_advice *advice, struct sf_text written, str
     if (!choice.is_mended || advice->why.failed) {
         return;
     }
-    if (choice.literals == NULL && choice.others == NULL) { /* .s=| */
+    if (choice.literals == NULL && choice.others == NULL) { /* no value is left, as in .s=| */
         advice->is_incomplete = true;
         return;
     }

@@ -114,7 +114,7 @@ static void consider(struct search *search) {
     const struct sf_text all = search->written;
     struct sf_text rest = all;
     unsigned cost = 0;
-    bool is_deeper = false; /* .Power for .ENERGY.Power */
+    bool is_deeper = false; /* the path has more steps in front, as .ENERGY.Power for .Power */
     for (size_t i = search->here.n; i-- > 0 && cost < search->best_cost;) {
         struct step *step = &search->here.list[i];
         search->work += STEP_WORK + all.bytes;
@@ -154,7 +154,7 @@ static const char *walk(struct search *search, const struct sf_json *json, const
     return cursor.at;
 }
 
-/* Options take one value, so they get [0] for [*]. */
+/* Write the best path that was found. Delivery options take one value, so they get [0] for [*]. */
 static void write_best(const struct search *search, struct sf_buffer *path) {
     for (size_t i = 0; i < search->best.n; i++) {
         const struct step *step = &search->best.list[i];
@@ -232,7 +232,8 @@ static bool write_meant(struct search *search, enum sf_dialect dialect, struct s
 
 /* ---- notes ------------------------------------------------------------------------------------------------------ */
 
-/* value>100, and the payload is 230.5. */
+/* Whether a User Property probably stands for a payload that is a plain number, as in value>100 with the payload
+ * 230.5. */
 static bool means_plain_number(const struct search *search, const struct sf_field *field) {
     bool is_compared = field->source == SF_SOURCE_PROPERTY && !search->is_for_option &&
                        sf_filter_field(search->filter, 1) == SF_NO_FIELD &&

@@ -79,7 +79,8 @@ static void note_quoted(struct search *search, const struct sf_node *literal) {
     search->is_noted = true;
 }
 
-/* Key-value compares text. In SQL, the author has chosen that with quotes. */
+/* Advise SQL where key-value compares a number as text. A filter in SQL gets no advice: its author has chosen text by
+ * writing quotes. */
 static void mend_number(struct search *search, struct sf_node *literal) {
     if (sf_filter_dialect(search->advice.filter) == SF_DIALECT_KV) {
         sf_advice_add_reason(&search->advice,

@@ -8,7 +8,7 @@
 /* The document up to `at`. */
 struct walk {
     const char *at;
-    const char *expected; /* there, but it is something else; NULL: nothing is wrong so far */
+    const char *expected; /* what should be at `at`; NULL: nothing is wrong so far */
     size_t depth;
     char ends[SF_JSON_MAX_DEPTH + 1]; /* the closing brackets; for the document, the 0 after it */
 };

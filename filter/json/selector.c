@@ -7,7 +7,7 @@
 struct search {
     const struct sf_json *json;
     const struct sf_step *selector;
-    struct sf_number number; /* its value, if that is a number */
+    struct sf_number number; /* the selector's value, if that is a number */
     struct sf_selection selection;
 };
 
@@ -57,7 +57,8 @@ struct sf_selection sf_select(const struct sf_json *json, const char *at,
         if (search.selection.element == start) {
             chosen_name = item.name;
         } else if (chosen_name.data != NULL && sf_text_equal(item.name, chosen_name)) {
-            search.selection.is_repeated = true; /* for most readers it replaces the chosen one */
+            /* Most JSON readers would replace the chosen member by this later one of the same name. */
+            search.selection.is_repeated = true;
         }
     }
     search.selection.end = item.at;

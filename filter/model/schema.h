@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * A schema: the fields that living filters read, and the texts of the filters themselves. */
+ * A schema: the fields that its filters read, and the texts of the filters themselves. */
 #ifndef SUBFILTER_SCHEMA_H
 #define SUBFILTER_SCHEMA_H
 

@@ -28,8 +28,8 @@ static const struct row {
     const char *name;
     enum { TIME, NUMBER, FIELDS, NOTHING } value;
     bool can_be_alone; /* without a value */
-    unsigned excludes; /* options before this one */
-    unsigned needs;    /* one of these */
+    unsigned excludes; /* bits of the options that it cannot be combined with; only earlier rows */
+    unsigned needs;    /* bits of options, of which it needs at least one */
     const char *missing;
 } rows[N_OPTIONS] = {
     [EVERY] = {.name = "every", .value = TIME},
@@ -125,7 +125,8 @@ static uint32_t read_unit(struct sf_text unit) {
     return is_known ? sf_option_unit(unit.data[0]) : 0;
 }
 
-/* 500ms, 0.5s. `rest` follows the whole `number`. */
+/* Whether a time is written in parts of a second, as in 500ms or 0.5s. `rest` is the text after the integer
+ * `number`. */
 static bool is_part_of_a_second(struct sf_text rest, uint64_t number) {
     bool is_fraction =
         number == 0 && sf_text_starts_with(rest, ".") && rest.data[rest.bytes - 1] == 's';
@@ -351,8 +352,8 @@ static bool check_all(const struct reader *reader) {
     return sf_option_name_values(reader->parse, reader->read, reader->given[GET]);
 }
 
-/* A clause such as becomes:.battery<20 is a condition on a User Property of this name. Behind an option nobody means
- * that. */
+/* Refuse a clause such as becomes:.battery<20 in a filter that has options. It would be a condition on a User Property
+ * of that name, which nobody means there. */
 static bool check_clauses(const struct reader *reader, struct sf_text expression) {
     for (size_t at = 0, end = 0; at < expression.bytes; at = end + 1) {
         struct sf_text clause = sf_option_clause(expression, at, &end);
@@ -364,7 +365,7 @@ static bool check_clauses(const struct reader *reader, struct sf_text expression
     return true;
 }
 
-/* Read the clause at `at` if it is an option. *is_option_out: it was one. False: refused. */
+/* Read `clause` if it is an option. *is_option_out: it was one. False: refused. */
 static bool take_clause(struct reader *reader, struct sf_text clause, bool *is_option_out) {
     *is_option_out = false;
     if (sf_option_operator(clause) < clause.bytes) {

@@ -53,8 +53,8 @@ const char *sf_option_other_word(struct sf_text name);
 enum { SF_OPTION_HINT_BYTES = 256 };
 bool sf_option_hint(struct sf_text clause, char hint_out[SF_OPTION_HINT_BYTES]);
 
-/* Whether such a condition is refused in a filter with options. Canonical texts depend on this, so it is only true for
- * the options of version 1.1. */
+/* Whether a condition that looks like an option (see sf_option_hint) is refused in a filter with options. Canonical
+ * texts depend on this, so it is only true for the options of version 1.1. */
 bool sf_option_is_reserved(struct sf_text clause);
 
 /* ---- for filter.c ----------------------------------------------------------------------------------------------- */
@@ -67,7 +67,7 @@ struct sf_option_field {
 /* Options that were read. They live in the arena. */
 struct sf_options_read {
     struct sf_delivery delivery; /* without slots and names */
-    /* Sorted by their texts, but for those of get. */
+    /* Each list is sorted by text, except that of get:, which keeps its order. */
     struct sf_option_fields {
         struct sf_option_field *at; /* room for SF_MAX_OPTION_FIELDS; NULL while there is none */
         size_t n;

@@ -18,7 +18,7 @@ static struct sf_text write_field(struct sf_parse *parse, const struct sf_field 
     struct sf_buffer key = {.arena = parse->arena};
     sf_canonical_write_key(&key, field);
     struct sf_buffer text = {.arena = parse->arena};
-    /* unless:changed is not a field */
+    /* A field named "changed" gets its first letter escaped, or unless:changed would be read as the keyword. */
     bool is_word = sf_text_equal(sf_buffer_text(&key), (struct sf_text){"changed", 7});
     bool is_in_brackets = false; /* of a path, where a colon is that of a selector */
     for (size_t i = 0; !key.failed && i < key.bytes; i++) {
@@ -201,7 +201,7 @@ static uint64_t find_equal_names(const struct name *names, size_t n) {
     return equal;
 }
 
-/* False: some names are equal with all their steps. */
+/* Lengthen equal names step by step until they differ. False: some are equal even with all their steps. */
 static bool tell_apart(struct name *names, size_t n) {
     uint64_t equal = 0;
     for (bool has_grown = true; has_grown;) {

@@ -21,7 +21,7 @@ static const struct {
     {"only", "every:1m&only:.power"},      {"partial", "every:1m&partial"},
 };
 
-/* What people write first, and what they mean. */
+/* Words that people try as options, each with a hint that shows the real option. */
 static const struct {
     const char *word;
     const char *hint;
