@@ -11,7 +11,7 @@
 
 /* ---- reading ---- */
 
-/* "for" */
+/* Compile the "for" of an entry. `value` can be NULL. */
 static bool read_client(const struct entry_reader *reader, struct sf_schema *schema, const json_t *value,
                         struct sf_filter **out) {
     struct sf_options options = SF_OPTIONS_INIT;
@@ -35,7 +35,7 @@ static bool read_client(const struct entry_reader *reader, struct sf_schema *sch
                         "\"for\" says which clients get the filter, so it can read only $username and $clientid");
 }
 
-/* "filter" */
+/* Compile the "filter" of an entry. `value` can be NULL. */
 static bool read_filter(const struct entry_reader *reader, struct sf_schema *schema, const struct sf_options *options,
                         const json_t *value, struct sf_filter **out) {
     const char *text = json_string_value(value);
@@ -127,7 +127,7 @@ const struct default_filter *default_filters_find_missed(const struct default_fi
     topic_tree_visit_overlapping(default_filters->by_topic, topic, consider_narrower, &search);
     bool is_first = search.first != NULL &&
                     default_filters_find(default_filters, search.first->topic, username, clientid) == search.first;
-    return is_first ? search.first : NULL; /* otherwise the client is an exception there */
+    return is_first ? search.first : NULL; /* NULL: an earlier entry takes precedence for this client */
 }
 
 /* ---- notes ---- */
@@ -140,9 +140,9 @@ static void note_filter(void *user, const char *text, size_t bytes) {
     entry_note(user, "\"filter\": %.*s", (int)bytes, text);
 }
 
-/* $username <> 'x' is unknown for clients without a user name. */
+/* Add a note if "for" leaves out clients without a user name, as $username <> 'x' does: it is unknown for them. */
 static void note_anonymous(const struct default_filters *default_filters, const struct default_filter *entry) {
-    static const char username[] = "\x01", clientid[] = "\x02"; /* that nobody has */
+    static const char username[] = "\x01", clientid[] = "\x02"; /* names that no client has */
     default_filters_set_client(default_filters, NULL, clientid);
     bool is_for_anonymous = default_filter_is_for_client(default_filters, entry);
     default_filters_set_client(default_filters, username, clientid);

@@ -161,7 +161,8 @@ static struct doubt doubt_name(const struct name *name, bool is_rule) {
 
 /* ---- the names of a filter ---- */
 
-/* First those of the expression, then those of delivery options. False: there are no more. */
+/* The name at `index` among those that a filter reads: first the expression's, then those of delivery options. False:
+ * there are no more. */
 static bool name_at(const struct sf_filter *filter, size_t index, struct name *name_out) {
     const struct sf_delivery *options = sf_filter_delivery(filter);
     const struct sf_fields *fields = &filter->schema->fields;
@@ -178,7 +179,8 @@ static bool name_at(const struct sf_filter *filter, size_t index, struct name *n
     return true;
 }
 
-/* A whole subscription and an option with an operator get other notes. */
+/* Whether a name is a User Property that these notes are about. Names with a ? (a whole subscription) and options with
+ * an operator get other notes. */
 static bool is_property(const struct name *name) {
     const struct sf_text text = name->field.name;
     return name->field.source == SF_SOURCE_PROPERTY && name->dialect != SF_DIALECT_TAG &&
@@ -195,7 +197,7 @@ static bool contains(struct sf_text text, const char *part) {
     return sf_contains(text, (struct sf_text){part, strlen(part)});
 }
 
-/* False: the name may well be right. */
+/* Write a note if the name is hardly meant as a User Property. False: no note, because the name may well be right. */
 static bool note_name(const struct name *name, bool is_rule, const struct sf_notes *notes) {
     const struct sf_text text = name->field.name;
     if (has_payload_prefix(text)) {

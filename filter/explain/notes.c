@@ -90,7 +90,8 @@ static bool is_property(const struct sf_node *node) {
            !sf_foreign_is_clock(node->field.name);
 }
 
-/* $username = admin, room = "kitchen", .temp > "25", .temp > limit */
+/* Note a name that was probably meant as a text, a number or a field of the payload:
+ * $username = admin, room = "kitchen", .temp > "25", .temp > limit. */
 static void note_second_name(struct noter *noter, const struct sf_node *comparison) {
     const struct sf_node *left = comparison->first;
     const struct sf_node *right = left->next;
@@ -101,7 +102,7 @@ static void note_second_name(struct noter *noter, const struct sf_node *comparis
     const struct sf_text name = right->field.name;
     struct sf_buffer meant = {.arena = &noter->arena};
     if (sf_foreign_is_client(name) && !has_quotes(noter, right)) {
-        return; /* owner = username lacks its $ */
+        return; /* in owner = username, $username is meant, not a text */
     }
     if (sf_number_parse(name).kind != SF_NUMBER_NONE) {
         sf_buffer_add_string(&meant, "a number is written ");
@@ -129,7 +130,8 @@ static bool are_siblings(struct sf_text a, struct sf_text b) {
            !sf_text_equal(a, b);
 }
 
-/* .e[*].n=temp&.e[*].v>30 */
+/* Note two conditions that seem to be about one element of a list, but can match different ones, as in
+ * .e[*].n=temp&.e[*].v>30. */
 static void note_elements(struct noter *noter, const struct sf_node *conjunction) {
     for (const struct sf_node *one = conjunction->first; one != NULL; one = one->next) {
         const struct sf_node *a = sf_node_elements(one);
@@ -210,7 +212,7 @@ static void note_conditions(struct noter *noter, const struct sf_node *node) {
 
 /* ---- text as it was written ------------------------------------------------------------------------------------- */
 
-/* Invisible characters in a text. Elsewhere SQL refuses them. */
+/* Note each invisible character in the filter. SQL allows them only inside quotes. */
 static void note_unseen(struct noter *noter) {
     size_t length = 0;
     for (size_t i = 0; i < noter->text.bytes; i += length) {
@@ -245,7 +247,8 @@ static void note_pattern(struct noter *noter) {
     }
 }
 
-/* Who writes %2A means that character. */
+/* Note a tag with a character that was probably meant as a separator or wildcard. A * that was written as %2A is meant
+ * literally. */
 static void note_tags(struct noter *noter, const struct sf_node *root) {
     const char *odd = sf_text_has(noter->text, '*') ? ",; '\"|&!*" : ",; '\"|&!";
     for (const struct sf_node *tag = root->first; tag != NULL; tag = tag->next) {
