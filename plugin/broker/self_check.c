@@ -21,7 +21,7 @@ static bool add_session(struct self_check *self_check) {
            mosquitto_subscription_add(&subscription) <= 0;
 }
 
-/* Returns whether all of them still had their subscription. */
+/* Delete the hidden sessions of this try. Returns whether each still had its subscription. */
 static bool end_sessions(struct self_check *self_check) {
     bool were_there = true;
     while (self_check->n_sessions > 0) {
@@ -37,13 +37,14 @@ static void begin_try(struct self_check *self_check) {
     if (!add_session(self_check) ||
         mosquitto_broker_publish_copy(NULL, TOPIC, 0, NULL, 0, false, NULL) != MOSQ_ERR_SUCCESS) {
         (void)end_sessions(self_check);
-    } else if (broker_has_message_store()) { /* QoS 1 tells these two from the first */
+    } else if (broker_has_message_store()) { /* test F60 too. self_check_read knows these two messages by QoS 1 */
         (void)mosquitto_broker_publish_copy(NULL, TOPIC, 1, "x", 1, true, NULL);
         (void)mosquitto_broker_publish_copy(NULL, TOPIC, 0, NULL, 1, true, NULL);
     }
 }
 
-/* Give the topic a retained message with a known number. The broker frees it if another message replaces it. */
+/* Store a retained message with the number PLUGIN_STORE_ID for the test topic. If another message replaces it, the
+ * broker frees it, and read_retained no longer finds the number. */
 static void plant_retained(void) {
     struct mosquitto_base_msg message = {
         .store_id = PLUGIN_STORE_ID,
@@ -61,7 +62,8 @@ static void plant_retained(void) {
     }
 }
 
-/* READ for the retained message, or for its deletion. With retain_available false, neither has the flag. */
+/* READ for the retained test message, or for the deletion that follows it. With retain_available false neither has the
+ * retain flag, and F60 stays untested. */
 static int read_retained(struct self_check *self_check, const struct mosquitto_evt_acl_check *check) {
     if (check->retain && check->payloadlen == 0) {
         self_check->can_send_retained = self_check->n_retained_reads == N_SESSIONS &&
@@ -125,11 +127,11 @@ void self_check_tick(struct self_check *self_check, const struct mosquitto_evt_t
     }
     if (has_result) {
         judge(self_check);
-    } else if (tick->now_s == 0 && clock_wall_s() > 1) { /* we have read padding, or the next member */
+    } else if (tick->now_s == 0 && clock_wall_s() > 1) { /* with another size of time_t, now_s reads as 0 */
         self_check_fail(self_check, "the broker and the plugin differ in the size of time_t (F50)");
     } else if (self_check->n_tries == MAX_TRIES) {
         self_check_fail(self_check, "the broker does not keep hidden sessions, or has no memory for them (F26)");
-    } else if (!had_sessions) { /* ended sessions get READ until the next TICK */
+    } else if (!had_sessions) { /* otherwise wait a TICK: until then, deleted sessions still get READ */
         begin_try(self_check);
     }
 }
