@@ -81,7 +81,8 @@ static void subscribe(struct mosquitto *client, const char *topic, struct sf_fil
     const struct wanted wanted = {.client = client, .plain = topic, .terms.filter = filter};
     const struct mosquitto_subscription subscription = {.clientid = client->id,
                                                         .topic_filter = (char *)(uintptr_t)topic};
-    if ((filter != NULL && store_subscribe(&bench.store, &wanted) == NULL) ||
+    struct subscription *stored;
+    if ((filter != NULL && store_subscribe(&bench.store, &wanted, &stored) != STORE_OK) ||
         mosquitto_subscription_add(&subscription) > 0) {
         die("out of memory");
     }

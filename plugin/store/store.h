@@ -68,10 +68,11 @@ struct wanted {
  * any session without held subscriptions, so keep no pointers over this call. */
 void store_limit_gone(struct store *store);
 
+enum store_outcome { STORE_OK, STORE_NO_MEMORY, STORE_NOT_WRITTEN /* to the state file */ };
+
 /* The broker is about to add a subscription with a filter. It replaces the one that the client has for the same topic
- * filter or share group. Returns the subscription. NULL: out of memory, or the state file cannot be written; the caller
- * must close the connection. */
-struct subscription *store_subscribe(struct store *store, const struct wanted *wanted)
+ * filter or share group. Only STORE_OK sets `*out`. After a failure the client has what it had before. */
+enum store_outcome store_subscribe(struct store *store, const struct wanted *wanted, struct subscription **out)
     __attribute__((warn_unused_result));
 
 /* Move a member of a share group to the group with this `group_filter`, if it is in another one. This replaces

@@ -369,14 +369,14 @@ static bool is_back(const struct requests *requests, const struct mosquitto_evt_
            held->connection != held->session->connection;
 }
 
-/* Store a subscription with a filter. NULL: out of memory, or the state file cannot be written. */
-static struct subscription *add(struct requests *requests, const struct mosquitto_evt_subscribe *event,
-                                struct sf_filter *filter, uint16_t default_number) {
+/* Store a subscription with a filter, as store_subscribe does. */
+static enum store_outcome add(struct requests *requests, const struct mosquitto_evt_subscribe *event,
+                              struct sf_filter *filter, uint16_t default_number, struct subscription **out) {
     const char *plain = event->data.topic_filter;
     char *group_filter =
         share_groups_describe_member(requests->permissions, event->client, plain, sf_filter_text(filter, NULL), NULL);
     if (group_filter == NULL) {
-        return NULL;
+        return STORE_NO_MEMORY;
     }
     const struct wanted wanted = {
         .client = event->client,
@@ -385,8 +385,9 @@ static struct subscription *add(struct requests *requests, const struct mosquitt
         .terms = {sf_filter_ref(filter), event->data.identifier, event->data.options, default_number},
     };
     struct sf_filter *replaced = default_number != 0 ? NULL : find_replaced(requests, event, filter);
-    struct subscription *subscription = store_subscribe(requests->store, &wanted);
-    if (subscription != NULL) {
+    enum store_outcome outcome = store_subscribe(requests->store, &wanted, out);
+    if (outcome == STORE_OK) {
+        struct subscription *subscription = *out;
         subscription->connection = subscription->session->connection;
         if (default_number == 0 && !subscription->takes_all) {
             replacements_subscribed(&requests->slips->replacements, event->client, plain, filter, replaced);
@@ -395,7 +396,7 @@ static struct subscription *add(struct requests *requests, const struct mosquitt
     }
     sf_filter_unref(replaced);
     free(group_filter);
-    return subscription;
+    return outcome;
 }
 
 static enum replay replay_for(const struct requests *requests, const struct sf_filter *filter, bool is_node) {
@@ -403,15 +404,17 @@ static enum replay replay_for(const struct requests *requests, const struct sf_f
     return is_node ? REPLAY_TO_NODE : is_filtered ? REPLAY_FILTERED : REPLAY_ALL;
 }
 
+/* MOSQ_ERR_SUCCESS, MOSQ_ERR_NOMEM, or MOSQ_ERR_UNKNOWN if the state file cannot be written. */
 static int commit_filter(struct requests *requests, struct mosquitto_evt_subscribe *event, struct sf_filter *filter,
                          uint16_t default_number) {
     store_limit_gone(requests->store);
     bool is_node = requests->settings->cluster != NULL && cluster_is_node(event->client);
     enum replay replay =
         is_back(requests, event, filter, is_node) ? REPLAY_NONE : replay_for(requests, filter, is_node);
-    struct subscription *subscription = add(requests, event, filter, default_number);
-    if (subscription == NULL) {
-        return MOSQ_ERR_UNKNOWN;
+    struct subscription *subscription;
+    enum store_outcome outcome = add(requests, event, filter, default_number, &subscription);
+    if (outcome != STORE_OK) {
+        return outcome == STORE_NO_MEMORY ? MOSQ_ERR_NOMEM : MOSQ_ERR_UNKNOWN;
     }
     if (is_node) {
         cluster_subscribed(event->client);
@@ -476,9 +479,11 @@ static bool commit_default(struct requests *requests, struct mosquitto_evt_subsc
         return false;
     }
     bool is_done = is_ready(requests, &error) && can_save(requests, event->client, topic, &terms, &error) &&
-                   has_room(requests, event->client, topic, DEFAULT_FILTER, &error) &&
-                   (commit_filter(requests, event, terms.filter, terms.default_number) == MOSQ_ERR_SUCCESS ||
-                    refuse(&error, "it could not be stored"));
+                   has_room(requests, event->client, topic, DEFAULT_FILTER, &error);
+    int rc = is_done ? commit_filter(requests, event, terms.filter, terms.default_number) : MOSQ_ERR_SUCCESS;
+    if (rc != MOSQ_ERR_SUCCESS) {
+        is_done = refuse(&error, rc == MOSQ_ERR_NOMEM ? "out of memory" : "the state file cannot be written");
+    }
     sf_filter_unref(terms.filter);
     if (!is_done) {
         defaults_missing(requests->defaults, event->client, topic, terms.default_number, error.text);

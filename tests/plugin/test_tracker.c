@@ -52,7 +52,8 @@ static void subscribe(struct mosquitto *client, const char *topic, int k) {
                 delivery_reserve(&world.delivery, filter),
             "%s", text);
     const struct wanted wanted = {.client = client, .plain = topic, .terms = {.filter = filter}};
-    REQUIRE(store_subscribe(&world.store, &wanted) != NULL, "%s", topic);
+    struct subscription *stored;
+    REQUIRE(store_subscribe(&world.store, &wanted, &stored) == STORE_OK, "%s", topic);
     const struct mosquitto_subscription subscription = {.clientid = client->id,
                                                         .topic_filter = (char *)(uintptr_t)topic};
     REQUIRE(mosquitto_subscription_add(&subscription) <= 0, "%s", topic);
