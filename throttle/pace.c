@@ -140,7 +140,7 @@ static bool defer(struct throttle *throttle, struct record *record,
     bool joins_others = throttle->delivery->has_partial && record->deferral != NULL;
     /* an event may have begun a later interval since the older message came */
     uint64_t due_ms = record->deferral != NULL ? record->deferral->due_ms : record->until_ms;
-    if (!defer_until(throttle, record, message, sample, due_ms)) {
+    if (defer_until(throttle, record, message, sample, due_ms) != THROTTLE_OK) {
         return false;
     }
     const struct records *records = &throttle->records;

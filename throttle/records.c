@@ -43,6 +43,11 @@ static bool may_use_bytes(const struct records *records, size_t more, size_t les
            has_room(&records->host->all, common_bytes(records, more), common_bytes(records, less));
 }
 
+bool records_have_room(const struct records *records) {
+    const struct throttle_budget *own = records->budget, *all = &records->host->all;
+    return own->n_topics < own->max_topics && all->n_topics < all->max_topics;
+}
+
 static void use_topics(struct records *records, size_t more, size_t less) {
     records->budget->n_topics += more - less;
     records->host->all.n_topics += more - less;
@@ -426,11 +431,10 @@ static struct deferral *new_deferral(struct records *records) {
     return reserve(records) ? calloc(1, deferral_size(records)) : NULL;
 }
 
-/* Store a message in `deferral`, instead of the one that is there. False: a limit is reached. */
+/* Store a message in `deferral`, instead of the one that is there. False: the host has made no copy. */
 static bool keep_copy(struct records *records, const struct throttle_message *message,
                       struct deferral *deferral) {
-    bool fits = may_use_bytes(records, message->deferred_bytes, deferral->bytes);
-    void *deferred = fits ? records->host->copy(message->own) : NULL;
+    void *deferred = records->host->copy(message->own);
     if (deferred == NULL) {
         return false;
     }
@@ -458,14 +462,17 @@ static void make_newest(struct deferral **place) {
     *place = deferral;
 }
 
-bool records_defer(struct records *records, struct record *record, struct deferral **place,
-                   const struct throttle_message *message, uint64_t fields, const uint64_t *words,
-                   uint64_t due_ms) {
+enum throttle_outcome records_defer(struct records *records, struct record *record,
+                                    struct deferral **place, const struct throttle_message *message,
+                                    uint64_t fields, const uint64_t *words, uint64_t due_ms) {
     bool is_new = *place == NULL;
+    if (!may_use_bytes(records, message->deferred_bytes, is_new ? 0 : (*place)->bytes)) {
+        return THROTTLE_BEYOND_LIMIT;
+    }
     struct deferral *deferral = is_new ? new_deferral(records) : *place;
     if (deferral == NULL || !keep_copy(records, message, deferral)) {
         free(is_new ? deferral : NULL);
-        return false;
+        return THROTTLE_NO_MEMORY;
     }
     count_deferral(records, is_new ? 1 : 0, 0);
     *place = deferral;
@@ -480,7 +487,7 @@ bool records_defer(struct records *records, struct record *record, struct deferr
     record->deferral->due_ms = due_ms;
     record->deferral->order = ++records->host->last_order;
     records_move(records, record, PLACE_TIMED);
-    return true;
+    return THROTTLE_OK;
 }
 
 void *records_take(struct records *records, struct record *record) {
@@ -532,9 +539,7 @@ static bool copy_deferrals(struct records *records, struct record *record,
 struct record *records_add_copy(struct records *records, struct record *original,
                                 void *(*share)(void *deferred)) {
     /* no eviction: it could hit the original */
-    bool fits = records->budget->n_topics < records->budget->max_topics &&
-                records->host->all.n_topics < records->host->all.max_topics;
-    struct record *record = fits ? new_record(records) : NULL;
+    struct record *record = records_have_room(records) ? new_record(records) : NULL;
     if (record == NULL) {
         return NULL;
     }

@@ -85,7 +85,11 @@ struct record *records_next_of_topic(const struct records *records, struct recor
 /* The record after `record` (NULL: the first), in no order. NULL: there is none. */
 struct record *records_next(const struct records *records, const struct record *record);
 
-/* Add an idle record, all zeros. This may evict an idle one. NULL: a limit is reached. */
+/* Whether the limits allow one more record without an eviction. */
+bool records_have_room(const struct records *records);
+
+/* Add an idle record, all zeros. This may evict an idle one. NULL: a limit is reached, or, if records_have_room, memory
+ * has run out. */
 SF_MUST_CHECK struct record *records_add(struct records *records, uint64_t key, uint64_t topic);
 
 /* Add a copy of a record of another table. NULL: a limit is reached. */
@@ -102,10 +106,12 @@ void records_set_budget(struct records *records, struct throttle_budget *budget)
 void records_remove(struct records *records, struct record *record);
 
 /* Defer a message with these values, as the newest. `place` is a link of the record's list: the message there is
- * replaced, or it is the end. All are due at `due_ms`. False: a limit is reached, and nothing has changed. */
-SF_MUST_CHECK bool records_defer(struct records *records, struct record *record,
-                                 struct deferral **place, const struct throttle_message *message,
-                                 uint64_t fields, const uint64_t *words, uint64_t due_ms);
+ * replaced, or it is the end. All are due at `due_ms`. After a failure nothing has changed. */
+SF_MUST_CHECK enum throttle_outcome records_defer(struct records *records, struct record *record,
+                                                  struct deferral **place,
+                                                  const struct throttle_message *message,
+                                                  uint64_t fields, const uint64_t *words,
+                                                  uint64_t due_ms);
 
 /* Take out the oldest deferred message. After the last one the record is idle. */
 SF_MUST_CHECK void *records_take(struct records *records, struct record *record);

@@ -142,9 +142,9 @@ static inline struct deferral **place_for(const struct throttle *throttle, struc
     return place;
 }
 
-static inline bool defer_until(struct throttle *throttle, struct record *record,
-                               const struct throttle_message *message, const struct sample *sample,
-                               uint64_t due_ms) {
+static inline enum throttle_outcome defer_until(struct throttle *throttle, struct record *record,
+                                                const struct throttle_message *message,
+                                                const struct sample *sample, uint64_t due_ms) {
     return records_defer(&throttle->records, record, place_for(throttle, record, message, sample),
                          message, sample->fields, sample->words, due_ms);
 }

@@ -230,17 +230,18 @@ typedef void throttle_save_fn(void *user, uint64_t key, const void *deferred, ui
 void throttle_save(const struct throttle *throttle, uint64_t now_ms, throttle_save_fn *save,
                    void *user);
 
-enum throttle_restored {
-    THROTTLE_RESTORED,
+enum throttle_outcome {
+    THROTTLE_OK,
     THROTTLE_NOT_DEFERRABLE, /* the options do not defer it, or its per: fields cannot be read */
     THROTTLE_BEYOND_LIMIT,
+    THROTTLE_NO_MEMORY, /* an allocation has failed, or throttle_host.copy has returned NULL */
 };
 
 /* Defer a saved message again. silent: and becomes:<time> begin their time anew, unless `keeps_time`. */
-SF_MUST_CHECK enum throttle_restored throttle_restore(struct throttle *throttle,
-                                                      struct throttle_message *message,
-                                                      uint64_t now_ms, uint64_t left_ms,
-                                                      bool keeps_time);
+SF_MUST_CHECK enum throttle_outcome throttle_restore(struct throttle *throttle,
+                                                     struct throttle_message *message,
+                                                     uint64_t now_ms, uint64_t left_ms,
+                                                     bool keeps_time);
 
 /* Whether the time of a watchdog has already begun anew in a restart. It must not do so again, or a broker that is
  * restarted each night would keep silent:1d from ever firing. */

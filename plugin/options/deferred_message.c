@@ -57,7 +57,7 @@ static struct deferred_message *new_deferred(const struct live_message *live) {
 }
 
 bool live_message_fits(const struct live_message *live) {
-    return live->budget->waiting_bytes + live->bytes <= live->budget->max_waiting_bytes;
+    return live->deferred != NULL || live->budget->waiting_bytes + live->bytes <= live->budget->max_waiting_bytes;
 }
 
 struct deferred_message *live_message_defer(struct live_message *live) {

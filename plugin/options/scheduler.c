@@ -13,7 +13,6 @@
 #include "plugin/store/subscriptions.h"
 #include "util/clock.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -488,13 +487,14 @@ enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subsc
     if (progress.stage != SAVED_NOT_DUE) {
         return restore_due(schedule, subscription, message, progress.stage == SAVED_MAY_BE_QUEUED);
     }
-    errno = 0; /* for a throttle, a lack of memory is a limit too */
     switch (throttle_restore(schedule->throttle, message, scheduler->now_ms, progress.left_ms, progress.keeps_time)) {
     case THROTTLE_NOT_DEFERRABLE:
         return RESTORE_UNREADABLE;
     case THROTTLE_BEYOND_LIMIT:
-        return errno == ENOMEM ? RESTORE_NO_MEMORY : RESTORE_BEYOND_LIMIT;
-    case THROTTLE_RESTORED:
+        return RESTORE_BEYOND_LIMIT;
+    case THROTTLE_NO_MEMORY: /* live_message_defer also refuses a message that does not fit */
+        return live_message_fits(&scheduler->live) ? RESTORE_NO_MEMORY : RESTORE_BEYOND_LIMIT;
+    case THROTTLE_OK:
         break;
     }
     pending_report(schedule, throttle_ticket(schedule->throttle)->key, NULL);
