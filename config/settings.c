@@ -8,7 +8,6 @@
 #include "util/log_text.h"
 #include "util/parse_number.h"
 
-#include <errno.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,15 +30,6 @@ static bool parse_bool(const char *text, bool *out) {
         return true;
     }
     return false;
-}
-
-static bool parse_text(const char *text, char **out) {
-    if (text[0] == '\0') {
-        return false;
-    }
-    free(*out);
-    *out = strdup(text); /* NULL: errno is ENOMEM */
-    return *out != NULL;
 }
 
 bool settings_read_dialects(const char *text, unsigned *dialects_out) {
@@ -73,68 +63,73 @@ bool settings_read_dialects(const char *text, unsigned *dialects_out) {
 
 /* ---- one function for each kind of option: writes to `member` ---- */
 
-static bool read_enabled(const struct option *option, const char *text, void *member) {
+static enum value_outcome valid_if(bool is_valid) {
+    return is_valid ? VALUE_OK : VALUE_INVALID;
+}
+
+static enum value_outcome read_enabled(const struct option *option, const char *text, void *member) {
     (void)option;
     enum filtering *enabled = member;
     bool is_on = false;
     bool is_deliver = strcasecmp(text, "deliver") == 0;
     bool good = is_deliver || parse_bool(text, &is_on);
     *enabled = is_deliver ? FILTERING_DELIVER : is_on ? FILTERING_ON : FILTERING_OFF;
-    return good;
+    return valid_if(good);
 }
 
-static bool read_per_topic(const struct option *option, const char *text, void *member) {
+static enum value_outcome read_per_topic(const struct option *option, const char *text, void *member) {
     (void)option;
     enum per_topic *per_topic = member;
     bool is_on = false;
     if (parse_bool(text, &is_on)) {
         *per_topic = is_on ? PER_TOPIC_ON : PER_TOPIC_OFF;
-        return true;
+        return VALUE_OK;
     }
     *per_topic = PER_TOPIC_DEVICE;
-    return strcasecmp(text, "device") == 0;
+    return valid_if(strcasecmp(text, "device") == 0);
 }
 
-static bool read_dialects(const struct option *option, const char *text, void *member) {
+static enum value_outcome read_dialects(const struct option *option, const char *text, void *member) {
     (void)option;
-    return settings_read_dialects(text, member);
+    return valid_if(settings_read_dialects(text, member));
 }
 
 /* option->takes is "<word> or <word>". The member is true for the second one. */
-static bool read_word(const struct option *option, const char *text, void *member) {
+static enum value_outcome read_word(const struct option *option, const char *text, void *member) {
     static const char between[] = " or ";
     const char *end = strstr(option->takes, between);
     size_t first_bytes = (size_t)(end - option->takes);
     bool *is_second = member;
     *is_second = strcasecmp(text, end + sizeof between - 1) == 0;
-    return *is_second || (strlen(text) == first_bytes && strncasecmp(text, option->takes, first_bytes) == 0);
+    return valid_if(*is_second || (strlen(text) == first_bytes && strncasecmp(text, option->takes, first_bytes) == 0));
 }
 
-static bool read_bool(const struct option *option, const char *text, void *member) {
+static enum value_outcome read_bool(const struct option *option, const char *text, void *member) {
     (void)option;
-    return parse_bool(text, member);
+    return valid_if(parse_bool(text, member));
 }
 
-static bool read_number(const struct option *option, const char *text, void *member) {
+static enum value_outcome read_number(const struct option *option, const char *text, void *member) {
     uint64_t number = 0;
     bool good = parse_number(text, option->most, &number) && number >= option->least;
     *(size_t *)member = (size_t)number;
-    return good;
+    return valid_if(good);
 }
 
-static bool read_text(const struct option *option, const char *text, void *member) {
+static enum value_outcome read_text(const struct option *option, const char *text, void *member) {
     (void)option;
-    return parse_text(text, member);
+    char **value = member;
+    free(*value);
+    *value = strdup(text);
+    return *value == NULL ? VALUE_NO_MEMORY : valid_if(text[0] != '\0');
 }
 
-static bool read_state_file(const struct option *option, const char *text, void *member) {
-    (void)option;
-    return parse_text(strcasecmp(text, "none") == 0 ? "none" : text, member);
+static enum value_outcome read_state_file(const struct option *option, const char *text, void *member) {
+    return read_text(option, strcasecmp(text, "none") == 0 ? "none" : text, member);
 }
 
-static bool read_cluster(const struct option *option, const char *text, void *member) {
-    (void)option;
-    return strpbrk(text, "/+#") == NULL && parse_text(text, member);
+static enum value_outcome read_cluster(const struct option *option, const char *text, void *member) {
+    return strpbrk(text, "/+#") == NULL ? read_text(option, text, member) : VALUE_INVALID;
 }
 
 #define AT(member) offsetof(struct settings, member)
@@ -194,18 +189,18 @@ const struct option *settings_find(const char *name) {
     return NULL;
 }
 
-bool settings_read_value(struct settings *settings, const struct option *option, const char *text) {
+enum value_outcome settings_read_value(struct settings *settings, const struct option *option, const char *text) {
     static const char blanks[] = " \t\r";
     text += strspn(text, blanks);
     size_t bytes = strlen(text);
     while (bytes > 0 && strchr(blanks, text[bytes - 1]) != NULL) {
         bytes--;
     }
-    errno = 0;
-    char *trimmed = strndup(text, bytes); /* NULL: errno is ENOMEM */
-    bool good = trimmed != NULL && option->read(option, trimmed, (char *)settings + option->offset);
+    char *trimmed = strndup(text, bytes);
+    void *member = (char *)settings + option->offset;
+    enum value_outcome outcome = trimmed == NULL ? VALUE_NO_MEMORY : option->read(option, trimmed, member);
     free(trimmed);
-    return good;
+    return outcome;
 }
 
 static void write_unknown(const char *name, char error[SETTINGS_ERROR_BYTES]) {
@@ -233,11 +228,12 @@ static bool read_options(struct settings *settings, const struct mosquitto_opt *
             return false;
         }
         seen[option - settings_options] = true;
-        if (!settings_read_value(settings, option, value)) {
-            if (errno == ENOMEM) {
-                snprintf(error, SETTINGS_ERROR_BYTES, "out of memory");
-                return false;
-            }
+        enum value_outcome outcome = settings_read_value(settings, option, value);
+        if (outcome == VALUE_NO_MEMORY) {
+            snprintf(error, SETTINGS_ERROR_BYTES, "out of memory");
+            return false;
+        }
+        if (outcome == VALUE_INVALID) {
             char shown[LOG_TEXT_BYTES];
             snprintf(error, SETTINGS_ERROR_BYTES, "option plugin_opt_%s is '%s', but takes %s", option->name,
                      log_text(shown, value), option->takes);

@@ -137,12 +137,15 @@ static bool read_member(struct settings *settings, const char *key, const json_t
                                 : "cannot be changed while the broker runs: it belongs in mosquitto.conf");
         return false;
     }
-    if (!to_text(option, value, as_text) || !settings_read_value(settings, option, as_text)) {
+    enum value_outcome outcome =
+        to_text(option, value, as_text) ? settings_read_value(settings, option, as_text) : VALUE_INVALID;
+    if (outcome == VALUE_NO_MEMORY) {
+        snprintf(error, SETTINGS_ERROR_BYTES, "config_file '%s': out of memory", settings->config_file);
+    } else if (outcome == VALUE_INVALID) {
         snprintf(error, SETTINGS_ERROR_BYTES, "config_file '%s': \"%s\" takes %s%s", settings->config_file, shown,
                  option->kind == OPTION_LIVE_ENABLED ? "" : option->takes, spelling(option->kind));
-        return false;
     }
-    return true;
+    return outcome == VALUE_OK;
 }
 
 /* Apply the settings among the members to settings->live. */

@@ -16,11 +16,13 @@ enum option_kind {
     OPTION_LIVE_LIST, /* of texts, or one text with commas */
 };
 
+enum value_outcome { VALUE_OK, VALUE_INVALID /* it is not what option->takes says */, VALUE_NO_MEMORY };
+
 struct option {
     const char *name;
     const char *takes;
     enum option_kind kind;
-    bool (*read)(const struct option *option, const char *text, void *member);
+    enum value_outcome (*read)(const struct option *option, const char *text, void *member);
     size_t offset; /* of the member in struct settings */
     size_t least;  /* of a number, like `most` */
     size_t most;
@@ -31,9 +33,8 @@ extern const struct option settings_options[];
 /* The option of this name, or NULL. */
 const struct option *settings_find(const char *name);
 
-/* Read the value of an option. Blanks and tabs around it do not matter. false: it is not what option->takes says, or with errno
- * ENOMEM memory ran out. */
-bool settings_read_value(struct settings *settings, const struct option *option, const char *text)
+/* Read the value of an option. Blanks and tabs around it do not matter. */
+enum value_outcome settings_read_value(struct settings *settings, const struct option *option, const char *text)
     __attribute__((warn_unused_result));
 
 #endif

@@ -6,26 +6,14 @@
 #include "plugin/store/persist_hooks.h"
 #include "plugin/subscribe/share_groups.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-/* The path of the state file, new. NULL: with errno 0 there is no state file, otherwise memory ran out. */
-static char *find_state_file(const char *option) {
+/* The default path of the state file, new. NULL: out of memory. */
+static char *path_in(const char *folder) {
     static const char name[] = "subscription-filter.jsonl";
-    const char *folder = mosquitto_persistence_location();
-    errno = 0;
-    if (option != NULL) {
-        return strcmp(option, "none") == 0 ? NULL : strdup(option);
-    }
-    if (folder == NULL || folder[0] == '\0') {
-        log_warning(
-            "filters will not survive a restart of the broker, because persistence_location is not set. Set it, or "
-            "plugin_opt_state_file to a path, or to none if filters need not survive.");
-        return NULL;
-    }
     size_t bytes = strlen(folder) + 1 + sizeof name;
     char *path = malloc(bytes);
     if (path != NULL) {
@@ -35,12 +23,20 @@ static char *find_state_file(const char *option) {
 }
 
 bool restore_read(struct store *store, const char *option, char error[SETTINGS_ERROR_BYTES]) {
-    char *path = find_state_file(option);
-    if (path == NULL && errno != 0) {
-        snprintf(error, SETTINGS_ERROR_BYTES, "out of memory");
-        return false;
+    const char *folder = mosquitto_persistence_location();
+    char *path = NULL;
+    if (option == NULL && (folder == NULL || folder[0] == '\0')) {
+        log_warning(
+            "filters will not survive a restart of the broker, because persistence_location is not set. Set it, or "
+            "plugin_opt_state_file to a path, or to none if filters need not survive.");
+    } else if (option == NULL || strcmp(option, "none") != 0) {
+        path = option == NULL ? path_in(folder) : strdup(option);
+        if (path == NULL) {
+            snprintf(error, SETTINGS_ERROR_BYTES, "out of memory");
+            return false;
+        }
     }
-    if (!store_init(store, path, mosquitto_persistence_location(), error)) {
+    if (!store_init(store, path, folder, error)) {
         return false;
     }
     if (store->torn) {
