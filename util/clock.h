@@ -5,6 +5,7 @@
 #ifndef UTIL_CLOCK_H
 #define UTIL_CLOCK_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <time.h>
 
@@ -24,6 +25,11 @@ static inline int64_t clock_wall_ms(void) {
 
 static inline time_t clock_wall_s(void) {
     return (time_t)(clock_wall_ms() / 1000);
+}
+
+/* Whether an interval of the wall clock is over. It also ends if the clock is set back to before its start. */
+static inline bool clock_has_passed(time_t interval_s, time_t since_s, time_t now_s) {
+    return now_s - since_s >= interval_s || now_s < since_s;
 }
 
 #endif

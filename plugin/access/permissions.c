@@ -5,6 +5,7 @@
 #include "plugin/broker/broker.h"
 #include "plugin/broker/quirks.h"
 #include "plugin/store/markers.h"
+#include "util/clock.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -327,8 +328,7 @@ static void kick(struct permissions *permissions) {
 
 static void log_denials(const char *name, const char *what, struct denials *denials, time_t now_s) {
     uint64_t n = denials->count - denials->logged;
-    bool is_early = now_s - denials->logged_at_s < LOG_INTERVAL_S && now_s >= denials->logged_at_s;
-    if (n == 0 || is_early) {
+    if (n == 0 || !clock_has_passed(LOG_INTERVAL_S, denials->logged_at_s, now_s)) {
         return;
     }
     log_notice("rule \"%s\" denied %" PRIu64 " %s, the first %s client %s on '%s'.", name, n,

@@ -118,8 +118,7 @@ static void publish_some_rules(struct sys_topics *sys, struct permissions *permi
 void sys_topics_tick(struct sys_topics *sys, const struct status *status, struct permissions *permissions,
                      time_t now_s) {
     time_t interval_s = (time_t)status->settings->sys_interval_s;
-    bool is_early = now_s - sys->published_at_s < interval_s && now_s >= sys->published_at_s;
-    if (interval_s != 0 && !(sys->published && is_early)) {
+    if (interval_s != 0 && (!sys->published || clock_has_passed(interval_s, sys->published_at_s, now_s))) {
         sys->started_ms = sys->published ? sys->started_ms : clock_ms();
         publish_counters(sys, status);
         sys->published = true;

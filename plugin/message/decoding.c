@@ -3,6 +3,7 @@
 
 #include "plugin/broker/load_order.h"
 #include "plugin/broker/log.h"
+#include "util/clock.h"
 #include "util/map.h"
 
 #include <inttypes.h>
@@ -266,7 +267,7 @@ static void warn_of_sparkplug_aware(void) {
 
 static void log_lost_births(time_t now_s) {
     struct births *births = &state.formats.births;
-    if (births->n_lost == 0 || (now_s >= state.logged_at_s && now_s - state.logged_at_s < LOG_INTERVAL_S)) {
+    if (births->n_lost == 0 || !clock_has_passed(LOG_INTERVAL_S, state.logged_at_s, now_s)) {
         return;
     }
     log_warning("dropped %" PRIu64 " Sparkplug %s on %s. Aliases are unknown until the next birth.", births->n_lost,

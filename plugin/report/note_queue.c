@@ -166,7 +166,7 @@ static void publish(const struct note *note) {
 }
 
 void note_queue_tick(struct note_queue *notes, time_t now_s) {
-    if (now_s - notes->since_s >= WINDOW_S || now_s < notes->since_s) {
+    if (clock_has_passed(WINDOW_S, notes->since_s, now_s)) {
         notes->since_s = now_s;
         notes->lines = 0;
         memset(notes->lines_of, 0, sizeof notes->lines_of);

@@ -66,14 +66,10 @@ static void end_window(struct refusals_client *client) {
     client->count = 0;
 }
 
-static bool is_over(const struct refusals_client *client, time_t now_s) {
-    return now_s - client->since_s >= WINDOW_S || now_s < client->since_s;
-}
-
 void refusals_tick(struct refusals *refusals, time_t now_s) {
     for (size_t i = 0; i < REFUSALS_CLIENTS; i++) {
         struct refusals_client *client = &refusals->clients[i];
-        if (client->count > 0 && is_over(client, now_s)) {
+        if (client->count > 0 && clock_has_passed(WINDOW_S, client->since_s, now_s)) {
             end_window(client);
         }
     }
@@ -84,7 +80,7 @@ static bool may_log(struct refusals *refusals, const char *id) {
     uint32_t hash = text_hash_name(id);
     struct refusals_client *client = &refusals->clients[hash % REFUSALS_CLIENTS];
     time_t now_s = clock_wall_s();
-    if (client->count > 0 && (client->hash != hash || is_over(client, now_s))) {
+    if (client->count > 0 && (client->hash != hash || clock_has_passed(WINDOW_S, client->since_s, now_s))) {
         end_window(client);
     }
     if (client->count == 0) {
@@ -141,7 +137,7 @@ void refusals_add(struct refusals *refusals, const char *client_id, const char *
 static bool is_news(struct refusals *refusals, const char *client_id) {
     uint32_t hash = text_hash(TEXT_HASH_START, client_id);
     time_t now_s = clock_wall_s();
-    if (now_s - refusals->malformed.since_s >= MALFORMED_WINDOW_S || now_s < refusals->malformed.since_s) {
+    if (clock_has_passed(MALFORMED_WINDOW_S, refusals->malformed.since_s, now_s)) {
         refusals->malformed.since_s = now_s;
         refusals->malformed.n = 0;
     }
