@@ -328,7 +328,8 @@ static void clear(struct sections *sections, struct section *section, void (*los
     remove_end(sections, section);
     struct subscription *member, *next;
     DL_FOREACH_SAFE(section->members, member, next) {
-        if (!broker_tree_remove(member->session->id, section->text) && !member->is_out) {
+        bool was_there = broker_tree_remove(member->session->id, section->text);
+        if (!was_there && !member->is_out) {
             lost(user, member);
         }
     }

@@ -83,9 +83,11 @@ struct section *store_regroup(struct store *store, const struct subscription *su
  * group `wanted` needs the filter that is always true; the caller keeps its reference. */
 void store_subscribe_plain(struct store *store, const struct wanted *wanted);
 
-/* A member of a share group needs no filter. If the broker has restored it in the group that the client named, leave it
- * there, and only remember it. false: it is in another group. */
-bool store_release(struct store *store, struct subscription *member);
+/* Whether a member of a share group that needs no filter can stay in the group where the broker has restored it. */
+bool store_may_release(const struct store *store, const struct subscription *member);
+
+/* Leave such a member to the broker, and only remember it. `member` may be freed. */
+void store_release(struct store *store, struct subscription *member);
 
 /* Give a held subscription other terms. They cannot be refused: if the state file cannot be written, it will be written later. The
  * store owns the reference to the filter from now on. */

@@ -30,8 +30,9 @@ static struct subscription *find_membership(struct subscription *s) {
 /* Move a member to the group that it belongs to now. */
 static void regroup(struct store *store, const struct permissions *permissions, const struct mosquitto *client,
                     struct subscription *member) {
-    if (permissions->rules == NULL && member->takes_all && store_release(store, member)) {
-        return; /* there were rules before the restart */
+    if (permissions->rules == NULL && member->takes_all && store_may_release(store, member)) {
+        store_release(store, member); /* there were rules before the restart */
+        return;
     }
     char *group_filter = share_groups_describe_member(permissions, client, member->section->text,
                                                       sf_filter_text(member->terms.filter, NULL), NULL);
