@@ -69,11 +69,11 @@ void *pace_take_due(struct throttle *throttle, struct record *record,
     /* a restored message has no values if it could not be read */
     if (has_changed(throttle, record, deferral->words, deferral->is_mirrored, now_ms) ||
         !has_any(deferral->words, throttle->n_changed)) {
-        COUNT(throttle, late);
+        COUNT(&throttle->records, late, 1);
         remember(throttle, record, deferral->words, deferral->is_losable, now_ms);
         record->is_mirrored = deferral->is_mirrored;
     } else {
-        COUNT(throttle, unchanged);
+        COUNT(&throttle->records, unchanged, 1);
         ticket_out->is_repeat = true;
     }
     return records_take(&throttle->records, record);
@@ -187,14 +187,14 @@ static enum throttle_answer pace(struct throttle *throttle, struct record *recor
         if (defer(throttle, record, message, sample, now_ms)) {
             return THROTTLE_DEFER;
         }
-        COUNT(throttle, beyond_limit);
+        COUNT(&throttle->records, beyond_limit, 1);
         return deliver(throttle, record, message, sample, now_ms);
     }
     if (is_urgent || has_changed(throttle, record, sample->words, message->is_mirrored, now_ms)) {
         throttle->ticket.is_event = is_urgent || skips_interval(throttle, message);
         return deliver(throttle, record, message, sample, now_ms);
     }
-    COUNT(throttle, unchanged);
+    COUNT(&throttle->records, unchanged, 1);
     throttle->ticket.is_repeat = true;
     if (throttle->records.is_evictable && record->deferral == NULL) {
         records_move(&throttle->records, record, PLACE_IDLE); /* evict it last */
@@ -255,7 +255,7 @@ enum throttle_answer pace_take(struct throttle *throttle, struct throttle_messag
     throttle->ticket.fields = sample->fields;
     record = record == NULL ? get_record(throttle, message, sample->key, now_ms) : record;
     if (record == NULL) {
-        COUNT(throttle, beyond_limit);
+        COUNT(&throttle->records, beyond_limit, 1);
         return THROTTLE_DELIVER;
     }
     return pace(throttle, record, message, sample, is_urgent, now_ms);

@@ -59,12 +59,6 @@ static void use_bytes(struct records *records, size_t more, size_t less) {
     records->waiting_bytes += more - less;
 }
 
-static void count_deferral(struct records *records, uint64_t more, uint64_t less) {
-    records->counts.waiting += more - less;
-    records->budget->counts.waiting += more - less;
-    records->host->all.counts.waiting += more - less;
-}
-
 /* ---- the table by topic ------------------------------------------------------------------------------------------ */
 
 /* Follows the words of a record. A topic can have very many records, so each is unlinked without a search. */
@@ -474,7 +468,7 @@ enum throttle_outcome records_defer(struct records *records, struct record *reco
         free(is_new ? deferral : NULL);
         return THROTTLE_NO_MEMORY;
     }
-    count_deferral(records, is_new ? 1 : 0, 0);
+    COUNT(records, waiting, is_new);
     *place = deferral;
     if (records->subscriber != NULL) {
         peer_of(record->deferral)->subscriber = NULL; /* until peers_add */
@@ -494,7 +488,7 @@ void *records_take(struct records *records, struct record *record) {
     struct deferral *oldest = record->deferral;
     void *deferred = oldest->message;
     use_bytes(records, 0, oldest->bytes);
-    count_deferral(records, 0, 1);
+    COUNT(records, waiting, -1);
     if (oldest->newer == NULL) {
         records_move(records, record, PLACE_IDLE);
     } else {
@@ -530,7 +524,7 @@ static bool copy_deferrals(struct records *records, struct record *record,
         *end = deferral;
         end = &deferral->newer;
         use_bytes(records, deferral->bytes, 0);
-        count_deferral(records, 1, 0);
+        COUNT(records, waiting, 1);
         records_move(records, record, PLACE_TIMED);
     }
     return true;

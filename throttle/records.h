@@ -70,6 +70,11 @@ struct records {
     } rings[N_SCOPES];
 };
 
+/* Add `n`, which may be -1, to a member of throttle_counts: for the subscription, the client and all clients. */
+#define COUNT(records, member, n)                                                                  \
+    ((records)->counts.member += (uint64_t)(n), (records)->budget->counts.member += (uint64_t)(n), \
+     (records)->host->all.counts.member += (uint64_t)(n))
+
 /* Forget all records, and free the deferred messages. */
 void records_deinit(struct records *records);
 

@@ -25,11 +25,6 @@ struct throttle {
     bool is_ending;        /* throttle_end_every */
 };
 
-/* Add 1 to a member of throttle_counts, for the subscription, the client and all clients. */
-#define COUNT(throttle, member)                                                                    \
-    ((throttle)->records.counts.member++, (throttle)->records.budget->counts.member++,             \
-     (throttle)->records.host->all.counts.member++)
-
 /* ---- messages -------------------------------------------------------------------------------------------------- */
 
 static inline enum format_role role_of(const struct throttle *throttle,

@@ -141,7 +141,7 @@ static void keep_best(struct filter_list *list) {
     cut_rows(list, n);
 }
 
-/* Add a row with texts of its own. false: out of memory. */
+/* The JSON of a row, new. NULL: out of memory. */
 static json_t *describe(const struct row *row) {
     json_t *item = json_pack("{ss, ss, ss, sI, sI}", "clientid", row->client, "topic", row->topic, "expression",
                              row->expression, "passed", (json_int_t)row->passed, "dropped", (json_int_t)row->dropped);
@@ -158,6 +158,7 @@ static json_t *describe(const struct row *row) {
     return item;
 }
 
+/* Add a row with texts of its own. false: out of memory. */
 static bool add_row(struct filter_list *list, struct row row) {
     row.item = describe(&row);
     if (row.item == NULL ||

@@ -512,8 +512,8 @@ const struct throttle_counts *scheduler_counts(const struct subscription *subscr
 }
 
 void scheduler_reset_counters(struct scheduler *scheduler, const struct session *sessions) {
-    scheduler->outboxes.host.all.counts =
-        (struct throttle_counts){.waiting = scheduler->outboxes.host.all.counts.waiting};
+    struct throttle_budget *all = &scheduler->outboxes.host.all;
+    all->counts = (struct throttle_counts){.waiting = all->counts.waiting};
     for (struct subscription *s = subscriptions_first(sessions); s != NULL; s = subscription_after(s)) {
         struct schedule *schedule = *place_of(s);
         if (schedule != NULL) {
