@@ -21,15 +21,8 @@ struct mosquitto_opt {
 };
 
 static bool parse_bool(const char *text, bool *out) {
-    if (strcasecmp(text, "true") == 0 || strcmp(text, "1") == 0) {
-        *out = true;
-        return true;
-    }
-    if (strcasecmp(text, "false") == 0 || strcmp(text, "0") == 0) {
-        *out = false;
-        return true;
-    }
-    return false;
+    *out = strcasecmp(text, "true") == 0 || strcmp(text, "1") == 0;
+    return *out || strcasecmp(text, "false") == 0 || strcmp(text, "0") == 0;
 }
 
 bool settings_read_dialects(const char *text, unsigned *dialects_out) {
