@@ -62,7 +62,8 @@ static void publish_counters(struct sys_topics *sys, const struct status *status
     for (size_t i = 0; i < SYS_TOPICS; i++) {
         uint64_t value = rows[i].value;
         if (!sys->published || value != sys->values[i]) {
-            sys->values[i] = publish(rows[i].topic, &value) ? value : ~value; /* out of memory: again next time */
+            /* If publishing fails, remember another value, so that the next interval tries again. */
+            sys->values[i] = publish(rows[i].topic, &value) ? value : ~value;
         }
     }
 }
@@ -84,12 +85,12 @@ static void delete_removed(struct permissions *permissions) {
     size_t last = json_array_size(permissions->removed) - 1;
     const char *name = json_string_value(json_array_get(permissions->removed, last));
     if (rules_find_name(permissions->rules, name) == NULL) {
-        (void)publish_for_rule(name, NULL); /* without memory they stay */
+        (void)publish_for_rule(name, NULL); /* if memory runs out, the topics stay */
     }
     (void)json_array_remove(permissions->removed, last);
 }
 
-/* Publish what a rule has done. false: that has not changed. */
+/* Publish the counters of a rule. false: they have not changed, so nothing was published. */
 static bool publish_rule(const struct rule *rule, struct rule_denials *denials) {
     uint64_t denied = denials->read.count + denials->write.count;
     uint64_t state = 2 * denied + denials->has_judged;

@@ -70,7 +70,8 @@ static void drop(struct note_list *list, uint32_t i) {
     memmove(&list->at[i], &list->at[i + 1], (--list->n - i) * sizeof list->at[0]);
 }
 
-/* Make room for `note`. A client that has its share replaces its own notes. false: all of them are still to be sent. */
+/* Make room for `note`. An equal note is dropped. A client that has KEPT_OF_CLIENT notes loses its oldest one that was
+ * sent. false: none of them was sent yet, so there is no room. */
 static bool make_room(struct note_list *list, const struct note *note) {
     uint32_t n_own = 0;
     uint32_t oldest = NOTES_KEPT; /* of the client, among those that have been sent */
@@ -145,7 +146,8 @@ static bool is_new(struct note_queue *notes, const struct note *note) {
     return is_new;
 }
 
-/* The line has no full stop, which would become part of a filter that ends the note. */
+/* Log a note, unless it was logged before or a limit on lines is reached. The line has no full stop, because a note can
+ * end with a filter that people copy. */
 static void write_log(struct note_queue *notes, const struct note *note) {
     uint8_t *lines = &notes->lines_of[hash_id(note) % NOTES_CLIENTS];
     if (notes->lines < LINES && *lines < LINES_OF_CLIENT && is_new(notes, note)) {
