@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { PROPERTY_BYTES = 128 }; /* what the broker allocates for one, apart from its content */
+enum { PROPERTY_BYTES = 128 }; /* what the broker allocates for a property, apart from its content */
 
 void live_message_clear(struct live_message *live) {
     deferred_message_unref(live->deferred);

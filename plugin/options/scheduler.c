@@ -16,9 +16,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { COLLECT_AT_ONCE = 8192, COLLECT_IN_TURN = 256 }; /* messages of all schedules, and of one */
+/* How many due messages are collected in one call: from all schedules, and from one before the next has its turn. */
+enum { COLLECT_AT_ONCE = 8192, COLLECT_IN_TURN = 256 };
 
-/* How many messages the queue limit is measured with: the broker's default, and more if a queue gets that long. */
+/* The queue limit is measured up to the broker's default, and up to LONG_QUEUE once a queue gets that long. */
 enum { USUAL_QUEUE = 1000, LONG_QUEUE = 50000 };
 
 /* ---- messages that are due ---- */
@@ -56,7 +57,8 @@ bool scheduler_collect(struct scheduler *scheduler, uint64_t now_ms) {
     return n > 0;
 }
 
-/* Only brokers whose clients use delivery options are measured, because the broker may log it. */
+/* Measure how much a client's queue holds, but only once a client uses delivery options: the broker may log the
+ * measurement. */
 static void measure_queue_limit(struct scheduler *scheduler) {
     struct outboxes *outboxes = &scheduler->outboxes;
     bool may_hold_more = outboxes->has_long_queue && outboxes->queue_limit.messages >= USUAL_QUEUE;
@@ -103,7 +105,8 @@ static void send_early(void *schedule, const struct throttle_ticket *ticket, voi
     ordering_due(schedule, ticket, message);
 }
 
-/* Very long names count against the limits. Otherwise one client could fill the disk with them. */
+/* How many bytes of the client ID and topic filter count against the limits with each message. The state file repeats
+ * them, so very long ones could fill the disk. */
 static size_t name_bytes(const struct subscription *subscription) {
     enum { FREE_BYTES = 512 };
     size_t bytes = strlen(subscription->session->id) + subscription->section->text_bytes;
@@ -138,7 +141,8 @@ static struct schedule *new_schedule(struct scheduler *scheduler, struct subscri
     payer->has_alarms_with_per |= schedule->alarm_outbox != NULL && schedule_has_per(schedule);
     throttle_on_early(throttle, send_early, schedule);
     throttle_set_topic_filter(throttle, section_topic(subscription->section));
-    if (group == NULL && schedule->name_bytes == 0) { /* scheduler_replace cannot charge for long names */
+    /* Enable the fast path (scheduler_replace). Not for long names, because it cannot charge for them. */
+    if (group == NULL && schedule->name_bytes == 0) {
         throttle_set_subscriber(throttle, subscription);
     }
     return schedule;
@@ -193,7 +197,8 @@ static void charge_first_member(struct schedule *schedule) {
     throttle_set_budget(schedule->throttle, schedule->budget);
 }
 
-/* A member has left, and others stay. If its session has ended, send the copies in its queue to them. */
+/* A member has left a share group that has other members. If its session has ended, send the copies in its queue to the
+ * other members. */
 static void member_left(struct schedule *schedule, const struct session *session) {
     charge_first_member(schedule);
     if (session->outbox != NULL && mosquitto_client(session->id) == NULL) {
@@ -205,7 +210,7 @@ static void member_left(struct schedule *schedule, const struct session *session
 struct schedule *scheduler_leave_group(const struct subscription *member) {
     struct section *group = member->section;
     struct schedule *schedule = group->schedule;
-    if (schedule != NULL && group->n_members == 1) { /* keep the schedule: the group ends with this member */
+    if (schedule != NULL && group->n_members == 1) { /* the group ends with this member, so detach its schedule */
         schedule->is_moving = true;
         group->schedule = NULL;
     }
@@ -220,7 +225,8 @@ static void copy_owed(struct schedule *schedule, const struct pending *list) {
     }
 }
 
-/* Rules decide about each copy, so it does no harm that a group learns keys that its members may not read. */
+/* Copy the keys and owed messages of another group's schedule, at most once between two TICKs. The members may not be
+ * allowed to read them all. That is harmless, because rules check each copy. */
 static void merge(struct schedule *schedule, const struct schedule *from) {
     if (schedule == NULL ||
         (schedule->merged_from == from->number && schedule->merged_at == from->scheduler->n_ticks)) {
@@ -304,7 +310,8 @@ void scheduler_deinit(struct scheduler *scheduler, const struct session *session
 
 /* ---- READ ---- */
 
-/* Whether a subscriber keeps the retained state, as a bridge does. Alarms and a member's share are not that state. */
+/* Whether a subscriber keeps the retained state, as a bridge does. A subscription with alarms or in a share group does
+ * not: it gets only some of the messages. */
 static bool is_mirror(const struct subscription *subscription) {
     return MQTT_SUB_OPT_GET_RETAIN_AS_PUBLISHED(subscription->terms.options) && subscription->schedule != NULL &&
            !subscription->schedule->has_alarms;
@@ -314,14 +321,14 @@ static bool has_watchdogs(const struct sf_delivery *options) {
     return options->becomes_s > 0 || options->silent_s > 0;
 }
 
-/* Whether a broken connection can lose a message. A watchdog's alarm has the QoS of its subscription (pending_publish_qos). A member
- * of a group may never return for its unacknowledged messages. */
+/* Whether a broken connection can lose a message. A watchdog's alarm has the QoS of its subscription
+ * (pending_publish_qos). A member of a group may never return for its unacknowledged messages. */
 static bool is_losable(const struct schedule *schedule, const struct subscription *subscription, uint8_t qos) {
     return (qos == 0 && !has_watchdogs(schedule->options)) || MQTT_SUB_OPT_GET_QOS(subscription->terms.options) == 0 ||
            schedule->group != NULL;
 }
 
-/* The message as throttle/ needs it. What it has calculated for the last subscriber is still there for this one. */
+/* Describe a message for throttle/. Values that were calculated for its previous subscriber are reused. */
 static struct throttle_message *describe(const struct schedule *schedule, const struct subscription *subscription,
                                          struct sf_message *content, const struct mosquitto_evt_acl_check *check,
                                          uint64_t number) {
@@ -350,8 +357,8 @@ static struct throttle_message *describe(const struct schedule *schedule, const 
     return message;
 }
 
-/* A deletion cancels the alarms of its topic. Pending values arrive before it, unless per: gives them other keys: they could
- * follow it, so they are cancelled too. */
+/* An empty retained message deletes its topic: cancel the topic's alarms. With per:, cancel its other pending copies
+ * too, because they have other keys and could arrive after the deletion. */
 static void retire(struct schedule *schedule, struct throttle_message *message) {
     if (!schedule->has_alarms && !schedule_has_per(schedule)) {
         return;
@@ -360,8 +367,8 @@ static void retire(struct schedule *schedule, struct throttle_message *message) 
         ordering_cancel(schedule, key);
         pending_report(schedule, key, NULL);
     }
-    ordering_cancel(schedule, sample_topic(schedule->options, &schedule->outboxes->host,
-                                           message)); /* an alarm can outlive its record */
+    /* Cancel the topic's own key too: an alarm can still be pending after the throttle has forgotten its key. */
+    ordering_cancel(schedule, sample_topic(schedule->options, &schedule->outboxes->host, message));
 }
 
 /* Ask the throttle, and report what it has armed, disarmed or refused. */
@@ -394,7 +401,7 @@ bool scheduler_take(struct scheduler *scheduler, struct subscription *subscripti
     if (throttle_retires(schedule->options, message, truth)) {
         retire(schedule, message);
     } else if (has_watchdogs(schedule->options) && schedule->calendar.filed_ms <= scheduler->now_ms) {
-        (void)collect(schedule, scheduler->now_ms); /* this message must not stop alarms that are due */
+        (void)collect(schedule, scheduler->now_ms); /* raise due alarms first, or this message would disarm them */
     }
     enum throttle_answer answer = ask(schedule, message, truth);
     if (answer == THROTTLE_DELIVER) {
@@ -424,8 +431,9 @@ static void save_deferred(void *user, uint64_t key, const void *message, uint64_
     saving->save(saving->user, &(struct saved_deferral){.message = message, .key = key, .left_ms = left_ms});
 }
 
-/* The broker saves its queues itself. But it may have dropped QoS 0, an alarm or retained state, and a member of a group may not
- * come back. */
+/* Whether an orderly stop must save a pending copy. The broker saves its queues itself, so a handed copy is saved only
+ * in two cases. It may have been dropped, and has QoS 0, is an alarm or is retained state. Or it is an alarm of a share
+ * group, whose member may not come back. */
 static bool must_be_saved(const struct pending *pending) {
     const struct schedule *schedule = pending->schedule;
     if (pending->duty != PENDING_OWED) {
@@ -537,7 +545,8 @@ void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subs
     }
 }
 
-/* With a subscription of QoS 0, the broker keeps nothing for an offline client. */
+/* Whether a handed copy with a message still depends on the plugin: its subscription has QoS 0, so the broker keeps
+ * nothing for an offline client. */
 static bool waits_for_client(const struct schedule *schedule) {
     const struct pending *pending = schedule->copies.handed;
     while (pending != NULL && (pending->message == NULL || pending->handover.max_qos > 0)) {
