@@ -3,7 +3,7 @@
 
 #include "throttle/peers.h"
 
-enum { MAX_SHAPES = 16 }; /* deferred for one key with `partial` */
+enum { MAX_SHAPES = 16 }; /* deferred messages of one key with `partial` */
 
 /* ---- comparing --------------------------------------------------------------------------------------------------- */
 
@@ -51,7 +51,8 @@ static bool is_unrelated(const struct throttle *throttle, const struct deferral 
     return true;
 }
 
-/* Whether the only deferred message of a record can arrive after a new one. A mirror would then retain the older. */
+/* Whether a new message may be delivered ahead of the record's only deferred one, because they are unrelated. Not if
+ * both are mirrored: the subscriber would end up retaining the older one. */
 static bool may_overtake(const struct throttle *throttle, const struct record *record,
                          const struct throttle_message *message, const struct sample *sample) {
     const struct deferral *deferral = record->deferral;
@@ -66,7 +67,7 @@ void *pace_take_due(struct throttle *throttle, struct record *record,
     const struct deferral *deferral = record->deferral;
     *ticket_out = due_ticket(throttle, record->key, deferral->fields);
     ticket_out->is_mirrored = deferral->is_mirrored;
-    /* a restored message has no values if it could not be read */
+    /* A restored message that could not be read has no values to compare, so it is delivered. */
     if (has_changed(throttle, record, deferral->words, deferral->is_mirrored, now_ms) ||
         !has_any(deferral->words, throttle->n_changed)) {
         COUNT(&throttle->records, late, 1);
@@ -99,7 +100,8 @@ void pace_release_topic(struct throttle *throttle, uint64_t topic, uint64_t now_
     }
 }
 
-/* A message that is delivered now replaces a deferred one. Those with other fields arrive before it. */
+/* Clear a record's deferred messages before `message` is delivered. Free the one that it replaces, and send the others
+ * first. */
 static void replace_deferral(struct throttle *throttle, struct record *record,
                              const struct throttle_message *message, const struct sample *sample,
                              uint64_t now_ms) {
@@ -115,7 +117,7 @@ static void replace_deferral(struct throttle *throttle, struct record *record,
     }
 }
 
-/* A birth or death replaces nothing: the last values before it arrive first. */
+/* Send all deferred messages of a record ahead of a birth or death. They count as events, so nothing replaces them. */
 static void release_deferral(struct throttle *throttle, struct record *record, uint64_t now_ms) {
     while (record->deferral != NULL) {
         struct throttle_ticket ticket;
@@ -138,7 +140,7 @@ static bool defer(struct throttle *throttle, struct record *record,
                   const struct throttle_message *message, const struct sample *sample,
                   uint64_t now_ms) {
     bool joins_others = throttle->delivery->has_partial && record->deferral != NULL;
-    /* an event may have begun a later interval since the older message came */
+    /* Keep the due time of an older deferred message, even if an event has begun a later interval since. */
     uint64_t due_ms = record->deferral != NULL ? record->deferral->due_ms : record->until_ms;
     if (defer_until(throttle, record, message, sample, due_ms) != THROTTLE_OK) {
         return false;
@@ -167,7 +169,8 @@ static enum throttle_answer deliver(struct throttle *throttle, struct record *re
     return THROTTLE_DELIVER;
 }
 
-/* Whether a message is deferred to the end of an interval. An unchanged one does not replace a change of other fields. */
+/* Whether a message must wait for the end of the interval. An unchanged message does not if it would replace a deferred
+ * change of other fields. */
 static bool must_defer(const struct throttle *throttle, const struct record *record,
                        const struct throttle_message *message, const struct sample *sample,
                        uint64_t now_ms) {
@@ -238,7 +241,8 @@ enum throttle_answer pace_take(struct throttle *throttle, struct throttle_messag
                                struct sample *sample, bool is_readable, uint64_t now_ms) {
     struct record *record = find_record(throttle, message, sample->key);
     if (message->is_replay && is_replay_outdated(throttle, record)) {
-        /* A mirror needs the retained message too. What is deferred follows it. */
+        /* Drop the outdated replay, unless the subscriber mirrors retained messages and no retained one is deferred for
+         * it. The deferred messages then follow the replay. */
         return message->is_mirrored && !defers_retained(record) ? THROTTLE_DELIVER : THROTTLE_DROP;
     }
     if (record != NULL && record->deferral != NULL && skips_interval(throttle, message)) {

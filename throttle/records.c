@@ -28,7 +28,8 @@ static size_t deferral_size(const struct records *records) {
            (records->subscriber != NULL ? sizeof(struct peer) : words_bytes(records));
 }
 
-/* What a deferred message costs all clients together. */
+/* How much of a deferred message of `bytes` is charged to the budget of all clients. If the host shares messages, it
+ * charges them itself, and only the deferral counts here. */
 static size_t common_bytes(const struct records *records, size_t bytes) {
     return records->host->shares_messages && bytes > 0 ? deferral_size(records) : bytes;
 }
@@ -61,7 +62,7 @@ static void use_bytes(struct records *records, size_t more, size_t less) {
 
 /* ---- the table by topic ------------------------------------------------------------------------------------------ */
 
-/* Follows the words of a record. A topic can have very many records, so each is unlinked without a search. */
+/* Stored after a record's words. A topic can have very many records, so `from` allows unlinking without a search. */
 struct topic_link {
     uint64_t topic;
     struct record *next;
@@ -207,8 +208,8 @@ static size_t n_idle(const struct records *records) {
     return records->n - records->n_timed;
 }
 
-/* The subscription with the most idle records, of the next few. It stays the first of the ring and meets others next time.
- * NULL: none has any. */
+/* Choose the table to evict from: of the next few in the ring, the one with the most idle records. It stays first in
+ * the ring, and is compared with other tables next time. NULL: no table has an idle record. */
 static struct records *find_victim(struct throttle_budget *budget, enum scope scope) {
     while (budget->evictable != NULL && n_idle(budget->evictable) == 0) {
         leave_ring(budget->evictable, scope);
@@ -293,7 +294,8 @@ static void sink(struct records *records, uint32_t at, struct record *record) {
     put(records, at, record);
 }
 
-/* Most messages replace one that is due at the same time. The heap learns their order only here. */
+/* Replacing a deferred message changes its order, but for speed leaves the heap as it is. So correct the top of the
+ * heap here, until its order is up to date. */
 struct record *records_first(struct records *records) {
     while (records->heap[0]->heap_order != records->heap[0]->deferral->order) {
         set_heap_key(records->heap[0]);
@@ -471,7 +473,8 @@ enum throttle_outcome records_defer(struct records *records, struct record *reco
     COUNT(records, waiting, is_new);
     *place = deferral;
     if (records->subscriber != NULL) {
-        peer_of(record->deferral)->subscriber = NULL; /* until peers_add */
+        /* Until peers_add, throttle_replace must not use this deferral. */
+        peer_of(record->deferral)->subscriber = NULL;
     }
     if (deferral->newer != NULL) {
         make_newest(place);
@@ -532,7 +535,7 @@ static bool copy_deferrals(struct records *records, struct record *record,
 
 struct record *records_add_copy(struct records *records, struct record *original,
                                 void *(*share)(void *deferred)) {
-    /* no eviction: it could hit the original */
+    /* Check the limits first: new_record would evict an idle record, which could be `original`. */
     struct record *record = records_have_room(records) ? new_record(records) : NULL;
     if (record == NULL) {
         return NULL;

@@ -11,7 +11,8 @@
 #include "throttle/deferral.h"
 #include "throttle/throttle.h"
 
-/* There may be a million of these. 64 bytes, 8 for each value, and 24 more with per:. */
+/* What is remembered of one key. Keep it small, as there may be a million: 64 bytes, 8 for each value, and 24 more with
+ * per:. */
 struct record {
     uint64_t key;
     struct record *next_in_slot;
@@ -26,17 +27,17 @@ struct record {
         };
     };
     struct deferral *deferral; /* the oldest; NULL: none */
-    uint64_t until_ms;         /* every: the interval ends */
-    uint64_t delivered_ms;     /* the last one */
-    unsigned epoch : 27;       /* of the throttle at that time; 0: nothing was delivered */
-    bool is_delivered : 1;     /* and not lost since */
-    bool is_losable : 1;       /* what was delivered last */
-    bool is_mirrored : 1;      /* the same */
+    uint64_t until_ms;         /* when the interval of `every` ends */
+    uint64_t delivered_ms;     /* when the last message was delivered */
+    unsigned epoch : 27;       /* throttle.epoch at that time; 0: nothing was delivered */
+    bool is_delivered : 1;     /* a message was delivered, and not reported lost */
+    bool is_losable : 1;       /* of that message, as in struct throttle_message */
+    bool is_mirrored : 1;      /* likewise */
     bool has_retained : 1;     /* becomes: the retained message satisfies the expression … */
     bool has_ended : 1;        /* … but a newer message does not */
     uint32_t place;            /* PLACE_IDLE, or PLACE_TIMED + the index in the heap */
-    /* Of what was delivered last (sample.h). With becomes: the values of the comparisons (host.h), which are all 0
-     * before a true message has come. */
+    /* The values that were delivered last (struct sample). With becomes: one bit for the last result of each comparison
+     * (filter/host.h). These are all 0 before a true message has come. */
     uint64_t words[];
 };
 
@@ -51,11 +52,12 @@ struct records {
     struct throttle_host *host;
     struct throttle_budget *budget; /* of the client */
     struct throttle_counts counts;  /* of this subscription */
-    size_t n_words;                 /* of a sample, in each record and deferred message */
-    size_t n_comparison_words;      /* in each record; only if n_words is 0 */
-    bool has_topics;                /* keys are not topics, so there is a second table by topic */
-    bool is_evictable;              /* idle records make room when a limit is reached */
-    const void *subscriber;         /* NULL: its messages have no peers (peers.h) */
+    size_t n_words;                 /* compared values in each record and deferral */
+    /* Words in each record for the comparison bits of `becomes`. If there are any, n_words is 0. */
+    size_t n_comparison_words;
+    bool has_topics;        /* with per:, a second table finds records by topic */
+    bool is_evictable;      /* idle records make room when a limit is reached */
+    const void *subscriber; /* for throttle_replace (peers.h); NULL: that is not used */
     size_t n;
     size_t n_slots;        /* a power of two, or 0 */
     struct record **slots; /* by key, then as many by topic */
@@ -101,7 +103,7 @@ SF_MUST_CHECK struct record *records_add(struct records *records, uint64_t key, 
 SF_MUST_CHECK struct record *records_add_copy(struct records *records, struct record *original,
                                               void *(*share)(void *deferred));
 
-/* The last message of a record had the topic with this hash. Only if `has_topics`. */
+/* File a record under the topic with this hash, which its last message had. Only if `has_topics`. */
 void records_set_topic(struct records *records, struct record *record, uint64_t topic);
 
 /* Charge everything to another client. */
@@ -124,15 +126,15 @@ SF_MUST_CHECK void *records_take(struct records *records, struct record *record)
 /* Free all deferred messages. */
 void records_drop(struct records *records, struct record *record);
 
-/* Move a record. PLACE_TIMED goes by deferral->due_ms; PLACE_IDLE: it was used just now. */
+/* PLACE_TIMED: put a record into the heap, by deferral->due_ms. PLACE_IDLE: make it the newest idle record. */
 void records_move(struct records *records, struct record *record, enum place place);
 
-/* When the first record is due. One must be timed. */
+/* When the first record is due. n_timed must not be 0. */
 static inline uint64_t records_first_ms(const struct records *records) {
     return records->heap[0]->heap_ms;
 }
 
-/* The record that is due first. One must be timed. */
+/* The record that is due first. n_timed must not be 0. */
 struct record *records_first(struct records *records);
 
 #endif

@@ -17,7 +17,8 @@ struct throttle {
     size_t n_changed; /* how many of the words are those of `changed` */
     throttle_early_fn *send_early;
     void *user;
-    /* Forgetting begins a new epoch. A record's values count only in its epoch, and its interval from `first_epoch` on. */
+    /* throttle_forget_values starts a new `epoch`, and throttle_forget also sets `first_epoch` to it. A record's values
+     * count only if it has the current epoch, and its interval only if its epoch is at least `first_epoch`. */
     uint32_t epoch;
     uint32_t first_epoch;
     bool has_losable;      /* a losable message was delivered since throttle_lost_since */
@@ -46,7 +47,7 @@ static inline bool is_no_sign_of_life(const struct throttle *throttle,
             formats_is_command(throttle->records.host->formats, message->topic));
 }
 
-/* `every` defers no birth or death. */
+/* Whether the message is a Sparkplug birth or death under `every`, which never defers those. */
 static inline bool skips_interval(const struct throttle *throttle,
                                   const struct throttle_message *message) {
     return throttle->delivery->every_s > 0 && role_of(throttle, message) != FORMAT_OTHER;
@@ -59,7 +60,7 @@ static inline uint64_t topic_hash_of(const struct throttle *throttle,
 
 /* ---- records --------------------------------------------------------------------------------------------------- */
 
-/* Whether it is still known what was delivered last. */
+/* Whether the record's last delivery still counts: it was neither lost nor forgotten. */
 static inline bool is_known(const struct throttle *throttle, const struct record *record) {
     return record->is_delivered && record->epoch == throttle->epoch;
 }
@@ -89,14 +90,16 @@ static inline bool is_useless(const struct throttle *throttle, const struct reco
         return true;
     }
     uint64_t refresh_ms = (uint64_t)delivery->refresh_s * MS_PER_S;
-    /* With several fields, those that the next message lacks must be remembered. */
+    /* After the refresh time the next message is delivered anyway. But with several `changed` fields the record is
+     * still needed, for the fields which that message lacks. */
     bool is_refreshed = refresh_ms > 0 && now_ms >= record->delivered_ms + refresh_ms &&
                         sf_delivery_n(delivery, SF_LIST_CHANGED) <= 1;
     return !is_alarm(throttle) && (!delivery->has_changed || is_refreshed) &&
            throttle->records.n_words == throttle->n_changed;
 }
 
-/* The record of a message. NULL: there is none. */
+/* Find the record of a key. With per:, also file it under the topic of a message that is not a replay. NULL: there is
+ * none. */
 static inline struct record *find_record(struct throttle *throttle,
                                          struct throttle_message *message, uint64_t key) {
     struct records *records = &throttle->records;
@@ -107,7 +110,7 @@ static inline struct record *find_record(struct throttle *throttle,
     return record;
 }
 
-/* The same, but a missing one is added. It is idle, and knows nothing. NULL: a limit is reached. */
+/* Like find_record, but add an empty, idle record if there is none. NULL: a limit is reached. */
 static inline struct record *get_record(struct throttle *throttle, struct throttle_message *message,
                                         uint64_t key, uint64_t now_ms) {
     struct records *records = &throttle->records;

@@ -9,13 +9,14 @@
  *     throttle_due       a deferred message that is due
  *
  * What is remembered belongs to a *key*: the topic of the message, or with per: the values of these fields. Each key
- * has one record, with at most one deferred message, or with `partial` one of each shape. A Sparkplug
- * birth or death counts as a message on the DATA topic of its node or device, but is never deferred by `every`.
+ * has one record, with at most one deferred message, or with `partial` one of each *shape* (set of field names).
+ * A Sparkplug birth or death counts as a message on the DATA topic of its node or device, but `every` never defers it.
  *
  * A message counts as delivered once the host has it. A host that can lose it afterwards reads its ticket, and either
  * sends it again or calls throttle_lost.
  *
- * Beyond a limit a message is delivered rather than lost. Running out of memory is such a limit. */
+ * Beyond a limit a message is delivered rather than lost, except with silent: and becomes:<time>, where it would be a
+ * false alarm. Running out of memory is such a limit. */
 #ifndef THROTTLE_THROTTLE_H
 #define THROTTLE_THROTTLE_H
 
@@ -40,7 +41,8 @@ struct throttle_budget {
     size_t n_topics;
     size_t waiting_bytes;
     struct throttle_counts counts;
-    struct records *evictable; /* a ring of those whose idle records make room for others */
+    /* a ring of the tables whose idle records may be evicted at max_topics */
+    struct records *evictable;
 };
 
 enum { THROTTLE_PEER_FILTERS = 16 };
@@ -49,7 +51,7 @@ enum { THROTTLE_PEER_FILTERS = 16 };
 struct throttle_peers {
     uint64_t number;       /* of the message */
     struct deferral *last; /* the peer that it was last stored in; NULL: that was freed */
-    /* last_order at the last throttle_forget. throttle_replace refuses peers that are not newer. */
+    /* last_order at the last throttle_forget. throttle_replace refuses peers that were deferred before that. */
     uint64_t forgotten;
     size_t n_filters;
     const struct sf_filter *filters[THROTTLE_PEER_FILTERS]; /* that have deferred the message */
@@ -87,18 +89,19 @@ struct throttle_message {
     uint64_t number;            /* unique and not 0; only needed after throttle_set_subscriber */
     bool is_losable;            /* a broken connection can lose it */
     bool is_retained;           /* it was published with the retain flag */
-    /* The subscriber retains it too, as a bridge does. Only another such message replaces it. */
+    /* The subscriber retains the message too, as a bridge does. Only another mirrored message may replace it. */
     bool is_mirrored;
     bool is_replay;             /* it is retained, and comes because of a SUBSCRIBE */
     struct sample_cache *cache; /* cleared for this message (sample.h); NULL: no work is shared */
     /* Calculated for the first subscription that needs them. The host sets them to 0. */
     uint64_t topic_hash; /* stays 0 for a birth or death */
     uint64_t payload_hash;
-    const struct sf_filter *has_values_for; /* of get: */
+    /* the last filter whose get: has found values in the message */
+    const struct sf_filter *has_values_for;
 };
 
-/* An empty retained message retires its topic: nothing of it is remembered or watched any more. But it is an ordinary
- * message for an alarm that it satisfies by being empty, such as becomes&$payload!=Home. */
+/* Whether the message *retires* its topic, so that nothing of the topic is remembered or watched any more. An empty
+ * retained message does, unless it raises an alarm by being empty, as with becomes&$payload!=Home. */
 static inline bool throttle_retires(const struct sf_delivery *delivery,
                                     const struct throttle_message *message, enum sf_truth truth) {
     return message->is_retained && message->payload_bytes == 0 &&
@@ -115,7 +118,7 @@ enum throttle_answer {
 
 struct throttle;
 
-/* `filter`, `host` and `budget` are kept. NULL: out of memory. */
+/* `filter`, `host` and `budget` are borrowed, and must outlive the throttle. NULL: out of memory. */
 SF_MUST_CHECK struct throttle *throttle_new(struct sf_filter *filter, struct throttle_host *host,
                                             struct throttle_budget *budget);
 
@@ -156,14 +159,14 @@ SF_MUST_CHECK void *throttle_due(struct throttle *throttle, uint64_t now_ms);
 
 #define THROTTLE_ALL_FIELDS UINT64_MAX
 
-/* What a message means for its subscriber. */
+/* Tells the host which messages may replace or overtake a message, and what to do if it is lost. */
 struct throttle_ticket {
     uint64_t key;
-    /* One bit for each compared field that the message has. A newer message of the key with all these bits makes it obsolete. Messages with
-     * a bit in common must stay in order. 0: it has no key. */
+    /* One bit for each compared field that the message has. A newer message of the key with all these bits makes it
+     * obsolete. Messages with a bit in common must stay in order. 0: the message has no key. */
     uint64_t fields;
-    /* With per:, a deletion or an unreadable message may be about any key of its topic, and must stay in order with all
-     * of them. Such messages have this key. 0: there are none. */
+    /* With per:, the key for deletions and unreadable messages on this topic. They may be about any key of the topic,
+     * and must stay in order with all of them. 0: the options have no per:, or raise alarms. */
     uint64_t topic_key;
     bool is_event;    /* a newer message should not replace it: it is an alarm, for example */
     bool is_mirrored; /* as in struct throttle_message */
@@ -190,7 +193,7 @@ void throttle_sent(struct throttle *throttle, uint64_t key, uint64_t now_ms);
 /* A message with this key will not arrive, so the next one is not a repeat. */
 void throttle_lost(struct throttle *throttle, uint64_t key);
 
-/* The same for all keys whose last message was losable, and delivered at this time or later. */
+/* Like throttle_lost, for all keys whose last message was losable, and delivered at `since_ms` or later. */
 void throttle_lost_since(struct throttle *throttle, uint64_t since_ms);
 
 /* Forget one key of the topic that `message` retires. False: none is left. throttle_take forgets them all. */
@@ -206,15 +209,15 @@ void throttle_forget(struct throttle *throttle);
 /* The same, but the intervals of `every` go on. */
 void throttle_forget_values(struct throttle *throttle);
 
-/* The filter will end soon, but its client does not know and must not miss anything. All that `every` has deferred is due now,
- * and it defers nothing more. Returns whether anything is due. `is_ending` false: the filter stays after all. */
+/* Stop `every` from deferring, and make its deferred messages due now, so that the client misses nothing when the
+ * filter is removed. Returns whether anything is due. `is_ending` false undoes this. */
 bool throttle_end_every(struct throttle *throttle, bool is_ending);
 
 /* Charge everything to another client, even beyond its limits. */
 void throttle_set_budget(struct throttle *throttle, struct throttle_budget *budget);
 
-/* Copy the keys of which `from` knows more, as far as the limits allow. Both have the same filter and host. `share` returns
- * another reference to a deferred message. */
+/* Copy the records of `from` that `throttle` lacks or has in an older state, as far as the limits allow. Both have the
+ * same filter and host. `share` returns another reference to a deferred message. */
 void throttle_merge(struct throttle *throttle, const struct throttle *from,
                     void *(*share)(void *deferred));
 
@@ -243,8 +246,8 @@ SF_MUST_CHECK enum throttle_outcome throttle_restore(struct throttle *throttle,
                                                      uint64_t now_ms, uint64_t left_ms,
                                                      bool keeps_time);
 
-/* Whether the time of a watchdog has already begun anew in a restart. It must not do so again, or a broker that is
- * restarted each night would keep silent:1d from ever firing. */
+/* Whether the alarm timer of this key was restored in a restart; save that as `keeps_time` for throttle_restore. The
+ * timer must not begin anew a second time, or a nightly restart would keep silent:1d from ever firing. */
 bool throttle_keeps_time(const struct throttle *throttle, uint64_t key);
 
 /* Make the ticket of a message that was due before the restart. */

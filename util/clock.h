@@ -16,7 +16,7 @@ static inline int64_t clock_ms(void) {
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-/* For people: since 1970. Goes back when somebody sets the clock. */
+/* For timestamps: milliseconds since 1970. Goes back when somebody sets the clock. */
 static inline int64_t clock_wall_ms(void) {
     struct timespec now = {0};
     clock_gettime(CLOCK_REALTIME, &now);

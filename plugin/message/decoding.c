@@ -11,8 +11,8 @@
 
 #include <utlist.h>
 
-/* No event says that a message is gone (docs/broker.md, F68). Usually a later message gets its address, which ends its
- * arrival. The arrivals that a long queue leaves behind stay until there are too many. */
+/* No event says that a message is gone (docs/broker.md, F68). Its struct arrival is usually replaced when a later
+ * payload gets the same address. Those that a long queue leaves behind stay until there are MAX_ARRIVALS. */
 enum {
     MAX_ARRIVALS = 250000, /* beyond it, the oldest loses its birth */
     LOG_INTERVAL_S = 10,
@@ -78,7 +78,7 @@ static void forget_arrival(struct arrival *arrival) {
     }
 }
 
-/* Without memory nothing is noted, so the message has no birth. */
+/* Store `noted` under the address of its payload. If memory runs out, the message is decoded without a birth. */
 static void note_arrival(struct arrival noted) {
     struct arrival *arrival = find_arrival(noted.payload);
     hold_meaning(&noted);
@@ -157,7 +157,7 @@ void decoding_forget_copy(const void *payload) {
     forget_arrival(find_arrival(payload));
 }
 
-/* NULL: none was noted, or it was that of another message at this address. */
+/* The arrival of a message. NULL: none was noted at its address, or only that of another message. */
 static const struct arrival *arrival_of(const struct format_input *input) {
     const struct arrival *arrival = find_arrival(input->payload.data);
     return arrival != NULL && arrival->hash == hash_of(input) ? arrival : NULL;
