@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The default path of the state file, new. NULL: out of memory. */
+/* The default path of the state file; the caller frees it. NULL: out of memory. */
 static char *path_in(const char *folder) {
     static const char name[] = "subscription-filter.jsonl";
     size_t bytes = strlen(folder) + 1 + sizeof name;
@@ -48,8 +48,8 @@ bool restore_read(struct store *store, const char *option, char error[SETTINGS_E
     return true;
 }
 
-/* Compile a filter from the state file. A newer version of the plugin may refuse it. Then the client gets nothing from
- * this subscription, because it did not ask for unfiltered messages. One that the operator gave is replaced by defaults_compare. */
+/* Compile a filter from the state file. If this version of the plugin refuses it, use one that is always false: the
+ * client did not ask for unfiltered messages. defaults_compare replaces a default filter later. */
 static struct sf_filter *compile(void *user, const struct state_record *record) {
     const struct requests *requests = user;
     struct sf_options options = settings_compile_options(requests->settings);

@@ -31,7 +31,7 @@ static struct subscription *find_membership(struct subscription *s) {
 static void regroup(struct store *store, const struct permissions *permissions, const struct mosquitto *client,
                     struct subscription *member) {
     if (permissions->rules == NULL && member->takes_all && store_may_release(store, member)) {
-        store_release(store, member); /* there were rules before the restart */
+        store_release(store, member); /* the member had a filter only because of rules, and there are none now */
         return;
     }
     char *group_filter = share_groups_describe_member(permissions, client, member->section->text,
