@@ -32,7 +32,8 @@ static bool read_client(const struct entry_reader *reader, struct sf_schema *sch
     }
     return !reads_message ||
            entry_refuse(reader,
-                        "\"for\" says which clients get the filter, so it can read only $username and $clientid");
+                        "\"for\" says which clients get the filter, so it can read only $username and $clientid; "
+                        "a name has quotes, as in $username = 'telegraf'");
 }
 
 /* Compile the "filter" of an entry. `value` can be NULL. */

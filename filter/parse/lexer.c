@@ -514,6 +514,9 @@ static bool refuse_character(struct sf_lexer *lexer, const struct sf_token *toke
     }
     if (c == '%' && lexer->parse->has_client && sf_is_letter(char_at(lexer, token->start + 1))) {
         hint = "; the client has $username and $clientid"; /* %u and %c of an acl_file */
+    } else if (c == '%' && char_at(lexer, token->start + 1) == '2' &&
+               sf_to_lower(char_at(lexer, token->start + 2)) == 'b') {
+        hint = "; there are no escapes here: write +";
     }
     struct sf_quoted quoted;
     sf_parse_refuse(lexer->parse, SF_E_SYNTAX, token->start, 1, "unexpected character %s%s",

@@ -66,8 +66,8 @@ static const char *foreign_advice(const struct parser *parser) {
 /* A hint for an unexpected token. */
 static const char *hint(const struct parser *parser) {
     if (is_query(parser->lexer.text)) {
-        return "; write only the condition after WHERE, with a dot before each field of the "
-               "payload, as in .temp > 25 AND .room = 'hall'";
+        return "; write only the condition after WHERE, with .temp for temp or payload.temp, "
+               "as in .temp > 25 AND .room = 'hall'";
     }
     if (is_next(parser, SF_TOKEN_NULL)) {
         return "; IS NULL and IS NOT NULL ask whether a value is missing";
@@ -489,9 +489,10 @@ static struct sf_node *parse_in(struct parser *parser, struct sf_node *left) {
     }
     if (!is_next(parser, SF_TOKEN_OPEN)) {
         bool is_path = is_next(parser, SF_TOKEN_FIELD) && sf_field_is_path(&parser->token.field);
-        return refuse_unexpected(parser, is_path ? "( and a list; a list in the payload is "
-                                                   "searched with [*], as in .zones[*] = 'yard'"
-                                                 : "( and a list");
+        return refuse_unexpected(
+            parser, is_path ? "( and a list; a text is searched like .msg CONTAINS 'error', "
+                              "and a list in the payload as in .zones[*] = 'yard'"
+                            : "( and a list");
     }
     size_t open = parser->token.start;
     struct sf_node **link = &left->next;

@@ -108,6 +108,8 @@ EXAMPLES: list[tuple[str, str, str, list[str], list[str]]] = [
     *((text, r'(\[name:\S+\])', form, ['{"z":[{"name":"temp","v":2}]}'], ['{"z":[{"name":"a","v":2}]}']) for text, form in (
         (".z[name:'temp'].v>1", '.z{}.v>1'), ('sql:.z[name:temp].v > 1', 'sql:.z{}.v > 1'))),
     ("sql:'yard' IN .zones", 'as in (.*)', 'sql:{}', ['{"zones":["a","yard"]}'], ['{"zones":["backyard"]}']),
+    ("sql:'error' in .msg", 'searched like (.*?),', 'sql:{}', ['{"msg":"an error here"}'], ['{"msg":"fine"}']),
+    ("sql:SELECT * FROM 't' WHERE payload.temp > 25", r'with (\S+) for temp or payload.temp', 'sql:{} > 25', *WARM),
     ("sql:ARRAY_CONTAINS(.a, 'x')", 'write (.*)', 'sql:{}', ['{"a":["y","x"]}'], ['{"a":["xy"]}']),
     ('sql:array_length(.a) > 0', 'write (.*)', 'sql:{}', ['{"a":[0]}'], ['{"a":[]}']),
     ("sql:.msg ILIKE '%error%'", 'write (.*)', 'sql:{}', ['{"msg":"An ERROR"}'], ['{"msg":"fine"}']),
@@ -171,6 +173,7 @@ OPTIONS: list[tuple[str, str, list[Any], list[int]]] = [
 RULES = [(f'{field} = {name}', name, r'client has (\S+)') for field in ('owner', '.owner')
          for name in ('${username}', '$user', '%u', "'%u'", "'$username'", "'${username}'")] + [
     ('owner = "$username"', '"$username"', r'client has (\S+)'),
+    ('owner = $username AND 1 %2B 1 = 2', '%2B', r'here: write (\S)'),
     ('sql:owner = $username', 'sql:', '()without sql:'),
     ('owner = $username AND $username = ann', 'ann', r'a text is written (\S+)')]
 
@@ -369,9 +372,9 @@ def test_entries_of_default_filters() -> None:
     others = wide | {'for': "$username <> 'db'"}
     others['for'] += find('add( OR .*) if', rules({'subscriptions': [others]}))
     assert given(others) == 'changed'
-    some = wide | {'for': "$username = 'tele*'"}
-    some['for'] = find('; write (.*)', rules({'subscriptions': [some]}))
-    assert rules({'subscriptions': [some]}, '--subscribe', 'z/a', '--user', 'telegraf').stdout.startswith('changed'), some
+    for mistake, pattern in ("$username = 'tele*'", '; write (.*)'), ('$username=telegraf', 'as in (.*)'):
+        some = wide | {'for': find(pattern, rules({'subscriptions': [wide | {'for': mistake}]}))}
+        assert rules({'subscriptions': [some]}, '--subscribe', 'z/a', '--user', 'telegraf').stdout.startswith('changed'), some
     for topic in 'z/#?changed', 'z/%23?changed':
         key = find(r'belongs? in "(\w+)"', rules({'subscriptions': [{'name': 'a', 'topic': topic}]}))
         assert given({'name': 'a', 'topic': 'z/#', key: 'changed'}) == 'changed'
