@@ -116,8 +116,10 @@ void inbox_add(struct inbox *inbox, const struct mosquitto_message *from,
     }
 
     if (strncmp(from->topic, FENCE_PREFIX, strlen(FENCE_PREFIX)) == 0) {
-        if (from->qos == 2) { /* copies for other subscriptions prove nothing */
-            inbox->fence_seen = (unsigned)strtoul(payload, NULL, 10);
+        /* Copies for other subscriptions prove nothing. In a cluster, an older fence can come late from another node. */
+        unsigned number = (unsigned)strtoul(payload, NULL, 10);
+        if (from->qos == 2 && number > inbox->fence_seen) {
+            inbox->fence_seen = number;
         }
         free(payload);
         return;

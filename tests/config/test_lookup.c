@@ -88,7 +88,11 @@ static void check_note(const struct default_filters *all, const struct default_f
         is_hidden |= (earlier->for_client == NULL || earlier->for_client == entry->for_client) &&
                      topic_filter_is_within(entry->topic, earlier->topic);
     }
-    CHECK(json_array_size(entry->notes) == is_hidden, "the note about %s", entry->topic);
+    size_t n_notes = 0;
+    for (size_t i = 0; i < json_array_size(entry->notes); i++) {
+        n_notes += strstr(json_string_value(json_array_get(entry->notes, i)), "never used") != NULL;
+    }
+    CHECK(n_notes == is_hidden, "the note about %s", entry->topic);
 }
 
 static void test_the_first_default_filter_is_found(void) {
