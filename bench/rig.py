@@ -4,7 +4,6 @@ import argparse
 import contextlib
 import json
 import os
-import random
 import re
 import resource
 import shutil
@@ -19,13 +18,14 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "tests" / "support"))
+from brokers import USER_LINE, reserve_port  # noqa: E402
+from mqtt import (CONNACK, CONNECT, DISCONNECT, PINGREQ, PINGRESP, PUBACK, PUBLISH, SUBACK, SUBSCRIBE, UNSUBACK, UNSUBSCRIBE,  # noqa: E402, F401
+                  Properties, connection, packet, publication, read_packets, session_expiry, subscription, text, with_length)
+
 ROOT = Path(__file__).resolve().parent.parent
 TIMEOUT_S = 300
 SKIPPED = 77  # the exit status of a test that cannot run here
-CONNECT, CONNACK, PUBLISH, SUBSCRIBE, SUBACK, UNSUBSCRIBE, UNSUBACK, PINGREQ, PINGRESP = 0x10, 0x20, 0x30, 0x82, 0x90, 0xA2, 0xB0, 0xC0, 0xD0
-PUBACK, DISCONNECT = 0x40, 0xE0
-
-Properties = Sequence[tuple[str, str]]
 
 
 def prepare(description: str, names: Sequence[str], **switches: str) -> argparse.Namespace:
@@ -47,48 +47,13 @@ def prepare(description: str, names: Sequence[str], **switches: str) -> argparse
     return arguments
 
 
-def reserve_port() -> tuple[int, socket.socket]:
-    """A free port, until the socket is closed. As tests/support/ports.c does it."""
-    for port in random.sample(range(10240, 32768), 1000):
-        lock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-        with contextlib.suppress(OSError), socket.socket() as listener:
-            lock.bind(f"\0subfilter-test-port-{port}")
-            listener.bind(("127.0.0.1", port))
-            return port, lock
-        lock.close()
-    raise SystemExit("no port is free")
-
-
-def text(value: str) -> bytes:
-    return len(value).to_bytes(2, "big") + value.encode()
-
-
-def with_length(data: bytes) -> bytes:
-    length = bytearray()
-    left = len(data)
-    while left > 127:
-        length.append(left & 127 | 128)
-        left >>= 7
-    return bytes([*length, left]) + data
-
-
 def compact(value: object) -> bytes:
     return json.dumps(value, separators=(",", ":")).encode()
 
 
-def packet(kind: int, body: bytes) -> bytes:
-    return bytes([kind]) + with_length(body)
-
-
-def subscription(topics: Sequence[str]) -> bytes:
-    """The body of a SUBSCRIBE with QoS 0."""
-    return b"\0\1\0" + b"".join(text(topic) + b"\0" for topic in topics)
-
-
 def message(topic: str, payload: object, properties: Properties = (), retain: bool = False) -> bytes:
     """A PUBLISH with QoS 0."""
-    pairs = b"".join(b"\x26" + text(name) + text(value) for name, value in properties)
-    return packet(PUBLISH | retain, text(topic) + with_length(pairs) + compact(payload))
+    return publication(topic, compact(payload), properties, retain)
 
 
 def reading(number: int, **fields: object) -> dict[str, object]:
@@ -116,8 +81,7 @@ class Connection:
 class Client(Connection):
     def __init__(self, port: int, name: str, persistent: bool, user: str = "") -> None:
         super().__init__(port)
-        flags, expiry = (b"\x80", b"\x11\xff\xff\xff\xff") if persistent else (b"\x82", b"")
-        body = text("MQTT") + b"\5" + flags + b"\0\0" + with_length(expiry) + text(name) + text(user or name)
+        body = connection(name, user or name, not persistent, session_expiry(0xFFFFFFFF) if persistent else b"")
         assert self.request(CONNECT, body, CONNACK)[1] == 0, "connection refused"
 
     def request(self, kind: int, body: bytes, answer: int) -> bytes:
@@ -126,16 +90,10 @@ class Client(Connection):
 
     def receive(self, answer: int) -> bytes:
         """The body of the next packet of this kind. Messages before it are counted."""
-        while head := self.input.read(2):
-            length, last, shift = head[1] & 127, head[1], 7
-            while last > 127:
-                last = self.input.read(1)[0]
-                length |= (last & 127) << shift
-                shift += 7
-            body = self.input.read(length)
-            if head[0] == answer:
+        for first_byte, body in read_packets(self.input):
+            if first_byte == answer:
                 return body
-            self.received += head[0] & 0xF0 == PUBLISH
+            self.received += first_byte & 0xF0 == PUBLISH
         raise SystemExit("the broker has closed a connection")
 
     def subscribe(self, topics: Sequence[str]) -> None:
@@ -175,7 +133,7 @@ class System:
         """For a Mosquitto on this port."""
         path = self.folder / "mosquitto.conf"
         path.write_text("\n".join([
-            "connection_messages false", "sys_interval 0", "max_queued_messages 0", "set_tcp_nodelay true", *["user root"] * (os.geteuid() == 0),
+            "connection_messages false", "sys_interval 0", "max_queued_messages 0", "set_tcp_nodelay true", USER_LINE,
             *lines, f"listener {self.port} 127.0.0.1", "allow_anonymous true", ""]))
         return path
 

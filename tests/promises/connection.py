@@ -2,11 +2,14 @@
 """An MQTT 5 connection that reads and acknowledges only when it is told to, which client libraries do not allow."""
 import socket
 import struct
+import sys
+from pathlib import Path
 from typing import NamedTuple
 
-CONNECT, CONNACK, PUBLISH, PUBACK, PUBREC, PUBREL, PUBCOMP, SUBSCRIBE, SUBACK = range(0x10, 0xA0, 0x10)
-PINGREQ, PINGRESP, DISCONNECT = 0xC0, 0xD0, 0xE0
-SUBSCRIPTION_ID, SESSION_EXPIRY, RECEIVE_MAXIMUM, USER_PROPERTY = 0x0B, 0x11, 0x21, 0x26
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'support'))
+import mqtt  # noqa: E402
+from mqtt import PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, SUBSCRIPTION_ID, USER_PROPERTY, packet  # noqa: E402
+
 PROPERTY_BYTES = {0x01: 1, 0x02: 4}  # Payload Format Indicator, Message Expiry Interval
 NO_LOCAL, RETAIN_AS_PUBLISHED = 4, 8
 YEAR_S = 365 * 86400
@@ -23,31 +26,13 @@ class Received(NamedTuple):
     properties: dict[bytes, bytes]
 
 
-def varint(number: int) -> bytes:
-    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
-
-
-def sized(data: bytes) -> bytes:
-    return varint(len(data)) + data
-
-
-def string(text: str) -> bytes:
-    return struct.pack('!H', len(text)) + text.encode('ascii')
-
-
-def packet(first_byte: int, body: bytes = b'') -> bytes:
-    return bytes([first_byte]) + sized(body)
-
-
-def numbered(number: int) -> bytes:
+def numbered(number: int) -> mqtt.Properties:
     """A message's number travels as the User Property n, so that payloads can be equal."""
-    return sized(bytes([USER_PROPERTY]) + string('n') + string(str(number)))
+    return [('n', str(number))]
 
 
 def publish_packets(topic: str, payload: bytes, qos: int, retain: bool, number: int) -> bytes:
-    packet_id = struct.pack('!H', number % 65535 + 1) if qos else b''
-    release = packet(PUBREL | 2, packet_id) if qos == 2 else b''
-    return packet(PUBLISH | qos << 1 | retain, string(topic) + packet_id + numbered(number) + payload) + release
+    return mqtt.publication(topic, payload, numbered(number), retain, qos, number % 65535 + 1)
 
 
 def read_varint(data: bytes, at: int) -> tuple[int, int]:
@@ -90,14 +75,9 @@ class Connection:
         self.answers: dict[int, bytes] = {}  # the last of each type
         self.inbox: list[Received] = []
         self.releases: list[bytes] = []  # the packet identifiers of unanswered PUBRELs
-        properties = struct.pack('!BIBH', SESSION_EXPIRY, expiry_s, RECEIVE_MAXIMUM, window)
-        flags, will_fields = 0x80, b''  # with a user name, without Clean Start
-        if will:
-            topic, payload, qos, number = will
-            flags |= 4 | qos << 3
-            will_fields = numbered(number) + string(topic) + struct.pack('!H', len(payload)) + payload
-        header = string('MQTT') + bytes([5, flags, 0, 0])  # without Keep Alive
-        answer = self.ask(packet(CONNECT, header + sized(properties) + string(name) + will_fields + string(user)), CONNACK)
+        properties = mqtt.session_expiry(expiry_s) + struct.pack('!BH', mqtt.RECEIVE_MAXIMUM, window)
+        body = mqtt.connection(name, user, properties=properties, will=(*will[:3], numbered(will[3])) if will else None)
+        answer = self.ask(packet(mqtt.CONNECT, body), mqtt.CONNACK)
         if answer[1] != 0:
             raise ConnectionError(f'{name} is refused with {answer[1]:#x}')
 
@@ -124,7 +104,7 @@ class Connection:
     def handle(self, first_byte: int, body: bytes) -> None:
         if first_byte & 0xF0 == PUBLISH:
             self.inbox.append(read_publish(first_byte, body))
-        elif first_byte & 0xF0 == PUBREL:
+        elif first_byte == PUBREL:
             self.releases.append(body[:2])
         else:
             self.answers[first_byte] = body
@@ -136,11 +116,10 @@ class Connection:
         return self.answers.pop(answer_type)
 
     def ping(self, packets_before: bytes = b'') -> None:
-        self.ask(packets_before + bytes([PINGREQ, 0]), PINGRESP)
+        self.ask(packets_before + packet(mqtt.PINGREQ), mqtt.PINGRESP)
 
     def subscribe(self, text: str, options: int, identifier: int) -> None:
-        properties = sized(bytes([SUBSCRIPTION_ID]) + varint(identifier))
-        if self.ask(packet(SUBSCRIBE | 2, b'\0\1' + properties + string(text) + bytes([options])), SUBACK)[-1] > 2:
+        if self.ask(packet(mqtt.SUBSCRIBE, mqtt.subscription([text], options, identifier)), mqtt.SUBACK)[-1] > 2:
             raise ConnectionError(f'{text} is refused')
 
     def take(self, unreleased: set[bytes]) -> list[Received]:
@@ -157,6 +136,6 @@ class Connection:
         return taken
 
     def disconnect(self, expiry_s: int = YEAR_S, with_will: bool = False) -> None:
-        self.socket.sendall(packet(DISCONNECT, bytes([4 * with_will]) + sized(struct.pack('!BI', SESSION_EXPIRY, expiry_s))))
+        self.socket.sendall(packet(mqtt.DISCONNECT, bytes([4 * with_will]) + mqtt.with_length(mqtt.session_expiry(expiry_s))))
         while self.socket.recv(1 << 16):
             pass

@@ -2,13 +2,15 @@
 """A broker's process, files and clocks (tests/support/stopped_clocks.h)."""
 import mmap
 import os
-import pwd
 import re
-import subprocess
+import sys
 import tempfile
 from pathlib import Path
 
 from connection import PATIENCE_S
+
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'support'))
+from brokers import Mosquitto  # noqa: E402
 
 STORES = {
     'mosquitto.db': 'persistence true\nautosave_interval 0\n',
@@ -17,7 +19,6 @@ STORES = {
 # Each makes a start fail when the plugin is loaded. If a listener fails, Mosquitto 2.1.2 itself empties mosquitto.db.
 MISTAKES = {'mosquitto.db': 'password_file missing\n', 'sqlite': 'listener 0 missing/socket\n'}
 CONFIGURATION = '''
-user {user}
 log_dest stdout
 log_dest file {folder}/log
 log_timestamp false
@@ -37,8 +38,7 @@ class Broker:
         self.temporary = tempfile.TemporaryDirectory(prefix='subfilter-promises-')
         self.folder = Path(self.temporary.name)
         self.address = str(self.folder / 'socket')
-        self.configuration = (CONFIGURATION + lines + STORES[store]).format(
-            user=pwd.getpwuid(os.getuid()).pw_name, folder=self.folder, plugins=os.environ['MOSQUITTO_PLUGINS'])
+        self.configuration = (CONFIGURATION + lines + STORES[store]).format(folder=self.folder, plugins=os.environ['MOSQUITTO_PLUGINS'])
         with open(self.folder / 'clocks', 'w+b') as file:
             file.truncate(16)
             self.clocks = memoryview(mmap.mmap(file.fileno(), 0)).cast('q')
@@ -59,15 +59,10 @@ class Broker:
         """As after a reboot: the monotonic clock begins anew."""
         self.step_wall_clock(self.clocks[MONOTONIC] - UPTIME_MS + DOWNTIME_MS)
         self.clocks[MONOTONIC] = UPTIME_MS
-        self.write('mosquitto.conf', self.configuration + more_lines)
         with open(self.folder / 'log', 'a') as log:
-            self.process = subprocess.Popen(
-                [os.environ['MOSQUITTO'], '-c', 'mosquitto.conf'], cwd=self.folder, stdout=subprocess.PIPE, stderr=log,
-                env={**os.environ, 'LD_PRELOAD': os.environ['TEST_PRELOAD']},
-                restore_signals=False)  # ignore SIGPIPE: nobody reads the output after the start
-        assert self.process.stdout
-        with self.process.stdout as output:
-            return any(line.endswith(b' running\n') for line in output)
+            self.process = Mosquitto(self.folder, self.configuration + more_lines, log, {**os.environ, 'LD_PRELOAD': os.environ['TEST_PRELOAD']})
+        self.process.stdout.close()  # nobody reads it after the start
+        return self.process.has_started
 
     def start(self) -> None:
         if not self.try_start():

@@ -2,14 +2,19 @@
 """A broker with the plugin that serves the page, and the clients of Mosquitto."""
 import contextlib
 import os
-import pwd
 import shutil
 import socket
 import ssl
 import subprocess
+import sys
 import tempfile
 import threading
 import uuid
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'support'))
+import mqtt  # noqa: E402
+from brokers import Mosquitto, reserve_port  # noqa: E402
 
 LISTENERS = '''
 listener {port} 127.0.0.1
@@ -18,7 +23,6 @@ protocol http_api
 http_dir {page}
 '''
 REST = '''
-user {user}
 log_type error
 log_type warning
 log_type notice
@@ -29,14 +33,6 @@ plugin_opt_state_file none
 WEBSOCKETS = 'listener {websockets} 127.0.0.1\nprotocol websockets\n'
 CONTROL = 'plugin_opt_control true\n'
 ANONYMOUS = 'allow_anonymous true\n'
-
-
-def reserve_port() -> socket.socket:
-    """While the socket is open, Linux gives its port to nobody else. A server with SO_REUSEADDR can still listen there."""
-    reserved = socket.socket()
-    reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    reserved.bind(('127.0.0.1', 0))
-    return reserved
 
 
 def accepts_origin(port: int, origin: str, certificate: str | None = None) -> bool:
@@ -56,32 +52,27 @@ class Broker:
 
     def __init__(self, options=ANONYMOUS + WEBSOCKETS, plugin_options=CONTROL, listeners=LISTENERS, files=(), text=None):
         self.folder = tempfile.mkdtemp(prefix='subfilter-page-')
-        self.text = 'user {user}\n' + text if text else options + listeners + REST + plugin_options
+        self.text = text or options + listeners + REST + plugin_options
         for name, text in files:
             with open(os.path.join(self.folder, name), 'w', encoding='utf-8') as file:
                 file.write(text)
         self.log = []
         self.login = []  # arguments of the clients
         self.reserved = [reserve_port() for _ in range(3)]
-        self.port, self.websockets, self.http = (reserved.getsockname()[1] for reserved in self.reserved)
+        self.port, self.websockets, self.http = (port for port, _ in self.reserved)
         self.start()
 
     def start(self):
-        with open(os.path.join(self.folder, 'mosquitto.conf'), 'w', encoding='utf-8') as file:
-            file.write(self.text.format(
-                port=self.port, websockets=self.websockets, http=self.http, folder=self.folder, page=os.path.join(os.environ['TEST_SOURCE_DIR'], 'web'),
-                user=pwd.getpwuid(os.getuid()).pw_name, plugin=os.environ['TEST_PLUGIN']))
-        self.process = subprocess.Popen([os.environ['MOSQUITTO'], '-c', 'mosquitto.conf'], cwd=self.folder, text=True,
-                                        stderr=subprocess.PIPE, restore_signals=False)  # it survives a limit on file sizes
-        for line in self.process.stderr:
-            self.log.append(line)
-            if line.endswith(' running\n'):
-                self.reader = threading.Thread(target=self.read_log)
-                self.reader.start()
-                self.await_main_loop()
-                return
-        self.process.wait()
-        raise AssertionError('the broker does not start:\n' + ''.join(self.log))
+        self.process = Mosquitto(Path(self.folder), self.text.format(
+            port=self.port, websockets=self.websockets, http=self.http, folder=self.folder, page=os.path.join(os.environ['TEST_SOURCE_DIR'], 'web'),
+            plugin=os.environ['TEST_PLUGIN']))
+        self.log += self.process.log
+        if not self.process.has_started:
+            self.process.wait()
+            raise AssertionError('the broker does not start:\n' + ''.join(self.log))
+        self.reader = threading.Thread(target=self.read_log)
+        self.reader.start()
+        self.await_main_loop()
 
     def await_main_loop(self):
         """Mosquitto loses a SIGTERM that comes between its line "running" and its main loop."""
@@ -90,20 +81,20 @@ class Broker:
             connection.recv(100)
 
     def read_log(self):
-        for line in self.process.stderr:
+        for line in self.process.stdout:
             self.log.append(line)
 
     def stop(self):
         self.process.terminate()
         self.process.wait()
         self.reader.join()
-        self.process.stderr.close()
+        self.process.stdout.close()
 
     def close(self):
         self.stop()
         shutil.rmtree(self.folder)
-        for reserved in self.reserved:
-            reserved.close()
+        for _, lock in self.reserved:
+            lock.close()
 
     @property
     def address(self):
@@ -127,18 +118,6 @@ class Broker:
         self.run('mosquitto_pub', '-q', '1', '-t', topic, *(['-f', path] if payload else ['-n']), *options)
 
 
-def packet(first: int, body: bytes) -> bytes:
-    head, left = [first], len(body)
-    while left >= 128:
-        head.append(left % 128 + 128)
-        left //= 128
-    return bytes([*head, left]) + body
-
-
-def string(text: str) -> bytes:
-    return len(text.encode()).to_bytes(2, 'big') + text.encode()
-
-
 class Client:
     """An anonymous client of MQTT 5 for thousands of messages. Each call returns when the broker has dealt with it."""
 
@@ -146,25 +125,22 @@ class Client:
         self.socket = socket.create_connection(('127.0.0.1', broker.port), timeout=60)
         self.file = self.socket.makefile('rb')
         self.n_retained = self.n_live = 0  # messages received
-        self.send(packet(0x10, string('MQTT') + bytes([5, 0, 0, 0, 5, 0x11, 0, 0, persistent, 0]) + string(uuid.uuid4().hex)))
+        self.send(mqtt.packet(mqtt.CONNECT, mqtt.connection(uuid.uuid4().hex, properties=mqtt.session_expiry(256 * persistent))))
 
     def send(self, packets: bytes = b'') -> None:
         """Send them and a PINGREQ, and read up to the PINGRESP or the end of the connection."""
-        self.socket.sendall(packets + packet(0xc0, b''))
-        first = b''
+        self.socket.sendall(packets + mqtt.packet(mqtt.PINGREQ))
         with contextlib.suppress(ConnectionResetError):
-            while first != b'\xd0' and (first := self.file.read(1)):
-                length = shift = 0
-                while (byte := self.file.read(1)[0]) >= 128:
-                    length, shift = length + (byte - 128 << shift), shift + 7
-                self.file.read(length + (byte << shift))
-                self.n_live += first == b'\x30'
-                self.n_retained += first == b'\x31'
+            for first_byte, _ in mqtt.read_packets(self.file):
+                if first_byte == mqtt.PINGRESP:
+                    return
+                self.n_live += first_byte == mqtt.PUBLISH
+                self.n_retained += first_byte == mqtt.PUBLISH | 1
 
     def subscribe(self, subscription: str) -> None:
-        self.send(packet(0x82, b'\0\1\0' + string(subscription) + b'\0'))
+        self.send(mqtt.packet(mqtt.SUBSCRIBE, mqtt.subscription([subscription])))
 
     def publish(self, messages: list[tuple[str, str]], retain: bool = False, qos: int = 0) -> None:
         for start in range(0, len(messages), 500):
-            self.send(b''.join(packet(0x30 | qos << 1 | retain, string(topic) + i.to_bytes(2, 'big') * qos + b'\0' + payload.encode())
+            self.send(b''.join(mqtt.publication(topic, payload.encode(), (), retain, qos, i)
                                for i, (topic, payload) in enumerate(messages[start:start + 500], 1)))

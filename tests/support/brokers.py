@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Finds ports and starts Mosquitto, for tests and benchmarks in Python."""
+import contextlib
+import os
+import pwd
+import random
+import socket
+import subprocess
+from collections.abc import Mapping
+from pathlib import Path
+from typing import IO
+
+USER_LINE = f'user {pwd.getpwuid(os.getuid()).pw_name}'  # or root's broker would become another user
+
+
+def reserve_port() -> tuple[int, socket.socket]:
+    """A free port, until the socket is closed. As ports.c does it."""
+    for port in random.SystemRandom().sample(range(10240, 32768), 1000):
+        lock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+        with contextlib.suppress(OSError), socket.socket() as listener:
+            lock.bind(f'\0subfilter-test-port-{port}')
+            listener.bind(('127.0.0.1', port))
+            return port, lock
+        lock.close()
+    raise SystemExit('no port is free')
+
+
+class Mosquitto(subprocess.Popen[str]):
+    """Starts $MOSQUITTO in `folder`, and reads its output into `log` until it is running or has ended."""
+    stdout: IO[str]
+
+    def __init__(self, folder: Path, configuration: str, stderr: IO[str] | int = subprocess.STDOUT, env: Mapping[str, str] | None = None) -> None:
+        (folder / 'mosquitto.conf').write_text(f'{USER_LINE}\n{configuration}', encoding='utf-8')
+        super().__init__([os.environ['MOSQUITTO'], '-c', 'mosquitto.conf'], cwd=folder, env=env, stdout=subprocess.PIPE, stderr=stderr,
+                         errors='replace', restore_signals=False)  # it survives a closed pipe, and a limit on file sizes
+        self.log: list[str] = []
+        self.has_started = False
+        while not self.has_started and (line := self.stdout.readline()):
+            self.log.append(line)
+            self.has_started = line.endswith(' running\n')
