@@ -47,10 +47,40 @@ static void test_messages(void) {
     CHECK(!has_failed, "it never succeeds");
 }
 
+static enum throttle_outcome restore(struct world *world) {
+    struct throttle_message message = {.topic = "a",
+                                       .topic_bytes = 1,
+                                       .payload = "1",
+                                       .payload_bytes = 1,
+                                       .content = world->message,
+                                       .own = "a 1",
+                                       .deferred_bytes = 100};
+    return throttle_restore(world->throttle, &message, 0, 1000, false);
+}
+
+/* The log tells the operator either to raise a limit or to find memory. */
+static void test_restoring_names_the_cause(void) {
+    bool has_failed = true;
+    for (size_t n = 0; has_failed && n < 100; n++) {
+        struct world *world = world_open("every:1m");
+        memory_arm_one(n);
+        enum throttle_outcome outcome = restore(world);
+        has_failed = memory_disarm();
+        CHECK(outcome == (has_failed ? THROTTLE_NO_MEMORY : THROTTLE_OK), "%zu: %d", n, outcome);
+    }
+    struct world *world = world_open("every:1m");
+    world->budget.max_topics = 0;
+    CHECK(restore(world) == THROTTLE_BEYOND_LIMIT, "topics");
+    world = world_open("every:1m");
+    world->budget.max_waiting_bytes = 99;
+    CHECK(restore(world) == THROTTLE_BEYOND_LIMIT, "bytes");
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_compiling),
         TEST(test_messages),
+        TEST(test_restoring_names_the_cause),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
