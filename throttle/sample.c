@@ -66,7 +66,7 @@ static bool may_join_topics(const struct sf_delivery *delivery, const struct thr
     return !delivery->is_per_topic && host->per_topic == PER_TOPIC_OFF;
 }
 
-/* The same for the births, data and deaths of one Sparkplug node or device. */
+/* Whether the births, data and deaths of one Sparkplug node or device may share one key. */
 static bool may_join_births(const struct sf_delivery *delivery, const struct throttle_host *host) {
     return !delivery->is_per_topic && host->per_topic != PER_TOPIC_ON;
 }

@@ -18,7 +18,8 @@ enum { MAX_WORDS = 2 * SF_MAX_OPTION_FIELDS + 1, WORD_MISSING = 0 };
  * fields of unless:changed, and one word for all fields that only: does not name. */
 struct sample {
     uint64_t key;
-    /* throttle_ticket.fields; with `partial`, equal for messages with the same field names */
+    /* One bit for each compared field that the message has. With `partial`: equal for messages with the same field
+     * names. The ticket gets this value. */
     uint64_t fields;
     bool is_event; /* deliver the message at once, whatever was delivered before */
     uint64_t words[MAX_WORDS];

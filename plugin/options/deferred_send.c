@@ -265,7 +265,7 @@ static bool route_copy(struct deferred_sender *sender, struct pending *pending,
 }
 
 static void dispatch(struct deferred_sender *sender, const struct mosquitto_evt_acl_check *check) {
-    tracker_event(sender->tracker); /* the broker delivers a plugin's message between two events */
+    tracker_event(sender->tracker); /* no event comes before a plugin's message, so end the last delivery here */
     sender->tracker->route.topic = NULL;
     sender->now_ms = (uint64_t)clock_ms();
     end_probe(sender, PROBE_DENIED);

@@ -231,7 +231,8 @@ static bool is_outdated(const struct schedule *schedule, const struct throttle_t
     return !replaces_deferred && related != NULL && related->duty == PENDING_OWED && !related->message->retain;
 }
 
-/* Whether an owed copy already brings the retained message of this key to a mirror, so that no replay is needed. */
+/* Whether a copy that will be sent again if lost already has the retained message of this key, for a subscriber that
+ * retains it too, such as a bridge. Then no replay is needed. */
 static bool owes_retained(const struct schedule *schedule, uint64_t key) {
     const struct pending *pending = pending_newest(schedule, key);
     for (size_t i = 0; pending != NULL && i < MAX_OF_KEY; i++, pending = pending->older) {
