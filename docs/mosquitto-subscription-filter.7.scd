@@ -137,9 +137,9 @@ Delivery options say which of the matching messages arrive, and when. They come 
 *changed*, *changed:*_fields_
 	Only messages whose payload, or one of these fields, differs from what arrived last.
 *becomes*, *becomes:*_time_
-	One message when the expression becomes true, or has been true for this time. Then none until the alarm has ended:
-	what the device has said no longer satisfies the expression. A comparison keeps its last value if its field is missing, if an order or
-	arithmetic finds no number, or if *null* is compared with a number, true or false. Otherwise unknown counts as false.
+	One message when the expression becomes true, or has been true for this time. Then none until the expression is no
+	longer true. For this, an unknown comparison keeps its last result in three cases: its field is missing; *<*, *>*, BETWEEN or arithmetic
+	finds no number; or *null* is compared with a number, true or false. Any other unknown comparison counts as false.
 *silent:*_time_
 	The last message again, when none has followed in this time. Nothing else arrives.
 *get:*_fields_
@@ -154,7 +154,7 @@ Delivery options say which of the matching messages arrive, and when. They come 
 *only:*_fields_
 	With *every*, only changes of these fields wait. A message in which anything else differs, or that has no fields, arrives at once.
 *partial*
-	With *every*, a message replaces only a waiting one with the same set of fields. All that wait arrive, in order.
+	With *every*, a message replaces only a deferred one with the same set of fields. All deferred messages arrive, in order.
 *refresh:*_time_
 	With *changed*, an unchanged message arrives if the last one arrived at least this long ago.
 *unless:*_fields_, *unless:changed:*_fields_
@@ -168,10 +168,10 @@ in _/usr/share/doc/mosquitto-subscription-filter/docs/options.md_, and _guarante
 
 # LIMITS
 
-4096 bytes of expression, unless configured otherwise; 512 operators, clauses or tags; 200 levels of parentheses, NOT and
-signs; 256 literals in an IN; 64 characters between two % of a pattern with \_; 16 searches (LIKE, CONTAINS, LOWER, UPPER, LENGTH, *[\*]*, *[*_key_*:*_value_*]*, *=* between
-two names, *only:*, *partial*, *changed* without fields); 64 fields in a delivery option. A message with more than 256 User
-Properties matches no filter.
+4096 bytes of expression, unless configured otherwise; 512 operators, clauses or tags; 200 levels of parentheses, NOT, BIT and
+signs; 256 literals in an IN; 64 characters between two % of a pattern with \_; 16 searches (LIKE, CONTAINS, LOWER, UPPER, LENGTH, *[\*]*,
+*[*_key_*:*_value_*]*, *=* between two names, *only:*, *partial*, *changed* without fields); 64 fields in a delivery option. A message with
+more than 256 User Properties matches no filter.
 
 # ERRORS
 

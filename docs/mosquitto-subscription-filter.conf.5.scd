@@ -92,8 +92,8 @@ The configuration of our Debian package and Docker image sets *mqtt3* and *retai
 	its first 8000 bytes are free. Messages beyond the limit are held back, counted and logged. Default: 134217728.
 
 *plugin_opt_max_birth_bytes* _number_
-	The memory for the metric names of Sparkplug devices: 48 bytes plus the name for each metric. Beyond it, the least recently used birth
-	is dropped and logged. Default: 67108864.
+	The memory for the metric names of Sparkplug devices: 48 bytes plus the name for each metric. Beyond it, births that newer ones have
+	replaced are freed first. Then the least recently used birth is dropped and logged. Default: 67108864.
 
 *plugin_opt_per_topic* true | false | device
 	With *true*, *per:.id* keeps topics apart, like *per:$topic,.id*. Set this if an ACL hides topics from subscribers: otherwise a hidden

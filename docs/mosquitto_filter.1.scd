@@ -24,7 +24,7 @@ language is described in *mosquitto-subscription-filter*(7).
 _expression_ is what follows the question mark, with its dialect prefix if it has one. Put it in quotes for the shell: single quotes, or
 double quotes if it contains strings. If it begins with a dash, write *--* before it. A whole subscription such as *home/+/climate?.t>25* is
 recognized by a slash or wildcard (also *%23* or *%2B*) before its question mark, or a dot or dollar sign after it; *kv:* in front prevents that.
-So is one that is not valid as an expression, such as *hall?changed*.
+Text that is valid only as a subscription, such as *hall?changed*, is recognized too.
 
 *check*
 	Say whether the expression is valid. If it is not, print the error, and the expression with a caret under the mistake. If it is valid
@@ -113,10 +113,10 @@ The first seven should have the same values as in the broker's configuration.
 	For *grep*: topics have spaces. A payload is a JSON object, or the last word of its line.
 
 *--time*, *--no-time*
-	For *grep*: a count of seconds at the start of a line is a time; or lines have no time, so such a number is the topic.
+	For *grep*: read a number at the start of a line as a time in seconds since 1970, or as the topic.
 
 *--subscription*
-	The argument of *check*, *explain* or *match* is a whole subscription string, as *split* always takes it. Its topic filter
+	The argument of *check*, *explain*, *match* or *grep* is a whole subscription string, as *split* always takes it. Its topic filter
 	is checked too, also for what clients and brokers refuse before they look for an expression (a wildcard that is not a
 	whole level, control characters, more than 200 slashes), and offsets count from its start, as in the log of the broker.
 
@@ -187,7 +187,8 @@ JSON lines
 	Each line is a payload. An object with *topic* is a payload too, and has that topic, unless it also has *payload*, *payloadlen*, *payloadHex*
 	or the *properties* of MQTT.
 
-Given a whole subscription, *grep* also selects by its topic filter; *home/%23?sql:TRUE* selects by that alone. With *--subscription*, it ignores the topic filter.
+Given a whole subscription, *grep* also selects by its topic filter; *home/%23?sql:TRUE* selects by that alone. With *--subscription*, it checks the
+topic filter, but does not select by it.
 
 With *get:*, the lines have the value as their payload. Its control characters, except the tab, are written as in JSON, so a message stays one line.
 
@@ -208,8 +209,8 @@ or without brackets and parts of a second:
 Blanks, a tab or punctuation such as *;* can follow. Where a date is missing or has two readings, the one nearest to the line before counts, and a
 time of day that goes back by more than two hours is the next day's.
 
-A count such as 1901234567 before a payload can also be a serial number. It is read as the topic if it lies in the future or follows lines
-without a time. A note says how it was read, and *--time* or *--no-time* chooses.
+A count such as 1901234567 before a payload can also be a serial number. It is read as the topic if that time is in the future, or if
+earlier lines have no time. A note says how it was read, and *--time* or *--no-time* chooses.
 
 Delivery options go by these times, so a day passes in a moment. A message at the very end of a timer counts as before it. At the end, what still
 waits for *every:* is printed.
@@ -219,8 +220,8 @@ within a minute of this machine's clock.
 
 ## Other logs
 
-Unpack compressed logs first, as with *zcat*. If lines seem to have other text before their message, a note says what was taken as topic and payload. Remove that text first, here for Tasmota's
-console and Zigbee2MQTT's log:
+Unpack compressed logs first, as with *zcat*. If lines seem to have other text before their message, a note says what was taken as topic and payload.
+Remove that text first, here for Tasmota's console and Zigbee2MQTT's log:
 
 ```
 $ sed -n 's/ (retained)$//; s/ MQT: \\([^ ]*\\) =/ \\1/p' tasmota.log | mosquitto_filter grep changed
