@@ -121,7 +121,8 @@ static struct doubt doubt_key(struct sf_text key) {
         return (struct doubt){", because only sql: has functions", sf_foreign_advice(function)};
     }
     if (begins_with(key, "select ")) {
-        return (struct doubt){"; write only the condition after WHERE, as in sql:.temp > 25"};
+        return (struct doubt){"; get: selects fields, and sql: takes the condition after WHERE, as "
+                              "in get:.temp&sql:.hum > 60"};
     }
     if (sf_text_has(key, ' ')) {
         return (struct doubt){", with its blanks; a field of the payload begins with a dot, & "

@@ -267,6 +267,8 @@ static void note_field(struct search *search, enum sf_dialect dialect, const str
                 is_property ? "the message has no User Property %.*s; its payload has %.*s"
                             : "the payload has no %.*s; it has %.*s",
                 (int)shown.bytes, shown.data, (int)meant.bytes, meant.data);
+    } else if (!is_property && sf_text_is_word(search->written, ".topic")) {
+        sf_note(notes, "the payload has no .topic; the topic of the message itself is $topic");
     } else if (!is_property && !search->is_for_option &&
                sf_text_is_word(after_last(search->written, '.'), "length")) {
         memcpy(written + search->written.bytes - strlen("length"), "*", sizeof "*");

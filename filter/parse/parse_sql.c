@@ -67,7 +67,7 @@ static const char *foreign_advice(const struct parser *parser) {
 static const char *hint(const struct parser *parser) {
     if (is_query(parser->lexer.text)) {
         return "; write only the condition after WHERE, with .temp for temp or payload.temp, "
-               "as in .temp > 25 AND .room = 'hall'";
+               "as in .temp > 25 AND .room = 'hall'; get:.temp& before sql: selects a field";
     }
     if (is_next(parser, SF_TOKEN_NULL)) {
         return "; IS NULL and IS NOT NULL ask whether a value is missing";

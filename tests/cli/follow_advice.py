@@ -89,12 +89,11 @@ EXAMPLES: list[tuple[str, str, str, list[str], list[str]]] = [
     *((text, 'as in (.*?)(?:; write|$)', '{}', *OR_SAMPLES) for text in (
         '.a=x or .b>5', '.a=x||.b>5', '.a IN (1)', 'exists(.a)', 'select(.b > 5 and .a == "x")', '.b>5 and .c like 1', '.a and .b=1')),
     *((text, 'as in (.*)', '{}', *WARM) for text in (TEMPLATE, '{"temp":25}=1', '.temp | float > 25')),
-    ('SELECT payload.temp FROM "t" WHERE payload.temp > 25', 'as in (.*)', '{}', *WARM),
     ('kv:$[?(@.price < 10)]', r'(\S+) for a field', '{}', ['{"price":5}'], ['{"price":10}']),
     ('kv:$.items[?(@.price<10)]', r'(\S+) for any', '{}', ['{"items":[{"price":20},{"price":5}]}'], ['{"items":[{"price":10}]}']),
     ('$body.temp>25', 'as in (.*)', '{}>25', *WARM),
     ('sql:$temp > 25', 'as in (.*)', 'sql:{} > 25', *WARM),
-    ("sql:SELECT * FROM 't' WHERE temp > 25", 'as in (.*)', 'sql:{}', ['{"temp":26,"room":"hall"}'], ['{"temp":26,"room":"a"}']),
+    ("sql:SELECT * FROM 't' WHERE temp > 25", 'as in (.*?);', 'sql:{}', ['{"temp":26,"room":"hall"}'], ['{"temp":26,"room":"a"}']),
     ('20<.t<25', 'as in (.*?),', '{}', ['{"t":22}'], ['{"t":20}', '{"t":25}']),
     ('ON', 'as in (.*?),', '{}', ['{"state":"ON"}'], ['{"state":"OFF"}']),
     ('ON', r', (\S+) for a whole', '{}', ['ON'], ['NONE']),
@@ -313,6 +312,25 @@ def test_parts_of_options() -> None:
     for mistake, pattern, form, payloads, expected in cases:
         advice = form.format(find(pattern, run('check', mistake)))
         assert grep(advice, [json.dumps(payload) for payload in payloads], step_s=10)[0] == expected, f'{mistake}: {advice}'
+
+
+def test_a_query_that_selects_a_field() -> None:
+    query, payloads = 'SELECT payload.temp FROM "h/a" WHERE payload.hum > 60', ['{"temp":1,"hum":61}', '{"temp":2,"hum":60}']
+    assert grep(find('as in (.*)', run('check', query)), payloads)[1] == ['1']
+    assert grep(find(r'(\S+) before sql: selects a field$', run('check', 'sql:' + query)) + 'sql:.hum > 60', payloads)[1] == ['1']
+
+
+def test_the_topic_as_a_field() -> None:
+    name = find('itself is (.*)', run('grep', '.topic=a&.t>1', text='a {"t":2}\n'))
+    assert grep(f'{name}=a&.t>1', ['{"t":2}'] * 2, ['a', 'b'])[0] == [0]
+
+
+def test_quotes_that_a_shell_removes() -> None:
+    def typed(quote: str) -> Result:
+        command = f"\"$0\" match 'sql:.state = {quote}ON{quote}' --payload '{{\"state\":\"ON\"}}'"
+        return subprocess.run(['sh', '-c', command, TOOL], capture_output=True, encoding='utf-8', check=False)
+
+    assert typed(find("write each ' as (.*)", typed("'"))).returncode == 0
 
 
 def test_a_plain_number() -> None:
