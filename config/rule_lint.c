@@ -216,7 +216,7 @@ static void note_part(struct notes *notes, const char *part, const struct sf_fil
     sf_filter_write_notes(filter, json_string_value(source), json_string_length(source), false, pass_on, notes);
     note_client(notes, filter);
     if (needs_username(filter)) {
-        entry_note(notes->list, "clients without a user name can %s nothing there; give them a login if they should",
+        entry_note(notes->list, "clients without a user name can %s nothing there; if they need to, give them a login",
                    is_write ? "publish" : "read");
     } else if (is_write && needs_properties(notes->empty, filter)) {
         entry_note(notes->list, "MQTT 3 clients can publish nothing there: their messages have no User Properties");
@@ -361,7 +361,8 @@ bool rule_lint_publisher(struct rules *rules, bool is_on, char error[RULES_ERROR
             note_publisher_is_off(rule);
         } else if (written != NULL) {
             snprintf(error, RULES_ERROR_BYTES,
-                     "rule \"%s\": \"write\" reads %s, which a message gets only afterwards (plugin_opt_publisher); "
+                     "rule \"%s\": \"write\" reads %s, which a message gets only afterwards, once the rules have "
+                     "allowed it (plugin_opt_publisher); "
                      "use $clientid and $username",
                      rule->name, written);
             return false;

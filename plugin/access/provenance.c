@@ -22,7 +22,7 @@ static void log_first(const struct mosquitto *client, const char *topic) {
         log_warning("client %s: a message on '%s' was refused, because it has the User Property " PROPERTY_PUBLISHER
                     ", " PROPERTY_PUBLISHER_USER " or " PROPERTY_RECEIVED
                     ". Only this broker sets them (plugin_opt_publisher). If the client is a bridge to "
-                    "another broker with this option, make both nodes of a cluster. This is logged once.",
+                    "another broker with this option, join the two in a cluster. This is logged once.",
                     log_text(shown_id, mosquitto_client_id(client)), log_text(shown_topic, topic));
     }
 }

@@ -147,7 +147,7 @@ static void log_suspect(const struct idle_entries *idle, const struct idle_suspe
     }
     log_text(own, entry.topic);
     log_bytes(mount, suspect->topic, suspect->mount_bytes);
-    log_notice("%s \"%s\" on %s: it seems to match no message, and does not apply to those on '%s'. If a listener has "
+    log_notice("%s \"%s\" on %s: it seems to match no message, and does not cover the topic '%s'. If a listener has "
                "the mount_point %s, write \"topic\": \"%s%s\". This is logged once.",
                entry.kind, entry.name, own, log_text(seen, suspect->topic), mount, mount, own);
 }

@@ -155,7 +155,7 @@ static const char *plural(size_t n) {
 void reload_log_in_force(const struct reload *file) {
     struct in_force in_force = reload_count(file);
     if (file->settings->config_file == NULL) {
-        log_notice("in force: no rules, because there is no config_file. To have one, set plugin_opt_config_file "
+        log_notice("in force: no rules, because there is no config_file. For rules, set plugin_opt_config_file "
                    "directly below the line that loads this plugin, and restart.");
         return;
     }

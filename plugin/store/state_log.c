@@ -17,7 +17,7 @@ void state_log_failure(const char *path, int error) {
                   path);
     } else {
         log_error("the state file '%s' cannot be written: %s. Make room, or give the broker's user access to its "
-                  "folder; filters are refused until then.",
+                  "folder; new filters are refused until then.",
                   path, strerror(error));
     }
 }

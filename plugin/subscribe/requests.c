@@ -108,7 +108,9 @@ static bool has_room(const struct requests *requests, const struct mosquitto *cl
     bool is_full = session != NULL && session->held_bytes >= session_max_bytes(session) &&
                    (kind != OWN_FILTER || session_has_long_id(session));
     if (is_full && store_find_held(requests->store, session, topic) == NULL) {
-        return refuse(error, "the client's subscriptions take %zu MB, and its identifier of %zu bytes counts in each",
+        return refuse(error,
+                      "the client's subscriptions take %zu MB, and its identifier of %zu bytes counts in each; use a "
+                      "shorter one, or fewer subscriptions",
                       session_max_bytes(session) >> 20, session_id_bytes(session));
     }
     uint32_t user = user_of(mosquitto_client_username(client));
