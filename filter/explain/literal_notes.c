@@ -214,13 +214,22 @@ static struct sf_text unquote(struct choice *choice, struct sf_text value) {
     return inner;
 }
 
-/* Take the text up to the next | or OR from *rest. */
+/* Whether `rest` of `all` begins with a comma between two words, as in kitchen,bath. 1,5 and "Doe, Jo" are values. */
+static bool is_list_comma(struct sf_text all, struct sf_text rest) {
+    return rest.data[0] == ',' && rest.bytes > 1 && rest.data > all.data &&
+           sf_is_letter(rest.data[-1]) && sf_is_letter(rest.data[1]);
+}
+
+/* Take the text up to the next |, OR or such a comma from *rest. */
 static struct sf_text take_alternative(struct choice *choice, struct sf_text *rest) {
     const struct sf_text all = *rest;
     for (; rest->bytes > 0; rest->data++, rest->bytes--) {
         const size_t bytes = sf_text_starts_with(*rest, " OR ") ? strlen(" OR ") : 1;
-        if (bytes > 1 || (rest->data[0] == '|' && sf_text_has(choice->written, '|'))) {
-            blame(choice, "| and OR are part of the value");
+        const bool is_comma = is_list_comma(all, *rest);
+        if (bytes > 1 ||
+            ((is_comma || rest->data[0] == '|') && sf_text_has(choice->written, rest->data[0]))) {
+            blame(choice,
+                  is_comma ? "a comma is part of the value" : "| and OR are part of the value");
             *rest = (struct sf_text){rest->data + bytes, rest->bytes - bytes};
             return (struct sf_text){all.data, all.bytes - rest->bytes - bytes};
         }

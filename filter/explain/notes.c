@@ -309,12 +309,12 @@ void sf_filter_write_notes(const struct sf_filter *filter, const char *text, siz
     sf_arena_init(&noter.arena, first, sizeof first, SIZE_MAX);
     struct sf_node *root = sf_filter_parse(filter, &noter.arena);
     note_unseen(&noter);
-    if (all) {
-        sf_filter_write_tips(filter, write, user);
-    }
     noter.has_odd_key = sf_notes_on_names(filter, noter.is_rule, &noter.notes);
     if (root != NULL) {
         note_tree(&noter, root);
+    }
+    if (all && !noter.has_name_note) { /* a tip would call the same name a field of the payload */
+        sf_filter_write_tips(filter, write, user);
     }
     sf_arena_deinit(&noter.arena);
 }

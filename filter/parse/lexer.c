@@ -496,7 +496,7 @@ static bool refuse_character(struct sf_lexer *lexer, const struct sf_token *toke
         char c;
         const char *text;
     } hints[] = {
-        {'&', "; write AND between conditions; a bit is tested as in BIT(.a, 2) = 1"},
+        {'&', "; write AND between conditions"},
         {'|', "; write OR between conditions"},
         {'[', "; the list of IN stands in parentheses"},
         {'!', "; write NOT or <>"},
@@ -517,6 +517,10 @@ static bool refuse_character(struct sf_lexer *lexer, const struct sf_token *toke
     } else if (c == '%' && char_at(lexer, token->start + 1) == '2' &&
                sf_to_lower(char_at(lexer, token->start + 2)) == 'b') {
         hint = "; there are no escapes here: write +";
+    } else if (c == '&' &&
+               sf_is_digit(
+                   char_at(lexer, token->start + 1 + (char_at(lexer, token->start + 1) == ' ')))) {
+        hint = "; a mask becomes the number of its bit: .a & 4 is tested as in BIT(.a, 2) = 1";
     }
     struct sf_quoted quoted;
     sf_parse_refuse(lexer->parse, SF_E_SYNTAX, token->start, 1, "unexpected character %s%s",

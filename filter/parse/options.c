@@ -143,7 +143,7 @@ static bool read_time(const struct reader *reader, struct sf_text value, uint32_
     const struct sf_text unit = {value.data + at, value.bytes - at};
     if (at > 0 && is_part_of_a_second(unit, number)) {
         return refuse(reader, SF_E_NUMBER, value,
-                      "times are whole seconds or more; the shortest is 1s");
+                      "the units are s, m, h and d; the shortest is 1s");
     }
     if (sf_text_has(unit, ':') || sf_text_has(unit, ',') || sf_text_has(unit, ';')) {
         return refuse(reader, SF_E_NUMBER, value,

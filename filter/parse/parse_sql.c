@@ -58,7 +58,12 @@ static bool is_query(struct sf_text expression) {
 /* What to write for a word of another language: the unexpected token, as in `a REGEXP 'x'` and `startsWith(a, 'x')`, or
  * the name before it, as in `IS_DEFINED(a)` and `EXISTS a`. NULL: there is no such word. */
 static const char *foreign_advice(const struct parser *parser) {
-    const char *advice = sf_foreign_advice(parser->previous);
+    struct sf_text name = parser->previous;
+    while (is_next(parser, SF_TOKEN_OPEN) &&
+           sf_text_has(name, '.')) { /* a method: .a.startsWith( */
+        name = (struct sf_text){name.data + 1, name.bytes - 1};
+    }
+    const char *advice = sf_foreign_advice(name);
     bool takes_argument = is_next(parser, SF_TOKEN_OPEN) || is_next(parser, SF_TOKEN_FIELD);
     return advice != NULL && takes_argument ? advice : sf_foreign_advice(token_text(parser));
 }

@@ -57,7 +57,7 @@ static void test_probable_mistakes(void) {
         {"t?payload.temp>25", "in a JSON payload is .temp"},
         {"t?sql:location = \"roomA\"", "a text is written 'roomA'"},
         {"t?room='a'", "key=value needs none; write room=a"},
-        {"t?SELECT a=1", "sql: in front makes it SQL"},
+        {"t?SELECT a=1", "sql: takes the condition after WHERE"},
         {"t ?.a=1", "write t?.a=1"},
         {" $share/w/t?.a=2", "write $share/w/t?.a=2"},
         {"$share/w/ t?.a=3", "write $share/w/t?.a=3"},

@@ -34,6 +34,7 @@ Case = tuple[str, list[Any], list[Any]]
 KEY_VALUE: list[Case] = [
     ('.s=ON|OFF', ['ON', 'OFF'], ['idle']),
     ('.s!=ON||OFF', ['idle'], ['ON', 'OFF']),
+    ('.s=kitchen,bath', ['kitchen', 'bath'], ['hall']),
     ('.s=ON OR OFF OR x', ['ON', 'OFF', 'x'], ['idle']),
     (".s='ON'|'OFF'", ['ON', 'OFF'], ["'ON'"]),
     ('.s="ON|OFF"', ['ON', 'OFF'], ['idle']),
@@ -109,6 +110,10 @@ EXAMPLES: list[tuple[str, str, str, list[str], list[str]]] = [
     ("sql:'yard' IN .zones", 'as in (.*)', 'sql:{}', ['{"zones":["a","yard"]}'], ['{"zones":["backyard"]}']),
     ("sql:'error' in .msg", 'searched like (.*?),', 'sql:{}', ['{"msg":"an error here"}'], ['{"msg":"fine"}']),
     ("sql:SELECT * FROM 't' WHERE payload.temp > 25", r'with (\S+) for temp or payload.temp', 'sql:{} > 25', *WARM),
+    ("sql:.a.startsWith('x')", 'as in (.*)', 'sql:{}', ['{"a":"xy"}'], ['{"a":"yx"}']),
+    ('sql:.a & 4 = 4', r'^(?:(?!write AND).)*as in (.*)', 'sql:{}', ['{"a":5}'], ['{"a":3}']),
+    ('sql:payload.a > 1 AND payload.room = "hall"', r'\A(?!(?s:.*)is \.hall)(?s:.*)a text is written (\S+)', 'sql:.room = {}',
+     ['{"room":"hall"}'], ['{"room":"a"}']),
     ("sql:ARRAY_CONTAINS(.a, 'x')", 'write (.*)', 'sql:{}', ['{"a":["y","x"]}'], ['{"a":["xy"]}']),
     ('sql:array_length(.a) > 0', 'write (.*)', 'sql:{}', ['{"a":[0]}'], ['{"a":[]}']),
     ("sql:.msg ILIKE '%error%'", 'write (.*)', 'sql:{}', ['{"msg":"An ERROR"}'], ['{"msg":"fine"}']),
