@@ -112,16 +112,22 @@ static unsigned write_meant(const char *topic, char *meant) {
 
 static void note_habits(const struct notes *notes) {
     static const char *const reasons[] = {
-        "only an acl_file replaces %u and %c, here they are plain text",
-        "${...} is plain text in a topic",
+        "only an acl_file replaces %u and %c, here they are plain text; to give each user its own topics, use an "
+        "acl_file",
+        "${...} is plain text in a topic; to give each user its own topics, use an acl_file",
         "* and > are plain text in a topic, whose wildcards are + and #",
         "a slash at either end makes an empty level, which is right only if your publishers write it too",
     };
     char *meant = malloc(strlen(notes->topic) + 2);
     unsigned habits = meant == NULL ? 0 : write_meant(notes->topic, meant);
     for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++) {
-        if ((habits & 1U << i) != 0) {
+        if ((habits & 1U << i) == 0) {
+            continue;
+        }
+        if ((habits & (HAS_ACL_NAME | HAS_VARIABLE)) == 0) {
             note_topic(notes, reasons[i], meant);
+        } else { /* a + in place of the name would apply to the topics of all users */
+            entry_note(notes->list, "%s", reasons[i]);
         }
     }
     free(meant);

@@ -497,7 +497,7 @@ static bool refuse_character(struct sf_lexer *lexer, const struct sf_token *toke
         const char *text;
     } hints[] = {
         {'&', "; write AND between conditions"},
-        {'|', "; write OR between conditions"},
+        {'|', "; texts cannot be joined in a filter; between two conditions, write OR"},
         {'[', "; the list of IN stands in parentheses"},
         {'!', "; write NOT or <>"},
         {'`', "; names are quoted with \""},

@@ -89,6 +89,9 @@ static void refuse_no_operator(struct sf_parse *parse, struct sf_text text, size
 /* What was probably meant by a clause with another operator at `second`. */
 static const char *likely_meaning(struct sf_text body, const struct clause *clause, size_t second) {
     size_t value = clause->operator_start + clause->operator_bytes;
+    if (hint((struct sf_text){body.data + clause->start, clause->bytes})[0] != '\0') {
+        return ""; /* a second piece of advice would contradict it */
+    }
     if (second == value && clause->relation == SF_EQUAL && body.data[second] != '=') {
         return body.data[second] == '<' ? " <=, or" : " >=, or";
     }
@@ -96,8 +99,7 @@ static const char *likely_meaning(struct sf_text body, const struct clause *clau
         return clause->relation == SF_EQUAL ? " =, with no quotes around the value, or"
                                             : " !=, with no quotes around the value, or";
     }
-    const struct sf_text text = {body.data + clause->start, clause->bytes};
-    if (second == value || hint(text)[0] != '\0') {
+    if (second == value) {
         return "";
     }
     return " & between two conditions, each with its field first, as in .t>20&.t<25, or";

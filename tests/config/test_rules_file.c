@@ -118,7 +118,20 @@ static const char *notes_of(const struct rules *rules) {
     return notes;
 }
 
-/* Each note about a topic says what to write. With that, the rule is for the topic that was meant, and the note is gone. */
+/* No rule can give each user its own topics. With + in place of the name, each would get those of all. */
+static void test_no_topic_is_advised_for_a_name(void) {
+    static const char *const topics[] = {"'s/%u/#'", "'%c/up/dev-%u'", "'sensors/${username}'",
+                                         "'/s/${clientid}/*/'"};
+    for (size_t i = 0; i < N_ROWS(topics); i++) {
+        struct rules *rules = rule_for(topics[i]);
+        const char *notes = notes_of(rules);
+        CHECK(strstr(notes, "use an acl_file") != NULL && strstr(notes, "; write") == NULL, "%s",
+              notes);
+        rules_free(rules);
+    }
+}
+
+/* Each other note about a topic says what to write. With that, the rule is for the topic that was meant, and the note is gone. */
 static void test_advice_for_topics(void) {
     static const struct {
         const char *topic, *message;
@@ -126,8 +139,6 @@ static void test_advice_for_topics(void) {
         {"' sensors/#'", "sensors/1"},
         {"'sen\\u200bsors/#'", "sensors/1"},
         {"' a\\\\b/#'", "a\\b/1"},
-        {"'s/%u/#'", "s/acme/1"},
-        {"'%c/up/dev-%u'", "c1/up/dev-acme"},
         {"'t?x=1'", "t"},
         {"'my home/%2B/up?.temp>20'", "my home/1/up"},
         {"'t/%23'", "t/1/2"},
@@ -137,10 +148,9 @@ static void test_advice_for_topics(void) {
         {"'sensors/temp*'", "sensors/temp1"},
         {"'sensors/>'", "sensors/1/temp"},
         {"'sensors.*.up.>'", "sensors/1/up/temp"},
-        {"'sensors/${username}'", "sensors/acme"},
         {"'sensors/'", "sensors/1"},
         {"'/sensors/#'", "sensors/1"},
-        {"'/s/${clientid}/*/'", "s/c1/up/1"},
+        {"'/s/x/*/'", "s/x/up/1"},
         {"'/'", "t"},
     };
     static const char write[] = "; write \"topic\": ";
@@ -266,9 +276,13 @@ static void test_rules_and_the_setting_publisher(void) {
 
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
-        TEST(test_bad_rules),           TEST(test_topics_are_read_as_they_look),
-        TEST(test_advice_for_topics),   TEST(test_notes),
-        TEST(test_notes_about_formats), TEST(test_rules_and_the_setting_publisher),
+        TEST(test_bad_rules),
+        TEST(test_topics_are_read_as_they_look),
+        TEST(test_no_topic_is_advised_for_a_name),
+        TEST(test_advice_for_topics),
+        TEST(test_notes),
+        TEST(test_notes_about_formats),
+        TEST(test_rules_and_the_setting_publisher),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -595,6 +595,7 @@ static void test_errors_say_what_is_wrong(void) {
         {"a b", {"\"a b\"", "operator"}},
         {"a! =1", {"written !=", "%21"}},
         {"a===1", {"second operator; write =, with no quotes around the value, or %3D if"}},
+        {"a===1||b>5", {"OR .b > 5; write %3D if"}},
         {"a=>1", {"second operator; write >=, or %3E if"}},
         {"a=<1", {"second operator; write <=, or %3C if"}},
         {"a>==1", {"second operator; write %3D if"}},
