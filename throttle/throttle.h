@@ -135,16 +135,8 @@ SF_MUST_CHECK enum throttle_answer throttle_take(struct throttle *throttle,
                                                  struct throttle_message *message,
                                                  enum sf_truth truth, uint64_t now_ms);
 
-/* A faster throttle_take that needs no lookup of the throttle. It handles the most common case: `subscriber` has a
- * deferred message to replace, and `message` was already deferred for another subscriber with the same filter.
- * Returns the place of the deferred message. The host must free that, and store a copy of `message` there. No due time
- * changes. NULL: nothing has changed; call throttle_take. */
-SF_MUST_CHECK void **throttle_replace(struct throttle_host *host,
-                                      const struct throttle_message *message,
-                                      const void *subscriber);
-
-/* Set the pointer that identifies the subscriber in throttle_replace. Call this before the first message. If the
- * subscriber later starts or stops mirroring (is_mirrored), call throttle_forget. */
+/* Set the pointer that identifies the subscriber in throttle_replace (peers.h). Call this before the first message.
+ * If the subscriber later starts or stops mirroring (is_mirrored), call throttle_forget. */
 void throttle_set_subscriber(struct throttle *throttle, const void *subscriber);
 
 /* When the next message is due. THROTTLE_NEVER: none is deferred. */

@@ -12,6 +12,7 @@
 #include "config/settings.h"
 #include "plugin/options/calendar.h"
 #include "plugin/options/pending.h"
+#include "throttle/peers.h"
 #include "throttle/sample.h"
 
 #include <stdbool.h>

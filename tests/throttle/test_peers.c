@@ -6,6 +6,7 @@
 #include "filter/base/hash.h"
 #include "filter/parse/options.h"
 #include "tests/support/runner.h"
+#include "throttle/peers.h"
 #include "throttle/sample.h"
 
 #include <inttypes.h>
