@@ -12,9 +12,10 @@ enum { NUMBER_BYTES = 40 };
 
 /* ---- strings ---- */
 
-/* Whether it is ASCII and needs no escape. */
+/* Whether it is ASCII and needs no escape. Bytes outside ASCII have a negative code. */
 static bool is_plain(char c) {
-    return sf_is_ascii(c) && c >= ' ' && c != '"' && c != '\\';
+    const signed char code = (signed char)c;
+    return (code > '"' && code != '\\') || code == ' ' || code == '!';
 }
 
 static void add_escape(struct json_writer *out, char c) {
@@ -42,7 +43,8 @@ static size_t add_special(struct json_writer *out, const char *text, size_t left
     return bytes;
 }
 
-static void add_quoted(struct json_writer *out, struct sf_text text, bool is_name) {
+__attribute__((always_inline)) static inline void add_quoted(struct json_writer *out, struct sf_text text,
+                                                             bool is_name) {
     writer_add(out, "\"");
     for (size_t at = 0; at < text.bytes && !out->fault.is_set;) {
         const size_t start = at;
@@ -67,7 +69,7 @@ void writer_add_name(struct json_writer *out, struct sf_text name) {
 
 void writer_add_key(struct json_writer *out, struct sf_text name) {
     writer_next(out, "");
-    writer_add_name(out, name);
+    add_quoted(out, name, true);
     writer_add(out, ":");
 }
 
@@ -95,13 +97,16 @@ void writer_add_base64(struct json_writer *out, struct sf_text bytes) {
 static inline void add_decimal(struct json_writer *out, uint64_t digits, int decimals) {
     char text[NUMBER_BYTES];
     size_t start = sizeof text;
+    for (int i = 0; i < decimals; i++, digits /= 10) {
+        text[--start] = (char)('0' + digits % 10);
+    }
+    if (decimals > 0) {
+        text[--start] = '.';
+    }
     do {
         text[--start] = (char)('0' + digits % 10);
         digits /= 10;
-        if (--decimals == 0) {
-            text[--start] = '.';
-        }
-    } while (digits > 0 || decimals >= 0);
+    } while (digits > 0);
     writer_add_bytes(out, text + start, sizeof text - start);
 }
 
@@ -128,7 +133,7 @@ static bool add_short_real(struct json_writer *out, double number, bool is_float
     }
     double scale = 1;
     for (int decimals = 0; decimals <= DBL_DIG && number * scale < 1e15; decimals++) {
-        const int64_t digits = ((int64_t)(2 * number * scale) + 1) / 2; /* rounded */
+        const int64_t digits = ((int64_t)(2 * number * scale) + 1) >> 1; /* rounded */
         if (is_same_real((double)digits / scale, number, is_float)) {
             add_decimal(out, (uint64_t)digits, decimals);
             return true;
