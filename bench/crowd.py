@@ -34,7 +34,8 @@ class Shape:
     plugin: str | None = "plugin"  # the argument that has its path; None: the suffix is part of the topic
     has_churn: bool = False  # a subscriber is replaced before each burst
     is_scattered: bool = False  # clients connect in random order before they subscribe, so the broker's list jumps through memory
-    limit: float = 1.25  # of its cost, divided by that of the cheapest filter
+    base: str = "short text"  # the row that it is compared with
+    limit: float = 1.25  # of that ratio
 
     def subscription(self, k: int, topic: str = "t") -> str:
         return topic + self.suffix(k)
@@ -66,7 +67,8 @@ FILTERS = {
     "list of 20": Shape(watch_list, lambda k: f"S{20 * k + k % 19}"),
     "two tags": Shape("?tag:d{}||all".format, "d{}".format, "TAGS"),
     "second clause": Shape("?.state=ON&.device=d{}".format, "d{}".format),
-    # The broker searches all subscribers to remove or add one (docs/broker.md, F76), also for the end marker.
+    # The broker searches all subscribers to remove or add one (docs/broker.md, F76), also for the end marker. That alone
+    # gives 1.3: see the row "churn, empty", in which the empty plugin makes the same calls.
     "churn": replace(CHEAPEST, has_churn=True, limit=1.5),
 }
 
@@ -83,7 +85,9 @@ class Crowd:
     def __init__(self, stack: ExitStack, arguments: argparse.Namespace, shape: Shape, n: int, persistent: bool = False) -> None:
         self.shape, self.n_replaced = shape, 0
         step = max(1, n // N_READERS)
-        settings = [f"plugin_opt_one_in {n}", f"plugin_opt_step {step}"] * (shape.plugin == "floor") + ["persistence true"] * persistent
+        settings = ["persistence true"] * persistent
+        if shape.plugin == "floor":
+            settings += [f"plugin_opt_one_in {n + shape.has_churn}", f"plugin_opt_step {step}", *["plugin_opt_marker t"] * shape.has_churn]
         self.broker = Mosquitto(stack, [arguments.mosquitto], shape.plugin and getattr(arguments, shape.plugin), settings=settings)
         self.readers: dict[int, Client] = {}
         listeners: list[Client] = []
@@ -118,9 +122,10 @@ class Crowd:
                 self.replace_reader(keys[i + self.n_replaced * BURST // len(keys) % BURST])
             self.broker.publish(self.messages[i:i + BURST])
         cost = (self.broker.cpu_us() - start) / len(keys)
+        is_aimed = not (self.shape.has_churn and self.shape.plugin == "floor")  # the empty plugin picks by place, and churn moves the places
         for k, reader in self.readers.items():
             reader.sync()
-            assert reader.received == 1, f"{self.shape.subscription(k)} has got {reader.received} messages"
+            assert reader.received == 1 or not is_aimed, f"{self.shape.subscription(k)} has got {reader.received} messages"
             reader.received = 0
         return cost
 
@@ -133,16 +138,16 @@ def take_turns(crowds: Sequence[Crowd], rounds: int) -> list[tuple[float, ...]]:
 def filters(arguments: argparse.Namespace) -> None:
     # Two crowds are made at a time. The scattered ones are far apart, because each needs 10,000 files meanwhile.
     shapes = {"scattered, empty": replace(EMPTY, is_scattered=True), "key in the topic": TOPIC, "empty plugin": EMPTY, **FILTERS,
-              "scattered": replace(CHEAPEST, is_scattered=True)}
+              "churn, empty": replace(EMPTY, has_churn=True, base="empty plugin"), "scattered": replace(CHEAPEST, is_scattered=True)}
     with ExitStack() as stack, ThreadPoolExecutor(2) as pool:
         crowds = list(pool.map(lambda shape: Crowd(stack, arguments, shape, 20 if arguments.smoke else 10000), shapes.values()))
         costs = dict(zip(shapes, take_turns(crowds, 1 if arguments.smoke else 15)))
-    print(f"{'10,000 subscribers':18}       µs  / short text (quartiles)")
+    print(f"{'10,000 subscribers':18}       µs  ratio (quartiles)")
     failed = []
     for name, own in costs.items():
-        ratios = sorted(cost / max(cheapest, 1e-9) for cost, cheapest in zip(own, costs["short text"]))
+        ratios = sorted(cost / max(base, 1e-9) for cost, base in zip(own, costs[shapes[name].base]))
         low, ratio, high = (ratios[len(ratios) * quarter // 4] for quarter in (1, 2, 3))
-        print(f"{name:18} {statistics.median(own):8.1f}  {ratio:5.2f} ({low:.2f} to {high:.2f})", flush=True)
+        print(f"{name:18} {statistics.median(own):8.1f}  {ratio:5.2f} ({low:.2f} to {high:.2f}) / {shapes[name].base}", flush=True)
         failed += [name] * (name in FILTERS and ratio > shapes[name].limit)
     if failed and not arguments.smoke:
         sys.exit("beyond the limit: " + ", ".join(failed))
