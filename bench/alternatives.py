@@ -5,6 +5,7 @@
 One publisher sends 1,000 messages a second, in bursts of ten. The systems of a task take turns, and the median round
 counts. Delivered copies are counted. The output is a table with tabs, which docs/performance.gp draws.
 ActiveMQ and the republisher are left out unless Debian's activemq and python3-paho-mqtt are installed.
+The exit status is 1 if the plugin is beyond its limit, as a multiple of the empty plugin.
 """
 import argparse
 import math
@@ -23,6 +24,7 @@ from rig import Connection, Mosquitto, System, compact, message, prepare, readin
 ACTIVEMQ = Path("/usr/share/activemq")
 PYTHON = "/usr/bin/python3"  # which has Debian's packages
 RATE, BURST, N_KEYS = 1000, 10, 100
+LIMITS = {"throttle_shared_1000": 1.4}  # bench/README.md says what this consists of
 
 
 class Stomp(Connection):
@@ -162,6 +164,7 @@ def main() -> None:
     if not (ACTIVEMQ.exists() and has_paho()):
         print("for all rows: apt install activemq python3-paho-mqtt", file=sys.stderr)
     print("# task", "system", "µs", "least", "most", "MB", "copies", sep="\t")
+    failed = []
     for name in arguments.names:
         with ExitStack() as stack:
             contenders = list(TASKS[name](stack, arguments))
@@ -172,6 +175,13 @@ def main() -> None:
                 costs = contender.costs
                 figures = statistics.median(costs), min(costs), max(costs), contender.system.memory_mb()
                 print(name, f"{contender.name:16}", *(f"{figure:.1f}" for figure in figures), contender.delivered, sep="\t", flush=True)
+            if name in LIMITS and not arguments.smoke:
+                plugin, empty = contenders[:2]
+                ratio = statistics.median(cost / least for cost, least in zip(plugin.costs, empty.costs))
+                print(f"{name}: {ratio:.2f} times the empty plugin, limit {LIMITS[name]}", file=sys.stderr)
+                failed += [name] * (ratio > LIMITS[name])
+    if failed:
+        sys.exit("beyond the limit: " + ", ".join(failed))
 
 
 if __name__ == "__main__":
