@@ -68,7 +68,7 @@ FILTERS = {
     "two tags": Shape("?tag:d{}||all".format, "d{}".format, "TAGS"),
     "second clause": Shape("?.state=ON&.device=d{}".format, "d{}".format),
     # The broker searches all subscribers to remove or add one (docs/broker.md, F76), also for the end marker. That alone
-    # gives 1.3: see the row "churn, empty", in which the empty plugin makes the same calls.
+    # gives 1.1 to 1.3: see the row "churn, empty", in which the empty plugin makes the same calls.
     "churn": replace(CHEAPEST, has_churn=True, limit=1.5),
 }
 
