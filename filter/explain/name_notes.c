@@ -80,6 +80,13 @@ static void note_property(const struct name *property, const struct sf_notes *no
                 (int)name.bytes, name.data, attribute + 1, attribute);
         return;
     }
+    if (sf_foreign_is_client(name)) {
+        sf_note(notes,
+                "%.*s is a User Property; filters know the publisher only with "
+                "plugin_opt_publisher (docs/rules.md)",
+                (int)name.bytes, name.data);
+        return;
+    }
     if (sf_text_has(name, '[') || sf_text_has(name, '|') || sf_text_has(name, '*')) {
         sf_note(
             notes,

@@ -116,6 +116,10 @@ static bool read_field(struct sf_parse *parse, struct sf_options_read *read, str
         return sf_option_refuse(parse, SF_E_EMPTY, sent,
                                 "a field is missing, such as .temperature");
     }
+    if (has_blank(sent) && sent.data[0] == '{') {
+        return sf_option_refuse(parse, SF_E_NAME, sent,
+                                "an option takes a list of fields, as in get:.temp,.hum");
+    }
     if (has_blank(sent)) {
         return sf_option_refuse(
             parse, SF_E_NAME, sent,

@@ -325,6 +325,14 @@ def test_a_query_that_selects_a_field() -> None:
     assert grep(find(r'(\S+) before sql: selects a field$', run('check', 'sql:' + query)) + 'sql:.hum > 60', payloads)[1] == ['1']
 
 
+def test_an_object_after_get() -> None:
+    assert grep(find('as in (.*)', run('check', 'get:{temp: .temp}')), ['{"temp":1,"hum":2,"a":3}'])[1] == ['{"temp":1,"hum":2}']
+
+
+def test_the_publisher_is_not_sought_in_the_payload() -> None:
+    assert find("(plugin_opt_\\w+)", run('check', "sql:clientid = 'c1'")) == 'plugin_opt_publisher'
+
+
 def test_the_topic_as_a_field() -> None:
     name = find('itself is (.*)', run('grep', '.topic=a&.t>1', text='a {"t":2}\n'))
     assert grep(f'{name}=a&.t>1', ['{"t":2}'] * 2, ['a', 'b'])[0] == [0]
