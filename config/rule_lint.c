@@ -112,8 +112,7 @@ static unsigned write_meant(const char *topic, char *meant) {
 
 static void note_habits(const struct notes *notes) {
     static const char *const reasons[] = {
-        "only an acl_file replaces %u and %c, here they are plain text; to give each user its own topics, use an "
-        "acl_file",
+        "only an acl_file replaces %u and %c, not this file; for topics of each user, use an acl_file",
         "${...} is plain text in a topic; to give each user its own topics, use an acl_file",
         "* and > are plain text in a topic, whose wildcards are + and #",
         "a slash at either end makes an empty level, which is right only if your publishers write it too",

@@ -84,7 +84,7 @@ struct section *store_regroup(struct store *store, const struct subscription *su
 void store_subscribe_plain(struct store *store, const struct wanted *wanted);
 
 /* Whether a member of a share group that needs no filter can stay in the group where the broker has restored it. */
-bool store_may_release(const struct store *store, const struct subscription *member);
+bool store_may_release(struct store *store, const struct subscription *member);
 
 /* Leave such a member to the broker, and only remember it. `member` may be freed. */
 void store_release(struct store *store, struct subscription *member);

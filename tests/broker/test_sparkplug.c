@@ -435,11 +435,11 @@ static void test_the_advice_on_every_loses_no_update(void) {
     start("{" FORMATS "}", "");
     report(BIRTH, NAMED("Temp"));
     reader_of("careless", ALL_DATA "every:1m");
-    snprintf(text, sizeof text, ALL_DATA "every:1m&%s", advised("Other clients can add "));
+    snprintf(text, sizeof text, "%severy:1m&%s", ALL_DATA, advised("Other clients can add "));
     struct client *lossy = reader_of("lossy", text);
     snprintf(text + strlen(text), 110, "&%s", advised("loses updates. Add "));
     struct client *partial = reader_of("partial", text);
-    snprintf(text, sizeof text, ALL_DATA "every:1m&%s", advised("a single metric, such as "));
+    snprintf(text, sizeof text, "%severy:1m&%s", ALL_DATA, advised("a single metric, such as "));
     struct client *single = reader_of("single", text);
     report(DATA, VALUE(1));
     report(DATA, VALUE(2));

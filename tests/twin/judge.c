@@ -352,7 +352,7 @@ static struct copies take_copies(int client, enum side side) {
 
 static void compare_client(int client) {
     struct copies copies[SIDES];
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         copies[side] = take_copies(client, side);
         qsort(copies[side].list, copies[side].n, sizeof *copies[side].list, compare_copies);
     }
@@ -364,7 +364,7 @@ static void compare_client(int client) {
 
 void settle(void) {
     /* One turn of the brokers' loops more: plugins do things at its beginning. */
-    for (int side = 0; side < SIDES && !run.failed; side++) {
+    for (enum side side = 0; side < SIDES && !run.failed; side++) {
         if (wire_settle(&run.admins[side]) != 0) {
             fail("admin", "the admin gets no answer %s the plugin",
                  side == PLAIN ? "without" : "with");
@@ -374,7 +374,7 @@ void settle(void) {
     for (int i = 0; i < CLIENTS && !run.failed; i++) {
         if (run.clients[i].online) {
             int codes[SIDES];
-            for (int side = 0; side < SIDES; side++) {
+            for (enum side side = 0; side < SIDES; side++) {
                 codes[side] = wire_settle(&run.clients[i].wires[side]);
             }
             same_code("PINGRESP", i, codes);

@@ -203,7 +203,7 @@ static void begin(void) {
     forget_run();
     new_message(5);     /* number 0: what has no payload */
     new_subscription(); /* number 0: what has no identifier */
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         for (int i = 0; i < CLIENTS; i++) {
             wire_init(&run.clients[i].wires[side]);
         }
@@ -228,7 +228,7 @@ static bool execute(void) {
     run.published += run.n_messages;
     end_visits();
     close_connections();
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         int status = broker_stop(run.brokers[side]);
         if (status != 0) {
             fail("end of the broker", "the broker %s the plugin ended with status %d",
@@ -315,7 +315,7 @@ static bool is_mix_wanted(const struct mix *mix) {
 
 static void run_mix(const struct mix *mix) {
     run.mix = *mix;
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         run.brokers[side] = broker_new("%s", "");
         broker_expect_failure(run.brokers[side]); /* execute looks at the status */
         if (has(TURNS)) {
@@ -351,7 +351,7 @@ static void run_mix(const struct mix *mix) {
         }
         print_history();
     }
-    for (int side = 0; side < SIDES && getenv("TWIN_LOG") == NULL; side++) {
+    for (enum side side = 0; side < SIDES && getenv("TWIN_LOG") == NULL; side++) {
         broker_forget_log(run.brokers[side]);
     }
     CHECK(good, "%s: %s", run.kind, run.error);

@@ -33,7 +33,7 @@ void do_kick(int unused) {
     int client = denied != 0 ? run.subscriptions[denied].client : (int)below(n_clients());
     struct pair *pair = &run.clients[client];
     bool with_will = often(50);
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         char name[TEXT_BYTES] = "";
         if (denied != 0) {
             write_name(side, &run.subscriptions[denied], name);
@@ -75,11 +75,11 @@ void do_kick_in_delivery(int client) {
     run.victim = victim;
     note("a plugin will kick c%d%s in the delivery, after %u; ", victim,
          with_will ? " with its will" : "", n);
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         command(side, "kick-at %u %s %d", n, name_of(victim), with_will);
     }
     do_publish(client);
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         command(side, "kick-at 0");
     }
     if (has_kicked(PLAIN) != has_kicked(FILTERING)) {
@@ -172,7 +172,7 @@ void do_change_role(int unused) {
          : rule.allows ? "is allowed for"
                        : "is denied for",
          rule.about.group, rule.about.group[0] == '\0' ? "" : ": ", rule.about.topic);
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         send_rule(side, &rule);
     }
     for (int i = rule.role; i < CLIENTS && !run.failed; i += ROLES_N) {
@@ -198,7 +198,7 @@ void do_publish_by_plugin(int client) {
              publish.qos, publish.retain, publish.topic, publish.payload);
     publish = (struct publish){
         .topic = "$CONTROL/test/v1", .payload = text, .qos = 1, .user = publish.user};
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         tell(side, &publish);
     }
 }
@@ -214,7 +214,7 @@ static void remove_by_plugin(unsigned chosen) {
     char name[TEXT_BYTES];
     write_name(FILTERING, subscription, name);
     note("a plugin removes c%d's subscription to %s (s%u)", subscription->client, name, chosen);
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         command(side, "remove %s %s", name_of(subscription->client), name);
     }
     subscription->gone = ++run.time;
@@ -230,7 +230,7 @@ static void add_again(unsigned chosen) {
     char name[TEXT_BYTES];
     write_name(FILTERING, subscription, name);
     note("a plugin adds c%d's subscription to %s again (s%u)", subscription->client, name, chosen);
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         command(side, "add %s %u %d %s", name_of(subscription->client), chosen, subscription->qos,
                 name);
     }
@@ -260,7 +260,7 @@ static void add_by_plugin(int client, unsigned again) {
     char name[TEXT_BYTES];
     write_name(FILTERING, subscription, name);
     note("a plugin subscribes c%d to %s as s%u, qos %d", client, name, id, subscription->qos);
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         command(side, "add %s %u %d %s", name_of(client), id, subscription->qos, name);
     }
     subscription->time = ++run.time;

@@ -104,7 +104,7 @@ static void connect_admins(void) {
     static const char *const topics[] = {"a/b", "a/+", "#", "$SYS/broker/log/#"};
     const struct mqtt_connect options = {
         .id = "admin", .username = "admin", .protocol = 5, .clean = true};
-    for (int side = 0; side < SIDES && !run.failed; side++) {
+    for (enum side side = 0; side < SIDES && !run.failed; side++) {
         int code = wire_connect(&run.admins[side], run.brokers[side], &options);
         for (size_t i = 0; i < N_ROWS(topics) && code == 0 && has(KICKS); i++) {
             const struct subscribe subscribe = {.topic = topics[i], .retain_handling = 2};
@@ -119,7 +119,7 @@ static void connect_admins(void) {
 void start_brokers(bool first) {
     run.has_plugin = run.plugin != NULL && !(first && has(LATE));
     run.filters_retained = run.has_plugin && (run.seed % 4 == 0 || has(FILTERS_RETAINED));
-    for (int side = 0; side < SIDES && !run.failed; side++) {
+    for (enum side side = 0; side < SIDES && !run.failed; side++) {
         if (first) {
             remove_files(run.brokers[side]);
             broker_forget_log(run.brokers[side]);
@@ -138,7 +138,7 @@ void start_brokers(bool first) {
 }
 
 void end_visits(void) {
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         if (run.visitors[side].broker != NULL) {
             visitor_leave(&run.visitors[side]);
         }
@@ -148,7 +148,7 @@ void end_visits(void) {
 /* ---- connections ----------------------------------------------------------------------------------------------- */
 
 void forget_connections(void) {
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         for (int i = 0; i < CLIENTS; i++) {
             wire_lose(&run.clients[i].wires[side]);
         }
@@ -157,7 +157,7 @@ void forget_connections(void) {
 }
 
 void close_connections(void) {
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         for (int i = 0; i < CLIENTS; i++) {
             wire_deinit(&run.clients[i].wires[side]);
         }

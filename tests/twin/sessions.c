@@ -52,7 +52,7 @@ static void leave(int client, bool with_will) {
 }
 
 void notice_kick(int client, bool with_will) {
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         struct wire *wire = &run.clients[client].wires[side];
         if (wire_await_closed(wire) != 0) {
             fail("kick", "c%d stays connected %s the plugin", client,
@@ -65,7 +65,7 @@ void notice_kick(int client, bool with_will) {
 }
 
 static void finish_leaving(struct move *move) {
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         wire_await_closed(&run.clients[move->client].wires[side]);
     }
     leave(move->client, move->with_will);
@@ -76,7 +76,7 @@ void plan_disconnect(struct move *move) {
     move->with_will = pair->protocol == 5 && often(20);
     move->finish = finish_leaving;
     note("c%d disconnects%s", move->client, move->with_will ? ", with its will" : "");
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         wire_put_disconnect(&pair->wires[side], move->with_will ? WITH_WILL : 0, NULL);
     }
 }
@@ -112,7 +112,7 @@ static bool await_connacks(struct move *move) {
     struct pair *pair = &run.clients[move->client];
     int codes[SIDES];
     bool present[SIDES];
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         struct wire *old = &pair->wires[side];
         codes[side] = wire_await(&move->fresh[side], RAW_CONNACK, 0);
         present[side] = move->fresh[side].session_present;
@@ -179,7 +179,7 @@ void plan_connect(struct move *move) {
         .will_delay_s = waits ? LONG_S : 0,
         .keepalive_s = has_keepalive ? 1 : 0,
     };
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         wire_init(&move->fresh[side]);
         move->fresh[side].last_mid = pair->wires[side].last_mid;
         wire_open(&move->fresh[side], run.brokers[side], &options);
@@ -193,7 +193,7 @@ void plan_connect(struct move *move) {
 
 void do_deafen(int client) {
     note("c%d goes deaf", client);
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         run.clients[client].wires[side].deaf = true;
     }
     run.clients[client].deaf = true;
@@ -202,7 +202,7 @@ void do_deafen(int client) {
 
 void do_wake(int client) {
     note("c%d wakes", client);
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         wire_wake(&run.clients[client].wires[side]);
     }
     run.clients[client].deaf = false;
@@ -214,7 +214,7 @@ void do_wake(int client) {
 void do_save(int unused) {
     (void)unused;
     note("the brokers save");
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         broker_save(run.brokers[side]);
     }
 }
@@ -222,7 +222,7 @@ void do_save(int unused) {
 void do_reload(int unused) {
     (void)unused;
     note("the brokers reload their configuration");
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         broker_reload(run.brokers[side]);
     }
 }
@@ -244,7 +244,7 @@ static void change_state_file(void) {
 static void restart(bool crash) {
     note("the brokers are %s and started again", crash ? "killed" : "stopped");
     end_visits();
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         int status = 0;
         if (crash) {
             wire_settle(
@@ -297,7 +297,7 @@ void do_expire(int client) {
     bool restarts = (has(SQLITE) || (has(DATABASE) && !pair->clean)) && often(50);
     uint32_t one_s = 1;
     note("c%d disconnects%s, and its session expires", client, with_will ? ", with its will" : "");
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         wire_disconnect(&pair->wires[side], with_will ? WITH_WILL : 0, &one_s);
     }
     leave(client, with_will);
@@ -308,7 +308,7 @@ void do_expire(int client) {
         note("; ");
         do_turn_with_timeouts(client);
     }
-    for (int side = 0; side < SIDES && !run.failed; side++) {
+    for (enum side side = 0; side < SIDES && !run.failed; side++) {
         char line[64];
         snprintf(line, sizeof line, "Expiring client %s due to timeout", name_of(client));
         if (!broker_await_log(run.brokers[side], line)) {

@@ -19,7 +19,7 @@ enum {
 static int await_both(const char *what, int client, enum raw_type type,
                       const uint16_t mids[SIDES]) {
     int codes[SIDES];
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         codes[side] = wire_await(&run.clients[client].wires[side], type, mids[side]);
     }
     return same_code(what, client, codes);
@@ -37,7 +37,7 @@ static void finish_release(struct move *move) {
 static void add_release(struct move *move, size_t at) {
     struct pair *pair = &run.clients[move->client];
     note(" PUBREL #%u;", pair->held[at].message);
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         move->mids[move->n][side] = pair->held[at].mids[side];
         wire_put_ack(&pair->wires[side], RAW_PUBREL, pair->held[at].mids[side]);
     }
@@ -78,7 +78,7 @@ static void finish_publish(struct move *move) {
             }
         }
     }
-    for (int side = 0; side < SIDES && !run.failed; side++) {
+    for (enum side side = 0; side < SIDES && !run.failed; side++) {
         wire_settle(&run.clients[move->client]
                          .wires[side]); /* QoS 0 has been passed on when this is answered */
     }
@@ -95,7 +95,7 @@ static void plan_messages(struct move *move, size_t n, bool is_qos_2) {
             run.messages[move->messages[i]].qos = 2;
         }
         note_message(move->messages[i]);
-        for (int side = 0; side < SIDES; side++) {
+        for (enum side side = 0; side < SIDES; side++) {
             const struct publish publish = publish_of(move->messages[i]);
             move->mids[i][side] = wire_put_publish(&pair->wires[side], &publish);
         }
@@ -279,7 +279,7 @@ void plan_subscribe(struct move *move) {
         .retain_as_published = subscription->as_published,
         .retain_handling = pair->protocol == 5 ? (int)below(3) : 0,
     };
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         char text[TEXT_BYTES];
         write_subscription(side, subscription->group, subscription->topic,
                            subscription->is_default ? NO_FILTER : subscription->filter, text);
@@ -330,7 +330,7 @@ void plan_unsubscribe(struct move *move) {
         return;
     }
     const struct subscription *subscription = &run.subscriptions[move->subscription];
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         char text[TEXT_BYTES];
         bool bare = side == FILTERING && often(50); /* the expression is not needed */
         write_subscription(side, subscription->group, subscription->topic,

@@ -14,7 +14,7 @@ enum { TIMEOUT_MS = 3000 }; /* for a keepalive or a Session Expiry of one second
 /* ---- moves ----------------------------------------------------------------------------------------------------- */
 
 static void send_move(struct move *move) {
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         struct wire *wire = &run.clients[move->client].wires[side];
         switch (move->way) {
         case ON_ITS_CONNECTION:
@@ -110,13 +110,13 @@ static void pause_broker(enum side side) {
 }
 
 static void play_turn(struct turn *turn) {
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         pause_broker(side);
     }
     for (size_t i = 0; i < turn->n; i++) {
         send_move(&turn->moves[i]);
     }
-    for (int side = 0; side < SIDES; side++) {
+    for (enum side side = 0; side < SIDES; side++) {
         broker_pass_time(run.brokers[side], turn->time_passes ? TIMEOUT_MS : 0);
         kill((pid_t)broker_pid(run.brokers[side]), SIGCONT);
     }
