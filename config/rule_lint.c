@@ -367,8 +367,7 @@ bool rule_lint_publisher(struct rules *rules, bool is_on, char error[RULES_ERROR
         } else if (written != NULL) {
             snprintf(error, RULES_ERROR_BYTES,
                      "rule \"%s\": \"write\" reads %s, which a message gets only afterwards, once the rules have "
-                     "allowed it (plugin_opt_publisher); "
-                     "use $clientid and $username",
+                     "allowed it (plugin_opt_publisher); use $clientid and $username",
                      rule->name, written);
             return false;
         }

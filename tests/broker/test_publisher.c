@@ -318,8 +318,10 @@ static void test_bridges_cannot_bring_it(void) {
 
 /* They decide before the broker adds the properties. */
 static void test_write_rules_cannot_read_it(void) {
-    static const char reason[] = "\"write\" reads publisher_user, which a message gets only "
-                                 "afterwards (plugin_opt_publisher); use $clientid and $username";
+    static const char reason[] =
+        "\"write\" reads publisher_user, which a message gets only "
+        "afterwards, once the rules have allowed it (plugin_opt_publisher); "
+        "use $clientid and $username";
     struct broker *broker = broker_new(PLUGIN NO_STATE CONTROL ON RULES_LINE);
     broker_write_file(broker, "rules.json", RULE("write", "x = 1 OR publisher_user = 'a'"));
     broker_expect_failure(broker);
