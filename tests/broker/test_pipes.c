@@ -73,6 +73,38 @@ static void test_filters_on_the_payload(void) {
     check_next(search, "warm");
 }
 
+/* grep cannot use `line`, and says how to record. That recording has what the filter needs. */
+static void test_the_recordings_that_grep_advises(void) {
+    static const char temp_0[] = "\x12\x0a\x0a\x04Temp\x20\x03\x50\x00";
+    static const struct {
+        const char *line, *arguments;
+    } rows[] = {
+        {"{\"topic\":\"spBv1.0/g/NDATA/n\",\"payloadlen\":12,\"payload\":\"Temp\"}",
+         "--format sparkplug .metrics.Temp=0"},
+        {"spBv1.0/g/NDATA/n 1", "'$content_type=protobuf'"},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct broker *broker = broker_start("%s", "");
+        struct client *writer = client_open(broker, "writer");
+        char command[1024];
+        snprintf(command, sizeof command,
+                 "advice=$(echo '%s' | %s grep %s 2>&1 | grep -o -m 1 'mosquitto_sub .*'); "
+                 "eval \"$advice -h 127.0.0.1 -p %d -t '#'\" | %s grep %s",
+                 rows[i].line, TEST_CLI, rows[i].arguments, broker_port(broker, 1), TEST_CLI,
+                 rows[i].arguments);
+        char shell[] = "sh", option[] = "-c";
+        struct program *search = program_start((char *[]){shell, option, command, NULL});
+        REQUIRE(broker_await_log(broker, "Sending SUBACK to "), "%s", command);
+        publish(writer, "spBv1.0/g/NDATA/other", NULL, NULL);
+        client_publish(writer, &(struct publish){.topic = "spBv1.0/g/NDATA/n",
+                                                 .payload = temp_0,
+                                                 .payload_bytes = sizeof temp_0 - 1,
+                                                 .content_type = "protobuf",
+                                                 .qos = 1});
+        check_next(search, "spBv1.0/g/NDATA/n");
+    }
+}
+
 static void test_each_question_is_answered_at_once(void) {
     char path[] = TEST_CLI, command[] = "match", option[] = "--jsonl";
     struct program *filter = program_start((char *[]){path, command, option, NULL});
@@ -90,6 +122,7 @@ int main(int argc, char **argv) {
         TEST(test_after_mosquitto_sub),
         TEST(test_after_mosquitto_sub_with_payloads_as_json),
         TEST(test_filters_on_the_payload),
+        TEST(test_the_recordings_that_grep_advises),
         TEST(test_each_question_is_answered_at_once),
     };
     char path[4096];
