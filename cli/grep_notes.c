@@ -91,17 +91,14 @@ static void note_topic_end(struct grep_notes *notes, const struct log_message *m
         !message->cli->last_word && log_prefix_is_suspected(message->topic, message->payload);
     const bool has_words =
         !message->has_columns && sf_text_has(words, ' ') && !strchr("{[\"", words.data[0]);
-    char way_out[160];
+    char way_out[160] = "use --last-word for topics with spaces";
     if (separator) {
         snprintf(way_out, sizeof way_out, "use --separator '%s'", separator);
-    } else if (has_words || is_suspected) {
-        snprintf(way_out, sizeof way_out, "%s%s%s",
-                 has_words ? "use --last-word for topics with spaces" : "",
-                 has_words && is_suspected ? ", or " : "",
-                 is_suspected
-                     ? "remove all but time, topic and payload; man mosquitto_filter has examples"
-                     : "");
-    } else {
+    } else if (is_suspected) {
+        snprintf(way_out, sizeof way_out,
+                 "%sremove all but time, topic and payload; man mosquitto_filter has examples",
+                 has_words ? "use --last-word for topics with spaces, or " : "");
+    } else if (!has_words) {
         return;
     }
     struct sf_quoted topic, payload;
@@ -138,12 +135,19 @@ static void keep_hint(void *user, const char *text, size_t bytes) {
 }
 
 static void examine(struct grep_notes *notes, struct replay *replay) {
+    static const char list[] = "a line is one message, even if it is a list; jq -c '.[]' splits it";
+    const struct sf_text payload = sf_text_trim(replay->message.payload);
     const struct sf_filter *filter = replay->subject->filter;
+    notes->has_fields |= replay->cli->format || sf_text_starts_with(payload, "{") ||
+                         sf_text_starts_with(payload, "[");
     if (sf_eval(filter, replay->content) == SF_FALSE) {
         notes->is_spelt_right = sf_filter_field(filter, 1) == SF_NO_FIELD;
     } else if (!notes->is_hint_final && notes->n_examined < MAX_EXAMINED) {
-        notes->has_object = sf_text_starts_with(sf_text_trim(replay->message.payload), "{");
+        notes->has_object = sf_text_starts_with(payload, "{");
         notes->n_examined++;
+        if (!replay->message.topic.data && sf_text_starts_with(payload, "[{")) {
+            keep_hint(notes, list, strlen(list));
+        }
         write_missing(filter, replay->content, &replay->input, keep_hint, notes);
         property_lint(filter, replay->content, log_message_has_property, &replay->message,
                       keep_hint, notes);
@@ -173,5 +177,9 @@ void grep_notes_conclude(struct grep_notes *notes, const struct subject *subject
     print_topic_notes(subject);
     if (notes->hint[0] != '\0' && !notes->is_spelt_right) {
         complain("note: nothing has matched: %s", notes->hint);
+    } else if (notes->n_examined > 0 && !notes->has_fields &&
+               sf_filter_path(subject->filter, 0, NULL)) {
+        complain(
+            "note: nothing has matched: only JSON has fields, and no payload is a JSON object");
     }
 }

@@ -197,8 +197,9 @@ static bool is_word_after_time(const struct log_message *message, struct sf_text
 
 static enum cli_exit refuse(struct log_message *message, bool is_json) {
     static const char *const faults[] = {
-        [FORM_UNKNOWN] = "this is neither JSON nor what mosquitto_sub -v prints; with --plain each "
-                         "line is a payload, and --separator says what follows a topic",
+        [FORM_UNKNOWN] =
+            "this is neither JSON nor what mosquitto_sub -v prints; with --plain each "
+            "line is a payload, and --separator says what follows a topic. CSV has no fields",
         [FORM_RECORD] = "this is not what mosquitto_sub -F %j prints",
         [FORM_VERBOSE] = "this is not a topic and a payload; for payloads of several lines use "
                          "mosquitto_sub -F %j",

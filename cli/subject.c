@@ -93,28 +93,10 @@ static bool has_question_mark(const char *text) {
     return text[0] != '?' && text[strcspn(text, "?=<>'\":")] == '?';
 }
 
-/* Most subscription strings are valid expressions too, with a '?' in the first key. */
-static void note_question_mark(const char *text) {
-    const int mark = (int)strcspn(text, "?");
-    if (has_question_mark(text) && !strchr(text, '/')) {
-        complain("note: this was read as an expression that contains a '?'; for a subscription "
-                 "write $share/%s/%.*s",
-                 text + mark, mark, text);
-    } else if (has_question_mark(text)) {
-        complain(
-            "note: this was read as an expression that contains a '?'; --subscription reads it "
-            "as a subscription string, but grep then ignores its topic");
-    }
-}
-
-static void note_topic_alone(const char *text) {
-    const size_t bytes = strlen(text);
-    if (strpbrk(text, "/+#") && !strpbrk(text, "?=<>&") && !strchr(".[", text[0]) &&
-        strcspn(text, "/+#") < strcspn(text, ":")) {
-        const char *escape = text[bytes - 1] == '#' ? "%23" : text[bytes - 1] == '+' ? "%2B" : "";
-        complain("note: to select by topic alone, write %.*s%s?sql:TRUE",
-                 (int)bytes - (escape[0] != '\0'), text, escape);
-    }
+/* Whether a text looks like a topic filter without an expression. */
+static bool is_topic_alone(const char *text) {
+    return !strpbrk(text, "?=<>&") && !strchr(".[/", text[0]) &&
+           strcspn(text, "/+#") < strcspn(text, ":");
 }
 
 /* Report an error. Returns the exit code: `refused` if the argument is wrong. */
@@ -170,11 +152,15 @@ enum cli_exit subject_compile(struct subject *subject, const struct cli *cli,
     struct sf_error error;
     enum sf_status status = take_argument(subject, cli, &error);
     enum cli_exit result = status == SF_OK ? CLI_OK : refuse(subject, &error, refused);
-    if (!subject->is_subscription && result == refused) {
-        note_topic_alone(subject->sent);
-    } else if (!subject->is_subscription) {
-        note_question_mark(subject->sent);
-    } else if (result == CLI_OK && !cli->subscription) {
+    if (!subject->is_subscription && result == refused && is_topic_alone(subject->sent)) {
+        complain("note: a topic alone is selected as in home/%%23?sql:TRUE, where %%23 is # and "
+                 "%%2B is +");
+    } else if (!subject->is_subscription && has_question_mark(subject->sent)) {
+        /* Most subscription strings are valid expressions too, with a '?' in the first key. */
+        complain(
+            "note: this was read as an expression that contains a '?'; a subscription to the topic "
+            "hall is written as in $share/?$payload>0/hall, with %%2F for a / in the filter");
+    } else if (subject->is_subscription && result == CLI_OK && !cli->subscription) {
         subject->topic_filter = cut_topic_filter(subject);
     }
     return result;

@@ -136,7 +136,7 @@ char *entry_read_topic(const struct entry_reader *reader) {
     if (topic == NULL) {
         entry_refuse(reader, "out of memory");
     } else if (!topic_is_filter(topic)) {
-        entry_refuse(reader, "it needs a \"topic\", a topic filter such as sensors/+/temperature or sensors/#%s",
+        entry_refuse(reader, "it needs a \"topic\", one topic filter such as sensors/+/temperature or sensors/#%s",
                      strchr(topic, '?') == NULL
                          ? ""
                          : ". What follows the ? belongs in \"filter\" of an entry in \"subscriptions\"");

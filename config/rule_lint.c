@@ -2,21 +2,15 @@
 #include "config/rule_lint.h"
 
 #include "config/entries.h"
-#include "filter/base/utf8.h"
 #include "filter/host.h"
 #include "util/topics.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
+/* About one rule. */
 struct notes {
     json_t *list;
-    /* about a topic filter */
-    const char *sent; /* as its author wrote it */
-    const char *topic;
-    const char *place; /* where conditions belong: "read" or "write" */
-    /* about a rule */
     struct sf_message *empty;
     const struct rule *rule;
     const char *part; /* "read" or "write" */
@@ -24,141 +18,43 @@ struct notes {
 
 /* ---- topics ---- */
 
-/* Say why "topic" is probably wrong, and what to write. */
-static void note_topic(const struct notes *notes, const char *why, const char *better) {
-    json_t *string = json_string(better);
-    char *text = json_dumps(string, JSON_ENCODE_ANY); /* with quotes, and escapes if it needs them */
-    if (text != NULL) {
-        entry_note(notes->list, "%s; write \"topic\": %s", why, text);
-    }
-    free(text);
-    json_decref(string);
-}
-
-static void note_unseen(const struct notes *notes) {
-    if (strcmp(notes->sent, notes->topic) != 0) {
-        note_topic(notes,
-                   "its topic has spaces at the ends or characters that cannot be seen, and is read without them",
-                   notes->topic);
-    }
-}
-
-/* Letters with accents can be one character or two. MQTT compares bytes, and most publishers write one. */
-static void note_accents(const struct notes *notes) {
-    const char *topic = notes->topic;
-    size_t bytes = strlen(topic);
-    size_t length = 0;
-    for (size_t i = 0; i < bytes; i += length) {
-        uint32_t code = 0;
-        length = sf_utf8_next(topic + i, bytes - i, &code);
-        if (code >= 0x0300 && code <= 0x036F) {
-            entry_note(
-                notes->list,
-                "an accent in its topic is a character of its own, <U+%04lX>, so it is not for topics where letter and "
-                "accent are one; type the letter again",
-                (unsigned long)code);
-            return;
-        }
-    }
-}
-
-/* Habits from other programs, in the order of their reasons in note_habits. */
-enum { HAS_ACL_NAME = 1, HAS_VARIABLE = 2, HAS_WILDCARD = 4, HAS_OUTER_SLASH = 8 };
-
-static bool contains(struct sf_text level, const char *part) {
-    for (size_t i = 0; i < level.bytes; i++) {
-        if (sf_text_starts_with((struct sf_text){level.data + i, level.bytes - i}, part)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static unsigned find_habits(struct sf_text level) {
-    unsigned habits = 0;
-    if (contains(level, "%u") || contains(level, "%c")) {
-        habits |= HAS_ACL_NAME;
-    }
-    if (contains(level, "${")) {
-        habits |= HAS_VARIABLE;
-    }
-    if ((contains(level, "*") || contains(level, ">")) && !contains(level, "?")) {
-        habits |= HAS_WILDCARD;
-    }
-    return habits;
-}
-
-/* Write the topic filter that was probably meant; `meant` has room for one more byte than `topic`. Returns what differs. */
-static unsigned write_meant(const char *topic, char *meant) {
-    /* NATS and AMQP have dots between levels. */
-    bool has_dots = strchr(topic, '/') == NULL && (strstr(topic, ".*") != NULL || strstr(topic, ".>") != NULL);
-    const char *at = topic + strspn(topic, "/");
-    unsigned habits = at == topic ? 0 : HAS_OUTER_SLASH;
-    for (bool is_last = false; !is_last; at++) {
-        struct sf_text level = {at, strcspn(at, has_dots ? "." : "/")};
-        at += level.bytes;
-        is_last = *at == '\0';
-        unsigned found = is_last && level.bytes == 0 ? HAS_OUTER_SLASH : find_habits(level);
-        if (found != 0) {
-            level = (struct sf_text){is_last && strspn(level.data, "*>") == level.bytes ? "#" : "+", 1};
-        }
-        memcpy(meant, level.data, level.bytes);
-        meant += level.bytes;
-        *meant++ = is_last ? '\0' : '/';
-        habits |= found;
-    }
-    return habits;
-}
-
-static void note_habits(const struct notes *notes) {
-    static const char *const reasons[] = {
-        "only an acl_file replaces %u and %c, not this file; for topics of each user, use an acl_file",
-        "${...} is plain text in a topic; to give each user its own topics, use an acl_file",
-        "* and > are plain text in a topic, whose wildcards are + and #",
-        "a slash at either end makes an empty level, which is right only if your publishers write it too",
+/* Note what other programs, or subscription strings, write in a topic. No topic is suggested: a wrong one would guard
+ * too little, or too much. */
+static void note_habits(json_t *list, const char *topic) {
+    static const struct {
+        const char *one, *other, *why;
+    } habits[] = {
+        {"%u", "%c", "only an acl_file replaces %u and %c; here they are plain text"},
+        {"{", "$username", "a topic has no placeholders, so ${...} and $username are plain text"},
+        {"*", ">", "* and > are plain text in a topic, whose wildcards are + for one level and # for all the rest"},
+        {"%23", "%2B", "%23 and %2B are plain text here, where # and + need no escape"},
     };
-    char *meant = malloc(strlen(notes->topic) + 2);
-    unsigned habits = meant == NULL ? 0 : write_meant(notes->topic, meant);
-    for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++) {
-        if ((habits & 1U << i) == 0) {
-            continue;
-        }
-        if ((habits & (HAS_ACL_NAME | HAS_VARIABLE)) == 0) {
-            note_topic(notes, reasons[i], meant);
-        } else { /* a + in place of the name would apply to the topics of all users */
-            entry_note(notes->list, "%s", reasons[i]);
+    for (size_t i = 0; i < sizeof habits / sizeof habits[0]; i++) {
+        if (strstr(topic, habits[i].one) != NULL || strstr(topic, habits[i].other) != NULL) {
+            entry_note(list, "%s", habits[i].why);
         }
     }
-    free(meant);
-}
-
-/* Add a note if the topic is written like a subscription string: with ?expression, or with the escapes %23 and %2B. */
-static void note_filter(const struct notes *notes) {
-    char *topic = strdup(notes->topic);
-    if (topic == NULL) {
-        return;
+    if (topic[0] == '/' || topic[strlen(topic) - 1] == '/') {
+        entry_note(list,
+                   "a slash at either end makes an empty level, which is right only if your publishers write it too");
     }
-    size_t before = strcspn(topic, "?");
-    size_t bytes = before;
-    bool has_filter = topic[before] == '?';
-    bool is_topic = sf_topic_decode(topic, before, &bytes, NULL) == SF_OK;
-    topic[bytes] = '\0';
-    if (has_filter) {
-        char why[100];
-        snprintf(why, sizeof why, "a ? is plain text in a topic, and conditions belong in %s", notes->place);
-        note_topic(notes, why, is_topic ? topic : "#");
-    } else if (is_topic && bytes < before) {
-        note_topic(notes, "%23 and %2B are plain text here", topic);
-    }
-    free(topic);
 }
 
 void rule_lint_topic(json_t *list, const char *sent, const char *topic, const char *place) {
-    const struct notes notes = {.list = list, .sent = sent, .topic = topic, .place = place};
-    note_unseen(&notes);
-    note_accents(&notes);
-    note_habits(&notes);
-    note_filter(&notes);
+    if (strcmp(sent, topic) != 0) {
+        entry_note(list,
+                   "its topic has spaces at the ends or characters that cannot be seen, and is read without them");
+    }
+    /* The combining accents from U+0300 on begin with this byte. MQTT compares bytes, and most publishers write none. */
+    if (strchr(topic, '\xCC') != NULL) {
+        entry_note(list, "an accent in its topic is a character of its own, so it is not for topics where letter and "
+                         "accent are one");
+    }
+    if (strchr(topic, '?') != NULL) {
+        entry_note(list, "a ? is plain text in a topic, and conditions belong in %s", place);
+    } else {
+        note_habits(list, topic);
+    }
 }
 
 /* ---- expressions ---- */
@@ -192,13 +88,15 @@ static void pass_on(void *user, const char *text, size_t bytes) {
 /* Note two wrong ways to name the client: username = 'staff' reads a User Property, and owner = '%u' compares with
  * plain text. */
 static void note_client(const struct notes *notes, const struct sf_filter *filter) {
-    static const char *const variables[] = {"'%u'",          "'%c'",          "'$username'", "'$clientid'",
-                                            "\"$username\"", "\"$clientid\"", "${"};
+    static const char *const variables[] = {"'%u'",          "'%c'", "'$username'", "'$clientid'", "\"$username\"",
+                                            "\"$clientid\"", "${",   "/%u/",        "/%c/"};
     for (size_t i = 0; i < sizeof variables / sizeof variables[0]; i++) {
         if (strstr(sf_filter_text(filter, NULL), variables[i]) != NULL) {
-            entry_note(notes->list,
-                       "\"%s\": nothing in quotes is replaced; the client has $username and $clientid, without quotes",
-                       notes->part);
+            entry_note(
+                notes->list,
+                "\"%s\": nothing in quotes is replaced, and texts cannot be joined; the client has $username and "
+                "$clientid, without quotes",
+                notes->part);
             break;
         }
     }
@@ -221,8 +119,7 @@ static void note_part(struct notes *notes, const char *part, const struct sf_fil
     sf_filter_write_notes(filter, json_string_value(source), json_string_length(source), false, pass_on, notes);
     note_client(notes, filter);
     if (needs_username(filter)) {
-        entry_note(notes->list, "clients without a user name can %s nothing there; if they need to, give them a login",
-                   is_write ? "publish" : "read");
+        entry_note(notes->list, "clients without a user name can %s nothing there", is_write ? "publish" : "read");
     } else if (is_write && needs_properties(notes->empty, filter)) {
         entry_note(notes->list, "MQTT 3 clients can publish nothing there: their messages have no User Properties");
     }
@@ -401,7 +298,7 @@ void rule_lint_visit(const struct rules *rules, const struct default_filters *de
         const struct config_note note = {
             .kind = "format", .name = FORMAT_SPARKPLUG, .topic = rules->formats.filters[i]};
         json_t *list = json_array();
-        note_habits(&(struct notes){.list = list, .topic = note.topic});
+        note_habits(list, note.topic);
         visit_notes(note, list, 0, visit, user);
         json_decref(list);
     }

@@ -7,7 +7,7 @@
 #include "config/default_filters.h"
 #include "config/rules.h"
 
-/* The notes about one rule: sentences without a full stop, which say what to write. New; an empty list if there are
+/* The notes about one rule: sentences without a full stop. New; an empty list if there are
  * none. NULL: out of memory. `empty` is a message of the rule's schema, without content. */
 json_t *rule_lint(const struct rule *rule, struct sf_message *empty) __attribute__((warn_unused_result));
 

@@ -2,7 +2,6 @@
  *
  * Mends literals that are compared as text, but mean something else: .s='ON', .s=ON|OFF, .on=True, .error=null, and
  * wildcards such as $topic!=ota/%23 or .name=order*. */
-#include "filter/base/like.h"
 #include "filter/explain/advice.h"
 #include "filter/model/operator.h"
 
@@ -13,6 +12,7 @@ struct choice {
     const struct sf_node *node;
     bool is_negated;
     bool is_mended;
+    bool is_unclear; /* more than one filter can be meant, so none is given */
     struct sf_node *literals, **literals_end;
     struct sf_node *others, **others_end;
 };
@@ -92,7 +92,7 @@ static const char *find_fault(const struct choice *choice, struct sf_text text, 
     const char *c = text.data + at;
     const bool is_level = is_topic(&choice->node->first->field) && is_whole_level(text, at);
     if (*c == '*' && (c < real_stars.data || c >= real_stars.data + real_stars.bytes)) {
-        return "* is compared as text here, and is not a wildcard";
+        return "* is compared as text, and only the % of LIKE is a wildcard";
     }
     if (*c == '%' && is_level && choice->node->type != SF_NODE_LIKE) {
         return "% is a wildcard only after LIKE";
@@ -103,77 +103,47 @@ static const char *find_fault(const struct choice *choice, struct sf_text text, 
     return NULL;
 }
 
-static void add_any(struct sf_buffer *pattern) {
-    if (pattern->bytes == 0 || pattern->data[pattern->bytes - 1] != '%') {
-        sf_buffer_add_char(pattern, '%');
+/* Whether a value has signs of another syntax, as (ON|OFF), [a,b], /a|b/, .*err.* and ON,every:1m have. Mending a
+ * part of it would give a filter with another meaning. */
+static bool is_foreign(struct sf_text text, const struct sf_field *field) {
+    bool found = text.bytes > 0 && !is_topic(field) && strchr("./!", text.data[0]) != NULL;
+    for (size_t i = 0; i < text.bytes && !found; i++) {
+        found = strchr("()[]{}^~\\?:", text.data[i]) != NULL ||
+                (i > 0 && text.data[i - 1] == '.' && text.data[i] == '*');
     }
+    return found;
 }
 
-/* The simplest condition that does what LIKE does with a pattern. */
-static struct sf_node *match_pattern(struct choice *choice, struct sf_text pattern) {
-    static const char *const words[2][2] = {{"LIKE", "STARTSWITH"}, {"ENDSWITH", "CONTAINS"}};
-    const struct sf_text inner = trim(pattern, '%');
-    if (inner.bytes == 0) {
-        return new_condition(choice, "IS", inner, !choice->is_negated);
-    }
-    if (sf_text_has(inner, '%') ||
-        (choice->node->type == SF_NODE_LIKE && sf_text_has(inner, '_'))) {
-        return new_condition(choice, "LIKE", pattern, choice->is_negated);
-    }
-    const char *word = words[pattern.data[0] == '%'][pattern.data[pattern.bytes - 1] == '%'];
-    return new_condition(choice, word, inner, choice->is_negated);
-}
-
-/* A + stands for one level, and a % for any number. So exclude topics that have more levels than `text`. */
-static struct sf_node *limit_levels(struct choice *choice, struct sf_text text,
-                                    struct sf_node *condition) {
-    struct sf_buffer deeper = {.arena = choice->advice->why.arena};
-    sf_buffer_add_string(&deeper, "%/%");
-    for (size_t at = 0; at < text.bytes; at++) {
-        sf_buffer_add_string(&deeper, text.data[at] == '/' ? "/%" : "");
-    }
-    choice->advice->why.failed |= deeper.failed;
-    condition->next = new_condition(choice, "LIKE", sf_buffer_text(&deeper), !choice->is_negated);
-    return sf_advice_operator(choice->advice, choice->is_negated ? "OR" : "AND", condition);
-}
-
-/* Add a literal that is meant as a pattern. False: it is not. */
+/* Add a literal that is meant as a pattern. False: it is not. Only a * or # at its ends has a spelling that surely means
+ * the same; the + of a topic, for example, has none. */
 static bool add_pattern(struct choice *choice, struct sf_text text) {
     const struct sf_node *node = choice->node;
     const struct sf_text real_stars = find_real_stars(choice, text);
-    struct sf_buffer pattern = {.arena = choice->advice->why.arena};
-    bool has_plus = false;
-    bool has_other = false;
-    bool has_percent = false;
-    if (node->type == SF_NODE_TEXT && node->op->test != sf_starts_with) {
-        add_any(&pattern);
-    }
+    size_t start = 0; /* of the text between the wildcards at the ends */
+    size_t end = text.bytes;
+    choice->is_unclear |= is_foreign(text, &node->first->field);
     for (size_t at = 0; at < text.bytes; at++) {
         const char *fault = find_fault(choice, text, at, real_stars);
         if (fault == NULL) {
-            has_percent |= text.data[at] == '%';
-            sf_buffer_add_char(&pattern, text.data[at]);
+            const char *signs = node->type == SF_NODE_LIKE ? "*%_" : "*";
+            choice->is_unclear |= at > end || strchr(signs, text.data[at]) != NULL;
             continue;
         }
         blame(choice, fault);
-        add_any(&pattern);
-        has_plus |= text.data[at] == '+';
-        has_other |= text.data[at] != '+';
+        choice->is_unclear |= text.data[at] == '+' || node->type == SF_NODE_TEXT;
+        if (at == start) {
+            start++;
+        } else if (at < end) {
+            end = at;
+        }
     }
-    if (node->type == SF_NODE_TEXT && node->op->test != sf_ends_with) {
-        add_any(&pattern);
-    }
-    choice->advice->why.failed |= pattern.failed;
-    if (pattern.failed || (!has_plus && !has_other)) {
+    const struct sf_text inner = {text.data + start, end - start};
+    if (inner.bytes == text.bytes) {
         return false;
     }
-    /* Give no corrected filter if LIKE cannot say the same: it cannot limit a + to one level if the depth is open, and
-     * a literal % would become a wildcard. */
-    choice->advice->is_incomplete |=
-        (has_plus && (has_other || has_percent || node->type == SF_NODE_TEXT)) ||
-        (has_percent && node->type != SF_NODE_LIKE);
-    struct sf_node *condition = match_pattern(choice, sf_buffer_text(&pattern));
-    add_other(choice, has_plus ? limit_levels(choice, text, condition) : condition);
+    const char *word = start == 0 ? "STARTSWITH" : end == text.bytes ? "ENDSWITH" : "CONTAINS";
+    add_other(choice, inner.bytes == 0 ? new_condition(choice, "IS", inner, !choice->is_negated)
+                                       : new_condition(choice, word, inner, choice->is_negated));
     return true;
 }
 
@@ -193,6 +163,10 @@ static void add_value(struct choice *choice, struct sf_text value) {
         struct sf_node *test = new_condition(choice, choice->is_negated ? "<>" : "=", value, false);
         test->first->next = sf_advice_copy(choice->advice, &truth);
         add_other(choice, test);
+    } else if ((sf_text_starts_with(value, "^") || sf_text_starts_with(value, "~/")) &&
+               sf_text_has(choice->written, value.data[0])) {
+        blame(choice, "there are no regular expressions");
+        choice->is_unclear = true;
     } else if (!add_pattern(choice, value)) {
         const struct sf_node string = {.type = SF_NODE_STRING, .text = value};
         const struct sf_node literal = is_kv(choice) ? sf_advice_literal(field, value) : string;
@@ -225,7 +199,8 @@ static struct sf_text take_alternative(struct choice *choice, struct sf_text *re
     const struct sf_text all = *rest;
     for (; rest->bytes > 0; rest->data++, rest->bytes--) {
         const size_t bytes = sf_text_starts_with(*rest, " OR ") ? strlen(" OR ") : 1;
-        const bool is_comma = is_list_comma(all, *rest);
+        const bool is_comma =
+            is_list_comma(all, *rest) && choice->node->first->field.source != SF_SOURCE_PROPERTY;
         if (bytes > 1 ||
             ((is_comma || rest->data[0] == '|') && sf_text_has(choice->written, rest->data[0]))) {
             blame(choice,
@@ -244,8 +219,6 @@ static void add_alternatives(struct choice *choice, struct sf_text value) {
         add_value(choice, value);
         return;
     }
-    /* (ON|OFF) and ^a|b$ are regular expressions, for which no corrected filter is given */
-    choice->advice->is_incomplete |= sf_text_has(value, '(') || value.data[0] == '^';
     for (; part.bytes > 0 || rest.bytes > 0; part = take_alternative(choice, &rest)) {
         if (sf_text_trim(part).bytes > 0) {
             add_value(choice, unquote(choice, sf_text_trim(part)));
@@ -292,7 +265,8 @@ static void mend_condition(struct sf_advice *advice, struct sf_text written, str
     if (!choice.is_mended || advice->why.failed) {
         return;
     }
-    if (choice.literals == NULL && choice.others == NULL) { /* no value is left, as in .s=| */
+    const bool is_empty = choice.literals == NULL && choice.others == NULL; /* as in .s=| */
+    if (is_empty || choice.is_unclear) {
         advice->is_incomplete = true;
         return;
     }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Notes about names. Whatever the language does not know is a User Property, so many guesses are valid filters. */
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -9,9 +8,10 @@
 #include "filter/eval/filter.h"
 #include "filter/explain/notes.h"
 #include "filter/parse/foreign.h"
+#include "filter/parse/lexer.h"
 #include "filter/parse/options.h"
 
-enum { FIRST_BYTES = 1024 };
+enum { MAX_TIPS = 3 };
 
 struct name {
     struct sf_field field;
@@ -24,19 +24,11 @@ static bool begins_with(struct sf_text text, const char *word) {
     return sf_text_is_word(text, word);
 }
 
-/* ---- the field of the payload that a name can mean ---- */
-
-/* Whether a name with dots is a path and not, for example, the number 1.7.0. */
-static bool is_nested(struct sf_text name) {
-    bool is_start = true;
-    for (size_t i = 0; i < name.bytes; i++) {
-        if (is_start && (name.data[i] == '.' || sf_is_digit(name.data[i]))) {
-            return false;
-        }
-        is_start = name.data[i] == '.';
-    }
-    return !is_start && sf_text_has(name, '.');
+static bool contains(struct sf_text text, const char *part) {
+    return sf_contains(text, (struct sf_text){part, strlen(part)});
 }
+
+/* ---- the field of the payload that a name can mean ---- */
 
 size_t sf_notes_payload_prefix(struct sf_text name) {
     static const char *const prefixes[] = {"payload.", "msg.payload.", "value_json."};
@@ -49,66 +41,38 @@ size_t sf_notes_payload_prefix(struct sf_text name) {
     return 0;
 }
 
-void sf_notes_add_nested(struct sf_buffer *path, struct sf_text name) {
-    size_t prefix = sf_notes_payload_prefix(name);
-    name.data += prefix;
-    name.bytes -= prefix;
-    while (is_nested(name)) {
-        size_t bytes = (size_t)((const char *)memchr(name.data, '.', name.bytes) - name.data);
-        sf_path_add_name(path, (struct sf_text){name.data, bytes});
-        name.data += bytes + 1;
-        name.bytes -= bytes + 1;
-    }
-    sf_path_add_name(path, name);
+static struct sf_text without(struct sf_text text, size_t bytes) {
+    return (struct sf_text){text.data + bytes, text.bytes - bytes};
 }
 
-static bool is_payload(struct sf_text name) {
-    return sf_text_is_word(name, "payload") || sf_text_is_word(name, "msg.payload");
-}
-
-/* Say how the same name is written if it is not a User Property. */
-static void note_property(const struct name *property, const struct sf_notes *notes) {
-    const struct sf_text name = property->field.name;
-    char attribute[32] = "$payload";
+/* A field is spelt out only for one plain word, or after a known prefix. Any other name, such as trigger.payload_json.t,
+ * may begin with something that is not in the payload. */
+void sf_notes_on_property(struct sf_text name, const struct sf_notes *notes) {
+    const struct sf_text own = without(name, begins_with(name, "msg.") ? strlen("msg.") : 0);
+    const struct sf_text path = without(name, sf_notes_payload_prefix(name));
+    char attribute[32];
     struct sf_field field;
-    if (!is_payload(name)) {
-        snprintf(attribute, sizeof attribute, "$%.*s", (int)name.bytes, name.data);
-    }
-    if (is_payload(name) ||
+    snprintf(attribute, sizeof attribute, "$%.*s", (int)own.bytes, own.data);
+    if (strcmp(attribute, SF_PAYLOAD) == 0 ||
         sf_field_find_attribute((struct sf_text){attribute, strlen(attribute)}, false, &field)) {
         sf_note(notes, "%.*s is a User Property; the %s of the message itself is %s",
                 (int)name.bytes, name.data, attribute + 1, attribute);
-        return;
-    }
-    if (sf_foreign_is_client(name)) {
+    } else if (sf_foreign_is_client(name)) {
         sf_note(notes,
-                "%.*s is a User Property; filters know the publisher only with "
-                "plugin_opt_publisher (docs/rules.md)",
+                "%.*s is a User Property; with plugin_opt_publisher true, that of the sender is %s",
+                (int)name.bytes, name.data, name.data[0] == 'c' ? "publisher" : "publisher_user");
+    } else if (sf_lexer_is_plain_name(path) &&
+               (path.bytes < name.bytes || !sf_text_has(path, '.'))) {
+        sf_note(notes,
+                "%.*s is a User Property; if you mean a field of a JSON payload, write .%.*s%s",
+                (int)name.bytes, name.data, (int)path.bytes, path.data,
+                sf_text_is_word(name, "value") ? "; a plain payload is $payload" : "");
+    } else {
+        sf_note(notes,
+                "%.*s is a User Property; a field of a JSON payload begins with a dot: the 5 in "
+                "{\"a\":{\"b\":[5]}} is .a.b[0]",
                 (int)name.bytes, name.data);
-        return;
     }
-    if (sf_text_has(name, '[') || sf_text_has(name, '|') || sf_text_has(name, '*')) {
-        sf_note(
-            notes,
-            "%.*s is a User Property; a field of a JSON payload is written as in .a.b or .a[0].b",
-            (int)name.bytes, name.data);
-        return;
-    }
-    _Alignas(max_align_t) char first[FIRST_BYTES];
-    struct sf_arena arena;
-    sf_arena_init(&arena, first, sizeof first, SIZE_MAX);
-    struct sf_buffer path = {.arena = &arena}, meant = {.arena = &arena};
-    sf_notes_add_nested(&path, name);
-    if (!path.failed) {
-        field = sf_field_of_payload(sf_buffer_text(&path));
-        sf_notes_write_field(&meant, property->dialect, property->is_of_option, &field);
-    }
-    if (!path.failed && !meant.failed) {
-        sf_note(notes, "%.*s is a User Property; the same in a JSON payload is %.*s%s",
-                (int)name.bytes, name.data, (int)meant.bytes, meant.data,
-                sf_text_is_word(name, "value") ? ", and a plain payload is $payload" : "");
-    }
-    sf_arena_deinit(&arena);
 }
 
 /* ---- names that are hardly meant as User Properties ---- */
@@ -122,25 +86,28 @@ struct doubt {
 /* A key of kv that looks like SQL, several clauses, or a delivery option. */
 static struct doubt doubt_key(struct sf_text key) {
     const struct sf_text word = sf_option_name(key);
-    const struct sf_text rest = {key.data + word.bytes, key.bytes - word.bytes};
-    const struct sf_text function = sf_foreign_function(key);
-    if (function.bytes > 0) {
-        return (struct doubt){", because only sql: has functions", sf_foreign_advice(function)};
+    const struct sf_text rest = without(key, word.bytes);
+    const char *open = memchr(key.data, '(', key.bytes);
+    const struct sf_text function = {key.data, open == NULL ? 0 : (size_t)(open - key.data)};
+    if (sf_foreign_is_query(key)) {
+        return (struct doubt){"; ", SF_NO_QUERY SF_WITH_GET};
     }
-    if (begins_with(key, "select ")) {
-        return (struct doubt){"; get: selects fields, and sql: takes the condition after WHERE, as "
-                              "in get:.temp&sql:.hum > 60"};
+    if (sf_foreign_function(function) != NULL) {
+        return (struct doubt){"; ", sf_foreign_function(function)};
     }
-    if (sf_text_has(key, ' ')) {
-        return (struct doubt){", with its blanks; a field of the payload begins with a dot, & "
-                              "joins clauses, and sql: in front makes it SQL"};
+    if (contains(key, "(.")) { /* temp(C) is a name */
+        return (struct doubt){"; the only functions are LOWER, UPPER, LENGTH and BIT, after sql:"};
     }
-    if (rest.bytes > 0 && (begins_with(key, "sq") || begins_with(key, "tag"))) {
-        return (struct doubt){"; sql: in front makes it SQL, tag: a list of tags"};
+    if (sf_text_has(key, ' ') && !begins_with(key, "sql")) {
+        return (struct doubt){", with its blanks",
+                              sf_lexer_has_keyword(key) ? "; sql: in front makes it SQL" : NULL};
     }
-    if (sf_text_starts_with(rest, ":.")) {
-        const char *hint = sf_option_other_word(word);
-        return (struct doubt){hint == NULL ? ": there is no such option" : "; ", hint};
+    if (sf_text_starts_with(rest, ":.") && sf_foreign_option(word) != NULL) {
+        return (struct doubt){"; ", sf_foreign_option(word)};
+    }
+    if (sf_text_starts_with(rest, ":.") || begins_with(key, "sql ") ||
+        (rest.bytes > 0 && (begins_with(key, "sq") || begins_with(key, "tag")))) {
+        return (struct doubt){": there is no such option, and the prefixes are sql: and tag:"};
     }
     return (struct doubt){0};
 }
@@ -152,7 +119,7 @@ static struct doubt doubt_name(const struct name *name, bool is_rule) {
                                                  : ""};
     }
     if (sf_foreign_is_clock(text)) {
-        return (struct doubt){SF_NO_CLOCK};
+        return (struct doubt){"; ", SF_NO_CLOCK};
     }
     if (sf_option_find(text) != NULL && is_rule) {
         return (struct doubt){"; a rule has no delivery options"};
@@ -198,18 +165,15 @@ static bool is_property(const struct name *name) {
 }
 
 static bool has_payload_prefix(struct sf_text name) {
-    return is_payload(name) || sf_notes_payload_prefix(name) > 0;
-}
-
-static bool contains(struct sf_text text, const char *part) {
-    return sf_contains(text, (struct sf_text){part, strlen(part)});
+    return sf_text_is_word(name, "payload") || begins_with(name, "msg.payload") ||
+           sf_notes_payload_prefix(name) > 0;
 }
 
 /* Write a note if the name is hardly meant as a User Property. False: no note, because the name may well be right. */
 static bool note_name(const struct name *name, bool is_rule, const struct sf_notes *notes) {
     const struct sf_text text = name->field.name;
     if (has_payload_prefix(text)) {
-        note_property(name, notes);
+        sf_notes_on_property(text, notes);
         return true;
     }
     const struct doubt doubt = doubt_name(name, is_rule);
@@ -220,6 +184,12 @@ static bool note_name(const struct name *name, bool is_rule, const struct sf_not
     return doubt.why != NULL;
 }
 
+/* Whether a path in its canonical form was written like .a+.b, .t*2, .n MOD 2, .a|length or .a.*.b. */
+static bool has_operation(struct sf_text path) {
+    return contains(path, "+\".") || (contains(path, "*") && !contains(path, "[*]")) ||
+           contains(path, " MOD ") || contains(path, " mod ") || contains(path, "|");
+}
+
 bool sf_notes_on_names(const struct sf_filter *filter, bool is_rule, const struct sf_notes *notes) {
     bool has_odd_key = false;
     struct name name;
@@ -228,13 +198,9 @@ bool sf_notes_on_names(const struct sf_filter *filter, bool is_rule, const struc
         const bool is_key = name.dialect == SF_DIALECT_KV;
         if (name.field.source == SF_SOURCE_PROPERTY) {
             has_odd_key |= (!is_property(&name) || note_name(&name, is_rule, notes)) && is_key;
-        } else if (is_key && (contains(text, " MOD ") || contains(text, " mod "))) {
-            sf_note(notes, "MOD is part of a field's name here; sql: in front makes it SQL");
-        } else if (is_key && sf_text_has(text, '|')) {
-            sf_note(notes,
-                    "| is part of a field's name here; a condition is written as in .temp>25");
-        } else if (is_key && contains(text, ".\"*\"")) {
-            sf_note(notes, "* after a dot is a name, not a wildcard; any element of a list is [*]");
+        } else if (is_key && has_operation(text)) {
+            sf_note(notes, "all that stands before the operator is read as the name of one field; "
+                           "there are no pipes or wildcards, and only sql: calculates");
         }
     }
     return has_odd_key;
@@ -245,19 +211,12 @@ void sf_filter_write_tips(const struct sf_filter *filter, sf_write_fn *write, vo
     const struct sf_notes notes = {write, user};
     const bool knows_dots = sf_filter_path(filter, 0, NULL) != NULL;
     struct name name;
-    for (size_t i = 0, n = 0; n < 2 && name_at(filter, i, &name); i++) {
+    for (size_t i = 0, n = 0; n < MAX_TIPS && name_at(filter, i, &name); i++) {
         const struct sf_text text = name.field.name;
-        if (!is_property(&name) || (knows_dots && !name.is_of_option) || has_payload_prefix(text) ||
-            doubt_name(&name, false).why != NULL) {
-            continue;
-        }
-        if (n++ == 0) {
-            note_property(&name, &notes);
-        } else {
-            sf_note(
-                &notes,
-                "%.*s is a User Property; so is every name that does not begin with a dot or a $",
-                (int)text.bytes, text.data);
+        if (is_property(&name) && (!knows_dots || name.is_of_option) && !has_payload_prefix(text) &&
+            doubt_name(&name, false).why == NULL) {
+            sf_notes_on_property(text, &notes);
+            n++;
         }
     }
 }

@@ -25,7 +25,6 @@ struct noter {
     struct sf_notes notes;
     const struct sf_filter *filter;
     struct sf_text text; /* as it was written */
-    bool all;
     bool is_rule;
     bool has_odd_key;
     bool has_name_note;
@@ -69,13 +68,6 @@ void sf_notes_write_field(struct sf_buffer *text, enum sf_dialect dialect, bool 
     }
 }
 
-/* A field in the dialect of the filter. */
-static struct sf_text field_text(struct noter *noter, const struct sf_field *field) {
-    struct sf_buffer text = {.arena = &noter->arena};
-    sf_notes_write_field(&text, sf_filter_dialect(noter->filter), false, field);
-    return text.failed ? (struct sf_text){"", 0} : sf_buffer_text(&text);
-}
-
 /* ---- names of SQL ----------------------------------------------------------------------------------------------- */
 
 /* Whether an operand is a User Property that its author has put in double quotes. */
@@ -98,26 +90,23 @@ static void note_second_name(struct noter *noter, const struct sf_node *comparis
     if (is_property(left) && has_quotes(noter, left) && !has_quotes(noter, right)) {
         right = left;
     }
-    const struct sf_text shown = field_text(noter, &right->field);
     const struct sf_text name = right->field.name;
-    struct sf_buffer meant = {.arena = &noter->arena};
-    if (sf_foreign_is_client(name) && !has_quotes(noter, right)) {
-        return; /* in owner = username, $username is meant, not a text */
+    const bool is_quoted = has_quotes(noter, right);
+    const bool is_number = sf_number_parse(name).kind != SF_NUMBER_NONE;
+    if (!is_quoted && (sf_foreign_is_client(name) || sf_notes_payload_prefix(name) > 0)) {
+        return; /* owner = username and a = payload.b mean no text, and get other notes */
     }
-    if (sf_number_parse(name).kind != SF_NUMBER_NONE) {
-        sf_buffer_add_string(&meant, "a number is written ");
-        sf_buffer_add(&meant, name.data, name.bytes);
-    } else if (sf_relation_is_equality(comparison->relation)) {
-        sf_buffer_add_string(&meant, "a text is written ");
-        sf_buffer_add_quoted(&meant, name, '\'');
-    } else if (sf_field_reads_payload(&left->field)) {
-        sf_buffer_add_string(&meant, "the same in a JSON payload is ");
-        sf_notes_add_nested(&meant, name);
-    }
-    if (meant.bytes > 0 && !meant.failed) {
+    if (is_number || sf_relation_is_equality(comparison->relation)) {
+        struct sf_buffer text = {.arena = &noter->arena};
+        sf_buffer_add_quoted(&text, name, '\'');
+        const struct sf_text meant = is_number || text.failed ? name : sf_buffer_text(&text);
+        sf_note(&noter->notes, "%.*s is read as a User Property; a %s is written %.*s",
+                (int)name.bytes, name.data, is_number ? "number" : "text", (int)meant.bytes,
+                meant.data);
         noter->has_name_note = true;
-        sf_note(&noter->notes, "%.*s is read as a User Property; %.*s", (int)shown.bytes,
-                shown.data, (int)meant.bytes, meant.data);
+    } else if (sf_field_reads_payload(&left->field)) {
+        sf_notes_on_property(name, &noter->notes);
+        noter->has_name_note = true;
     }
 }
 
@@ -139,44 +128,15 @@ static void note_elements(struct noter *noter, const struct sf_node *conjunction
              other = other->next) {
             const struct sf_node *b = sf_node_elements(other);
             if (b != NULL && are_siblings(a->field.name, b->field.name)) {
-                struct sf_text first = field_text(noter, &a->field),
-                               second = field_text(noter, &b->field);
-                bool is_kv = sf_filter_dialect(noter->filter) == SF_DIALECT_KV;
-                sf_note(&noter->notes,
-                        "%.*s and %.*s can be in different elements; to choose one by a member, "
-                        "replace [*] as in .list[name:%s].value",
-                        (int)first.bytes, first.data, (int)second.bytes, second.data,
-                        is_kv ? "temp" : "'temp'");
+                sf_note(&noter->notes, "two conditions with [*] can be met by different elements; "
+                                       "a member chooses one element as in .list[id:7].value");
                 return;
             }
         }
     }
 }
 
-/* LENGTH(.errors) > 0 is right for a string, but holds for an empty list too. */
-static void note_length(struct noter *noter, const struct sf_field *field) {
-    if (field->source == SF_SOURCE_FUNCTION && sf_text_starts_with(field->name, "LENGTH(") &&
-        field->argument->source == SF_SOURCE_PAYLOAD && sf_field_is_path(field->argument)) {
-        const struct sf_text list = field->argument->name;
-        sf_note(&noter->notes,
-                "LENGTH counts characters, and [] has two; a list that is not empty has %.*s[*] IS "
-                "NOT NULL",
-                (int)list.bytes, list.data);
-    }
-}
-
 /* ---- conditions ------------------------------------------------------------------------------------------------- */
-
-static void note_comparison(struct noter *noter, const struct sf_node *node) {
-    const struct sf_node *left = node->first;
-    const struct sf_node *right = left->next;
-    if (left->type == SF_NODE_FIELD && noter->all) {
-        note_length(noter, &left->field);
-    }
-    if (left->type == SF_NODE_FIELD && is_property(right) && !noter->has_name_note) {
-        note_second_name(noter, node);
-    }
-}
 
 /* Whether a condition is $retain=false, or says the same in another way. */
 static bool excludes_retained(const struct sf_node *node) {
@@ -198,9 +158,9 @@ static void note_conditions(struct noter *noter, const struct sf_node *node) {
                 "$retain is the publisher's flag, so this holds back live messages too; to skip "
                 "only stored ones, leave it out and subscribe with Retain Handling 2");
     }
-    if (node->type == SF_NODE_COMPARE) {
-        note_comparison(noter, node);
-        return;
+    if (node->type == SF_NODE_COMPARE && node->first->type == SF_NODE_FIELD &&
+        is_property(node->first->next) && !noter->has_name_note) {
+        note_second_name(noter, node);
     }
     if (node->type == SF_NODE_AND) {
         note_elements(noter, node);
@@ -301,8 +261,7 @@ static void note_tree(struct noter *noter, struct sf_node *root) {
 void sf_filter_write_notes(const struct sf_filter *filter, const char *text, size_t bytes, bool all,
                            sf_write_fn *write, void *user) {
     _Alignas(max_align_t) char first[FIRST_BYTES];
-    struct noter noter = {
-        .notes = {write, user}, .filter = filter, .text = {text, bytes}, .all = all};
+    struct noter noter = {.notes = {write, user}, .filter = filter, .text = {text, bytes}};
     size_t prefix = 0;
     noter.is_rule =
         filter->delivery == NULL && sf_dialect_of(noter.text, &prefix) != sf_filter_dialect(filter);

@@ -32,7 +32,7 @@ bool sf_notes_on_names(const struct sf_filter *filter, bool is_rule, const struc
 /* The length of what other programs put before the fields of a payload, such as "msg.payload.". 0: nothing. */
 size_t sf_notes_payload_prefix(struct sf_text name);
 
-/* Add the path that the name of a User Property probably means: a.b is the field b in a, and payload.a is a. */
-void sf_notes_add_nested(struct sf_buffer *path, struct sf_text name);
+/* Say that `name` is a User Property, and how the same is written if it is not one. */
+void sf_notes_on_property(struct sf_text name, const struct sf_notes *notes);
 
 #endif

@@ -47,22 +47,14 @@ struct search {
     bool is_noted;
 };
 
-static void note_list(struct search *search, const struct sf_field *field, struct sf_text list,
-                      const struct sf_node *literal) {
-    const struct sf_text elements = sf_text_trim((struct sf_text){list.data + 1, list.bytes - 1});
-    const bool has_numbers = sf_is_digit(elements.data[0]) || elements.data[0] == '-';
-    const char *more = "";
-    if (literal->is_constant && !has_numbers) { /* .errors>0 */
-        more = ", but filters cannot count them";
-    } else if (elements.data[0] == '{') {
-        more = ", followed by a dot and the name of a member";
-    }
+static void note_list(struct search *search, const struct sf_field *field) {
     struct sf_buffer name = {.arena = search->advice.why.arena};
     sf_notes_write_field(&name, sf_filter_dialect(search->advice.filter), false, field);
     if (!name.failed) {
         sf_note(&search->notes,
-                "%.*s is a list, and is compared as one text; for its elements write %.*s[*]%s",
-                (int)name.bytes, name.data, (int)name.bytes, name.data, more);
+                "%.*s is a list, and is compared as one text; %.*s[*] stands for its elements, "
+                "which filters cannot count",
+                (int)name.bytes, name.data, (int)name.bytes, name.data);
     }
     search->is_noted = true;
 }
@@ -70,8 +62,7 @@ static void note_list(struct search *search, const struct sf_field *field, struc
 static void note_quoted(struct search *search, const struct sf_node *literal) {
     const bool is_kv = sf_filter_dialect(search->advice.filter) == SF_DIALECT_KV;
     if (literal->type != SF_NODE_STRING) {
-        sf_note(&search->notes, "the payload is in quotes, so it is not a number; only the "
-                                "publisher can leave them out");
+        sf_note(&search->notes, "the payload is in quotes, so it is not a number");
     } else {
         sf_note(&search->notes, "the payload is in quotes, which are part of its text, as in %s",
                 is_kv ? "$payload=%22ON%22" : "$payload = '\"ON\"'");
@@ -109,7 +100,7 @@ static void examine(struct search *search, const struct sf_field *field, struct 
     /* .errors!=[] and $payload="ON" are right for such values, and .errors <> '' does not mean an element */
     if (form == LIST && !(is_text && literal->text.bytes == 0) &&
         !sf_text_starts_with(literal->text, "[")) {
-        note_list(search, field, value, literal);
+        note_list(search, field);
     } else if (form == QUOTED && !sf_text_starts_with(literal->text, "\"")) {
         note_quoted(search, literal);
     } else if (form == NUMBER_AS_TEXT && number.kind != SF_NUMBER_NONE &&

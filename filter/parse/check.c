@@ -107,10 +107,10 @@ static void check_not_meant_as_string(struct checker *checker, const struct sf_n
     sf_buffer_add_quoted(&string, property->field.name, '\'');
     const bool has_quotes = quote(checker, property, &written)[0] == '"';
     sf_parse_refuse(checker->parse, SF_E_KIND, property->start, property->bytes,
-                    "%s is the name of a User Property; a text is written %s%s%s", written.text,
+                    "%s is the name of a User Property; a text is written %s%s", written.text,
                     sf_quote(&text, sf_buffer_text(&string)),
-                    has_quotes ? "" : ", and a field of the payload .",
-                    has_quotes ? "" : written.text);
+                    has_quotes ? ""
+                               : ", a field begins with a dot, and IS NULL finds a missing value");
 }
 
 static void check_equality(struct checker *checker, const struct sf_node *node) {
@@ -119,15 +119,8 @@ static void check_equality(struct checker *checker, const struct sf_node *node) 
     enum sf_kind left_kind = sf_node_kind(left);
     enum sf_kind right_kind = sf_node_kind(right);
     const char *word = sf_relation_name(node->relation);
-    if (left_kind == SF_KIND_NULL && right_kind == SF_KIND_NULL) {
-        refuse(checker, left, word, "");
-    } else if (left_kind == SF_KIND_NULL || right_kind == SF_KIND_NULL) {
-        const struct sf_node *null = left_kind == SF_KIND_NULL ? left : right;
-        struct sf_quoted other;
-        sf_parse_refuse(checker->parse, SF_E_KIND, null->start, null->bytes,
-                        "%s does not take NULL; write %s %s", word,
-                        quote(checker, null == left ? right : left, &other),
-                        node->relation == SF_EQUAL ? "IS NULL" : "IS NOT NULL");
+    if (left_kind == SF_KIND_NULL || right_kind == SF_KIND_NULL) {
+        refuse(checker, left_kind == SF_KIND_NULL ? left : right, word, "");
     } else if (left_kind != right_kind && left_kind != SF_KIND_NAME && right_kind != SF_KIND_NAME) {
         struct sf_quoted left_text;
         struct sf_quoted right_text;
@@ -146,12 +139,7 @@ static void check_comparison(struct checker *checker, const struct sf_node *node
         return;
     }
     for (const struct sf_node *operand = node->first; operand != NULL; operand = operand->next) {
-        bool is_date = operand->type == SF_NODE_STRING && operand->text.bytes > strlen("2026-") &&
-                       sf_is_digit(operand->text.data[0]) && operand->text.data[4] == '-';
-        check_numeric(
-            checker, operand, sf_relation_name(node->relation),
-            is_date ? "compares numbers only; STARTSWITH finds the times of one month, day or hour"
-                    : "compares numbers only");
+        check_numeric(checker, operand, sf_relation_name(node->relation), "compares numbers only");
     }
 }
 

@@ -1,41 +1,27 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "filter/parse/foreign.h"
 
-#include "filter/model/function.h"
+#define NO_MEAN                                                                                    \
+    "filters cannot calculate over several messages, so the publisher or a consumer must; "        \
+    "every:1m delivers the newest of each minute"
 
-/* Lists of words are in lower case, with a blank after each. */
-static const char clock_words[] =
-    "now currenttimestamp currentdate currenttime sysdate getdate date.now ";
-
+/* Words that people try as options. Here and below, a list of words is in lower case, with a blank after each. */
 static const struct {
     const char *words;
     const char *ours;
-} functions[] = {
-    {clock_words, SF_NO_CLOCK},
-    {"time timestamp unixtimestamp age ", SF_NO_CLOCK},
-    {"avg average mean median sum lag ", "; " SF_NO_MEAN},
-    {"isdefined defined exists has isnotnull ",
-     "; to ask whether a value is there, write .a IS NOT NULL"},
-    {"isundefined isnull ", "; to ask whether a value is missing, write .a IS NULL"},
-    {"hasprefix prefix startswith starts beginswith ", "; write it as in .a STARTSWITH 'x'"},
-    {"hassuffix suffix endswith ends ", "; write it as in .a ENDSWITH 'x'"},
-    {"contains includes indexof strpos instr ", "; write it as in .a CONTAINS 'x'"},
-    {"arraycontains containsany any ", "; to search a list, write .a[*] = 'x'"},
-    {"arraylength cardinality ",
-     "; filters cannot count elements; for a list that is not empty, write .a[*] IS NOT NULL"},
-    {"regexp rlike regexplike regexmatch regexpmatches matches ",
-     "; there are no regular expressions; a pattern is written .a LIKE 'x%'"},
-    {"ilike ", "; to ignore letter case write LOWER(.msg) LIKE '%error%'"},
-    {"lcase lowercase tolower tolowercase ", "; write it as in LOWER(.a) = 'x'"},
-    {"ucase uppercase toupper touppercase ", "; write it as in UPPER(.a) = 'X'"},
-    {"len strlen charlength ", "; write it as in LENGTH(.a) > 0"},
-    {"mod ", "; write it as in .a MOD 2 = 0"},
-    {"bit bitand getbit bittest ", "; write it as in BIT(.a, 2) = 1"},
-    {"abs ", "; for a distance from zero, write .a NOT BETWEEN -5 AND 5"},
-    {"topic ", "; for the topic, write $topic LIKE 'home/%/set'"},
-    {"jsonextract jsonvalue jsondecode ",
-     "; a field of the payload needs no function: write .a > 5"},
-    {"cast tonumber int float ", "; a text with a number needs no conversion: write .a > 5"},
+} options[] = {
+    {"once ", "once, when a condition becomes true, is becomes&.battery<20"},
+    {"for ", "a condition that has been true for ten minutes is becomes:10m&.contact=false"},
+    {"throttle ", "at most one message a minute is every:1m"},
+    {"debounce ", "the last message before a pause is silent:5s; "
+                  "the newest message of each minute is every:1m; "
+                  "a condition that stays true for a minute is becomes:1m&.state=ON"},
+    {"delta deadband ", "a change by at least so much is changed:.temperature&by:0.5"},
+    {"hysteresis ", "an alarm below 20 that is ready again at 22 is becomes&by:2&.battery<20"},
+    {"ignore ", "a change in any field but these is changed&except:.time,.rssi"},
+    {"heartbeat watchdog ", "a word when a device is silent is silent:15m; "
+                            "a sign of life beside changes is changed&refresh:10m"},
+    {"avg average mean median sum min max window ", NO_MEAN},
 };
 
 /* Whether `text` is the word at the start of `words`. */
@@ -55,17 +41,24 @@ static bool is_among(struct sf_text text, const char *words) {
     return *words != '\0';
 }
 
-const char *sf_foreign_advice(struct sf_text word) {
-    for (size_t i = 0; i < sizeof functions / sizeof functions[0]; i++) {
-        if (is_among(word, functions[i].words)) {
-            return functions[i].ours;
+const char *sf_foreign_option(struct sf_text word) {
+    for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
+        if (is_among(word, options[i].words)) {
+            return options[i].ours;
         }
     }
     return NULL;
 }
 
+const char *sf_foreign_function(struct sf_text word) {
+    if (sf_foreign_is_clock(word) || is_among(word, "time timestamp unixtimestamp age ")) {
+        return SF_NO_CLOCK;
+    }
+    return sf_foreign_option(word);
+}
+
 bool sf_foreign_is_clock(struct sf_text word) {
-    return is_among(word, clock_words);
+    return is_among(word, "now currenttimestamp currentdate currenttime sysdate getdate date.now ");
 }
 
 bool sf_foreign_is_client(struct sf_text name) {
@@ -73,13 +66,12 @@ bool sf_foreign_is_client(struct sf_text name) {
            sf_text_equal(name, (struct sf_text){"clientid", strlen("clientid")});
 }
 
-struct sf_text sf_foreign_function(struct sf_text text) {
+bool sf_foreign_is_query(struct sf_text text) {
+    text = sf_text_trim(text);
     size_t n = 0;
-    while (n < text.bytes && (sf_is_letter(text.data[n]) || text.data[n] == '_')) {
+    while (n < text.bytes && text.data[n] != ' ' && text.data[n] != '(') {
         n++;
     }
-    const struct sf_text word = {text.data, n};
-    const struct sf_text rest = {text.data + n, text.bytes - n};
-    const bool is_known = sf_foreign_advice(word) != NULL || sf_function_find(word) != NULL;
-    return sf_text_starts_with(rest, is_known ? "(" : "(.") ? word : (struct sf_text){0};
+    return (n < text.bytes && is_among((struct sf_text){text.data, n}, "select where ")) ||
+           sf_text_starts_with(text, "{") || sf_text_starts_with(text, "$[?");
 }

@@ -57,25 +57,24 @@ void sf_token_expect_operand(struct sf_token *token) {
     }
 }
 
-/* People write NOT.on when they mean NOT .on. Returns the length of the keyword; 0: the name does not begin with
- * one. */
-static size_t joined_keyword(struct sf_text name) {
+/* Whether a name is like NOT.on, which people write for NOT .on. */
+static bool has_joined_keyword(struct sf_text name) {
     static const char *const words[] = {"NOT", "AND", "OR", "BETWEEN"};
     const char *dot = name.bytes == 0 ? NULL : memchr(name.data, '.', name.bytes);
     struct sf_text word = {name.data, dot == NULL ? 0 : (size_t)(dot - name.data)};
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         if (sf_text_is_word(word, words[i])) {
-            return word.bytes;
+            return true;
         }
     }
-    return 0;
+    return false;
 }
 
 bool sf_lexer_is_plain_name(struct sf_text name) {
     size_t symbol = 0;
     return name.bytes > 0 && sf_is_name_start(name.data[0]) &&
            sf_name_end(name, 0, &symbol) == name.bytes && symbol == name.bytes &&
-           !is_keyword(name) && joined_keyword(name) == 0;
+           !is_keyword(name) && !has_joined_keyword(name);
 }
 
 bool sf_lexer_has_keyword(struct sf_text text) {
@@ -105,7 +104,7 @@ static bool skip_comment(struct sf_lexer *lexer) {
     }
     sf_parse_refuse(lexer->parse, SF_E_UNCLOSED, start, 2,
                     is_block ? "this comment has no */"
-                             : "this comment has no end of line; for a double minus write - -");
+                             : "-- begins a comment, which has no end of line");
     return false;
 }
 
@@ -151,8 +150,8 @@ static bool refuse_symbol(struct sf_lexer *lexer, size_t symbol) {
     sf_parse_refuse(lexer->parse, SF_E_NAME, symbol, bytes,
                     is_quote ? "%s is not a quote in SQL; a string is written 'x'"
                     : sf_is_visible(code)
-                        ? "\"%s\" is not an operator; a name that contains it needs double quotes"
-                        : "%s cannot be seen; write a blank, or put the name in double quotes",
+                        ? "\"%s\" is not an operator, and not part of a name without quotes"
+                        : "%s cannot be seen, and is neither a blank nor part of a name",
                     sf_quote(&quoted, slice(lexer, symbol, symbol + bytes)));
     return false;
 }
@@ -164,14 +163,9 @@ static bool read_name(struct sf_lexer *lexer, struct sf_token *token) {
     if (symbol < end) {
         return refuse_symbol(lexer, symbol);
     }
-    size_t keyword_bytes = joined_keyword(token->text);
-    if (keyword_bytes > 0) {
-        struct sf_quoted word;
-        struct sf_quoted path;
+    if (has_joined_keyword(token->text)) {
         sf_parse_refuse(lexer->parse, SF_E_NAME, token->start, end - token->start,
-                        "a blank is missing: %s %s",
-                        sf_quote(&word, slice(lexer, token->start, token->start + keyword_bytes)),
-                        sf_quote(&path, slice(lexer, token->start + keyword_bytes, end)));
+                        "a blank is missing before the dot, as in NOT .on");
         return false;
     }
     enum sf_token_type type = keyword(token->text);
@@ -256,9 +250,7 @@ static size_t read_member(struct sf_lexer *lexer, size_t path_start, size_t at,
         return 0;
     }
     if (name.bytes == 0) {
-        return refuse_step(lexer, path_start, at,
-                           "a name is missing after the dot; one with other characters than "
-                           "letters, digits, _ and $ needs double quotes");
+        return refuse_step(lexer, path_start, at, "a name is missing after the dot");
     }
     note_name(lexer, at, end, path_start);
     *name_out = name;
@@ -380,7 +372,7 @@ static bool refuse_run_on(struct sf_lexer *lexer, const struct sf_token *token, 
     struct sf_quoted quoted;
     sf_parse_refuse(
         lexer->parse, SF_E_NUMBER, token->start, at - token->start,
-        "%s is not a number; a number has no unit, and needs a blank before a word such as AND",
+        "%s is not a number; a number is decimal, has no unit, and ends before a blank or a sign",
         sf_quote(&quoted, slice(lexer, token->start, at)));
     return false;
 }
@@ -410,9 +402,7 @@ static bool read_number(struct sf_lexer *lexer, struct sf_token *token) {
     }
     if (token->number.kind == SF_NUMBER_NONE || (is_too_large && !token->is_smallest)) {
         struct sf_quoted quoted;
-        sf_parse_refuse(lexer->parse, SF_E_NUMBER, start, end - start,
-                        is_too_large ? "%s is out of range; as a text, write it in single quotes"
-                                     : "%s is out of range",
+        sf_parse_refuse(lexer->parse, SF_E_NUMBER, start, end - start, "%s is out of range",
                         sf_quote(&quoted, token->text));
         return false;
     }
@@ -433,47 +423,30 @@ static size_t meant_end(const struct sf_lexer *lexer) {
     return at;
 }
 
-/* Is a-b the name "a-b" or a difference? Refuse it and show both, the difference if it is valid. */
-static bool refuse_ambiguous_minus(struct sf_lexer *lexer, const struct sf_token *token) {
-    size_t symbol = 0;
-    size_t end = meant_end(lexer);
-    struct sf_text right = slice(lexer, token->start + 1, end);
-    bool is_integer = false;
-    bool is_difference =
-        sf_name_end(lexer->text, token->start + 1, &symbol) == end &&
-        (sf_is_name_start(right.data[0]) || sf_number_scan(right, &is_integer) == right.bytes);
+/* Refuse a name with a - or :, such as device-type or switch:0, and show it in quotes. */
+static bool refuse_unquoted(struct sf_lexer *lexer, enum sf_status code, size_t start, size_t end,
+                            const char *more) {
     struct sf_quoted path;
     struct sf_quoted name;
-    struct sf_quoted left;
-    struct sf_quoted word;
-    sf_quote(&path, slice(lexer, lexer->path_start, lexer->name_start));
-    sf_quote(&name, slice(lexer, lexer->name_start, end));
-    sf_quote(&left, slice(lexer, lexer->name_start, lexer->name_end));
-    sf_parse_refuse(lexer->parse, SF_E_NAME, lexer->path_start, end - lexer->path_start,
-                    is_difference ? "write %s\"%s\" for the name, %s%s - %s%s for the difference"
-                                  : "write %s\"%s\" for the name",
-                    path.text, name.text, path.text, left.text,
-                    sf_is_digit(right.data[0]) ? "" : path.text, sf_quote(&word, right));
+    sf_parse_refuse(lexer->parse, code, start, end - start, "if this is a field, write %s\"%s\"%s",
+                    sf_quote(&path, slice(lexer, lexer->path_start, lexer->name_start)),
+                    sf_quote(&name, slice(lexer, lexer->name_start, meant_end(lexer))), more);
     return false;
 }
 
-/* People write switch:0 for the name "switch:0", sql: before a rule, and AND before an option. */
+/* People write sql: before a rule, and AND before an option. */
 static bool refuse_colon(struct sf_lexer *lexer, const struct sf_token *token) {
-    bool is_prefix = sf_text_is_word(slice(lexer, 0, token->start), "sql");
-    struct sf_quoted path;
-    struct sf_quoted name;
+    const bool is_rule = lexer->parse->has_client;
+    const char *why = NULL;
     if (sf_option_find(slice(lexer, lexer->path_start, token->start)) != NULL) {
-        sf_parse_refuse(lexer->parse, SF_E_SYNTAX, token->start, 1, "%s",
-                        lexer->parse->has_client ? "a rule has no delivery options"
-                                                 : SF_OPTIONS_FIRST);
-        return false;
+        why = is_rule ? "a rule has no delivery options" : SF_OPTIONS_FIRST;
+    } else if (sf_text_is_word(slice(lexer, 0, token->start), "sql")) {
+        why = is_rule ? "a rule is always SQL; write it without sql:" : "sql: is only written once";
+    } else if (lexer->path_start < lexer->name_start) {
+        return refuse_unquoted(lexer, SF_E_SYNTAX, token->start, token->start + 1, "");
     }
-    sf_parse_refuse(lexer->parse, SF_E_SYNTAX, token->start, 1,
-                    !is_prefix                 ? "write %s\"%s\" for the name"
-                    : lexer->parse->has_client ? "a rule is always SQL; write it without sql:"
-                                               : "sql: is only written once",
-                    sf_quote(&path, slice(lexer, lexer->path_start, lexer->name_start)),
-                    sf_quote(&name, slice(lexer, lexer->name_start, meant_end(lexer))));
+    sf_parse_refuse(lexer->parse, SF_E_SYNTAX, token->start, 1, "%s",
+                    why == NULL ? "unexpected character :" : why);
     return false;
 }
 
@@ -486,52 +459,31 @@ static bool read_minus(struct sf_lexer *lexer, struct sf_token *token) {
     char next = char_at(lexer, token->start + 1);
     bool is_word = sf_is_name_start(next) || sf_is_digit(next);
     if (is_word && lexer->name_end > 0 && lexer->name_end == token->start) {
-        return refuse_ambiguous_minus(lexer, token);
+        return refuse_unquoted(lexer, SF_E_NAME, lexer->path_start, meant_end(lexer),
+                               "; a text has single quotes, and a minus has blanks around it");
     }
     return read_operator(lexer, token, 1);
 }
 
+/* A sign means different things in other languages, so the error says what SQL has, and does not choose. */
 static bool refuse_character(struct sf_lexer *lexer, const struct sf_token *token) {
-    static const struct {
-        char c;
-        const char *text;
-    } hints[] = {
-        {'&', "; write AND between conditions"},
-        {'|', "; texts cannot be joined in a filter; between two conditions, write OR"},
-        {'[', "; the list of IN stands in parentheses"},
-        {'!', "; write NOT or <>"},
-        {'`', "; names are quoted with \""},
-        {';', "; an expression has no end mark"},
-        {'%', "; the remainder is written as in .a MOD 2 = 0"},
-    };
-    char c = lexer->text.data[token->start];
+    const char c = lexer->text.data[token->start];
     if (c == ':' && lexer->name_end > 0 && lexer->name_end == token->start) {
         return refuse_colon(lexer, token);
     }
     const char *hint = "";
-    for (size_t i = 0; i < sizeof hints / sizeof hints[0]; i++) {
-        hint = hints[i].c == c ? hints[i].text : hint;
-    }
-    if (c == '%' && lexer->parse->has_client && sf_is_letter(char_at(lexer, token->start + 1))) {
-        hint = "; the client has $username and $clientid"; /* %u and %c of an acl_file */
-    } else if (c == '%' && char_at(lexer, token->start + 1) == '2' &&
-               sf_to_lower(char_at(lexer, token->start + 2)) == 'b') {
-        hint = "; there are no escapes here: write +";
-    } else if (c == '&' &&
-               sf_is_digit(
-                   char_at(lexer, token->start + 1 + (char_at(lexer, token->start + 1) == ' ')))) {
-        hint = "; a mask becomes the number of its bit: .a & 4 is tested as in BIT(.a, 2) = 1";
+    if (c == '%' && lexer->parse->has_client) {
+        hint =
+            "; a rule has no escapes and no placeholders; the client has $username and $clientid";
+    } else if (c == '[') {
+        hint = "; the list of IN stands in parentheses";
+    } else if (strchr("&|!%", c) != NULL) {
+        hint = "; SQL has the words AND, OR, NOT and MOD, and BIT(.a, 0) is the lowest bit of .a; "
+               "texts cannot be joined";
     }
     struct sf_quoted quoted;
     sf_parse_refuse(lexer->parse, SF_E_SYNTAX, token->start, 1, "unexpected character %s%s",
                     sf_quote(&quoted, slice(lexer, token->start, token->start + 1)), hint);
-    return false;
-}
-
-/* Refuse =< and =>. */
-static bool refuse_operator(struct sf_lexer *lexer, const struct sf_token *token, char second) {
-    sf_parse_refuse(lexer->parse, SF_E_SYNTAX, token->start, 2, "unexpected =%c; write %c=", second,
-                    second);
     return false;
 }
 
@@ -568,8 +520,12 @@ static bool read_symbol(struct sf_lexer *lexer, struct sf_token *token) {
         if (next == '=') {
             return read_doubled(lexer, token, "=");
         }
-        return next == '<' || next == '>' ? refuse_operator(lexer, token, next)
-                                          : read_operator(lexer, token, 1);
+        if (next == '<' || next == '>') {
+            sf_parse_refuse(lexer->parse, SF_E_SYNTAX, token->start, 2,
+                            "unexpected =%c; write %c=", next, next);
+            return false;
+        }
+        return read_operator(lexer, token, 1);
     case '<':
         return read_operator(lexer, token, next == '=' || next == '>' ? 2 : 1);
     case '>':

@@ -4,6 +4,7 @@
 #include "filter/parse/options.h"
 
 #include "filter/base/subscription.h"
+#include "filter/parse/foreign.h"
 
 enum option {
     EVERY,
@@ -63,7 +64,7 @@ static const struct row {
                 .value = FIELDS,
                 .needs = BIT(CHANGED),
                 .missing = "except: refines changed without fields and without get:, as in "
-                           "changed&except:.time; to let fields pass every:, write unless:"},
+                           "changed&except:.time"},
     [ONLY] = {.name = "only",
               .value = FIELDS,
               .needs = BIT(EVERY),
@@ -125,34 +126,17 @@ static uint32_t read_unit(struct sf_text unit) {
     return is_known ? sf_option_unit(unit.data[0]) : 0;
 }
 
-/* Whether a time is written in parts of a second, as in 500ms or 0.5s. `rest` is the text after the integer
- * `number`. */
-static bool is_part_of_a_second(struct sf_text rest, uint64_t number) {
-    bool is_fraction =
-        number == 0 && sf_text_starts_with(rest, ".") && rest.data[rest.bytes - 1] == 's';
-    return is_fraction || sf_text_is_word(rest, "ms") || sf_text_is_word(rest, "msec") ||
-           sf_text_starts_with(rest, "milli");
-}
-
 static bool read_time(const struct reader *reader, struct sf_text value, uint32_t *seconds_out) {
     uint64_t number = 0;
     size_t at = 0;
     for (; at < value.bytes && sf_is_digit(value.data[at]); at++) {
         number = number > MAX_TIME_S ? number : number * 10 + (uint64_t)(value.data[at] - '0');
     }
-    const struct sf_text unit = {value.data + at, value.bytes - at};
-    if (at > 0 && is_part_of_a_second(unit, number)) {
-        return refuse(reader, SF_E_NUMBER, value,
-                      "the units are s, m, h and d; the shortest is 1s");
-    }
-    if (sf_text_has(unit, ':') || sf_text_has(unit, ',') || sf_text_has(unit, ';')) {
-        return refuse(reader, SF_E_NUMBER, value,
-                      "a time is one whole number and one unit, as in 90s; & joins options");
-    }
-    uint32_t unit_s = read_unit(unit);
+    uint32_t unit_s = read_unit((struct sf_text){value.data + at, value.bytes - at});
     if (at == 0 || unit_s == 0) {
         return refuse(reader, SF_E_NUMBER, value,
-                      "a time is one whole number and one unit, as in 90s, 5m, 2h or 7d");
+                      "a time is one whole number and one of the units s, m, h and d, as in 90s; "
+                      "the shortest is 1s, and & joins options");
     }
     number *= unit_s;
     if (number == 0 || number > MAX_TIME_S) {
@@ -373,7 +357,7 @@ static bool take_clause(struct reader *reader, struct sf_text clause, bool *is_o
     }
     struct sf_text name = sf_option_name(clause);
     enum option option = find_option(name);
-    const char *hint = sf_option_other_word(name);
+    const char *hint = sf_foreign_option(name);
     if (hint != NULL) {
         return refuse(reader, SF_E_OPERATOR, clause, hint);
     }

@@ -45,9 +45,6 @@ const char *sf_option_example(struct sf_text name);
 
 #define SF_OPTIONS_FIRST "options stand before the expression, as in every:1m&sql:.temperature > 25"
 
-/* Advice for a word that is not an option, such as throttle. NULL: there is none. */
-const char *sf_option_other_word(struct sf_text name);
-
 /* Write what to do about a condition such as becomes:.battery<20, which reads a User Property of that name. False: the
  * clause does not look like an option. */
 enum { SF_OPTION_HINT_BYTES = 256 };

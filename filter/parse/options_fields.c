@@ -95,8 +95,7 @@ static bool check_field(struct sf_parse *parse, struct sf_text sent, enum sf_opt
                         const struct sf_field *field) {
     if (field->source == SF_SOURCE_ELEMENTS) {
         return sf_option_refuse(parse, SF_E_KIND, sent,
-                                "an option takes one value, and [*] stands for several; without "
-                                "[*] it is the whole list, and [key:value] chooses one element");
+                                "an option takes one value, and [*] stands for several");
     }
     if ((list == SF_LIST_EXCEPT || list == SF_LIST_ONLY) && !sf_field_is_path(field)) {
         return sf_option_refuse(parse, SF_E_NAME, sent,
@@ -116,14 +115,10 @@ static bool read_field(struct sf_parse *parse, struct sf_options_read *read, str
         return sf_option_refuse(parse, SF_E_EMPTY, sent,
                                 "a field is missing, such as .temperature");
     }
-    if (has_blank(sent) && sent.data[0] == '{') {
-        return sf_option_refuse(parse, SF_E_NAME, sent,
-                                "an option takes a list of fields, as in get:.temp,.hum");
-    }
     if (has_blank(sent)) {
-        return sf_option_refuse(
-            parse, SF_E_NAME, sent,
-            "fields of options are separated by commas only; write a space as %20");
+        return sf_option_refuse(parse, SF_E_NAME, sent,
+                                "an option takes only fields, without blanks, as in get:.temp,.hum "
+                                "or get:.Oil%20Temp");
     }
     if (!sf_parse_count(parse, start, sent.bytes, "clauses and fields")) {
         return false;
@@ -235,8 +230,9 @@ bool sf_option_name_values(struct sf_parse *parse, struct sf_options_read *read,
     for (size_t i = 0; i < fields->n; i++) {
         const struct sf_field *field = &fields->at[i].field;
         if (field->source == SF_SOURCE_PAYLOAD && !sf_field_is_path(field)) {
-            return sf_option_refuse(parse, SF_E_NAME, get,
-                                    "$payload and . are the whole payload; get it alone");
+            return sf_option_refuse(
+                parse, SF_E_NAME, get,
+                "$payload and . are the whole payload, which get: takes only alone");
         }
         if (names == NULL || !init_name(&names[i], parse, field)) {
             (void)sf_parse_no_memory(parse);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The text of options: how they are found in an expression, how they are written in canonical form, and what people
- * write instead. */
+ * The text of options: how they are found in an expression, how they are written in canonical form, and examples for
+ * error texts. */
 #include <stdio.h>
 
 #include "filter/base/error.h"
@@ -19,34 +19,6 @@ static const struct {
     {"unless", "every:1m&unless:.action"}, {"per", "every:1m&per:.id&.type=meter"},
     {"get", "get:.power&.power>5"},        {"except", "changed&except:.time"},
     {"only", "every:1m&only:.power"},      {"partial", "every:1m&partial"},
-};
-
-/* Words that people try as options, each with a hint that shows the real option. */
-static const struct {
-    const char *word;
-    const char *hint;
-} other_words[] = {
-    {"once", "once, when a condition becomes true, is becomes&.battery<20"},
-    {"for", "a condition that has been true for ten minutes is becomes:10m&.contact=false"},
-    {"throttle", "at most one message a minute is every:1m"},
-    {"debounce", "the last message before a pause is silent:5s; "
-                 "the newest message of each minute is every:1m; "
-                 "a condition that stays true for a minute is becomes:1m&.state=ON"},
-    {"delta", "a change by at least so much is changed:.temperature&by:0.5"},
-    {"deadband", "a change by at least so much is changed:.temperature&by:0.5"},
-    {"hysteresis", "an alarm below 20 that is ready again at 22 is becomes&by:2&.battery<20"},
-    {"ignore", "a change in any field but these is changed&except:.time,.rssi"},
-    {"heartbeat", "a sign of life beside changes is changed&refresh:10m; "
-                  "a word when a device is silent is silent:15m"},
-    {"watchdog", "a word when a device is silent is silent:15m"},
-    {"avg", SF_NO_MEAN},
-    {"average", SF_NO_MEAN},
-    {"mean", SF_NO_MEAN},
-    {"median", SF_NO_MEAN},
-    {"sum", SF_NO_MEAN},
-    {"min", SF_NO_MEAN},
-    {"max", SF_NO_MEAN},
-    {"window", SF_NO_MEAN},
 };
 
 /* ---- clauses --------------------------------------------------------------------------------------------------- */
@@ -97,15 +69,6 @@ size_t sf_options_bytes(struct sf_text canonical) {
 }
 
 /* ---- advice ---------------------------------------------------------------------------------------------------- */
-
-const char *sf_option_other_word(struct sf_text name) {
-    for (size_t i = 0; i < sizeof other_words / sizeof other_words[0]; i++) {
-        if (sf_text_is_word(name, other_words[i].word)) {
-            return other_words[i].hint;
-        }
-    }
-    return NULL;
-}
 
 const char *sf_option_example(struct sf_text name) {
     for (size_t i = 0; i < sizeof examples / sizeof examples[0]; i++) {
@@ -160,10 +123,8 @@ void sf_options_explain_error(struct sf_text sent, size_t start, struct sf_error
     }
     size_t end = 0;
     struct sf_text clause = sf_option_clause(sent, sf_option_next_clause(sent, at), &end);
-    const char *hint = sf_option_other_word(sf_option_name(clause));
-    if (sf_option_is_clause(clause)) {
-        hint = SF_OPTIONS_FIRST;
-    }
+    const char *hint =
+        sf_option_is_clause(clause) ? SF_OPTIONS_FIRST : sf_foreign_option(sf_option_name(clause));
     if (hint != NULL && sf_option_operator(clause) == clause.bytes) {
         sf_error_set(error, error->code, (size_t)(clause.data - sent.data), clause.bytes, "%s",
                      hint);

@@ -31,6 +31,10 @@ struct sf_node *sf_parse_refuse(struct sf_parse *parse, enum sf_status code, siz
         va_start(arguments, format);
         sf_error_vset(parse->error, code, offset, end - offset, format, arguments);
         va_end(arguments);
+        if (sf_foreign_is_query(sf_parse_body(parse))) {
+            sf_error_set(parse->error, code, offset, end - offset, SF_NO_QUERY "%s",
+                         parse->has_client ? SF_CONDITION : SF_WITH_GET);
+        }
     }
     return NULL;
 }
@@ -43,11 +47,10 @@ void sf_parse_refuse_attribute(struct sf_parse *parse, size_t start, struct sf_t
         sf_parse_refuse(parse, SF_E_NAME, start, name.bytes, "only rules know %s", quoted.text);
         return;
     }
-    const struct sf_text word = {name.data + 1, name.bytes - 1};
-    if (sf_foreign_is_clock(word) || sf_text_is_word(word, "time") ||
-        sf_text_is_word(word, "timestamp")) {
-        sf_parse_refuse(parse, SF_E_NAME, start, name.bytes,
-                        "%s is not a system attribute" SF_NO_CLOCK, quoted.text);
+    const char *why = sf_foreign_function((struct sf_text){name.data + 1, name.bytes - 1});
+    if (why != NULL) {
+        sf_parse_refuse(parse, SF_E_NAME, start, name.bytes, "%s is not a system attribute; %s",
+                        quoted.text, why);
         return;
     }
     sf_parse_refuse(

@@ -2,6 +2,7 @@
  *
  * The key-value dialect: key=value&key>value. The text is split before escapes are decoded. */
 #include "filter/base/error.h"
+#include "filter/base/like.h"
 #include "filter/model/operator.h"
 #include "filter/parse/foreign.h"
 #include "filter/parse/lexer.h"
@@ -29,80 +30,32 @@ static size_t find_operator(struct sf_text body, size_t at, size_t end) {
     return at;
 }
 
-static bool has_unequal(struct sf_text clause) {
-    const char *less = memchr(clause.data, '<', clause.bytes);
-    return less != NULL && less + 1 < clause.data + clause.bytes && less[1] == '>';
-}
-
-/* Somebody has encoded the whole expression, as in a URL. */
-static bool has_escaped_operator(struct sf_text clause) {
-    for (size_t i = 0; i + 2 < clause.bytes; i++) {
-        if (memcmp(clause.data + i, "%3", 2) == 0 && strchr("CDE", clause.data[i + 2]) != NULL) {
-            return true;
-        }
+/* A hint for a clause that has words of SQL, or else `other`. The example has parentheses: OR binds less tightly than &. */
+static const char *sql_hint(struct sf_text clause, const char *other) {
+    if (sf_lexer_has_keyword(clause) || sf_contains(clause, (struct sf_text){"||", 2})) {
+        return "; for SQL, write sql: before the conditions, as in "
+               "sql:.a = 'x' AND (.b > 5 OR .c = TRUE)";
     }
-    return false;
-}
-
-#define USE_SQL "; an SQL expression begins with sql:, as in sql:.a = 'x' OR .b > 5"
-
-/* A hint for a clause that looks like SQL. */
-static const char *hint(struct sf_text clause) {
-    if (sf_lexer_has_keyword(clause) || sf_text_has(clause, '|')) {
-        return USE_SQL;
-    }
-    return has_unequal(clause) ? "; for not equal write !=" : "";
-}
-
-/* Whether a clause is a short word or number, such as Offline. */
-static bool is_word(struct sf_text text) {
-    size_t n = 0;
-    while (n < text.bytes && n < 32 && (sf_is_letter(text.data[n]) || sf_is_digit(text.data[n]))) {
-        n++;
-    }
-    return n == text.bytes;
+    return other;
 }
 
 static void refuse_no_operator(struct sf_parse *parse, struct sf_text text, size_t start) {
     struct sf_quoted quoted;
     const struct sf_text name = sf_option_name(text);
-    const char *advice = hint(text);
-    sf_quote(&quoted, text);
+    const char *advice = sql_hint(text, "");
     if (sf_option_is_clause(text)) { /* nobody has read the options */
         advice = "; delivery options need sf_compile_delivery";
-    } else if (has_escaped_operator(text)) {
-        advice = "; operators are not escaped";
-    } else if (sf_foreign_function(text).bytes > 0) {
-        advice = USE_SQL;
-    } else if (advice[0] == '\0' && is_word(text)) {
-        advice =
-            ", as in .state=ON, $payload=ON for a whole payload, or sql:$payload CONTAINS 'ON'";
-    } else if (parse->has_options && name.bytes < text.bytes && is_word(name)) {
-        advice = ", or an option: every, changed, becomes, silent, get, by, refresh, unless, per, "
+    } else if (sf_lexer_is_plain_name(text)) {
+        advice = ", as in .state=ON, $payload=ON for a whole payload, or sql:$payload CONTAINS "
+                 "'ON'; the options of one word are changed, becomes and partial";
+    } else if (parse->has_options && sf_lexer_is_plain_name(name)) {
+        advice = ", sql:, tag:, or an option: every, changed, becomes, silent, get, by, refresh, "
+                 "unless, per, "
                  "except, only, partial";
     }
     sf_parse_refuse(parse, SF_E_OPERATOR, start, text.bytes,
-                    "\"%s\" has no operator; expected key=value (or != > < >= <=)%s", quoted.text,
-                    advice);
-}
-
-/* What was probably meant by a clause with another operator at `second`. */
-static const char *likely_meaning(struct sf_text body, const struct clause *clause, size_t second) {
-    size_t value = clause->operator_start + clause->operator_bytes;
-    if (hint((struct sf_text){body.data + clause->start, clause->bytes})[0] != '\0') {
-        return ""; /* a second piece of advice would contradict it */
-    }
-    if (second == value && clause->relation == SF_EQUAL && body.data[second] != '=') {
-        return body.data[second] == '<' ? " <=, or" : " >=, or";
-    }
-    if (second == value && sf_relation_is_equality(clause->relation)) {
-        return clause->relation == SF_EQUAL ? " =, with no quotes around the value, or"
-                                            : " !=, with no quotes around the value, or";
-    }
-    if (second == value) {
-        return "";
-    }
-    return " & between two conditions, each with its field first, as in .t>20&.t<25, or";
+                    "\"%s\" has no operator; expected key=value (or != > < >= <=)%s",
+                    sf_quote(&quoted, text), advice);
 }
 
 /* Read the operator whose first = < or > is at `at`. */
@@ -130,19 +83,21 @@ static bool find_relation(struct sf_parse *parse, struct sf_text body, struct cl
     }
     read_operator(body, at, clause);
     size_t second = find_operator(body, clause->operator_start + clause->operator_bytes, end);
-    if (second < end && sf_operator_is_in_brackets(text)) {
+    if (second == end) {
+        return true;
+    }
+    if (sf_operator_is_in_brackets(text)) {
         sf_parse_refuse(parse, SF_E_OPERATOR, at, 1, "an operator between brackets; write %s",
                         SF_SELECTOR_HINT);
-        return false;
+    } else if (sql_hint(text, NULL) != NULL) {
+        sf_parse_refuse(parse, SF_E_OPERATOR, second, 1, "a second operator%s", sql_hint(text, ""));
+    } else {
+        sf_parse_refuse(parse, SF_E_OPERATOR, second, 1,
+                        "a second operator; expected key=value (or != > < >= <=) without quotes, "
+                        "and & between clauses, as in .t>20&.t<25; within a text, %c is %%%02X",
+                        body.data[second], (unsigned)body.data[second]);
     }
-    if (second < end) {
-        sf_parse_refuse(
-            parse, SF_E_OPERATOR, second, 1,
-            "a second operator%s; write%s %%%02X if this character belongs to the key or value",
-            hint(text), likely_meaning(body, clause, second), (unsigned)body.data[second]);
-        return false;
-    }
-    return true;
+    return false;
 }
 
 /* ---- keys ------------------------------------------------------------------------------------------------------ */
@@ -156,14 +111,13 @@ static bool refuse_key(struct sf_parse *parse, size_t start, size_t bytes, const
 static bool add_name(struct sf_parse *parse, struct sf_text raw, size_t start,
                      struct sf_buffer *path) {
     struct sf_text name;
-    if (raw.bytes == 0 || raw.data[0] == '"' || sf_text_trim(raw).bytes < raw.bytes ||
-        memchr(raw.data, ']', raw.bytes) != NULL) {
-        return refuse_key(parse, start, raw.bytes,
-                          raw.bytes == 0 ? "a name is missing after the dot"
-                          : sf_lexer_has_keyword(raw)
-                              ? "conditions are joined with &" USE_SQL
-                              : "in the name of a field write . [ ], a \" at the start and "
-                                "blanks at the ends as %HH");
+    if (raw.bytes == 0) {
+        return refuse_key(parse, start, 0, "a name is missing after the dot");
+    }
+    if (raw.data[0] == '"' || sf_text_trim(raw).bytes < raw.bytes || sf_text_has(raw, ']')) {
+        sf_parse_refuse(parse, SF_E_NAME, start, raw.bytes, "this is not the name of a field%s",
+                        sql_hint(raw, ", which has no quotes, no ] and no blanks at its ends"));
+        return false;
     }
     if (!sf_parse_decode(parse, raw, start, &name)) {
         return false;
@@ -180,7 +134,7 @@ static bool read_selector_part(struct sf_parse *parse, struct sf_text raw, size_
         return refuse_key(
             parse, start, raw.bytes,
             "[key:value] chooses an element by a member, as in [name:temp]; it has no quotes or "
-            "outer spaces, and is not a range. To mean such a character, write it as %HH");
+            "outer spaces, and is not a range");
     }
     return sf_parse_decode(parse, raw, start, text_out);
 }
@@ -188,11 +142,6 @@ static bool read_selector_part(struct sf_parse *parse, struct sf_text raw, size_
 /* Add [5], [*] or [key:value] to a path. `raw` is at `start`, and begins with the bracket. */
 static bool add_element(struct sf_parse *parse, struct sf_text raw, size_t start,
                         struct sf_buffer *path) {
-    if (sf_text_starts_with(raw, "[?")) {
-        return refuse_key(parse, start, raw.bytes,
-                          "a condition has no brackets; it is .price<10 for a field, and "
-                          ".items[*].price<10 for any element of a list");
-    }
     if (memchr(raw.data, ']', raw.bytes) != raw.data + raw.bytes - 1) {
         return refuse_key(parse, start, raw.bytes, SF_PATH_INDEX_RULE);
     }
@@ -261,8 +210,9 @@ bool sf_parse_key(struct sf_parse *parse, struct sf_text key, size_t start,
         return false;
     }
     if (key.data[0] == '{') {
-        return refuse_key(parse, start, key.bytes,
-                          "a filter is neither JSON nor a template; it is written as in .temp>25");
+        return refuse_key(
+            parse, start, key.bytes,
+            "a filter is neither JSON nor a template; a field is written as in .temp");
     }
     struct sf_text name;
     if (key.data[0] != '$') {
@@ -291,8 +241,7 @@ static struct sf_node *read_part(struct sf_parse *parse, enum sf_node_type type,
     start += (size_t)(trimmed.data - raw.data);
     if (type == SF_NODE_FIELD && trimmed.data[trimmed.bytes - 1] == '!') {
         return sf_parse_refuse(parse, SF_E_OPERATOR, start + trimmed.bytes - 1, 1,
-                               "not equal is written !=; write %%21 if the ! "
-                               "belongs to the key");
+                               "a key cannot end with !; the operators are = != > < >= <=");
     }
     struct sf_node *node = sf_parse_node(parse, type, start, trimmed.bytes);
     bool is_read = node != NULL &&
@@ -306,8 +255,7 @@ static bool read_truth(struct sf_parse *parse, struct sf_node *value, enum sf_re
     bool is_true = sf_text_is_word(value->text, "true");
     if (!sf_relation_is_equality(relation) ||
         (!is_true && !sf_text_is_word(value->text, "false"))) {
-        sf_parse_refuse(parse, SF_E_KIND, value->start, value->bytes,
-                        "$retain is true or false: write $retain=true or $retain=false");
+        sf_parse_refuse(parse, SF_E_KIND, value->start, value->bytes, "$retain is true or false");
         return false;
     }
     const char *word = is_true ? "true" : "false";
@@ -323,10 +271,12 @@ static const char *number_hint(struct sf_text value) {
         end++;
     }
     if (sf_foreign_is_clock((struct sf_text){value.data + start, end - start})) {
-        return SF_NO_CLOCK;
+        return "; " SF_NO_CLOCK;
     }
-    return value.data[0] == '.' && end > 1 ? "; only sql: reads a field after the operator"
-                                           : hint(value);
+    if (value.data[0] == '.' && end > 1) {
+        return "; only sql: reads a field after the operator";
+    }
+    return sql_hint(value, "");
 }
 
 /* Convert the value to a number, for < <= > >= and for attributes that are numbers. */

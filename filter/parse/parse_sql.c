@@ -48,47 +48,27 @@ static struct sf_node *refuse_token(struct parser *parser, enum sf_status code, 
                            what);
 }
 
-/* Whether somebody wrote SELECT ... FROM ... WHERE. */
-static bool is_query(struct sf_text expression) {
-    struct sf_text first = sf_text_trim(expression);
-    first.bytes = first.bytes > strlen("SELECT") ? strlen("SELECT") : 0;
-    return sf_text_is_word(first, "SELECT");
-}
-
-/* What to write for a word of another language: the unexpected token, as in `a REGEXP 'x'` and `startsWith(a, 'x')`, or
- * the name before it, as in `IS_DEFINED(a)` and `EXISTS a`. NULL: there is no such word. */
-static const char *foreign_advice(const struct parser *parser) {
-    struct sf_text name = parser->previous;
-    while (is_next(parser, SF_TOKEN_OPEN) &&
-           sf_text_has(name, '.')) { /* a method: .a.startsWith( */
-        name = (struct sf_text){name.data + 1, name.bytes - 1};
-    }
-    const char *advice = sf_foreign_advice(name);
-    bool takes_argument = is_next(parser, SF_TOKEN_OPEN) || is_next(parser, SF_TOKEN_FIELD);
-    return advice != NULL && takes_argument ? advice : sf_foreign_advice(token_text(parser));
-}
-
-/* A hint for an unexpected token. */
+/* What else to say about an unexpected token. "": nothing. */
 static const char *hint(const struct parser *parser) {
-    if (is_query(parser->lexer.text)) {
-        return "; write only the condition after WHERE, with .temp for temp or payload.temp, "
-               "as in .temp > 25 AND .room = 'hall'; get:.temp& before sql: selects a field";
-    }
     if (is_next(parser, SF_TOKEN_NULL)) {
-        return "; IS NULL and IS NOT NULL ask whether a value is missing";
+        return "IS NULL and IS NOT NULL ask whether a value is missing";
     }
-    const char *advice = foreign_advice(parser);
-    if (advice != NULL) {
-        return advice;
+    const bool is_call =
+        is_next(parser, SF_TOKEN_OPEN) && parser->lexer.name_end == parser->token.start;
+    const bool fits = !parser->parse->has_client ||
+                      sf_foreign_is_clock(parser->previous); /* rules have no options */
+    if (is_call && fits && sf_foreign_function(parser->previous) != NULL) {
+        return sf_foreign_function(parser->previous);
     }
-    if (is_next(parser, SF_TOKEN_OPEN) && parser->lexer.name_end == parser->token.start) {
-        return "; the only functions are LOWER, UPPER, LENGTH and BIT";
+    if (is_call || next_operator(parser) == SF_NODE_TEXT) {
+        return "the only functions are LOWER, UPPER, LENGTH and BIT; CONTAINS, STARTSWITH and "
+               "ENDSWITH stand between a field and a string";
     }
     bool is_after_string = parser->end > 0 && parser->end == parser->token.start &&
                            parser->lexer.text.data[parser->end - 1] == '\'';
     char first = parser->lexer.text.data[parser->token.start];
     bool is_word = sf_is_letter(first) || sf_is_digit(first) || !sf_is_ascii(first);
-    return is_after_string && is_word ? "; a ' in a string is written ''" : "";
+    return is_after_string && is_word ? "a ' in a string is written ''" : "";
 }
 
 /* Refuse the next token; `expected` says what should be there. */
@@ -98,9 +78,10 @@ static struct sf_node *refuse_unexpected(struct parser *parser, const char *expe
         return sf_parse_refuse(parser->parse, SF_E_SYNTAX, parser->token.start, 0,
                                "the expression ends, but %s is expected", expected);
     }
+    const char *more = hint(parser);
     return sf_parse_refuse(parser->parse, SF_E_SYNTAX, parser->token.start, parser->token.bytes,
-                           "unexpected %s; expected %s%s", sf_quote(&quoted, token_text(parser)),
-                           expected, hint(parser));
+                           "unexpected %s; expected %s%s%s", sf_quote(&quoted, token_text(parser)),
+                           expected, more[0] == '\0' ? "" : "; ", more);
 }
 
 /* Report a missing operand. */
@@ -340,7 +321,7 @@ static struct sf_node *parse_primary(struct parser *parser) {
 static struct sf_node *parse_not(struct parser *parser, enum sf_level least) {
     const struct sf_token token = parser->token;
     if (least > SF_LEVEL_NOT) {
-        return refuse_unexpected(parser, "an operand; put NOT ... in parentheses");
+        return refuse_unexpected(parser, "an operand");
     }
     if (!sf_parse_count(parser->parse, token.start, token.bytes, "operators") || !enter(parser)) {
         return NULL;
@@ -441,13 +422,8 @@ static struct sf_node *parse_comparison(struct parser *parser, struct sf_node *l
     struct sf_node *node = parse_binary(parser, left);
     const struct sf_node *right = node == NULL ? NULL : left->next;
     if (right != NULL && chained && sf_node_kind(right) == SF_KIND_NAME) {
-        struct sf_quoted name;
-        return sf_parse_refuse(
-            parser->parse, SF_E_KIND, right->start, right->bytes,
-            "%s is a name; to compare it with the result of a comparison, put the "
-            "comparison in parentheses",
-            sf_quote(&name,
-                     (struct sf_text){parser->lexer.text.data + right->start, right->bytes}));
+        return sf_parse_refuse(parser->parse, SF_E_KIND, right->start, right->bytes,
+                               "= and <> cannot be chained; each compares two operands");
     }
     return node;
 }

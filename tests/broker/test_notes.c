@@ -54,14 +54,11 @@ static void test_probable_mistakes(void) {
     static const struct {
         const char *subscription, *note;
     } rows[] = {
-        {"t?payload.temp>25", "in a JSON payload is .temp"},
+        {"t?payload.temp>25", "JSON payload, write .temp"},
         {"t?sql:location = \"roomA\"", "a text is written 'roomA'"},
         {"t?room='a'", "key=value needs none; write room=a"},
-        {"t?SELECT a=1", "sql: takes the condition after WHERE"},
-        {"t ?.a=1", "write t?.a=1"},
-        {" $share/w/t?.a=2", "write $share/w/t?.a=2"},
-        {"$share/w/ t?.a=3", "write $share/w/t?.a=3"},
-        {"$share/?.a=4/t ", "write t?.a=4"},
+        {"t?SELECT a=1", "write a condition, as in sql:"},
+        {"t ?.a=1", "its topic has a blank at an end"},
         {"t%3F.a=1", "a filter begins with a ?"},
     };
     struct broker *broker = start_plugin(FROM_MESSAGES);
@@ -136,6 +133,35 @@ static void test_retain_handling_skips_only_stored_messages(void) {
     client_publish(writer,
                    &(struct publish){.topic = "t", .payload = "2", .qos = 1, .retain = true});
     CHECK_ARRIVED(reader, writer, "2");
+}
+
+static void test_the_publisher_that_a_note_names(void) {
+    static const char *const mistakes[] = {"t?clientid=anna", "t?username=anna"};
+    for (size_t i = 0; i < N_ROWS(mistakes); i++) {
+        struct broker *broker = start_plugin("");
+        struct client *asker = open_with_notes(broker, "asker");
+        subscribe(asker, mistakes[i], 1);
+        char option[50], value[10], name[50], text[100];
+        const char *advice = strstr(next_note(asker), "with ");
+        REQUIRE(advice && sscanf(advice, "with %49s %9[a-z], that of the sender is %49[a-z_]",
+                                 option, value, name) == 3,
+                "%s", first_note(asker));
+        broker_stop(broker);
+
+        snprintf(text, sizeof text, "%s %s\n", option, value);
+        broker = start_plugin(text);
+        struct client *reader = client_open(broker, "reader");
+        snprintf(text, sizeof text, "t?%s=anna", name);
+        subscribe(reader, text, 1);
+        struct client *by_id =
+            client_connect(broker, &(struct client_options){.id = "anna", .username = "u"});
+        struct client *by_user =
+            client_connect(broker, &(struct client_options){.id = "c", .username = "anna"});
+        publish_json(by_id, "t", "0");
+        publish_json(by_user, "t", "1");
+        CHECK_ARRIVED(reader, by_user, i == 0 ? "0" : "1");
+        broker_stop(broker);
+    }
 }
 
 /* Filters do not know the time. The note names what keeps old messages from a client. */
@@ -386,8 +412,8 @@ static void test_a_topic_without_messages(void) {
     CHECK(client_await(reader, 2), "no notes");
     CHECK(strstr(first_note(reader), "nothing has come on /home/+/climate so far") != NULL, "%s",
           first_note(reader));
-    CHECK(strstr(client_message(reader, 1)->payload, "its topic begins with a /") != NULL, "%s",
-          client_message(reader, 1)->payload);
+    CHECK(strstr(client_message(reader, 1)->payload, "its topic begins or ends with a /") != NULL,
+          "%s", client_message(reader, 1)->payload);
     CHECK(client_fence(right, writer) == 1, "%zu", client_count(right));
     CHECK(broker_log_count(broker, "note on subscription") == 0, "log");
 }
@@ -447,7 +473,7 @@ static void test_not_equal_on_a_list(void) {
             CHECK(client_fence(readers[i], writer) == 2 + from_messages, "%s: %zu messages",
                   filters[i], client_count(readers[i]));
         }
-        CHECK(broker_log_count(broker, "for its elements write .category[*]") == 4, "%s",
+        CHECK(broker_log_count(broker, ".category[*] stands for its elements") == 4, "%s",
               broker_log(broker));
         broker_stop(broker);
     }
@@ -662,6 +688,22 @@ static void test_a_second_connection(void) {
     }
 }
 
+static void test_a_second_connection_for_a_condition_after_unless(void) {
+    struct broker *broker = start_plugin("");
+    struct client *slow = client_open(broker, "slow");
+    struct client *urgent = client_open(broker, "urgent");
+    CHECK(client_subscribe(slow, "t?every:1h&unless:$payload>30", 1) >= 0x80, "refused");
+    CHECK(broker_await_log(broker, "subscribe to it on a second connection"), "the advice");
+    subscribe(slow, "t?every:1h", 1);
+    subscribe(urgent, "t?$payload>30", 1);
+    struct client *writer = client_open(broker, "writer");
+    publish_json(writer, "t", "20");
+    publish_json(writer, "t", "35");
+    publish_json(writer, "t", "21");
+    CHECK_ARRIVED(slow, writer, "20");
+    CHECK_ARRIVED(urgent, writer, "35");
+}
+
 /* Share names would give both subscriptions the same value. */
 static void test_two_different_gets(void) {
     struct broker *broker = start_plugin("");
@@ -838,6 +880,8 @@ int main(int argc, char **argv) {
         TEST(test_with_and_without_a_filter),
         TEST(test_with_and_without_a_filter_in_one_group),
         TEST(test_a_second_connection),
+        TEST(test_a_second_connection_for_a_condition_after_unless),
+        TEST(test_the_publisher_that_a_note_names),
         TEST(test_two_different_gets),
         TEST(test_numbers_and_quotes_in_a_bare_payload),
         TEST(test_other_topics_after_a_reconnect_replace_nothing),

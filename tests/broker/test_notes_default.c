@@ -52,9 +52,9 @@ static void test_the_tip_about_the_dot(void) {
     subscribe(reader, "house/c?.humidity>80", 0);
     flush_notes();
     REQUIRE(client_fence(reader, writer) == 2, "%zu notes", client_count(reader));
-    CHECK(strstr(client_message(reader, 0)->payload, "JSON payload is .humidity") != NULL,
+    CHECK(strstr(client_message(reader, 0)->payload, "JSON payload, write .humidity") != NULL,
           "subscribed before");
-    CHECK(strstr(client_message(reader, 1)->payload, "JSON payload is .power") != NULL,
+    CHECK(strstr(client_message(reader, 1)->payload, "JSON payload, write .power") != NULL,
           "subscribed after");
     json_t *data = admin_data(writer, "{'command':'listNotes'}");
     CHECK(number_in(data, "totalCount") == 0 &&

@@ -7,19 +7,25 @@ Whoever adds advice adds a case that takes the spelling from the real message. T
     filter/explain/value_notes.c               examine                               BY_MESSAGE, test_lists, test_a_payload_in_quotes
     filter/explain/notes.c, name_notes.c       note_*, doubt_*                       EXAMPLES, EDITS, test_advice.c
     filter/explain/suggest.c                   note_field                            test_a_plain_number, test_advice.c
-    filter/parse/lexer.c, parse*.c, check.c    refuse_*, hint, likely_meaning        EXAMPLES, EDITS, test_advice.c
-    filter/parse/foreign.c                     functions                             EXAMPLES, test_advice.c
-    filter/parse/options*.c                    rows, other_words, sf_option_hint     OPTIONS, test_*options*
-    config/rule_lint.c                         note_topic                            tests/config/test_rules_file.c
-    config/rule_lint.c, entries.c              the other notes, entry_read_topic     RULES, test_a_rule_*
-    config/default_filters.c                   note_anonymous, note_hidden           test_entries_of_default_filters
-    cli/grep_notes.c, subject.c                flags and recordings                  test_flags, test_grep_inputs.c
-    dryrun/as_sent.c, *_lint.c                 topics, properties                    EDITS, test_advice.c
-    dryrun/format_lint.c                       formats, get:., partial, per_topic    tests/broker/test_notes.c, test_sparkplug.c
-    plugin/report/                             second connection, share names, ...   tests/broker/test_notes.c
+    filter/parse/lexer.c, parse*.c, check.c    refuse_*, *hint                       EXAMPLES, EDITS, RULES, test_advice.c
+    filter/parse/foreign.c, options*.c         options, rows, sf_option_hint         OPTIONS, test_*options*
+    filter/parse/foreign.h                     queries and templates                 test_queries_and_templates
+    filter/base/subscription.c                 a second ?                            test_a_question_mark_in_a_topic
+    config/rule_lint.c, entries.c              notes, entry_read_topic               RULES, test_a_rule_*
+    config/default_filters.c                   notes and refusals                    test_entries_of_default_filters
+    cli/                                       flags and recordings                  test_flags, test_a_list_of_messages, test_grep_inputs.c
+    dryrun/as_sent.c, property_lint.c          escapes, properties                   EDITS, test_a_dot_too_much
+
+Advice that needs a broker is followed in tests/broker/:
+
+    dryrun/format_lint.c                       formats, get:., partial, per_topic    test_notes.c, test_sparkplug.c
+    plugin/report/, options_text.c             second connection, share names, ...   test_notes.c
+    name_notes.c, rule_lint.c                  plugin_opt_publisher                  test_notes.c, test_rules_in_force.c
+    cli/cli.h, grep_notes.c                    mosquitto_sub -F                      test_pipes.c
 """
 import json
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -50,25 +56,19 @@ KEY_VALUE: list[Case] = [
     ('.s!=FALSE', [True], [False]),
     ('.s=null', [None], ['x']),
     ('.s=*', ['x'], [None]),
+    ('.s=*50%', ['a 50%'], ['a 50']),
     ('.s=*err*', ['an error'], ['fine']),
     ('.s[*]!=a|b', [['c'], []], [['c', 'a'], ['b']]),
     ('.s!=a*&.s!=*z', ['m'], ['ab', 'yz']),
     ('$topic!=ota/%23', ['home/a', 'otax/a'], ['ota/a', 'ota/a/b']),
-    ('$topic!=z/%2B', ['z/lamp/set', 'y/lamp'], ['z/lamp']),
-    ('$topic=h/%2B/set', ['h/a/set'], ['h/a/b/set', 'h/a/get']),
-    ('$topic=%2B/%2B', ['a/b'], ['a', 'a/b/c']),
-    ('$topic=a/%23|b/%2B', ['a/x/y', 'b/x'], ['b/x/y', 'c/x']),
-    ('$topic=h/*/set', ['h/a/set'], ['h/a']),
+    ('$topic=a/%23|b/c', ['a/x/y', 'b/c'], ['b/c/y', 'c/x']),
+    ('$topic=*/set', ['h/a/set'], ['h/a']),
 ]
 SQL: list[Case] = [
     ("$topic NOT IN ('a/#', 'b/#', 'c')", ['d/a'], ['a/x', 'b/x/y', 'c']),
-    ("$topic NOT LIKE 'a/+/secret'", ['a/x/open', 'a/x/y/secret'], ['a/x/secret']),
     ("$topic = 'home/%'", ['home/a'], ['a/home/a']),
-    ("LOWER($topic) STARTSWITH 'ota/#'", ['OTA/a'], ['home/ota/']),
     (".s = '+49**'", ['+4930'], ['49']),
-    (".s LIKE 'a*z'", ['abcz'], ['abc']),
-    (".s LIKE 'a_c*'", ['abcd'], ['ac']),
-    (".s LIKE '*23*x'", ['a23bx'], ['#bx']),
+    (".s NOT LIKE '*23*'", ['#'], ['a23b']),
     (".s = 'a*' OR .s = 'True'", ['ab', True], ['ba']),
     ("NOT .s IN (1, 'a*')", [2], [1, 'ab']),
 ]
@@ -79,52 +79,52 @@ BY_MESSAGE: list[Case] = [
     ('.p=0', ['{"p":"0.00"}', '{"p":0}'], ['{"p":"0.10"}']),
 ]
 # These have no spelling that is right, so they get a reason and no filter.
-WITHOUT_ADVICE = ['$topic=a/%2B/b/%23', "sql:$topic CONTAINS '/%2B/set'", '.s=(ON|OFF)', '.s=*50%', 'tag:a*||b*',
+WITHOUT_ADVICE = ['$topic=a/%2B/b/%23', "sql:$topic CONTAINS '/%2B/set'", '.s=(ON|OFF)', '.s=[ON,OFF]', 'tag:a*||b*', '$topic!=z/%2B',
+                  '$topic=h/*/set', "sql:.s LIKE 'a*z'", "sql:.s LIKE 'a_c*'", "sql:$topic STARTSWITH 'ota/%23'", '.s=/a|b/', '.s=.*err.*',
+                  '.s=~/x/', '.s=^a', '.s=a*b*', '.s=ON||.motion', '.s=ON,every:1m', 'fields=temp,hum', 'trigger.payload_json.a=1',
                   '.s=|', '.s=' + '|'.join(['abc'] * 200)]
 
 # A mistake, the example in its message, the filter that is made of it, the payloads that it delivers, and those that it does not.
-OR_SAMPLES = ['{"a":"x"}', '{"b":6}'], ['{"a":"y","b":5}']
+OR_SAMPLES = ['{"a":"x","b":6}', '{"a":"x","c":true}'], ['{"a":"x","b":5}', '{"a":"y","c":true}']
 WARM = ['{"temp":26}'], ['{"temp":25}']
-PYTHON, TEMPLATE = "payload['a']['b']>1", '{{ value_json.temp | float > 25 }}'
 EXAMPLES: list[tuple[str, str, str, list[str], list[str]]] = [
-    *((text, 'as in (.*?)(?:; write|$)', '{}', *OR_SAMPLES) for text in (
-        '.a=x or .b>5', '.a=x||.b>5', '.a IN (1)', 'exists(.a)', 'select(.b > 5 and .a == "x")', '.b>5 and .c like 1', '.a and .b=1')),
-    *((text, 'as in (.*)', '{}', *WARM) for text in (TEMPLATE, '{"temp":25}=1', '.temp | float > 25')),
-    ('kv:$[?(@.price < 10)]', r'(\S+) for a field', '{}', ['{"price":5}'], ['{"price":10}']),
-    ('kv:$.items[?(@.price<10)]', r'(\S+) for any', '{}', ['{"items":[{"price":20},{"price":5}]}'], ['{"items":[{"price":10}]}']),
+    *((text, 'as in (.*)', '{}', *OR_SAMPLES) for text in (
+        '.a=x&.b>5 or .c=true', '.a=x||.b>5', '.a IN (1)', '.b>5 and .c like 1', '.a and .b=1')),
+    ('.a=1&{{ temp }}>25', 'as in (.*)', '{}>25', *WARM),
     ('$body.temp>25', 'as in (.*)', '{}>25', *WARM),
     ('sql:$temp > 25', 'as in (.*)', 'sql:{} > 25', *WARM),
-    ("sql:SELECT * FROM 't' WHERE temp > 25", 'as in (.*?);', 'sql:{}', ['{"temp":26,"room":"hall"}'], ['{"temp":26,"room":"a"}']),
-    ('20<.t<25', 'as in (.*?),', '{}', ['{"t":22}'], ['{"t":20}', '{"t":25}']),
+    ('20<.t<25', 'as in (.*?);', '{}', ['{"t":22}'], ['{"t":20}', '{"t":25}']),
     ('ON', 'as in (.*?),', '{}', ['{"state":"ON"}'], ['{"state":"OFF"}']),
     ('ON', r', (\S+) for a whole', '{}', ['ON'], ['NONE']),
-    ('ON', 'or (sql:.*)', '{}', ['{"s":"ON"}'], ['{"s":"OFF"}']),
-    *((text, r'as in (\S+)', '{}>1', ['{"a":{"b":2}}'], ['{"a":{"b":1}}']) for text in (PYTHON, 'value_json.a.b | float > 1', 'a.*>1')),
-    (PYTHON, r' or (\S+)', '{}>1', ['{"a":[{"b":2}]}'], ['{"a":[{"b":1}]}']),
+    ('ON', 'or (sql:.*);', '{}', ['{"s":"ON"}'], ['{"s":"OFF"}']),
+    ('chagned', r'one word are (\w+)', '{}', ['1'], ['1']),
+    *((text, r'is (\.\S+)', '{}=5', ['{"a":{"b":[5]}}'], ['{"a":{"b":[4]}}']) for text in ("data['a']['b'][0]=5", 'a.b[0]=5')),
     *((text, 'whole payload is (.*)', '{}>100', ['101'], ['100']) for text in ('>100', '.>100')),
     ('.z[-1]>1', r'written (\S+):', '.z{}>1', ['{"z":[2,0]}'], ['{"z":[0,2]}']),
-    *((text, r'any element (?:of a list )?is (\[\S\])', '.z{}>1', ['{"z":[0,2]}'], ['{"z":[0]}']) for text in ('.z[]>1', '.z.*>1')),
+    *((text, r'any element (?:of a list )?is (\[\S\])', '.z{}>1', ['{"z":[0,2]}'], ['{"z":[0]}']) for text in ('.z[]>1', '.z[?(@>1)]')),
     ('.z[]>1', 'is 7 is (.*)', '.z{}.v>1', ['{"z":[{"id":7,"v":2}]}'], ['{"z":[{"id":8,"v":2}]}']),
     *((text, r'(\[name:\S+\])', form, ['{"z":[{"name":"temp","v":2}]}'], ['{"z":[{"name":"a","v":2}]}']) for text, form in (
         (".z[name:'temp'].v>1", '.z{}.v>1'), ('sql:.z[name:temp].v > 1', 'sql:.z{}.v > 1'))),
     ("sql:'yard' IN .zones", 'as in (.*)', 'sql:{}', ['{"zones":["a","yard"]}'], ['{"zones":["backyard"]}']),
     ("sql:'error' in .msg", 'searched like (.*?),', 'sql:{}', ['{"msg":"an error here"}'], ['{"msg":"fine"}']),
-    ("sql:SELECT * FROM 't' WHERE payload.temp > 25", r'with (\S+) for temp or payload.temp', 'sql:{} > 25', *WARM),
-    ("sql:.a.startsWith('x')", 'as in (.*)', 'sql:{}', ['{"a":"xy"}'], ['{"a":"yx"}']),
-    ('sql:.a & 4 = 4', r'^(?:(?!write AND).)*as in (.*)', 'sql:{}', ['{"a":5}'], ['{"a":3}']),
+    *((text, r'(\w+) and ENDSWITH stand', "sql:.a {} 'x'", ['{"a":"xy"}'], ['{"a":"yx"}']) for text in (
+        "sql:.a.startsWith('x')", "sql:startsWith(.a, 'x')")),
+    ('sql:.a & 1 = 1', r'and (BIT.*?) is', 'sql:{} = 1', ['{"a":5}'], ['{"a":2}']),
+    ('len(.a)=2', r'(\w+) and BIT, after sql:', 'sql:{}(.a) = 2', ['{"a":"ab"}'], ['{"a":"a"}']),
+    ("sql:.a IN ['x']", '(parentheses)', "sql:.a IN ('x')", ['{"a":"x"}'], ['{"a":"y"}']),
+    ('sql:.a = x', 'a field begins with a (dot)', 'sql:.a = .x', ['{"a":1,"x":1}'], ['{"a":"x"}']),
+    ('sql:.a = None', 'and (IS NULL) finds', 'sql:.a {}', ['{"a":null}'], ['{"a":"None"}']),
+    ('sql:.a = x-y', 'a text has (single quotes)', "sql:.a = 'x-y'", ['{"a":"x-y"}'], ['{"a":"x"}']),
+    ('sql:.a-5 > 0', 'a minus has (blanks)', 'sql:.a - 5 > 0', ['{"a":6}'], ['{"a":5}']),
     ('sql:payload.a > 1 AND payload.room = "hall"', r'\A(?!(?s:.*)is \.hall)(?s:.*)a text is written (\S+)', 'sql:.room = {}',
      ['{"room":"hall"}'], ['{"room":"a"}']),
-    ("sql:ARRAY_CONTAINS(.a, 'x')", 'write (.*)', 'sql:{}', ['{"a":["y","x"]}'], ['{"a":["xy"]}']),
-    ('sql:array_length(.a) > 0', 'write (.*)', 'sql:{}', ['{"a":[0]}'], ['{"a":[]}']),
-    ("sql:.msg ILIKE '%error%'", 'write (.*)', 'sql:{}', ['{"msg":"An ERROR"}'], ['{"msg":"fine"}']),
     ("sql:.a = 'it's'", 'is written (.*)', "sql:.a = 'it{}s'", ['{"a":"it\'s"}'], ['{"a":"its"}']),
-    ("sql:.d > '2026-05-01'", r'; (\w+) finds', "sql:.d {} '2026-05'", ['{"d":"2026-05-02"}'], ['{"d":"2026-04-30"}']),
-    ('sql:.a <> NULL', 'write (.*)', 'sql:{}', ['{"a":0}'], ['{"a":null}', '{}']),
+    ('sql:.a <> NULL', 'and (IS NOT NULL)', 'sql:.a {}', ['{"a":0}'], ['{"a":null}', '{}']),
     *((text, '; (IS NULL) and', 'sql:.a {}', ['{"a":null}', '{}'], ['{"a":0}']) for text in ('sql:.a IN (NULL)', 'sql:.a > NULL')),
-    ('a.b>1', 'JSON payload is (.*)', '{}>1', ['{"a":{"b":2}}'], ['{"a":{"b":1}}']),
+    ('msg.payload.a.b>1', 'JSON payload, write (.*)', '{}>1', ['{"a":{"b":2}}'], ['{"a":{"b":1}}']),
     ('.z[n=a].v>1', r'(\[key:value\])', '.z{}.v>1', ['{"z":[{"key":"value","v":2}]}'], ['{"z":[{"key":"a","v":2}]}']),
     ('.z[id:ns=2].v>1', r'(%\w\w) for a =', '.z[id:ns{}2].v>1', ['{"z":[{"id":"ns=2","v":2}]}'], ['{"z":[{"id":"ns","v":2}]}']),
-    ('sql:NOT.on', 'missing: (.*)', 'sql:{}', ['{"on":false}'], ['{"on":true}']),
+    ('sql:NOT.on', 'as in (.*)', 'sql:{}', ['{"on":false}'], ['{"on":true}']),
     ('sql:.a = ""', 'string is (.*)', 'sql:.a = {}', ['{"a":""}'], ['{"a":"x"}']),
     ('sql:.a = \u2018x\u2019', 'is written (.*)', 'sql:.a = {}', ['{"a":"x"}'], ['{"a":"y"}']),
     ('sql:$payloadLen > 2', r'(\S+bytes)', 'sql:{} > 2', ['abc'], ['ab']),
@@ -133,23 +133,22 @@ EXAMPLES: list[tuple[str, str, str, list[str], list[str]]] = [
 ONE_AND_TWO = ['{"a":1,"b":2}'], ['{"a":1}', '{"b":2}']
 NOT_ONE = ['{"a":2}'], ['{"a":1}']
 EDITS: list[tuple[str, str, str, list[str], list[str]]] = [
-    ('.a=>2', '=>', 'write (.*?),', *NOT_ONE),
+    ('.a=>2', '=>', r'< (\S+) <=', *NOT_ONE),
     ('sql:.a=>2', '=>', 'write (.*)', *NOT_ONE),
-    ('.a<>1', '<>', 'not equal write (.*?);', *NOT_ONE),
-    ('.a! =1', '! =', 'is written (.*?);', *NOT_ONE),
-    ('sql:.a ! 1', '!', 'NOT or (.*)', *NOT_ONE),
-    ('sql:! .a = 1', '!', r'write (\w+)', *NOT_ONE),
-    ('sql:.a --1 = 3', '--', 'minus write (.*)', *NOT_ONE),
+    ('.a<>1', '<>', r'\(or (\S+)', *NOT_ONE),
+    ('.a! =1', '! =', r'are = (\S+)', *NOT_ONE),
+    ('sql:! .a = 1', '!', r'OR, (\w+)', *NOT_ONE),
+    ('sql:.a % 2 = 0', '%', r'NOT and (\w+)', *NOT_ONE),
     ("sql:.a + 1 = 3", '+', r'(%2B)', *NOT_ONE),
-    ('sql:.a = 2 | .b = 2', '|', r'write (\w+)', *NOT_ONE),
-    ('sql:.a = 1 & .b = 2', '&', r'write (\w+)', *ONE_AND_TWO),
-    ('.a=1,.b=2', ',', r'write (\S+) between', *ONE_AND_TWO),
-    ('.a=x=y', '=y', r'(%\w\w) if', ['{"a":"x="}'], ['{"a":"x"}']),
-    ('.a MOD 2=0', '', r'(\S+) in front', *NOT_ONE),
-    ('sq:.a=2', 'sq:', r'(\S+) in front', *NOT_ONE),
-    ('changed:.a b', ' ', 'a space as (.*)', ['{"a b":1}'], ['{"a b":1,"c":2}']),
+    ('sql:.a = 2 | .b = 2', '|', r'AND, (\w+)', *NOT_ONE),
+    ('sql:.a = 1 & .b = 2', '&', r'words (\w+)', *ONE_AND_TWO),
+    ('.a=1,.b=2', ',', r'and (\S+) between', *ONE_AND_TWO),
+    ('.a=x=y', '=y', r'= is (%\w\w)', ['{"a":"x="}'], ['{"a":"x"}']),
+    *((text, '', r'only (\S+) calculates', *NOT_ONE) for text in ('.a MOD 2=0', '.a*2=4')),
+    ('not .a=1', '', r'(\S+) in front', *NOT_ONE),
+    ('sq:.a=2', 'sq:', r'prefixes are (\S+)', *NOT_ONE),
+    ('changed:.a b', ' ', 'Oil(.*)Temp', ['{"a b":1}'], ['{"a b":1,"c":2}']),
     ('.b<.a', '', r'only (\S+) reads', ['{"a":2,"b":1}'], ['{"a":1,"b":1}']),
-    ('length(.a)=2', '', r'only (\S+) has', ['{"a":"ab"}'], ['{"a":"a"}']),
     ("sql:.a LIKE '%250%'", '%25', r'write (\S+) in place', ['{"a":"R-250-a"}'], ['{"a":"10"}']),
     ("sql:.a LIKE '%23Vi%'", '%23', r'write (\S+) in place', ['{"a":"123Vi4"}'], ['{"a":"#Vi"}']),
 ]
@@ -177,7 +176,6 @@ OPTIONS: list[tuple[str, str, list[Any], list[int]]] = [
 RULES = [(f'{field} = {name}', name, r'client has (\S+)') for field in ('owner', '.owner')
          for name in ('${username}', '$user', '%u', "'%u'", "'$username'", "'${username}'")] + [
     ('owner = "$username"', '"$username"', r'client has (\S+)'),
-    ('owner = $username AND 1 %2B 1 = 2', '%2B', r'here: write (\S)'),
     ('sql:owner = $username', 'sql:', '()without sql:'),
     ('owner = $username AND $username = ann', 'ann', r'a text is written (\S+)')]
 
@@ -302,14 +300,13 @@ def test_tags() -> None:
 
 
 def test_several_names_without_a_dot() -> None:
-    result = run('check', 'a>0&b>0&c>0')
-    advice = find('JSON payload is (.*)', result) + '>0&.' + find(r'(\w+) is a User Property; so is every name', result) + '>0&.c>0'
+    advice = '&'.join(f'{field}>0' for field in re.findall('write (.*)', run('check', 'a>0&b>0&c>0').stderr))
     assert grep(advice, ['{"a":1,"b":1,"c":1}', '{"a":1,"b":0,"c":1}'])[0] == [0], advice
 
 
 def test_parts_of_options() -> None:
     cases: list[tuple[str, str, str, list[Any], list[int]]] = [
-        ('every:1.5m', 'as in (.*?),', 'every:{}', [{'a': i} for i in range(12)], [0, 9, 11]),
+        ('every:1.5m', 'as in (.*?);', 'every:{}', [{'a': i} for i in range(12)], [0, 9, 11]),
         ('changed&except:time', 'with a dot: (.*)', 'changed&except:{}', *SAME_BUT_TIME),
         ('changed:', 'such as (.*)', 'changed:{}', [{'temperature': t, 'i': i} for i, t in enumerate((1, 1, 2))], [0, 2]),
         ('changed:.temperature&by:0,5', 'like (.*?),', 'changed:.temperature&by:{}', *TEMPERATURES),
@@ -319,18 +316,52 @@ def test_parts_of_options() -> None:
         assert grep(advice, [json.dumps(payload) for payload in payloads], step_s=10)[0] == expected, f'{mistake}: {advice}'
 
 
-def test_a_query_that_selects_a_field() -> None:
-    query, payloads = 'SELECT payload.temp FROM "h/a" WHERE payload.hum > 60', ['{"temp":1,"hum":61}', '{"temp":2,"hum":60}']
-    assert grep(find('as in (.*)', run('check', query)), payloads)[1] == ['1']
-    assert grep(find(r'(\S+) before sql: selects a field$', run('check', 'sql:' + query)) + 'sql:.hum > 60', payloads)[1] == ['1']
+def test_queries_and_templates() -> None:
+    """Each gets one message, whatever is wrong in it first."""
+    payloads = ['{"temp":26,"room":"hall"}', '{"temp":25,"room":"hall"}', '{"temp":27,"room":"bath"}']
+    query = 'SELECT payload.temp FROM "h/a" WHERE payload.temp > 25'
+    for mistake in (query, 'sql:' + query, query + " AND room = 'hall'", 'every:1s&{{ value_json.temp | float > 25 }}', '{"temp":25}',
+                    'select(.temp > 25 and .room == "hall")', 'kv:$[?(@.temp > 25)]'):
+        result = run('check', mistake)
+        condition = find('as in (.*);', result)
+        assert result.stderr.count('mosquitto_filter: ') == 1 and grep(condition, payloads)[0] == [0], result
+        assert grep(find(r'(\S+) before sql: selects a field$', result) + condition, payloads)[1] == ['26'], mistake
+    rule = {'name': 'a', 'topic': 't', 'read': query}
+    rule['read'] = find('as in (.*)', rules({'rules': [rule]}))
+    assert [rules({'rules': [rule]}, '--topic', 't', '--payload', payload).returncode for payload in payloads] == [0, 1, 1], rule
 
 
 def test_an_object_after_get() -> None:
-    assert grep(find('as in (.*)', run('check', 'get:{temp: .temp}')), ['{"temp":1,"hum":2,"a":3}'])[1] == ['{"temp":1,"hum":2}']
+    assert grep(find(r'as in (\S+)', run('check', 'get:{temp: .temp}')), ['{"temp":1,"hum":2,"a":3}'])[1] == ['{"temp":1,"hum":2}']
 
 
-def test_the_publisher_is_not_sought_in_the_payload() -> None:
-    assert find("(plugin_opt_\\w+)", run('check', "sql:clientid = 'c1'")) == 'plugin_opt_publisher'
+def test_a_question_mark_in_a_topic() -> None:
+    escape = find(r'write (%\w\w)', run('check', '--subscription', '$share/?.a=1/t?'))
+    assert grep(f'$share/?.a=1/t{escape}', ['{"a":1}'] * 2, ['t?', 't'])[0] == [0]
+
+
+def test_topics_in_the_argument() -> None:
+    assert grep(find('as in (.*?),', run('grep', 'home/#')), ['1', '2'], ['home/a', 'yard/a'])[0] == [0]
+    result = run('grep', 'hall?x=a/b')
+    assert grep(find('as in (.*?),', result), ['1', '0', '1'], ['hall', 'hall', 'yard'])[0] == [0]
+    assert grep('$share/?$payload=a' + find(r'with (\S+) for a /', result) + 'b/hall', ['a/b'] * 2, ['hall', 'yard'])[0] == [0]
+
+
+def test_a_list_of_messages() -> None:
+    payloads = [{'t': 30}, {'t': 20}]
+    for log in json.dumps(payloads), json.dumps(payloads, indent=2):
+        result = run('grep', '.t>25', text=log + '\n')
+        assert '[*]' not in result.stderr, result.stderr
+        program = find(r"jq -c '(.*)' splits", result)
+        if shutil.which('jq'):
+            lines = subprocess.run(['jq', '-c', program], input=log, capture_output=True, encoding='utf-8', check=True).stdout
+            assert run('grep', '.t>25', text=lines).stdout == '{"t":30}\n'
+
+
+def test_columns_are_not_fields() -> None:
+    for flags in (), ('--plain',), ('--separator', ','):
+        assert 'fields' in run('grep', *flags, '.temp>25', text='topic,temp\na,30\n').stderr, flags
+    assert run('grep', '.temp>25', text='a online\na {"temp":20}\n').stderr == ''
 
 
 def test_the_topic_as_a_field() -> None:
@@ -376,6 +407,13 @@ def test_a_rule_that_names_the_client() -> None:
         assert [rules({'rules': [rule]}, '--user', user, *message).returncode for user in ('ann', 'bob')] == [0, 1], rule
 
 
+def test_a_rule_with_another_wildcard() -> None:
+    one, rest = (find(pattern, rules({'rules': [{'name': 'a', 'topic': 's/*', 'read': 'FALSE'}]})) for pattern in (
+        r'(\S) for one level', r'(\S) for all the rest'))
+    config = {'rules': [{'name': 'a', 'topic': f's/{one}/x/{rest}', 'read': 'FALSE'}]}
+    assert [rules(config, '--topic', topic).returncode for topic in ('s/a/x/b/c', 's/a/b/x')] == [1, 0]
+
+
 def test_a_rule_that_reads_the_publisher() -> None:
     rule = {'name': 'a', 'topic': 't', 'write': "publisher_user = 'ann'"}
     for flags in (), ('--publisher',):
@@ -406,16 +444,15 @@ def test_entries_of_default_filters() -> None:
     for mistake, pattern in ("$username = 'tele*'", '; write (.*)'), ('$username=telegraf', 'as in (.*)'):
         some = wide | {'for': find(pattern, rules({'subscriptions': [wide | {'for': mistake}]}))}
         assert rules({'subscriptions': [some]}, '--subscribe', 'z/a', '--user', 'telegraf').stdout.startswith('changed'), some
+    assert find('(leave it out)', rules({'subscriptions': [wide | {'filter': '?changed'}]})) and given(wide) == 'changed'
     for topic in 'z/#?changed', 'z/%23?changed':
         key = find(r'belongs? in "(\w+)"', rules({'subscriptions': [{'name': 'a', 'topic': topic}]}))
         assert given({'name': 'a', 'topic': 'z/#', key: 'changed'}) == 'changed'
 
 
 def test_lists() -> None:
-    for text, payload, advice in (('.z=a', '["a"]', '.z[*]'), ('.z>0', '[-1, 5]', '.z[*]'),
-                                  ('.z>0', '[]', '.z[*], but filters cannot count them'),
-                                  ('.z=a', '[ {"n":"a"}]', '.z[*], followed by a dot and the name of a member')):
-        assert advice_in(run('match', text, '--payload', f'{{"z":{payload}}}'), 'elements write ') == advice, text
+    field = find(r'(\S+) stands for its elements', run('match', '.z=a', '--payload', '{"z":["a"]}'))
+    assert grep(f'{field}=a', ['{"z":["b","a"]}', '{"z":["b"]}'])[0] == [0]
 
 
 def test_numbers_that_are_compared_as_text() -> None:

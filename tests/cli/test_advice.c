@@ -171,38 +171,29 @@ static void test_spellings(void) {
     static const struct {
         const char *filter, *before, *end, *better, *payload, *property;
     } rows[] = {
-        {"device-type>20", "JSON payload is ", NULL, "%s>20", "{\"device-type\":21}", NULL},
-        {"sql:\"device-type\">20", "JSON payload is ", NULL, "sql:%s>20", "{\"device-type\":21}",
-         NULL},
-        {"1.7.0>20", "JSON payload is ", NULL, "%s>20", "{\"1.7.0\":21}", NULL},
-        {"sql:\"1.7.0\">20", "JSON payload is ", NULL, "sql:%s>20", "{\"1.7.0\":21}", NULL},
-        {"value_json.battery>20", "JSON payload is ", NULL, "%s>20", "{\"battery\":21}", NULL},
-        {"get:power", "JSON payload is ", NULL, "get:%s", "{\"power\":21}", NULL},
-        {"get:Oil%20Temp", "JSON payload is ", NULL, "get:%s", "{\"Oil Temp\":21}", NULL},
-        {"get:x%2Cy", "JSON payload is ", NULL, "get:%s", "{\"x,y\":21}", NULL},
+        {"value_json.battery>20", "write ", NULL, "%s>20", "{\"battery\":21}", NULL},
+        {"get:power", "write ", NULL, "get:%s", "{\"power\":21}", NULL},
+        {"sql:温度 > 20", "write ", NULL, "sql:%s > 20", "{\"温度\":21}", NULL},
+        {"msg.payload>20", "itself is ", NULL, "%s>20", "21", NULL},
         {"value>20", "plain payload is ", NULL, "%s>20", "21", NULL},
-        {"sql:LENGTH(.errors) > 0", "not empty has ", NULL, "sql:%s", "{\"errors\":[1]}", NULL},
         {"payload>20", "itself is ", NULL, "%s>20", "21", NULL},
         {"sql:payload>20", "itself is ", NULL, "sql:%s>20", "21", NULL},
         {"sql:action = myAction", "a text is written ", NULL, "sql:action = %s", "",
          "action=myAction"},
-        {".e[*].n=a&.e[*].v>3", "as in ", NULL, "%s=1",
-         "{\"list\":[{\"name\":\"temp\",\"value\":1}]}", NULL},
+        {".e[*].n=a&.e[*].v>3", "as in ", NULL, "%s=1", "{\"list\":[{\"id\":7,\"value\":1}]}",
+         NULL},
         {"changed:!.snr", "as in ", NULL, "%s", "{\"a\":1}", NULL},
-        {"sql:.params.switch:0.apower > 10", "write ", " for", "sql:%s.apower > 10",
+        {"sql:.params.switch:0.apower > 10", "write ", NULL, "sql:%s.apower > 10",
          "{\"params\":{\"switch:0\":{\"apower\":11}}}", NULL},
-        {"sql:.params.switch-0.apower > 10", "write ", " for", "sql:%s.apower > 10",
+        {"sql:.params.switch-0.apower > 10", "write ", ";", "sql:%s.apower > 10",
          "{\"params\":{\"switch-0\":{\"apower\":11}}}", NULL},
-        {"sql:em:temp-1:x > 10", "write ", " for", "sql:%s > 10", "", "em:temp-1:x=11"},
-        {"sql:.a-5 > 10", "for the name, ", " for", "sql:%s > 10", "{\"a\":16}", NULL},
-        {"sql:.a-b > 10", "for the name, ", " for", "sql:%s > 10", "{\"a\":16,\"b\":5}", NULL},
-        {"sql:.t > limit", "JSON payload is ", NULL, "sql:.t > %s", "{\"t\":6,\"limit\":5}", NULL},
+        {"sql:temp-1:x > 10", "write ", ";", "sql:%s > 10", "", "temp-1:x=11"},
+        {"sql:.t > limit", "write ", NULL, "sql:.t > %s", "{\"t\":6,\"limit\":5}", NULL},
         {"sql:.t > \"5\"", "number is written ", NULL, "sql:.t > %s", "{\"t\":6}", NULL},
-        {"sql:.t <> aim", "of the payload ", NULL, "sql:.t <> %s", "{\"t\":6,\"aim\":5}", NULL},
         {"sql:.s = \"it's\"", "text is written ", NULL, "sql:.s = %s", "{\"s\":\"it's\"}", NULL},
         {"sql:r = \"a b\"", "text is written ", NULL, "sql:r = %s", "", "r=a b"},
         {"sql:\"EU\" = r", "text is written ", NULL, "sql:%s = r", "", "r=EU"},
-        {"a===5", "write ", ",", "a%s5", "", "a=5"},
+        {"sql:r = a.b", "text is written ", NULL, "sql:r = %s", "", "r=a.b"},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         char output[TEXT], advice[TEXT], better[2 * TEXT];
@@ -216,30 +207,15 @@ static void test_spellings(void) {
     }
 }
 
-/* Topics that are probably mistakes. What `check` says is a subscription without a note, and has the topic that was meant. */
-static void test_topics(void) {
-    static const struct {
-        const char *subscription, *meant;
-    } rows[] = {
-        {"home/+/climate ?.t>20", "home/+/climate?.t>20"},
-        {" home/%23?.my-state='a b'", "home/%23?.my-state='a b'"},
-        {"\xEF\xBB\xBFstraße/küche\xC2\xA0?sql:.\"switch:0\".x = 'it''s'",
-         "straße/küche?sql:.\"switch:0\".x = 'it''s'"},
-        {"$share/a-b/ home/x:1?.t>20", "$share/a-b/home/x:1?.t>20"},
-        {"$share/?.t>20/ home/#", "home/%23?.t>20"},
-    };
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
-        struct cli_call call = {.arguments = {"check", "--subscription", rows[i].subscription}};
-        struct cli_result result;
-        char advice[TEXT];
-        REQUIRE(cli_run(&call, &result), "%s", rows[i].subscription);
-        take(rows[i].subscription, result.err, "write ", NULL, advice);
-        cli_result_free(&result);
-        CHECK(strcmp(advice, rows[i].meant) == 0, "%s: %s", rows[i].subscription, advice);
-        call.arguments[2] = advice;
-        REQUIRE(cli_run(&call, &result), "%s", advice);
-        CHECK(result.exit_code == 0 && !strstr(result.err, "topic"), "%s: %s", advice, result.err);
-        cli_result_free(&result);
+static void test_topics_with_blanks(void) {
+    static const char *const subscriptions[] = {
+        "home/+/climate ?.t>20", " home/%23?.t>20", "\xEF\xBB\xBFstraße/küche?.t>20",
+        "$share/a-b/ home/x:1?.t>20", "$share/?.t>20/ home/#"};
+    for (size_t i = 0; i < N_ROWS(subscriptions); i++) {
+        char output[TEXT];
+        CHECK(run(subscriptions[i], NULL, NULL, output) == 0 &&
+                  strstr(output, "its topic has a blank at an end, or a character"),
+              "%s: %s", subscriptions[i], output);
     }
 }
 
@@ -254,73 +230,6 @@ static void test_slashes_at_the_ends_get_only_a_doubt(void) {
     }
 }
 
-/* Whether a message matches whose topic, tag and field .a are `value`. */
-static bool matches(const char *filter, const char *value) {
-    char topic[TEXT], tag[TEXT], payload[TEXT];
-    snprintf(topic, sizeof topic, "topic=%s", value);
-    snprintf(tag, sizeof tag, "TAGS=%s", value);
-    snprintf(payload, sizeof payload, "{\"a\":\"%s\"}", value);
-    struct cli_result result;
-    REQUIRE(cli_run(&(struct cli_call){.arguments = {"match", filter, "--attr", topic, "--payload",
-                                                     payload, tag}},
-                    &result),
-            "%s", filter);
-    CHECK(result.err_bytes == 0, "%s: %s", filter, result.err);
-    int status = result.exit_code;
-    cli_result_free(&result);
-    return status == 0;
-}
-
-/* The last advice is a filter without a note, which delivers the one value and holds back the other. */
-static void test_other_languages(void) {
-    static const struct {
-        const char *filter, *before, *delivered, *held_back;
-    } rows[] = {
-        {"sql:hasPrefix(.a, 'x')", "as in ", "xy", "yx"},
-        {"sql:startsWith(.a, 'x')", "as in ", "xy", "yx"},
-        {"sql:.a STARTS WITH 'x'", "as in ", "xy", "yx"},
-        {"sql:ENDS_WITH(.a, 'x')", "as in ", "yx", "xy"},
-        {"sql:contains(.a, 'x')", "as in ", "axb", "ab"},
-        {"sql:lowercase(.a) = 'x'", "as in ", "X", "y"},
-        {"sql:UCASE(.a) = 'X'", "as in ", "x", "y"},
-        {"sql:strlen(.a) > 0", "as in ", "x", NULL},
-        {"sql:.a REGEXP '^x'", "is written ", "xy", "yx"},
-        {"sql:.a % 2 = 0", "as in ", "4", "5"},
-        {"sql:mod(.a, 2) = 0", "as in ", "4", "5"},
-        {"sql:.a & 4 = 4", "as in ", "5", "3"},
-        {"BIT(.a,2)=1", "as in ", "5", "3"},
-        {"sql:abs(.a) > 5", "write ", "-6", "4"},
-        {"sql:topic(2) = 'x'", "write ", "home/x/set", "home/x"},
-        {"sql:json_extract(payload, '$.a') > 5", "write ", "6", "5"},
-        {"sql:CAST(.a AS INT) > 5", "write ", "6", "5"},
-        {"sql:IS_DEFINED(.a)", "write ", "x", NULL},
-        {"sql:EXISTS a", "write ", "x", NULL},
-        {"sql:isUndefined(.a)", "write ", NULL, "x"},
-    };
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
-        char output[TEXT], advice[TEXT], better[2 * TEXT];
-        run(rows[i].filter, NULL, NULL, output);
-        CHECK(!strstr(output, "%25"), "%s: %s", rows[i].filter, output);
-        take(rows[i].filter, output, rows[i].before, NULL, advice);
-        snprintf(better, sizeof better, "sql:%s", advice);
-        CHECK(!strpbrk(better, "#+"), "%s cannot be sent", better);
-        CHECK((!rows[i].delivered || matches(better, rows[i].delivered)) &&
-                  (!rows[i].held_back || !matches(better, rows[i].held_back)),
-              "%s: %s", rows[i].filter, better);
-    }
-}
-
-static void test_the_length_of_a_list(void) {
-    char output[TEXT], condition[TEXT], advice[2 * TEXT];
-    run(".zones.length>0", "{\"zones\":[\"yard\"]}", NULL, output);
-    take("a list", output, "not empty has ", NULL, condition);
-    snprintf(advice, sizeof advice, "sql:%s", condition);
-    CHECK(run(advice, "{\"zones\":[\"yard\"]}", NULL, output) == 0, "%s", advice);
-    CHECK(run(advice, "{\"zones\":[]}", NULL, output) == 1, "%s", advice);
-    run(".box.length>0", "{\"box\":{\"width\":1}}", NULL, output);
-    CHECK(!strstr(output, "note:"), "%s", output);
-}
-
 /* The first advice is the one that helps. */
 static void test_refusals_name_the_way_out(void) {
     static const struct {
@@ -328,13 +237,11 @@ static void test_refusals_name_the_way_out(void) {
     } rows[] = {
         {"every:500ms", "the shortest is 1s"},
         {"silent:0.5s", "the shortest is 1s"},
-        {".t>25 and .room==\"b\"", "a second operator; an SQL expression begins with sql:"},
-        {"IS_DEFINED(.x)", "an SQL expression begins with sql:"},
-        {"sql:array_length(.a) > 0", ".a[*] IS NOT NULL"},
-        {"sql:ARRAY_CONTAINS(.a, 'x')", ".a[*] = 'x'"},
+        {".t>25 and .room==\"b\"", "a second operator; for SQL, write sql:"},
+        {"tags:A||B", "sql:, tag:, or an option"},
         {"sql:$contentType = 'a'", "$content_type"},
         {"sql:.s IN ['a', 'b']", "stands in parentheses"},
-        {"20<.t<25", "write & between two conditions"},
+        {"20<.t<25", "& between clauses"},
         {"every:1m,changed", "& joins options"},
         {"every:1m&interval:5", "or an option: every,"},
         {"becomes:.t>30&by:2", "becomes& in place of becomes:"},
@@ -352,15 +259,18 @@ static void test_natural_guesses(void) {
     static const struct {
         const char *filter, *note;
     } rows[] = {
-        {".e[*].n=temp&.e[*].v>30", "can be in different elements"},
-        {"sql:.e[*].n = 'temp' AND .x = 1 AND .e[*].v > 30", "can be in different elements"},
+        {".e[*].n=temp&.e[*].v>30", "by different elements"},
+        {"sql:.e[*].n = 'temp' AND .x = 1 AND .e[*].v > 30", "by different elements"},
         {"every:1m&partial=true", "written as in every:1m&partial"},
-        {".Zb.*.Power=1", "* after a dot is a name"},
+        {".Zb.*.Power=1", "no pipes or wildcards"},
         {"changed:!.snr", "!.snr is read as a User Property"},
         {"changed:.t,by:5", "& joins options"},
-        {"round(.t)=5", "only sql: has functions"},
-        {".n MOD 2=0", "sql: in front makes it SQL"},
-        {"n MOD 2=0", "sql: in front makes it SQL"},
+        {"round(.t)=5", "the only functions are"},
+        {".n MOD 2=0", "only sql: calculates"},
+        {".a%2B.b>5", "only sql: calculates"},
+        {".t | float > 5", "no pipes"},
+        {".msg=~/x/", "no regular expressions"},
+        {"n MOD 2=0", "with its blanks"},
         {"not .motion=true", "sql: in front makes it SQL"},
         {"becomes:.s=ON|OFF", "becomes& in place of becomes:"},
         {"becomes&until:.m>22&.m<20", "there is no such option"},
@@ -388,7 +298,8 @@ static void test_right_filters_have_no_notes(void) {
         "tag:A||B",
         "tag:*",
         "tag:five%2A",
-        ".key=%2A",
+        ".key=%2A&.k=%5Ea",
+        ".A%2B>5&.l[*].v>1",
         ".size=1920*1080&.level=50%&.colour=%23fff&.phone=%2B49",
         "sql:.scope = '*' OR .pin = '****' OR .text LIKE '%*%' OR .text CONTAINS '*'",
         "sql:$topic LIKE 'home/%/set' AND $topic NOT STARTSWITH 'ota/'",
@@ -413,10 +324,8 @@ int main(int argc, char **argv) {
         TEST(test_fields_that_nothing_is_like),
         TEST(test_a_subscription_as_expression),
         TEST(test_spellings),
-        TEST(test_topics),
+        TEST(test_topics_with_blanks),
         TEST(test_slashes_at_the_ends_get_only_a_doubt),
-        TEST(test_other_languages),
-        TEST(test_the_length_of_a_list),
         TEST(test_refusals_name_the_way_out),
         TEST(test_natural_guesses),
         TEST(test_right_filters_have_no_notes),

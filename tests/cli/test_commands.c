@@ -129,11 +129,11 @@ static void test_check_of_a_subscription(void) {
         {{"check", "--subscription", "a/#"}, 0, "valid, without a filter\n"},
         /* probably meant as a subscription string */
         {{"check", "a?x=1"}, 0, "valid\n", "...note: "},
-        {{"check", "a?sql:x = 'y'"}, 0, "valid\n", "mosquitto_filter: note: this was read as an expression that contains a '?'; for a subscription write $share/?sql:x = 'y'/a\n"},
+        {{"check", "a?sql:x = 'y'"}, 0, "valid\n", "...note: this was read as an expression that contains a '?'"},
         {{"check", "x=1?2"}, 0, "valid\n"},
         {{"check", "sql:x ? 1"}, 1, NULL, "...syntax at offset 6: "},
-        {{"check", "%2Ehumidity%3E80"}, 1, NULL, "...; operators are not escaped\n"},
-        {{"check", ".humidity and .on=true"}, 1, NULL, "...name at offset 1: conditions are joined with &; "},
+        {{"check", "%2Ehumidity%3E80"}, 1, NULL, "...has no operator"},
+        {{"check", ".humidity and .on=true"}, 1, NULL, "...name at offset 1: this is not the name of a field; for SQL, "},
     };
     check_rows(rows, N_ROWS(rows));
 }
@@ -154,9 +154,8 @@ static void test_check_notes_slips(void) {
         {{"check", ".from=%2B49|%2B1"}, 0, "valid\n", "...write sql:.from IN ('%2B49', '%2B1')\n"},
         {{"check", "a='"}, 0, "valid\n"},
         {{"check", "a=it's 'x'"}, 0, "valid\n"},
-        {{"check", "sq:a=1"}, 0, "valid\n", "...sq:a is read as a User Property; sql: in front"},
-        {{"check", "SQL a=1"}, 0, "valid\n",
-         "mosquitto_filter: note: SQL a is read as a User Property, with its blanks; a field of the payload begins with a dot, & joins clauses, and sql: in front makes it SQL\n"},
+        {{"check", "sq:a=1"}, 0, "valid\n", "...sq:a is read as a User Property: there is no such option, and the prefixes are sql:"},
+        {{"check", "SQL a=1"}, 0, "valid\n", "...the prefixes are sql:"},
         {{"check", "room and value=1"}, 0, "valid\n", "...with its blanks"},
         {{"check", "square=5&selected=true&tagged=a&kvm=1"}, 0, "valid\n"},
         {{"check", "tag:A|B"}, 0, "valid\n", "...only || separates tags"},
@@ -175,14 +174,14 @@ static void test_check_notes_slips(void) {
 static void test_check_notes_the_payload(void) {
     static const struct row rows[] = {
         {{"check", "temp>25"}, 0, "valid\n",
-         "mosquitto_filter: note: temp is a User Property; the same in a JSON payload is .temp\n"},
-        {{"check", "T%2B1>25"}, 0, "valid\n", "...T+1 is a User Property; the same in a JSON payload is .T%2B1\n"},
+         "mosquitto_filter: note: temp is a User Property; if you mean a field of a JSON payload, write .temp\n"},
+        {{"check", "T%2B1>25"}, 0, "valid\n", "...T+1 is a User Property; a field of a JSON payload begins with a dot"},
         {{"check", "payload.temp>25"}, 0, "valid\n",
-         "...payload.temp is a User Property; the same in a JSON payload is .temp\n"},
+         "...payload.temp is a User Property; if you mean a field of a JSON payload, write .temp\n"},
         {{"match", ".t>5&every=10s"}, 1, "...nomatch\n", "...every is read as a User Property; the option is written as in every:1m"},
         {{"check", "every=10s"}, 0, "valid\n", "...every is read as a User Property; the option is written as in every:1m"},
         {{"check", "every:10s.temp>25"}, 0, "valid\n", "...write it as in every:1m&.temperature>25\n"},
-        {{"check", "sql:NOT temp > 25"}, 0, "valid\n", "...temp is a User Property; the same in a JSON payload is .temp\n"},
+        {{"check", "sql:NOT temp > 25"}, 0, "valid\n", "...temp is a User Property; if you mean a field of a JSON payload, write .temp\n"},
         {{"check", ".temp>25"}, 0, "valid\n"},
         {{"check", "sql:.temp > 25 AND room = 'a'"}, 0, "valid\n"},
         {{"check", "$qos=1"}, 0, "valid\n"},

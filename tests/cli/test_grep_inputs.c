@@ -225,16 +225,12 @@ static void test_lines_that_can_be_read_in_two_ways(void) {
 }
 
 #define ROOMS "L 'hall 1' 'yard 2' 'hall 1' 'z/a 3' >a; "
-/* Run grep with what its note says to write. */
-#define REWRITTEN(argument) "F grep \"$(F grep '" argument "' a 2>&1 | sed -n 's/.*note:.* write //p' | head -n 1)\" a"
 
 static void test_topics_in_the_argument(void) {
     static const struct row rows[] = {
         {ROOMS "F grep 'hall?changed' a", 0, "hall 1\n"},
         {ROOMS "F grep --subscription 'hall?changed' a", 0, "hall 1\nyard 2\nz/a 3\n"},
         {ROOMS "F grep 'hall?every:0s' a", 2, NULL, "...a time is between"},
-        {ROOMS REWRITTEN("z/#"), 0, "z/a 3\n"},
-        {ROOMS REWRITTEN("yard?sql:$payload > 0"), 0, "yard 2\n"},
     };
     check_rows(rows, N_ROWS(rows));
 }
@@ -284,9 +280,9 @@ static void test_hints(void) {
         {"F check 'sql:.a + 1 > 2'", 0, "valid\n", "...ends the connection; write %2B"},
         {"L 'ota/a 1' | F grep -c '$topic!=ota/%23'", 0, "1\n", "...write sql:$topic NOT STARTSWITH 'ota/'"},
         {"L 't {\"c\":\"a\"}' 't {\"c\":[\"no\"]}' 't {\"c\":[]}' | F grep -c '.c!=no'", 0, "3\n",
-         "mosquitto_filter: note: .c is a list, and is compared as one text; for its elements write .c[*]\n"},
-        {"L '{\"c\":[\"no\"]}' | F grep -c \"sql:.c NOT IN ('no')\"", 0, "1\n", "...write .c[*]"},
-        {"L '{\"c\":[\"no\"]}' | F grep .c=no", 1, NULL, "...write .c[*]"},
+         "mosquitto_filter: note: .c is a list, and is compared as one text; .c[*] stands for its elements, which filters cannot count\n"},
+        {"L '{\"c\":[\"no\"]}' | F grep -c \"sql:.c NOT IN ('no')\"", 0, "1\n", "....c[*] stands for"},
+        {"L '{\"c\":[\"no\"]}' | F grep .c=no", 1, NULL, "....c[*] stands for"},
         {"L '{\"c\":[\"no\"]}' '{\"c\":[\"a\"]}' | F grep -c '.c[*]!=no&.c!=[]'", 0, "1\n"},
         {"L '/hfp/a " WARM "' | F grep -c '/hfp/%23?.t>5'", 0, "1\n"},
         {"F match 'kv:a/b?c=1' 'a/b?c=1'", 0, "...match"},

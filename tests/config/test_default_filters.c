@@ -74,9 +74,8 @@ static void test_notes(void) {
         {"{'name': 'a', 'topic': 't/#', 'for': '$username = $clientid', 'filter': "
          "'every:1m&unless:.action'}",
          ""},
-        {"{'name': 'a', 'topic': 't/%23', 'filter': '.x=1'}", "write \"topic\": \"t/#\""},
-        {"{'name': 'a', 'topic': 't?.x=1'}",
-         "conditions belong in \"filter\"; write \"topic\": \"t\""},
+        {"{'name': 'a', 'topic': 't/%23', 'filter': '.x=1'}", "%23 and %2B are plain text"},
+        {"{'name': 'a', 'topic': 't?.x=1'}", "conditions belong in \"filter\""},
         {"{'name': 'a', 'topic': 't', 'filter': 'becomes:.battery<20'}", "\"filter\": "},
         {"{'name': 'a', 'topic': 't', 'for': '$username = \\u0027x\\u0027'}", ""},
         {"{'name': 'a', 'topic': 't', 'for': '$username <> \\u0027x\\u0027'}",

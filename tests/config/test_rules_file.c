@@ -118,54 +118,30 @@ static const char *notes_of(const struct rules *rules) {
     return notes;
 }
 
-/* No rule can give each user its own topics. With + in place of the name, each would get those of all. */
-static void test_no_topic_is_advised_for_a_name(void) {
-    static const char *const topics[] = {"'s/%u/#'", "'%c/up/dev-%u'", "'sensors/${username}'",
-                                         "'/s/${clientid}/*/'"};
-    for (size_t i = 0; i < N_ROWS(topics); i++) {
-        struct rules *rules = rule_for(topics[i]);
-        const char *notes = notes_of(rules);
-        CHECK(strstr(notes, "use an acl_file") != NULL && strstr(notes, "; write") == NULL, "%s",
-              notes);
-        rules_free(rules);
-    }
-}
-
-/* Each other note about a topic says what to write. With that, the rule is for the topic that was meant, and the note is gone. */
-static void test_advice_for_topics(void) {
+/* A topic that is suggested could guard too little or too much, so these notes give only the reason. */
+static void test_notes_about_topics(void) {
     static const struct {
-        const char *topic, *message;
+        const char *topic, *note;
     } rows[] = {
-        {"' sensors/#'", "sensors/1"},
-        {"'sen\\u200bsors/#'", "sensors/1"},
-        {"' a\\\\b/#'", "a\\b/1"},
-        {"'t?x=1'", "t"},
-        {"'my home/%2B/up?.temp>20'", "my home/1/up"},
-        {"'t/%23'", "t/1/2"},
-        {"'sensors/*'", "sensors/1/temp"},
-        {"'sensors/**'", "sensors/1/temp"},
-        {"'sensors/*/temp'", "sensors/1/temp"},
-        {"'sensors/temp*'", "sensors/temp1"},
-        {"'sensors/>'", "sensors/1/temp"},
-        {"'sensors.*.up.>'", "sensors/1/up/temp"},
-        {"'sensors/'", "sensors/1"},
-        {"'/sensors/#'", "sensors/1"},
-        {"'/s/x/*/'", "s/x/up/1"},
-        {"'/'", "t"},
+        {"'s/%u/#'", "only an acl_file replaces"},
+        {"'%c/up'", "only an acl_file replaces"},
+        {"'sensors/${username}'", "no placeholders"},
+        {"'sensors/$username/#'", "no placeholders"},
+        {"' sensors/#'", "is read without them"},
+        {"'sen\\u200bsors/#'", "is read without them"},
+        {"'t?x>1'", "a ? is plain text"},
+        {"'t/%23'", "%23 and %2B are plain text"},
+        {"'t/%2B/up'", "%23 and %2B are plain text"},
+        {"'sensors/*'", "* and > are plain text"},
+        {"'sensors.>'", "* and > are plain text"},
+        {"'sensors/'", "a slash at either end"},
+        {"'/sensors/#'", "a slash at either end"},
     };
-    static const char write[] = "; write \"topic\": ";
     for (size_t i = 0; i < N_ROWS(rows); i++) {
-        char advice[200] = "";
         struct rules *rules = rule_for(rows[i].topic);
-        const char *found = strstr(notes_of(rules), write);
-        rules_free(rules);
-        REQUIRE(found != NULL, "%s has no note", rows[i].topic);
-        snprintf(advice, sizeof advice, "%.*s", (int)strcspn(found + strlen(write), "\n"),
-                 found + strlen(write));
-        rules = rule_for(advice);
-        CHECK(rule_is_for(&rules->list[0], rows[i].message), "%s: %s is not for %s", rows[i].topic,
-              advice, rows[i].message);
-        CHECK(notes_of(rules)[0] == '\0', "%s: %s", advice, notes_of(rules));
+        CHECK(json_array_size(rules->list[0].notes) == 1 &&
+                  strstr(notes_of(rules), rows[i].note) != NULL,
+              "%s: %s", rows[i].topic, notes_of(rules));
         rules_free(rules);
     }
 }
@@ -188,7 +164,9 @@ static void test_notes(void) {
         {"'topic': 't', 'read': 'username = staff'",
          "username is a User Property of the message; that of the client is $username"},
         {"'topic': 't', 'read': 'clientid = staff'", "that of the client is $clientid"},
-        {"'topic': 'cafe\\u0301', 'read': 'x = 1'", "<U+0301>"},
+        {"'topic': 'cafe\\u0301', 'read': 'x = 1'", "an accent in its topic"},
+        {"'topic': 't', 'read': '$topic LIKE \\u0027t/%u/%\\u0027'",
+         "nothing in quotes is replaced"},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         char text[400], error[RULES_ERROR_BYTES] = "";
@@ -276,13 +254,9 @@ static void test_rules_and_the_setting_publisher(void) {
 
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
-        TEST(test_bad_rules),
-        TEST(test_topics_are_read_as_they_look),
-        TEST(test_no_topic_is_advised_for_a_name),
-        TEST(test_advice_for_topics),
-        TEST(test_notes),
-        TEST(test_notes_about_formats),
-        TEST(test_rules_and_the_setting_publisher),
+        TEST(test_bad_rules),           TEST(test_topics_are_read_as_they_look),
+        TEST(test_notes_about_topics),  TEST(test_notes),
+        TEST(test_notes_about_formats), TEST(test_rules_and_the_setting_publisher),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -63,11 +63,11 @@ static const struct {
     const char *name;
     const char *hint; /* a part of the text */
 } wrong[] = {
-    {"every:[10]", "number", "one unit, as in 90s"},
+    {"every:[10]", "number", "as in 90s"},
     {"every:[0s]", "number", "between 1s and 30d"},
     {"every:[31d]", "number", "between 1s and 30d"},
     {"every:[99999999999999999999s]", "number", "between 1s and 30d"},
-    {"every:[1h30m]", "number", "one unit"},
+    {"every:[1h30m]", "number", "one of the units"},
     {"every:[1.5m]", "number", "one whole number"},
     {"every:[10ms]", "number", "the shortest is 1s"},
     {"[every]", "empty", "a time is missing"},
@@ -75,7 +75,7 @@ static const struct {
     {"[Every]:10s", "name", "lower case"},
     {"every:1m&[every:2m]", "syntax", "twice"},
     {"changed:.a,[]", "empty", "a field is missing"},
-    {"changed:.a,[ .b]", "name", "commas only"},
+    {"changed:.a,[ .b]", "name", "without blanks"},
     {"changed:[$topic]", "name", "User Properties only"},
     {"every:1m&per:[.a[*].b]", "kind", "one value"},
     {"changed:.a.[]", "name", "after the dot"},

@@ -57,7 +57,7 @@ static const struct {
      "\"properties\":{\"user-properties\":[{\"silent\":\"60\"}]},\"payload\":\"0\"}\n", NULL},
     {"silent:1m&get:.t", "{\"tst\":\"2026-12-17T08:00:00+0000\",\"topic\":\"a\",\"payloadlen\":11,\"properties\":{\"content-type\":\"c\"},\"payload\":{\"t\":21.50}}\n" A3, 0,
      "{\"tst\":\"2026-12-17T08:00:00+0000\",\"topic\":\"a\",\"payloadlen\":5,\"properties\":{\"content-type\":\"c\",\"user-properties\":[{\"silent\":\"60\"}]},\"payload\":\"21.50\"}\n", NULL},
-    {"every:10", A0, 2, NULL, "...one unit"},
+    {"every:10", A0, 2, NULL, "...one of the units"},
 };
 
 /* clang-format on */

@@ -72,7 +72,7 @@ def test_whole_subscription_in_the_topic_field():
             says('#summary', note)
     browser.type('#topic', 'a/b ')
     browser.type('#filter', '.x>1')
-    says('#summary', 'write a/b?.x>1')
+    says('#summary', 'its topic has a blank at an end')
 
 
 def test_whole_subscription_in_the_filter_field():
