@@ -345,7 +345,10 @@ SHAPES = {
 
 
 def backlog(run: Run) -> bool:
-    """100,000 deferred copies are due at once. Another client would wake the broker, so its waits are measured in a second round."""
+    """100,000 deferred copies are due at once, and the broker must not sleep much. Their cost is judged by late_live.
+
+    Another client would wake the broker, so its waits are measured in a second round.
+    """
     n_clients, n_topics = (10, 10) if run.arguments.smoke else (500, 200)
     broker = run.broker(each(n_clients, "t/%2B?silent:1s"))
     burst = [message(f"t/{i}", reading(i)) for i in range(n_topics)]
@@ -367,8 +370,10 @@ def backlog(run: Run) -> bool:
         longest = max(longest, time.monotonic() - start)
         time.sleep(0.001)
     rate = broker.expect(n_clients * n_topics) / seconds
-    print(f"{'backlog':20} {rate:,.0f} deferred copies a second (at least 50,000), {cost:.1f} µs each; others wait {longest * 1000:.0f} ms (at most 50)")
-    return rate >= 50000 and longest <= 0.05
+    busy = rate * cost / 1e6
+    print(f"{'backlog':20} {rate:,.0f} deferred copies a second, {cost:.1f} µs each: busy for {busy:.0%} of the time (at least 70%); "
+          f"others wait {longest * 1000:.0f} ms (at most 50)")
+    return busy >= 0.7 and longest <= 0.05
 
 
 def check(name: str, limit: float, rounds: int, hard_run: Run, easy_run: Run) -> bool:
