@@ -25,6 +25,7 @@ struct noter {
     struct sf_notes notes;
     const struct sf_filter *filter;
     struct sf_text text; /* as it was written */
+    bool all;
     bool is_rule;
     bool has_odd_key;
     bool has_name_note;
@@ -136,6 +137,18 @@ static void note_elements(struct noter *noter, const struct sf_node *conjunction
     }
 }
 
+/* LENGTH(.errors) > 0 is right for a string, but holds for an empty list too. */
+static void note_length(struct noter *noter, const struct sf_field *field) {
+    if (field->source == SF_SOURCE_FUNCTION && sf_text_starts_with(field->name, "LENGTH(") &&
+        field->argument->source == SF_SOURCE_PAYLOAD && sf_field_is_path(field->argument)) {
+        const struct sf_text list = field->argument->name;
+        sf_note(&noter->notes,
+                "LENGTH counts characters, and [] has two; a list that is not empty has %.*s[*] IS "
+                "NOT NULL",
+                (int)list.bytes, list.data);
+    }
+}
+
 /* ---- conditions ------------------------------------------------------------------------------------------------- */
 
 /* Whether a condition is $retain=false, or says the same in another way. */
@@ -161,6 +174,9 @@ static void note_conditions(struct noter *noter, const struct sf_node *node) {
     if (node->type == SF_NODE_COMPARE && node->first->type == SF_NODE_FIELD &&
         is_property(node->first->next) && !noter->has_name_note) {
         note_second_name(noter, node);
+    }
+    if (node->type == SF_NODE_FIELD && noter->all) {
+        note_length(noter, &node->field);
     }
     if (node->type == SF_NODE_AND) {
         note_elements(noter, node);
@@ -261,7 +277,8 @@ static void note_tree(struct noter *noter, struct sf_node *root) {
 void sf_filter_write_notes(const struct sf_filter *filter, const char *text, size_t bytes, bool all,
                            sf_write_fn *write, void *user) {
     _Alignas(max_align_t) char first[FIRST_BYTES];
-    struct noter noter = {.notes = {write, user}, .filter = filter, .text = {text, bytes}};
+    struct noter noter = {
+        .notes = {write, user}, .filter = filter, .text = {text, bytes}, .all = all};
     size_t prefix = 0;
     noter.is_rule =
         filter->delivery == NULL && sf_dialect_of(noter.text, &prefix) != sf_filter_dialect(filter);

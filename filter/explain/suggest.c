@@ -269,6 +269,16 @@ static void note_field(struct search *search, enum sf_dialect dialect, const str
                 (int)shown.bytes, shown.data, (int)meant.bytes, meant.data);
     } else if (!is_property && sf_text_is_word(search->written, ".topic")) {
         sf_note(notes, "the payload has no .topic; the topic of the message itself is $topic");
+    } else if (!is_property && !search->is_for_option &&
+               sf_text_is_word(after_last(search->written, '.'), "length")) {
+        memcpy(written + search->written.bytes - strlen("length"), "*", sizeof "*");
+        search->written.bytes = strlen(written);
+        if (write_meant(search, SF_DIALECT_SQL, &meant)) {
+            sf_note(notes,
+                    "filters cannot count elements; in SQL, a list that is not empty has %.*s IS "
+                    "NOT NULL",
+                    (int)meant.bytes, meant.data);
+        }
     }
 }
 

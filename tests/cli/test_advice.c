@@ -176,6 +176,7 @@ static void test_spellings(void) {
         {"sql:温度 > 20", "write ", NULL, "sql:%s > 20", "{\"温度\":21}", NULL},
         {"msg.payload>20", "itself is ", NULL, "%s>20", "21", NULL},
         {"value>20", "plain payload is ", NULL, "%s>20", "21", NULL},
+        {"sql:LENGTH(.errors) > 0", "not empty has ", NULL, "sql:%s", "{\"errors\":[1]}", NULL},
         {"payload>20", "itself is ", NULL, "%s>20", "21", NULL},
         {"sql:payload>20", "itself is ", NULL, "sql:%s>20", "21", NULL},
         {"sql:action = myAction", "a text is written ", NULL, "sql:action = %s", "",
@@ -231,6 +232,17 @@ static void test_slashes_at_the_ends_get_only_a_doubt(void) {
 }
 
 /* The first advice is the one that helps. */
+static void test_the_length_of_a_list(void) {
+    char output[TEXT], condition[TEXT], advice[2 * TEXT];
+    run(".zones.length>0", "{\"zones\":[\"yard\"]}", NULL, output);
+    take("a list", output, "not empty has ", NULL, condition);
+    snprintf(advice, sizeof advice, "sql:%s", condition);
+    CHECK(run(advice, "{\"zones\":[\"yard\"]}", NULL, output) == 0, "%s", advice);
+    CHECK(run(advice, "{\"zones\":[]}", NULL, output) == 1, "%s", advice);
+    run(".box.length>0", "{\"box\":{\"width\":1}}", NULL, output);
+    CHECK(!strstr(output, "note:"), "%s", output);
+}
+
 static void test_refusals_name_the_way_out(void) {
     static const struct {
         const char *filter, *error;
@@ -326,6 +338,7 @@ int main(int argc, char **argv) {
         TEST(test_spellings),
         TEST(test_topics_with_blanks),
         TEST(test_slashes_at_the_ends_get_only_a_doubt),
+        TEST(test_the_length_of_a_list),
         TEST(test_refusals_name_the_way_out),
         TEST(test_natural_guesses),
         TEST(test_right_filters_have_no_notes),
