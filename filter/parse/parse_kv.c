@@ -46,8 +46,11 @@ static void refuse_no_operator(struct sf_parse *parse, struct sf_text text, size
     if (sf_option_is_clause(text)) { /* nobody has read the options */
         advice = "; delivery options need sf_compile_delivery";
     } else if (sf_lexer_is_plain_name(text)) {
-        advice = ", as in .state=ON, $payload=ON for a whole payload, or sql:$payload CONTAINS "
-                 "'ON'; the options of one word are changed, becomes and partial";
+        advice = ", as in .state=ON, $payload=ON, $topic=a/b, tag:A or sql:$payload CONTAINS 'ON'; "
+                 "the options of one word are changed, becomes and partial";
+    } else if (sf_text_has(text, '|') && !sf_text_has(text, '.') && !sf_text_has(text, ':')) {
+        advice =
+            "; one of several tags is tag:A||B, and one of several values sql:.a IN ('x', 'y')";
     } else if (parse->has_options && sf_lexer_is_plain_name(name)) {
         advice = ", sql:, tag:, or an option: every, changed, becomes, silent, get, by, refresh, "
                  "unless, per, "
@@ -91,11 +94,12 @@ static bool find_relation(struct sf_parse *parse, struct sf_text body, struct cl
                         SF_SELECTOR_HINT);
     } else if (sql_hint(text, NULL) != NULL) {
         sf_parse_refuse(parse, SF_E_OPERATOR, second, 1, "a second operator%s", sql_hint(text, ""));
-    } else {
+    } else { /* in => and === the second sign is hardly part of a text */
+        const bool may_be_text = second > clause->operator_start + clause->operator_bytes;
         sf_parse_refuse(parse, SF_E_OPERATOR, second, 1,
                         "a second operator; expected key=value (or != > < >= <=) without quotes, "
-                        "and & between clauses, as in .t>20&.t<25; within a text, %c is %%%02X",
-                        body.data[second], (unsigned)body.data[second]);
+                        "and & between clauses, as in .t>20&.t<25%s",
+                        may_be_text && body.data[second] == '=' ? "; within a text, = is %3D" : "");
     }
     return false;
 }

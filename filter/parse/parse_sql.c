@@ -62,7 +62,7 @@ static const char *hint(const struct parser *parser) {
     }
     if (is_call || next_operator(parser) == SF_NODE_TEXT) {
         return "the only functions are LOWER, UPPER, LENGTH and BIT; CONTAINS, STARTSWITH and "
-               "ENDSWITH stand between a field and a string";
+               "ENDSWITH stand between a text and a string; .a[*] = 'x' searches a list";
     }
     bool is_after_string = parser->end > 0 && parser->end == parser->token.start &&
                            parser->lexer.text.data[parser->end - 1] == '\'';

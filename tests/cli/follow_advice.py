@@ -93,10 +93,12 @@ EXAMPLES: list[tuple[str, str, str, list[str], list[str]]] = [
     ('.a=1&{{ temp }}>25', 'as in (.*)', '{}>25', *WARM),
     ('$body.temp>25', 'as in (.*)', '{}>25', *WARM),
     ('sql:$temp > 25', 'as in (.*)', 'sql:{} > 25', *WARM),
-    ('20<.t<25', 'as in (.*?);', '{}', ['{"t":22}'], ['{"t":20}', '{"t":25}']),
+    ('20<.t<25', 'as in (.*)', '{}', ['{"t":22}'], ['{"t":20}', '{"t":25}']),
     ('ON', 'as in (.*?),', '{}', ['{"state":"ON"}'], ['{"state":"OFF"}']),
-    ('ON', r', (\S+) for a whole', '{}', ['ON'], ['NONE']),
+    ('ON', r', (\$payload\S+),', '{}', ['ON'], ['NONE']),
     ('ON', 'or (sql:.*);', '{}', ['{"s":"ON"}'], ['{"s":"OFF"}']),
+    ('x||y', 'several values (.*)', '{}', ['{"a":"x"}', '{"a":"y"}'], ['{"a":"z"}']),
+    ("sql:.a.includes('x')", '; ([^;]*) searches a list', 'sql:{}', ['{"a":["y","x"]}'], ['{"a":["xy"]}']),
     ('chagned', r'one word are (\w+)', '{}', ['1'], ['1']),
     *((text, r'is (\.\S+)', '{}=5', ['{"a":{"b":[5]}}'], ['{"a":{"b":[4]}}']) for text in ("data['a']['b'][0]=5", 'a.b[0]=5')),
     *((text, 'whole payload is (.*)', '{}>100', ['101'], ['100']) for text in ('>100', '.>100')),
@@ -295,6 +297,8 @@ def test_examples_of_options_do_what_they_say() -> None:
 def test_tags() -> None:
     separator = find(r'only (\S+) separates', run('check', 'tag:a,b'))
     assert grep(f'tag:a{separator}b', ['1', '2', '3'], tags=['a', 'b', 'c'])[0] == [0, 1]
+    for mistake, expected in ('A', [0]), ('A || B', [0, 1]):
+        assert grep(find(r'(tag:[^ ,]+)', run('check', mistake)), ['1', '2', '3'], tags=['A', 'B', 'C'])[0] == expected, mistake
     prefix = find(r'options stand before (\S+),', run('check', 'tag:a&changed'))
     assert grep(f'changed&{prefix}a', ['1', '1', '2'], tags=['a', 'a', 'b'])[0] == [0]
 
@@ -342,6 +346,7 @@ def test_a_question_mark_in_a_topic() -> None:
 
 def test_topics_in_the_argument() -> None:
     assert grep(find('as in (.*?),', run('grep', 'home/#')), ['1', '2'], ['home/a', 'yard/a'])[0] == [0]
+    assert grep(find(r'(\$topic\S+),', run('grep', 'kitchen')), ['1', '2'], ['a/b', 'a/c'])[0] == [0]
     result = run('grep', 'hall?x=a/b')
     assert grep(find('as in (.*?),', result), ['1', '0', '1'], ['hall', 'hall', 'yard'])[0] == [0]
     assert grep('$share/?$payload=a' + find(r'with (\S+) for a /', result) + 'b/hall', ['a/b'] * 2, ['hall', 'yard'])[0] == [0]
@@ -497,6 +502,11 @@ def test_what_has_no_right_spelling() -> None:
     for mistake in WITHOUT_ADVICE + ['every:1m&unless:.t>30']:
         result = run('check', mistake)
         assert result.stderr and '; write' not in result.stderr, f'{mistake}: {result.stderr}'
+
+
+def test_an_operator_of_another_language_is_not_escaped() -> None:
+    for mistake in '.t=>25', '.s==="ON"', '.s!==1', '.s<>1', '20<.t<25':
+        assert '%3' not in run('check', mistake).stderr, mistake
 
 
 def test_what_filters_cannot_do() -> None:
