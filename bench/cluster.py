@@ -78,7 +78,7 @@ def publish_end(brokers: list[Broker], payload: Callable[[Broker], bytes]) -> No
 
 
 def send(brokers: list[Broker], n_messages: int) -> None:
-    """Publish so many messages, spread over the brokers, and wait until all have arrived."""
+    """Publish this many messages, spread over the brokers, and wait until all have arrived."""
     message = publish("t", b"0123456789abcdef0123456789abcdef")
     subscribers = [client for broker in brokers for client in broker.readers]
     for _ in range(0, n_messages, N_PUBLISHERS * len(brokers)):

@@ -166,7 +166,7 @@ class System:
         return total
 
     def expect(self, least: int, most: int = 0) -> int:
-        """Wait for so many copies, and return how many have come."""
+        """Wait for this many copies, and return how many have come."""
         end = time.monotonic() + TIMEOUT_S
         total = self.delivered()
         while total < least and time.monotonic() < end:

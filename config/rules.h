@@ -39,7 +39,7 @@ struct rule {
     bool write_needs_payload;
     bool write_needs_username;
     json_t *notes;     /* for its author: a list of sentences (rule_lint.h) */
-    size_t n_warnings; /* so many notes at the end say that it may allow too much */
+    size_t n_warnings; /* this many notes at the end say that it may allow too much */
 };
 
 /* The rules of one file. They never change; if the file changes, it is read into a new struct. */

@@ -26,7 +26,7 @@ struct idle_suspect {
     size_t number; /* of the entry */
     int64_t due_ms;
     char topic[IDLE_TOPIC_BYTES];
-    size_t mount_bytes; /* the entry matches the topic after so many bytes */
+    size_t mount_bytes; /* the entry matches the topic after this many bytes */
 };
 
 /* Entries are numbered: rules first, then default filters, then formats. Has none when zeroed. */

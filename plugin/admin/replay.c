@@ -15,7 +15,7 @@ enum {
     MAX_MESSAGES = 1000,        /* in one command */
     MAX_RESULTS = 2000,         /* in one answer; further results of deferred messages wait for the next */
     MAX_TOPICS = 100000,        /* whatever the settings allow */
-    N_FORECAST = 200,           /* only so many of the newest messages get a forecast if they are deferred */
+    N_FORECAST = 200,           /* only this many of the newest messages get a forecast if they are deferred */
     MAX_EXAMINED_BYTES = 64000, /* of payloads in one command, for a hint; each is read several times */
     IDLE_MS = 3 * 60 * 1000,
 };

@@ -20,7 +20,7 @@ enum {
     /* A run ends after this time even if no client is waiting, because it delays timers and signals. The time is long
      * because the broker then sleeps for 100 ms (F32). */
     QUIET_RUN_MS = 500,
-    RUN_STEPS = 100000, /* a run ends after so many messages, even if the clock stands still */
+    RUN_STEPS = 100000, /* a run ends after this many messages, even if the clock stands still */
 };
 
 void deferred_send_deinit(struct deferred_sender *sender) {

@@ -20,7 +20,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { MAX_OF_KEY = 128 }; /* a new copy is compared with at most so many older ones */
+enum { MAX_OF_KEY = 128 }; /* a new copy is compared with at most this many older ones */
 
 /* Who has the copy, and how the broker got it. */
 enum pending_state {

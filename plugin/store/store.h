@@ -29,7 +29,7 @@ struct store {
     bool torn;                     /* its last line was incomplete */
     struct state_lock lock;
     struct tombstones tombstones;
-    unsigned lingering;   /* for so many TICKs the tree may have subscriptions of sessions that have ended */
+    unsigned lingering;   /* for this many TICKs the tree may have subscriptions of sessions that have ended */
     int64_t repair_at_ms; /* do not repair markers before this time */
     time_t swept_at_s;
     time_t failure_logged_at_s; /* of the state file; 0: it can be written */
