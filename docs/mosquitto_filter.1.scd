@@ -249,10 +249,11 @@ the end of a log that is being written. If none of the first lines can be read, 
 # EXIT STATUS
 
 *0*
-	The expression is valid; the message matches, or is allowed; all lines were answered. *grep*: a line was selected.
+	The expression is valid; the message matches, or is allowed; a default filter applies; all lines were answered.
+	*grep*: a line was selected.
 *1*
 	*check*, *explain*, *split*: the expression or the topic filter is invalid. *match*: the message does not match. *grep*: no line was selected.
-	*rules*: denied.
+	*rules*: denied, or no default filter applies.
 *2*
 	*match*, *grep*: the expression or the topic filter is invalid. *rules*: the file is.
 *64*
