@@ -317,7 +317,7 @@ SHAPES = {
     "get_many": Shape(2, 1.8, 7, messages(get_many), "one client, 2,000 subscriptions: get: / a filter that passes"),
     "get_wildcards": Shape(2, 1.8, 7, messages(partial(get_many, topic="home/d{}/+")), "the same with wildcards"),
     "get_elsewhere": Shape(2, 1.7, 7, messages(get_elsewhere), "999 filters: with / without a get: on another topic"),
-    "get_late": Shape(2, 60, 5, get_late, "a deferred copy with get:, 300 subscribers of ten topics: 60 KB / 100 bytes"),
+    "get_late": Shape(2, 20, 5, get_late, "a deferred copy with get:, 300 subscribers of ten topics: 60 KB / 100 bytes"),
     "lists_many": Shape(2.5, 4.7, 7, messages(lists_many), "500 filters with [*] on 5 KB: 12 paths / 1"),
     "lists_collide": Shape(1.6, 1.2, 7, messages(lists_collide), "two paths with [*]: with / without unrelated fields"),
     "every_properties": Shape(1.6, 1.8, 7, messages(every_properties), "500 x every:, five User Properties / none"),
