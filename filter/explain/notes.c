@@ -230,10 +230,10 @@ static void note_tags(struct noter *noter, const struct sf_node *root) {
     for (const struct sf_node *tag = root->first; tag != NULL; tag = tag->next) {
         for (size_t i = 0; tag->type == SF_NODE_STRING && !tag->any && i < tag->text.bytes; i++) {
             if (strchr(odd, tag->text.data[i]) != NULL) {
-                sf_note(&noter->notes,
-                        "only || separates tags, and all else is part of a tag, * "
-                        "too; options stand before tag:, but other conditions cannot be "
-                        "joined with it");
+                sf_note(
+                    &noter->notes,
+                    "only || separates tags, and all else is part of a tag, * too; options stand "
+                    "before tag:, and other conditions need SQL, as in sql:TAGS = 'A' AND .b > 5");
                 return;
             }
         }

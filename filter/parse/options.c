@@ -46,7 +46,8 @@ static const struct row {
             .value = NUMBER,
             .needs = BIT(CHANGED) | BIT(BECOMES),
             .missing =
-                "by: refines changed:<fields> and becomes, as in changed:.temperature&by:0.5"},
+                "by: refines changed:<fields> and becomes, as in changed:.temperature&by:0.5 "
+                "or, for a plain number, changed:$payload&by:0.5"},
     [REFRESH] = {.name = "refresh",
                  .value = TIME,
                  .needs = BIT(CHANGED),

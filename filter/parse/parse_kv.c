@@ -52,9 +52,8 @@ static void refuse_no_operator(struct sf_parse *parse, struct sf_text text, size
         advice =
             "; one of several tags is tag:A||B, and one of several values sql:.a IN ('x', 'y')";
     } else if (parse->has_options && sf_lexer_is_plain_name(name)) {
-        advice = ", sql:, tag:, or an option: every, changed, becomes, silent, get, by, refresh, "
-                 "unless, per, "
-                 "except, only, partial";
+        advice = ", sql: or tag: before all conditions, or an option: every, changed, becomes, "
+                 "silent, get, by, refresh, unless, per, except, only, partial";
     }
     sf_parse_refuse(parse, SF_E_OPERATOR, start, text.bytes,
                     "\"%s\" has no operator; expected key=value (or != > < >= <=)%s",
@@ -120,7 +119,8 @@ static bool add_name(struct sf_parse *parse, struct sf_text raw, size_t start,
     }
     if (raw.data[0] == '"' || sf_text_trim(raw).bytes < raw.bytes || sf_text_has(raw, ']')) {
         sf_parse_refuse(parse, SF_E_NAME, start, raw.bytes, "this is not the name of a field%s",
-                        sql_hint(raw, ", which has no quotes, no ] and no blanks at its ends"));
+                        sql_hint(raw, ", which has no quotes, no ] and no blanks at its ends; "
+                                      "a dot within it is %2E"));
         return false;
     }
     if (!sf_parse_decode(parse, raw, start, &name)) {
@@ -239,7 +239,8 @@ static struct sf_node *read_part(struct sf_parse *parse, enum sf_node_type type,
         return sf_parse_refuse(
             parse, SF_E_EMPTY, start, sf_parse_empty_bytes(parse, start, bytes),
             type == SF_NODE_FIELD
-                ? "a key is missing before the operator; the whole payload is $payload"
+                ? "a key is missing before the operator; the whole payload is $payload, which a "
+                  "shell keeps only in single quotes"
                 : "a value is missing after the operator");
     }
     start += (size_t)(trimmed.data - raw.data);

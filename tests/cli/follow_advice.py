@@ -99,9 +99,10 @@ EXAMPLES: list[tuple[str, str, str, list[str], list[str]]] = [
     ('ON', 'or (sql:.*);', '{}', ['{"s":"ON"}'], ['{"s":"OFF"}']),
     ('x||y', 'several values (.*)', '{}', ['{"a":"x"}', '{"a":"y"}'], ['{"a":"z"}']),
     ("sql:.a.includes('x')", '; ([^;]*) searches a list', 'sql:{}', ['{"a":["y","x"]}'], ['{"a":["xy"]}']),
+    ('."pm2.5">10', 'within it is (.*)', '.pm2{}5>10', ['{"pm2.5":11}'], ['{"pm2":{"5":11}}']),
     ('chagned', r'one word are (\w+)', '{}', ['1'], ['1']),
     *((text, r'is (\.\S+)', '{}=5', ['{"a":{"b":[5]}}'], ['{"a":{"b":[4]}}']) for text in ("data['a']['b'][0]=5", 'a.b[0]=5')),
-    *((text, 'whole payload is (.*)', '{}>100', ['101'], ['100']) for text in ('>100', '.>100')),
+    *((text, 'whole payload is ([^,\n]*)', '{}>100', ['101'], ['100']) for text in ('>100', '.>100')),
     ('.z[-1]>1', r'written (\S+):', '.z{}>1', ['{"z":[2,0]}'], ['{"z":[0,2]}']),
     *((text, r'any element (?:of a list )?is (\[\S\])', '.z{}>1', ['{"z":[0,2]}'], ['{"z":[0]}']) for text in ('.z[]>1', '.z[?(@>1)]')),
     ('.z[]>1', 'is 7 is (.*)', '.z{}.v>1', ['{"z":[{"id":7,"v":2}]}'], ['{"z":[{"id":8,"v":2}]}']),
@@ -162,6 +163,7 @@ PAUSE: list[Any] = [None] * 100
 POWERS = [{'power': p, 'id': p % 2} for p in range(4)]
 OPTIONS: list[tuple[str, str, list[Any], list[int]]] = [
     *((text, 'changed:.temp', *TEMPERATURES) for text in ('delta:1', 'deadband:1', 'by:1', 'changed&by:1', 'changed:.t&by:', 'changed:.t>1')),
+    ('changed&by:0.5', 'changed:$', [20, 20.2, 20.6], [0, 2]),
     *((text, 'becomes&.', BATTERIES, [0, 3, 5]) for text in ('once&.a>1', 'becomes')),
     *((text, 'becomes&by', BATTERIES, [0, 5]) for text in ('hysteresis:2', 'becomes&by:2%&.a>1', 'becomes&by:2&.a=1')),
     *((text, 'changed&except', *SAME_BUT_TIME) for text in ('ignore:.time', 'except:.time')),
@@ -299,6 +301,8 @@ def test_tags() -> None:
     assert grep(f'tag:a{separator}b', ['1', '2', '3'], tags=['a', 'b', 'c'])[0] == [0, 1]
     for mistake, expected in ('A', [0]), ('A || B', [0, 1]):
         assert grep(find(r'(tag:[^ ,]+)', run('check', mistake)), ['1', '2', '3'], tags=['A', 'B', 'C'])[0] == expected, mistake
+    advice = find('as in (.*)', run('check', 'tag:A&.b>5'))
+    assert grep(advice, ['{"b":6}', '{"b":6}', '{"b":5}'], tags=['A', 'B', 'A'])[0] == [0], advice
     prefix = find(r'options stand before (\S+),', run('check', 'tag:a&changed'))
     assert grep(f'changed&{prefix}a', ['1', '1', '2'], tags=['a', 'a', 'b'])[0] == [0]
 
@@ -507,6 +511,13 @@ def test_what_has_no_right_spelling() -> None:
 def test_an_operator_of_another_language_is_not_escaped() -> None:
     for mistake in '.t=>25', '.s==="ON"', '.s!==1', '.s<>1', '20<.t<25':
         assert '%3' not in run('check', mistake).stderr, mistake
+
+
+def test_a_shell_that_removes_the_key() -> None:
+    def shell(quote: str) -> Result:
+        return subprocess.run(['sh', '-c', f'"$0" check {quote}$payload=ON{quote}', TOOL], capture_output=True, text=True, check=False)
+
+    assert find('a shell keeps only in (.*)', shell('"')) == 'single quotes' and shell("'").returncode == 0
 
 
 def test_what_filters_cannot_do() -> None:

@@ -250,7 +250,7 @@ static void test_refusals_name_the_way_out(void) {
         {"every:500ms", "the shortest is 1s"},
         {"silent:0.5s", "the shortest is 1s"},
         {".t>25 and .room==\"b\"", "a second operator; for SQL, write sql:"},
-        {"tags:A||B", "sql:, tag:, or an option"},
+        {"tags:A||B", "sql: or tag: before all conditions, or an option"},
         {"sql:$contentType = 'a'", "$content_type"},
         {"sql:.s IN ['a', 'b']", "stands in parentheses"},
         {"20<.t<25", "& between clauses"},
