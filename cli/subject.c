@@ -107,7 +107,7 @@ static enum cli_exit refuse(const struct subject *subject, const struct sf_error
     }
     complain("%s at offset %zu: %s", sf_status_name(error->code), error->offset, error->text);
     text_print_spot(stderr, subject->sent, subject->sent_bytes, error->offset, error->length);
-    if (strstr(error->text, "a text is written '") && !strchr(subject->sent, '\'')) {
+    if (strstr(error->text, "a text is written '") && !strpbrk(subject->sent, "'\"")) {
         complain("note: if the shell has removed your quotes, write each ' as '\\''");
     }
     return refused;

@@ -384,6 +384,7 @@ def test_quotes_that_a_shell_removes() -> None:
         return subprocess.run(['sh', '-c', command, TOOL], capture_output=True, encoding='utf-8', check=False)
 
     assert typed(find("write each ' as (.*)", typed("'"))).returncode == 0
+    assert 'shell' not in run('check', 'sql:.unit = "C"').stderr
 
 
 def test_a_plain_number() -> None:
