@@ -88,8 +88,9 @@ static void pass_on(void *user, const char *text, size_t bytes) {
 /* Note two wrong ways to name the client: username = 'staff' reads a User Property, and owner = '%u' compares with
  * plain text. */
 static void note_client(const struct notes *notes, const struct sf_filter *filter) {
-    static const char *const variables[] = {"'%u'",          "'%c'", "'$username'", "'$clientid'", "\"$username\"",
-                                            "\"$clientid\"", "${",   "/%u/",        "/%c/"};
+    static const char *const variables[] = {"'%u'",          "'%c'",          "'$username'", "'$clientid'",
+                                            "\"$username\"", "\"$clientid\"", "${",          "/%u/",
+                                            "/%c/",          "/$username",    "/$clientid"};
     for (size_t i = 0; i < sizeof variables / sizeof variables[0]; i++) {
         if (strstr(sf_filter_text(filter, NULL), variables[i]) != NULL) {
             entry_note(

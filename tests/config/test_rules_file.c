@@ -167,6 +167,10 @@ static void test_notes(void) {
         {"'topic': 'cafe\\u0301', 'read': 'x = 1'", "an accent in its topic"},
         {"'topic': 't', 'read': '$topic LIKE \\u0027t/%u/%\\u0027'",
          "nothing in quotes is replaced"},
+        {"'topic': 't', 'read': '$topic LIKE \\u0027t/$username/%\\u0027'",
+         "nothing in quotes is replaced"},
+        {"'topic': 't', 'read': '$topic = \\u0027t/$clientid\\u0027'",
+         "nothing in quotes is replaced"},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         char text[400], error[RULES_ERROR_BYTES] = "";
