@@ -21,11 +21,11 @@ enum {
 static pthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER;
 static struct sf_schema *schema;
 static struct sf_filter *filters[N_FILTERS];
-static struct ref_filter *references[N_FILTERS];
 
 struct reader {
     pthread_t thread;
     struct sf_message *message;
+    struct ref_filter *references[N_FILTERS]; /* its own: ref_eval writes to them */
     struct generated_message generated;
     uint64_t state;
     size_t n_wrong;
@@ -36,7 +36,7 @@ static struct reader readers[N_READERS];
 
 static void evaluate(struct reader *reader, size_t i) {
     enum sf_truth truth = sf_eval(filters[i], reader->message);
-    enum sf_truth expected = ref_eval(references[i], &reader->generated.message);
+    enum sf_truth expected = ref_eval(reader->references[i], &reader->generated.message);
     size_t bytes = 0;
     const char *text = sf_filter_text(filters[i], &bytes);
     reader->n_wrong += truth == expected && strlen(text) == bytes ? 0 : 1;
@@ -90,10 +90,12 @@ static void close_all(void *user) {
     (void)user;
     for (size_t i = 0; i < N_READERS; i++) {
         sf_message_free(readers[i].message);
+        for (size_t k = 0; k < N_FILTERS; k++) {
+            ref_free(readers[i].references[k]);
+        }
     }
     for (size_t i = 0; i < N_FILTERS; i++) {
         sf_filter_unref(filters[i]);
-        ref_free(references[i]);
     }
     sf_schema_free(schema);
 }
@@ -108,8 +110,11 @@ static void compile_filters(uint64_t *state) {
             SF_OK) {
             continue;
         }
-        REQUIRE(ref_parse(&options, expression.text, expression.bytes, &references[n]) == 0, "%.*s",
-                (int)expression.bytes, expression.text);
+        for (size_t i = 0; i < N_READERS; i++) {
+            struct ref_filter **reference = &readers[i].references[n];
+            REQUIRE(ref_parse(&options, expression.text, expression.bytes, reference) == 0, "%.*s",
+                    (int)expression.bytes, expression.text);
+        }
         n++;
     }
 }
