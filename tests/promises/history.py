@@ -206,6 +206,13 @@ def fixed_histories(store: str) -> dict[str, History]:
         'remembered-alarm': one([jobs.BECOMES], report(40), ('reload',), report(40), ('subscribe', 'client'), report(40), leave, back, report(40)),
         'unsaved-alarms': History(store, [Subscriber(name, (jobs.SILENT, replace(jobs.BECOMES, topics='d/#'))) for name in ('away', 'slow')], [
             ('leave', 'away'), ('stall', 'slow'), ('kill', Message('d/1', v=40))]),
+        # Exceptions of docs/guarantees.md.
+        'outdated-retained-alarm': one([jobs.BECOMES], report(40, retain=True), ('restart',), report(20), ('subscribe', 'client'), report(40)),
+        'unknown-queue-alarm': one([jobs.BECOMES], leave, ('restart',), report(40), ('restart',)),
+        'unknown-queue-retained': one([jobs.CHANGED], leave, ('restart',), report(40, retain=True), ('restart',)),
+        'alarm-on-two-topics': one([jobs.BECOMES_PER_DEVICE], ('stall', 'client'), ('publish', Message('noise')),
+                                   ('publish', Message('d/2', qos=2, v=40)), report(40, 20), report(34), ('kill',), window=1),
+        'replaced-change': one([jobs.EVERY_CHANGE], ('stall', 'client'), report(1, 2), wait, wait, report(3, 4), wait, report(3), wait, window=1),
         'denied-alarm': beside_denied(jobs.BECOMES_PER_DEVICE),
         'denied-value': beside_denied(jobs.CHANGED_PER_DEVICE),
         # The turn of the absent member gives an alarm the subscription's QoS. The next one must not overtake it.

@@ -124,6 +124,7 @@ PLAIN = Job('')
 HOT = Job('.v>30', truth=is_hot)
 EVERY = Job('every:10s', time=TIME)
 CHANGED = Job('changed', same=same_payload)
+EVERY_CHANGE = replace(CHANGED, filter='every:10s&changed', time=TIME)
 CHANGED_VALUE = Job('changed:.v', counts=may_have_value, same=same_fields('v'))
 CHANGED_PER_DEVICE = replace(CHANGED_VALUE, filter='changed:.v&per:$topic,.id', key=topic_and_device)
 BECOMES = Job('becomes&.v>30', 'becomes', truth=is_hot)
@@ -134,7 +135,7 @@ SILENT = Job('silent:10s', 'silent', TIME)
 BUTTONS = Job('every:10s&partial&unless:.action', time=TIME, shape=lambda m: m.is_readable and (m.v is None, m.action),
               urgent=lambda old, new: new.action)
 
-FOR_BRIDGES = [EVERY, CHANGED, replace(CHANGED, filter='every:10s&changed', time=TIME)]
+FOR_BRIDGES = [EVERY, CHANGED, EVERY_CHANGE]
 UNCOMPARED = [  # as with EVERY, no values are remembered
     replace(EVERY, filter='every:10s&.v>30', truth=is_hot),
     replace(EVERY, filter='every:10s&unless:.action', urgent=lambda old, new: new.action),

@@ -61,10 +61,13 @@ class Stream:
             faults += [Fault.BROKEN]
         return faults
 
-    def resends_alarms(self, t: Trouble) -> bool:
-        """Each start makes becomes forget. It also sends queued alarms again after a crash, or if the client has not returned since the start before."""
+    def resends(self, offer: Offer, t: Trouble) -> bool:
+        """Each start makes options forget. It also sends queued alarms again after a crash. If the client has not returned since the start
+        before, it sends alarms again, and messages that the client gets as retained."""
         is_queue_unknown = any(len(self.during(away.start, t.start, *STARTS)) > 1 for away in self.during(t.start, t.start, Fault.AWAY))
-        return self.job.kind != 'values' and (t.fault is Fault.KILL or t.fault is Fault.RESTART and is_queue_unknown)
+        is_alarm = self.job.kind != 'values'
+        is_retained = self.subscription.as_published and offer.message.retain
+        return t.fault is Fault.KILL and is_alarm or t.fault is Fault.RESTART and is_queue_unknown and (is_alarm or is_retained)
 
     def excuse_repeat(self, first: Offer, start: int, end: int) -> bool:
         """Each cause excuses one copy too many. One that holds up copies excuses one more whenever its duration doubles,
@@ -73,7 +76,7 @@ class Stream:
             if t.fault in (Fault.RELOAD, Fault.SUBSCRIBE) and t.end < first.time:
                 continue
             seconds = (min(t.end, end) - t.start) // 1000 if t.fault in HOLD_UPS else 0
-            if self.excused[t] < 1 + self.resends_alarms(t) + seconds.bit_length() + seconds // 60:
+            if self.excused[t] < 1 + self.resends(first, t) + seconds.bit_length() + seconds // 60:
                 self.excused[t] += 1
                 return True
         return False
@@ -134,6 +137,16 @@ def is_overtaken_after_deletion(stream: Stream, copy: Copy) -> bool:
         c.qos == 0 and any(o.message.is_empty and copy.offer.number < o.number < c.offer.number for o in stream.offers) for c in newer)
 
 
+def is_late_repeat_after_crash(stream: Stream, copy: Copy) -> bool:
+    """With per:, a repeat on another topic stands in for a queued alarm. A crash sends it behind the queue, and then the newest alarm again."""
+    if stream.job.kind != 'becomes' or not stream.during(copy.offer.time, copy.time, Fault.KILL):
+        return False
+    queued = [c for c in stream.copies if c.place < copy.place and c.time >= copy.offer.time]
+    newest = max((c.offer.number for c in queued), default=0)
+    return (newest > copy.offer.number and any(c.offer.number < copy.offer.number and c.topic != copy.topic for c in queued)
+            and any(c.place > copy.place and c.time == copy.time and c.offer.number >= newest for c in stream.copies))
+
+
 def check_copies(stream: Stream) -> Iterator[Breach]:
     denials = stream.during(0, NEVER, Fault.DENIED)
     newest: Counter[Hashable] = Counter()
@@ -148,7 +161,8 @@ def check_copies(stream: Stream) -> Iterator[Breach]:
         if copy.retain not in right_flags(stream, copy):
             yield Breach(1, 'the retain flag is wrong', stream, copy.offer)
         series = copy.client, stream.job.counts(m)  # an event without a value may overtake one
-        if copy.offer.number < newest[series] and not copy.offer.is_replay and not is_overtaken_after_deletion(stream, copy):
+        is_late = copy.offer.number < newest[series] and not copy.offer.is_replay
+        if is_late and not is_overtaken_after_deletion(stream, copy) and not is_late_repeat_after_crash(stream, copy):
             yield Breach(1, 'an older message follows a newer one', stream, copy.offer)
         newest[series] = max(newest[series], copy.offer.number)
 
@@ -156,12 +170,11 @@ def check_copies(stream: Stream) -> Iterator[Breach]:
 def may_be_sent_again(stream: Stream, copy: Copy) -> bool:
     """Only then can the plugin not know whether the first copy has arrived."""
     faults = [Fault.FULL, Fault.DENIED]
-    if stream.job.kind != 'values':
-        faults += [Fault.KILL]
     if stream.subscription.role == 'group':
         faults += [Fault.AWAY, Fault.BROKEN, *STARTS]
-    is_queue_unknown = len(stream.during(copy.offer.time, copy.time, *STARTS)) > 1  # after a start, until the client returns
-    return is_queue_unknown or bool(stream.during(copy.offer.time, copy.time, *faults))
+    starts = stream.during(copy.offer.time, copy.time, *STARTS)
+    is_queue_unknown = len(starts) > 1  # after a start, until the client returns
+    return is_queue_unknown or any(stream.resends(copy.offer, t) for t in starts) or bool(stream.during(copy.offer.time, copy.time, *faults))
 
 
 def check_exactly_once(stream: Stream) -> Iterator[Breach]:
@@ -186,7 +199,7 @@ def check_order_across(subscriptions: list[Subscription]) -> Iterator[Breach]:
         # After a crash, alarms wait behind the restored ones until the client returns.
         is_behind_restored = stream.job.kind != 'values' and any(
             stream.during(away.start, away.end, Fault.KILL) for away in stream.during(offer.time, offer.time, Fault.AWAY))
-        if offer.number < newest[series] and not is_behind_restored:
+        if offer.number < newest[series] and not is_behind_restored and not is_late_repeat_after_crash(stream, copy):
             # It may have waited behind older messages that a full queue had dropped.
             since = min(c.offer.time for c in firsts.values() if c.topic == copy.topic and c.time >= offer.time and c.offer.number <= offer.number)
             if not stream.during(offer.time, copy.time, *faults) and not stream.during(since, copy.time, Fault.FULL):
@@ -256,8 +269,11 @@ def renews_retained(stream: Stream, old: Copy, new: Copy) -> bool:
 
 
 def follows_lost_change(stream: Stream, old: Copy, new: Copy) -> bool:
+    """The change may be lost. Or it was due, but waited for a slow client until `new` replaced it."""
+    was_due = 0 < stream.job.time <= new.offer.time - old.offer.time
+    is_replaced = was_due and bool(stream.during(new.offer.time, new.offer.time, Fault.SLOW))
     return any(old.offer.number < o.number < new.offer.number and not stream.job.same(old.offer.message, o.message)
-               and may_lose_value(stream, o, new.time) for o in stream.offers)
+               and (is_replaced or may_lose_value(stream, o, new.time)) for o in stream.offers)
 
 
 def follows_unreadable(stream: Stream, old: Copy, new: Copy) -> bool:
@@ -312,14 +328,13 @@ class Episode:
 
 def episodes(stream: Stream) -> list[Episode]:
     found: list[Episode] = []
-    known_since = 0
+    seen_at: Counter[int] = Counter()
     for offer in stream.offers:
         truth = False if offer.message.is_empty else stream.job.truth(offer.message)
-        # A retained message is news again only if a restart has made becomes forget.
-        if offer.is_replay and not (truth and stream.job.kind == 'becomes' and stream.during(known_since, offer.time, *STARTS)):
+        # A retained message is news again only if a restart has made becomes forget it. Later messages do not tell that it is outdated.
+        if offer.is_replay and not (truth and stream.job.kind == 'becomes' and stream.during(seen_at[offer.number], offer.time, *STARTS)):
             continue
-        if truth is not None:
-            known_since = offer.time
+        seen_at[offer.number] = offer.time
         ends = offer.message.is_empty or truth is (stream.job.kind == 'silent')
         if ends and found:
             found[-1].end = min(found[-1].end, offer.time)
@@ -372,7 +387,7 @@ def check_alarm_is_true(stream: Stream, episode: Episode) -> Iterator[Breach]:
     for i, copy in enumerate(episode.copies):
         if not episode.has_lasted(stream.job.time, copy.time):
             yield Breach(2, 'a false alarm', stream, copy.offer)
-        elif i > 0 and not stream.excuse_repeat(episode.copies[i - 1].offer, start, copy.time):
+        elif i > 0 and not is_late_repeat_after_crash(stream, copy) and not stream.excuse_repeat(episode.copies[i - 1].offer, start, copy.time):
             yield Breach(2, 'an alarm is repeated without cause', stream, copy.offer)
 
 
