@@ -498,8 +498,9 @@ static void test_a_burst_after_a_no_local_session_has_expired(void) {
 /* Every second one of the sessions is kept and expires a second later, without an event; each has a filter of its
  * own and a line in the state file. What stays is what the broker and the allocator keep. */
 static void test_memory_does_not_grow_with_ended_sessions(void) {
-    const unsigned n = test_long() ? 100000 : 2000;
-    const unsigned warm_up = n / 4;
+    const unsigned n = test_long() ? 700000 : 2000;
+    /* Expired sessions are found a part at a time, so memory levels off only after a minute or two. */
+    const unsigned warm_up = test_long() ? 500000 : 500;
     struct broker *broker = broker_start(PLUGIN PERSISTENT "connection_messages false\n");
     struct client *writer = client_open(broker, "writer");
     for (unsigned i = 0; i < warm_up; i++) {
