@@ -92,8 +92,9 @@ static struct doubt doubt_key(struct sf_text key) {
     if (sf_foreign_is_query(key)) {
         return (struct doubt){"; ", SF_NO_QUERY SF_WITH_GET};
     }
-    if (sf_foreign_function(function) != NULL) {
-        return (struct doubt){"; ", sf_foreign_function(function)};
+    const char *about_function = sf_foreign_function(function);
+    if (about_function != NULL) {
+        return (struct doubt){"; ", about_function};
     }
     if (contains(key, "(.")) { /* temp(C) is a name */
         return (struct doubt){"; the only functions are LOWER, UPPER, LENGTH and BIT, after sql:"};
@@ -102,10 +103,12 @@ static struct doubt doubt_key(struct sf_text key) {
         return (struct doubt){", with its blanks",
                               sf_lexer_has_keyword(key) ? "; sql: in front makes it SQL" : NULL};
     }
-    if (sf_text_starts_with(rest, ":.") && sf_foreign_option(word) != NULL) {
-        return (struct doubt){"; ", sf_foreign_option(word)};
+    const bool is_like_option = sf_text_starts_with(rest, ":.");
+    const char *about_option = is_like_option ? sf_foreign_option(word) : NULL;
+    if (about_option != NULL) {
+        return (struct doubt){"; ", about_option};
     }
-    if (sf_text_starts_with(rest, ":.") || begins_with(key, "sql ") ||
+    if (is_like_option || begins_with(key, "sql ") ||
         (rest.bytes > 0 && (begins_with(key, "sq") || begins_with(key, "tag")))) {
         return (struct doubt){": there is no such option, and the prefixes are sql: and tag:"};
     }

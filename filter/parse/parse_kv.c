@@ -88,11 +88,12 @@ static bool find_relation(struct sf_parse *parse, struct sf_text body, struct cl
     if (second == end) {
         return true;
     }
+    const char *use_sql = sql_hint(text, NULL);
     if (sf_operator_is_in_brackets(text)) {
         sf_parse_refuse(parse, SF_E_OPERATOR, at, 1, "an operator between brackets; write %s",
                         SF_SELECTOR_HINT);
-    } else if (sql_hint(text, NULL) != NULL) {
-        sf_parse_refuse(parse, SF_E_OPERATOR, second, 1, "a second operator%s", sql_hint(text, ""));
+    } else if (use_sql != NULL) {
+        sf_parse_refuse(parse, SF_E_OPERATOR, second, 1, "a second operator%s", use_sql);
     } else { /* in => and === the second sign is hardly part of a text */
         const bool may_be_text = second > clause->operator_start + clause->operator_bytes;
         sf_parse_refuse(parse, SF_E_OPERATOR, second, 1,

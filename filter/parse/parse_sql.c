@@ -57,8 +57,9 @@ static const char *hint(const struct parser *parser) {
         is_next(parser, SF_TOKEN_OPEN) && parser->lexer.name_end == parser->token.start;
     const bool fits = !parser->parse->has_client ||
                       sf_foreign_is_clock(parser->previous); /* rules have no options */
-    if (is_call && fits && sf_foreign_function(parser->previous) != NULL) {
-        return sf_foreign_function(parser->previous);
+    const char *foreign = is_call && fits ? sf_foreign_function(parser->previous) : NULL;
+    if (foreign != NULL) {
+        return foreign;
     }
     if (is_call || next_operator(parser) == SF_NODE_TEXT) {
         return "the only functions are LOWER, UPPER, LENGTH and BIT; CONTAINS, STARTSWITH and "
