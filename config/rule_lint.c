@@ -47,8 +47,8 @@ void rule_lint_topic(json_t *list, const char *sent, const char *topic, const ch
     }
     /* The combining accents from U+0300 on begin with this byte. MQTT compares bytes, and most publishers write none. */
     if (strchr(topic, '\xCC') != NULL) {
-        entry_note(list, "an accent in its topic is a character of its own, so it is not for topics where letter and "
-                         "accent are one");
+        entry_note(list, "an accent in its topic is written as a separate character, so it does not match topics that "
+                         "write letter and accent as one");
     }
     if (strchr(topic, '?') != NULL) {
         entry_note(list, "a ? is plain text in a topic, and conditions belong in %s", place);

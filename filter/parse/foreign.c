@@ -10,7 +10,7 @@ static const struct {
     const char *words;
     const char *ours;
 } options[] = {
-    {"once ", "once, when a condition becomes true, is becomes&.battery<20"},
+    {"once ", "to get one message when a condition becomes true, use becomes&.battery<20"},
     {"for ", "a condition that has been true for ten minutes is becomes:10m&.contact=false"},
     {"throttle ", "at most one message a minute is every:1m"},
     {"debounce ", "the last message before a pause is silent:5s; "
@@ -19,8 +19,8 @@ static const struct {
     {"delta deadband ", "a change by at least so much is changed:.temperature&by:0.5"},
     {"hysteresis ", "an alarm below 20 that is ready again at 22 is becomes&by:2&.battery<20"},
     {"ignore ", "a change in any field but these is changed&except:.time,.rssi"},
-    {"heartbeat watchdog ", "a word when a device is silent is silent:15m; "
-                            "a sign of life beside changes is changed&refresh:10m"},
+    {"heartbeat watchdog ", "to detect a silent device, use silent:15m; "
+                            "to get unchanged values now and then, use changed&refresh:10m"},
     {"avg average mean median sum min max window ", NO_MEAN},
 };
 

@@ -232,7 +232,7 @@ bool sf_option_name_values(struct sf_parse *parse, struct sf_options_read *read,
         if (field->source == SF_SOURCE_PAYLOAD && !sf_field_is_path(field)) {
             return sf_option_refuse(
                 parse, SF_E_NAME, get,
-                "$payload and . are the whole payload, which get: takes only alone");
+                "$payload and . are the whole payload, so they must stand alone after get:");
         }
         if (names == NULL || !init_name(&names[i], parse, field)) {
             (void)sf_parse_no_memory(parse);
