@@ -43,8 +43,11 @@ def await_counts() -> None:
 
 
 def click_row(selector: str, text: str) -> None:
-    row = browser.wait(f'[...document.querySelectorAll("{selector} button")].find(row => row.textContent.includes({text!r}))')
-    browser.send('POST', f'/element/{list(row.values())[0]}/click')
+    """Point first, as a user does: until then, each new message moves the texts down by a row."""
+    row = f'[...document.querySelectorAll("{selector} button")].find(row => row.textContent.includes({text!r}))'
+    box = browser.run('arguments[0].scrollIntoView({block: "nearest"}); return arguments[0].getBoundingClientRect()', browser.wait(row))
+    browser.command('Input.dispatchMouseEvent', type='mouseMoved', x=box['x'] + box['width'] / 2, y=box['y'] + box['height'] / 2)
+    browser.send('POST', f'/element/{list(browser.wait(row).values())[0]}/click')
 
 
 def has_value(selector: str, value: str) -> None:
