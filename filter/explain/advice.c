@@ -86,7 +86,13 @@ static void write_filter(struct sf_buffer *out, const struct sf_advice *advice,
     }
 }
 
-static bool is_valid(const struct sf_advice *advice, struct sf_text text) {
+/* Whether a filter is valid as a note shows it. An invisible character would be shown by its name. */
+static bool can_be_copied(const struct sf_advice *advice, struct sf_text text) {
+    struct sf_buffer shown = {.arena = advice->why.arena};
+    sf_buffer_add_visible(&shown, text);
+    if (shown.failed || shown.bytes != text.bytes) {
+        return false;
+    }
     const struct sf_options options = {.is_rule = advice->is_rule};
     struct sf_schema *schema = sf_schema_new();
     struct sf_filter *filter = NULL;
@@ -108,7 +114,7 @@ void sf_advice_write(struct sf_advice *advice, struct sf_node *root, const struc
     write_filter(&better, advice, root);
     if (advice->is_incomplete || better.failed ||
         why->bytes + sizeof joint + better.bytes > SF_NOTE_BYTES ||
-        !is_valid(advice, sf_buffer_text(&better))) {
+        !can_be_copied(advice, sf_buffer_text(&better))) {
         sf_note(notes, "%.*s", (int)why->bytes, why->data);
         return;
     }

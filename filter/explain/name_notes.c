@@ -92,7 +92,7 @@ static struct doubt doubt_key(struct sf_text key) {
     if (sf_foreign_is_query(key)) {
         return (struct doubt){"; ", SF_NO_QUERY SF_WITH_GET};
     }
-    const char *about_function = sf_foreign_function(function);
+    const char *about_function = sf_foreign_function(function, false);
     if (about_function != NULL) {
         return (struct doubt){"; ", about_function};
     }

@@ -165,6 +165,42 @@ static bool excludes_retained(const struct sf_node *node) {
     return is_true != (node->relation == SF_EQUAL);
 }
 
+/* Whether a condition says that a field with one value equals a literal. */
+static bool is_equation(const struct sf_node *node) {
+    const struct sf_node *left = node == NULL ? NULL : node->first;
+    return left != NULL && node->type == SF_NODE_COMPARE && node->relation == SF_EQUAL &&
+           left->type == SF_NODE_FIELD &&
+           (left->field.source == SF_SOURCE_PAYLOAD || left->field.source == SF_SOURCE_ATTRIBUTE) &&
+           (left->next->type == SF_NODE_STRING || left->next->type == SF_NODE_NUMBER);
+}
+
+static bool differ(struct sf_text a, struct sf_text b) {
+    const struct sf_number x = sf_number_parse(a);
+    const struct sf_number y = sf_number_parse(b);
+    if (x.kind == SF_NUMBER_NONE || y.kind == SF_NUMBER_NONE) {
+        return !sf_text_equal(a, b);
+    }
+    return sf_number_compare(x, y) != SF_EQUAL;
+}
+
+/* In a URL, action=single&action=double means either value. */
+static void note_two_values(struct noter *noter, const struct sf_node *conjunction) {
+    for (const struct sf_node *one = conjunction->first; one != NULL; one = one->next) {
+        if (!is_equation(one) || !is_equation(one->next)) {
+            continue;
+        }
+        const struct sf_node *a = one->first;
+        const struct sf_node *b = one->next->first;
+        if (sf_text_equal(a->field.name, b->field.name) && differ(a->next->text, b->next->text)) {
+            sf_note(&noter->notes,
+                    "%.*s cannot have two values at once; either value is accepted as in "
+                    "%s.a IN ('x', 'y')",
+                    (int)a->field.name.bytes, a->field.name.data, noter->is_rule ? "" : "sql:");
+            return;
+        }
+    }
+}
+
 static void note_conditions(struct noter *noter, const struct sf_node *node) {
     if (!noter->is_rule && excludes_retained(node)) {
         sf_note(&noter->notes,
@@ -180,6 +216,7 @@ static void note_conditions(struct noter *noter, const struct sf_node *node) {
     }
     if (node->type == SF_NODE_AND) {
         note_elements(noter, node);
+        note_two_values(noter, node);
     }
     for (const struct sf_node *child = node->first; child != NULL; child = child->next) {
         note_conditions(noter, child);

@@ -50,11 +50,11 @@ const char *sf_foreign_option(struct sf_text word) {
     return NULL;
 }
 
-const char *sf_foreign_function(struct sf_text word) {
+const char *sf_foreign_function(struct sf_text word, bool is_rule) {
     if (sf_foreign_is_clock(word) || is_among(word, "time timestamp unixtimestamp age ")) {
         return SF_NO_CLOCK;
     }
-    return sf_foreign_option(word);
+    return is_rule ? NULL : sf_foreign_option(word);
 }
 
 bool sf_foreign_is_clock(struct sf_text word) {

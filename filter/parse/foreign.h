@@ -10,8 +10,9 @@
  * NULL: the word is not known. */
 const char *sf_foreign_option(struct sf_text word);
 
-/* The same for a word that is not a function or an attribute, such as avg or timestamp. */
-const char *sf_foreign_function(struct sf_text word);
+/* The same for a word that is not a function or an attribute, such as avg or timestamp. A rule has no options, and
+ * gets no advice on them. */
+const char *sf_foreign_function(struct sf_text word, bool is_rule);
 
 /* Whether a name is the present time in other languages. */
 bool sf_foreign_is_clock(struct sf_text word);
@@ -27,6 +28,6 @@ bool sf_foreign_is_query(struct sf_text text);
 #define SF_WITH_GET  "sql:" SF_CONDITION "; get:.temp& before sql: selects a field"
 #define SF_NO_CLOCK                                                                                \
     "filters do not know the time. A publisher's Message Expiry Interval drops old messages, "     \
-    "and silent:15m reports a quiet topic"
+    "and a subscription with silent:15m reports a quiet topic"
 
 #endif

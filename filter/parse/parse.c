@@ -47,7 +47,8 @@ void sf_parse_refuse_attribute(struct sf_parse *parse, size_t start, struct sf_t
         sf_parse_refuse(parse, SF_E_NAME, start, name.bytes, "only rules know %s", quoted.text);
         return;
     }
-    const char *why = sf_foreign_function((struct sf_text){name.data + 1, name.bytes - 1});
+    const char *why =
+        sf_foreign_function((struct sf_text){name.data + 1, name.bytes - 1}, parse->has_client);
     if (why != NULL) {
         sf_parse_refuse(parse, SF_E_NAME, start, name.bytes, "%s is not a system attribute; %s",
                         quoted.text, why);

@@ -55,9 +55,8 @@ static const char *hint(const struct parser *parser) {
     }
     const bool is_call =
         is_next(parser, SF_TOKEN_OPEN) && parser->lexer.name_end == parser->token.start;
-    const bool fits = !parser->parse->has_client ||
-                      sf_foreign_is_clock(parser->previous); /* rules have no options */
-    const char *foreign = is_call && fits ? sf_foreign_function(parser->previous) : NULL;
+    const char *foreign =
+        is_call ? sf_foreign_function(parser->previous, parser->parse->has_client) : NULL;
     if (foreign != NULL) {
         return foreign;
     }

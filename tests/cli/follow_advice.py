@@ -82,7 +82,7 @@ BY_MESSAGE: list[Case] = [
 WITHOUT_ADVICE = ['$topic=a/%2B/b/%23', "sql:$topic CONTAINS '/%2B/set'", '.s=(ON|OFF)', '.s=[ON,OFF]', 'tag:a*||b*', '$topic!=z/%2B',
                   '$topic=h/*/set', "sql:.s LIKE 'a*z'", "sql:.s LIKE 'a_c*'", "sql:$topic STARTSWITH 'ota/%23'", '.s=/a|b/', '.s=.*err.*',
                   '.s=~/x/', '.s=^a', '.s=a*b*', '.s=ON||.motion', '.s=ON,every:1m', 'fields=temp,hum', 'trigger.payload_json.a=1',
-                  '.s=|', '.s=' + '|'.join(['abc'] * 200)]
+                  '.s=|', '.s="O\u202eN"', '.s=a\u00a0b|c', '.s=' + '|'.join(['abc'] * 200)]
 
 # A mistake, the example in its message, the filter that is made of it, the payloads that it delivers, and those that it does not.
 OR_SAMPLES = ['{"a":"x","b":6}', '{"a":"x","c":true}'], ['{"a":"x","b":5}', '{"a":"y","c":true}']
@@ -98,6 +98,8 @@ EXAMPLES: list[tuple[str, str, str, list[str], list[str]]] = [
     ('ON', r', (\$payload\S+),', '{}', ['ON'], ['NONE']),
     ('ON', 'or (sql:.*);', '{}', ['{"s":"ON"}'], ['{"s":"OFF"}']),
     ('x||y', 'several values (.*)', '{}', ['{"a":"x"}', '{"a":"y"}'], ['{"a":"z"}']),
+    *((text, 'as in (.*)', '{}', ['{"a":"x"}', '{"a":"y"}'], ['{"a":"z"}']) for text in (
+        '.a=x&.a=y', 'changed&.b=1&.a=1&.a=2', "sql:.a = 1 AND .a = 2", '$topic=a&$topic=b')),
     ("sql:.a.includes('x')", '; ([^;]*) searches a list', 'sql:{}', ['{"a":["y","x"]}'], ['{"a":["xy"]}']),
     ('."pm2.5">10', 'within it is (.*)', '.pm2{}5>10', ['{"pm2.5":11}'], ['{"pm2":{"5":11}}']),
     ('chagned', r'one word are (\w+)', '{}', ['1'], ['1']),
@@ -260,6 +262,19 @@ def test_rules() -> None:
 def test_rules_have_no_escapes_and_no_retain_handling() -> None:
     result = rules({'rules': [{'name': 'a', 'topic': 'a/#', 'write': ".s LIKE '%250%' AND NOT $retain"}]})
     assert result.returncode == 0 and not re.search('escape|Retain', result.stdout + result.stderr), result
+
+
+def test_rules_get_no_advice_on_options() -> None:
+    for word in 'max', 'avg', 'once', 'delta', 'hysteresis', 'heartbeat':
+        for text in f'${word} > 1', f'{word}(.a) > 1':
+            said = rules({'rules': [{'name': 'a', 'topic': 't', 'read': text}]}).stderr
+            assert said and not re.search('every:|becomes|changed', said), f'{text}: {said}'
+
+
+def test_a_rule_with_two_values() -> None:
+    rule = {'name': 'a', 'topic': 't', 'read': ".a = 'x' AND .a = 'y'"}
+    rule['read'] = find('as in (.*)', rules({'rules': [rule]}))
+    assert [rules({'rules': [rule]}, '--topic', 't', '--payload', json.dumps({'a': a})).returncode for a in 'xyz'] == [0, 0, 1], rule
 
 
 def test_a_rule_that_lacks_the_dollar_sign() -> None:
@@ -507,6 +522,12 @@ def test_what_has_no_right_spelling() -> None:
     for mistake in WITHOUT_ADVICE + ['every:1m&unless:.t>30']:
         result = run('check', mistake)
         assert result.stderr and '; write' not in result.stderr, f'{mistake}: {result.stderr}'
+
+
+def test_two_values_that_one_message_can_have() -> None:
+    for text in '.z[*]=a&.z[*]=b', 'k=a&k=b', '.a=1&.a=1.0', '.s=x&.s=x', '.a=1&.b=2', '.a=1&.a!=2', "sql:.a = 1 OR .a = 2":
+        result = run('match', text, '--payload', '{"z":["a","b"],"a":1,"b":2,"s":"x"}', 'k=a', 'k=b')
+        assert result.returncode == 0 and 'two values' not in result.stderr + run('check', text).stderr, text
 
 
 def test_an_operator_of_another_language_is_not_escaped() -> None:
