@@ -9,6 +9,7 @@ With --count, the loads are smaller and the ratios are of instructions, which do
 """
 import argparse
 import itertools
+import math
 import sys
 import time
 from collections.abc import Callable, Sequence
@@ -308,6 +309,7 @@ class Shape(NamedTuple):
     rounds: int
     side: Side
     description: str  # of what is divided
+    counted_rounds: int = 3
 
 
 SHAPES = {
@@ -317,7 +319,7 @@ SHAPES = {
     "get_many": Shape(2, 1.8, 7, messages(get_many), "one client, 2,000 subscriptions: get: / a filter that passes"),
     "get_wildcards": Shape(2, 1.8, 7, messages(partial(get_many, topic="home/d{}/+")), "the same with wildcards"),
     "get_elsewhere": Shape(2, 1.7, 7, messages(get_elsewhere), "999 filters: with / without a get: on another topic"),
-    "get_late": Shape(2, 20, 5, get_late, "a deferred copy with get:, 300 subscribers of ten topics: 60 KB / 100 bytes"),
+    "get_late": Shape(2, 20, 5, get_late, "a deferred copy with get:, 300 subscribers of ten topics: 60 KB / 100 bytes", counted_rounds=1),
     "lists_many": Shape(2.5, 4.7, 7, messages(lists_many), "500 filters with [*] on 5 KB: 12 paths / 1"),
     "lists_collide": Shape(1.6, 1.2, 7, messages(lists_collide), "two paths with [*]: with / without unrelated fields"),
     "every_properties": Shape(1.6, 1.8, 7, messages(every_properties), "500 x every:, five User Properties / none"),
@@ -325,8 +327,8 @@ SHAPES = {
     "every_shared": Shape(2, 1.8, 7, messages(every_shared), "1,000 subscribers of ten topics: every: / a filter holds the message back"),
     "every_memory": Shape(3, None, 1, every_memory, "MB for 200 deferred messages of 10 KB: 50 subscribers / 1"),
     "every_limit": Shape(1, None, 1, every_limit, "300 x every: on 1 MB of messages: copies that arrive / should"),
-    "every_late": Shape(1.5, 1.4, 3, every_late, "a deferred copy, two clients: 10,000 subscriptions each / 1"),
-    "late_live": Shape(1.6, 11, 3, late_live, "100 subscribers of 200 topics: a deferred copy / one that is delivered at once"),
+    "every_late": Shape(1.5, 1.4, 3, every_late, "a deferred copy, two clients: 10,000 subscriptions each / 1", counted_rounds=1),
+    "late_live": Shape(1.6, 11, 3, late_live, "100 subscribers of 200 topics: a deferred copy / one that is delivered at once", counted_rounds=1),
     "changed_object": Shape(1.6, 1.5, 7, messages(changed_object), "500 x changed:, an object of 5 KB / a number"),
     "except_mixed": Shape(1.6, 4.8, 7, messages(except_mixed), "500 different filters with four lists of except:, 5 KB / 85 bytes"),
     "rule_readers": Shape(4, 3.3, 7, messages(rule_readers), "1,000 readers, five User Properties: a rule denies / their filters hold back"),
@@ -336,11 +338,11 @@ SHAPES = {
     "lower": Shape(1.6, 1.4, 7, messages(lower), "200 searches in 2 KB: with / without LOWER"),
     "unrelated_paths": Shape(1.8, 1.2, 7, messages(unrelated_paths), "with / without 10,000 other paths on other topics"),
     "ranges": Shape(3, 1.7, 7, messages(ranges), "500 filters: BETWEEN, OR and LIKE / equality"),
-    "reload": Shape(2.5, 1.2, 5, reload, "SIGHUP, for each entry: 10,000 rules and default filters / 1,000"),
-    "reconnect_clean": Shape(1.5, 2.5, 3, reconnect, "5,000 clients reconnect and subscribe to three topics: filters / no plugin"),
-    "reconnect_status": Shape(1.5, 2.5, 3, partial(reconnect, with_status=True), "the same, and each publishes a retained status"),
-    "reconnect_persistent": Shape(1.5, 2.2, 3, partial(reconnect, persistent=True), "the same with persistent sessions"),
-    "start_watchdogs": Shape(8, 11.5, 3, start_watchdogs, "a start with 250 messages of 60 KB: watchdogs / retained"),
+    "reload": Shape(2.5, 1.2, 5, reload, "SIGHUP, for each entry: 10,000 rules and default filters / 1,000", counted_rounds=1),
+    "reconnect_clean": Shape(1.5, 2.5, 9, reconnect, "5,000 clients reconnect and subscribe to three topics: filters / no plugin", counted_rounds=1),
+    "reconnect_status": Shape(1.5, 2.5, 9, partial(reconnect, with_status=True), "the same, and each publishes a retained status", counted_rounds=1),
+    "reconnect_persistent": Shape(1.5, 2.2, 9, partial(reconnect, persistent=True), "the same with persistent sessions", counted_rounds=1),
+    "start_watchdogs": Shape(8, 11.5, 3, start_watchdogs, "a start with 250 messages of 60 KB: watchdogs / retained", counted_rounds=1),
 }
 
 
@@ -382,7 +384,8 @@ def check(name: str, limit: float, rounds: int, hard_run: Run, easy_run: Run) ->
     pairs = [(measure_hard(), measure_easy()) for _ in range(rounds)]
     if isinstance(hard_run, CountedRun):  # what a timer happens to do in a round only adds instructions
         pairs = [(min(hard for hard, _ in pairs), min(easy for _, easy in pairs))]
-    ratio, hard, easy = sorted((hard / easy, hard, easy) for hard, easy in pairs)[len(pairs) // 2]
+    # The clock of a process that is still running can lag, so a short round may seem to take no time.
+    ratio, hard, easy = sorted((hard / easy if easy else math.inf, hard, easy) for hard, easy in pairs)[len(pairs) // 2]
     print(f"{name:20} {ratio:5.2f}, limit {limit:<4} {hard:9.1f} / {easy:<9.1f} {shape.description}", flush=True)
     return ratio <= limit
 
@@ -400,7 +403,7 @@ def main() -> None:
                 if shape is None:
                     passed[name] = arguments.count or backlog(run)  # late_live counts such copies
                 elif arguments.count and shape.counted_limit is not None:
-                    passed[name] = check(name, shape.counted_limit, 3 if shape.rounds > 5 else 1, *counted)
+                    passed[name] = check(name, shape.counted_limit, shape.counted_rounds, *counted)
                 else:
                     passed[name] = check(name, shape.limit, 1 if arguments.smoke else shape.rounds, run, run)
     if not all(passed.values()) and not arguments.smoke:
