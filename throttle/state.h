@@ -23,6 +23,7 @@ struct throttle {
     uint32_t first_epoch;
     bool has_losable;      /* a losable message was delivered since throttle_lost_since */
     bool watches_commands; /* throttle_set_topic_filter */
+    bool is_resubscribed;  /* throttle_forget was called */
     bool is_ending;        /* throttle_end_every */
 };
 

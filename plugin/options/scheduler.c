@@ -532,12 +532,13 @@ void scheduler_reset_counters(struct scheduler *scheduler, const struct session 
 
 /* ---- when the subscription changes ---- */
 
-void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subscription) {
+void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subscription, bool is_repeated) {
     struct session *session = subscription->session;
     if (subscription->remembers && session->outbox == NULL && outbox_get(&scheduler->outboxes, session) != NULL) {
         queue_estimate_reset(&session->outbox->watch.estimate, ESTIMATE_ASSUMED);
     }
-    struct schedule *schedule = *place_of(subscription);
+    /* After a restart there may be no schedule yet, but `becomes` must know that the SUBSCRIBE is repeated. */
+    struct schedule *schedule = is_repeated ? get_schedule(scheduler, subscription) : *place_of(subscription);
     if (schedule != NULL && schedule->group == NULL) {
         throttle_forget(schedule->throttle);
     } else if (schedule != NULL) { /* a group keeps its state, and may have waited for an online member */

@@ -144,9 +144,9 @@ void scheduler_reset_counters(struct scheduler *scheduler, const struct session 
 struct schedule *scheduler_leave_group(const struct subscription *member);
 void scheduler_join_group(struct schedule *schedule, struct section *group);
 
-/* The client has subscribed, perhaps again with the same text. `every` and `changed` then forget what they have
- * delivered, except in a share group. */
-void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subscription);
+/* The client has subscribed. `is_repeated`: it had these options already. `every` and `changed` then forget what they
+ * have delivered, except in a share group. */
+void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subscription, bool is_repeated);
 
 /* The operator is changing or removing a filter: make all that `every` has deferred due now. `is_ending` false: the
  * filter stays after all. Returns true while such messages are on their way; call it again later. */

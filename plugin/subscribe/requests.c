@@ -413,6 +413,9 @@ static int commit_filter(struct requests *requests, struct mosquitto_evt_subscri
     bool is_node = requests->settings->cluster != NULL && cluster_is_node(event->client);
     enum replay replay =
         is_back(requests, event, filter, is_node) ? REPLAY_NONE : replay_for(requests, filter, is_node);
+    const struct terms terms = {.filter = filter, .default_number = default_number};
+    bool is_repeated = sf_filter_remembers(filter) &&
+                       store_has_filter(requests->store, event->client, event->data.topic_filter, &terms);
     struct subscription *subscription;
     enum store_outcome outcome = add(requests, event, filter, default_number, &subscription);
     if (outcome != STORE_OK) {
@@ -421,7 +424,7 @@ static int commit_filter(struct requests *requests, struct mosquitto_evt_subscri
     if (is_node) {
         cluster_subscribed(event->client);
     }
-    scheduler_subscribed(&requests->delivery->scheduler, subscription);
+    scheduler_subscribed(&requests->delivery->scheduler, subscription, is_repeated);
     if (subscription->section->shared != NULL) {
         char *text = mosquitto_strdup(subscription->section->text);
         if (text == NULL) {

@@ -196,6 +196,13 @@ def fixed_histories(store: str) -> dict[str, History]:
         return one([job, replace(jobs.CHANGED, topics='d/#')], ('deny',),
                    ('publish', hidden, hidden, Message('d/2', 2, 2), hot, replace(hot, is_cut=True), hot))
 
+    def around_restart(before: list[Step], after: list[Step]) -> History:
+        """All subscribe again, and get a retained message that may be outdated."""
+        its_jobs = [*jobs.ALARMS, jobs.CHANGED, jobs.CHANGED_PER_DEVICE]
+        again = [('subscribe', f'client{i}') for i in range(len(its_jobs))]
+        return history(its_jobs, *before, ('restart',), *after, *again, ('wait', 6000), retained_alarm, wait, report(20))
+
+    retained_alarm = report(40, retain=True)
     leave, back, wait = ('leave', 'client'), ('come_back', 'client'), ('wait', 12_000)
     return {
         'presses': one([jobs.BUTTONS], leave, report(1, 2), wait, report(3, 4, 5, action=True), ('restart',)),
@@ -206,8 +213,10 @@ def fixed_histories(store: str) -> dict[str, History]:
         'remembered-alarm': one([jobs.BECOMES], report(40), ('reload',), report(40), ('subscribe', 'client'), report(40), leave, back, report(40)),
         'unsaved-alarms': History(store, [Subscriber(name, (jobs.SILENT, replace(jobs.BECOMES, topics='d/#'))) for name in ('away', 'slow')], [
             ('leave', 'away'), ('stall', 'slow'), ('kill', Message('d/1', v=40))]),
+        'outdated-retained-alarm': around_restart([retained_alarm, wait], [report(20), wait]),
+        'ended-before-restart': around_restart([retained_alarm, wait, report(20)], []),
+        'standing-retained-alarm': around_restart([retained_alarm, wait], []),
         # Exceptions of docs/guarantees.md.
-        'outdated-retained-alarm': one([jobs.BECOMES], report(40, retain=True), ('restart',), report(20), ('subscribe', 'client'), report(40)),
         'unknown-queue-alarm': one([jobs.BECOMES], leave, ('restart',), report(40), ('restart',)),
         'unknown-queue-retained': one([jobs.CHANGED], leave, ('restart',), report(40, retain=True), ('restart',)),
         'alarm-on-two-topics': one([jobs.BECOMES_PER_DEVICE], ('stall', 'client'), ('publish', Message('noise')),

@@ -69,6 +69,11 @@ class Stream:
         is_retained = self.subscription.as_published and offer.message.retain
         return t.fault is Fault.KILL and is_alarm or t.fault is Fault.RESTART and is_queue_unknown and (is_alarm or is_retained)
 
+    def replays_alarm(self, t: Trouble, end: int) -> bool:
+        """After a start, becomes fires for a replayed retained message, and for the next report too."""
+        return t.fault in STARTS and self.job.kind == 'becomes' and any(
+            o.is_replay and t.start <= o.time <= end and self.job.truth(o.message) for o in self.offers)
+
     def excuse_repeat(self, first: Offer, start: int, end: int) -> bool:
         """Each cause excuses one copy too many. One that holds up copies excuses one more whenever its duration doubles,
         and one a minute. More is a flood."""
@@ -76,7 +81,7 @@ class Stream:
             if t.fault in (Fault.RELOAD, Fault.SUBSCRIBE) and t.end < first.time:
                 continue
             seconds = (min(t.end, end) - t.start) // 1000 if t.fault in HOLD_UPS else 0
-            if self.excused[t] < 1 + self.resends(first, t) + seconds.bit_length() + seconds // 60:
+            if self.excused[t] < 1 + self.resends(first, t) + self.replays_alarm(t, end) + seconds.bit_length() + seconds // 60:
                 self.excused[t] += 1
                 return True
         return False
@@ -331,11 +336,12 @@ def episodes(stream: Stream) -> list[Episode]:
     seen_at: Counter[int] = Counter()
     for offer in stream.offers:
         truth = False if offer.message.is_empty else stream.job.truth(offer.message)
-        # A retained message is news again only if a restart has made becomes forget it. Later messages do not tell that it is outdated.
+        # A retained message is news again only if a restart has made becomes forget it.
         if offer.is_replay and not (truth and stream.job.kind == 'becomes' and stream.during(seen_at[offer.number], offer.time, *STARTS)):
             continue
         seen_at[offer.number] = offer.time
-        ends = offer.message.is_empty or truth is (stream.job.kind == 'silent')
+        follows_outdated = truth and found and found[-1].offers[0].is_replay and not offer.is_replay  # it is a new alarm
+        ends = offer.message.is_empty or truth is (stream.job.kind == 'silent') or follows_outdated
         if ends and found:
             found[-1].end = min(found[-1].end, offer.time)
         if truth and found and found[-1].end == NEVER:

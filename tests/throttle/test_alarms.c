@@ -261,6 +261,12 @@ static void test_a_restored_timer_ends_only_by_false_until_a_true_message_comes(
     }
 }
 
+static void test_a_replay_does_not_start_a_restored_timer_that_has_ended(void) {
+    struct world *world = world_open("becomes:1m&.t=1");
+    CHECK(world_restore(world, "+a", "1", 0), "it is not restored");
+    check_script(world, "1 a 0; 2 !forget; 2 *a 1; 100 a 1; 999", "160 a 1");
+}
+
 static void test_each_comparison_of_the_longest_expression_counts(void) {
     enum { N = SF_MAX_OPERATORS + 1 };
     char filter[4096] = "becomes&sql:.f";
@@ -289,6 +295,7 @@ int main(int argc, char **argv) {
         TEST(test_a_wait_ends_like_an_alarm),
         TEST(test_an_empty_retained_message_is_an_alarm_or_retires_the_device),
         TEST(test_a_restored_timer_ends_only_by_false_until_a_true_message_comes),
+        TEST(test_a_replay_does_not_start_a_restored_timer_that_has_ended),
         TEST(test_each_comparison_of_the_longest_expression_counts),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));

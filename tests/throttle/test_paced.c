@@ -140,6 +140,16 @@ static const struct row {
     {"becomes:1m&.t=1", "0 *a 0; 1 a 1; 2 !forget; 2 *a 0; 99", "61 a 1"},
     {"becomes&.t=1", "0 *a 1; 1 a 0; 2 !forget; 2 *a 1; 3 a 1", "0 a 1; 3 a 1"},
 
+    /* one that becomes has forgotten in a restart may be outdated, so it does not hold back the next alarm */
+    {"becomes&.t=1", "0 a 0; 1 !forget; 1 *a 1; 2 !forget; 2 *a 1; 3 +a 1; 4 +a 1", "1 a 1; 3 a 1"},
+    {"becomes&.t=1", "0 !forget; 0 *a 1; 1 !lost; 2 *a 1; 3 a 1; 4 a 1", "0 a 1; 2 a 1; 3 a 1"},
+    {"becomes&per:.t&.t>0", "0 +a 1; 2 !forget; 2 *a 1; 2 *b 2; 3 a 1; 3 b 2", "0 a 1; 2 b 2; 3 b 2"},
+    {"becomes:1m&.t>0", "0 !forget; 0 *a 1; 70 a 2; 200 a 3; 999", "60 a 1; 130 a 2"},
+    {"becomes:1m&.t>0", "0 !forget; 0 *a 1; 50 a 2; 55 a 3; 999", "110 a 3"},
+    /* the first SUBSCRIBE, and a retained message that is known, give one alarm */
+    {"becomes&.t=1", "0 *a 1; 1 a 1", "0 a 1"},
+    {"becomes&.t=1", "0 +a 1; 1 !lost; 2 !forget; 2 *a 1; 3 a 1", "0 a 1; 2 a 1"},
+
     /* an empty retained message retires its topic */
     {"silent:1m", "0 +a 1; 0 b 1; 1 +a -; 99", "60 b 1"},
     {"silent:1m&per:.t", "0 a 1; 0 a 2; 0 a 3; 1 b 3; 2 +a -; 99", "61 b 3"},
