@@ -217,6 +217,8 @@ def fixed_histories(store: str) -> dict[str, History]:
         'ended-before-restart': around_restart([retained_alarm, wait, report(20)], []),
         'standing-retained-alarm': around_restart([retained_alarm, wait], []),
         # Exceptions of docs/guarantees.md.
+        'truncated-queue': replace(one([jobs.BECOMES], ('stall', 'client'), ('publish', *[Message('noise')] * SMALL_QUEUE), report(40), ('restart',),
+                                       window=3), queue=SMALL_QUEUE),
         'unknown-queue-alarm': one([jobs.BECOMES], leave, ('restart',), report(40), ('restart',)),
         'unknown-queue-retained': one([jobs.CHANGED], leave, ('restart',), report(40, retain=True), ('restart',)),
         'alarm-on-two-topics': one([jobs.BECOMES_PER_DEVICE], ('stall', 'client'), ('publish', Message('noise')),

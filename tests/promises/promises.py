@@ -382,7 +382,7 @@ def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
         elsewhere = offer.number in stream.subscription.received and not episode.copies
         if elsewhere and not stream.job.time and stream.during(offer.time, offer.time, Fault.DROPPED):
             return
-        is_unsaved = stream.during(offer.time, due, Fault.UNSAVED)
+        is_unsaved = stream.during(offer.time, due, Fault.UNSAVED, Fault.TRUNCATED)
         if not offer.is_replay and not is_unsaved and not may_lose_alarm(stream, offer, deadline):
             yield Breach(3 if stream.job.kind == 'silent' else 2, 'an alarm does not arrive', stream, offer)
             return

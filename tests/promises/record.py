@@ -16,6 +16,7 @@ class Fault(Enum):
     FULL = 'the queue may be full'
     DROPPED = 'the queue may be full, and the broker has logged that it drops messages'
     UNSAVED = 'the broker will crash without having saved what it writes to this connection'
+    TRUNCATED = 'the queue may be full, and persist-sqlite will not restore its end'
     DENIED = 'the ACL denies the topic'
     SUBSCRIBE = 'the client subscribes again'
     RELOAD = 'SIGHUP'

@@ -105,6 +105,14 @@ class World:
             if client.is_dropping and any(t.fault is Fault.FULL and t.end >= self.now for t in client.troubles):
                 self.add_trouble(client, Fault.DROPPED)
 
+    def record_truncations(self) -> None:
+        """What the broker drops while it starts is the end of a saved queue (docs/broker.md, F69)."""
+        for name in self.broker.newly_dropping():
+            client = self.clients[name]
+            client.is_dropping = True
+            if self.history.store == 'sqlite':
+                client.troubles += [Trouble(Fault.TRUNCATED, t.start, self.now) for t in client.absence if t.fault is Fault.FULL]
+
     def receive(self, client: Client, received: Received) -> None:
         if received.topic.startswith(NOTES):
             self.record.notes.append((client.name, received.payload))
@@ -363,6 +371,7 @@ class World:
 
     def start(self) -> None:
         self.broker.start()
+        self.record_truncations()
         self.publisher = Connection(self.broker.address, 'devices', 'device', expiry_s=0)
         self.settle()
 
