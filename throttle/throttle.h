@@ -185,6 +185,9 @@ void throttle_sent(struct throttle *throttle, uint64_t key, uint64_t now_ms);
 /* A message with this key will not arrive, so the next one is not a repeat. */
 void throttle_lost(struct throttle *throttle, uint64_t key);
 
+/* Whether the loss of a message with this ticket needs throttle_lost. */
+bool throttle_relies_on(const struct throttle *throttle, const struct throttle_ticket *ticket);
+
 /* Like throttle_lost, for all keys whose last message was losable, and delivered at `since_ms` or later. */
 void throttle_lost_since(struct throttle *throttle, uint64_t since_ms);
 

@@ -21,7 +21,7 @@ void confirm_finish(struct pending *pending) {
 }
 
 static void forget(const struct pending *pending) {
-    if (pending->ticket.fields != 0) { /* with 0, newer copies have all its fields, so nothing is lost */
+    if (throttle_relies_on(pending->schedule->throttle, &pending->ticket)) {
         throttle_lost(pending->schedule->throttle, pending->ticket.key);
     }
 }

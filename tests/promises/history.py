@@ -187,7 +187,7 @@ def fixed_histories(store: str) -> dict[str, History]:
     def one(its_jobs: list[Job], *steps: Step, window: int = 20) -> History:
         return History(store, [Subscriber('client', tuple(its_jobs), 2, window, as_published=True)], list(steps))
 
-    def report(*values: int, **fields: Any) -> Step:
+    def report(*values: int | None, **fields: Any) -> Step:
         return 'publish', *[Message('d/1', v=v, qos=2, **fields) for v in values]
 
     def beside_denied(job: Job) -> History:
@@ -211,6 +211,8 @@ def fixed_histories(store: str) -> dict[str, History]:
         'no-pubcomp': one([jobs.CHANGED], ('stall', 'client'), report(1), ('leave_midway', 'client'), report(2, retain=True), window=1),
         'remembered-value': one([jobs.CHANGED], report(40), leave, back, report(40), ('cut', 'client'), back, report(40)),
         'remembered-alarm': one([jobs.BECOMES], report(40), ('reload',), report(40), ('subscribe', 'client'), report(40), leave, back, report(40)),
+        'lost-press': History(store, [Subscriber('client', (jobs.CHANGES_AND_PRESSES,), 0)], [
+            leave, report(None, action=True), report(34), report(22, action=True), back, wait, report(22)]),
         'unsaved-alarms': History(store, [Subscriber(name, (jobs.SILENT, replace(jobs.BECOMES, topics='d/#'))) for name in ('away', 'slow')], [
             ('leave', 'away'), ('stall', 'slow'), ('kill', Message('d/1', v=40))]),
         'outdated-retained-alarm': around_restart([retained_alarm, wait], [report(20), wait]),

@@ -134,6 +134,7 @@ STAYS = Job('becomes:10s&.v>30', 'becomes', TIME, is_hot)
 SILENT = Job('silent:10s', 'silent', TIME)
 BUTTONS = Job('every:10s&partial&unless:.action', time=TIME, shape=lambda m: m.is_readable and (m.v is None, m.action),
               urgent=lambda old, new: new.action)
+CHANGES_AND_PRESSES = replace(CHANGED_VALUE, filter='every:10s&changed:.v&unless:.action', time=TIME, urgent=lambda old, new: new.action)
 
 FOR_BRIDGES = [EVERY, CHANGED, EVERY_CHANGE]
 UNCOMPARED = [  # as with EVERY, no values are remembered
@@ -155,7 +156,7 @@ VALUES = FOR_BRIDGES + [
     replace(CHANGED_VALUE, filter='changed:.v&by:3', same=within(lambda old: 3)),
     replace(CHANGED_VALUE, filter='changed:.v&by:10%', same=within(lambda old: old / 10)),
     CHANGED_PER_DEVICE,
-    replace(CHANGED_VALUE, filter='every:10s&changed:.v&unless:.action', time=TIME, urgent=lambda old, new: new.action),
+    CHANGES_AND_PRESSES,
 ]
 ALARMS = [
     BECOMES,

@@ -30,6 +30,26 @@ static void test_no_newer_message_replaces_an_event(void) {
     }
 }
 
+static void test_a_loss_matters_unless_the_message_changed_nothing_that_is_remembered(void) {
+    static const struct {
+        const char *filter, *topic, *payload;
+        bool matters;
+    } rows[] = {
+        {"changed:.t&unless:.a", "a", "{\"a\":1}", false},
+        {"changed:.t&unless:.a", "a", "{\"a\":1,\"t\":1}", true},
+        {"changed:.t&unless:.a", "+a", "{\"a\":1}", true},
+        {"changed:.t&unless:.a&refresh:1h", "a", "{\"a\":1}", true},
+        {"every:1m&changed:.t&only:.t", "a", "{\"a\":1}", true},
+        {"becomes&.a=1", "a", "{\"a\":1}", true},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct world *world = world_open(rows[i].filter);
+        world->is_mirror = true;
+        const struct throttle_ticket ticket = ticket_of(world, rows[i].topic, rows[i].payload);
+        CHECK(throttle_relies_on(world->throttle, &ticket) == rows[i].matters, "row %zu", i);
+    }
+}
+
 enum relation { UNRELATED, IN_ORDER, OBSOLETE };
 
 /* What the second message makes of the first. */
@@ -93,6 +113,7 @@ static void test_retained_state_stays_that_in_a_restart(void) {
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_no_newer_message_replaces_an_event),
+        TEST(test_a_loss_matters_unless_the_message_changed_nothing_that_is_remembered),
         TEST(test_fields_say_what_is_obsolete),
         TEST(test_deletions_and_unreadable_messages_have_the_key_of_their_topic),
         TEST(test_a_restored_alarm_that_cannot_be_read_takes_no_topic),
