@@ -221,6 +221,9 @@ def fixed_histories(store: str) -> dict[str, History]:
         # Exceptions of docs/guarantees.md.
         'truncated-queue': replace(one([jobs.BECOMES], ('stall', 'client'), ('publish', *[Message('noise')] * SMALL_QUEUE), report(40), ('restart',),
                                        window=3), queue=SMALL_QUEUE),
+        'leftover-queue': History(store, [Subscriber('plain', (jobs.PLAIN,), window=3), Subscriber('client', (jobs.HOT,))], [
+            leave, ('stall', 'plain'), report(*[20] * SMALL_QUEUE), report(40), ('restart',),
+            ('leave', 'plain'), ('restart',), report(*[20] * SMALL_QUEUE)], SMALL_QUEUE),
         'unknown-queue-alarm': one([jobs.BECOMES], leave, ('restart',), report(40), ('restart',)),
         'unknown-queue-retained': one([jobs.CHANGED], leave, ('restart',), report(40, retain=True), ('restart',)),
         'alarm-on-two-topics': one([jobs.BECOMES_PER_DEVICE], ('stall', 'client'), ('publish', Message('noise')),

@@ -445,6 +445,12 @@ def check(record: Record) -> Iterator[Breach]:
             yield from check_values(stream) if stream.job.kind == 'values' else check_alarms(stream)
 
 
+def leftovers_return(subscription: Subscription) -> int:
+    """What persist-sqlite has cut from a queue takes room in it after the next start, if another session has it too (docs/broker.md, F69)."""
+    cut = min((t.end for t in subscription.troubles if t.fault is Fault.TRUNCATED), default=NEVER)
+    return min((t.start for t in subscription.troubles if t.fault in STARTS and t.start > cut), default=NEVER)
+
+
 def compare(record: Record, twin: Record, promise: int, what: str) -> Iterator[Breach]:
     """The subscribers of the twin get the same messages at the same times, and the same notes."""
     names = {s.name for s in twin.subscriptions}
@@ -453,6 +459,8 @@ def compare(record: Record, twin: Record, promise: int, what: str) -> Iterator[B
     for ours, theirs in zip((s for s in record.subscriptions if s.name in names), twin.subscriptions):
         # The broker does not tell a denied copy from a queued one. So where copies queue, hidden ones can delay others.
         until = min((t.start for t in ours.troubles if ours.job.filter and t.fault in (Fault.AWAY, Fault.SLOW, Fault.FULL)), default=NEVER)
+        if len(twin.subscriptions) < len(record.subscriptions):
+            until = min(until, leftovers_return(ours))
         # If a burst makes deferred messages due, its later messages may replace them. That varies from run to run.
         last = {(o.time, o.message.topic): o.number for o in ours.offers} if ours.job.time else {}
         got, expected = (Counter((c.time, c.offer.number, c.retain) for c in s.copies
