@@ -225,6 +225,7 @@ def fixed_histories(store: str) -> dict[str, History]:
             leave, ('stall', 'plain'), report(*[20] * SMALL_QUEUE), report(40), ('restart',),
             ('leave', 'plain'), ('restart',), report(*[20] * SMALL_QUEUE)], SMALL_QUEUE),
         'unknown-queue-alarm': one([jobs.BECOMES], leave, ('restart',), report(40), ('restart',)),
+        'unknown-queue-order': one([jobs.BECOMES, replace(jobs.CHANGED, topics='d/#')], leave, ('restart',), report(40), ('restart',), report(41, 42)),
         'unknown-queue-retained': one([jobs.CHANGED], leave, ('restart',), report(40, retain=True), ('restart',)),
         'alarm-on-two-topics': one([jobs.BECOMES_PER_DEVICE], ('stall', 'client'), ('publish', Message('noise')),
                                    ('publish', Message('d/2', qos=2, v=40)), report(40, 20), report(34), ('kill',), window=1),

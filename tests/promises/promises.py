@@ -201,9 +201,10 @@ def check_order_across(subscriptions: list[Subscription]) -> Iterator[Breach]:
         # It was another member's turn. Or the broker keeps nothing, and each subscription sends its own value at the return.
         if stream.subscription.role == 'group' or stream.subscription.qos == 0:
             faults += [Fault.AWAY]
-        # After a crash, alarms wait behind the restored ones until the client returns.
+        # After a crash or a second restart, alarms wait behind the restored ones until the client returns.
         is_behind_restored = stream.job.kind != 'values' and any(
-            stream.during(away.start, away.end, Fault.KILL) for away in stream.during(offer.time, offer.time, Fault.AWAY))
+            stream.during(away.start, away.end, Fault.KILL) or len(stream.during(away.start, offer.time, *STARTS)) > 1
+            for away in stream.during(offer.time, offer.time, Fault.AWAY))
         if offer.number < newest[series] and not is_behind_restored and not is_late_repeat_after_crash(stream, copy):
             # It may have waited behind older messages that a full queue had dropped.
             since = min(c.offer.time for c in firsts.values() if c.topic == copy.topic and c.time >= offer.time and c.offer.number <= offer.number)
