@@ -4,7 +4,6 @@
  */
 #include "tests/twin/twin.h"
 
-#include <mosquitto.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -156,11 +155,9 @@ static bool looks_like_replay(const struct wire_message *copy) {
     const struct twin_message *message = &run.messages[copy->number];
     const struct subscription *own = &run.subscriptions[copy->id];
     const struct subscription *newer = &run.subscriptions[message->follows];
-    bool matches = false;
     return run.filters_retained && message->retain && !holds(newer->filter, copy->number) &&
            own->client == newer->client && own->filter == NO_FILTER && own->time < newer->time &&
-           mosquitto_topic_matches_sub(newer->topic, message->topic, &matches) == 0 && matches &&
-           comes_before(own->topic, newer->topic);
+           matches(newer->topic, copy->number) && comes_before(own->topic, newer->topic);
 }
 
 static void compare(int client, const struct copies *plain, const struct copies *filtering) {
@@ -262,7 +259,7 @@ static bool is_gone(const struct subscription *subscription, unsigned time) {
 }
 
 /* What can have become of a message that only one broker has delivered: on the other one it may have been another
- * member's turn, who was not there. */
+ * member's turn, who was not there or may not read it (exception 8 in main.c). */
 static enum fate missing_copy(const struct token *token) {
     const struct twin_message *message = &run.messages[token->message];
     enum fate fate = IS_MISSING;
@@ -271,6 +268,10 @@ static enum fate missing_copy(const struct token *token) {
         if (member->client == NOBODY || is_gone(member, message->time) ||
             !is_same_group(member, &run.subscriptions[token->subscription])) {
             continue;
+        }
+        if (member->client != run.subscriptions[token->subscription].client &&
+            may_be_denied(member->client, token->message)) {
+            return MAY_BE_GONE;
         }
         const struct pair *client = &run.clients[member->client];
         if (client->online && !client->deaf && client->away < message->time) {

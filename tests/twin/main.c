@@ -34,6 +34,8 @@
  *    old one it uses the filters, options and identifiers of that time.
  * 7. A retained message whose PUBREL directly follows a SUBSCRIBE can be taken for a replay. Then the new filter decides about
  *    the client's copies for unfiltered subscriptions that the broker serves before the new one.
+ * 8. The members of a share group can take their turns in another order, for example after a restart. A member that may not read
+ *    a message uses up its turn on both brokers (F20 in docs/broker.md), so they can lose different messages.
  */
 #include "tests/twin/twin.h"
 
@@ -196,6 +198,7 @@ static void forget_run(void) {
     run.failed = false;
     run.kind = NULL;
     run.denies_reading = false;
+    run.n_denials = 0;
     run.state_file = "@DIR@/filters";
 }
 

@@ -148,6 +148,35 @@ static void send_rule(enum side side, struct rule *rule) {
          &(struct publish){.topic = "$CONTROL/dynamic-security/v1", .payload = payload, .qos = 1});
 }
 
+/* A rule about reading replaces the role's earlier one for that topic filter. */
+static void note_reading_rule(const struct rule *rule) {
+    run.denies_reading = true;
+    for (size_t i = 0; i < run.n_denials; i++) {
+        struct denial *old = &run.denials[i];
+        if (old->gone == 0 && old->role == rule->role &&
+            strcmp(old->topic, rule->about.topic) == 0) {
+            old->gone = ++run.time;
+        }
+    }
+    if (!rule->allows && !rule->removes) {
+        REQUIRE(run.n_denials < MAX_DENIALS, "too many rules");
+        struct denial *denial = &run.denials[run.n_denials++];
+        *denial = (struct denial){.role = rule->role};
+        strcpy(denial->topic, rule->about.topic);
+    }
+}
+
+bool may_be_denied(int client, unsigned message) {
+    for (size_t i = 0; i < run.n_denials; i++) {
+        const struct denial *denial = &run.denials[i];
+        if (denial->role == client % ROLES_N && matches(denial->topic, message) &&
+            (denial->gone == 0 || denial->gone > run.messages[message].time)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Change what half of the clients may do; they are disconnected. */
 void do_change_role(int unused) {
     (void)unused;
@@ -162,11 +191,13 @@ void do_change_role(int unused) {
         .removes = often(30),
     };
     unsigned known = often(70) ? choose_any() : 0;
-    run.denies_reading = run.denies_reading || strcmp(rule.type, "publishClientReceive") == 0;
     strcpy(rule.about.topic, known != 0 ? run.subscriptions[known].topic : pool_topic_filter(5));
     strcpy(rule.about.group, strncmp(rule.type, "subscribe", 9) != 0 ? ""
                              : known != 0 ? run.subscriptions[known].group
                                           : pool_group());
+    if (strcmp(rule.type, "publishClientReceive") == 0) {
+        note_reading_rule(&rule);
+    }
     note("r%d: %s %s %s%s%s", rule.role, rule.type,
          rule.removes  ? "has no rule for"
          : rule.allows ? "is allowed for"

@@ -5,6 +5,7 @@
  */
 #include "tests/twin/twin.h"
 
+#include <mosquitto.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -82,6 +83,12 @@ bool holds(unsigned filter, unsigned message) {
 }
 
 /* ---- topics ---------------------------------------------------------------------------------------------------- */
+
+bool matches(const char *topic_filter, unsigned message) {
+    bool result = false;
+    return mosquitto_topic_matches_sub(topic_filter, run.messages[message].topic, &result) == 0 &&
+           result;
+}
 
 static const char *random_topic(void) {
     static const char *const topics[] = {

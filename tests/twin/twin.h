@@ -36,6 +36,7 @@ enum {
     BURST = 20,
     MAX_HELD = 10, /* QoS 2 messages of one client without PUBREL */
     MAX_EARLY = 64,
+    MAX_DENIALS = 1024,
     TOPIC_BYTES = WIRE_TOPIC_BYTES,
     TEXT_BYTES = 128,
     NO_FILTER = 0,
@@ -128,6 +129,13 @@ struct pair {
     size_t n_early;
 };
 
+/* A rule of dynamic security that does not let a role read some topics. */
+struct denial {
+    int role;
+    char topic[TOPIC_BYTES];
+    unsigned gone; /* when it was replaced or removed; 0: it is in force */
+};
+
 /* What a client sends in one write. A plan_fn prepares it, and `finish` deals with the answers. Each of them sets the
  * members that it needs. */
 struct move {
@@ -156,7 +164,7 @@ typedef void plan_fn(struct move *move);
 /* A message for one share group. */
 struct token {
     unsigned message;
-    unsigned subscription;  /* one of the group's */
+    unsigned subscription;  /* of the member that got the first copy */
     unsigned copies[SIDES]; /* usually one; persist-sqlite repeats wills */
 };
 
@@ -195,6 +203,8 @@ struct run {
     bool filters_retained; /* its option `retained filter` */
     const char *state_file;
     bool denies_reading; /* dynamic security has had a rule about what clients may read */
+    struct denial denials[MAX_DENIALS];
+    size_t n_denials;
     struct visitor visitors[SIDES];
     int victim; /* a client that another plugin may disconnect in the middle of this step, or NOBODY */
 
@@ -255,6 +265,9 @@ void note_message(unsigned message);
 
 /* Whether the message satisfies the filter. */
 bool holds(unsigned filter, unsigned message);
+
+/* Whether the message's topic matches the topic filter. */
+bool matches(const char *topic_filter, unsigned message);
 
 /* A new one, of nobody; returns its number. */
 unsigned new_subscription(void);
@@ -349,6 +362,9 @@ void do_kick_in_delivery(int client);
 void do_change_role(int client);
 void do_publish_by_plugin(int client);
 void do_subscribe_by_plugin(int client);
+
+/* Whether dynamic security has had a rule against the client reading the message, when that came or since. */
+bool may_be_denied(int client, unsigned message);
 
 /* The configuration of dynamic security at the beginning. */
 void write_roles(enum side side);
