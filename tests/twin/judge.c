@@ -13,6 +13,43 @@ struct copies {
     size_t n;
 };
 
+/* ---- markers in doubt ------------------------------------------------------------------------------------------ */
+
+/* The plugin sees a removal at its next repair. With --in-doubt that follows every tenth message, but can wait for a burst. */
+enum { UNSEEN_MESSAGES = 2 * BURST };
+
+/* Exception 9 in main.c: whether the plugin can have asked the client's filters about a message for `own`, which has none. */
+static bool is_miscounted(const struct subscription *own, unsigned message) {
+    if (!run.in_doubt || own->filter != NO_FILTER) {
+        return false;
+    }
+    const unsigned time = run.messages[message].time;
+    size_t n_unfiltered = 0;
+    size_t n_unseen = 0;
+    bool is_excluded = false;
+    for (size_t i = 1; i < run.n_subscriptions; i++) {
+        const struct subscription *other = &run.subscriptions[i];
+        if (other->client != own->client || other->time > time) {
+            continue;
+        }
+        bool is_there = other->gone == 0 || other->gone > time;
+        bool is_unseen =
+            !is_there && other->removed_at > 0 && message < other->removed_at + UNSEEN_MESSAGES;
+        if (other->filter == NO_FILTER) {
+            n_unfiltered += is_there;
+            continue;
+        }
+        n_unseen += is_unseen;
+        if ((is_there || is_unseen) && matches(other->topic, message)) {
+            if (is_there && holds(other->filter, message)) {
+                return false;
+            }
+            is_excluded = is_excluded || !holds(other->filter, message);
+        }
+    }
+    return is_excluded && n_unfiltered > 0 && n_unseen >= n_unfiltered;
+}
+
 /* ---- subscriptions that are not shared ------------------------------------------------------------------------- */
 
 /* Whether a copy was sent because of the SUBSCRIBE: the filter does not matter then (exception 2 in main.c). */
@@ -180,6 +217,8 @@ static void compare(int client, const struct copies *plain, const struct copies 
         } else {
             if (looks_like_replay(expected)) {
                 count("taken for a replay (exception 7)");
+            } else if (is_miscounted(&run.subscriptions[expected->id], expected->number)) {
+                count("lost after a removal (exception 9)");
             } else if (is_wanted(expected) && !came_early(client, expected) &&
                        !has_old_filter(expected) && !has_other_copies(expected)) {
                 fail_copy(is_among(expected, filtering, k) ? "wrong order" : "lost", client,
@@ -271,6 +310,12 @@ static enum fate missing_copy(const struct token *token) {
         }
         if (member->client != run.subscriptions[token->subscription].client &&
             may_be_denied(member->client, token->message)) {
+            count("denied to another member (exception 8)");
+            return MAY_BE_GONE;
+        }
+        if (token->copies[PLAIN] > token->copies[FILTERING] &&
+            is_miscounted(member, token->message)) {
+            count("lost after a removal (exception 9)");
             return MAY_BE_GONE;
         }
         const struct pair *client = &run.clients[member->client];

@@ -10,7 +10,7 @@
  *     twin --runs 100                           that many seeds of each mix, beginning with --seed
  *     twin --count                              count the failures by their kind instead of stopping at the first
  *     twin --only 'lost'                        look only for failures of this kind
- *     twin --in-doubt                           copies that filters exclude may come, but none may be missing
+ *     twin --in-doubt                           copies that filters exclude may come; only exception 9 may lose any
  *     twin --no-shrink                          do not look for a shorter history that fails in the same way
  *     twin --skip 3,10-15                       leave steps out
  *
@@ -36,6 +36,8 @@
  *    the client's copies for unfiltered subscriptions that the broker serves before the new one.
  * 8. The members of a share group can take their turns in another order, for example after a restart. A member that may not read
  *    a message uses up its turn on both brokers (F20 in docs/broker.md), so they can lose different messages.
+ * 9. While its markers are in doubt, the plugin counts a client's subscriptions to learn whether one has no filter. Filtered ones
+ *    that another plugin has just removed spoil that count. Then the client's filters decide about its unfiltered subscriptions.
  */
 #include "tests/twin/twin.h"
 
@@ -82,7 +84,6 @@ static struct {
     const char *skip;
     const char *mix;  /* NULL: all */
     const char *kind; /* NULL: all */
-    bool in_doubt;
     char options[1024];
     const char *seed; /* NULL: test_seed() */
     unsigned steps;   /* 0: as usual */
@@ -136,7 +137,7 @@ static bool is_excused(const char *kind) {
 
 void fail(const char *kind, const char *format, ...) {
     count(kind);
-    if (wanted.in_doubt && is_excused(kind)) {
+    if (run.in_doubt && is_excused(kind)) {
         return;
     }
     if (run.kind != NULL || (wanted.kind != NULL && strcmp(kind, wanted.kind) != 0)) {
@@ -339,10 +340,10 @@ static void run_mix(const struct mix *mix) {
     for (unsigned i = 0; i < runs && (good || run.go_on); i++) {
         read_skip();
         run.seed = seed + i;
-        run.steps = wanted.steps > 0                 ? wanted.steps
-                    : test_long()                    ? 1000
-                    : has(TURNS) && !wanted.in_doubt ? 800
-                                                     : 300;
+        run.steps = wanted.steps > 0              ? wanted.steps
+                    : test_long()                 ? 1000
+                    : has(TURNS) && !run.in_doubt ? 800
+                                                  : 300;
         good = execute() && good;
     }
     print_counts();
@@ -422,7 +423,7 @@ static bool read_arguments(int argc, char **argv) {
             run.plugin = NULL;
             break;
         case 'd':
-            wanted.in_doubt = true;
+            run.in_doubt = true;
             break;
         case 'x':
             wanted.shrinks = false;

@@ -22,7 +22,7 @@ twin = executable('twin',
 test('twin', twin, suite: 'broker', protocol: 'tap', depends: broker_test_depends, timeout: 600, priority: 1)
 
 # The same with a plugin that often takes its markers for wrong although they are right. Clients may get messages that their
-# filters exclude then, but none is lost.
+# filters exclude then, but none is lost, apart from exception 9 in main.c.
 doubting_module = shared_module('doubting', '../../plugin/plugin.c',
     c_args: '-DDOUBT_EVERY=10',
     link_with: plugin_parts,

@@ -249,6 +249,7 @@ static void remove_by_plugin(unsigned chosen) {
         command(side, "remove %s %s", name_of(subscription->client), name);
     }
     subscription->gone = ++run.time;
+    subscription->removed_at = run.n_messages;
 }
 
 /* A subscription with a filter, as the client asked for it: what another plugin asks for may not last (exception 4). */

@@ -102,7 +102,8 @@ struct subscription {
     bool as_published; /* Retain As Published */
     unsigned time;
     unsigned gone; /* when it was replaced or removed, as far as the clients know; 0: it is there */
-    bool forgotten; /* the plugin has lost its filter (exception 6 in main.c) */
+    bool forgotten;    /* the plugin has lost its filter (exception 6 in main.c) */
+    size_t removed_at; /* run.n_messages when another plugin removed it; 0: none did */
 };
 
 /* A client, on both brokers. */
@@ -176,7 +177,8 @@ struct run {
     uint64_t seed;
     unsigned steps;
     bool skip[MAX_STEPS];
-    bool go_on; /* count the wrong copies instead of stopping at the first */
+    bool in_doubt; /* the plugin often takes its markers for wrong */
+    bool go_on;    /* count the wrong copies instead of stopping at the first */
 
     /* as it goes */
     struct broker *brokers[SIDES];
