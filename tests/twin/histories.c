@@ -140,6 +140,21 @@ static void test_options_that_a_plugin_has_set(void) {
     CHECK_ARRIVED(reader, writer, "a/b1 a/c1");
 }
 
+/* Another plugin removes a filtered subscription and adds it again. The filter stays, unless a message has shown the removal. */
+static void test_a_subscription_that_a_plugin_removes_and_adds(void) {
+    for (int is_seen = 0; is_seen <= 1; is_seen++) {
+        struct broker *broker = broker_start(PLUGIN NO_STATE OTHER("command"));
+        struct client *writer = client_open(broker, "writer");
+        struct client *reader = client_open(broker, "reader");
+        subscribe(reader, "t?x=1", 1);
+        command(writer, "remove reader t");
+        publish_pairs(writer, is_seen ? "t" : "u");
+        command(writer, "add reader 0 1 t");
+        publish_pairs(writer, "t t");
+        CHECK_ARRIVED(reader, writer, is_seen ? "t1 t2 t1 t2" : "t1 t1");
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_no_local_subscription_that_a_plugin_removes),
@@ -147,6 +162,7 @@ int main(int argc, char **argv) {
         TEST(test_what_persist_sqlite_brings_back),
         TEST(test_denials_in_a_queue_that_the_filter_has_kept_short),
         TEST(test_options_that_a_plugin_has_set),
+        TEST(test_a_subscription_that_a_plugin_removes_and_adds),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

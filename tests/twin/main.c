@@ -25,8 +25,8 @@
  * 3. After a crash Mosquitto goes back to what it saved last in mosquitto.db, so an old subscription can come back. It
  *    has the filter, the options and the identifier then that its client last used for this topic filter.
  * 4. When another plugin subscribes a client where it has a filter already, the filter stays, and the QoS and the identifier
- *    that the client asked for can come back. A plugin that adds or removes subscriptions does not find those of share
- *    groups with filters.
+ *    that the client asked for can come back. The filter can also stay if a plugin has removed that subscription before.
+ *    A plugin that adds or removes subscriptions does not find those of share groups with filters.
  * 5. For a moment after the last subscription with a filter to some topics has gone, publishers are told that there are
  *    subscribers (reason code 0) although there are none (16).
  * 6. Without its state file the plugin does not know the filters of sessions that a restart brings back. Until their clients

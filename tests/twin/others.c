@@ -268,6 +268,19 @@ static void add_again(unsigned chosen) {
     }
 }
 
+/* Whether the last subscription at this place had a filter, and another plugin has removed it. That filter can stay for the
+ * next one that a plugin adds (exception 4). */
+static bool may_keep_filter(unsigned id) {
+    for (unsigned i = id - 1; i > 0; i--) {
+        const struct subscription *old = &run.subscriptions[i];
+        if (is_same_place(old, &run.subscriptions[id])) {
+            return old->filter != NO_FILTER && old->removed_at > 0 &&
+                   old->gone > run.clients[old->client].lost;
+        }
+    }
+    return false;
+}
+
 /* `again`: one of its subscriptions, to be replaced; 0: whatever comes. */
 static void add_by_plugin(int client, unsigned again) {
     unsigned id = new_subscription();
@@ -279,7 +292,7 @@ static void add_by_plugin(int client, unsigned again) {
     subscription->client = client;
     subscription->gone = 1; /* until it is made */
     unsigned old = find_subscription(subscription);
-    if (old != 0 && !is_known_to_plugins(&run.subscriptions[old])) {
+    if (may_keep_filter(id) || (old != 0 && !is_known_to_plugins(&run.subscriptions[old]))) {
         subscription->client = NOBODY;
         do_publish(client);
         return;
