@@ -169,8 +169,7 @@ static void remove_end(struct sections *sections, struct section *section) {
     }
 }
 
-/* Remove the end marker, until section_close. */
-static void open_section(struct sections *sections, struct section *section) {
+void section_open(struct sections *sections, struct section *section) {
     remove_end(sections, section);
     if (!section->open) {
         section->open = true;
@@ -213,7 +212,7 @@ static enum section_join join_topic(struct sections *sections, struct subscripti
      * all retained messages. */
     bool was_there =
         may_have_plain(sections, subscription->session) && broker_tree_remove(subscription->session->id, section->text);
-    open_section(sections, section);
+    section_open(sections, section);
     if (!was_there) {
         return JOIN_BROKER_ADDS;
     }
@@ -351,7 +350,7 @@ static bool fill(struct sections *sections, struct section *section, void (*lost
         }
     }
     if (section->shared == NULL) {
-        open_section(sections, section);
+        section_open(sections, section);
     }
     return done;
 }

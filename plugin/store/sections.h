@@ -85,8 +85,12 @@ enum section_join {
 enum section_join section_join(struct sections *sections, struct subscription *subscription)
     __attribute__((warn_unused_result));
 
-/* A new member removes the end marker of its section. Place it again when a message comes there. This is not done at once,
- * because the broker searches all subscribers of the topic filter each time. false: it has none, for lack of memory. */
+/* Remove the end marker of a section that is no share group, as a new member does. Until section_close, all who subscribe
+ * there are inside. Do not call this while the broker delivers a message. */
+void section_open(struct sections *sections, struct section *section);
+
+/* Place the end marker of an open section again. Call this when a message comes there, not at once: the
+ * broker searches all subscribers of the topic filter each time. false: it has none, for lack of memory. */
 bool section_close(struct sections *sections, struct section *section) __attribute__((warn_unused_result));
 
 /* The same for up to 5,000 sections. Call this once a second, so that few need memory during a delivery. */

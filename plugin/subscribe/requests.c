@@ -431,7 +431,11 @@ static int commit_filter(struct requests *requests, struct mosquitto_evt_subscri
             return MOSQ_ERR_NOMEM;
         }
         event->data.topic_filter = text; /* the broker frees what was there */
-    } else if (MQTT_SUB_OPT_GET_RETAIN_HANDLING(event->data.options) != MQTT_SUB_OPT_SEND_RETAIN_NEVER) {
+        return MOSQ_ERR_SUCCESS;
+    }
+    /* If another plugin has removed or moved the subscription unseen, it would stay behind the end marker. */
+    section_open(&requests->store->sections, subscription->section);
+    if (MQTT_SUB_OPT_GET_RETAIN_HANDLING(event->data.options) != MQTT_SUB_OPT_SEND_RETAIN_NEVER) {
         delivery_expect_retained(requests->delivery, event->client, subscription, replay);
     }
     return MOSQ_ERR_SUCCESS;

@@ -155,6 +155,32 @@ static void test_a_subscription_that_a_plugin_removes_and_adds(void) {
     }
 }
 
+/* The client subscribes again after another plugin has removed or moved its subscription. Its filter applies from the first message on. */
+static void test_subscribing_again_after_a_plugin_has_removed_it(void) {
+    static const struct {
+        bool no_local;
+        bool is_added;
+    } rows[] = {{false, false}, {false, true}, {true, false}, {true, true}};
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct broker *broker = broker_start(PLUGIN NO_STATE OTHER("command"));
+        struct client *writer = client_open(broker, "writer");
+        struct client *reader = client_open(broker, "reader");
+        const struct subscribe wanted = {.topic = "t?x=1", .qos = 1, .no_local = rows[i].no_local};
+        subscribe(reader, "unfiltered", 1);
+        REQUIRE(client_subscribe_with(reader, &wanted) == 1, "subscribe");
+        publish_pairs(writer, "t");
+        command(writer, "remove reader t");
+        if (rows[i].is_added) {
+            command(writer, "add reader 0 1 t");
+        }
+        REQUIRE(client_subscribe_with(reader, &wanted) == 1, "subscribe again");
+        publish(writer, "t", "excluded", 1, "2");
+        publish_pairs(writer, "t t");
+        const char *got = arrived(reader, writer);
+        CHECK(strcmp(got, "t1 t1 t1") == 0, "row %zu: '%s' arrived", i, got);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_no_local_subscription_that_a_plugin_removes),
@@ -163,6 +189,7 @@ int main(int argc, char **argv) {
         TEST(test_denials_in_a_queue_that_the_filter_has_kept_short),
         TEST(test_options_that_a_plugin_has_set),
         TEST(test_a_subscription_that_a_plugin_removes_and_adds),
+        TEST(test_subscribing_again_after_a_plugin_has_removed_it),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
