@@ -36,8 +36,9 @@
  *    the client's copies for unfiltered subscriptions that the broker serves before the new one.
  * 8. The members of a share group can take their turns in another order, for example after a restart. A member that may not read
  *    a message uses up its turn on both brokers (F20 in docs/broker.md), so they can lose different messages.
- * 9. While its markers are in doubt, the plugin counts a client's subscriptions to learn whether one has no filter. Filtered ones
- *    that another plugin has just removed spoil that count. Then the client's filters decide about its unfiltered subscriptions.
+ * 9. The plugin counts a client's subscriptions to learn whether one has no filter. Filtered ones that another plugin has just
+ *    removed spoil that count. If the client then adds a filter to an unfiltered subscription, one message can pass it. If
+ *    markers are in doubt, the client's filters decide about its unfiltered subscriptions.
  */
 #include "tests/twin/twin.h"
 

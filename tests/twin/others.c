@@ -268,14 +268,32 @@ static void add_again(unsigned chosen) {
     }
 }
 
+/* Whether another plugin has removed this subscription with a filter from its client's present session. */
+static bool may_be_unseen(const struct subscription *old) {
+    return old->filter != NO_FILTER && old->removed_at > 0 && old->client != NOBODY &&
+           old->gone > run.clients[old->client].lost;
+}
+
+bool may_be_miscounted(int client) {
+    size_t n_unfiltered = 0;
+    size_t n_unseen = 0;
+    for (size_t i = 1; i < run.n_subscriptions; i++) {
+        const struct subscription *subscription = &run.subscriptions[i];
+        if (subscription->client == client) {
+            n_unfiltered += subscription->filter == NO_FILTER && subscription->gone == 0;
+            n_unseen += may_be_unseen(subscription);
+        }
+    }
+    return n_unseen >= n_unfiltered;
+}
+
 /* Whether the last subscription at this place had a filter, and another plugin has removed it. That filter can stay for the
  * next one that a plugin adds (exception 4). */
 static bool may_keep_filter(unsigned id) {
     for (unsigned i = id - 1; i > 0; i--) {
         const struct subscription *old = &run.subscriptions[i];
         if (is_same_place(old, &run.subscriptions[id])) {
-            return old->filter != NO_FILTER && old->removed_at > 0 &&
-                   old->gone > run.clients[old->client].lost;
+            return may_be_unseen(old);
         }
     }
     return false;

@@ -272,6 +272,10 @@ void plan_subscribe(struct move *move) {
         subscription->filter =
             run.subscriptions[old].filter; /* leave_other_groups would come too late */
     }
+    if (old != 0 && run.subscriptions[old].filter == NO_FILTER && subscription->group[0] == '\0' &&
+        may_be_miscounted(move->client)) {
+        subscription->filter = NO_FILTER; /* one message could pass a new filter */
+    }
     struct subscribe subscribe = {
         .qos = subscription->qos,
         .id = pair->protocol == 5 ? id : 0,

@@ -365,6 +365,9 @@ void do_change_role(int client);
 void do_publish_by_plugin(int client);
 void do_subscribe_by_plugin(int client);
 
+/* Whether other plugins have removed as many of a client's filtered subscriptions as it has unfiltered ones (exception 9). */
+bool may_be_miscounted(int client);
+
 /* Whether dynamic security has had a rule against the client reading the message, when that came or since. */
 bool may_be_denied(int client, unsigned message);
 
