@@ -193,7 +193,7 @@ static void note_two_values(struct noter *noter, const struct sf_node *conjuncti
         const struct sf_node *b = one->next->first;
         if (sf_text_equal(a->field.name, b->field.name) && differ(a->next->text, b->next->text)) {
             sf_note(&noter->notes,
-                    "%.*s cannot have two values at once; either value is accepted as in "
+                    "%.*s cannot have two values at once; to accept either, use IN, as in "
                     "%s.a IN ('x', 'y')",
                     (int)a->field.name.bytes, a->field.name.data, noter->is_rule ? "" : "sql:");
             return;

@@ -144,8 +144,8 @@ void scheduler_reset_counters(struct scheduler *scheduler, const struct session 
 struct schedule *scheduler_leave_group(const struct subscription *member);
 void scheduler_join_group(struct schedule *schedule, struct section *group);
 
-/* The client has subscribed. `is_repeated`: it had these options already. `every` and `changed` then forget what they
- * have delivered, except in a share group. */
+/* The client has subscribed, so `every` and `changed` forget what they have delivered, except in a share group.
+ * `is_repeated`: the client already had this subscription with the same delivery options. */
 void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subscription, bool is_repeated);
 
 /* The operator is changing or removing a filter: make all that `every` has deferred due now. `is_ending` false: the

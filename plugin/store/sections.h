@@ -85,8 +85,8 @@ enum section_join {
 enum section_join section_join(struct sections *sections, struct subscription *subscription)
     __attribute__((warn_unused_result));
 
-/* Remove the end marker of a section that is no share group, as a new member does. Until section_close, all who subscribe
- * there are inside. Do not call this while the broker delivers a message. */
+/* Remove the end marker, so that subscriptions made before section_close are between the markers. Do not call this for a
+ * share group, or while the broker delivers a message. */
 void section_open(struct sections *sections, struct section *section);
 
 /* Place the end marker of an open section again. Call this when a message comes there, not at once: the

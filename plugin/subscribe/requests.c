@@ -433,7 +433,8 @@ static int commit_filter(struct requests *requests, struct mosquitto_evt_subscri
         event->data.topic_filter = text; /* the broker frees what was there */
         return MOSQ_ERR_SUCCESS;
     }
-    /* If another plugin has removed or moved the subscription unseen, it would stay behind the end marker. */
+    /* Another plugin may have removed or moved this subscription without our noticing. Move the end marker behind it,
+     * or its filter would not apply. */
     section_open(&requests->store->sections, subscription->section);
     if (MQTT_SUB_OPT_GET_RETAIN_HANDLING(event->data.options) != MQTT_SUB_OPT_SEND_RETAIN_NEVER) {
         delivery_expect_retained(requests->delivery, event->client, subscription, replay);

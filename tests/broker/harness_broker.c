@@ -362,7 +362,8 @@ static void exec_broker(const struct broker *broker, int log) {
     }
     set_preload(broker);
     if (strstr(broker->config, "persist_sqlite") != NULL) {
-        /* Meson has freed memory overwritten. This broker reads some at its end (docs/broker.md, F93). */
+        /* Meson sets this variable, so that freed memory is overwritten. With persist-sqlite, the broker can read
+         * freed memory at shutdown (docs/broker.md, F93). */
         unsetenv("MALLOC_PERTURB_");
     }
     if (TEST_BROKER_PRELOAD[0] != '\0') {
