@@ -18,12 +18,10 @@ if get_option('b_sanitize') == 'none'
         ),
         suite: 'unit',
     )
-    # 1.2.0 and 1.3.0 added no function.
-    foreach version, number : {'1.1.0': '10100', '1.2.0': '10200', '1.3.0': '10300'}
-        test('released-' + version,
-            executable('released_program_' + version.underscorify(), '1.1.0/program.c',
-                c_args: '-DRELEASED_NUMBER=' + number, include_directories: version, link_with: subfilter_shared),
-            suite: 'unit',
-        )
-    endforeach
+    # The headers of 1.2.0 to 1.4.0 differ from this one only in the version number.
+    test('released-1.1.0',
+        executable('released_program_1_1_0', '1.1.0/program.c',
+            include_directories: '1.1.0', link_with: subfilter_shared),
+        suite: 'unit',
+    )
 endif

@@ -68,7 +68,7 @@ static void check_advice(struct sf_schema *schema, struct sf_message *message) {
 }
 
 int main(void) {
-    _Static_assert(SF_VERSION_NUMBER == RELEASED_NUMBER, "the released header");
+    _Static_assert(SF_VERSION_NUMBER == 10100, "the released header");
     struct sf_schema *schema = sf_schema_new();
     struct sf_message *message = sf_message_new(schema);
     check_values(schema, message);
