@@ -64,7 +64,7 @@ def main() -> int:
                 if option not in plugin_options():
                     broken.append(f'{file.relative_to(ROOT)}: there is no option {option}')
         if file.suffix in ('.md', '.c', '.h', '.py', '.scd', '.example', '.conf', '.html', '.cfg', '.build'):
-            for name in re.findall(r'\bdocs/[a-z_]+\.md', file.read_text(encoding='utf-8')):
+            for name in re.findall(r'\bdocs/[a-z_-]+\.md', file.read_text(encoding='utf-8')):
                 if not (ROOT / name).exists():
                     broken.append(f'{file.relative_to(ROOT)}: {name}')
     print('\n'.join(broken) or f'{len(files)} files: every link leads somewhere')

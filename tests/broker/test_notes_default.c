@@ -189,6 +189,7 @@ static void test_no_recipe_is_called_a_mistake(void) {
     CHECK(try_page(TEST_SOURCE_DIR "/README.md", "") > 0, "README.md");
     CHECK(try_page(TEST_SOURCE_DIR "/docs/filters.md", "Recipes") > 0, "filters.md");
     CHECK(try_page(TEST_SOURCE_DIR "/docs/options.md", "Recipes") > 0, "options.md");
+    CHECK(try_page(TEST_SOURCE_DIR "/docs/recipes.md", "Recipes") > 0, "recipes.md");
     CHECK(try_page(TEST_SOURCE_DIR "/docs/subscriptions.md", "Recipes") > 0, "subscriptions.md");
     const char *note = strstr(broker_log(broker), "note on subscription");
     CHECK(note == NULL, "%.300s", note);

@@ -456,7 +456,7 @@ static void test_settings_for_operators(void) {
 
 static void test_recipes_for_options(void) {
     open_files();
-    check_document("docs/options.md", 7);
+    check_document("docs/recipes.md", 7);
     check_document("tests/cli/options.md", 10);
 }
 

@@ -36,7 +36,7 @@ reading() { publish -V 5 -t "$1" -m "$2" -D publish user-property location roomA
 # shellcheck disable=SC2059 # a format
 check_subscription() {
     local version client topics=("$(printf "$2" a)" "$(printf "$2" b)" "$(printf "$2" c)")
-    grep -F -e "$1" "$root/README.md"
+    grep -F -e "$1" "$root/README.md" "$root/docs/filters.md"
     reading "${topics[0]}" '{"humidity":40}' 19 -r
     reading "${topics[1]}" '{"humidity":85}' 26 -r
     for version in 311 5; do

@@ -101,12 +101,12 @@ class Monitored:
 def test_quiet_for_the_recipes_of_the_manual() -> None:
     """Each recipe gets the example messages of all of them."""
     readme, filters, options, defaults = ((SOURCE / name).read_text() for name in (
-        'README.md', 'docs/filters.md', 'docs/options.md', 'docs/subscriptions.md'))
+        'README.md', 'docs/filters.md', 'docs/recipes.md', 'docs/subscriptions.md'))
     recipes = [re.findall(r'^    [\w/+%.]+\?(.+?)  ', readme, re.MULTILINE),
                re.findall(r'^\| [^|]+ \| `[^`?]+\?([^`]+)`', filters.split('## Recipes')[1], re.MULTILINE),
                re.findall(r"^\$ mosquitto_filter grep '([^']+)'", options, re.MULTILINE),
                re.findall(r'^\| [^|]+ \| `[^`]*/[^`]*` \| `([^`]+)`', defaults, re.MULTILINE)]
-    check(all(len(found) >= 5 for found in recipes), recipes)
+    check(len(recipes[0]) >= 3 and all(len(found) >= 5 for found in recipes[1:]), recipes)
     payloads = re.findall(r'"payload":({.*})}$', options, re.MULTILINE) + re.findall(r'\| ({.*}) ->', filters) + ['ON', '26', '']
     monitored = Monitored()
     for i, recipe in enumerate(sum(recipes, [])):
