@@ -7,6 +7,7 @@ aio_dep = cc.has_function('aio_fsync') ? [] : cc.find_library('rt')
 plugin_parts = static_library('plugin_parts',
     'broker/load_order.c',
     'broker/property_size.c',
+    'broker/qos_upgrade.c',
     'broker/queue_limit.c',
     'broker/quirks.c',
     'broker/self_check.c',

@@ -89,7 +89,7 @@ void confirm_hand_over(struct pending *pending, enum pending_state state, const 
     struct outboxes *outboxes = outbox->outboxes;
     INVARIANT(!pending_is_handed(pending));
     outboxes->n_reads = 0;
-    const uint8_t qos = outbox_qos(check->qos, receiver);
+    const uint8_t qos = outbox_qos(outboxes, check->qos, receiver);
     pending->handover = (struct handover){
         .order = order,
         .ahead = qos == 0 ? ESTIMATE_NO_BOUND : queue_estimate_bound(&outbox->watch.estimate),
@@ -116,8 +116,8 @@ void confirm_inquire(struct pending *pending) {
 }
 
 /* Whether the broker may have queued a copy. Otherwise the copy leaves at once or never. The broker also queues QoS 0
- * if it has upgrade_outgoing_qos, or queue_qos0_messages and the client is offline. Plugins cannot read these
- * settings. */
+ * for an offline client if it has queue_qos0_messages, which plugins cannot read. A subscription's QoS counts, not the
+ * copy's, because upgrade_outgoing_qos is not known at all times (qos_upgrade.h). */
 static bool may_be_queued(const struct pending *pending) {
     return pending->handover.max_qos > 0 || pending->handover.outbox->session->is_offline ||
            pending->handover.evidence == PENDING_LISTED;

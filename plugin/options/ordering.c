@@ -271,7 +271,7 @@ bool ordering_live(struct schedule *schedule, struct subscription *subscription,
     }
 
     bool is_online = !subscription->session->is_offline;
-    uint8_t qos = outbox_qos(live->check->qos, subscription);
+    uint8_t qos = outbox_qos(schedule->outboxes, live->check->qos, subscription);
     enum pending_duty duty = duty_of(schedule, ticket, related, is_online && qos > 0);
     bool is_behind = is_behind_other_keys(schedule, ticket, live->check->topic);
     struct pending *pending = new_live(schedule, ticket, subscription->session);

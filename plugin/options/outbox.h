@@ -6,6 +6,7 @@
 #ifndef PLUGIN_OUTBOX_H
 #define PLUGIN_OUTBOX_H
 
+#include "plugin/broker/qos_upgrade.h"
 #include "plugin/options/landmarks.h"
 #include "plugin/options/limit_warning.h"
 #include "plugin/options/queue_estimate.h"
@@ -77,6 +78,7 @@ struct outboxes {
     struct throttle_host host;
     struct throttle_budget client_limits;
     struct queue_size queue_limit; /* zeros: not measured yet */
+    enum qos_upgrade upgrade;
     struct alarm_observer observer;
     struct limit_warnings warnings; /* also ordering.c */
 
@@ -124,7 +126,7 @@ static inline bool outbox_is_active(const struct outbox *outbox) {
     return outbox->prev != NULL;
 }
 
-/* The QoS with which a message leaves for a subscription, unless the broker has upgrade_outgoing_qos. */
-uint8_t outbox_qos(uint8_t qos, const struct subscription *subscription);
+/* The QoS with which a message leaves for a subscription. */
+uint8_t outbox_qos(const struct outboxes *outboxes, uint8_t qos, const struct subscription *subscription);
 
 #endif

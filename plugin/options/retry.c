@@ -31,8 +31,8 @@ static void try_again(struct outbox *outbox) {
     for (struct pending *pending = pending_last_handed(outbox), *before; pending != NULL; pending = before) {
         before = pending_handed_before(pending);
         bool has_repeat = pending->duty == PENDING_OWED && pending->content != PENDING_OWN_MESSAGE;
-        bool is_queued_again =
-            pending->duty == PENDING_OWED && pending->handover.max_qos > 0 && pending_publish_qos(pending) > 0;
+        bool is_queued_again = pending->duty == PENDING_OWED && pending->handover.max_qos > 0 &&
+                               (pending_publish_qos(pending) > 0 || outbox->outboxes->upgrade == QOS_UPGRADE_ON);
         if ((is_in_doubt(pending) || (has_repeat && confirm_may_have_expired(pending))) &&
             !(is_queued_again && has_queued)) {
             has_tried = true;

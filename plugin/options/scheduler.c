@@ -468,7 +468,7 @@ static enum restore_outcome restore_due(struct schedule *schedule, const struct 
     throttle_restore_due(schedule->throttle, message, scheduler->now_ms);
     struct throttle_ticket ticket = *throttle_ticket(schedule->throttle);
     /* The broker would have queued a message with QoS 1 or 2, so no newer one may replace it. */
-    ticket.is_event |= outbox_qos(scheduler->live.check->qos, subscription) > 0;
+    ticket.is_event |= outbox_qos(schedule->outboxes, scheduler->live.check->qos, subscription) > 0;
     struct deferred_message *deferred = live_message_defer(&scheduler->live);
     if (deferred == NULL) {
         return live_message_fits(&scheduler->live) ? RESTORE_NO_MEMORY : RESTORE_BEYOND_LIMIT;
@@ -568,9 +568,22 @@ bool scheduler_end_every(struct subscription *subscription, bool is_ending) {
     return is_ending && (is_due || schedule->turn.outbox != NULL || waits_for_client(schedule));
 }
 
+void scheduler_measure_upgrade(struct scheduler *scheduler) {
+    if (!qos_upgrade_tick(&scheduler->outboxes.upgrade)) {
+        return;
+    }
+    struct session *sessions = scheduler->subscriptions->sessions;
+    for (struct subscription *s = subscriptions_first(sessions); s != NULL; s = subscription_after(s)) {
+        if (s->state == SUBSCRIPTION_HELD && *place_of(s) != NULL) {
+            turns_enlist(*place_of(s)); /* the broker now queues the copies with QoS 0 that wait for a member */
+        }
+    }
+}
+
 void scheduler_reload(struct scheduler *scheduler) {
     struct session *sessions = scheduler->subscriptions->sessions;
     scheduler->measured_up_to = 0;
+    qos_upgrade_reload(&scheduler->outboxes.upgrade);
     for (const struct session *session = sessions; session != NULL; session = session->hh.next) {
         if (session->outbox != NULL) {
             confirm_reload(session->outbox);

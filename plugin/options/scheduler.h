@@ -152,8 +152,13 @@ void scheduler_subscribed(struct scheduler *scheduler, struct subscription *subs
  * filter stays after all. Returns true while such messages are on their way; call it again later. */
 bool scheduler_end_every(struct subscription *subscription, bool is_ending) __attribute__((warn_unused_result));
 
-/* The broker reloads its configuration, so access control and queue limits may change. Forget the values that `changed`
- * has delivered, and measure the limits again. */
+/* ---- the broker's settings ---- */
+
+/* Call this at each TICK, before scheduler_tick. It finds out whether the broker has upgrade_outgoing_qos. */
+void scheduler_measure_upgrade(struct scheduler *scheduler);
+
+/* The broker reloads its configuration, so access control and settings may change. Forget the values that `changed` has
+ * delivered, and measure the queue limits and upgrade_outgoing_qos again. */
 void scheduler_reload(struct scheduler *scheduler);
 
 #endif

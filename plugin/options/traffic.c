@@ -52,7 +52,7 @@ static void note_listed(struct outbox *outbox, const struct mosquitto_evt_acl_ch
     if (pending != NULL) {
         pending->handover.evidence = PENDING_LISTED;
         pending->handover.ahead = (struct queue_size){0};
-    } else if (check->qos == 2) {
+    } else if (check->qos == 2 || outbox->outboxes->upgrade == QOS_UPGRADE_ON) {
         /* The message may be waiting for PUBCOMP. Its PUBREL then fills the window without MESSAGE_OUT, so silence does
          * not prove an empty queue. */
         outbox->outboxes->is_window_in_use = true;

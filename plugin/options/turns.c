@@ -31,8 +31,8 @@ static bool must_wait_for_older(const struct schedule *schedule) {
     if (schedule->alarm_outbox != NULL && schedule->alarm_outbox->copies.unsent_alarms != first) {
         return true;
     }
-    return first->older != NULL &&
-           pending_is_blocked(first, outbox_qos(pending_publish_qos(first), schedule->subscription));
+    return first->older != NULL && pending_is_blocked(first, outbox_qos(schedule->outboxes, pending_publish_qos(first),
+                                                                        schedule->subscription));
 }
 
 /* Rate a subscription as the receiver of the first unsent copy. An offline client is UNFIT for alarms: they wait in the
@@ -45,7 +45,7 @@ static enum fitness fitness_of(const struct schedule *schedule, const struct sub
     if (!outbox->session->is_offline) {
         return is_open(outbox) ? READY : BUSY;
     }
-    bool is_qos0 = outbox_qos(schedule->copies.unsent->message->qos, subscription) == 0;
+    bool is_qos0 = outbox_qos(schedule->outboxes, schedule->copies.unsent->message->qos, subscription) == 0;
     bool waits = (schedule->has_alarms && !schedule->is_ending) || (schedule->group != NULL && is_qos0);
     return waits ? UNFIT : OFFLINE;
 }

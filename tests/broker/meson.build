@@ -43,6 +43,7 @@ broker_tests = [
     'options_queues',
     'options_random',
     'options_settings',
+    'options_upgrade',
     'options_state',
     'overlaps',
     'payloads',

@@ -68,6 +68,38 @@ static void test_upgrading_is_switched_off_while_nobody_uses_options(void) {
     CHECK_DRAINED(slow_connect(), "1");
 }
 
+/* The second message can have the address of the first, which the broker has dropped. */
+static void test_a_repeat_with_a_higher_qos_is_no_upgrade(void) {
+    begin(PERSISTENT);
+    struct client *other = reader_of("other", "u?changed", 1);
+    subscribe(other, "u/#", 1);
+    client_disconnect(other);
+    raw_disconnect(slow_reader_of(ALARM, 1));
+    client_publish(writer, &(struct publish){.topic = "u", .payload = "ON"});
+    play("u", "ON", 1);
+    client_reconnect(other);
+    REQUIRE(client_await(other, 1), "the queued message");
+    play("t", "1 0 2 0 3", 0);
+    CHECK_DRAINED(slow_connect(), "1 2 3");
+}
+
+/* Both come in one turn of the broker. get: denies the first, and the broker queues the second. */
+static void test_the_next_message_is_not_taken_for_an_upgrade(void) {
+    begin(NO_STATE);
+    struct client *other = reader_of("other", "u/%2B?changed", 1);
+    subscribe(other, "u/%23?get:.x", 1);
+    subscribe(other, "o", 1);
+    raw_disconnect(slow_reader_of(ALARM, 1));
+    turns();
+    freeze(broker);
+    client_publish_later(writer, &(struct publish){.topic = "u/a", .payload = "{\"v\":1}"});
+    client_publish_later(writer, &(struct publish){.topic = "o", .payload = "x", .qos = 1});
+    unfreeze(broker);
+    REQUIRE(client_flush(writer), "published");
+    play("t", "1 0 2 0 3", 0);
+    CHECK_DRAINED(slow_connect(), "1 2 3");
+}
+
 /* Queued messages with QoS 0 use up the window of a returning client, so the broker sends no others until it returns again. */
 static void test_a_queue_behind_qos_0_is_not_empty(void) {
     begin(PERSISTENT QUEUE_0);
@@ -174,6 +206,8 @@ int main(int argc, char **argv) {
         TEST(test_queued_qos_0_arrives_once_after_a_restart),
         TEST(test_upgrading_is_switched_off),
         TEST(test_upgrading_is_switched_off_while_nobody_uses_options),
+        TEST(test_a_repeat_with_a_higher_qos_is_no_upgrade),
+        TEST(test_the_next_message_is_not_taken_for_an_upgrade),
         TEST(test_a_queue_behind_qos_0_is_not_empty),
         TEST(test_builtin_persistence_causes_no_error),
         TEST(test_messages_that_are_never_queued_fill_no_queue),
