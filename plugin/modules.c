@@ -76,6 +76,7 @@ void modules_deinit(void) {
     alarm_journal_deinit(&plugin.journal);
     projection_deinit(&plugin.projection);
     decoding_deinit();
+    idle_entries_deinit(&plugin.reload.idle);
     permissions_deinit(&plugin.permissions);
     defaults_deinit(&plugin.defaults);
     store_deinit(&plugin.store);

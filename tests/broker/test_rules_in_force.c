@@ -10,11 +10,13 @@
 #define FILE_LINE "plugin_opt_config_file @DIR@/rules.json\n"
 #define SYS       "$SYS/broker/subscription-filter/"
 #define NO_FILE   "in force: no rules, because there is no config_file."
-#define IDLE      "it seems to match no message"
+#define IDLE      "no message has matched "
 
 #define RULE(name, topic)  "{'name': '" name "', 'topic': '" topic "', 'read': 'x = 1'}"
 #define GIVEN(name, topic) "{'name': '" name "', 'topic': '" topic "', 'filter': 'x=1'}"
 #define FORMAT(topic)      "{'topic': '" topic "', 'format': 'sparkplug'}"
+
+enum { DAY_S = 24 * 60 * 60 };
 
 /* `text` has ' for ". */
 static void write_config(struct broker *broker, const char *text) {
@@ -136,64 +138,74 @@ static void test_whether_a_rule_has_judged(void) {
     CHECK_SYS(broker, "1 0", "rules/a/judged", "rules/b/judged", "rules/w/judged");
 }
 
-static void test_a_missing_mount_point(void) {
-    static const struct {
-        const char *mount_point, *config, *topic, *entry, *advice;
-    } rows[] = {
-        {"site/", "{'rules': [" RULE("r", "s/#") "]}", "s/1", "rule \"r\" on s/#", "site/s/#"},
-        {"a/b/", "{'rules': [" RULE("r", "+/t") "]}", "1/t", "rule \"r\" on +/t", "a/b/+/t"},
-        {"site", "{'rules': [" RULE("r", "t/#") "]}", "t/1", "rule \"r\" on t/#", "sitet/#"},
-        {"site/", "{'subscriptions': [" GIVEN("d", "z/+") "]}", "z/1", "subscription \"d\" on z/+",
-         "site/z/+"},
-        {"site/", "{'rules': [" RULE("all", "#") "], 'formats': [" FORMAT("spBv1.0/#") "]}",
-         "spBv1.0/g/NDATA/n", "format \"sparkplug\" on spBv1.0/#", "site/spBv1.0/#"},
-    };
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
-        char advice[100];
-        snprintf(advice, sizeof advice, "the mount_point %s, write \"topic\": \"%s\".",
-                 rows[i].mount_point, rows[i].advice);
-        struct broker *broker = start_with(rows[i].mount_point, rows[i].config);
-        struct client *client = open_mounted(broker, "client");
-        for (int minute = 1; minute <= 2; minute++) {
-            publish(client, rows[i].topic, "m", 1, NULL);
-            pass_seconds(broker, client, 59);
-            CHECK(broker_log_count(broker, IDLE) == 1, "row %zu, minute %d", i, minute);
-        }
-        CHECK(broker_await_line(broker, rows[i].entry, advice), "row %zu", i);
-    }
-}
-
-/* One message in 20 is for the rule, always at the same place of a burst. */
-static void test_a_sample_finds_it_among_other_messages(void) {
-    struct broker *broker = start_with("site/", "{'rules': [" RULE("r", "s/#") "]}");
+static void test_a_wrong_topic_is_named_after_a_minute_and_a_day(void) {
+    static const char config[] =
+        "{'rules': [{'name': 'right', 'topic': 'site/sensors/#', 'read': 'x = 1'},"
+        "           {'name': 'spelling', 'topic': 'site/sensor/#', 'read': 'x = 1'},"
+        "           {'name': 'case', 'topic': 'site/Sensors/#', 'read': 'x = 1'},"
+        "           {'name': 'wildcard', 'topic': 'site/sensors/+', 'read': 'x = 1'},"
+        "           {'name': 'mount', 'topic': 'sensors/#', 'write': 'x = 1'}],"
+        " 'subscriptions': [{'name': 'right', 'topic': 'site/#', 'filter': 'x=1'},"
+        "                   {'name': 'd', 'topic': 'z/+', 'filter': 'x=1'}],"
+        " 'formats': [{'topic': '+/sensors/#', 'format': 'sparkplug'},"
+        "             {'topic': 'spBv1.0/#', 'format': 'sparkplug'}]}";
+    struct broker *broker = start_with("site/", config);
     struct client *client = open_mounted(broker, "client");
-    for (int second = 0; second < 10; second++) {
-        for (int i = 1; i <= 200; i++) {
-            client_publish_later(client, &(struct publish){.topic = i > 190 ? "s/1" : "other"});
-        }
-        REQUIRE(client_flush(client), "closed");
-        pass_seconds(broker, client, 1);
-    }
-    pass_seconds(broker, client, 49);
-    CHECK(broker_log_count(broker, IDLE) == 1, "within a minute");
-}
-
-static void test_a_single_message_is_seen_after_a_flood(void) {
-    struct broker *broker = start_with("site/", "{'rules': [" RULE("r", "s/#") "]}");
-    struct client *client = open_mounted(broker, "client");
-    for (int i = 0; i < 5000; i++) {
-        client_publish_later(client, &(struct publish){.topic = "other"});
-    }
-    REQUIRE(client_flush(client), "closed");
-    for (int second = 0; second < 15; second++) {
-        pass_seconds(broker, client, 1);
-    }
-    publish(client, "s/1", "m", 1, NULL);
+    pass_seconds(broker, client, 3600);
+    publish(client, "sensors/1/t", "m", 1, NULL);
     pass_seconds(broker, client, 59);
-    CHECK(broker_log_count(broker, IDLE) == 1, "within a minute");
+    CHECK(broker_log_count(broker, IDLE) == 0, "before a minute with traffic");
+    pass_seconds(broker, client, 1);
+    REQUIRE(broker_log_count(broker, IDLE) == 1, "after it");
+    CHECK(broker_await_line(
+              broker, IDLE "6 ",
+              "yet: rule \"spelling\" on site/sensor/#, rule \"case\" on site/Sensors/#, "
+              "rule \"wildcard\" on site/sensors/+, rule \"mount\" on sensors/#, "
+              "default filter \"d\" on z/+, format \"sparkplug\" on spBv1.0/#. "),
+          "all in one line");
+
+    publish(client, "sensor/1", "m", 1, NULL);
+    broker_reload(broker); /* log rotation */
+    pass_seconds(broker, client, DAY_S - 1);
+    CHECK(broker_log_count(broker, IDLE) == 1, "before a day has passed");
+    pass_seconds(broker, client, 1);
+    CHECK(broker_await_line(broker, IDLE "5 ", "yet: rule \"case\""), "those that are still idle");
+    publish(client, "sensors/1/t", "m", 1, NULL);
+    pass_seconds(broker, client, 3 * DAY_S);
+    CHECK(broker_log_count(broker, IDLE) == 2, "a third line");
 }
 
-static void test_each_of_many_rules_is_named(void) {
+static void test_a_changed_file_is_watched_anew(void) {
+    static const struct {
+        const char *config;
+        size_t n_lines; /* so far */
+    } rows[] = {
+        {"{'rules': [" RULE("r", "s/#") "]}", 1},
+        {"{'rules': [" RULE("r", "site/s/#") "]}", 1},
+        {"{'rules': [" RULE("r", "site/s") "]}", 2},
+    };
+    struct broker *broker = start_with("site/", "{}");
+    struct client *client = open_mounted(broker, "client");
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        write_config(broker, rows[i].config);
+        broker_reload(broker);
+        publish(client, "s/1", "m", 1, NULL);
+        pass_seconds(broker, client, 60);
+        CHECK(broker_log_count(broker, IDLE) == rows[i].n_lines, "row %zu", i);
+    }
+}
+
+static void test_a_quiet_rule_gets_no_other_topic_suggested(void) {
+    struct broker *broker = start_with("site/", "{'rules': [" RULE("alarms", "alarm/#") "]}");
+    struct client *client = client_open(broker, "client");
+    publish(client, "home/smoke_alarm/battery", "m", 1, NULL);
+    pass_seconds(broker, client, 60);
+    CHECK(broker_log_count(broker, "home/smoke_alarm/#") == 0, "wrong advice");
+    CHECK(broker_await_line(broker, "\"alarms\" on alarm/#", "Unless their topics are just quiet"),
+          "named");
+}
+
+static void test_the_line_on_many_rules_is_complete(void) {
     enum { N = 100 };
     char config[8192] = "{'rules': [";
     for (int i = 1; i <= N; i++) {
@@ -203,36 +215,36 @@ static void test_each_of_many_rules_is_named(void) {
     }
     struct broker *broker = start_with("site/", config);
     struct client *client = open_mounted(broker, "client");
-    for (int round = 0; round < 3; round++) {
-        publish(client, "s/1", "m", 1, NULL);
-        pass_seconds(broker, client, 30);
-    }
-    CHECK(broker_log_count(broker, IDLE) == N, "%zu", broker_log_count(broker, IDLE));
+    publish(client, "s/1", "m", 1, NULL);
+    pass_seconds(broker, client, 60);
+    CHECK(broker_await_line(broker, IDLE "100 ", "on s/# and others. "), "no name is cut");
+    CHECK(broker_log_count(broker, "mount_point is missing.") == 1, "nor is the advice");
 }
 
+/* Nobody subscribes to "rare/#". The broker's own topics and wills are published without MESSAGE_IN. */
 static void test_correct_entries_are_not_named(void) {
-    struct broker *broker = start_with(
-        "site/",
-        "{'rules': [" RULE("late", "late/#") "," RULE("quiet", "quiet/#") "," RULE("plain", "s/#") "," RULE(
-            "mounted",
-            "+/s/#") "," RULE("long",
-                              "long/#") "],"
-                                        "'subscriptions': [" GIVEN(
-                                            "late",
-                                            "late/#") "],"
-                                                      "'formats': [" FORMAT("spBv1.0/#") "," FORMAT(
-                                                          "site/spBv1.0/#") "]}");
-    struct client *mounted = open_mounted(broker, "mounted");
-    struct client *plain = client_open(broker, "plain");
+    static const char config[] =
+        "{'rules': [{'name': 'rare', 'topic': 'rare/#', 'read': 'x = 1'},"
+        "           {'name': 'long', 'topic': 'long/#', 'read': 'x = 1'},"
+        "           {'name': 'will', 'topic': 'gone', 'read': 'x = 1'},"
+        "           {'name': 'sys', 'topic': '$SYS/#', 'read': 'x = 1'}],"
+        " 'subscriptions': [{'name': 'rare', 'topic': 'rare/+', 'filter': 'x=1'}],"
+        " 'formats': [{'topic': 'rare/#', 'format': 'sparkplug'}]}";
+    struct broker *broker = start_with("site/", config);
+    struct client *client = client_open(broker, "client");
+    subscribe(client, "gone", 1);
+    client_drop(client_connect(
+        broker,
+        &(struct client_options){.id = "dying", .will = &(struct publish){.topic = "gone"}}));
     char long_topic[400];
     snprintf(long_topic, sizeof long_topic, "long/%0300d", 1);
-    subscribe(plain, "long/#", 1);
-    publish(plain, long_topic, "too long for a sample", 1, "1");
-    publish(plain, "$copy/quiet/1", "m", 1, NULL);
-    publish_pairs(mounted, "late/1 s/1 long/1 spBv1.0/g/NDATA/n");
-    pass_seconds(broker, plain, 20);
-    publish(plain, "late/1", "m", 1, NULL);
-    pass_seconds(broker, plain, 3600);
+    for (int i = 0; i < 5000; i++) {
+        const char *topic = i == 3000 ? "rare/1" : i == 4000 ? long_topic : "other";
+        client_publish_later(client, &(struct publish){.topic = topic});
+    }
+    REQUIRE(client_flush(client), "closed");
+    pass_seconds(broker, client, 60);
+    pass_seconds(broker, client, DAY_S);
     CHECK(broker_log_count(broker, IDLE) == 0, "a notice");
     CHECK(broker_log_count(broker, "Warning: subscription-filter: rule") == 0, "a warning");
 }
@@ -287,10 +299,10 @@ int main(int argc, char **argv) {
         TEST(test_the_numbers_at_the_start_and_after_sighup),
         TEST(test_a_line_that_does_not_reach_the_plugin),
         TEST(test_whether_a_rule_has_judged),
-        TEST(test_a_missing_mount_point),
-        TEST(test_a_sample_finds_it_among_other_messages),
-        TEST(test_a_single_message_is_seen_after_a_flood),
-        TEST(test_each_of_many_rules_is_named),
+        TEST(test_a_wrong_topic_is_named_after_a_minute_and_a_day),
+        TEST(test_a_changed_file_is_watched_anew),
+        TEST(test_a_quiet_rule_gets_no_other_topic_suggested),
+        TEST(test_the_line_on_many_rules_is_complete),
         TEST(test_correct_entries_are_not_named),
         TEST(test_a_rule_that_needs_plugin_opt_publisher),
         TEST(test_a_node_without_a_password),
