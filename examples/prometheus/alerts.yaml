@@ -45,6 +45,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The config_file was rejected. The old settings apply, and the broker would not start again. See its log.
+      - alert: SubscriptionFilterRuleIdle
+        # Leave out rules whose topics are rightly quiet, as in …_rule_judged{rule!="alarms"}.
+        expr: mosquitto_subscription_filter_rule_judged == 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: Rule {{ $labels.rule }} has judged no message for an hour. If its topic is wrong, it allows everything.
       - alert: SubscriptionFilterPayloadTooLong
         expr: increase(mosquitto_subscription_filter_payload_too_long_total[10m]) > 0
         labels: {severity: warning}

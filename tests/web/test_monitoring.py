@@ -36,10 +36,10 @@ def uptime_in(text: str) -> list[str]:
 
 
 def history(name: str, before: str, now: str) -> str:
-    """Ten minutes of a metric that changes in the sixth. An uptime that was seen to rise does so all the time."""
+    """Seventy minutes of a metric that changes in the sixth. An uptime that was seen to rise does so all the time."""
     if 'uptime' in name:
-        return '0+60x9' if before != now else f'{now}+0x9'
-    return ' '.join([before] * 5 + [now] * 5)
+        return '0+60x69' if before != now else f'{now}+0x69'
+    return ' '.join([before] * 5 + [now] * 65)
 
 
 class Monitored:
@@ -81,14 +81,14 @@ class Monitored:
                 text = answer.read().decode()
         return dict(re.findall(r'^((?:mosquitto|mqtt2prometheus_connected).*) (\S+)$', text, re.MULTILINE))
 
-    def check_alerts(self, *names: str, now: dict[str, str] | None = None) -> None:
-        """Exactly these alerts fire three minutes after the metrics have changed from the last scrape to this one."""
+    def check_alerts(self, *names: str, now: dict[str, str] | None = None, minutes: int = 3) -> None:
+        """Exactly these alerts fire some minutes after the metrics have changed from the last scrape to this one."""
         before, self.samples = self.samples, now or self.scrape()
         (self.folder / 'test').write_text(json.dumps({'rule_files': [str(EXAMPLE / 'alerts.yaml')], 'tests': [{
             'interval': '1m',
             'input_series': [{'series': name, 'values': history(name, before.get(name, value), value)} for name, value in self.samples.items()],
             'promql_expr_test': [{
-                'expr': 'count by (alertname) (ALERTS{alertstate="firing"})', 'eval_time': '8m',
+                'expr': 'count by (alertname) (ALERTS{alertstate="firing"})', 'eval_time': f'{5 + minutes}m',
                 'exp_samples': [{'labels': f'{{alertname="SubscriptionFilter{name}"}}', 'value': 1} for name in names]}]}]}))
         result = subprocess.run(['promtool', 'test', 'rules', self.folder / 'test'], capture_output=True, text=True)
         check(result.returncode == 0, result.stdout + result.stderr + ''.join(line for line in self.broker.log if 'filter:' in line))
@@ -141,6 +141,14 @@ def test_troubles() -> None:
     # Only the rules are tested for these two counters.
     monitored.check_alerts('StateFileFailed', 'OutOfMemory', 'DefaultFilterMissing', now={
         name: '1' if re.search('undecided|not_given', name) else '0' if 'uptime' in name else value for name, value in monitored.samples.items()})
+
+
+def test_a_rule_that_judges_nothing() -> None:
+    monitored = Monitored()
+    monitored.client.publish([('meter/1', '{"value":1}')])
+    monitored.check_alerts('RuleIdle', minutes=60)
+    monitored.client.publish([('meters/1', '{"value":1}')])
+    monitored.check_alerts(minutes=60)
 
 
 def test_failed_self_check_and_lost_broker() -> None:
