@@ -245,15 +245,24 @@ enum sf_truth sf_eval_payload(const struct sf_filter *filter, struct sf_message 
 
 /* ---- system attributes ----------------------------------------------------------------------------------------- */
 
-/* An attribute gets another value: forget the results of functions for the old one. */
+/* Whether a slot has a level of this attribute, or a function of it or of such a level. */
+static bool is_derived_from(const struct sf_fields *fields, uint32_t slot,
+                            enum sf_attribute attribute) {
+    if (sf_fields_source(fields, slot) == SF_SOURCE_FUNCTION) {
+        slot = sf_fields_argument(fields, slot);
+    }
+    return slot == attribute ||
+           (attribute == SF_ATTRIBUTE_TOPIC && sf_fields_source(fields, slot) == SF_SOURCE_LEVEL);
+}
+
+/* An attribute gets another value: forget what was derived from the old one. */
 __attribute__((noinline)) static void forget_functions(struct sf_message *message,
                                                        enum sf_attribute attribute) {
     const struct sf_fields *fields = &message->schema->fields;
     uint32_t n_kept = 0;
     for (uint32_t i = 0; i < message->n_touched; i++) {
         uint32_t slot = message->touched[i];
-        if (sf_fields_source(fields, slot) == SF_SOURCE_FUNCTION &&
-            sf_fields_argument(fields, slot) == attribute) {
+        if (is_derived_from(fields, slot, attribute)) {
             message->values[slot] = sf_value_absent();
         } else {
             message->touched[n_kept++] = slot;

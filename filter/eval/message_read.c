@@ -206,6 +206,37 @@ __attribute__((noinline)) static void compute_function(struct sf_message *messag
     message->values[slot].bytes = number.kind == SF_NUMBER_NONE ? SF_NO_RESULT : SF_ABSENT;
 }
 
+/* ---- levels of the topic --------------------------------------------------------------------------------------- */
+
+/* Remove the first level from `rest`, and return it. After the last level, `rest` has no data. */
+static struct sf_text take_level(struct sf_text *rest) {
+    const char *slash = memchr(rest->data, '/', rest->bytes);
+    const struct sf_text level = {rest->data,
+                                  slash == NULL ? rest->bytes : (size_t)(slash - rest->data)};
+    *rest = slash == NULL ? (struct sf_text){NULL, 0}
+                          : (struct sf_text){slash + 1, rest->bytes - level.bytes - 1};
+    return level;
+}
+
+__attribute__((noinline)) static void find_level(struct sf_message *message, uint32_t slot) {
+    if ((message->values[SF_ATTRIBUTE_TOPIC].state & SF_VALUE_ABSENT) != 0) {
+        return;
+    }
+    const struct sf_text topic = sf_message_text(message, SF_ATTRIBUTE_TOPIC);
+    int64_t index = sf_fields_level(&message->schema->fields, slot);
+    if (index < 0) {
+        for (struct sf_text rest = topic; rest.data != NULL; index++) {
+            (void)take_level(&rest);
+        }
+    }
+    for (struct sf_text rest = topic; rest.data != NULL && index >= 0; index--) {
+        const struct sf_text level = take_level(&rest);
+        if (index == 0) {
+            set_payload_text(message, slot, level, SF_VALUE_TEXT);
+        }
+    }
+}
+
 /* ---- values that were put off ---------------------------------------------------------------------------------- */
 
 /* Find a field of the payload that the JSON reader leaves out: the document itself, or a path with a selector. */
@@ -237,6 +268,8 @@ static void fetch(struct sf_message *message, uint32_t at) {
         read_payload(message);
     } else if (source == SF_SOURCE_FUNCTION) {
         compute_function(message, at);
+    } else if (source == SF_SOURCE_LEVEL) {
+        find_level(message, at);
     }
 }
 
@@ -259,9 +292,8 @@ uint32_t sf_filter_field(const struct sf_filter *filter, size_t index) {
     for (uint32_t i = 0; i < filter->n_slots; i++) {
         uint32_t slot = filter->slots[i];
         enum sf_source source = sf_fields_source(&filter->schema->fields, slot);
-        /* a function or a path with [*] reads another field, which has a slot of its own */
-        bool is_derived = source == SF_SOURCE_FUNCTION || source == SF_SOURCE_ELEMENTS;
-        if (!is_derived && index-- == 0) {
+        /* the other sources read another field, which has a slot of its own */
+        if ((source == SF_SOURCE_PROPERTY || source == SF_SOURCE_PAYLOAD) && index-- == 0) {
             return slot;
         }
     }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "filter/model/field.h"
 
+#include <stdlib.h>
+
 #include "filter/model/function.h"
 
 static const struct {
@@ -42,6 +44,7 @@ enum sf_kind sf_field_kind(const struct sf_field *field) {
     case SF_SOURCE_PROPERTY:
     case SF_SOURCE_PAYLOAD:
     case SF_SOURCE_ELEMENTS:
+    case SF_SOURCE_LEVEL:
         break;
     }
     return SF_KIND_NAME;
@@ -72,10 +75,11 @@ uint32_t sf_fields_find(const struct sf_fields *fields, const struct sf_field *f
     return id == SF_NO_ID ? SF_NO_SLOT : id + SF_N_ATTRIBUTES;
 }
 
-/* Functions, the document, and paths with a selector. */
+/* Functions, levels, the document, and paths with a selector. */
 static bool is_lazy(const struct sf_fields *fields, uint32_t slot) {
     enum sf_source source = sf_fields_source(fields, slot);
-    return source == SF_SOURCE_FUNCTION || slot == fields->document_slot ||
+    return source == SF_SOURCE_FUNCTION || source == SF_SOURCE_LEVEL ||
+           slot == fields->document_slot ||
            (source == SF_SOURCE_PAYLOAD &&
             sf_paths_before_selector(&fields->paths, sf_fields_path(fields, slot)) != SF_NO_PATH);
 }
@@ -88,6 +92,11 @@ static enum sf_status start_reading(struct sf_fields *fields, const struct sf_fi
         name->number = sf_fields_find(fields, field->argument);
         fields->n_functions += field->source == SF_SOURCE_FUNCTION ? 1 : 0;
         fields->n_lists += field->source == SF_SOURCE_ELEMENTS ? 1 : 0;
+        return SF_OK;
+    }
+    if (field->source == SF_SOURCE_LEVEL) {
+        name->number = (uint32_t)strtol(name->text + strlen(SF_LEVEL_START), NULL, 10);
+        fields->n_functions++;
         return SF_OK;
     }
     if (sf_field_is_path(field)) {
@@ -111,7 +120,7 @@ static void stop_reading(struct sf_fields *fields, const struct sf_interned *nam
     if (slot == fields->document_slot) {
         fields->document_slot = 0;
     }
-    if (name->scope == SF_SOURCE_FUNCTION) {
+    if (name->scope == SF_SOURCE_FUNCTION || name->scope == SF_SOURCE_LEVEL) {
         fields->n_functions--;
     } else if (name->scope == SF_SOURCE_ELEMENTS) {
         fields->n_lists--;

@@ -17,6 +17,7 @@ enum sf_source {
     SF_SOURCE_PAYLOAD,   /* $payload, or a path into it: sf_message_set_payload */
     SF_SOURCE_FUNCTION,  /* LOWER(a): calculated from another field when a filter needs it */
     SF_SOURCE_ELEMENTS, /* a path with [*]: a value for each element of another field (elements.h) */
+    SF_SOURCE_LEVEL,    /* $topic[0]: cut from the topic when a filter needs it */
 };
 
 enum sf_attribute {
@@ -58,6 +59,9 @@ enum sf_kind sf_field_kind(const struct sf_field *field);
 /* Find the system attribute with this name, which includes the $. $username and $clientid are only found if
  * `has_client`. False: there is none. */
 bool sf_field_find_attribute(struct sf_text name, bool has_client, struct sf_field *field_out);
+
+/* The name of a level is this, its number and a bracket. The number has no leading zeros, and is negative from the end. */
+#define SF_LEVEL_START "$topic["
 
 static inline struct sf_field sf_field_of_property(struct sf_text name) {
     return (struct sf_field){.source = SF_SOURCE_PROPERTY, .name = name};
@@ -120,14 +124,14 @@ static inline bool sf_field_is_path(const struct sf_field *field) {
  * by reference and used again when no filter reads the field any more. */
 struct sf_fields {
     /* The slot is SF_N_ATTRIBUTES + the id. Each name is in the scope of its source. The number of a path is its
-     * number in `paths`; that of a function or of elements is the slot of the argument. */
+     * number in `paths`; that of a function or of elements is the slot of the argument; that of a level is its n. */
     struct sf_intern names;
     struct sf_paths paths;
     uint32_t payload_slot;  /* of $payload; 0: no filter reads it */
     uint32_t document_slot; /* the same for SF_DOCUMENT */
     uint32_t n_lazy;        /* fields that are found one by one, when they are needed */
-    uint32_t n_functions;
-    uint32_t n_lists; /* fields with [*] */
+    uint32_t n_functions; /* functions and levels, which change with the attribute that they read */
+    uint32_t n_lists;     /* fields with [*] */
 };
 
 void sf_fields_init(struct sf_fields *fields, const uint64_t key[2]);
@@ -178,6 +182,11 @@ static inline uint32_t sf_fields_path(const struct sf_fields *fields, uint32_t s
 /* The slot of the field on which a function, or a path with [*], depends. */
 static inline uint32_t sf_fields_argument(const struct sf_fields *fields, uint32_t slot) {
     return sf_intern_at(&fields->names, slot - SF_N_ATTRIBUTES)->number;
+}
+
+/* The n of the $topic[n] that has this slot. */
+static inline int32_t sf_fields_level(const struct sf_fields *fields, uint32_t slot) {
+    return (int32_t)sf_intern_at(&fields->names, slot - SF_N_ATTRIBUTES)->number;
 }
 
 #endif

@@ -163,6 +163,7 @@ void sf_canonical_write_field(struct sf_buffer *buffer, const struct sf_field *f
     case SF_SOURCE_PAYLOAD:
     case SF_SOURCE_FUNCTION:
     case SF_SOURCE_ELEMENTS:
+    case SF_SOURCE_LEVEL:
         sf_buffer_add(buffer, field->name.data, field->name.bytes);
         break;
     case SF_SOURCE_PROPERTY:

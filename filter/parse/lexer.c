@@ -340,11 +340,23 @@ static bool read_path(struct sf_lexer *lexer, struct sf_token *token, size_t at)
     return finish(lexer, token, SF_TOKEN_FIELD, at - token->start);
 }
 
+static bool read_level(struct sf_lexer *lexer, struct sf_token *token) {
+    size_t end = token->start;
+    while (end < lexer->text.bytes && lexer->text.data[end++] != ']') {
+    }
+    token->text = slice(lexer, token->start, end);
+    return sf_parse_level(lexer->parse, token->text, token->start, &token->field) &&
+           finish(lexer, token, SF_TOKEN_FIELD, token->text.bytes);
+}
+
 /* Read what begins with a $. */
 static bool read_attribute(struct sf_lexer *lexer, struct sf_token *token) {
     char next = char_at(lexer, token->start + 1);
     if (next == '.' || next == '[') { /* as in JSONPath */
         return read_path(lexer, token, token->start + 1);
+    }
+    if (sf_text_starts_with(slice(lexer, token->start, lexer->text.bytes), SF_LEVEL_START)) {
+        return read_level(lexer, token);
     }
     size_t symbol = 0;
     size_t end = sf_name_end(lexer->text, token->start, &symbol);

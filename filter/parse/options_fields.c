@@ -103,8 +103,8 @@ static bool check_field(struct sf_parse *parse, struct sf_text sent, enum sf_opt
     }
     return field->source != SF_SOURCE_ATTRIBUTE ||
            sf_option_refuse(parse, SF_E_NAME, sent,
-                            "options read fields of the payload and User Properties only; per: "
-                            "also takes $topic");
+                            "options read levels such as $topic[0], fields of the payload and User "
+                            "Properties only; per: also takes $topic");
 }
 
 static bool read_field(struct sf_parse *parse, struct sf_options_read *read, struct sf_text sent,

@@ -61,6 +61,25 @@ void sf_parse_refuse_attribute(struct sf_parse *parse, size_t start, struct sf_t
         quoted.text, parse->has_client ? "the client has $username and $clientid; " : "");
 }
 
+bool sf_parse_level(struct sf_parse *parse, struct sf_text text, size_t start,
+                    struct sf_field *field_out) {
+    enum { MAX_DIGITS = 3 };
+    size_t at = strlen(SF_LEVEL_START);
+    const bool is_negative = at < text.bytes && text.data[at] == '-';
+    const size_t first = at + (is_negative ? 1 : 0);
+    for (at = first; at < text.bytes && sf_is_digit(text.data[at]); at++) {
+    }
+    if (at == first || at > first + MAX_DIGITS || at + 1 != text.bytes || text.data[at] != ']' ||
+        (text.data[first] == '0' && (is_negative || at > first + 1))) {
+        sf_parse_refuse(parse, SF_E_NAME, start, text.bytes,
+                        "a level of the topic is $topic[0] to $topic[999], or from the end "
+                        "$topic[-1] to $topic[-999]");
+        return false;
+    }
+    *field_out = (struct sf_field){.source = SF_SOURCE_LEVEL, .name = text};
+    return true;
+}
+
 struct sf_node *sf_parse_no_memory(struct sf_parse *parse) {
     if (parse->status == SF_OK) {
         parse->status = sf_error_no_memory(parse->error);

@@ -52,6 +52,10 @@ void *sf_parse_alloc(struct sf_parse *parse, size_t bytes);
 /* Refuse `name`, which begins with a $. */
 void sf_parse_refuse_attribute(struct sf_parse *parse, size_t start, struct sf_text name);
 
+/* Read $topic[n]. `text` is at `start`, and begins with SF_LEVEL_START. False: refused. */
+bool sf_parse_level(struct sf_parse *parse, struct sf_text text, size_t start,
+                    struct sf_field *field_out);
+
 /* Record that memory ran out. Returns NULL. */
 struct sf_node *sf_parse_no_memory(struct sf_parse *parse);
 

@@ -53,7 +53,7 @@ static void refuse_no_operator(struct sf_parse *parse, struct sf_text text, size
             "; one of several tags is tag:A||B, and one of several values sql:.a IN ('x', 'y')";
     } else if (parse->has_options && sf_lexer_is_plain_name(name)) {
         advice = ", sql: or tag: before all conditions, or an option: every, changed, becomes, "
-                 "silent, get, by, refresh, unless, per, except, only, partial";
+                 "silent, get, by, refresh, unless, per, except, only, partial, skip";
     }
     sf_parse_refuse(parse, SF_E_OPERATOR, start, text.bytes,
                     "\"%s\" has no operator; expected key=value (or != > < >= <=)%s",
@@ -209,6 +209,9 @@ bool sf_parse_key(struct sf_parse *parse, struct sf_text key, size_t start,
     }
     if (sf_text_starts_with(key, "$.") || sf_text_starts_with(key, "$[")) { /* as in JSONPath */
         return read_path(parse, key, start, 1, field_out);
+    }
+    if (sf_text_starts_with(key, SF_LEVEL_START)) {
+        return sf_parse_level(parse, key, start, field_out);
     }
     if (key.data[0] == '$' && !sf_field_find_attribute(key, false, field_out)) {
         sf_parse_refuse_attribute(parse, start, key);
