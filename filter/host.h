@@ -42,7 +42,7 @@ enum sf_option_list {
     SF_LIST_GET,
     SF_LIST_EXCEPT,
     SF_LIST_ONLY,
-    SF_LIST_PARTIAL, /* just the whole document, which `partial` reads */
+    SF_LIST_PARTIAL, /* just the whole document, which has_partial reads */
     SF_N_LISTS,
 };
 
@@ -54,7 +54,9 @@ struct sf_delivery {
     uint32_t silent_s;
     bool has_changed;
     bool has_becomes;
-    bool has_partial;
+    bool has_partial;                /* partial with every: */
+    bool keeps_results;              /* partial with becomes */
+    bool skips_first;                /* skip:first */
     bool is_per_topic;               /* per: has $topic, which is not in its list */
     bool includes_threshold;         /* becomes with by: the expression has <= or >= */
     double threshold;                /* the number that it compares with */
@@ -106,6 +108,7 @@ static inline size_t sf_comparison_words(const struct sf_delivery *delivery) {
 struct sf_comparison_update {
     uint64_t kept;
     uint64_t set;
+    uint64_t nulled; /* neither kept nor set, because a field is null */
 };
 
 /* Write one update for each word. */

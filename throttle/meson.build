@@ -3,11 +3,13 @@
 #   throttle_dep   delivery options, for the plugin and the command line
 
 throttle_sources = files(
+    'becomes.c',
     'pace.c',
     'peers.c',
     'reason.c',
     'records.c',
     'sample.c',
+    'silent.c',
     'throttle.c',
 )
 throttle_dep = declare_dependency(

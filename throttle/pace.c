@@ -16,10 +16,8 @@ static bool has_any(const uint64_t *words, size_t n) {
 static bool has_changed(const struct throttle *throttle, const struct record *record,
                         const uint64_t *words, bool is_mirrored, uint64_t now_ms) {
     const struct sf_delivery *delivery = throttle->delivery;
-    uint64_t refresh_ms = (uint64_t)delivery->refresh_s * MS_PER_S;
     return !delivery->has_changed || !is_known(throttle, record) ||
-           (is_mirrored && !record->is_mirrored) ||
-           (refresh_ms > 0 && now_ms >= record->delivered_ms + refresh_ms) ||
+           (is_mirrored && !record->is_mirrored) || is_refresh_due(throttle, record, now_ms) ||
            sample_has_changed(delivery, words, record->words);
 }
 
@@ -68,7 +66,8 @@ void *pace_take_due(struct throttle *throttle, struct record *record,
     *ticket_out = due_ticket(throttle, record->key, deferral->fields);
     ticket_out->is_mirrored = deferral->is_mirrored;
     /* A restored message that could not be read has no values to compare, so it is delivered. */
-    if (has_changed(throttle, record, deferral->words, deferral->is_mirrored, now_ms) ||
+    if (is_alarm(throttle) ||
+        has_changed(throttle, record, deferral->words, deferral->is_mirrored, now_ms) ||
         !has_any(deferral->words, throttle->n_changed)) {
         COUNT(&throttle->records, late, 1);
         remember(throttle, record, deferral->words, deferral->is_losable, now_ms);

@@ -29,20 +29,20 @@ struct record {
     struct deferral *deferral; /* the oldest; NULL: none */
     uint64_t until_ms;         /* when the interval of `every` ends */
     uint64_t delivered_ms;     /* when the last message was delivered */
-    unsigned epoch : 26;       /* throttle.epoch at that time; 0: nothing was delivered */
+    unsigned epoch : 25;       /* throttle.epoch at that time; 0: nothing was delivered */
     bool is_delivered : 1;     /* a message was delivered, and not reported lost */
     bool is_losable : 1;       /* of that message, as in struct throttle_message */
     bool is_mirrored : 1;      /* likewise */
     bool has_retained : 1;     /* becomes: the retained message satisfies the expression … */
     bool has_ended : 1;        /* … but a newer message does not */
     bool may_have_ended : 1;   /* … or the throttle may have missed such a message */
+    bool was_healthy : 1;      /* skip:first: a message has shown that there is no alarm */
     uint32_t place;            /* PLACE_IDLE, or PLACE_TIMED + the index in the heap */
-    /* The values that were delivered last (struct sample). With becomes: one bit for the last result of each comparison
-     * (filter/host.h). These are all 0 before a true message has come. */
+    /* The values that were delivered last (struct sample). With becomes: the results of its comparisons (becomes.c). */
     uint64_t words[];
 };
 
-enum { MAX_EPOCH = (1 << 26) - 1 };
+enum { MAX_EPOCH = (1 << 25) - 1 };
 
 enum place { PLACE_IDLE, PLACE_TIMED };
 

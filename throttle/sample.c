@@ -434,22 +434,6 @@ bool sample_has_changed(const struct sf_delivery *delivery, const uint64_t *word
     return false;
 }
 
-void sample_update_comparisons(const struct sf_delivery *delivery, struct throttle_message *message,
-                               uint64_t *values) {
-    struct sf_comparison_update uncached[SF_MAX_COMPARISON_WORDS];
-    struct sample_cache *cache = message->cache;
-    if (cache == NULL) {
-        sf_comparisons_read(delivery, message->content, uncached);
-    } else if (cache->compared != delivery) {
-        sf_comparisons_read(delivery, message->content, cache->updates);
-        cache->compared = delivery;
-    }
-    const struct sf_comparison_update *updates = cache == NULL ? uncached : cache->updates;
-    for (size_t i = 0; i < sf_comparison_words(delivery); i++) {
-        values[i] = (values[i] & updates[i].kept) | updates[i].set;
-    }
-}
-
 bool sample_is_near_threshold(const struct sf_filter *filter, struct sf_message *message) {
     const struct sf_delivery *delivery = sf_filter_delivery(filter);
     struct sf_text text;

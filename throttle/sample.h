@@ -113,9 +113,21 @@ bool sample_has_changed(const struct sf_delivery *delivery, const uint64_t *word
 /* The number in a word of `changed` with by:. NaN: the field is missing, or is not a number. */
 double sample_number(uint64_t word);
 
-/* Update the remembered values of the comparisons of `becomes` with what the message says. */
-void sample_update_comparisons(const struct sf_delivery *delivery, struct throttle_message *message,
-                               uint64_t *values);
+/* What the message says about the comparisons of `becomes`. The result is in its cache, or else in `uncached`. */
+static inline const struct sf_comparison_update *
+sample_comparisons(const struct sf_delivery *delivery, struct throttle_message *message,
+                   struct sf_comparison_update uncached[SF_MAX_COMPARISON_WORDS]) {
+    struct sample_cache *cache = message->cache;
+    if (cache == NULL) {
+        sf_comparisons_read(delivery, message->content, uncached);
+        return uncached;
+    }
+    if (cache->compared != delivery) {
+        sf_comparisons_read(delivery, message->content, cache->updates);
+        cache->compared = delivery;
+    }
+    return cache->updates;
+}
 
 /* Hysteresis: whether a message for which the expression is false is still closer to its threshold than by: says. */
 bool sample_is_near_threshold(const struct sf_filter *filter, struct sf_message *message);

@@ -80,21 +80,38 @@ static inline bool is_alarm(const struct throttle *throttle) {
     return sf_delivery_has_alarms(throttle->delivery);
 }
 
+/* Whether a record knows at least as much as the retained message of its topic. */
+static inline bool is_up_to_date(const struct throttle *throttle, const struct record *record) {
+    return record->deferral != NULL || is_known(throttle, record) || record->has_ended;
+}
+
+/* Whether the time of refresh: has passed since the last delivery. */
+static inline bool is_refresh_due(const struct throttle *throttle, const struct record *record,
+                                  uint64_t now_ms) {
+    uint64_t refresh_ms = (uint64_t)throttle->delivery->refresh_s * MS_PER_S;
+    return refresh_ms > 0 && now_ms >= record->delivered_ms + refresh_ms;
+}
+
+/* Whether `becomes` keeps a record for a key that has no alarm. */
+static inline bool remembers_healthy(const struct throttle *throttle) {
+    return throttle->delivery->keeps_results || throttle->delivery->skips_first;
+}
+
 /* Whether the next message would be treated the same without this idle record. */
 static inline bool is_useless(const struct throttle *throttle, const struct record *record,
                               uint64_t now_ms) {
     const struct sf_delivery *delivery = throttle->delivery;
-    if (is_running(throttle, record, now_ms) || record->has_retained) {
+    if (is_running(throttle, record, now_ms) || record->has_retained ||
+        remembers_healthy(throttle)) {
         return false;
     }
     if (!is_known(throttle, record)) {
         return true;
     }
-    uint64_t refresh_ms = (uint64_t)delivery->refresh_s * MS_PER_S;
     /* After the refresh time the next message is delivered anyway. But with several `changed` fields the record is
      * still needed, for the fields which that message lacks. */
-    bool is_refreshed = refresh_ms > 0 && now_ms >= record->delivered_ms + refresh_ms &&
-                        sf_delivery_n(delivery, SF_LIST_CHANGED) <= 1;
+    bool is_refreshed =
+        is_refresh_due(throttle, record, now_ms) && sf_delivery_n(delivery, SF_LIST_CHANGED) <= 1;
     return !is_alarm(throttle) && (!delivery->has_changed || is_refreshed) &&
            throttle->records.n_words == throttle->n_changed;
 }

@@ -22,8 +22,9 @@ enum found {
     FOUND_NULL = 2,
     FOUND_NUMBER = 4,
     FOUND_TRUTH = 8,
-    FOUND_TEXT = 16,
-    FOUND_ANY = 31,
+    FOUND_NO_READING = 16, /* a word with which devices say that they have no value */
+    FOUND_TEXT = 32,
+    FOUND_ANY = 63,
 };
 
 /* One block of memory: this struct, the slots, and the program. */
@@ -31,10 +32,12 @@ struct sf_comparison {
     struct sf_comparison *next;          /* in the order of the text */
     const struct sf_comparison *then[2]; /* by value: the one to ask next; NULL: the end */
     const struct sf_program *program;
-    uint16_t number;   /* of the bit in which the host remembers its last value */
-    uint8_t kept_for;  /* enum found: if it is unknown because of these, its bit stays as it was */
-    uint8_t outweighs; /* enum found: if a list has these, is_kept ignores its other elements */
-    bool is_negated;   /* `program` gives the opposite */
+    uint16_t number;  /* of the bit in which the host remembers its last value */
+    uint8_t kept_for; /* enum found: if it is unknown because of these, its bit stays as it was */
+    uint8_t
+        outweighs; /* enum found: if a list has these, find_in_fields ignores its other elements */
+    bool is_negated;     /* `program` gives the opposite */
+    bool compares_texts; /* it can be false, not unknown, for a word in place of a number */
     uint32_t n_slots;
     uint32_t slots[]; /* of the fields that it reads */
 };
@@ -46,6 +49,10 @@ static enum found classify(struct sf_text text, struct sf_number number) {
     }
     if (sf_text_is_word(text, "true") || sf_text_is_word(text, "false")) {
         return FOUND_TRUTH;
+    }
+    if (sf_text_is_word(text, "nan") || sf_text_is_word(text, "unavailable") ||
+        sf_text_is_word(text, "unknown")) {
+        return FOUND_NO_READING;
     }
     return FOUND_TEXT;
 }
@@ -63,8 +70,8 @@ static bool needs_numbers(const struct sf_node *node) {
 static bool is_number_or_truth(const struct sf_node *comparison, const struct sf_node *operand) {
     enum sf_kind kind = sf_node_kind(operand);
     if (kind == SF_KIND_STRING) {
-        return comparison->any &&
-               classify(operand->text, sf_number_parse(operand->text)) != FOUND_TEXT;
+        enum found found = classify(operand->text, sf_number_parse(operand->text));
+        return comparison->any && (found == FOUND_NUMBER || found == FOUND_TRUTH);
     }
     return kind == SF_KIND_NUMBER || kind == SF_KIND_CONDITION;
 }
@@ -78,17 +85,27 @@ static unsigned find_kept_for(const struct sf_node *node) {
     }
     unsigned found = FOUND_NOTHING;
     if (node->type == SF_NODE_FIELD) { /* .on is .on = TRUE */
-        found |= FOUND_NULL;
+        found |= FOUND_NULL | FOUND_NO_READING;
     }
     for (const struct sf_node *operand = node->first; operand != NULL; operand = operand->next) {
         if (is_number_or_truth(node, operand)) {
-            found |= FOUND_NULL;
+            found |= FOUND_NULL | FOUND_NO_READING;
         }
         if (operand->first != NULL) {
             found |= find_kept_for(operand);
         }
     }
     return found;
+}
+
+/* Whether = or <> compares a name with a value of kv or with another name. Either may be a number or a word. */
+static bool compares_texts(const struct sf_node *node) {
+    if (node->type != SF_NODE_COMPARE || !sf_relation_is_equality(node->relation) ||
+        sf_node_kind(node->first) != SF_KIND_NAME) {
+        return false;
+    }
+    const struct sf_node *right = node->first->next;
+    return node->any ? is_number_or_truth(node, right) : sf_node_kind(right) == SF_KIND_NAME;
 }
 
 /* Whether a comparison with [*] says that no element satisfies something, as <> and the forms with NOT do. */
@@ -182,6 +199,7 @@ static void add_comparison(struct builder *builder, struct sf_node *node, struct
     comparison->then[true] = place.then[true];
     comparison->number = delivery->n_comparisons++;
     comparison->kept_for = (uint8_t)find_kept_for(node);
+    comparison->compares_texts = compares_texts(node);
     if (!is_about_all_elements(node, place.is_negated)) {
         /* Let the elements that can be compared decide. An element that is always null would otherwise keep the alarm
          * raised for ever. */
@@ -306,13 +324,13 @@ static enum found find_in_field(struct sf_message *message, uint32_t slot) {
     return is_null(message, slot) ? FOUND_NULL : FOUND_NOTHING;
 }
 
-/* A path with [*] is missing if no element has it. Any value but null in place of its list counts as a word. */
+/* A path with [*] is missing if no element has it. A number, true or false in place of its list counts as a word. */
 static unsigned find_in_elements(struct sf_message *message, uint32_t slot) {
     const struct sf_fields *fields = &message->schema->fields;
     const struct sf_elements *list = sf_elements_read(message, slot);
     if (!list->is_list) {
         enum found instead = find_in_field(message, sf_fields_argument(fields, slot));
-        return instead == FOUND_NOTHING || instead == FOUND_NULL ? instead : FOUND_TEXT;
+        return instead == FOUND_NUMBER || instead == FOUND_TRUTH ? FOUND_TEXT : instead;
     }
     unsigned found = list->has_null ? FOUND_NULL : 0;
     for (uint32_t i = 0; i < list->n; i++) {
@@ -322,26 +340,36 @@ static unsigned find_in_elements(struct sf_message *message, uint32_t slot) {
     return found == 0 || list->is_cut ? FOUND_NOTHING : found;
 }
 
-/* A comparison is unknown for this message. Returns true if the bit that `becomes` remembers for it stays as earlier
- * messages left it, as for a missing field. false: the bit is cleared, which can end the alarm. */
-static bool is_kept(const struct sf_comparison *comparison, struct sf_message *message) {
+/* What the fields of a comparison contain (enum found). Of a list with some of `outweighs`, only those count. */
+static unsigned find_in_fields(const struct sf_comparison *comparison, struct sf_message *message,
+                               unsigned outweighs) {
     unsigned found = 0;
     for (uint32_t i = 0; i < comparison->n_slots; i++) {
         uint32_t slot = comparison->slots[i];
         if (sf_fields_source(&message->schema->fields, slot) == SF_SOURCE_ELEMENTS) {
             unsigned in_list = find_in_elements(message, slot);
-            if ((in_list & comparison->outweighs) != 0) {
-                in_list &= comparison->outweighs;
-            }
-            found |= in_list;
+            found |= (in_list & outweighs) != 0 ? in_list & outweighs : in_list;
         } else {
             found |= find_in_field(message, slot);
         }
     }
-    bool compares_null_with_number_or_truth = /* as in .actual <> .target */
-        comparison->n_slots > 1 && (found & FOUND_NULL) != 0 &&
-        (found & (FOUND_NUMBER | FOUND_TRUTH)) != 0;
-    return (found & comparison->kept_for) != 0 || compares_null_with_number_or_truth;
+    return found;
+}
+
+/* Whether a comparison of two fields, such as .actual <> .target, has a number or truth value on one side only. */
+static bool lacks_one_side(const struct sf_comparison *comparison, unsigned found) {
+    return comparison->n_slots > 1 && (found & (FOUND_NULL | FOUND_NO_READING)) != 0 &&
+           (found & (FOUND_NUMBER | FOUND_TRUTH)) != 0;
+}
+
+/* Whether a comparison is false only because a device has no reading, as .code=17 is for nan. */
+static bool lacks_reading(const struct sf_comparison *comparison, struct sf_message *message) {
+    if (!comparison->compares_texts) {
+        return false;
+    }
+    unsigned found = find_in_fields(comparison, message, FOUND_NUMBER | FOUND_TRUTH | FOUND_TEXT);
+    return (found & comparison->kept_for & FOUND_NO_READING) != 0 ||
+           lacks_one_side(comparison, found);
 }
 
 void sf_comparisons_read(const struct sf_delivery *delivery, struct sf_message *message,
@@ -351,14 +379,21 @@ void sf_comparisons_read(const struct sf_delivery *delivery, struct sf_message *
         struct sf_comparison_update *update = &updates_out[c->number / 64];
         const uint64_t bit = UINT64_C(1) << c->number % 64;
         if (!sf_message_is_bound(message)) {
-            update->kept |= bit;
+            update->kept |= sf_message_verdict(message) == SF_UNKNOWN ? bit : 0;
             continue;
         }
         enum sf_truth truth = sf_run_fast(c->program->code, message);
         if (truth == SF_UNKNOWN) {
-            update->kept |= is_kept(c, message) ? bit : 0;
+            unsigned found = find_in_fields(c, message, c->outweighs);
+            if ((found & c->kept_for) != 0 || lacks_one_side(c, found)) {
+                update->kept |= bit;
+            } else if ((found & FOUND_NULL) != 0) {
+                update->nulled |= bit;
+            }
         } else if ((truth == SF_TRUE) != c->is_negated) {
             update->set |= bit;
+        } else if (lacks_reading(c, message)) {
+            update->kept |= bit;
         }
     }
 }

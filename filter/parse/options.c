@@ -19,6 +19,7 @@ enum option {
     EXCEPT,
     ONLY,
     PARTIAL,
+    SKIP,
     N_OPTIONS
 };
 
@@ -27,21 +28,24 @@ enum { MEMORIES = BIT(EVERY) | BIT(CHANGED) | BIT(BECOMES) | BIT(SILENT) };
 
 static const struct row {
     const char *name;
-    enum { TIME, NUMBER, FIELDS, NOTHING } value;
+    enum { TIME, NUMBER, FIELDS, FIRST, NOTHING } value;
     bool can_be_alone; /* without a value */
     unsigned excludes; /* bits of the options that it cannot be combined with; only earlier rows */
     unsigned needs;    /* bits of options, of which it needs at least one */
-    const char *missing;
+    const char *missing;  /* what to say if it lacks these */
+    const char *conflict; /* what to say if it has one of `excludes` */
 } rows[N_OPTIONS] = {
     [EVERY] = {.name = "every", .value = TIME},
     [CHANGED] = {.name = "changed", .value = FIELDS, .can_be_alone = true},
     [BECOMES] = {.name = "becomes",
                  .value = TIME,
                  .can_be_alone = true,
-                 .excludes = BIT(EVERY) | BIT(CHANGED)},
+                 .excludes = BIT(EVERY) | BIT(CHANGED),
+                 .conflict = "becomes cannot be combined with every: or changed"},
     [SILENT] = {.name = "silent",
                 .value = TIME,
-                .excludes = BIT(EVERY) | BIT(CHANGED) | BIT(BECOMES)},
+                .excludes = BIT(EVERY) | BIT(BECOMES),
+                .conflict = "silent: cannot be combined with every: or becomes"},
     [BY] = {.name = "by",
             .value = NUMBER,
             .needs = BIT(CHANGED) | BIT(BECOMES),
@@ -50,12 +54,16 @@ static const struct row {
                 "or, for a plain number, changed:$payload&by:0.5"},
     [REFRESH] = {.name = "refresh",
                  .value = TIME,
-                 .needs = BIT(CHANGED),
-                 .missing = "refresh: refines changed, as in changed&refresh:10m"},
+                 .excludes = BIT(SILENT),
+                 .needs = BIT(CHANGED) | BIT(BECOMES),
+                 .missing = "refresh: refines changed and becomes, as in changed&refresh:10m",
+                 .conflict = "silent: cannot be combined with refresh:"},
     [UNLESS] = {.name = "unless",
                 .value = FIELDS,
+                .excludes = BIT(SILENT),
                 .needs = BIT(EVERY) | BIT(CHANGED),
-                .missing = "unless: refines every: and changed, as in every:1m&unless:.action"},
+                .missing = "unless: refines every: and changed, as in every:1m&unless:.action",
+                .conflict = "silent: cannot be combined with unless:"},
     [PER] = {.name = "per",
              .value = FIELDS,
              .needs = MEMORIES,
@@ -74,8 +82,12 @@ static const struct row {
     [PARTIAL] = {.name = "partial",
                  .value = NOTHING,
                  .can_be_alone = true,
-                 .needs = BIT(EVERY),
-                 .missing = "partial refines every:, as in every:1m&partial"},
+                 .needs = BIT(EVERY) | BIT(BECOMES),
+                 .missing = "partial refines every: and becomes, as in every:1m&partial"},
+    [SKIP] = {.name = "skip",
+              .value = FIRST,
+              .needs = BIT(BECOMES),
+              .missing = "skip:first refines becomes, as in becomes:3m&skip:first&.power<5"},
 };
 
 /* N_OPTIONS: it is not the name of an option, in any letter case. */
@@ -218,6 +230,8 @@ static bool read_unless(const struct reader *reader, struct sf_text value) {
 
 /* ---- one option ------------------------------------------------------------------------------------------------ */
 
+#define ONLY_FIRST "skip: takes only the word first, as in becomes:3m&skip:first&.power<5"
+
 static bool read_value(const struct reader *reader, enum option option, struct sf_text value) {
     struct sf_delivery *delivery = &reader->read->delivery;
     switch (option) {
@@ -243,6 +257,9 @@ static bool read_value(const struct reader *reader, enum option option, struct s
         return read_fields(reader, value, SF_LIST_EXCEPT);
     case ONLY:
         return read_fields(reader, value, SF_LIST_ONLY);
+    case SKIP:
+        delivery->skips_first = sf_text_equal(value, (struct sf_text){"first", 5});
+        return delivery->skips_first || refuse(reader, SF_E_SYNTAX, value, ONLY_FIRST);
     case PARTIAL:
     case N_OPTIONS:
         break;
@@ -250,11 +267,18 @@ static bool read_value(const struct reader *reader, enum option option, struct s
     return false;
 }
 
+/* An option that reads the whole payload counts as a search. */
+static bool count_search(const struct reader *reader, struct sf_text clause) {
+    return sf_parse_count_search(reader->parse, (size_t)(clause.data - reader->parse->sent.data),
+                                 clause.bytes);
+}
+
 static bool read_option(struct reader *reader, enum option option, struct sf_text clause) {
     static const char *const missing[] = {
         [TIME] = "a time is missing after the colon, such as 10s or 5m",
         [NUMBER] = "a number is missing, as in changed:.temperature&by:0.5",
         [FIELDS] = "fields are missing, such as .temperature",
+        [FIRST] = ONLY_FIRST,
         [NOTHING] = "partial takes no value, as in every:1m&partial",
     };
     const struct row *row = &rows[option];
@@ -269,17 +293,12 @@ static bool read_option(struct reader *reader, enum option option, struct sf_tex
     reader->given[option] = clause;
     reader->read->delivery.has_changed |= option == CHANGED;
     reader->read->delivery.has_becomes |= option == BECOMES;
-    reader->read->delivery.has_partial |= option == PARTIAL;
     bool is_alone = clause.bytes == name_bytes && row->can_be_alone;
-    bool reads_all = option == ONLY || option == PARTIAL || (option == CHANGED && is_alone);
-    if (reads_all &&
-        !sf_parse_count_search(reader->parse, (size_t)(clause.data - reader->parse->sent.data),
-                               clause.bytes)) {
+    if ((option == ONLY || (option == CHANGED && is_alone)) && !count_search(reader, clause)) {
         return false;
     }
     if (is_alone) {
-        return option != PARTIAL ||
-               sf_option_add_document(reader->parse, reader->read, clause, SF_LIST_PARTIAL);
+        return true;
     }
     if (row->value == NOTHING) {
         return refuse(reader, SF_E_SYNTAX, clause, missing[NOTHING]);
@@ -297,10 +316,7 @@ static bool read_option(struct reader *reader, enum option option, struct sf_tex
 static bool check_option(const struct reader *reader, enum option option, unsigned given) {
     const struct row *row = &rows[option];
     if ((given & row->excludes) != 0) {
-        return refuse(reader, SF_E_KIND, reader->given[option],
-                      option == BECOMES
-                          ? "becomes cannot be combined with every: or changed"
-                          : "silent: cannot be combined with every:, changed or becomes");
+        return refuse(reader, SF_E_KIND, reader->given[option], row->conflict);
     }
     if (row->needs != 0 && (given & row->needs) == 0) {
         return refuse(reader, SF_E_KIND, reader->given[option], row->missing);
@@ -317,11 +333,30 @@ static bool check_option(const struct reader *reader, enum option option, unsign
         (option == EXCEPT && (has_fields || (given & BIT(GET)) != 0))) {
         return refuse(reader, SF_E_KIND, reader->given[option], row->missing);
     }
-    if (option == BECOMES && !reader->read->has_expression && (given & BIT(PER)) == 0) {
+    /* With per: alone, the first message of each value is the alarm. */
+    bool needs_condition = (given & BIT(PER)) == 0 || (given & (BIT(PARTIAL) | BIT(SKIP))) != 0;
+    if (option == BECOMES && needs_condition && !reader->read->has_expression) {
         return refuse(reader, SF_E_KIND, reader->given[option],
                       "becomes needs a condition, as in becomes&.battery<20");
     }
     return true;
+}
+
+/* Take `partial`, whose meaning depends on the option that it refines. */
+static bool take_partial(const struct reader *reader) {
+    struct sf_options_read *read = reader->read;
+    const struct sf_text clause = reader->given[PARTIAL];
+    if (!read->delivery.has_becomes) {
+        read->delivery.has_partial = true;
+        return count_search(reader, clause) &&
+               sf_option_add_document(reader->parse, read, clause, SF_LIST_PARTIAL);
+    }
+    read->delivery.keeps_results = true;
+    const struct sf_option_fields *get = &read->lists[SF_LIST_GET];
+    return get->n == 0 || sf_field_is_document(&get->at[0].field) ||
+           refuse(reader, SF_E_KIND, reader->given[GET],
+                  "with becomes and partial, the alarm may lack these fields; write get:. or leave "
+                  "get: out");
 }
 
 static bool check_all(const struct reader *reader) {
@@ -334,7 +369,8 @@ static bool check_all(const struct reader *reader) {
             return false;
         }
     }
-    return sf_option_name_values(reader->parse, reader->read, reader->given[GET]);
+    return ((given & BIT(PARTIAL)) == 0 || take_partial(reader)) &&
+           sf_option_name_values(reader->parse, reader->read, reader->given[GET]);
 }
 
 /* Refuse a clause such as becomes:.battery<20 in a filter that has options. It would be a condition on a User Property

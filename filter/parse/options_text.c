@@ -13,12 +13,13 @@ static const struct {
     const char *option;
     const char *filter;
 } examples[] = {
-    {"every", "every:1m&.temperature>25"}, {"changed", "changed:.state"},
-    {"becomes", "becomes&.battery<20"},    {"silent", "silent:15m&.status=ok"},
-    {"by", "changed:.temperature&by:0.5"}, {"refresh", "changed&refresh:10m"},
-    {"unless", "every:1m&unless:.action"}, {"per", "every:1m&per:.id&.type=meter"},
-    {"get", "get:.power&.power>5"},        {"except", "changed&except:.time"},
-    {"only", "every:1m&only:.power"},      {"partial", "every:1m&partial"},
+    {"every", "every:1m&.temperature>25"},   {"changed", "changed:.state"},
+    {"becomes", "becomes&.battery<20"},      {"silent", "silent:15m&.status=ok"},
+    {"by", "changed:.temperature&by:0.5"},   {"refresh", "changed&refresh:10m"},
+    {"unless", "every:1m&unless:.action"},   {"per", "every:1m&per:.id&.type=meter"},
+    {"get", "get:.power&.power>5"},          {"except", "changed&except:.time"},
+    {"only", "every:1m&only:.power"},        {"partial", "every:1m&partial"},
+    {"skip", "becomes&skip:first&.power<5"},
 };
 
 /* ---- clauses --------------------------------------------------------------------------------------------------- */
@@ -188,6 +189,8 @@ void sf_options_write(struct sf_buffer *buffer, const struct sf_options_read *re
     sf_buffer_add_string(buffer,
                          delivery->has_becomes && delivery->becomes_s == 0 ? "becomes&" : "");
     write_time(buffer, "becomes", delivery->becomes_s);
+    sf_buffer_add_string(buffer, delivery->keeps_results ? "partial&" : "");
+    sf_buffer_add_string(buffer, delivery->skips_first ? "skip:first&" : "");
     write_time(buffer, "silent", delivery->silent_s);
     write_fields(buffer, "except:", &lists[SF_LIST_EXCEPT]);
     write_by(buffer, read->by, "&");

@@ -18,45 +18,46 @@ static const char *const payloads[] = {
     "{\"v\":null}", "{\"w\":1}", "{\"v\":nan}", "offline",
 };
 
-/* One letter for each payload. T: true. F: false. Unknown is k if it keeps an alarm raised, and e if it ends it. */
+/* One letter for each payload. T: true. F: false, or f if the alarm stays raised all the same. Unknown is k if it keeps
+ * an alarm raised, and e if it ends it. */
 static const struct {
     const char *expression;
     const char *letters;
 } operators[] = {
     /*                                 numbers, true and false, words, null, and three without the field */
-    {".v=1",                          "TFTFF FFF FFFF k kkk"},
+    {".v=1",                          "TFTFF FFF FfFF k kkk"},
     {".v!=1",                         "FTFTT TTT TTTT k kkk"},
     {".v=on",                         "FFFFF FFF TFFF e kkk"},
     {".v!=on",                        "TTTTT TTT FTTT e kkk"},
-    {".v=false",                      "FFFFF FTF FFFF k kkk"},
+    {".v=false",                      "FFFFF FTF FfFF k kkk"},
     {".v!=false",                     "TTTTT TFT TTTT k kkk"},
     {".v>0",                          "TFTFT kkk kkkk k kkk"},
     {".v>=1",                         "TFTFT kkk kkkk k kkk"},
     {".v<1",                          "FTFTF kkk kkkk k kkk"},
     {".v<=0",                         "FTFTF kkk kkkk k kkk"},
-    {"sql:.v = 1",                    "TFTFF eee eeee k kkk"},
-    {"sql:.v <> 1",                   "FTFTT eee eeee k kkk"},
-    {"sql:NOT .v = 1",                "FTFTT eee eeee k kkk"},
-    {"sql:.v <> -1",                  "TTTTT eee eeee k kkk"},
+    {"sql:.v = 1",                    "TFTFF eee ekee k kkk"},
+    {"sql:.v <> 1",                   "FTFTT eee ekee k kkk"},
+    {"sql:NOT .v = 1",                "FTFTT eee ekee k kkk"},
+    {"sql:.v <> -1",                  "TTTTT eee ekee k kkk"},
     {"sql:.v = '1'",                  "TFTFF FFF FFFF e kkk"},
     {"sql:'on' <> .v",                "TTTTT TTT FTTT e kkk"},
-    {"sql:.v",                        "eeeee TFF eeee k kkk"},
-    {"sql:NOT .v",                    "eeeee FTT eeee k kkk"},
-    {"sql:.v = TRUE",                 "eeeee TFF eeee k kkk"},
-    {"sql:.v <> TRUE",                "eeeee FTT eeee k kkk"},
+    {"sql:.v",                        "eeeee TFF ekee k kkk"},
+    {"sql:NOT .v",                    "eeeee FTT ekee k kkk"},
+    {"sql:.v = TRUE",                 "eeeee TFF ekee k kkk"},
+    {"sql:.v <> TRUE",                "eeeee FTT ekee k kkk"},
     {"sql:.v > 0",                    "TFTFT kkk kkkk k kkk"},
     {"sql:.v >= 1",                   "TFTFT kkk kkkk k kkk"},
     {"sql:1 > .v",                    "FTFTF kkk kkkk k kkk"},
     {"sql:NOT .v <= 0",               "TFTFT kkk kkkk k kkk"},
     {"sql:.v BETWEEN 1 AND 2",        "TFTFF kkk kkkk k kkk"},
     {"sql:.v NOT BETWEEN 1 AND 2",    "FTFTT kkk kkkk k kkk"},
-    {"sql:.v IN (1, 2)",              "TFTFF eee eeee k kkk"},
-    {"sql:.v NOT IN (1, 2)",          "FTFTT eee eeee k kkk"},
+    {"sql:.v IN (1, 2)",              "TFTFF eee ekee k kkk"},
+    {"sql:.v NOT IN (1, 2)",          "FTFTT eee ekee k kkk"},
     {"sql:.v IN ('on', 'x')",         "FFFFF FFF TFFF e kkk"},
     {"sql:.v NOT IN ('on', 'x')",     "TTTTT TTT FTTT e kkk"},
-    {"sql:.v IN (1, 'on')",           "TFTFF eee Teee k kkk"},
+    {"sql:.v IN (1, 'on')",           "TFTFF eee Tkee k kkk"},
     {"sql:.v IN (7, 'on')",           "FFFFF eee Teee e kkk"},
-    {"sql:.v NOT IN (1, 'on')",       "FTFTT eee Feee e kkk"},
+    {"sql:.v NOT IN (1, 'on')",       "FTFTT eee Fkee e kkk"},
     {"sql:.v LIKE 'o_'",              "FFFFF FFF TFFF e kkk"},
     {"sql:.v NOT LIKE 'o_'",          "TTTTT TTT FTTT e kkk"},
     {"sql:.v CONTAINS 'n'",           "FFFFF FFF TTFF e kkk"},
@@ -100,7 +101,7 @@ static char find_letter(const char *expression, const char *raising, const char 
     enum sf_truth truth = sf_eval(world->filter, world->message);
     bool has_ended = world_send(world, "a", raising) == THROTTLE_DELIVER;
     static const char letters[][2] = {
-        [SF_FALSE] = {'?', 'F'}, [SF_TRUE] = {'T', '?'}, [SF_UNKNOWN] = {'k', 'e'}};
+        [SF_FALSE] = {'f', 'F'}, [SF_TRUE] = {'T', '?'}, [SF_UNKNOWN] = {'k', 'e'}};
     return letters[truth][has_ended];
 }
 

@@ -50,11 +50,17 @@ static const struct {
     {"except:.b,.a&changed&only:.c&partial&every:1m", "every:1m&partial&only:.c&changed&except:.a,.b"},
     {"by:10.0%25&by:5&changed:.t", "changed:.t&by:5&by:10%"},
     {".t<20&by:2&becomes", "becomes&by:2&kv:.t<20"},
+    {"refresh:60m&skip:first&partial&becomes:3m&.a=1", "becomes:3m&partial&skip:first&refresh:1h&kv:.a=1"},
+    {"get:.&partial&becomes&.a=1", "becomes&partial&get:.&kv:.a=1"},
+    {"by:2&silent:10m&changed:.depth", "changed:.depth&silent:10m&by:2"},
+    {"silent:1m&per:$topic[0],$topic[-1],$topic", "silent:1m&per:$topic,$topic[-1],$topic[0]"},
     /* User Properties of such names are still within reach */
     {"every:10s&becomes%3A.battery<20", "every:10s&kv:becomes%3A.battery<20"},
     {"becomes:.battery<20", "kv:becomes:.battery<20"},
     {"every:10s&only:a=1&except:b=2", "every:10s&kv:only:a=1&except:b=2"}, /* as in 1.1.0 */
     {"every=10s", "kv:every=10s"},
+    {"becomes&skip:first=1&partial=1", "becomes&kv:skip:first=1&partial=1"},
+    {"every:1m&per:%24topic[0]", "every:1m&per:%24topic[0]"},
 };
 
 /* `place` is marked by [ and ] in `text`. */
@@ -92,7 +98,15 @@ static const struct {
     {"[per:.id]", "kind", "every:1m&per:.id"},
     {"[becomes]", "kind", "becomes&.battery<20"},
     {"every:1m&[becomes]&.a=1", "kind", "combined with every:"},
-    {"changed&[silent:1m]", "kind", "combined with every:"},
+    {"every:1m&[silent:1m]", "kind", "combined with every:"},
+    {"silent:1m&changed&[refresh:1h]", "kind", "combined with refresh:"},
+    {"silent:1m&changed&[unless:.a]", "kind", "combined with unless:"},
+    {"changed&[skip:first]", "kind", "becomes:3m&skip:first&.power<5"},
+    {"becomes&skip:[1]&.a=1", "syntax", "only the word first"},
+    {"becomes&[skip]&.a=1", "empty", "only the word first"},
+    {"[becomes]&per:.id&skip:first", "kind", "needs a condition"},
+    {"[becomes]&per:.id&partial", "kind", "needs a condition"},
+    {"becomes&partial&[get:.a]&.a=1", "kind", "write get:."},
     {"[get:]", "empty", "fields are missing"},
     {"[get:.a.t,.a.t]", "name", "two are the same"},
     {"[get:.a,$payload]", "name", "alone"},

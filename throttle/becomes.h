@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The delivery option `becomes`, with those that refine it. Only for this folder. */
+#ifndef THROTTLE_BECOMES_H
+#define THROTTLE_BECOMES_H
+
+#include "throttle/state.h"
+
+/* How many words a record needs for the results of the comparisons. 0 without `becomes`. */
+size_t becomes_n_words(const struct sf_delivery *delivery);
+
+/* With `partial`: whether a message that is not true by itself is true together with the earlier ones. */
+bool becomes_is_completed(const struct throttle *throttle, struct throttle_message *message);
+
+/* Take a true message. The first raises the alarm, or starts the wait of becomes:<time>. Later ones replace the deferred
+ * message during the wait, and are repeats after it. */
+enum throttle_answer becomes_take(struct throttle *throttle, struct throttle_message *message,
+                                  const struct sample *sample, uint64_t now_ms);
+
+/* The slow part of becomes_take_untrue. */
+void becomes_take_end(struct throttle *throttle, struct throttle_message *message,
+                      enum sf_truth truth, uint64_t now_ms);
+
+/* Take a message that is false or unknown. It raises no alarm, but it may end one. Without `becomes`, do nothing. */
+static inline void becomes_take_untrue(struct throttle *throttle, struct throttle_message *message,
+                                       enum sf_truth truth, uint64_t now_ms) {
+    if (throttle->delivery->has_becomes &&
+        (remembers_healthy(throttle) || (throttle->records.n > 0 && !message->is_replay))) {
+        becomes_take_end(throttle, message, truth, now_ms);
+    }
+}
+
+/* Call this when the deferred message of a record is due, before it is taken out. */
+void becomes_end_wait(const struct throttle *throttle, struct record *record);
+
+#endif
