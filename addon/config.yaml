@@ -23,10 +23,11 @@ ports: {1883/tcp: 1883, 1884/tcp: null, 8883/tcp: 8883, 8884/tcp: null}
 # addon_config: older Supervisors do not know its new name, app_config.
 map: ["addon_config:rw", share, ssl]
 
-# All but admins and acl_file are read by the base image.
+# All but admins, acl_file and per_topic are read by the base image.
 schema:
   admins: [str]
   acl_file: str?
+  per_topic: list(true|device|false)?
   logins: [{username: str, password: password, password_pre_hashed: "bool?"}]
   cafile: str?
   certfile: str

@@ -5,3 +5,6 @@ configuration:
   acl_file:
     name: Access control list
     description: The full path of a Mosquitto ACL file to enforce. Users that it does not list can do nothing.
+  per_topic:
+    name: Keep topics apart
+    description: By default true with an access control list, and false without. Choose device for Sparkplug with such a list.
