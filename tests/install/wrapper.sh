@@ -119,7 +119,51 @@ test_the_docker_command_of_examples_beside() {
 
 test_compose_publishes_each_listener_on_loopback_only() {
     expect "$(sed -n '/^ *ports:/,/^ *volumes:/s/^ *- //p' "$root/compose.yaml" | sort)" \
-        "$(sed -n 's/^listener \(.*\)/"127.0.0.1:\1:\1"/p' "$root/docker/config/mosquitto.conf" | sort)"
+        "$(sed -n 's/^listener \([0-9]*\).*/"127.0.0.1:\1:\1"/p' "$root/docker/config/mosquitto.conf" | sort)"
+}
+
+test_compose_serves_the_console_without_ipv6() {
+    local port
+    cc -shared -fPIC -o no_ipv6.so "$root/tests/install/no_ipv6.c"
+    port=$(PYTHONPATH=$root/tests/support python3 -Bc 'import brokers; print(brokers.reserve_port()[0])')
+    sed "s|/usr/lib/.*so|$TEST_PLUGIN|; s|^http_dir .*|http_dir $root/web|; s|/mosquitto/data|$PWD|; \$a user $(id -un)
+        s/^listener 1883/listener 0 socket/; s/^listener 9001/listener 0 websockets/; s/^listener 8080/listener $port/" \
+        "$root/docker/config/mosquitto.conf" > mosquitto.conf
+    start env "LD_PRELOAD=$PWD/no_ipv6.so" "$broker" -c mosquitto.conf
+    curl --noproxy '*' --fail --silent --show-error "http://127.0.0.1:$port/" | cmp - "$root/web/index.html"
+}
+
+# Start the broker as the add-on does with the options $1. The add-on's paths are below the case's folder.
+start_addon() {
+    echo "$1" > options.json
+    cp "$own/first.conf" .
+    sed "s|=/data/|=$PWD/|; s|=/config/|=$PWD/|; s|^first=.*|first=first.conf|; s|/usr/local/lib|${broker%/*/*}/lib|" \
+        "$root/addon/rootfs/etc/cont-init.d/subscription-filter" | bash
+    configure
+    start "$broker" -c first.conf -c 'my broker.conf'
+}
+
+# Publish a Sparkplug message of type $1 whose metric T has the value $2, which is below 128.
+publish_metric() { printf '\x12\x07\x0a\x01T\x20\x03\x50%b' "\\x$(printf %x "$2")" | publish -t "spBv1.0/plant/$1/node" -s; }
+
+# Only with "device" does the second birth end the first alarm.
+test_the_addon_has_an_option_per_topic() {
+    local row
+    command -v jq || return 0
+    grep '^  per_topic: .*device' "$root/addon/config.yaml"
+    echo 'topic #' > acl
+    echo '{"formats": [{"topic": "spBv1.0/#", "format": "sparkplug"}]}' > subscription-filter.json
+    for row in '|91 end' ',"per_topic":"true"|91 end' ',"per_topic":"device"|91 92'; do
+        start_addon "{\"acl_file\":\"acl\"${row%|*}}"
+        subscribe -c -i reader -t 'spBv1.0/plant/%23?becomes&get:.metrics.T&.metrics.T>80' -t end -E
+        publish_metric NBIRTH 20
+        publish_metric NDATA 91
+        publish_metric NBIRTH 20
+        publish_metric NDATA 92
+        publish -t end -m end
+        expect "$(subscribe -c -i reader -t end -C 2 | xargs)" "${row#*|}"
+        stop
+    done
 }
 
 test_the_broker_reports_mistakes() {
