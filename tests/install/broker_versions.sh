@@ -118,6 +118,25 @@ test_a_download_that_stalls_is_given_up() {
     kill $!
 }
 
+# The server closes the first connection, and lets the second wait. Only a complete download gets as far as the checksum.
+test_a_download_without_a_fallback_waits_and_tries_again() {
+    local port
+    make_source 2.1.2 other
+    tar -cf archive other
+    exec 3< <(exec python3 -uc '
+import socket, time
+server = socket.create_server(("127.0.0.1", 0))
+server.settimeout(20)
+print(server.getsockname()[1])
+server.accept()[0].close()
+client = server.accept()[0]
+client.recv(4096)
+time.sleep(6)
+client.sendall(b"HTTP/1.0 200 OK\r\n\r\n" + open("archive", "rb").read())')
+    read -r port <&3
+    no_proxy=127.0.0.1 MOSQUITTO_URL=http://127.0.0.1:$port/ refused 'its checksum is' "$root/scripts/mosquitto-source" 2.1.2 source
+}
+
 test_downloads_can_be_switched_off() {
     stand_in curl <<< 'touch called'
     PATH=$PWD/bin:$PATH MOSQUITTO_URL=none refused 'is not downloaded' "$root/scripts/mosquitto-source" 2.1.4 source
