@@ -27,6 +27,7 @@ expected = {
     'share/mosquitto-subscription-filter/web/examples/cluster',
     'share/mosquitto-subscription-filter/web/examples/console',
     'share/mosquitto-subscription-filter/web/examples/prometheus',
+    'share/mosquitto-subscription-filter/web/examples/uplink',
     'share/mosquitto-subscription-filter/web/js',
     'share/mosquitto-subscription-filter/web/vendor',
     'share/mosquitto-subscription-filter/web/mosquitto.conf.example',

@@ -69,6 +69,7 @@ broker_tests = [
     'spelling',
     'state_file',
     'sys',
+    'uplink',
     'wills',
 ]
 
