@@ -125,7 +125,8 @@ unit <> 'celsius' OR unit IS NULL
 *BIT(*_x_*,* _n_*)* is bit _n_ of an integer, 1 or 0. The lowest bit is 0, the highest 63.
 
 System attributes: *$topic*, *$content_type*, *$response_topic* (names), *$qos*, *$payload_bytes* (numbers), *$retain* (a
-condition).
+condition). *$topic[*_n_*]* is one level of the topic, with a mount point: 0 is the first, -1 the last. It is missing if there is none. It also
+works in key-value expressions and delivery options.
 
 # DELIVERY OPTIONS
 
@@ -139,13 +140,14 @@ Delivery options say which of the matching messages arrive, and when. They come 
 *becomes*, *becomes:*_time_
 	One message when the expression becomes true, or has been true for this time. Then none until the expression is no
 	longer true. For this, an unknown comparison keeps its last result in three cases: its field is missing; *<*, *>*, BETWEEN or arithmetic
-	finds no number; or *null* is compared with a number, true or false. Any other unknown comparison counts as false.
+	finds no number; or *null* is compared with a number, true or false. Any other unknown comparison counts as false. *nan*, *unavailable*
+	and *unknown* never make a comparison with a number, true or false end an alarm. While the time runs, *null* keeps every result.
 *silent:*_time_
 	The last message again, when none has followed in this time. Nothing else arrives.
 *get:*_fields_
 	Only the value of the field arrives, not the whole payload; of several fields, a small JSON object. *get:.* is the whole JSON.
 
-*every* and *changed* can be combined, and *get:* goes with everything. These refine them:
+*changed* can be combined with *every* or *silent*, and *get:* goes with everything. These refine them:
 
 *by:*_number_, *by:*_number_*%*
 	With *changed:*, numbers must differ by at least this much. With *becomes*, hysteresis: *becomes&by:2&.battery<20* resets at 22.
@@ -155,8 +157,15 @@ Delivery options say which of the matching messages arrive, and when. They come 
 	With *every*, only changes of these fields wait. A message in which anything else differs, or that has no fields, arrives at once.
 *partial*
 	With *every*, a message replaces only a deferred one with the same set of fields. All deferred messages arrive, in order.
+	With *becomes*, fields may come in separate messages: each comparison keeps its last result, and the message that completes the condition is the
+	alarm. Of *get:*, only *get:.* is allowed then.
+*skip:first*
+	With *becomes*, no alarm comes until a message has shown that there is none. Use it for "it has finished", never for leaks or smoke.
+*changed*, *changed:*_fields_
+	With *silent*, only a change is a sign of life. The alarm is the last message that changed.
 *refresh:*_time_
-	With *changed*, an unchanged message arrives if the last one arrived at least this long ago.
+	With *changed*, an unchanged message arrives if the last one arrived at least this long ago. With *becomes*, so does a true
+	message while the alarm stands.
 *unless:*_fields_, *unless:changed:*_fields_
 	With *every* and *changed*, a message arrives at once if one of these fields is set (not empty, *0*, *null* or *false* in any case). With
 	*unless:changed:*, it arrives at once if one of them has changed.
@@ -170,7 +179,7 @@ in _/usr/share/doc/mosquitto-subscription-filter/docs/options.md_, and _guarante
 
 4096 bytes of expression, unless configured otherwise; 512 operators, clauses or tags; 200 levels of parentheses, NOT, BIT and
 signs; 256 literals in an IN; 64 characters between two % of a pattern with \_; 16 searches (LIKE, CONTAINS, LOWER, UPPER, LENGTH, *[\*]*,
-*[*_key_*:*_value_*]*, *=* between two names, *only:*, *partial*, *changed* without fields); 64 fields in a delivery option. A message with
+*[*_key_*:*_value_*]*, *=* between two names, *only:*, *partial* with *every*, *changed* without fields); 64 fields in a delivery option. A message with
 more than 256 User Properties matches no filter.
 
 # ERRORS
