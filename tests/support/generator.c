@@ -161,6 +161,12 @@ static const char *pick_text(struct generator *g) {
     return text[0] == '\0' ? "x" : text;
 }
 
+const char *gen_level(struct generator *g) {
+    static const char *const levels[] = {"$topic[0]",  "$topic[1]",  "$topic[2]", "$topic[-1]",
+                                         "$topic[-2]", "$topic[-3]", "$topic[10]"};
+    return levels[gen_pick(g, COUNT(levels))];
+}
+
 static void put_kv(struct generator *g) {
     static const char *const ops[] = {"=", "=", "=", "!=", "!=", ">", "<", ">=", "<="};
     size_t n = 1 + (gen_chance(g, 60) ? gen_pick(g, 4) : 0);
@@ -178,6 +184,8 @@ static void put_kv(struct generator *g) {
             put_blank(g);
             gen_path(g, false);
             put_blank(g);
+        } else if (gen_chance(g, 8)) {
+            gen_put(g, gen_level(g));
         } else {
             put_escaped(g, name, "$.[{", "&=<>");
         }
@@ -308,6 +316,19 @@ static struct ref_text maybe_text(uint64_t *state) {
     return test_random(state) % 2 == 0 ? random_value(state) : (struct ref_text){NULL, 0};
 }
 
+/* Mostly with levels that expressions compare with. */
+static struct ref_text maybe_topic(uint64_t *state) {
+    static const char *const topics[] = {"x/5/abc",
+                                         "/X/",
+                                         "true/26.5",
+                                         "/",
+                                         "5.0/abcdefgh/1/xyz",
+                                         "1//x",
+                                         "0/1/2/3/4/5/6/7/8/9/100"};
+    return test_random(state) % 2 == 0 ? text_of(topics[test_random(state) % COUNT(topics)])
+                                       : maybe_text(state);
+}
+
 const char *generate_tag_key(uint64_t *state) {
     static const char *const keys[] = {"TAGS", "TAGS", "a", "k=<>&!"};
     return keys[test_random(state) % COUNT(keys)];
@@ -328,7 +349,7 @@ void generate_message(uint64_t *state, struct generated_message *message_out) {
     message_out->message = (struct ref_message){
         .properties = message_out->properties,
         .n_properties = n,
-        .topic = maybe_text(state),
+        .topic = maybe_topic(state),
         .content_type = maybe_text(state),
         .response_topic = maybe_text(state),
         .payload = generate_payload(state, message_out->payload),

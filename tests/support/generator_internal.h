@@ -39,4 +39,7 @@ void gen_path(struct generator *g, bool is_sql);
 /* Write an SQL expression without its prefix and without escapes. */
 void gen_sql(struct generator *g);
 
+/* The text of a $topic[n]. */
+const char *gen_level(struct generator *g);
+
 #endif

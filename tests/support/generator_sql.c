@@ -124,6 +124,8 @@ static void put_field(struct generator *g) {
         put_token(g, gen_chance(g, 75) ? "$username" : "$clientid");
     } else if (gen_chance(g, 6)) {
         put_token(g, attributes[gen_pick(g, COUNT(attributes))]);
+    } else if (gen_chance(g, 5)) {
+        put_token(g, gen_level(g));
     } else if (gen_chance(g, 2)) {
         put_token(g, gen_chance(g, 50) ? "mod" : "BIT"); /* not reserved */
     } else if (gen_chance(g, 25)) {

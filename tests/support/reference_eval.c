@@ -56,6 +56,25 @@ static struct ref_text folded(const struct context *context, struct ref_text tex
     return (struct ref_text){copy, text.bytes};
 }
 
+static struct ref_text level_of(struct ref_text topic, int wanted) {
+    int n_levels = 1;
+    for (size_t i = 0; i < topic.bytes; i++) {
+        n_levels += topic.text[i] == '/';
+    }
+    size_t start = 0;
+    int level = 0;
+    for (size_t i = 0; topic.text != NULL && i <= topic.bytes; i++) {
+        if (i == topic.bytes || topic.text[i] == '/') {
+            if (level == wanted || level - n_levels == wanted) {
+                return (struct ref_text){topic.text + start, i - start};
+            }
+            level++;
+            start = i + 1;
+        }
+    }
+    return (struct ref_text){NULL, 0};
+}
+
 static struct ref_text text_of(const struct context *context, const struct ref_node *node) {
     const struct ref_message *message = context->message;
     struct ref_text found = {NULL, 0};
@@ -70,6 +89,8 @@ static struct ref_text text_of(const struct context *context, const struct ref_n
         return folded(context, text_of(context, node->left), node->op);
     case REF_OP_TOPIC:
         return message->topic;
+    case REF_OP_LEVEL:
+        return level_of(message->topic, node->level);
     case REF_OP_CONTENT_TYPE:
         return message->content_type;
     case REF_OP_RESPONSE_TOPIC:
@@ -255,8 +276,8 @@ static struct ref_number number_beside(const struct context *context, const stru
                                        const struct ref_node *other) {
     struct ref_number number = number_of(context, node);
     if (context->filter->strict_integers && node->kind == REF_NAME && node->op != REF_OP_PAYLOAD &&
-        node->op != REF_OP_LOWER && node->op != REF_OP_UPPER && is_integer_literal(other) &&
-        !number.is_integer) {
+        node->op != REF_OP_LOWER && node->op != REF_OP_UPPER && node->op != REF_OP_LEVEL &&
+        is_integer_literal(other) && !number.is_integer) {
         return unknown_number;
     }
     return number;

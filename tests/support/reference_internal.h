@@ -18,6 +18,7 @@ enum ref_op {
     /* operands */
     REF_OP_PROPERTY, /* text */
     REF_OP_TOPIC,
+    REF_OP_LEVEL, /* level */
     REF_OP_CONTENT_TYPE,
     REF_OP_RESPONSE_TOPIC,
     REF_OP_USERNAME,
@@ -95,6 +96,7 @@ struct ref_node {
     struct ref_text text;
     struct ref_text escape; /* .text NULL: none */
     struct ref_number number;
+    int level;
 };
 
 /* Decoded strings of a payload: as many as are looked at at the same time. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * The lexer of the reference. */
+#include <stdio.h>
 #include <string.h>
 
 #include "tests/support/reference_tokens.h"
@@ -226,6 +227,15 @@ struct ref_node *ref_attribute(struct ref_filter *filter, struct ref_text name) 
             return ref_node(filter, rows[i].op, rows[i].kind);
         }
     }
+    for (int level = -999; name.bytes > 6 && name.text[6] == '[' && level <= 999; level++) {
+        char text[32];
+        size_t bytes = (size_t)snprintf(text, sizeof text, "$topic[%d]", level);
+        if (ref_equal(name, (struct ref_text){text, bytes})) {
+            struct ref_node *node = ref_node(filter, REF_OP_LEVEL, REF_NAME);
+            node->level = level;
+            return node;
+        }
+    }
     return NULL;
 }
 
@@ -349,6 +359,10 @@ static void read_word(struct ref_parser *parser, struct ref_token *token) {
         } else {
             break;
         }
+    }
+    while (is_at(parser, token->start, "$topic[") && index < parser->bytes &&
+           at(parser, index - 1) != ']') {
+        index++;
     }
     token->end = index;
     token->text = (struct ref_text){parser->text + token->start, index - token->start};

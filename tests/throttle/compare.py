@@ -21,8 +21,8 @@ START = datetime(2026, 1, 1, tzinfo=timezone.utc)
 VALUES = {
     '.t': ['0', '18', '19.5', '20', '20.5', '20.50', '2.05e1', '"20.5"', ' 21', '22.5', 'null', 'NaN', '9999999999999999999', '99999999999999999999'],
     '.s': ['"on"', '"off"', '"\\u006fn"', '""', 'false', 'true', '"False"', '0', '0.0', '[]', '"null"', 'null',
-           '"a text of many letters"', '"a text of many digits"'],
-    '.x': ['1', '2', '"a"', '"1"', '{"a":1}', '{"a": 1}'],
+           '"a text of many letters"', '"a text of many digits"', '"unavailable"', '"Unknown"'],
+    '.x': ['1', '2', '"a"', '"1"', '{"a":1}', '{"a": 1}', '"nan"', 'null'],
     '.id': ['"p"', '"q"', 'null'],
 }
 PROPERTIES = {'room': ['1', '1.0', '', 'null', 'hall']}
@@ -65,14 +65,14 @@ def choose_sql(choose: random.Random, depth: int) -> Expression:
 def choose_expression(choose: random.Random, options: Options) -> Expression:
     if options.threshold[0]:
         return CLAUSES[0]
-    if options.becomes is not None and choose.random() < 0.7:
+    if options.becomes is not None and choose.random() < (0.9 if options.partial else 0.7):
         return choose_sql(choose, choose.randint(1, 3))
     expressions: list[Expression] = [*CLAUSES]
-    return choose.choice(expressions if options.becomes is not None and not options.per else [ALWAYS, *expressions])
+    return choose.choice(expressions if options.becomes is not None and (options.partial or options.skips_first or not options.per) else [ALWAYS, *expressions])
 
 
 def choose_fields(choose: random.Random) -> tuple[str, ...]:
-    return tuple(sorted(choose.sample(['.t', '.s', '.x', 'room'], choose.randint(1, 2))))
+    return tuple(sorted(choose.sample(['.t', '.s', '.x', 'room', '$topic[1]'], choose.randint(1, 2))))
 
 
 def choose_paths(choose: random.Random) -> tuple[str, ...]:
@@ -81,7 +81,7 @@ def choose_paths(choose: random.Random) -> tuple[str, ...]:
 
 
 def choose_per(choose: random.Random) -> tuple[str, ...]:
-    return choose.choice([(), (), ('.id',), ('$topic', '.id'), ('.s', 'room')])
+    return choose.choice([(), (), ('.id',), ('$topic', '.id'), ('.s', 'room'), ('$topic[0]',), ('$topic[-2]',)])
 
 
 def choose_get(choose: random.Random) -> tuple[str, ...]:
@@ -107,13 +107,24 @@ def choose_paced(choose: random.Random) -> Options:
         get=() if excepted else choose_get(choose))
 
 
+def choose_becoming(choose: random.Random) -> Options:
+    partial = choose.random() < 0.3
+    options = Options(per=choose_per(choose), partial=partial, skips_first=choose.random() < 0.25,
+                      refresh=choose.choice([0, 0, choose.randint(1, 60)]))
+    if choose.random() < 0.15:
+        return replace(options, becomes=0, by=choose.choice([0.5, 2]), threshold=('.t', 20))
+    return replace(options, becomes=choose.choice([0, choose.randint(1, 20)]), get=() if partial else choose_get(choose))
+
+
+def choose_silent(choose: random.Random) -> Options:
+    changed = choose.choice([None, None, (), choose_fields(choose)])
+    excepted = choose_paths(choose) if changed == () else ()
+    return Options(silent=choose.randint(1, 30), changed=changed, excepted=excepted, by=choose.choice([0, 0.5, 2]) if changed else 0,
+                   per=choose_per(choose), get=() if excepted else choose_get(choose))
+
+
 def choose_options(choose: random.Random) -> Options:
-    kind = choose.choice([0, 0, 1, 2, 3, 4])
-    if kind == 0 and choose.random() < 0.15:
-        return Options(becomes=0, by=choose.choice([0.5, 2]), threshold=('.t', 20), per=choose_per(choose))
-    if kind == 0:
-        return Options(becomes=choose.choice([0, choose.randint(1, 20)]), per=choose_per(choose), get=choose_get(choose))
-    return Options(silent=choose.randint(1, 30), per=choose_per(choose), get=choose_get(choose)) if kind == 1 else choose_paced(choose)
+    return choose.choice([choose_becoming] * 3 + [choose_silent] + [choose_paced] * 3)(choose)
 
 
 def write_filter(options: Options, choose: random.Random) -> str:
@@ -134,6 +145,8 @@ def write_filter(options: Options, choose: random.Random) -> str:
         words.append(f'by:{options.percent}%')
     if options.partial:
         words.append('partial')
+    if options.skips_first:
+        words.append('skip:first')
     lists = {'unless': options.unless, 'unless:changed': options.unless_changed, 'per': options.per, 'get': options.get,
              'except': options.excepted, 'only': options.only}
     words += [f'{name}:' + ','.join(fields) for name, fields in lists.items() if fields]
@@ -161,8 +174,10 @@ def choose_message(choose: random.Random, expression: Expression, number: int, a
     text = '{' + ','.join(f'"{name[1:]}":{value}' for name, value in values.items()) + ('}' if is_readable else '')
     fields = {name: read_value(value) for name, value in values.items()} if is_readable else {}
     payload = text if values else choose.choice(OTHER_PAYLOADS)
-    topic = choose.choice(['a', 'b'])
-    return Message(number, at, topic, payload, is_readable, fields | properties, verdict(expression, fields, is_readable)), properties
+    topic = choose.choice(['a', 'a/x', 'b/y'])
+    parts = topic.split('/')
+    levels = {f'$topic[{i}]': parts[i] for i in range(-len(parts), len(parts))}
+    return Message(number, at, topic, payload, is_readable, fields | properties | levels, verdict(expression, fields, is_readable)), properties
 
 
 def choose_log(choose: random.Random, expression: Expression) -> tuple[list[Message], str]:
@@ -194,7 +209,7 @@ def main() -> None:
     seed = int(os.environ.get('TEST_SEED', random.SystemRandom().randrange(1 << 31) if is_long else 1))
     print(f'# seed {seed}')
     choose = random.Random(seed)
-    n = 5000 if is_long else 720
+    n = 5000 if is_long else 840
     for i in range(n):
         options = choose_options(choose)
         options = replace(options, expression=choose_expression(choose, options))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Expressions for the model: their verdict, and what docs/options.md says about the end of an alarm."""
+"""Expressions for the model: their verdict, and what docs/options-reference.md says about the end of an alarm."""
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
@@ -7,6 +7,7 @@ from dataclasses import dataclass
 Value = str | None  # a text; None: the null of JSON
 Truth = bool | None  # None: unknown
 NUMBER = re.compile(r'\s*[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([eE][+-]?[0-9]+)?\s*', re.ASCII)
+NO_READINGS = ('nan', 'unavailable', 'unknown')
 
 
 def number_of(value: Value) -> float | None:
@@ -27,11 +28,13 @@ class Comparison:
             return False if self.kind == 'presence' and is_readable else None
         return self.test(value)
 
-    def keeps_its_value(self, fields: dict[str, Value]) -> bool:
-        """If it is unknown."""
-        if self.field not in fields or self.kind == 'order':
+    def keeps_its_value(self, fields: dict[str, Value], truth: Truth, is_waiting: bool) -> bool:
+        value = fields.get(self.field)
+        if truth is True:
+            return False
+        if self.kind in ('number', 'truth') and (value is None or value.lower() in NO_READINGS):
             return True
-        return fields[self.field] is None and self.kind in ('number', 'truth')
+        return truth is None and (self.field not in fields or self.kind == 'order' or (is_waiting and value is None))
 
 
 @dataclass(frozen=True)
@@ -75,8 +78,8 @@ def verdict(expression: Expression, fields: dict[str, Value], is_readable: bool)
     return join(expression, read(expression, fields, is_readable))
 
 
-def news(expression: Expression, fields: dict[str, Value], is_readable: bool) -> dict[Place, Truth]:
+def news(expression: Expression, fields: dict[str, Value], is_readable: bool, is_waiting: bool = False) -> dict[Place, Truth]:
     """The values that a message gives to comparisons. The others keep theirs."""
     values = read(expression, fields, is_readable)
     return {place: bool(values[place]) for place, comparison, _ in comparisons(expression)
-            if values[place] is not None or not comparison.keeps_its_value(fields)}
+            if not comparison.keeps_its_value(fields, values[place], is_waiting)}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What docs/options.md says, as simply as possible: nothing is fast here, and nothing is shared with the program.
+"""What docs/options-reference.md says, as simply as possible: nothing is fast here, and nothing is shared with the program.
 
 A subscriber with options reads a log of messages. `replay` returns what arrives, in order.
 """
@@ -33,6 +33,7 @@ class Options:
     excepted: tuple[str, ...] = ()
     only: tuple[str, ...] = ()
     partial: bool = False
+    skips_first: bool = False
     refresh: float = 0
     unless: tuple[str, ...] = ()
     unless_changed: tuple[str, ...] = ()
@@ -56,7 +57,9 @@ class Memory:
     waiting: list[Message] = field(default_factory=list)
     due: float = float('inf')
     is_true: bool = False
-    said: dict[Place, Truth] = field(default_factory=dict)  # while is_true: the last value of each comparison
+    said: dict[Place, Truth] = field(default_factory=dict)  # the last value of each comparison
+    said_in_wait: dict[Place, Truth] = field(default_factory=dict)  # the same, but null has changed none
+    was_healthy: bool = False
     topic: str = ''  # of the last message
 
 
@@ -154,7 +157,7 @@ class Subscriber:
         elif message.verdict is not True:
             pass
         elif options.silent:
-            memory.waiting, memory.due = [message], message.at + options.silent
+            self.take_sign_of_life(message, memory)
         elif is_unknown or (not message.is_readable and (options.partial or read_payload(*compared))):
             self.deliver_news(self.not_replaced(message, memory), memory, message.at)
             memory.waiting, memory.arrived, memory.payload, memory.rest = [], {}, MISSING, MISSING
@@ -170,24 +173,49 @@ class Subscriber:
         for key in found:
             del self.memories[key]
 
+    def take_sign_of_life(self, message: Message, memory: Memory) -> None:
+        options = self.options
+        if options.changed is not None:
+            if not message.is_readable and read_payload(options.changed, options.excepted):
+                return
+            if not self.is_news(message, memory, message.at):
+                return
+            memory.arrived |= message.fields
+            memory.payload = self.content(message)
+        memory.waiting, memory.due = [message], message.at + options.silent
+
     def take_becoming(self, message: Message, memory: Memory) -> None:
-        assert self.options.becomes is not None
-        name, threshold = self.options.threshold
+        options, expression = self.options, self.options.expression
+        name, threshold = options.threshold
         number = number_of(message.fields.get(name))
-        if number is not None and threshold - self.options.by < number <= threshold:
+        if memory.is_true and number is not None and threshold - options.by < number <= threshold:
             return
-        if memory.is_true or message.verdict:
-            memory.said |= news(self.options.expression, message.fields, message.is_readable)
-        if message.verdict is False or not join(self.options.expression, memory.said):
-            memory.is_true, memory.said, memory.waiting, memory.due = False, {}, [], float('inf')
-        elif message.verdict is True and not memory.is_true:
-            memory.is_true = True
-            if self.options.becomes == 0:
-                self.deliver(message, memory, message.at)
-            else:
-                memory.waiting, memory.due = [message], message.at + self.options.becomes
-        elif message.verdict is True and memory.waiting:
+        results = news(expression, message.fields, message.is_readable)
+        if memory.is_true or message.verdict or options.partial:
+            memory.said |= results
+        memory.said_in_wait |= news(expression, message.fields, message.is_readable, is_waiting=True)
+        if not join(expression, memory.said_in_wait if memory.waiting else memory.said):
+            memory.was_healthy |= False in results.values()
+            self.end_alarm(memory)
+        elif message.verdict or (options.partial and True in results.values()):
+            self.take_true(message, memory)
+
+    def end_alarm(self, memory: Memory) -> None:
+        memory.is_true, memory.waiting, memory.due = False, [], float('inf')
+        if not self.options.partial:
+            memory.said = {}
+
+    def take_true(self, message: Message, memory: Memory) -> None:
+        options = self.options
+        was_true, memory.is_true = memory.is_true, True
+        if options.skips_first and not memory.was_healthy:
+            return
+        if memory.waiting:
             memory.waiting = [message]
+        elif not was_true and options.becomes:
+            memory.waiting, memory.due, memory.said_in_wait = [message], message.at + options.becomes, dict(memory.said)
+        elif not was_true or (options.refresh and message.at - memory.arrived_at >= options.refresh):
+            self.deliver(message, memory, message.at)
 
     def is_unrelated(self, fields: dict[str, Value], waiting: dict[str, Value]) -> bool:
         """A message says nothing about the fields of `changed` that wait, and contradicts no others."""
@@ -226,6 +254,8 @@ class Subscriber:
             self.got += [(message.number, True) for message in messages]
             return
         self.deliver_news(messages, memory, at)
+        if self.options.becomes and not join(self.options.expression, memory.said):
+            self.end_alarm(memory)
         if self.options.every and memory.arrived_at == at:
             memory.due = at + self.options.every
 
