@@ -10,7 +10,8 @@ static void receive(struct simulator *simulator, const struct throttle_ticket *t
     if (!ticket->is_repeat) {
         simulator->receiver.receive(simulator->receiver.user, deferred, at_ms);
     }
-    simulator->reason_to_free = THROTTLE_REASON_WHEN_DUE;
+    simulator->reason_to_free =
+        ticket->is_repeat ? THROTTLE_REASON_WHEN_DUE : throttle_reason_to_arrive(simulator->throttle);
     simulator->receiver.free(deferred);
     simulator->reason_to_free = reason;
 }
@@ -96,10 +97,11 @@ enum throttle_answer simulator_publish(struct simulator *simulator, const struct
     };
     if (message->reason_out != NULL) {
         simulator->reason_to_free = throttle_reason_to_replace(simulator->throttle, &offered, truth);
+        throttle_write_reason_to_deliver(simulator->throttle, &offered, message->reason_out);
     }
     enum throttle_answer answer = throttle_take(simulator->throttle, &offered, truth, simulator->now_ms);
-    if (message->reason_out != NULL && truth == SF_TRUE && answer != THROTTLE_DELIVER) {
-        throttle_write_reason(simulator->throttle, &offered, answer, message->reason_out);
+    if (message->reason_out != NULL && answer != THROTTLE_DELIVER) {
+        throttle_write_reason(simulator->throttle, &offered, truth, answer, message->reason_out);
     }
     return answer;
 }

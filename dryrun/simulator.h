@@ -34,8 +34,8 @@ struct simulator_message {
     bool is_replay;             /* it is retained, and comes because of a SUBSCRIBE */
     struct sf_message *content; /* everything that filters can read */
     const void *own;
-    /* NULL, or a buffer of THROTTLE_REASON_BYTES. It gets the reason why delivery options hold the message back or
-     * defer it, or else "". */
+    /* NULL, or a buffer of THROTTLE_REASON_BYTES. It gets the reason why delivery options deliver the message, hold
+     * it back or defer it, or else "". */
     char *reason_out;
 };
 
@@ -47,7 +47,7 @@ struct simulator {
     struct throttle_budget budget;
     uint64_t now_ms;
     uint64_t n_incomplete;
-    /* For receiver.free, if messages have a reason_out: why a deferred message was not received. Static. */
+    /* For receiver.free, if messages have a reason_out: why a deferred message was received, or was not. Static. */
     const char *reason_to_free;
 };
 

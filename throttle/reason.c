@@ -2,6 +2,7 @@
 #include "throttle/reason.h"
 
 #include "filter/base/error.h"
+#include "throttle/becomes.h"
 #include "throttle/state.h"
 
 #include <math.h>
@@ -19,17 +20,25 @@ static bool lacks_values(const struct throttle *throttle, const struct throttle_
                SF_CONTENT_MISSING;
 }
 
-/* ---- changed ---- */
+/* ---- fields ---- */
 
-static void describe_field(const struct throttle *throttle, size_t index, uint64_t word,
-                           uint64_t old_word, char text[FIELD_BYTES]) {
-    const struct sf_delivery *delivery = throttle->delivery;
-    uint32_t slot = delivery->slots[delivery->starts[SF_LIST_CHANGED] + index];
+/* Whether the field with this index among the words of a sample has changed enough. */
+static bool has_field_changed(const struct throttle *throttle, size_t index, uint64_t word,
+                              uint64_t old_word) {
+    const uint64_t words[MAX_WORDS] = {word};
+    const uint64_t old_words[MAX_WORDS] = {old_word};
+    return index < throttle->n_changed ? sample_has_changed(throttle->delivery, words, old_words)
+                                       : sample_differs(words, old_words, 1);
+}
+
+static void describe_field(const struct throttle *throttle, uint32_t slot, bool has_changed,
+                           uint64_t word, uint64_t old_word, char text[FIELD_BYTES]) {
     struct sf_quoted name;
     bool is_property;
     sf_quote(&name, sf_filter_field_name(throttle->filter, slot, &is_property));
-    if (word == old_word) {
-        snprintf(text, FIELD_BYTES, "%s is the same as the last value delivered", name.text);
+    if (has_changed || word == old_word) {
+        snprintf(text, FIELD_BYTES, "%s %s", name.text,
+                 has_changed ? "has changed" : "is the same as the last value delivered");
         return;
     }
     /* Only by: lets different words count as unchanged, so both are numbers. */
@@ -39,30 +48,114 @@ static void describe_field(const struct throttle *throttle, size_t index, uint64
              name.text, number, fabs(number - old), old);
 }
 
-static void write_unchanged_fields(const struct throttle *throttle,
-                                   struct throttle_message *message,
-                                   char reason[THROTTLE_REASON_BYTES]) {
-    const struct record *record = records_find(&throttle->records, throttle->ticket.key);
-    struct sample sample;
-    if (record == NULL ||
-        !sample_values(throttle->filter, throttle->records.host, message, &sample)) {
-        return;
-    }
+/* Name the fields of changed: or unless:changed: that have changed, or those that have not. False: there are none. */
+static bool write_fields(const struct throttle *throttle, enum sf_option_list list,
+                         bool has_changed, const uint64_t *words, const uint64_t *old_words,
+                         char reason[THROTTLE_REASON_BYTES]) {
+    const struct sf_delivery *delivery = throttle->delivery;
+    const size_t first = list == SF_LIST_CHANGED ? 0 : throttle->n_changed;
     size_t used = 0;
-    for (size_t i = 0, n_named = 0; i < throttle->n_changed && n_named <= MAX_NAMED; i++) {
+    for (size_t i = 0, n_named = 0; i < sf_delivery_n(delivery, list) && n_named <= MAX_NAMED;
+         i++) {
+        const uint64_t word = words[first + i];
+        const uint64_t old_word = old_words[first + i];
         char text[FIELD_BYTES] = "and so on";
-        if (sample.words[i] == WORD_MISSING) {
+        if (word == WORD_MISSING ||
+            has_field_changed(throttle, first + i, word, old_word) != has_changed) {
             continue;
         }
         if (n_named++ < MAX_NAMED) {
-            describe_field(throttle, i, sample.words[i], record->words[i], text);
+            describe_field(throttle, delivery->slots[delivery->starts[list] + i], has_changed, word,
+                           old_word, text);
         }
         used += (size_t)snprintf(reason + used, THROTTLE_REASON_BYTES - used, "%s%s",
                                  used == 0 ? "" : "; ", text);
     }
+    return used > 0;
 }
 
-/* ---- all options ---- */
+/* ---- why a message is delivered ---- */
+
+/* Why `every` or `changed` delivers a message at once. NULL: `reason` has the answer. */
+static const char *why_paced(const struct throttle *throttle, const struct record *record,
+                             const struct sample *sample, char reason[THROTTLE_REASON_BYTES]) {
+    const struct sf_delivery *delivery = throttle->delivery;
+    const bool has_only = sf_delivery_n(delivery, SF_LIST_ONLY) > 0;
+    if (sample->is_event) {
+        return has_only ? "it is an event, which does not wait"
+                        : "a field that unless: names is set";
+    }
+    if (record != NULL && is_known(throttle, record)) {
+        const size_t last = throttle->records.n_words - 1;
+        if (write_fields(throttle, SF_LIST_UNLESS_CHANGED, true, sample->words, record->words,
+                         reason)) {
+            return NULL;
+        }
+        if (has_only && sample->words[last] != record->words[last]) {
+            return "a field that only: does not name has changed";
+        }
+        if (write_fields(throttle, SF_LIST_CHANGED, true, sample->words, record->words, reason)) {
+            return NULL;
+        }
+        if (delivery->has_changed) {
+            return sample_has_changed(delivery, sample->words, record->words)
+                       ? "it differs from the last message delivered"
+                       : "nothing has changed, but the time of refresh: has passed";
+        }
+    }
+    return delivery->has_changed ? "there is no earlier message to compare it with"
+                                 : "it is the first message of its interval";
+}
+
+/* NULL: `reason` has the answer. */
+static const char *why_delivered(const struct throttle *throttle, struct throttle_message *message,
+                                 char reason[THROTTLE_REASON_BYTES]) {
+    const struct sf_delivery *delivery = throttle->delivery;
+    struct sample sample;
+    if (!sf_filter_remembers(throttle->filter)) {
+        return "";
+    }
+    if (throttle_retires(delivery, message, SF_TRUE)) {
+        return "an empty retained message retires its topic, and never waits";
+    }
+    if (!sample_key(delivery, throttle->records.host, message, &sample.key) ||
+        !sample_values(throttle->filter, throttle->records.host, message, &sample)) {
+        return "the options cannot read the payload, so they let it through";
+    }
+    const struct record *record = records_find(&throttle->records, sample.key);
+    if (delivery->has_becomes) {
+        bool stands = record != NULL && is_known(throttle, record) && !record->may_have_ended;
+        return stands ? "the alarm still stands, and the time of refresh: has passed"
+                      : "the alarm begins";
+    }
+    if (skips_interval(throttle, message)) {
+        return "a Sparkplug birth or death never waits";
+    }
+    return why_paced(throttle, record, &sample, reason);
+}
+
+void throttle_write_reason_to_deliver(const struct throttle *throttle,
+                                      struct throttle_message *message,
+                                      char reason[THROTTLE_REASON_BYTES]) {
+    const char *sentence = why_delivered(throttle, message, reason);
+    if (sentence != NULL) {
+        snprintf(reason, THROTTLE_REASON_BYTES, "%s", sentence);
+    }
+}
+
+const char *throttle_reason_to_arrive(const struct throttle *throttle) {
+    const struct sf_delivery *delivery = throttle->delivery;
+    if (delivery->silent_s > 0) {
+        return delivery->has_changed ? "the alarm begins: nothing has changed since this message"
+                                     : "the alarm begins: no message has followed this one in time";
+    }
+    if (delivery->has_becomes) {
+        return "the alarm begins: the condition has lasted long enough";
+    }
+    return "it is the newest message of its interval";
+}
+
+/* ---- why a message is not delivered ---- */
 
 static const char *why_repeat(const struct sf_delivery *delivery) {
     if (delivery->has_becomes) {
@@ -76,10 +169,12 @@ static const char *why_repeat(const struct sf_delivery *delivery) {
 
 static const char *why_deferred(const struct sf_delivery *delivery) {
     if (delivery->silent_s > 0) {
-        return "it arrives only if no other message follows in the time of silent:";
+        return delivery->has_changed
+                   ? "it arrives as an alarm unless a change follows in time"
+                   : "it arrives as an alarm unless another message follows in time";
     }
     if (delivery->has_becomes) {
-        return "the alarm waits until the condition has been true for the time of becomes:";
+        return "the alarm waits until the condition has lasted long enough";
     }
     return "it waits for the end of the interval of every:, and a newer message can replace it";
 }
@@ -100,7 +195,7 @@ static bool lacks_changed(const struct throttle *throttle, const struct throttle
 }
 
 static const char *why_dropped(const struct throttle *throttle, struct throttle_message *message) {
-    uint64_t key;
+    struct sample sample;
     if (throttle->ticket.is_repeat) {
         return why_repeat(throttle->delivery);
     }
@@ -108,45 +203,76 @@ static const char *why_dropped(const struct throttle *throttle, struct throttle_
         return "an empty retained message retires its topic, and is no alarm";
     }
     if (lacks_values(throttle, message)) {
-        return "it has none of the fields of get:";
+        return "it has none of the fields that get: asks for";
     }
     if (lacks_changed(throttle, message)) {
-        return "it has none of the fields of changed:";
+        return "it has none of the fields that changed: compares";
     }
-    if (!sample_key(throttle->delivery, throttle->records.host, message, &key)) {
+    if (!sample_key(throttle->delivery, throttle->records.host, message, &sample.key)) {
         return "the fields of per: cannot be read";
     }
     if (is_no_sign_of_life(throttle, message)) {
         return "a Sparkplug death or command is no sign of life";
     }
-    if (message->is_replay && records_find(&throttle->records, key) != NULL) {
+    const struct record *record = records_find(&throttle->records, sample.key);
+    if (record != NULL && throttle->delivery->skips_first && !record->was_healthy) {
+        return "skip:first raises no alarm until a message has shown that there is none";
+    }
+    if (record != NULL && message->is_replay) {
         return "it is a retained message, and another one is already remembered in its place";
+    }
+    if (throttle->delivery->silent_s > 0 && throttle->delivery->has_changed) {
+        if (!sample_values(throttle->filter, throttle->records.host, message, &sample)) {
+            return "the payload cannot be read, so it is no sign of life";
+        }
+        if (record != NULL) {
+            return "nothing has changed, so it is no sign of life";
+        }
     }
     return "the limit of remembered topics is reached";
 }
 
-void throttle_write_reason(const struct throttle *throttle, struct throttle_message *message,
-                           enum throttle_answer answer, char reason[THROTTLE_REASON_BYTES]) {
-    const struct sf_delivery *delivery = throttle->delivery;
+static const char *why_not_delivered(const struct throttle *throttle,
+                                     struct throttle_message *message, enum sf_truth truth,
+                                     enum throttle_answer answer) {
     if (answer == THROTTLE_DEFER) {
-        snprintf(reason, THROTTLE_REASON_BYTES, "%s", why_deferred(delivery));
-        return;
+        return why_deferred(throttle->delivery);
     }
-    snprintf(reason, THROTTLE_REASON_BYTES, "%s", why_dropped(throttle, message));
-    if (throttle->ticket.is_repeat && sf_delivery_n(delivery, SF_LIST_CHANGED) > 0) {
-        write_unchanged_fields(throttle, message, reason);
+    /* With `partial`, an untrue message that completes the condition has the ticket of an alarm. */
+    if (truth == SF_TRUE || throttle->ticket.is_event) {
+        return why_dropped(throttle, message);
+    }
+    return throttle->delivery->keeps_results && truth == SF_UNKNOWN
+               ? "it does not complete the condition, even with the fields of earlier messages"
+               : "";
+}
+
+void throttle_write_reason(const struct throttle *throttle, struct throttle_message *message,
+                           enum sf_truth truth, enum throttle_answer answer,
+                           char reason[THROTTLE_REASON_BYTES]) {
+    snprintf(reason, THROTTLE_REASON_BYTES, "%s",
+             why_not_delivered(throttle, message, truth, answer));
+    const struct record *record = records_find(&throttle->records, throttle->ticket.key);
+    struct sample sample;
+    if (throttle->ticket.is_repeat && record != NULL &&
+        sample_values(throttle->filter, throttle->records.host, message, &sample)) {
+        (void)write_fields(throttle, SF_LIST_CHANGED, false, sample.words, record->words, reason);
     }
 }
 
 const char *throttle_reason_to_replace(const struct throttle *throttle,
-                                       const struct throttle_message *newer, enum sf_truth truth) {
+                                       struct throttle_message *newer, enum sf_truth truth) {
     if (throttle_retires(throttle->delivery, newer, truth)) {
         return "while it waited, an empty retained message retired the topic";
     }
     if (throttle->delivery->silent_s > 0) {
-        return "another message followed in the time of silent:";
+        return throttle->delivery->has_changed
+                   ? "a change followed in time, so there is no alarm"
+                   : "another message followed in time, so there is no alarm";
     }
-    if (truth != SF_TRUE || lacks_values(throttle, newer)) {
+    bool is_true = truth == SF_TRUE ||
+                   (throttle->delivery->keeps_results && becomes_is_completed(throttle, newer));
+    if (!is_true || lacks_values(throttle, newer)) {
         return "the condition ended before the time of becomes: was over";
     }
     return "while it waited, a newer message replaced it";

@@ -41,7 +41,7 @@ struct ticket {
     struct filter_replay *replay;
     json_int_t index;
     uint64_t arrived_ms;        /* THROTTLE_NEVER: it has not arrived */
-    const char *reason;         /* why it has not arrived, if its wait has ended. Static */
+    const char *reason;         /* why it has arrived or not, if its wait has ended. Static */
     struct ticket *prev, *next; /* in replay->unreported */
 };
 
@@ -53,7 +53,7 @@ static json_t *report(const struct ticket *ticket, enum throttle_answer state, u
         [THROTTLE_DROP] = "held back", [THROTTLE_DELIVER] = "delivered", [THROTTLE_DEFER] = "waits"};
     json_t *result = json_pack("{sI, ss}", "index", ticket->index, "state", names[state]);
     bool done =
-        json_array_append_new(ticket->replay->results, result) == 0 && trial_add_reason(result, reason) &&
+        json_array_append_new(ticket->replay->results, result) == 0 && trial_add_reason(result, state, reason) &&
         (at_ms == THROTTLE_NEVER || json_object_set_new(result, "arrives", json_real((double)at_ms / 1000)) == 0);
     ticket->replay->failed |= !done;
     return done ? result : NULL;
@@ -79,7 +79,7 @@ static void report_ended(struct filter_replay *replay) {
         if (ticket->arrived_ms == THROTTLE_NEVER) {
             report(ticket, THROTTLE_DROP, THROTTLE_NEVER, ticket->reason);
         } else {
-            report(ticket, THROTTLE_DELIVER, ticket->arrived_ms, "");
+            report(ticket, THROTTLE_DELIVER, ticket->arrived_ms, ticket->reason);
         }
         DL_DELETE(replay->unreported, ticket);
         free(ticket);

@@ -37,11 +37,13 @@ json_t *timeline_take(struct timeline *timeline, json_t *described, struct sf_me
     }
     if (answer != NULL) {
         char reason[THROTTLE_REASON_BYTES];
-        if (trial_publish(&timeline->simulator, message, described, timeline->is_whole, answer, reason) ==
-            THROTTLE_DELIVER) {
+        enum throttle_answer state =
+            trial_publish(&timeline->simulator, message, described, timeline->is_whole, answer, reason);
+        if (state == THROTTLE_DELIVER) {
             arrive(timeline, answer, timeline->simulator.now_ms);
+        } else {
+            timeline->failed |= !trial_add_reason(answer, state, reason);
         }
-        timeline->failed |= !trial_add_reason(answer, reason);
         timeline->failed |= sf_eval(filter, message) == SF_TRUE && !sample_message_add_payload(filter, message, answer);
     }
     return answer;

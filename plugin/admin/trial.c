@@ -77,6 +77,7 @@ enum throttle_answer trial_publish(struct simulator *simulator, struct sf_messag
     return simulator_publish(simulator, &published);
 }
 
-bool trial_add_reason(json_t *answer, const char *reason) {
-    return reason[0] == '\0' || json_object_set_new(answer, "optionsReason", json_string(reason)) == 0;
+bool trial_add_reason(json_t *answer, enum throttle_answer state, const char *reason) {
+    const char *key = state == THROTTLE_DELIVER ? "deliveryReason" : "optionsReason";
+    return reason[0] == '\0' || json_object_set_new(answer, key, json_string(reason)) == 0;
 }

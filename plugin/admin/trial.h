@@ -36,7 +36,8 @@ SF_MUST_CHECK bool trial_advance(struct simulator *simulator, const json_t *time
 SF_MUST_CHECK enum throttle_answer trial_publish(struct simulator *simulator, struct sf_message *message,
                                                  json_t *described, bool is_whole, const void *own, char *reason_out);
 
-/* Add a reason of the simulator to an answer, unless it is empty. false: out of memory. */
-SF_MUST_CHECK bool trial_add_reason(json_t *answer, const char *reason);
+/* Add "deliveryReason" to the answer for a delivered message, or else "optionsReason". An empty `reason` adds nothing.
+ * false: out of memory. */
+SF_MUST_CHECK bool trial_add_reason(json_t *answer, enum throttle_answer state, const char *reason);
 
 #endif

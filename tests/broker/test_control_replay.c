@@ -61,12 +61,34 @@ static const json_t *replay_payloads(struct client *client, const char *expressi
     return admin_data(client, text);
 }
 
+struct reason_row {
+    const char *expression, *payloads;
+    long index;
+    const char *reason;
+};
+
+/* Check `key` in the last result for the message of each row. */
+static void check_reasons(const char *key, const struct reason_row *rows, size_t n_rows) {
+    struct client *admin = admin_open(start_plugin(CONTROL), "admin");
+    for (size_t i = 0; i < n_rows; i++) {
+        const json_t *data = replay_payloads(admin, rows[i].expression, rows[i].payloads);
+        const char *reason = "no result";
+        size_t n;
+        const json_t *result;
+        json_array_foreach(json_object_get(data, "results"), n, result) {
+            bool is_forecast = strcmp(text_in(result, "state"), "waits") == 0 &&
+                               json_object_get(result, "arrives") != NULL;
+            if (number_in(result, "index") == rows[i].index && !is_forecast) {
+                reason = text_in(result, key);
+            }
+        }
+        CHECK(strcmp(reason, rows[i].reason) == 0, "%s with %s: %s", rows[i].expression,
+              rows[i].payloads, reason);
+    }
+}
+
 static void test_options_say_why_they_hold_back(void) {
-    static const struct {
-        const char *expression, *payloads;
-        long index;
-        const char *reason;
-    } rows[] = {
+    static const struct reason_row rows[] = {
         {"changed:[0]&by:0.2", "[22.82]|[22.7]|[22.9]", 2,
          "[0]: 22.9 differs by 0.08 from 22.82, the last value delivered"},
         {"changed:[0]&by:10%", "[100]|[200]|[190]", 2,
@@ -78,43 +100,69 @@ static void test_options_say_why_they_hold_back(void) {
          "[0] is the same as the last value delivered; [1] is the same as the last value "
          "delivered; "
          "[2] is the same as the last value delivered; and so on"},
-        {"changed:[0]", "[1]|offline", 1, "it has none of the fields of changed:"},
+        {"changed:[0]", "[1]|offline", 1, "it has none of the fields that changed: compares"},
         {"changed", "ON|ON", 1, "it is the same as the last message delivered"},
         {"changed&except:[0]", "[1,5]|[2,5]", 1,
          "apart from the fields of except:, it is the same as the last message delivered"},
-        {"get:[1]", "[1]", 0, "it has none of the fields of get:"},
+        {"get:[1]", "[1]", 0, "it has none of the fields that get: asks for"},
         {"becomes&[0]>5", "[6]|[7]", 1, "the alarm is already raised"},
         {"becomes&[0]>5", "[6]|[1]", 1, ""},
         {"becomes:1m&[0]>5", "[6]|[1]", 0,
          "the condition ended before the time of becomes: was over"},
         {"becomes:1m&[0]>5", "[6]|[7]", 0, "while it waited, a newer message replaced it"},
         {"becomes:1h&[0]>5", "[6]", 0,
-         "the alarm waits until the condition has been true for the time of becomes:"},
+         "the alarm waits until the condition has lasted long enough"},
         {"every:1m", "1|2|3", 1, "while it waited, a newer message replaced it"},
         {"every:1m", "1|2|3", 2, ""},
         {"every:1m&changed", "1|2|1", 2,
          "at the end of its wait, it did not count as changed from the last message delivered"},
-        {"silent:1m", "1|2", 0, "another message followed in the time of silent:"},
+        {"silent:1m", "1|2", 0, "another message followed in time, so there is no alarm"},
         {"silent:1m", "1||2", 0, "while it waited, an empty retained message retired the topic"},
         {"silent:1m", "1||2", 1, "an empty retained message retires its topic, and is no alarm"},
         {"silent:1m&per:[0]", "[nan,", 0, "the fields of per: cannot be read"},
+        {"silent:1m&changed", "1|1", 1, "nothing has changed, so it is no sign of life"},
+        {"silent:1m&changed:[0]", "[1]|[nan,", 1,
+         "the payload cannot be read, so it is no sign of life"},
+        {"silent:1m&changed", "1|2", 0, "a change followed in time, so there is no alarm"},
+        {"silent:1h&changed", "1", 0, "it arrives as an alarm unless a change follows in time"},
+        {"becomes&skip:first&[0]>5", "[6]", 0,
+         "skip:first raises no alarm until a message has shown that there is none"},
+        {"becomes&partial&[0]>5&[1]>5", "[6]", 0,
+         "it does not complete the condition, even with the fields of earlier messages"},
+        {"becomes&partial&[0]>5&[1]>5", "[6,6]|[7]", 1, "the alarm is already raised"},
+        {"becomes:1m&partial&[0]>5&[1]>5", "[6,6]|[7]", 0,
+         "while it waited, a newer message replaced it"},
     };
-    struct client *admin = admin_open(start_plugin(CONTROL), "admin");
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
-        const json_t *data = replay_payloads(admin, rows[i].expression, rows[i].payloads);
-        const char *reason = "no result";
-        size_t n;
-        const json_t *result;
-        json_array_foreach(json_object_get(data, "results"), n, result) {
-            bool is_forecast = strcmp(text_in(result, "state"), "waits") == 0 &&
-                               json_object_get(result, "arrives") != NULL;
-            if (number_in(result, "index") == rows[i].index && !is_forecast) {
-                reason = text_in(result, "optionsReason");
-            }
-        }
-        CHECK(strcmp(reason, rows[i].reason) == 0, "%s with %s: %s", rows[i].expression,
-              rows[i].payloads, reason);
-    }
+    check_reasons("optionsReason", rows, N_ROWS(rows));
+}
+
+static void test_options_say_why_they_deliver(void) {
+    static const struct reason_row rows[] = {
+        {"[0]>5", "[6]", 0, ""},
+        {"get:[0]", "[6]", 0, ""},
+        {"changed", "ON", 0, "there is no earlier message to compare it with"},
+        {"changed", "ON|OFF", 1, "it differs from the last message delivered"},
+        {"changed", "ON|ON", 1, ""},
+        {"changed", "ON||ON", 1, "an empty retained message retires its topic, and never waits"},
+        {"changed&refresh:1s", "ON|ON", 1,
+         "nothing has changed, but the time of refresh: has passed"},
+        {"changed:[0],[1],[2]&by:1", "[1,2,3]|[2,2.5,4]", 1, "[0] has changed; [2] has changed"},
+        {"changed:[0]", "[nan,", 0, "the options cannot read the payload, so they let it through"},
+        {"every:1m", "1|2|3", 0, "it is the first message of its interval"},
+        {"every:1m", "1|2|3", 2, "it is the newest message of its interval"},
+        {"every:1m&unless:[1]", "[1]|[1,1]", 1, "a field that unless: names is set"},
+        {"every:1m&changed:[0]&unless:changed:[1]", "[1,1]|[2,2]", 1, "[1] has changed"},
+        {"every:1m&only:[0]", "[1,1]|[1,2]", 1, "a field that only: does not name has changed"},
+        {"every:1m&only:[0]", "[1,1]|ON", 1, "it is an event, which does not wait"},
+        {"becomes&[0]>5", "[6]|[1]|[7]", 2, "the alarm begins"},
+        {"becomes&partial&[0]>5&[1]>5", "[1,6]|[6]", 1, "the alarm begins"},
+        {"becomes&refresh:1s&[0]>5", "[6]|[7]", 1,
+         "the alarm still stands, and the time of refresh: has passed"},
+        {"becomes:1m&[0]>5", "[6]", 0, "the alarm begins: the condition has lasted long enough"},
+        {"silent:1m", "1", 0, "the alarm begins: no message has followed this one in time"},
+        {"silent:1m&changed", "1|1", 0, "the alarm begins: nothing has changed since this message"},
+    };
+    check_reasons("deliveryReason", rows, N_ROWS(rows));
 }
 
 static void test_reasons_name_only_the_messages_of_the_replay(void) {
@@ -220,6 +268,7 @@ int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_state_lasts_between_commands),
         TEST(test_options_say_why_they_hold_back),
+        TEST(test_options_say_why_they_deliver),
         TEST(test_reasons_name_only_the_messages_of_the_replay),
         TEST(test_the_hint_comes_from_any_message),
         TEST(test_many_due_messages_are_reported_in_parts),
