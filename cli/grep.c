@@ -139,6 +139,7 @@ static enum cli_exit search_file(const struct cli *cli, const struct subject *su
         result = search_input(&search);
     }
     replay_end(&search.replay);
+    grep_notes_watch_results(notes, &search.replay);
     if (cli->count && !cli->quiet) {
         printf("%s%s%zu\n", has_label ? name : "", has_label ? ":" : "", search.replay.n_selected);
         (void)output_error(); /* it keeps the reason */

@@ -154,7 +154,15 @@ static void examine(struct grep_notes *notes, struct replay *replay) {
     }
 }
 
+void grep_notes_watch_results(struct grep_notes *notes, const struct replay *replay) {
+    const char *reason = replay->simulator.reason_for_no_results;
+    if (is_news(&notes->told_no_results, reason != NULL)) {
+        complain("note: " THROTTLE_NO_RESULTS "%s", reason);
+    }
+}
+
 void grep_notes_watch(struct grep_notes *notes, struct replay *replay, bool is_recorded) {
+    grep_notes_watch_results(notes, replay);
     notes->is_settled |= replay->has_matched;
     note_number(notes, &replay->message);
     note_topic_end(notes, &replay->message);

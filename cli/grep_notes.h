@@ -10,7 +10,7 @@
 /* Begin with zeros. */
 struct grep_notes {
     bool told_length, told_binary, told_time, told_undecodable, told_attributes;
-    bool told_number, told_topic_end;
+    bool told_number, told_topic_end, told_no_results;
     bool is_settled;     /* a message has matched, or the hint was given */
     bool is_spelt_right; /* a message had the filter's only field */
     bool has_fields;     /* a payload was a JSON object or list, or had a format */
@@ -23,6 +23,9 @@ struct grep_notes {
 
 /* Look at the message that `replay` has just read. `is_recorded`: it is from a regular file. */
 void grep_notes_watch(struct grep_notes *notes, struct replay *replay, bool is_recorded);
+
+/* Say if results of mean:, min: or max: have been missing. Call this after replay_end too. */
+void grep_notes_watch_results(struct grep_notes *notes, const struct replay *replay);
 
 /* If nothing has matched so far, say what may be wrong with the subscription. */
 void grep_notes_conclude(struct grep_notes *notes, const struct subject *subject);

@@ -71,7 +71,7 @@ static void add_silence(struct edit *edit, const struct log_record *record, unsi
     }
 }
 
-/* ---- the value that get: delivers ------------------------------------------------------------------------------ */
+/* ---- another payload: of get:, or with results ----------------------------------------------------------------- */
 
 /* Whether a character can end a line, command a terminal, or turn the text around it. */
 static bool is_control(uint32_t code) {
@@ -127,29 +127,32 @@ static void open_payload(struct edit *edit, const struct log_message *message) {
     sf_buffer_add_char(&edit->new, '"');
 }
 
-/* Put the value of get: in the place of the payload. Returns the number of edits. */
-static size_t edit_payload(const struct log_message *message, const struct sf_filter *filter,
-                           struct sf_message *content, struct edit edits[2]) {
-    struct sf_buffer value = {.arena = edits[0].new.arena};
-    if (sf_write_payload(filter, content, add_plain, &value) != SF_CONTENT_TEXT) {
-        return 0;
+/* Put `value` in the place of the payload. `is_alike`: only its numbers differ, so it is written in the same way. Returns
+ * the number of edits. */
+static size_t edit_payload(const struct log_message *message, struct sf_text value, bool is_alike,
+                           struct edit edits[2]) {
+    const struct log_record_value *values = message->record.values;
+    const bool is_record = message->form == FORM_RECORD;
+    const bool is_quoted =
+        values[LOG_PAYLOAD_HEX].json.data || log_record_is_string(&values[LOG_PAYLOAD]);
+    edits[0].old = is_record ? values[LOG_PAYLOAD].json : message->payload;
+    if (is_alike && !is_quoted) {
+        sf_buffer_add(&edits[0].new, value.data, value.bytes);
+    } else if (!is_record) {
+        add_escaped(&edits[0].new, value, false);
+    } else {
+        open_payload(&edits[0], message);
+        add_escaped(&edits[0].new, value, true);
+        sf_buffer_add_char(&edits[0].new, '"');
     }
-    edits[0].new.failed = value.failed;
-    if (message->form != FORM_RECORD) {
-        edits[0].old = message->payload;
-        add_escaped(&edits[0].new, sf_buffer_text(&value), false);
-        return 1;
-    }
-    open_payload(&edits[0], message);
-    add_escaped(&edits[0].new, sf_buffer_text(&value), true);
-    sf_buffer_add_char(&edits[0].new, '"');
-    edits[1].old = message->record.values[LOG_PAYLOAD_BYTES].json;
+    edits[1].old = values[LOG_PAYLOAD_BYTES].json;
     sf_buffer_print(&edits[1].new, "%zu", value.bytes);
     return edits[1].old.data ? 2 : 1;
 }
 
 void log_edit_write(const struct log_message *message, const struct sf_filter *filter,
-                    struct sf_message *content, bool is_deferred, struct json_text *out) {
+                    struct sf_message *content, bool is_deferred, struct sf_text rewritten,
+                    struct json_text *out) {
     const uint32_t silent_s = sf_filter_delivery(filter)->silent_s;
     max_align_t first[32];
     struct sf_arena arena;
@@ -159,7 +162,13 @@ void log_edit_write(const struct log_message *message, const struct sf_filter *f
     if (is_deferred && silent_s > 0 && message->form == FORM_RECORD) {
         add_silence(&edits[n_edits++], &message->record, silent_s);
     }
-    n_edits += edit_payload(message, filter, content, edits + n_edits);
+    struct sf_buffer value = {.arena = &arena};
+    if (sf_write_payload(filter, content, add_plain, &value) == SF_CONTENT_TEXT) {
+        out->failed |= value.failed;
+        n_edits += edit_payload(message, sf_buffer_text(&value), false, edits + n_edits);
+    } else if (rewritten.data) {
+        n_edits += edit_payload(message, rewritten, true, edits + n_edits);
+    }
     write_edited(message->line, edits, n_edits, out);
     sf_arena_deinit(&arena);
 }

@@ -51,6 +51,10 @@ struct copy {
     size_t line_number;
     struct json_text text;
     bool is_delivered;
+    /* Only with mean:, min: and max: */
+    struct json_text line; /* as it was read, with a NUL */
+    enum log_form form;
+    bool has_given_results;
 };
 
 static struct copy *new_copy(struct replay *replay, bool is_deferred) {
@@ -59,7 +63,7 @@ static struct copy *new_copy(struct replay *replay, bool is_deferred) {
         json_text_write(&text, whole_line(replay).data, whole_line(replay).bytes);
     } else {
         log_edit_write(&replay->message, replay->subject->filter, replay->content, is_deferred,
-                       &text);
+                       (struct sf_text){0}, &text);
     }
     struct copy *copy = text.failed ? NULL : malloc(sizeof *copy);
     if (!copy) {
@@ -72,24 +76,65 @@ static struct copy *new_copy(struct replay *replay, bool is_deferred) {
 }
 
 static void *defer(const void *own) {
-    struct replay *const *replay = own;
-    return new_copy(*replay, true);
+    struct replay *replay = *(struct replay *const *)own;
+    struct copy *copy = new_copy(replay, true);
+    if (copy && replay->rewritten) {
+        json_text_write(&copy->line, replay->message.line->text, replay->message.line->bytes);
+        json_text_write(&copy->line, "", 1);
+        copy->form = replay->message.form;
+        replay->failed |= copy->line.failed;
+    }
+    return copy;
 }
 
-static void receive(void *user, void *copy, uint64_t at_ms) {
+/* Write the line of a deferred message with another payload. False: out of memory. */
+static bool write_rewritten(const struct copy *copy, struct sf_text payload,
+                            struct json_text *out) {
+    struct replay *replay = copy->replay;
+    const struct line line = {copy->line_number, copy->line.bytes, copy->line.used - 1};
+    replay->earlier.form = copy->form;
+    replay->earlier.number = replay->message.number;
+    if (copy->line.failed || log_message_read(&replay->earlier, &line) != CLI_OK ||
+        sf_message_reset(replay->rewritten) != SF_OK) {
+        return false;
+    }
+    log_message_bind(&replay->earlier, replay->rewritten);
+    (void)sf_message_set_payload(replay->rewritten, payload.data, payload.bytes);
+    log_edit_write(&replay->earlier, replay->subject->filter, replay->rewritten, true, payload,
+                   out);
+    return !out->failed;
+}
+
+static void receive(void *user, void *deferred, uint64_t at_ms, struct sf_text rewritten) {
     (void)user, (void)at_ms;
-    ((struct copy *)copy)->is_delivered = true;
+    struct copy *copy = deferred;
+    if (!rewritten.data) {
+        copy->is_delivered = true;
+        return;
+    }
+    struct json_text text = {0};
+    copy->has_given_results = true;
+    if (write_rewritten(copy, rewritten, &text)) {
+        conclude(copy->replay, copy->line_number, (struct sf_text){text.bytes, text.used}, true);
+    } else {
+        copy->replay->failed = true;
+    }
+    free(text.bytes);
 }
 
 /* A copy has arrived, or never will. */
 static void end_copy(void *own) {
     struct copy *copy = own;
-    if (copy) {
+    if (!copy) {
+        return;
+    }
+    if (copy->is_delivered || !copy->has_given_results) {
         conclude(copy->replay, copy->line_number,
                  (struct sf_text){copy->text.bytes, copy->text.used}, copy->is_delivered);
-        free(copy->text.bytes);
-        free(copy);
     }
+    free(copy->line.bytes);
+    free(copy->text.bytes);
+    free(copy);
 }
 
 /* ---- messages ---- */
@@ -190,6 +235,12 @@ void replay_wait(struct replay *replay, int fd) {
     }
 }
 
+static enum cli_exit prepare_rewriting(struct replay *replay) {
+    replay->earlier.cli = replay->cli;
+    replay->rewritten = sf_message_new(replay->subject->schema);
+    return replay->rewritten ? log_record_init(&replay->earlier.record) : out_of_memory();
+}
+
 enum cli_exit replay_begin(struct replay *replay, const struct cli *cli,
                            const struct subject *subject, const char *label) {
     const struct simulator_settings settings = {.topic_filter = subject->topic_filter,
@@ -210,7 +261,9 @@ enum cli_exit replay_begin(struct replay *replay, const struct cli *cli,
         !simulator_init(&replay->simulator, subject->filter, settings, receiver)) {
         return out_of_memory();
     }
-    return log_record_init(&replay->message.record);
+    enum cli_exit result = log_record_init(&replay->message.record);
+    bool rewrites = subject->filter && sf_filter_has_aggregates(subject->filter);
+    return result == CLI_OK && rewrites ? prepare_rewriting(replay) : result;
 }
 
 void replay_end(struct replay *replay) {
@@ -219,7 +272,9 @@ void replay_end(struct replay *replay) {
     simulator_advance(&replay->simulator, is_paced ? THROTTLE_NEVER : replay->simulator.now_ms + 1);
     simulator_deinit(&replay->simulator);
     log_message_deinit(&replay->message);
+    log_message_deinit(&replay->earlier);
     sf_message_free(replay->content);
+    sf_message_free(replay->rewritten);
     formats_deinit(&replay->formats);
     free(replay->topic.bytes);
 }

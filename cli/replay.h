@@ -22,6 +22,9 @@ struct replay {
     struct sf_message *content;
     bool is_subscribed; /* the topic filter matches its topic */
     bool has_matched;   /* any message was delivered or deferred */
+    /* With mean:, min: and max:, a deferred line is read again when its results arrive. */
+    struct log_message earlier;
+    struct sf_message *rewritten;
     size_t n_selected;
     bool failed; /* out of memory */
 };
@@ -39,8 +42,8 @@ bool replay_is_complete(const struct replay *replay);
 /* Return when `fd` has input, or the replay is complete. In a live pipe, deferred messages arrive meanwhile. */
 void replay_wait(struct replay *replay, int fd);
 
-/* End of the log: deliver the messages that every: has deferred, and free the replay. Afterwards only n_selected can be
- * read. */
+/* End of the log: deliver the messages that every: has deferred, and free the replay. Afterwards only n_selected and
+ * simulator.reason_for_no_results can be read. */
 void replay_end(struct replay *replay);
 
 #endif

@@ -45,6 +45,8 @@ void format_lint(const struct format_topics *topics, const char *topic_filter, c
         "Other clients can add get:. to receive JSON";
     static const char every[] = "a Sparkplug message has only the metrics that changed, so every: loses updates. "
                                 "Add partial, or get: a single metric, such as get:.metrics.Temp";
+    static const char no_results[] = "mean:, min: and max: leave Sparkplug messages unchanged, so their numbers are "
+                                     "single samples, as with every: alone";
     if (!is_for_sparkplug(topic_filter)) {
         return;
     }
@@ -56,7 +58,9 @@ void format_lint(const struct format_topics *topics, const char *topic_filter, c
     if (options == NULL || sf_delivery_n(options, SF_LIST_GET) == 0) {
         write(user, host, strlen(host));
     }
-    if (options != NULL && options->every_s > 0 && !options->has_partial && !gets_one_metric(filter, options)) {
+    if (sf_filter_has_aggregates(filter)) {
+        write(user, no_results, strlen(no_results));
+    } else if (options != NULL && options->every_s > 0 && !options->has_partial && !gets_one_metric(filter, options)) {
         write(user, every, strlen(every));
     }
 }

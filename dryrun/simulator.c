@@ -4,15 +4,81 @@
 #include "filter/base/hash.h"
 #include "filter/host.h"
 
+#include <stdlib.h>
+
+/* ---- deferred messages ---- */
+
+/* What the throttle has of a deferred message. */
+struct kept {
+    const struct simulator_receiver *receiver;
+    void *deferred;    /* the receiver's copy */
+    bool is_rewritten; /* it is received at once, so it borrows `deferred` from the original */
+    size_t payload_bytes;
+    char payload[]; /* only with mean:, min: and max: */
+};
+
+static struct kept *new_kept(const struct simulator_receiver *receiver, struct sf_text payload) {
+    struct kept *kept = malloc(sizeof *kept + payload.bytes);
+    if (kept != NULL) {
+        *kept = (struct kept){.receiver = receiver, .payload_bytes = payload.bytes};
+    }
+    if (kept != NULL && payload.bytes > 0) {
+        memcpy(kept->payload, payload.data, payload.bytes);
+    }
+    return kept;
+}
+
+/* The message that is being published, as throttle_message.own. */
+struct offer {
+    const struct simulator_receiver *receiver;
+    const void *own;
+    struct sf_text payload; /* as much as must be kept */
+};
+
+static void *keep(const void *own) {
+    const struct offer *offer = own;
+    struct kept *kept = new_kept(offer->receiver, offer->payload);
+    if (kept != NULL && (kept->deferred = offer->receiver->copy(offer->own)) == NULL) {
+        free(kept);
+        return NULL;
+    }
+    return kept;
+}
+
+static struct sf_text payload_of(const void *deferred) {
+    const struct kept *kept = deferred;
+    return (struct sf_text){kept->payload, kept->payload_bytes};
+}
+
+static void *with_payload(const void *deferred, struct sf_text payload) {
+    const struct kept *original = deferred;
+    struct kept *kept = new_kept(original->receiver, payload);
+    if (kept != NULL) {
+        kept->deferred = original->deferred;
+        kept->is_rewritten = true;
+    }
+    return kept;
+}
+
+static void free_kept(void *deferred) {
+    struct kept *kept = deferred;
+    if (!kept->is_rewritten) {
+        kept->receiver->free(kept->deferred);
+    }
+    free(kept);
+}
+
 /* The wait of a deferred message has ended. */
-static void receive(struct simulator *simulator, const struct throttle_ticket *ticket, void *deferred, uint64_t at_ms) {
+static void receive(struct simulator *simulator, const struct throttle_ticket *ticket, struct kept *kept,
+                    uint64_t at_ms) {
     const char *reason = simulator->reason_to_free;
     if (!ticket->is_repeat) {
-        simulator->receiver.receive(simulator->receiver.user, deferred, at_ms);
+        simulator->receiver.receive(simulator->receiver.user, kept->deferred, at_ms,
+                                    kept->is_rewritten ? payload_of(kept) : (struct sf_text){0});
     }
     simulator->reason_to_free =
         ticket->is_repeat ? THROTTLE_REASON_WHEN_DUE : throttle_reason_to_arrive(simulator->throttle);
-    simulator->receiver.free(deferred);
+    free_kept(kept);
     simulator->reason_to_free = reason;
 }
 
@@ -21,17 +87,27 @@ static void receive_early(void *user, const struct throttle_ticket *ticket, void
     receive(simulator, ticket, deferred, simulator->now_ms);
 }
 
+static void miss_results(void *user, const char *reason) {
+    struct simulator *simulator = user;
+    simulator->reason_for_no_results = reason;
+}
+
+/* ---- the whole ---- */
+
 bool simulator_init(struct simulator *simulator, struct sf_filter *filter, struct simulator_settings settings,
                     struct simulator_receiver receiver) {
     const struct throttle_budget budget = {
         .max_topics = settings.max_topics == 0 ? SIZE_MAX : settings.max_topics,
-        .max_waiting_bytes = SIZE_MAX,
+        .max_waiting_bytes = settings.max_kept_bytes == 0 ? SIZE_MAX : settings.max_kept_bytes,
     };
     *simulator = (struct simulator){
         .filter = filter,
         .receiver = receiver,
-        .host = {.copy = receiver.copy,
-                 .free = receiver.free,
+        .host = {.copy = keep,
+                 .free = free_kept,
+                 .payload_of = payload_of,
+                 .with_payload = with_payload,
+                 .miss_results = miss_results,
                  .all = budget,
                  .per_topic = settings.per_topic,
                  .formats = settings.formats},
@@ -57,9 +133,19 @@ uint64_t simulator_next_ms(const struct simulator *simulator) {
     return simulator->throttle == NULL ? THROTTLE_NEVER : throttle_next_ms(simulator->throttle);
 }
 
+struct visitor {
+    throttle_save_fn *visit;
+    void *user;
+};
+
+static void visit_kept(void *user, uint64_t key, const void *kept, uint64_t left_ms) {
+    const struct visitor *visitor = user;
+    visitor->visit(visitor->user, key, ((const struct kept *)kept)->deferred, left_ms);
+}
+
 void simulator_list_deferred(const struct simulator *simulator, throttle_save_fn *visit, void *user) {
     if (simulator->throttle != NULL) {
-        throttle_save(simulator->throttle, simulator->now_ms, visit, user);
+        throttle_save(simulator->throttle, simulator->now_ms, visit_kept, &(struct visitor){visit, user});
     }
 }
 
@@ -84,13 +170,17 @@ enum throttle_answer simulator_publish(struct simulator *simulator, const struct
     if (simulator->throttle == NULL) {
         return truth == SF_TRUE ? THROTTLE_DELIVER : THROTTLE_DROP;
     }
+    const bool keeps_payload = sf_filter_has_aggregates(simulator->filter);
+    const struct offer offer = {&simulator->receiver, message->own,
+                                keeps_payload ? message->payload : (struct sf_text){0}};
     struct throttle_message offered = {
         .topic = message->topic.data,
         .topic_bytes = message->topic.bytes,
         .payload = message->payload.data,
         .payload_bytes = message->payload.bytes,
         .content = message->content,
-        .own = message->own,
+        .own = &offer,
+        .deferred_bytes = offer.payload.bytes + message->own_bytes,
         .is_retained = message->is_retained && !message->is_incomplete,
         .is_replay = message->is_replay,
         .payload_hash = message->is_incomplete ? ++simulator->n_incomplete : 0,

@@ -16,13 +16,16 @@ struct simulator_settings {
     enum per_topic per_topic;
     const struct formats *formats; /* NULL: none */
     size_t max_topics;             /* 0: no limit */
+    size_t max_kept_bytes;         /* of the messages that are kept for mean:, min: and max:; 0: no limit */
 };
 
 /* How the caller keeps and receives deferred messages. */
 struct simulator_receiver {
     void *(*copy)(const void *own); /* of simulator_message.own; NULL: out of memory */
     void (*free)(void *deferred);
-    void (*receive)(void *user, void *deferred, uint64_t at_ms); /* `deferred` is borrowed */
+    /* `deferred` is borrowed. If `rewritten` has data, the message arrives with this payload, which has the results of
+     * mean:, min: and max:. It may then be received once more, unchanged. */
+    void (*receive)(void *user, void *deferred, uint64_t at_ms, struct sf_text rewritten);
     void *user;
 };
 
@@ -34,6 +37,7 @@ struct simulator_message {
     bool is_replay;             /* it is retained, and comes because of a SUBSCRIBE */
     struct sf_message *content; /* everything that filters can read */
     const void *own;
+    size_t own_bytes; /* how much a copy of `own` counts against max_kept_bytes */
     /* NULL, or a buffer of THROTTLE_REASON_BYTES. It gets the reason why delivery options deliver the message, hold
      * it back or defer it, or else "". */
     char *reason_out;
@@ -49,6 +53,8 @@ struct simulator {
     uint64_t n_incomplete;
     /* For receiver.free, if messages have a reason_out: why a deferred message was received, or was not. Static. */
     const char *reason_to_free;
+    /* Why results of mean:, min: or max: were missing the last time. NULL: they never were. Static. */
+    const char *reason_for_no_results;
 };
 
 /* `filter` is kept; NULL delivers everything. false: out of memory. Call simulator_deinit in both cases. */

@@ -17,6 +17,19 @@
 struct sf_text sf_filter_field_name(const struct sf_filter *filter, uint32_t slot,
                                     bool *is_property_out);
 
+/* Where a value stands in the payload as it was sent, without its quotes. */
+struct sf_place {
+    uint32_t at;
+    uint32_t bytes; /* 0: it is missing or empty, or the payload was decoded */
+};
+
+/* sf_read_text for a field of the payload, with its place. */
+enum sf_content sf_read_place(struct sf_message *message, uint32_t slot, struct sf_text *text_out,
+                              struct sf_place *place_out);
+
+/* A filter cannot read the fields of a longer payload. */
+size_t sf_filter_max_payload_bytes(const struct sf_filter *filter);
+
 /* Write notes about a filter that may well be right: it reads a User Property where the payload may be meant, or compares
  * $payload with a number as text. sf_filter_write_notes with `all` includes this. */
 void sf_filter_write_tips(const struct sf_filter *filter, sf_write_fn *write, void *user);
@@ -32,6 +45,7 @@ bool sf_filter_may_misread(const struct sf_filter *filter, struct sf_message *me
 /* ---- delivery options (docs/options.md) ------------------------------------------------------------------------ */
 
 enum { SF_MAX_OPTION_FIELDS = 64 }; /* of each option */
+enum { SF_MAX_AGGREGATES = 32 };    /* the fields of mean:, min: and max: together */
 
 /* The lists of fields, in the order in which they are stored. */
 enum sf_option_list {
@@ -40,6 +54,9 @@ enum sf_option_list {
     SF_LIST_UNLESS_CHANGED,
     SF_LIST_PER,
     SF_LIST_GET,
+    SF_LIST_MEAN,
+    SF_LIST_MIN,
+    SF_LIST_MAX,
     SF_LIST_EXCEPT,
     SF_LIST_ONLY,
     SF_LIST_PARTIAL, /* just the whole document, which has_partial reads */
@@ -80,6 +97,16 @@ static inline void sf_write_nothing(void *user, const char *text, size_t bytes) 
 
 static inline size_t sf_delivery_n(const struct sf_delivery *delivery, enum sf_option_list list) {
     return (size_t)(delivery->starts[list + 1] - delivery->starts[list]);
+}
+
+/* How many fields mean:, min: and max: have. Their slots are in a row. */
+static inline size_t sf_delivery_n_aggregates(const struct sf_delivery *delivery) {
+    return (size_t)(delivery->starts[SF_LIST_MAX + 1] - delivery->starts[SF_LIST_MEAN]);
+}
+
+static inline bool sf_filter_has_aggregates(const struct sf_filter *filter) {
+    const struct sf_delivery *options = sf_filter_delivery(filter);
+    return options != NULL && sf_delivery_n_aggregates(options) > 0;
 }
 
 /* Whether each message that the options deliver is an alarm: an event that no later message replaces or repeats. */

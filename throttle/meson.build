@@ -3,11 +3,14 @@
 #   throttle_dep   delivery options, for the plugin and the command line
 
 throttle_sources = files(
+    'aggregate.c',
     'becomes.c',
     'pace.c',
     'peers.c',
     'reason.c',
     'records.c',
+    'results.c',
+    'rewrite.c',
     'sample.c',
     'silent.c',
     'throttle.c',

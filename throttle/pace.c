@@ -2,6 +2,7 @@
 #include "throttle/pace.h"
 
 #include "throttle/peers.h"
+#include "throttle/results.h"
 
 enum { MAX_SHAPES = 16 }; /* deferred messages of one key with `partial` */
 
@@ -60,11 +61,19 @@ static bool may_overtake(const struct throttle *throttle, const struct record *r
 
 /* ---- deferred messages ------------------------------------------------------------------------------------------- */
 
+static struct throttle_ticket ticket_of_oldest(const struct throttle *throttle,
+                                               struct record *record) {
+    struct throttle_ticket ticket = due_ticket(throttle, record->key, record->deferral->fields);
+    ticket.is_mirrored = record->deferral->is_mirrored;
+    /* No later message makes up for the results of an interval. */
+    ticket.is_event |= has_aggregates(throttle) && aggregates_of(throttle, record)->placed != 0;
+    return ticket;
+}
+
 void *pace_take_due(struct throttle *throttle, struct record *record,
                     struct throttle_ticket *ticket_out, uint64_t now_ms) {
     const struct deferral *deferral = record->deferral;
-    *ticket_out = due_ticket(throttle, record->key, deferral->fields);
-    ticket_out->is_mirrored = deferral->is_mirrored;
+    *ticket_out = ticket_of_oldest(throttle, record);
     /* A restored message that could not be read has no values to compare, so it is delivered. */
     if (is_alarm(throttle) ||
         has_changed(throttle, record, deferral->words, deferral->is_mirrored, now_ms) ||
@@ -85,6 +94,59 @@ static void send_oldest(struct throttle *throttle, struct record *record, uint64
     throttle->send_early(throttle->user, &ticket, deferred);
 }
 
+/* ---- the results of mean:, min: and max: ------------------------------------------------------------------------- */
+
+/* End the interval of a record that has one deferred message. NULL: the message is to arrive as it is. */
+static void *take_results(struct throttle *throttle, struct record *record,
+                          struct throttle_ticket *ticket_out, uint64_t now_ms) {
+    void *results = results_take(throttle, record, now_ms);
+    if (results != NULL) {
+        COUNT(&throttle->records, late, 1);
+        *ticket_out = ticket_of_oldest(throttle, record);
+    }
+    return results;
+}
+
+void *pace_take_results(struct throttle *throttle, struct record *record, uint64_t now_ms) {
+    struct deferral *deferral = record->deferral;
+    void *results =
+        deferral->newer == NULL ? take_results(throttle, record, &throttle->ticket, now_ms) : NULL;
+    if (results == NULL) {
+        return pace_take_due(throttle, record, &throttle->ticket, now_ms);
+    }
+    remember(throttle, record, deferral->words, deferral->is_losable, now_ms);
+    record->is_mirrored = deferral->is_mirrored;
+    record->until_ms = now_ms + (uint64_t)throttle->delivery->every_s * MS_PER_S;
+    deferral->due_ms = record->until_ms;
+    records_move(&throttle->records, record, PLACE_TIMED);
+    return results;
+}
+
+bool pace_send_results(struct throttle *throttle, struct record *record, uint64_t now_ms) {
+    while (record->deferral->newer != NULL) {
+        send_oldest(throttle, record, now_ms);
+    }
+    struct throttle_ticket ticket;
+    void *results = take_results(throttle, record, &ticket, now_ms);
+    if (results != NULL) {
+        throttle->send_early(throttle->user, &ticket, results);
+    }
+    return results != NULL;
+}
+
+/* A message with these `numbers` is delivered at once: send the results so far ahead of it. The deferred message follows
+ * them unchanged if the new one lacks one of its numbers. Otherwise a result would stay the subscriber's last value. */
+static void cut_interval(struct throttle *throttle, struct record *record, uint32_t numbers,
+                         uint64_t now_ms) {
+    const uint32_t placed = aggregates_of(throttle, record)->placed;
+    const bool has_sent = pace_send_results(throttle, record, now_ms);
+    if ((placed & ~numbers) != 0 || (placed != 0 && !has_sent)) {
+        send_oldest(throttle, record, now_ms);
+    }
+}
+
+/* ---- making room for a message ----------------------------------------------------------------------------------- */
+
 void pace_release_topic(struct throttle *throttle, uint64_t topic, uint64_t now_ms) {
     struct records *records = &throttle->records;
     for (struct record *record = records_find_topic(records, topic); record != NULL;
@@ -95,7 +157,11 @@ void pace_release_topic(struct throttle *throttle, uint64_t topic, uint64_t now_
         }
     }
     while (records->n_timed > 0 && records_first_ms(records) == 0) {
-        send_oldest(throttle, records_first(records), now_ms);
+        struct record *record = records_first(records);
+        if (has_aggregates(throttle)) {
+            (void)pace_send_results(throttle, record, now_ms);
+        }
+        send_oldest(throttle, record, now_ms);
     }
 }
 
@@ -104,6 +170,9 @@ void pace_release_topic(struct throttle *throttle, uint64_t topic, uint64_t now_
 static void replace_deferral(struct throttle *throttle, struct record *record,
                              const struct throttle_message *message, const struct sample *sample,
                              uint64_t now_ms) {
+    if (record->deferral != NULL && has_aggregates(throttle)) {
+        cut_interval(throttle, record, sample->numbers, now_ms);
+    }
     while (record->deferral != NULL) {
         if (place_for(throttle, record, message, sample) == &record->deferral &&
             (sample->fields == THROTTLE_ALL_FIELDS ||
@@ -176,7 +245,8 @@ static bool must_defer(const struct throttle *throttle, const struct record *rec
     if (record->deferral == NULL) {
         return is_running(throttle, record, now_ms) && !throttle->is_ending;
     }
-    return has_interval(throttle, record) &&
+    /* A repeated SUBSCRIBE ends no interval that has results. */
+    return (has_interval(throttle, record) || has_aggregates(throttle)) &&
            (record->deferral->newer != NULL || !is_unrelated(throttle, record->deferral, sample) ||
             has_changed(throttle, record, sample->words, message->is_mirrored, now_ms));
 }
@@ -189,7 +259,7 @@ static enum throttle_answer pace(struct throttle *throttle, struct record *recor
         if (defer(throttle, record, message, sample, now_ms)) {
             return THROTTLE_DEFER;
         }
-        COUNT(&throttle->records, beyond_limit, 1);
+        results_count_beyond_limit(throttle);
         return deliver(throttle, record, message, sample, now_ms);
     }
     if (is_urgent || has_changed(throttle, record, sample->words, message->is_mirrored, now_ms)) {
@@ -202,6 +272,30 @@ static enum throttle_answer pace(struct throttle *throttle, struct record *recor
         records_move(&throttle->records, record, PLACE_IDLE); /* evict it last */
     }
     return THROTTLE_DROP;
+}
+
+/* `pace` with mean:, min: or max:. Only a key's first message arrives at once. After a pause, a number begins an interval
+ * and waits for its end. The subscriber would otherwise take a peak of seconds for the mean of a whole interval. */
+static enum throttle_answer pace_numbers(struct throttle *throttle, struct record *record,
+                                         struct throttle_message *message, struct sample *sample,
+                                         bool is_urgent, uint64_t now_ms) {
+    if (message->is_replay && record->deferral != NULL) { /* the interval goes on */
+        return has_interval(throttle, record) ? THROTTLE_DROP : THROTTLE_DELIVER;
+    }
+    struct aggregates *aggregates = aggregates_of(throttle, record);
+    struct readings uncached;
+    const struct readings *readings = results_read(throttle, message, &uncached);
+    const bool follows_pause = record->deferral == NULL && !is_running(throttle, record, now_ms);
+    if (follows_pause && readings->numbers != 0 && has_interval(throttle, record)) {
+        record->until_ms = now_ms + (uint64_t)throttle->delivery->every_s * MS_PER_S;
+    }
+    sample->numbers = readings->numbers;
+    const enum throttle_answer answer = pace(throttle, record, message, sample, is_urgent, now_ms);
+    if (answer == THROTTLE_DEFER && !follows_pause) {
+        aggregates_count(aggregates, throttle->delivery, now_ms);
+    }
+    aggregates_hold(aggregates, readings, answer == THROTTLE_DEFER, now_ms);
+    return answer;
 }
 
 /* Whether a retained message that is replayed may be older than the deferred one. */
@@ -229,6 +323,8 @@ static enum throttle_answer take_unreadable(struct throttle *throttle, struct re
     sample_unreadable(throttle->delivery, throttle->records.host, message, sample);
     throttle->ticket.fields = sample->fields;
     throttle->ticket.is_event = throttle->delivery->has_partial;
+    sample->numbers = 0;
+    results_report_unread(throttle, message);
     if (record != NULL) {
         replace_deferral(throttle, record, message, sample, now_ms);
         record->is_delivered = false;
@@ -258,8 +354,11 @@ enum throttle_answer pace_take(struct throttle *throttle, struct throttle_messag
     throttle->ticket.fields = sample->fields;
     record = record == NULL ? get_record(throttle, message, sample->key, now_ms) : record;
     if (record == NULL) {
-        COUNT(&throttle->records, beyond_limit, 1);
+        results_count_beyond_limit(throttle);
         return THROTTLE_DELIVER;
+    }
+    if (has_aggregates(throttle)) {
+        return pace_numbers(throttle, record, message, sample, is_urgent, now_ms);
     }
     return pace(throttle, record, message, sample, is_urgent, now_ms);
 }

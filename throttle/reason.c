@@ -176,6 +176,10 @@ static const char *why_deferred(const struct sf_delivery *delivery) {
     if (delivery->has_becomes) {
         return "the alarm waits until the condition has lasted long enough";
     }
+    if (sf_delivery_n_aggregates(delivery) > 0) {
+        return "it waits for the end of the interval of every:, and then carries the results, "
+               "unless a newer message replaces it";
+    }
     return "it waits for the end of the interval of every:, and a newer message can replace it";
 }
 
@@ -274,6 +278,9 @@ const char *throttle_reason_to_replace(const struct throttle *throttle,
                    (throttle->delivery->keeps_results && becomes_is_completed(throttle, newer));
     if (!is_true || lacks_values(throttle, newer)) {
         return "the condition ended before the time of becomes: was over";
+    }
+    if (has_aggregates(throttle)) {
+        return "while it waited, a newer message replaced it; its numbers count in the results";
     }
     return "while it waited, a newer message replaced it";
 }

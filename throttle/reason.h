@@ -30,4 +30,21 @@ const char *throttle_reason_to_replace(const struct throttle *throttle,
 #define THROTTLE_REASON_WHEN_DUE                                                                   \
     "at the end of its wait, it did not count as changed from the last message delivered"
 
+#define THROTTLE_REASON_OF_RESULTS "the interval of every: has ended, and it carries the results"
+
+/* What to say when throttle_host.miss_results is called, and the reasons that follow it. */
+#define THROTTLE_NO_RESULTS                                                                        \
+    "results of mean:, min: or max: are missing, and unchanged numbers can arrive in their "       \
+    "place, because "
+#define THROTTLE_MISSED_AT_LIMIT                                                                   \
+    "memory is short. Raise plugin_opt_max_waiting_bytes, plugin_opt_max_topics or the same "      \
+    "limits for one client"
+#define THROTTLE_MISSED_TOO_LONG                                                                   \
+    "a payload is too long, or would be with the results in it. Raise "                            \
+    "plugin_opt_max_payload_bytes"
+#define THROTTLE_MISSED_BROKEN  "a payload is broken JSON; mosquitto_filter match says why"
+#define THROTTLE_MISSED_DECODED "Sparkplug messages cannot be rewritten. Leave these options out"
+#define THROTTLE_MISSED_REGROUPED                                                                  \
+    "a shared subscription has other rules now, so its running intervals begin anew"
+
 #endif

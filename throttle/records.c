@@ -20,7 +20,7 @@ static size_t words_bytes(const struct records *records) {
 
 static size_t record_size(const struct records *records) {
     return sizeof(struct record) + words_bytes(records) +
-           records->n_comparison_words * sizeof(uint64_t);
+           records->n_comparison_words * sizeof(uint64_t) + records->aggregates_bytes;
 }
 
 static size_t deferral_size(const struct records *records) {
@@ -62,7 +62,7 @@ static void use_bytes(struct records *records, size_t more, size_t less) {
 
 /* ---- the table by topic ------------------------------------------------------------------------------------------ */
 
-/* Stored after a record's words. A topic can have very many records, so `from` allows unlinking without a search. */
+/* Stored at the end of a record. A topic can have very many records, so `from` allows unlinking without a search. */
 struct topic_link {
     uint64_t topic;
     struct record *next;
@@ -70,7 +70,8 @@ struct topic_link {
 };
 
 static struct topic_link *topic_link(const struct records *records, struct record *record) {
-    return (struct topic_link *)(record->words + records->n_words + records->n_comparison_words);
+    return (struct topic_link *)(record->words + records->n_words + records->n_comparison_words +
+                                 records->aggregates_bytes / sizeof(uint64_t));
 }
 
 static struct record **topic_slot(const struct records *records, uint64_t topic) {

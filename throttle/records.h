@@ -56,9 +56,10 @@ struct records {
     size_t n_words;                 /* compared values in each record and deferral */
     /* Words in each record for the comparison bits of `becomes`. If there are any, n_words is 0. */
     size_t n_comparison_words;
-    bool has_topics;        /* with per:, a second table finds records by topic */
-    bool is_evictable;      /* idle records make room when a limit is reached */
-    const void *subscriber; /* for throttle_replace (peers.h); NULL: that is not used */
+    size_t aggregates_bytes; /* in each record, after its words (aggregate.h) */
+    bool has_topics;         /* with per:, a second table finds records by topic */
+    bool is_evictable;       /* idle records make room when a limit is reached */
+    const void *subscriber;  /* for throttle_replace (peers.h); NULL: that is not used */
     size_t n;
     size_t n_slots;        /* a power of two, or 0 */
     struct record **slots; /* by key, then as many by topic */

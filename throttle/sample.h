@@ -6,6 +6,7 @@
 #define THROTTLE_SAMPLE_H
 
 #include "filter/host.h"
+#include "throttle/aggregate.h"
 #include "throttle/throttle.h"
 
 enum { MAX_WORDS = 2 * SF_MAX_OPTION_FIELDS + 1, WORD_MISSING = 0 };
@@ -21,7 +22,8 @@ struct sample {
     /* One bit for each compared field that the message has. With `partial`: equal for messages with the same field
      * names. The ticket gets this value. */
     uint64_t fields;
-    bool is_event; /* deliver the message at once, whatever was delivered before */
+    bool is_event;    /* deliver the message at once, whatever was delivered before */
+    uint32_t numbers; /* readings.numbers, only with mean:, min: and max: */
     uint64_t words[MAX_WORDS];
 };
 
@@ -47,12 +49,15 @@ struct sample_cache {
     struct sample last;
     const struct sf_delivery *compared; /* whose comparisons are in `updates`; NULL: nobody's */
     struct sf_comparison_update updates[SF_MAX_COMPARISON_WORDS];
+    const struct sf_delivery *aggregated; /* whose fields are in `readings`; NULL: nobody's */
+    struct readings readings;
 };
 
 /* Call this for each message, and when a filter was freed. Returns `cache`. */
 static inline struct sample_cache *sample_cache_clear(struct sample_cache *cache) {
     cache->filter = NULL;
     cache->compared = NULL;
+    cache->aggregated = NULL;
     cache->shape = 0;
     cache->n_hashes = 0;
     cache->n_digests = 0;

@@ -61,6 +61,15 @@ static inline uint64_t topic_hash_of(const struct throttle *throttle,
 
 /* ---- records --------------------------------------------------------------------------------------------------- */
 
+static inline bool has_aggregates(const struct throttle *throttle) {
+    return throttle->records.aggregates_bytes > 0;
+}
+
+static inline struct aggregates *aggregates_of(const struct throttle *throttle,
+                                               struct record *record) {
+    return (struct aggregates *)(record->words + throttle->records.n_words);
+}
+
 /* Whether the record's last delivery still counts: it was neither lost nor forgotten. */
 static inline bool is_known(const struct throttle *throttle, const struct record *record) {
     return record->is_delivered && record->epoch == throttle->epoch;
@@ -102,7 +111,8 @@ static inline bool is_useless(const struct throttle *throttle, const struct reco
                               uint64_t now_ms) {
     const struct sf_delivery *delivery = throttle->delivery;
     if (is_running(throttle, record, now_ms) || record->has_retained ||
-        remembers_healthy(throttle)) {
+        remembers_healthy(throttle) ||
+        (has_aggregates(throttle) && has_interval(throttle, record))) {
         return false;
     }
     if (!is_known(throttle, record)) {

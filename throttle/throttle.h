@@ -12,6 +12,9 @@
  * has one record, with at most one deferred message, or with `partial` one of each *shape* (set of field names).
  * A Sparkplug birth or death counts as a message on the DATA topic of its node or device, but `every` never defers it.
  *
+ * With mean:, min: or max:, a due message is delivered as a copy with the results in it (aggregate.h). The message
+ * itself stays deferred for another interval, so the true last value arrives if nothing follows.
+ *
  * A message counts as delivered once the host has it. A host that can lose it afterwards reads its ticket, and either
  * sends it again or calls throttle_lost.
  *
@@ -62,6 +65,12 @@ struct throttle_host {
     /* Make a deferred message from throttle_message.own. NULL: there is no memory. */
     void *(*copy)(const void *own);
     void (*free)(void *deferred);
+    /* Only for mean:, min: and max:. with_payload makes a new message that differs only in its payload, or returns NULL.
+     * miss_results says that a subscriber lacks results, and may get unchanged numbers in their place. `user` is that of
+     * throttle_on_early, and `reason` is static (reason.h). */
+    struct sf_text (*payload_of)(const void *deferred);
+    void *(*with_payload)(const void *deferred, struct sf_text payload);
+    void (*miss_results)(void *user, const char *reason);
     /* Subscriptions share one deferred message. The host adds it to all.waiting_bytes, and refuses it beyond that limit. */
     bool shares_messages;
     enum per_topic per_topic;
@@ -173,7 +182,7 @@ static inline bool throttle_is_keyless(const struct throttle_ticket *ticket) {
 /* The ticket of the message that the last call was about. */
 const struct throttle_ticket *throttle_ticket(const struct throttle *throttle);
 
-/* With `partial`, per:, births and deaths, throttle_take can make older messages due, which must arrive before the new
+/* With `partial`, per:, mean:, births and deaths, throttle_take can make older messages due, which must arrive before the new
  * one. It passes them to this function, as throttle_due would return them. The function must not change
  * the throttle. Set it before the first message. */
 typedef void throttle_early_fn(void *user, const struct throttle_ticket *ticket, void *deferred);
@@ -211,6 +220,10 @@ bool throttle_end_every(struct throttle *throttle, bool is_ending);
 /* Charge everything to another client, even beyond its limits. */
 void throttle_set_budget(struct throttle *throttle, struct throttle_budget *budget);
 
+/* The subscribers change, and the new ones may not read what the old ones could: forget the numbers of mean:, min: and
+ * max:. throttle_merge does that for the records that it copies. */
+void throttle_forget_numbers(struct throttle *throttle);
+
 /* Copy the records of `from` that `throttle` lacks or has in an older state, as far as the limits allow. Both have the
  * same filter and host. `share` returns another reference to a deferred message. */
 void throttle_merge(struct throttle *throttle, const struct throttle *from,
@@ -220,6 +233,9 @@ void throttle_merge(struct throttle *throttle, const struct throttle *from,
 
 /* The deferred message with this key. NULL: none. */
 const void *throttle_deferred(const struct throttle *throttle, uint64_t key);
+
+/* Send the results of mean:, min: and max: so far (throttle_on_early), because throttle_save cannot save them. */
+void throttle_send_results(struct throttle *throttle, uint64_t now_ms);
 
 /* Receives a deferred message, and the time that is left until it is due. */
 typedef void throttle_save_fn(void *user, uint64_t key, const void *deferred, uint64_t left_ms);

@@ -351,6 +351,33 @@ enum sf_content sf_read_json(struct sf_message *message, uint32_t field, const c
     return content;
 }
 
+enum sf_content sf_read_place(struct sf_message *message, uint32_t slot, struct sf_text *text_out,
+                              struct sf_place *place_out) {
+    struct sf_text json;
+    const enum sf_content content = content_of(message, slot, &json);
+    *text_out = (struct sf_text){"", 0};
+    *place_out = (struct sf_place){0};
+    if (content != SF_CONTENT_TEXT && content != SF_CONTENT_NUMBER) {
+        return content;
+    }
+    *text_out = sf_message_text(message, slot);
+    if (message->decode != NULL) {
+        return content;
+    }
+    if (json.data == NULL) { /* $payload, which is not read as JSON */
+        json = *text_out;
+    } else if (json.data[0] == '"') {
+        json = (struct sf_text){json.data + 1, json.bytes - 2};
+    }
+    place_out->at = (uint32_t)(message->json.skipped + (size_t)(json.data - message->json.text));
+    place_out->bytes = (uint32_t)json.bytes;
+    return content;
+}
+
+size_t sf_filter_max_payload_bytes(const struct sf_filter *filter) {
+    return filter->schema->max_payload_bytes;
+}
+
 /* ---- keys for guards ------------------------------------------------------------------------------------------- */
 
 enum sf_if_excluded sf_message_key(struct sf_message *message, uint32_t key_id,

@@ -124,6 +124,9 @@ static struct doubt doubt_name(const struct name *name, bool is_rule) {
     if (sf_foreign_is_clock(text)) {
         return (struct doubt){"; ", SF_NO_CLOCK};
     }
+    if (sf_option_is_common_word(text)) {
+        return (struct doubt){0};
+    }
     if (sf_option_find(text) != NULL && is_rule) {
         return (struct doubt){"; a rule has no delivery options"};
     }
@@ -164,7 +167,8 @@ static bool is_property(const struct name *name) {
     return name->field.source == SF_SOURCE_PROPERTY && name->dialect != SF_DIALECT_TAG &&
            !sf_text_has(text, '?') &&
            (name->is_of_option || !sf_text_has(text, ':') ||
-            sf_option_find(sf_option_name(text)) == NULL);
+            sf_option_find(sf_option_name(text)) == NULL ||
+            sf_option_is_common_word(sf_option_name(text)));
 }
 
 static bool has_payload_prefix(struct sf_text name) {

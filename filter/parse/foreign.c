@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "filter/parse/foreign.h"
 
-#define NO_MEAN                                                                                    \
-    "filters cannot calculate over several messages, so the publisher or a consumer must; "        \
-    "every:1m delivers the newest of each minute"
+#define OF_EACH_MINUTE(what, option)                                                               \
+    "the " what " of each minute is every:1m&" option ":.power. A condition sees only one message"
 
 /* Words that people try as options. Here and below, a list of words is in lower case, with a blank after each. */
 static const struct {
@@ -21,7 +20,11 @@ static const struct {
     {"ignore ", "a change in any field but these is changed&except:.time,.rssi"},
     {"heartbeat watchdog ", "to detect a silent device, use silent:15m; "
                             "to get unchanged values now and then, use changed&refresh:10m"},
-    {"avg average mean median sum min max window ", NO_MEAN},
+    {"avg average mean window ", OF_EACH_MINUTE("mean", "mean")},
+    {"min minimum ", OF_EACH_MINUTE("minimum", "min")},
+    {"max maximum peak ", OF_EACH_MINUTE("maximum", "max")},
+    {"median sum ",
+     "of several messages there are only mean:, min: and max:, as in every:1m&mean:.power"},
 };
 
 /* Whether `text` is the word at the start of `words`. */

@@ -20,11 +20,21 @@ enum option {
     ONLY,
     PARTIAL,
     SKIP,
+    MEAN,
+    MINIMUM,
+    MAXIMUM,
     N_OPTIONS
 };
 
 #define BIT(option) (1u << (option))
 enum { MEMORIES = BIT(EVERY) | BIT(CHANGED) | BIT(BECOMES) | BIT(SILENT) };
+
+#define AGGREGATE(word)                                                                            \
+    {                                                                                              \
+        .name = #word, .value = FIELDS, .excludes = BIT(CHANGED) | BIT(PARTIAL),                   \
+        .needs = BIT(EVERY), .missing = #word ": refines every:, as in every:1m&" #word ":.power", \
+        .conflict = #word ": cannot be combined with changed or partial",                          \
+    }
 
 static const struct row {
     const char *name;
@@ -88,6 +98,9 @@ static const struct row {
               .value = FIRST,
               .needs = BIT(BECOMES),
               .missing = "skip:first refines becomes, as in becomes:3m&skip:first&.power<5"},
+    [MEAN] = AGGREGATE(mean),
+    [MINIMUM] = AGGREGATE(min),
+    [MAXIMUM] = AGGREGATE(max),
 };
 
 /* N_OPTIONS: it is not the name of an option, in any letter case. */
@@ -104,9 +117,17 @@ const char *sf_option_find(struct sf_text name) {
     return option == N_OPTIONS ? NULL : rows[option].name;
 }
 
+bool sf_option_is_common_word(struct sf_text name) {
+    enum option option = find_option(name);
+    return option >= MEAN && option <= MAXIMUM;
+}
+
 bool sf_option_is_clause(struct sf_text clause) {
-    return sf_option_operator(clause) == clause.bytes &&
-           find_option(sf_option_name(clause)) != N_OPTIONS;
+    const struct sf_text name = sf_option_name(clause);
+    const enum option option = find_option(name);
+    /* In sql:a && max, the word is a User Property, as it was before version 1.5. */
+    return sf_option_operator(clause) == clause.bytes && option != N_OPTIONS &&
+           (option <= PARTIAL || name.bytes < clause.bytes);
 }
 
 bool sf_option_is_reserved(struct sf_text clause) {
@@ -257,6 +278,12 @@ static bool read_value(const struct reader *reader, enum option option, struct s
         return read_fields(reader, value, SF_LIST_EXCEPT);
     case ONLY:
         return read_fields(reader, value, SF_LIST_ONLY);
+    case MEAN:
+        return read_fields(reader, value, SF_LIST_MEAN);
+    case MINIMUM:
+        return read_fields(reader, value, SF_LIST_MIN);
+    case MAXIMUM:
+        return read_fields(reader, value, SF_LIST_MAX);
     case SKIP:
         delivery->skips_first = sf_text_equal(value, (struct sf_text){"first", 5});
         return delivery->skips_first || refuse(reader, SF_E_SYNTAX, value, ONLY_FIRST);
@@ -386,6 +413,12 @@ static bool check_clauses(const struct reader *reader, struct sf_text expression
     return true;
 }
 
+/* The avg of avg(.power). */
+static struct sf_text before_arguments(struct sf_text name) {
+    const char *open = name.bytes == 0 ? NULL : memchr(name.data, '(', name.bytes);
+    return (struct sf_text){name.data, open == NULL ? name.bytes : (size_t)(open - name.data)};
+}
+
 /* Read `clause` if it is an option. *is_option_out: it was one. False: refused. */
 static bool take_clause(struct reader *reader, struct sf_text clause, bool *is_option_out) {
     *is_option_out = false;
@@ -394,7 +427,7 @@ static bool take_clause(struct reader *reader, struct sf_text clause, bool *is_o
     }
     struct sf_text name = sf_option_name(clause);
     enum option option = find_option(name);
-    const char *hint = sf_foreign_option(name);
+    const char *hint = option == N_OPTIONS ? sf_foreign_option(before_arguments(name)) : NULL;
     if (hint != NULL) {
         return refuse(reader, SF_E_OPERATOR, clause, hint);
     }

@@ -40,6 +40,9 @@ uint32_t sf_option_unit(char letter);
 /* The option of this name, in any letter case. NULL: there is none. */
 const char *sf_option_find(struct sf_text name);
 
+/* Whether it is the name of an option, but also a usual name for a User Property, as max is. */
+bool sf_option_is_common_word(struct sf_text name);
+
 /* A whole filter with the option of this name. "": there is no such option. */
 const char *sf_option_example(struct sf_text name);
 

@@ -65,6 +65,33 @@ static bool has_blank(struct sf_text text) {
     return i < text.bytes;
 }
 
+static bool is_aggregate(enum sf_option_list list) {
+    return list >= SF_LIST_MEAN && list <= SF_LIST_MAX;
+}
+
+/* A result replaces the number in the payload, so a field can have only one. */
+static bool check_aggregate(struct sf_parse *parse, const struct sf_options_read *read,
+                            struct sf_text sent, const struct sf_option_field *entry) {
+    size_t n = 0;
+    if (entry->field.source != SF_SOURCE_PAYLOAD) {
+        return sf_option_refuse(parse, SF_E_NAME, sent,
+                                "mean:, min: and max: take $payload, or its fields with a dot, as "
+                                "in every:1m&mean:.power");
+    }
+    for (size_t list = SF_LIST_MEAN; list <= SF_LIST_MAX; list++) {
+        for (size_t i = 0; i < read->lists[list].n; i++, n++) {
+            if (sf_text_equal(read->lists[list].at[i].text, entry->text)) {
+                return sf_option_refuse(parse, SF_E_NAME, sent,
+                                        "a field can be in only one of mean:, min: and max:, and "
+                                        "only once; for two results, use a second connection");
+            }
+        }
+    }
+    return n < SF_MAX_AGGREGATES ||
+           sf_option_refuse(parse, SF_E_LIMIT, sent,
+                            "mean:, min: and max: have at most 32 fields together");
+}
+
 /* Add a field that was written as `sent`. */
 static bool add_field(struct sf_parse *parse, struct sf_options_read *read, struct sf_text sent,
                       enum sf_option_list list, const struct sf_field *field) {
@@ -76,7 +103,8 @@ static bool add_field(struct sf_parse *parse, struct sf_options_read *read, stru
         fields->at = sf_parse_alloc(parse, SF_MAX_OPTION_FIELDS * sizeof *fields->at);
     }
     const struct sf_option_field entry = {*field, write_field(parse, field)};
-    if (parse->status == SF_OK) {
+    if (parse->status == SF_OK &&
+        (!is_aggregate(list) || check_aggregate(parse, read, sent, &entry))) {
         insert_field(fields, &entry, list != SF_LIST_GET);
     }
     return parse->status == SF_OK;

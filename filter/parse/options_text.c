@@ -19,7 +19,8 @@ static const struct {
     {"unless", "every:1m&unless:.action"},   {"per", "every:1m&per:.id&.type=meter"},
     {"get", "get:.power&.power>5"},          {"except", "changed&except:.time"},
     {"only", "every:1m&only:.power"},        {"partial", "every:1m&partial"},
-    {"skip", "becomes&skip:first&.power<5"},
+    {"skip", "becomes&skip:first&.power<5"}, {"mean", "every:1m&mean:.power"},
+    {"min", "every:1m&min:.voltage"},        {"max", "every:1m&max:.power"},
 };
 
 /* ---- clauses --------------------------------------------------------------------------------------------------- */
@@ -95,6 +96,9 @@ bool sf_option_hint(struct sf_text clause, char hint_out[SF_OPTION_HINT_BYTES]) 
         return false;
     }
     const char next = clause.data[name.bytes + 1];
+    if (sf_option_is_common_word(name) && !(next == '.' && sf_operator_is_in_brackets(clause))) {
+        return false; /* max:temp>5 is a usual condition, and max:.temp>5 gets the note of foreign.c */
+    }
     const bool has_field = name.bytes + 1 < operator_at && !sf_is_digit(next) && next != '!';
     const char *way_out = "write it as in ";
     const char *example = "";
@@ -183,6 +187,9 @@ void sf_options_write(struct sf_buffer *buffer, const struct sf_options_read *re
     write_time(buffer, "every", delivery->every_s);
     sf_buffer_add_string(buffer, delivery->has_partial ? "partial&" : "");
     write_fields(buffer, "only:", &lists[SF_LIST_ONLY]);
+    write_fields(buffer, "mean:", &lists[SF_LIST_MEAN]);
+    write_fields(buffer, "min:", &lists[SF_LIST_MIN]);
+    write_fields(buffer, "max:", &lists[SF_LIST_MAX]);
     sf_buffer_add_string(buffer,
                          delivery->has_changed && lists[SF_LIST_CHANGED].n == 0 ? "changed&" : "");
     write_fields(buffer, "changed:", &lists[SF_LIST_CHANGED]);

@@ -59,7 +59,7 @@ static json_t *trial_run(struct trial *trial, json_t *command, bool is_whole, co
     if (timeline_begin(&timeline, trial, is_whole)) {
         data = test_with(&timeline, trial->message, command, error);
     }
-    bool done = data != NULL && timeline_finish(&timeline) &&
+    bool done = data != NULL && timeline_finish(&timeline, data) &&
                 (!sf_filter_remembers(trial->filter) || json_object_set_new(data, "remembers", json_true()) == 0);
     timeline_end(&timeline);
     if (!done) {

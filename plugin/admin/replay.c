@@ -43,6 +43,10 @@ struct ticket {
     uint64_t arrived_ms;        /* THROTTLE_NEVER: it has not arrived */
     const char *reason;         /* why it has arrived or not, if its wait has ended. Static */
     struct ticket *prev, *next; /* in replay->unreported */
+    /* Only with mean:, min: and max: */
+    json_t *envelope;       /* a reference: trial_envelope */
+    json_t *results;        /* a reference: trial_add_results. NULL: the ticket stands for the unchanged message */
+    bool has_given_results; /* another ticket has reported the message as delivered */
 };
 
 /* ---- results ---- */
@@ -63,26 +67,57 @@ static void *copy_ticket(const void *own) {
     struct ticket *ticket = malloc(sizeof *ticket);
     if (ticket != NULL) {
         *ticket = *(const struct ticket *)own;
+        json_incref(ticket->envelope);
     }
     return ticket;
 }
 
-static void arrive(void *user, void *copy, uint64_t at_ms) {
-    (void)user;
-    struct ticket *ticket = copy;
-    ticket->arrived_ms = at_ms;
+static void delete_ticket(struct ticket *ticket) {
+    json_decref(ticket->envelope);
+    json_decref(ticket->results);
+    free(ticket);
 }
 
 static void report_ended(struct filter_replay *replay) {
     while (replay->unreported != NULL && json_array_size(replay->results) < MAX_RESULTS) {
         struct ticket *ticket = replay->unreported;
-        if (ticket->arrived_ms == THROTTLE_NEVER) {
+        if (ticket->arrived_ms != THROTTLE_NEVER) {
+            json_t *result = report(ticket, THROTTLE_DELIVER, ticket->arrived_ms, ticket->reason);
+            replay->failed |= ticket->results != NULL && json_object_update(result, ticket->results) != 0;
+        } else if (!ticket->has_given_results) {
             report(ticket, THROTTLE_DROP, THROTTLE_NEVER, ticket->reason);
-        } else {
-            report(ticket, THROTTLE_DELIVER, ticket->arrived_ms, ticket->reason);
         }
         DL_DELETE(replay->unreported, ticket);
-        free(ticket);
+        delete_ticket(ticket);
+    }
+}
+
+/* Report that a message arrives with results. It stays deferred, so this needs a ticket of its own. */
+static void report_results(struct ticket *original, uint64_t at_ms, struct sf_text rewritten) {
+    struct filter_replay *replay = original->replay;
+    struct ticket *ticket = malloc(sizeof *ticket);
+    if (ticket == NULL) {
+        replay->failed = true;
+        return;
+    }
+    *ticket = (struct ticket){.replay = replay,
+                              .index = original->index,
+                              .arrived_ms = at_ms,
+                              .reason = THROTTLE_REASON_OF_RESULTS,
+                              .results = json_object()};
+    replay->failed |= !trial_add_results(&replay->trial, original->envelope, rewritten, ticket->results);
+    original->has_given_results = true;
+    DL_APPEND(replay->unreported, ticket);
+    report_ended(replay);
+}
+
+static void arrive(void *user, void *copy, uint64_t at_ms, struct sf_text rewritten) {
+    (void)user;
+    struct ticket *ticket = copy;
+    if (rewritten.data != NULL) {
+        report_results(ticket, at_ms, rewritten);
+    } else {
+        ticket->arrived_ms = at_ms;
     }
 }
 
@@ -96,7 +131,7 @@ static void free_ticket(void *copy) {
         DL_APPEND(replay->unreported, ticket);
         report_ended(replay);
     } else {
-        free(ticket);
+        delete_ticket(ticket);
     }
 }
 
@@ -152,7 +187,7 @@ static void free_replay(struct filter_replay *replay) {
     if (replay != NULL) {
         struct ticket *ticket, *next;
         DL_FOREACH_SAFE(replay->unreported, ticket, next) {
-            free(ticket);
+            delete_ticket(ticket);
         }
         simulator_deinit(&replay->simulator);
         trial_deinit(&replay->trial);
@@ -199,9 +234,14 @@ static bool take(struct filter_replay *replay, json_t *described, const char **e
         !trial_advance(&replay->simulator, json_object_get(described, "time"), error)) {
         return false;
     }
-    const struct ticket ticket = {.replay = replay, .index = replay->n_messages, .arrived_ms = THROTTLE_NEVER};
+    json_t *envelope = sf_filter_has_aggregates(replay->trial.filter) ? trial_envelope(described) : NULL;
+    const size_t envelope_bytes = envelope == NULL ? 0 : json_dumpb(envelope, NULL, 0, JSON_COMPACT);
+    const struct ticket ticket = {
+        .replay = replay, .index = replay->n_messages, .arrived_ms = THROTTLE_NEVER, .envelope = envelope};
     char reason[THROTTLE_REASON_BYTES];
-    enum throttle_answer state = trial_publish(&replay->simulator, message, described, true, &ticket, reason);
+    enum throttle_answer state =
+        trial_publish(&replay->simulator, message, described, true, &ticket, envelope_bytes, reason);
+    json_decref(envelope);
     json_t *result = report(&ticket, state, THROTTLE_NEVER, reason);
     find_hint(replay, described, state);
     sample_message_add_decoded(described, result);
@@ -240,6 +280,7 @@ static json_t *run(struct filter_replay *replay, json_t *command, const char **e
     if (done) {
         data = json_pack("{sO, sb, so*, sO*}", "results", replay->results, "filtersRetained", filters_retained, "more",
                          more, "hint", hint);
+        trial_note_no_results(&replay->simulator, data);
     }
     json_decref(replay->results);
     replay->results = NULL;

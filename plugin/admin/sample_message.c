@@ -69,18 +69,22 @@ json_t *sample_message_judge(const struct sf_filter *filter, struct sf_message *
     return json_pack("{sb, ss, so}", "match", truth == SF_TRUE, "result", results[truth], "reason", take_string(&why));
 }
 
+bool sample_message_set_payload(json_t *answer, struct sf_text payload) {
+    const bool is_text = sf_utf8_is_valid(payload);
+    (void)json_object_del(answer, is_text ? "payloadHex" : "payload");
+    if (!is_text) {
+        return json_object_set_new(answer, "payloadHex", hex_encode(payload.data, payload.bytes)) == 0;
+    }
+    return json_object_set_new(answer, "payload",
+                               json_stringn(payload.bytes == 0 ? "" : payload.data, payload.bytes)) == 0;
+}
+
 bool sample_message_add_payload(const struct sf_filter *filter, struct sf_message *message, json_t *answer) {
     struct json_text payload = {0};
-    if (sf_write_payload(filter, message, json_text_write, &payload) != SF_CONTENT_TEXT) {
-        free(payload.bytes);
-        return true;
-    }
-    if (!payload.failed && !sf_utf8_is_valid((struct sf_text){payload.bytes, payload.used})) {
-        json_t *hex = hex_encode(payload.bytes, payload.used);
-        free(payload.bytes);
-        return json_object_set_new(answer, "payloadHex", hex) == 0;
-    }
-    return json_object_set_new(answer, "payload", take_string(&payload)) == 0;
+    bool done = sf_write_payload(filter, message, json_text_write, &payload) != SF_CONTENT_TEXT ||
+                (!payload.failed && sample_message_set_payload(answer, (struct sf_text){payload.bytes, payload.used}));
+    free(payload.bytes);
+    return done;
 }
 
 const json_t *sample_message_text(json_t *described, const char *name) {

@@ -11,6 +11,7 @@
 #ifndef PLUGIN_SAMPLE_MESSAGE_H
 #define PLUGIN_SAMPLE_MESSAGE_H
 
+#include "filter/base/text.h"
 #include "filter/subfilter.h"
 
 #include <stdbool.h>
@@ -28,6 +29,9 @@ bool sample_message_bind(struct sf_message *message, json_t *described, bool is_
 
 /* {"match", "result", "reason"}: the result of `filter` for `message`, and why. New; NULL: out of memory. */
 json_t *sample_message_judge(const struct sf_filter *filter, struct sf_message *message);
+
+/* Give `answer` this "payload", or "payloadHex" if it is not UTF-8. false: out of memory. */
+bool sample_message_set_payload(json_t *answer, struct sf_text payload) __attribute__((warn_unused_result));
 
 /* Add the "payload" that the option get: delivers of the message to `answer`, if the filter has one. false: out of memory. */
 bool sample_message_add_payload(const struct sf_filter *filter, struct sf_message *message, json_t *answer)

@@ -3,24 +3,38 @@
 
 #include "plugin/admin/sample_message.h"
 
-/* The simulator's "copy" of a deferred message is just a pointer to its answer, so that arrive() can add the time. */
-static void *keep_answer(const void *own) {
-    return (void *)(uintptr_t)own;
+#include <stdlib.h>
+
+/* Stands for a deferred message. Both are borrowed from the command. */
+struct entry {
+    json_t *described;
+    json_t *answer;
+};
+
+static void *copy_entry(const void *own) {
+    struct entry *entry = malloc(sizeof *entry);
+    if (entry != NULL) {
+        *entry = *(const struct entry *)own;
+    }
+    return entry;
 }
 
-static void free_nothing(void *copy) {
-    (void)copy;
-}
-
-static void arrive(void *user, void *answer, uint64_t at_ms) {
+static void arrive(void *user, void *deferred, uint64_t at_ms, struct sf_text rewritten) {
     struct timeline *timeline = user;
-    timeline->failed |= json_object_set_new(answer, "arrives", json_real((double)at_ms / 1000)) != 0;
+    const struct entry *entry = deferred;
+    const char *key = json_object_get(entry->answer, "arrives") == NULL ? "arrives" : "arrivesAgain";
+    timeline->failed |= json_object_set_new(entry->answer, key, json_real((double)at_ms / 1000)) != 0;
+    if (rewritten.data != NULL) {
+        json_t *envelope = trial_envelope(entry->described);
+        timeline->failed |= !trial_add_results(timeline->trial, envelope, rewritten, entry->answer);
+        json_decref(envelope);
+    }
 }
 
 bool timeline_begin(struct timeline *timeline, const struct trial *trial, bool is_whole) {
-    *timeline = (struct timeline){.is_whole = is_whole};
+    *timeline = (struct timeline){.trial = trial, .is_whole = is_whole};
     return simulator_init(&timeline->simulator, trial->filter, trial_simulator_settings(trial),
-                          (struct simulator_receiver){keep_answer, free_nothing, arrive, timeline});
+                          (struct simulator_receiver){copy_entry, free, arrive, timeline});
 }
 
 json_t *timeline_take(struct timeline *timeline, json_t *described, struct sf_message *message, const char **error) {
@@ -37,10 +51,11 @@ json_t *timeline_take(struct timeline *timeline, json_t *described, struct sf_me
     }
     if (answer != NULL) {
         char reason[THROTTLE_REASON_BYTES];
+        struct entry entry = {described, answer};
         enum throttle_answer state =
-            trial_publish(&timeline->simulator, message, described, timeline->is_whole, answer, reason);
+            trial_publish(&timeline->simulator, message, described, timeline->is_whole, &entry, 0, reason);
         if (state == THROTTLE_DELIVER) {
-            arrive(timeline, answer, timeline->simulator.now_ms);
+            arrive(timeline, &entry, timeline->simulator.now_ms, (struct sf_text){0});
         } else {
             timeline->failed |= !trial_add_reason(answer, state, reason);
         }
@@ -49,8 +64,9 @@ json_t *timeline_take(struct timeline *timeline, json_t *described, struct sf_me
     return answer;
 }
 
-bool timeline_finish(struct timeline *timeline) {
+bool timeline_finish(struct timeline *timeline, json_t *data) {
     simulator_advance(&timeline->simulator, THROTTLE_NEVER);
+    trial_note_no_results(&timeline->simulator, data);
     return !timeline->failed;
 }
 

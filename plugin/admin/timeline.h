@@ -13,12 +13,13 @@
 #include <jansson.h>
 
 struct timeline {
+    const struct trial *trial;
     struct simulator simulator;
     bool is_whole; /* see sample_message_bind */
     bool failed;   /* out of memory */
 };
 
-/* The filter of `trial` is kept. false: out of memory. Call timeline_end in both cases. */
+/* `trial` is kept. false: out of memory. Call timeline_end in both cases. */
 bool timeline_begin(struct timeline *timeline, const struct trial *trial, bool is_whole)
     __attribute__((warn_unused_result));
 
@@ -27,8 +28,8 @@ bool timeline_begin(struct timeline *timeline, const struct trial *trial, bool i
  * text) says what is wrong, or stays NULL if memory ran out; only timeline_end may follow. */
 json_t *timeline_take(struct timeline *timeline, json_t *described, struct sf_message *message, const char **error);
 
-/* Let all deferred messages arrive, after the last timeline_take. false: out of memory. */
-bool timeline_finish(struct timeline *timeline) __attribute__((warn_unused_result));
+/* Let all deferred messages arrive, after the last timeline_take. `data` may get a note. false: out of memory. */
+bool timeline_finish(struct timeline *timeline, json_t *data) __attribute__((warn_unused_result));
 
 void timeline_end(struct timeline *timeline);
 

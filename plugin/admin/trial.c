@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/admin/trial.h"
 
+#include "filter/base/number.h"
 #include "filter/host.h"
 #include "plugin/admin/sample_message.h"
 #include "plugin/message/decoding.h"
 #include "util/clock.h"
+
+#include <stdio.h>
 
 static const double LAST_S = 253402300800; /* the year 10000 */
 
@@ -19,12 +22,16 @@ enum sf_status trial_compile(struct trial *trial, const struct sf_options *optio
     if (status != SF_OK) {
         return status;
     }
+    if (sf_filter_has_aggregates(trial->filter) && (trial->rewritten = sf_message_new(trial->schema)) == NULL) {
+        return SF_E_NOMEM;
+    }
     trial->message = sf_message_new(trial->schema);
     return trial->message == NULL ? SF_E_NOMEM : SF_OK;
 }
 
 void trial_deinit(struct trial *trial) {
     sf_message_free(trial->message);
+    sf_message_free(trial->rewritten);
     sf_filter_unref(trial->filter);
     sf_schema_free(trial->schema);
 }
@@ -41,6 +48,7 @@ struct simulator_settings trial_simulator_settings(const struct trial *trial) {
         .per_topic = settings->per_topic,
         .formats = decoding_formats(),
         .max_topics = lower_limit(settings->max_topics_per_client, settings->max_topics),
+        .max_kept_bytes = lower_limit(settings->max_waiting_bytes_per_client, settings->max_waiting_bytes),
     };
 }
 
@@ -62,7 +70,7 @@ static struct sf_text text_of(const json_t *string) {
 }
 
 enum throttle_answer trial_publish(struct simulator *simulator, struct sf_message *message, json_t *described,
-                                   bool is_whole, const void *own, char *reason_out) {
+                                   bool is_whole, const void *own, size_t own_bytes, char *reason_out) {
     const json_t *payload = sample_message_text(described, "payload");
     const struct simulator_message published = {
         .topic = text_of(sample_message_text(described, "topic")),
@@ -72,6 +80,7 @@ enum throttle_answer trial_publish(struct simulator *simulator, struct sf_messag
         .is_replay = json_is_true(json_object_get(described, "onSubscribe")),
         .content = message,
         .own = own,
+        .own_bytes = own_bytes,
         .reason_out = reason_out,
     };
     return simulator_publish(simulator, &published);
@@ -80,4 +89,51 @@ enum throttle_answer trial_publish(struct simulator *simulator, struct sf_messag
 bool trial_add_reason(json_t *answer, enum throttle_answer state, const char *reason) {
     const char *key = state == THROTTLE_DELIVER ? "deliveryReason" : "optionsReason";
     return reason[0] == '\0' || json_object_set_new(answer, key, json_string(reason)) == 0;
+}
+
+/* ---- mean:, min: and max: ---- */
+
+json_t *trial_envelope(json_t *described) {
+    return json_pack("{sO*, sO*}", "topic", sample_message_text(described, "topic"), "properties",
+                     json_object_get(described, "properties"));
+}
+
+/* The numbers that the rewritten message has in the fields of these options. New; NULL: out of memory. */
+static json_t *describe_numbers(const struct trial *trial) {
+    const struct sf_delivery *options = sf_filter_delivery(trial->filter);
+    json_t *numbers = json_object();
+    for (size_t i = options->starts[SF_LIST_MEAN]; i < options->starts[SF_LIST_MAX + 1]; i++) {
+        struct sf_text text;
+        bool is_property;
+        (void)sf_read_text(trial->rewritten, options->slots[i], &text.data, &text.bytes);
+        const struct sf_text name = sf_filter_field_name(trial->filter, options->slots[i], &is_property);
+        const struct sf_number number = sf_number_parse(text);
+        if (number.kind != SF_NUMBER_NONE &&
+            json_object_set_new(numbers, name.data, json_real(sf_number_to_real(number))) != 0) {
+            json_decref(numbers);
+            return NULL;
+        }
+    }
+    return numbers;
+}
+
+bool trial_add_results(const struct trial *trial, json_t *envelope, struct sf_text rewritten, json_t *answer) {
+    json_t *described = json_copy(envelope);
+    const char *error = NULL;
+    bool done = json_object_set_new(described, "payload", json_stringn_nocheck(rewritten.data, rewritten.bytes)) == 0 &&
+                sample_message_bind(trial->rewritten, described, true, &error) &&
+                sample_message_set_payload(answer, rewritten) &&
+                sample_message_add_payload(trial->filter, trial->rewritten, answer) &&
+                json_object_set_new(answer, "computed", describe_numbers(trial)) == 0;
+    json_decref(described);
+    return done;
+}
+
+void trial_note_no_results(struct simulator *simulator, json_t *data) {
+    if (simulator->reason_for_no_results != NULL) {
+        char note[THROTTLE_REASON_BYTES];
+        snprintf(note, sizeof note, THROTTLE_NO_RESULTS "%s", simulator->reason_for_no_results);
+        control_note(data, note, strlen(note));
+        simulator->reason_for_no_results = NULL;
+    }
 }

@@ -17,6 +17,7 @@ struct trial {
     struct sf_schema *schema;
     struct sf_filter *filter;
     struct sf_message *message;
+    struct sf_message *rewritten; /* for trial_add_results; NULL without mean:, min: and max: */
 };
 
 /* Call trial_deinit whatever it returns. */
@@ -31,10 +32,23 @@ struct simulator_settings trial_simulator_settings(const struct trial *trial);
  * for later ones. false: see *error. */
 SF_MUST_CHECK bool trial_advance(struct simulator *simulator, const json_t *time, const char **error);
 
-/* Publish a message that sample_message_bind has bound with these arguments. `own`, `reason_out`: see
+/* Publish a message that sample_message_bind has bound with these arguments. `own`, `own_bytes`, `reason_out`: see
  * simulator_message. */
 SF_MUST_CHECK enum throttle_answer trial_publish(struct simulator *simulator, struct sf_message *message,
-                                                 json_t *described, bool is_whole, const void *own, char *reason_out);
+                                                 json_t *described, bool is_whole, const void *own, size_t own_bytes,
+                                                 char *reason_out);
+
+/* What get: can read of a described message apart from its payload: its topic and properties. New; NULL: out of
+ * memory. */
+json_t *trial_envelope(json_t *described);
+
+/* A message arrives with results of mean:, min: or max: in its payload. Add the "payload" that the subscriber gets to an
+ * answer, and the numbers as "computed". `envelope` is from trial_envelope. false: out of memory. */
+SF_MUST_CHECK bool trial_add_results(const struct trial *trial, json_t *envelope, struct sf_text rewritten,
+                                     json_t *answer);
+
+/* Add a note to the data of an answer if the simulator has missed such results since the last call. */
+void trial_note_no_results(struct simulator *simulator, json_t *data);
 
 /* Add "deliveryReason" to the answer for a delivered message, or else "optionsReason". An empty `reason` adds nothing.
  * false: out of memory. */

@@ -67,6 +67,21 @@ struct deferred_message *live_message_defer(struct live_message *live) {
     return live->deferred == NULL ? NULL : deferred_message_ref(live->deferred);
 }
 
+void *deferred_message_rewrite(const void *deferred, struct sf_text payload) {
+    const struct deferred_message *old = deferred;
+    struct mosquitto_evt_acl_check check = {.topic = old->text, .qos = old->qos, .retain = old->retain};
+    check.properties = old->properties;
+    check.payload = payload.data;
+    check.payloadlen = (uint32_t)payload.bytes;
+    struct live_message live = {&check, old->number, old->bytes - old->payload_bytes + payload.bytes, old->budget,
+                                NULL};
+    struct deferred_message *copy = live_message_fits(&live) ? new_deferred(&live) : NULL;
+    if (copy != NULL) {
+        copy->is_rewritten = true;
+    }
+    return copy;
+}
+
 void deferred_message_free(struct deferred_message *message) {
     mosquitto_property *properties = message->properties;
     mosquitto_property_free_all(&properties);

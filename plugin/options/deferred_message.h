@@ -25,10 +25,12 @@ struct deferred_message {
     uint32_t topic_bytes;
     uint8_t qos;
     bool retain;
-    char text[]; /* the topic and a NUL, then the payload */
+    bool is_rewritten; /* it has results of mean:, min: or max:, and belongs to one schedule */
+    char text[];       /* the topic and a NUL, then the payload */
 };
 
-static inline struct sf_text deferred_message_payload(const struct deferred_message *message) {
+static inline struct sf_text deferred_message_payload(const void *deferred) {
+    const struct deferred_message *message = deferred;
     return (struct sf_text){message->text + message->topic_bytes + 1, message->payload_bytes};
 }
 
@@ -50,6 +52,9 @@ bool live_message_fits(const struct live_message *live);
 
 /* A new reference to the deferred message, which the first call makes. NULL: over budget, or out of memory. */
 struct deferred_message *live_message_defer(struct live_message *live) __attribute__((warn_unused_result));
+
+/* A new deferred message that differs from `deferred` only in its payload. NULL: over budget, or out of memory. */
+void *deferred_message_rewrite(const void *deferred, struct sf_text payload) __attribute__((warn_unused_result));
 
 /* Only for deferred_message_unref. */
 void deferred_message_free(struct deferred_message *message);

@@ -4,6 +4,7 @@
 #include "filter/host.h"
 #include "plugin/options/deferred_json.h"
 #include "plugin/store/subscription_text.h"
+#include "util/clock.h"
 #include "util/topics.h"
 
 #include <stdlib.h>
@@ -39,6 +40,9 @@ static void add_items(struct snapshot *snapshot, const struct session *sessions)
     for (const struct subscription *s = subscriptions_first(sessions); s != NULL; s = subscription_after(s)) {
         bool is_first_member = s->section->shared != NULL && s->section->members == s;
         snapshot->schedule = is_first_member ? s->section->schedule : s->schedule;
+        if (snapshot->schedule != NULL && snapshot->items == NULL) {
+            throttle_send_results(snapshot->schedule->throttle, (uint64_t)clock_ms()); /* as unsent copies */
+        }
         if (snapshot->schedule != NULL) {
             schedule_save(snapshot->schedule, add_item, snapshot);
             snapshot->has_queued_alarms |= snapshot->schedule->has_alarms && snapshot->schedule->copies.handed != NULL;
@@ -47,9 +51,10 @@ static void add_items(struct snapshot *snapshot, const struct session *sessions)
 }
 
 static int compare_items(const void *a, const void *b) {
-    uint64_t first = ((const struct item *)a)->saved.message->number;
-    uint64_t second = ((const struct item *)b)->saved.message->number;
-    return (first > second) - (first < second);
+    const struct deferred_message *x = ((const struct item *)a)->saved.message;
+    const struct deferred_message *y = ((const struct item *)b)->saved.message;
+    int order = (x->number > y->number) - (x->number < y->number);
+    return order != 0 ? order : y->is_rewritten - x->is_rewritten; /* results arrive before their message */
 }
 
 static void begin_copy(struct state_source *source) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/options/limit_warning.h"
 
+#include "throttle/reason.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -45,7 +47,15 @@ void limit_warning_alarm_dropped(struct limit_warnings *warnings, const char *cl
     }
 }
 
+void limit_warning_no_results(struct limit_warnings *warnings, const char *client, const char *reason) {
+    note(&warnings->of[LIMIT_NO_RESULTS], client, reason, 0);
+}
+
 static void log_loss(enum limit_loss loss, const struct limit_warning *warning) {
+    if (loss == LIMIT_NO_RESULTS) {
+        log_warning("client %s: " THROTTLE_NO_RESULTS "%s.", warning->client, warning->setting);
+        return;
+    }
     char reason[96] = "the broker is out of memory";
     if (warning->setting != NULL) {
         snprintf(reason, sizeof reason, "plugin_opt_%s allows %zu", warning->setting, warning->value);

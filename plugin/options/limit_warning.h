@@ -9,12 +9,12 @@
 #include "plugin/broker/log.h"
 #include "throttle/throttle.h"
 
-enum limit_loss { LIMIT_NOT_REMEMBERED, LIMIT_ALARM_DROPPED, N_LIMIT_LOSSES };
+enum limit_loss { LIMIT_NOT_REMEMBERED, LIMIT_ALARM_DROPPED, LIMIT_NO_RESULTS, N_LIMIT_LOSSES };
 
 struct limit_warning {
     uint64_t n;                  /* losses since the last line */
     char client[LOG_TEXT_BYTES]; /* the client that had the first of these losses */
-    const char *setting;         /* the limit that was reached; NULL: out of memory */
+    const char *setting;         /* the limit that was reached; NULL: out of memory. LIMIT_NO_RESULTS: the reason */
     size_t value;
     uint64_t quiet_until_ms;
 };
@@ -30,6 +30,9 @@ void limit_warning_not_remembered(struct limit_warnings *warnings, const char *c
 /* An alarm was dropped, because pending copies have used up their share of memory (pending_may_use). */
 void limit_warning_alarm_dropped(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
                                  const struct throttle_budget *all);
+
+/* throttle_host.miss_results */
+void limit_warning_no_results(struct limit_warnings *warnings, const char *client, const char *reason);
 
 void limit_warning_tick(struct limit_warnings *warnings, uint64_t now_ms);
 

@@ -8,6 +8,7 @@
 #include "plugin/options/confirm.h"
 #include "plugin/options/turns.h"
 #include "plugin/store/subscriptions.h"
+#include "throttle/reason.h"
 
 #include <string.h>
 
@@ -34,12 +35,14 @@ static struct pending *find_related(const struct schedule *schedule, const struc
     return NULL;
 }
 
-/* A copy is dropped for lack of memory. Warn only if it is an alarm: a newer message makes up for any other. */
+/* A copy is dropped for lack of memory. Warn for alarms and results: a newer message makes up for any other. */
 static void note_dropped(const struct schedule *schedule) {
     struct outboxes *outboxes = schedule->outboxes;
     if (schedule->has_alarms) {
         limit_warning_alarm_dropped(&outboxes->warnings, schedule_payer(schedule)->id, schedule->budget,
                                     &outboxes->host.all);
+    } else if (sf_delivery_n_aggregates(schedule->options) > 0) {
+        limit_warning_no_results(&outboxes->warnings, schedule_payer(schedule)->id, THROTTLE_MISSED_AT_LIMIT);
     }
 }
 

@@ -219,7 +219,7 @@ struct schedule *scheduler_leave_group(const struct subscription *member) {
 
 static void copy_owed(struct schedule *schedule, const struct pending *list) {
     for (const struct pending *p = list; p != NULL; p = p->next) {
-        if (p->duty == PENDING_OWED) {
+        if (p->duty == PENDING_OWED && !p->message->is_rewritten) { /* rules cannot see what a result is made of */
             ordering_due(schedule, &p->ticket, deferred_message_ref(p->message));
         }
     }
@@ -254,6 +254,7 @@ void scheduler_join_group(struct schedule *schedule, struct section *group) {
     }
     if (schedule->group != group) {
         schedule->group = group;
+        throttle_forget_numbers(schedule->throttle);
         report_all(schedule);
     }
     schedule->is_moving = false;
@@ -268,6 +269,11 @@ static void *defer_live(const void *live) {
     return live_message_defer((struct live_message *)(uintptr_t)live);
 }
 
+static void miss_results(void *user, const char *reason) {
+    struct schedule *schedule = user;
+    limit_warning_no_results(&schedule->outboxes->warnings, schedule_payer(schedule)->id, reason);
+}
+
 /* The settings have 0 for no limit. */
 static struct throttle_budget budget_of(size_t max_topics, size_t max_waiting_bytes) {
     return (struct throttle_budget){.max_topics = max_topics == 0 ? SIZE_MAX : max_topics,
@@ -279,6 +285,9 @@ void scheduler_init(struct scheduler *scheduler, struct subscriptions *subscript
     *host = (struct throttle_host){
         .copy = defer_live,
         .free = deferred_message_unref,
+        .payload_of = deferred_message_payload,
+        .with_payload = deferred_message_rewrite,
+        .miss_results = miss_results,
         .shares_messages = true,
         .per_topic = settings->per_topic,
         .formats = decoding_formats(),

@@ -170,7 +170,7 @@ OPTIONS: list[tuple[str, str, list[Any], list[int]]] = [
     *((text, 'becomes&by', BATTERIES, [0, 5]) for text in ('hysteresis:2', 'becomes&by:2%&.a>1', 'becomes&by:2&.a=1')),
     *((text, 'changed&except', *SAME_BUT_TIME) for text in ('ignore:.time', 'except:.time')),
     *((text, 'changed&refresh', [{'a': 1}] * 62, [0, 60]) for text in ('heartbeat:10m', 'refresh:10m')),
-    *((text, 'every:1m', [{'power': p} for p in range(4)], [0, 3]) for text in ('throttle:5', 'debounce:5', 'avg:.t', 'only:.power', 'partial')),
+    *((text, 'every:1m', [{'power': p} for p in range(4)], [0, 3]) for text in ('throttle:5', 'debounce:5', 'only:.power', 'partial')),
     *((text, 'silent:15m', POWERS + PAUSE + POWERS, [3]) for text in ('watchdog:5', 'heartbeat:5', 'sql:.t > NOW()')),
     ('debounce:5', 'silent:', POWERS, [0, 1, 2]),
     ('debounce:5', 'becomes:', [{'state': 'ON'}, {'state': 'OFF'}, {'state': 'ON'}, *PAUSE, {'state': 'OFF'}], [2]),
@@ -543,8 +543,10 @@ def test_a_shell_that_removes_the_key() -> None:
 
 
 def test_what_filters_cannot_do() -> None:
-    mean, clock = 'cannot calculate over several messages', 'do not know the time'
+    mean, clock = 'every:1m&mean:.power', 'do not know the time'
     for mistake, reason in (('every:1m&avg:.rate', mean), ('mean:.t>5', mean), ('avg(.t)>5', mean), ('sql:AVG(.t) > 5', mean),
+                            ('average:.t', mean), ('every:1m&AVG(.t)', mean), ('every:1m&sum:.t', mean),
+                            ('sql:MAX(.t) > 5', 'every:1m&max:.power'), ('every:1m&minimum:.t', 'every:1m&min:.power'),
                             ('sql:.tst > NOW() - 600', clock), ('sql:.tst > now - 600', clock), ('.tst>now()-600', clock),
                             ('.tst>$now', clock), ('sql:$time > 5', clock)):
         assert reason in run('check', mistake).stderr, mistake

@@ -46,6 +46,21 @@ static void free_copy(void *copy) {
     free(copy);
 }
 
+/* This host keeps no payloads, so no result has a place. fuzz_rewrite.c has one that does. */
+static struct sf_text payload_of(const void *copy) {
+    (void)copy;
+    return (struct sf_text){0};
+}
+
+static void *with_payload(const void *copy, struct sf_text payload) {
+    must(payload.bytes == 0, "a result was written beyond the payload");
+    return copy_message(copy);
+}
+
+static void miss_results(void *user, const char *reason) {
+    (void)user, (void)reason;
+}
+
 static void send_early(void *user, const struct throttle_ticket *ticket, void *copy) {
     (void)user, (void)ticket;
     free_copy(copy);
@@ -92,7 +107,12 @@ static bool open_filter(const char *text, size_t bytes) {
     run.message = sf_message_new(run.schema);
     run.budget =
         (struct throttle_budget){.max_topics = MAX_TOPICS, .max_waiting_bytes = MAX_WAITING_BYTES};
-    run.host = (struct throttle_host){.copy = copy_message, .free = free_copy, .all = run.budget};
+    run.host = (struct throttle_host){.copy = copy_message,
+                                      .free = free_copy,
+                                      .payload_of = payload_of,
+                                      .with_payload = with_payload,
+                                      .miss_results = miss_results,
+                                      .all = run.budget};
     run.throttle = throttle_new(run.filter, &run.host, &run.budget);
     run.now_ms = MS_PER_S;
     must(run.message != NULL && run.throttle != NULL, "out of memory");
