@@ -46,6 +46,7 @@ bool modules_init(const struct settings *settings, char error[SETTINGS_ERROR_BYT
         .notes.publish = plugin.refusals.publish,
         .replacements.notes = &plugin.slips.notes,
         .settings = &plugin.settings,
+        .permissions = &plugin.permissions,
         .subscriptions = &plugin.store.subscriptions,
     };
     plugin.delivery.slips = &plugin.slips;

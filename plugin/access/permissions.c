@@ -287,8 +287,10 @@ void permissions_logging_in(struct permissions *permissions, const struct mosqui
 
 /* A SIGHUP may bring the first `read` long after the node has connected. */
 static void warn_of_open_node(struct permissions *permissions) {
-    if (permissions->open_node.id[0] != '\0' && permissions->has_read && !permissions->open_node.is_logged) {
-        permissions->open_node.is_logged = true;
+    bool is_due = !permissions->open_node.is_logged ||
+                  (!permissions->open_node.is_reminded && permissions->open_node.connected != NULL);
+    if (permissions->open_node.id[0] != '\0' && permissions->has_read && is_due) {
+        permissions->open_node.is_logged = permissions->open_node.is_reminded = true;
         log_warning(
             "client %s has logged in as a node without a password. Any client can do that, and skip all \"read\" "
             "rules. Give each bridge a remote_password, and each node a password_file.",
@@ -300,6 +302,7 @@ void permissions_connected(struct permissions *permissions, const struct mosquit
     const char *id = mosquitto_client_id(client);
     if (permissions->open_node.logging_in == client && cluster_may_read_all(client)) {
         log_text(permissions->open_node.id, id);
+        permissions->open_node.connected = client;
     }
     permissions->open_node.logging_in = NULL;
     if (permissions->resumed == client && id != NULL) {
@@ -310,6 +313,18 @@ void permissions_connected(struct permissions *permissions, const struct mosquit
         }
     }
     permissions->resumed = NULL;
+}
+
+void permissions_disconnected(struct permissions *permissions, const struct mosquitto *client) {
+    permissions_event(permissions);
+    if (permissions->open_node.connected == client) {
+        permissions->open_node.connected = NULL;
+    }
+}
+
+void permissions_warn_again(struct permissions *permissions) {
+    permissions->open_node.is_reminded = false;
+    (void)json_object_clear(permissions->nameless_bridges);
 }
 
 static void kick(struct permissions *permissions) {

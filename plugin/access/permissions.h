@@ -88,7 +88,9 @@ struct permissions {
     struct {
         const struct mosquitto *logging_in; /* only compared; NULL: none */
         char id[LOG_TEXT_BYTES];            /* of one that was accepted; "": none */
+        const struct mosquitto *connected;  /* that one, until its connection ends; only compared */
         bool is_logged;
+        bool is_reminded; /* since the last SIGHUP */
     } open_node;
 };
 
@@ -129,6 +131,12 @@ void permissions_logging_in(struct permissions *permissions, const struct mosqui
 /* A client has connected. If rules have denied a part of its queue, the next permissions_tick disconnects it. Otherwise
  * it could receive fewer messages at a time until it connects again (docs/broker.md, F13). */
 void permissions_connected(struct permissions *permissions, const struct mosquitto *client);
+
+/* A connection has ended. This includes permissions_event. */
+void permissions_disconnected(struct permissions *permissions, const struct mosquitto *client);
+
+/* SIGHUP: repeat the warnings about nodes and bridges, if they still apply. */
+void permissions_warn_again(struct permissions *permissions);
 
 /* Set the counters of all rules to 0. */
 void permissions_reset_counters(struct permissions *permissions);

@@ -31,7 +31,7 @@ void control_access_warn(const struct settings *settings) {
     if (settings->control && settings->control_users == NULL) {
         log_warning("every client that may use " CONTROL_TOPIC " can list all filters and rules, and switch filters "
                     "off. Without access control, that is everybody. Name the administrators in "
-                    "plugin_opt_control_users.");
+                    "plugin_opt_control_users, and restart: SIGHUP does not change that setting.");
     }
 }
 

@@ -25,11 +25,15 @@ struct note_counts {
     size_t notices;
     size_t warnings;
     size_t skipped;
+    bool only_warnings;
 };
 
 static void log_note(void *user, const struct config_note *note) {
     struct note_counts *counts = user;
     char shown[LOG_TEXT_BYTES];
+    if (counts->only_warnings && !note->is_warning) {
+        return;
+    }
     size_t n = note->is_warning ? ++counts->warnings : ++counts->notices;
     if (n > MAX_LOGGED_NOTES) {
         counts->skipped++;
@@ -40,9 +44,10 @@ static void log_note(void *user, const struct config_note *note) {
     }
 }
 
-static void log_all_notes(const struct rules *rules, const struct default_filters *default_filters) {
-    struct note_counts counts = {0};
-    rule_lint_visit(rules, default_filters, log_note, &counts);
+/* Log the notes on the config_file in force. */
+static void log_notes(const struct reload *file, bool only_warnings) {
+    struct note_counts counts = {.only_warnings = only_warnings};
+    rule_lint_visit(file->permissions->rules, file->defaults->default_filters, log_note, &counts);
     if (counts.skipped > 0) {
         log_notice("more notes on the config_file: %zu. 'mosquitto_filter rules FILE' shows all.", counts.skipped);
     }
@@ -117,8 +122,8 @@ static bool apply_text(struct reload *file, const struct config_text *text, char
         return false;
     }
     decoding_set_topics(&config.rules->formats);
-    log_all_notes(config.rules, config.default_filters);
     defaults_set(file->defaults, config.default_filters);
+    log_notes(file, false);
     idle_entries_set(&file->idle, file->permissions, config.default_filters);
     file->settings->live = config.live;
     file->text_hash = hash_of(text);
@@ -167,7 +172,11 @@ void reload_log_in_force(const struct reload *file) {
 static bool read_again(struct reload *file) {
     char change[CHANGE_BYTES];
     char error[SETTINGS_ERROR_BYTES];
+    uint64_t n_loads = file->permissions->n_loads;
     file->is_rejected = !apply(file, change, error);
+    if (file->permissions->n_loads == n_loads) { /* or the operator would think that the signal has mended them */
+        log_notes(file, true);
+    }
     if (file->is_rejected) {
         log_error("the settings are unchanged: %s.", error);
         return false;

@@ -40,8 +40,8 @@ void reload_log_in_force(const struct reload *file);
 /* The plugin is loaded: read the file, if there is one. false: `error` says why. */
 bool reload_first(struct reload *file, char error[SETTINGS_ERROR_BYTES]) __attribute__((warn_unused_result));
 
-/* SIGHUP: read the file again. Logs what has changed, or why nothing has, and what is in force. true: the file was
- * accepted, and the caller must check all subscriptions against it. */
+/* SIGHUP: read the file again. Logs what has changed, or why nothing has, what is in force, and its warnings.
+ * true: the file was accepted, and the caller must check all subscriptions against it. */
 bool reload_again(struct reload *file) __attribute__((warn_unused_result));
 
 /* Whether the settings can apply to all clients, with these rules (NULL: none). false: `error` says why not. */

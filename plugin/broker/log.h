@@ -11,11 +11,16 @@
 
 #define PLUGIN_NAME "subscription-filter"
 
-#define log_at(...) (NOT_DURING_DELIVERY(), mosquitto_log_printf(__VA_ARGS__))
+__attribute__((format(printf, 2, 3))) void log_at(int level, const char *format, ...);
 
 /* A line in the broker's log. Errors and warnings say so, as the broker's own do: the log does not show the level. */
 #define log_error(...)   log_at(MOSQ_LOG_ERR, "Error: " PLUGIN_NAME ": " __VA_ARGS__)
 #define log_warning(...) log_at(MOSQ_LOG_WARNING, "Warning: " PLUGIN_NAME ": " __VA_ARGS__)
 #define log_notice(...)  log_at(MOSQ_LOG_NOTICE, PLUGIN_NAME ": " __VA_ARGS__)
+
+/* Keep all lines from log_hold until log_release. At SIGHUP the broker reopens its log only after RELOAD (docs/broker.md,
+ * F46), so they would go to the file that logrotate has moved away. Without memory, a line is written at once. */
+void log_hold(void);
+void log_release(void);
 
 #endif

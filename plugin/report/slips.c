@@ -6,6 +6,7 @@
 #include "dryrun/topic_lint.h"
 #include "filter/host.h"
 #include "plugin/access/cluster.h"
+#include "plugin/access/permissions.h"
 #include "plugin/broker/broker.h"
 #include "plugin/broker/log.h"
 #include "plugin/broker/user_property.h"
@@ -29,8 +30,9 @@ enum {
     OVERLAP_WORK = 10, /* to compare two subscriptions */
     /* Say "no message has matched" no earlier than this: the first messages may be old retained ones. */
     FIRST_MS = 3000,
-    MOST_TIPS = 100, /* of all clients between two TICKs */
-    ENOUGH = 20,     /* messages without a value, until the operator is told */
+    MOST_TIPS = 100,   /* of all clients between two TICKs */
+    MOST_GROUPS = 100, /* that a new member is compared with */
+    ENOUGH = 20,       /* messages without a value, until the operator is told */
     EVERYBODY = NOTE_FOR_CLIENT | NOTE_FOR_OPERATOR,
     SILENCE_MS = 10000, /* without a message on the topic */
 };
@@ -78,6 +80,11 @@ static char *entry_of(const struct subscription *subscription) {
 /* Who may get a note that depends on messages. */
 static unsigned allowed_audience(const struct slips *slips) {
     return slips->settings->notes_from_messages ? EVERYBODY : NOTE_FOR_OPERATOR;
+}
+
+/* Who gets a note on the text of a filter. A client is not told of its default filters. */
+static unsigned authors(const struct subscription *subscription) {
+    return subscription->terms.default_number == 0 ? EVERYBODY : NOTE_FOR_OPERATOR;
 }
 
 /* Whether the filter has found its values in a message that it held back while it was watched. */
@@ -176,15 +183,30 @@ static void note_format(struct slips *slips, const struct subscription *subscrip
         return;
     }
     char *entry = entry_of(subscription);
-    struct slip slip = {.slips = slips,
-                        .client_id = subscription->session->id,
-                        .entry = entry,
-                        .audience = subscription->terms.default_number == 0 ? EVERYBODY : NOTE_FOR_OPERATOR};
+    struct slip slip = {
+        .slips = slips, .client_id = subscription->session->id, .entry = entry, .audience = authors(subscription)};
     format_lint(topics, topic, subscription->terms.filter, add_note, &slip);
     if (has_format && slips->settings->per_topic == PER_TOPIC_ON && subscription->remembers) {
         format_lint_per_topic(topic, subscription->terms.filter, add_note, &slip);
     }
     free(entry);
+}
+
+/* Add a note if a restart would end the subscription while it waits for an alarm. */
+static void note_unsaved(struct slips *slips, const struct subscription *subscription) {
+    const struct sf_delivery *options = sf_filter_delivery(subscription->terms.filter);
+    if (options == NULL || (options->silent_s == 0 && options->becomes_s == 0)) {
+        return;
+    }
+    const char *note = unsaved_note(&slips->unsaved, mosquitto_client(subscription->session->id),
+                                    subscription->section->shared != NULL);
+    if (note != NULL && ++slips->n_tips <= MOST_TIPS) {
+        char *entry = entry_of(subscription);
+        struct slip slip = {
+            .slips = slips, .client_id = subscription->session->id, .entry = entry, .audience = authors(subscription)};
+        add_note(&slip, note, strlen(note));
+        free(entry);
+    }
 }
 
 /* Another subscription of the client's own that has a different get: for some of these topics. NULL: there is none. */
@@ -217,6 +239,41 @@ static void note_other_get(struct slips *slips, const struct subscription *subsc
                         .audience = is_same ? EVERYBODY : NOTE_FOR_CLIENT};
     write_note(&slip, "another subscription of this client has a different get:, and on a topic of both, both will "
                       "carry the same value. To have both values, " REPLACEMENTS_ONE_GET);
+    free(entry);
+}
+
+/* A member of the same share name and topic filter that has another filter, if possible of the same user. NULL: there is
+ * none in the newest groups. */
+static const struct subscription *find_other_filter(const struct subscription *member) {
+    const struct section *own = member->section, *oldest = own->shared->groups, *group = oldest;
+    const struct subscription *found = NULL;
+    for (int n = 0; oldest != NULL && n < MOST_GROUPS && (n == 0 || group != oldest); n++) {
+        group = group->prev;
+        const struct subscription *other = group->members;
+        if (group->share_hash == own->share_hash && other != NULL && other->terms.filter != member->terms.filter &&
+            (found == NULL || other->session->user == member->session->user) && share_is_same(group->text, own->text)) {
+            found = other;
+        }
+    }
+    return found;
+}
+
+/* A client learns nothing of another user's members: it could guess their filter by when the note is missing. The
+ * operator does, unless rules may give the two users different messages. */
+static void note_other_filter(struct slips *slips, const struct subscription *member) {
+    const struct subscription *other = find_other_filter(member);
+    bool is_same_user = other != NULL && other->session->user == member->session->user;
+    if (other == NULL || (!is_same_user && slips->permissions->has_read) || ++slips->n_tips > MOST_TIPS) {
+        return;
+    }
+    char *entry = entry_of(member);
+    struct slip slip = {.slips = slips,
+                        .client_id = member->session->id,
+                        .entry = entry,
+                        .audience = is_same_user ? EVERYBODY : NOTE_FOR_OPERATOR};
+    write_note(&slip, "another member of this share name has a different filter. Both get a message that matches both "
+                      "filters, so a job can run twice. Give all members the same filter; to change it, stop the old "
+                      "members and end their sessions first");
     free(entry);
 }
 
@@ -293,8 +350,12 @@ void slips_begin(struct slips *slips, struct subscription *subscription) {
     subscription->watched = is_own ? SLIPS_WATCHED : 0;
     subscription->unjudged = (uint32_t)subscription_dropped(subscription);
     note_format(slips, subscription);
+    note_unsaved(slips, subscription);
     if (is_own && subscription->has_value && subscription->session->n_values > 1) {
         note_other_get(slips, subscription);
+    }
+    if (subscription->section->shared != NULL) {
+        note_other_filter(slips, subscription);
     }
     if (slips->readers[subscription->session->hash % SLIPS_READERS]) {
         give_tip(slips, subscription);

@@ -13,10 +13,12 @@
 #include "filter/subfilter.h"
 #include "plugin/report/note_queue.h"
 #include "plugin/report/replacements.h"
+#include "plugin/report/unsaved.h"
 
 #include <stddef.h>
 
 struct mosquitto_evt_acl_check;
+struct permissions;
 struct subscription;
 struct subscriptions;
 
@@ -36,7 +38,9 @@ struct newcomer {
 struct slips {
     struct note_queue notes;
     struct replacements replacements;
+    struct unsaved unsaved;
     const struct settings *settings;
+    const struct permissions *permissions;
     const struct subscriptions *subscriptions;
     struct newcomer newcomers[SLIPS_NEWCOMERS]; /* a ring; each TICK looks at one */
     unsigned next_newcomer;

@@ -17,6 +17,7 @@ int state_lock_take(struct state_lock *lock, const char *path) {
     }
     char *real_path = file_real_path(path);
     if (real_path == NULL) {
+        snprintf(lock->path, sizeof lock->path, "%s.lock", path); /* for the log */
         return ENOMEM;
     }
     int bytes = snprintf(lock->path, sizeof lock->path, "%s.lock", real_path);

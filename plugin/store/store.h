@@ -27,6 +27,7 @@ struct store {
     char *path;                    /* of that file; NULL: there is none */
     struct state_record *restored; /* the content of the file at the start, until store_restore */
     bool torn;                     /* its last line was incomplete */
+    bool has_database;             /* the broker saves to mosquitto.db, even if it has not done so yet */
     struct state_lock lock;
     struct tombstones tombstones;
     unsigned lingering;   /* for this many TICKs the tree may have subscriptions of sessions that have ended */

@@ -282,7 +282,8 @@ static void test_a_node_without_a_password(void) {
     write_config(broker, "{}");
     pass_seconds(broker, client, 1);
     broker_reload(broker);
-    client_connect(broker, &(struct client_options){.id = "node.c", .username = "node.c"});
+    struct client *node =
+        client_connect(broker, &(struct client_options){.id = "node.c", .username = "node.c"});
     pass_seconds(broker, client, 1);
     CHECK(broker_log_count(broker, warning) == 0, "there is no rule to skip");
 
@@ -292,6 +293,14 @@ static void test_a_node_without_a_password(void) {
     pass_seconds(broker, client, 1);
     CHECK(broker_log_count(broker, warning) == 1 && broker_await_line(broker, warning, "node.c"),
           "once");
+
+    broker_reload(broker);
+    pass_seconds(broker, client, 1);
+    CHECK(broker_log_count(broker, warning) == 2, "again at SIGHUP");
+    client_disconnect(node);
+    broker_reload(broker);
+    pass_seconds(broker, client, 1);
+    CHECK(broker_log_count(broker, warning) == 2, "the node is gone");
 }
 
 int main(int argc, char **argv) {

@@ -68,6 +68,12 @@ static void test_a_bridge_writes_with_its_local_names(void) {
         CHECK_CROSSED(reader, writer, rows[i].crosses);
         publish(reader, "u", "an anonymous client is no bridge", 1, NULL);
         CHECK(broker_log_count(edge, NAMELESS) == rows[i].n_warnings, "row %zu", i);
+        client_clear(reader);
+        broker_reload(edge);
+        publish(writer, "t/1", "m", 1, NULL);
+        publish(writer, "t/2", "m", 1, NULL);
+        CHECK_CROSSED(reader, writer, rows[i].crosses);
+        CHECK(broker_log_count(edge, NAMELESS) == 2 * rows[i].n_warnings, "SIGHUP, row %zu", i);
         broker_stop(edge);
     }
 }
