@@ -14,7 +14,8 @@ static struct broker *broker;
 static struct client *writer;
 
 static void begin(void) {
-    broker = broker_new(PLUGIN NO_STATE CONTROL "plugin_opt_retained filter\nacl_file @DIR@/acl\n");
+    broker =
+        broker_new(PLUGIN CONTROL "plugin_opt_retained filter\nacl_file @DIR@/acl\n" PERSISTENT);
     broker_write_file(broker, "acl",
                       "topic readwrite fence/#\ntopic readwrite house/#\ntopic write secret/#\n"
                       "topic readwrite $CONTROL/#\npattern read " NOTES "%c\n");
@@ -153,11 +154,12 @@ static bool try_in_house(const char *text, int bytes) {
         strncmp(text, "$share", 6) == 0) {
         return false;
     }
-    struct client *reader = client_open(broker, "reader");
+    struct client *reader = keep(broker, "reader"); /* as the manual recommends */
     bool is_filter = client_subscribe(reader, subscription, 0) == 0;
     if (is_filter) {
         publish_house();
         flush_notes();
+        client_unsubscribe(reader, subscription);
     }
     client_disconnect(reader);
     return is_filter;
