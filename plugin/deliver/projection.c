@@ -102,7 +102,8 @@ static bool bind_new(struct projection *projection, const struct mosquitto_evt_a
 
 static bool is_bound(const struct projection *projection, const struct mosquitto_evt_acl_check *check) {
     return projection->generation == sf_schema_generation(projection->schema) &&
-           content_is_same(&projection->content, check) && message_decodes_alike(&projection->message, check);
+           content_is_same(&projection->content, check) && message_has_topic(&projection->message, check->topic) &&
+           message_decodes_alike(&projection->message, check);
 }
 
 /* Make the payload that `filter` delivers for the bound message, in projection->text. */

@@ -126,8 +126,8 @@ bool message_bind(struct message *message, const struct mosquitto_evt_acl_check 
         message->text_capacity = capacity;
         bytes = bind_all(message, check, topic_bytes);
     }
+    message->topic_bytes = topic_bytes;
     if (decoding_version != 0) {
-        message->topic_bytes = topic_bytes;
         decoding_bind(&message->decoding, message->bound, check);
     }
     return bytes != SIZE_MAX;

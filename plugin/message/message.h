@@ -36,6 +36,11 @@ bool message_bind(struct message *message, const struct mosquitto_evt_acl_check 
  * filter reads it. */
 void message_set_payload(struct message *message, const struct mosquitto_evt_acl_check *check);
 
+/* Whether the bound message has this topic. */
+static inline bool message_has_topic(const struct message *message, const char *topic) {
+    return sf_text_equal((struct sf_text){message->text, message->topic_bytes}, (struct sf_text){topic, strlen(topic)});
+}
+
 /* Whether `check`, which has the same bytes as the bound message, is also decoded in the same way. */
 static inline bool message_decodes_alike(const struct message *message, const struct mosquitto_evt_acl_check *check) {
     return decoding_version == 0 ||
