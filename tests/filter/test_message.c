@@ -176,6 +176,19 @@ static void test_attributes_can_be_set_again(void) {
     check(filter, SF_TRUE);
 }
 
+static void test_levels_follow_the_topic(void) {
+    open_fixture();
+    struct sf_filter *filter = compile("sql:$topic[0] = 'b' AND UPPER($topic[-1]) = 'Y'");
+    reset();
+    check(filter, SF_UNKNOWN);
+    sf_message_set_topic(fixture.message, "b/x", 3);
+    check(filter, SF_FALSE);
+    sf_message_set_topic(fixture.message, "b/x/y", 5);
+    check(filter, SF_TRUE);
+    sf_message_set_topic(fixture.message, "a/y", 3);
+    check(filter, SF_FALSE);
+}
+
 /* ---- the limit of properties ----------------------------------------------------------------- */
 
 static void test_more_than_256_properties_match_nothing(void) {
@@ -426,6 +439,7 @@ int main(int argc, char **argv) {
         TEST(test_a_new_message_is_empty),
         TEST(test_converted_numbers_do_not_outlive_their_message),
         TEST(test_attributes_can_be_set_again),
+        TEST(test_levels_follow_the_topic),
         TEST(test_more_than_256_properties_match_nothing),
         TEST(test_thousands_of_properties_match_nothing),
         TEST(test_256_values_of_one_name_are_all_seen),

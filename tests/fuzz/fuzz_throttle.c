@@ -154,6 +154,7 @@ static void take_message(const char *text, size_t bytes) {
         .is_replay = bytes % 6 == 4,
     };
     must(sf_message_reset(run.message) == SF_OK, "out of memory");
+    sf_message_set_topic(run.message, text, topic_bytes);
     (void)sf_message_set_payload(run.message, message.payload, message.payload_bytes);
     enum sf_truth truth = sf_eval(run.filter, run.message);
     size_t n_before = run.n_copies;

@@ -3,6 +3,7 @@
 # Options before an expression, and what a subscription remembers for them: <name> stands for test_<name>.c.
 
 foreach name, dependency : {
+    'alarm_options': failing_memory_dep,
     'alarms': [],
     'budgets': failing_memory_dep,
     'get': [],
@@ -39,12 +40,16 @@ if get_option('cli')
     )
 endif
 
-# grep beside programs in Python that were written from the description alone.
+# grep on the lives of devices, and beside programs in Python that were written from the description alone.
 if get_option('cli')
-    foreach name : ['model', 'values']
+    foreach name, inputs : {
+        'lives': [files('lives.py'), cli_exe, files('../data/lives.jsonl')],
+        'model': [files('compare.py'), cli_exe],
+        'values': [files('values.py'), cli_exe],
+    }
         test('throttle-' + name,
             import('python').find_installation('python3'),
-            args: [files(name == 'model' ? 'compare.py' : 'values.py'), cli_exe],
+            args: inputs,
             env: {'PYTHONDONTWRITEBYTECODE': '1'},
             suite: 'unit',
             protocol: 'tap',
