@@ -163,6 +163,38 @@ static void check_examples(const char *language, const char *interpreter, size_t
     CHECK(n >= n_expected, "%zu examples", n);
 }
 
+/* Let the first example in this language watch a sensor that dies before a restart of the broker. `changes` are pairs
+ * of a text in its code and a new one. Returns whether the broker has kept the watchdog. */
+static bool keeps_its_watchdog(const char *language, const char *interpreter,
+                               const char *const *changes) {
+    struct example *example = document.examples;
+    read_document();
+    while (strcmp(example->language, language) != 0) {
+        example++;
+    }
+    replace(example->code, ".room=A&.value>25", "silent:1m");
+    for (; *changes != NULL; changes += 2) {
+        replace(example->code, changes[0], changes[1]);
+    }
+    struct broker *broker = broker_new(PLUGIN PERSISTENT);
+    broker_stop_clocks(broker);
+    broker_run(broker);
+    struct program *program = start_code(broker, interpreter, "example", example->code);
+    REQUIRE(broker_await_log(broker, "Sending SUBACK to "), "%s", example->code);
+    struct client *sensor = client_open(broker, "sensor");
+    publish(sensor, "sensor/1/temperature", "last", 1, NULL);
+    client_disconnect(sensor);
+    restart(broker);
+    REQUIRE(broker_await_log(broker, "Sending CONNACK to alarms"), "it does not return");
+    broker_pass_time(broker, 61000);
+    client_disconnect(client_open(broker, "sensor")); /* a TICK */
+    bool is_kept = broker_log_count(broker, "Sending PUBLISH to alarms") > 0;
+    CHECK(!is_kept || strcmp(program_read_line(program), "sensor/1/temperature last") == 0,
+          "the alarm");
+    CHECK(broker_log_count(broker, "does not save this session") == !is_kept, "the note");
+    return is_kept;
+}
+
 /* ---- cases ---- */
 
 static void test_mosquitto_sub(void) {
@@ -175,6 +207,11 @@ static void test_mqtt_js(void) {
         return;
     }
     check_examples("js", "node", 5);
+    static const char options[] = "protocolVersion: 5, clientId: 'alarms', clean: false, "
+                                  "properties: { sessionExpiryInterval: 86400 }";
+    CHECK(keeps_its_watchdog("js", "node",
+                             USER("protocolVersion: 5", options, "1m')", "1m', { qos: 1 })")),
+          "for alarms");
 }
 
 /* Debian's package belongs to Debian's own python3, which need not be the first one in the PATH. */
@@ -186,6 +223,9 @@ static void test_paho_python(void) {
                  interpreters[i]);
         if (system(command) == 0) {
             check_examples("python", interpreters[i], 2);
+            CHECK(keeps_its_watchdog("python", interpreters[i], USER(NULL)), "as it stands");
+            CHECK(!keeps_its_watchdog("python", interpreters[i], USER("clean_start=False, ", "")),
+                  "Paho's default");
             return;
         }
     }

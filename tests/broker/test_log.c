@@ -111,6 +111,29 @@ static void test_a_lock_that_cannot_be_opened(void) {
     CHECK(count_logged(broker, "cannot be locked") == 1, "the advice works");
 }
 
+/* What docs/operations.md warns of. */
+static void test_a_refused_second_broker_overwrites_the_database(void) {
+    struct broker *first = broker_start(PLUGIN PERSISTENT);
+    struct broker *second =
+        broker_new(PLUGIN "persistence true\npersistence_location %s/\n", broker_dir(first));
+    broker_expect_failure(second);
+    CHECK(!broker_try_run(second) && broker_log_count(second, "another broker uses") == 1,
+          "refused");
+    char path[PATH_MAX];
+    CHECK(access(path_of(first, "mosquitto.db", path), F_OK) == 0,
+          "the first broker has saved none");
+}
+
+static void test_notices_need_their_log_type(void) {
+    for (size_t with = 0; with <= 1; with++) {
+        struct broker *broker = broker_start(
+            "log_type none\nlog_type warning\nlog_type information\n%s" PLUGIN NO_STATE CONTROL,
+            with ? "log_type notice\n" : "");
+        CHECK(broker_log_count(broker, "Warning: subscription-filter: ") == 1, "a warning");
+        CHECK(broker_log_count(broker, "in force: ") == with, "a notice");
+    }
+}
+
 static void test_a_restart_names_the_shared_subscriptions_that_it_ends(void) {
     for (size_t i = 0; i < N_ROWS(stores); i++) {
         const bool keeps_shared = strstr(stores[i], "sqlite") != NULL;
@@ -219,6 +242,8 @@ int main(int argc, char **argv) {
         TEST(test_lines_of_a_reload_reach_the_new_log),
         TEST(test_lines_of_a_reload_that_ends_the_broker),
         TEST(test_a_lock_that_cannot_be_opened),
+        TEST(test_a_refused_second_broker_overwrites_the_database),
+        TEST(test_notices_need_their_log_type),
         TEST(test_a_restart_names_the_shared_subscriptions_that_it_ends),
         TEST(test_many_ended_subscriptions_are_counted),
         TEST(test_who_is_told_of_different_filters),

@@ -104,10 +104,28 @@ static void test_only_the_operator_is_told_of_a_default_filter(void) {
     CHECK(broker_log_count(broker, SESSION) == 1, "the log");
 }
 
+/* The manual says to subscribe at each connection. docs/troubleshooting.md has the cure for repeats. */
+static void test_retain_handling_1_repeats_nothing(void) {
+    struct broker *broker = start(PERSISTENT, "{}");
+    struct client *writer = client_open(broker, "writer");
+    client_publish(writer,
+                   &(struct publish){.topic = "t", .payload = "old", .qos = 1, .retain = true});
+    for (int connection = 1; connection <= 3; connection++) {
+        struct client *reader = keep(broker, "reader");
+        client_subscribe_with(
+            reader,
+            &(struct subscribe){.topic = "t?changed", .qos = 1, .retain_handling = connection < 3});
+        CHECK_ARRIVED(reader, writer, connection == 2 ? "" : "old");
+        client_ping(reader);
+        client_disconnect(reader);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_note_comes_if_a_restart_loses_the_alarm),
         TEST(test_filters_that_wait_for_no_alarm_get_no_note),
+        TEST(test_retain_handling_1_repeats_nothing),
         TEST(test_only_the_operator_is_told_of_a_default_filter),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
