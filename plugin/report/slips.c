@@ -12,6 +12,7 @@
 #include "plugin/broker/user_property.h"
 #include "plugin/message/decoding.h"
 #include "plugin/report/client_topics.h"
+#include "plugin/report/per_levels.h"
 #include "plugin/store/subscription_text.h"
 #include "plugin/store/subscriptions.h"
 #include "util/clock.h"
@@ -192,21 +193,28 @@ static void note_format(struct slips *slips, const struct subscription *subscrip
     free(entry);
 }
 
-/* Add a note if a restart would end the subscription while it waits for an alarm. */
-static void note_unsaved(struct slips *slips, const struct subscription *subscription) {
-    const struct sf_delivery *options = sf_filter_delivery(subscription->terms.filter);
-    if (options == NULL || (options->silent_s == 0 && options->becomes_s == 0)) {
+/* Add notes on delivery options that would miss alarms here. */
+static void note_options(struct slips *slips, const struct subscription *subscription) {
+    const struct sf_filter *filter = subscription->terms.filter;
+    const struct sf_delivery *options = sf_filter_delivery(filter);
+    const char *unsaved = NULL;
+    if (options != NULL && (options->silent_s > 0 || options->becomes_s > 0)) {
+        const struct mosquitto *client = mosquitto_client(subscription->session->id);
+        unsaved = unsaved_note(&slips->unsaved, client, subscription->section->shared != NULL);
+    }
+    bool has_per = options != NULL && sf_delivery_n(options, SF_LIST_PER) > 0;
+    if ((unsaved == NULL && !has_per) || ++slips->n_tips > MOST_TIPS) {
         return;
     }
-    const char *note = unsaved_note(&slips->unsaved, mosquitto_client(subscription->session->id),
-                                    subscription->section->shared != NULL);
-    if (note != NULL && ++slips->n_tips <= MOST_TIPS) {
-        char *entry = entry_of(subscription);
-        struct slip slip = {
-            .slips = slips, .client_id = subscription->session->id, .entry = entry, .audience = authors(subscription)};
-        add_note(&slip, note, strlen(note));
-        free(entry);
+    char *entry = entry_of(subscription);
+    struct slip slip = {
+        .slips = slips, .client_id = subscription->session->id, .entry = entry, .audience = authors(subscription)};
+    if (unsaved != NULL) {
+        add_note(&slip, unsaved, strlen(unsaved));
     }
+    per_levels_lint(section_topic(subscription->section), filter, slips->settings->per_topic != PER_TOPIC_OFF, add_note,
+                    &slip);
+    free(entry);
 }
 
 /* Another subscription of the client's own that has a different get: for some of these topics. NULL: there is none. */
@@ -350,7 +358,7 @@ void slips_begin(struct slips *slips, struct subscription *subscription) {
     subscription->watched = is_own ? SLIPS_WATCHED : 0;
     subscription->unjudged = (uint32_t)subscription_dropped(subscription);
     note_format(slips, subscription);
-    note_unsaved(slips, subscription);
+    note_options(slips, subscription);
     if (is_own && subscription->has_value && subscription->session->n_values > 1) {
         note_other_get(slips, subscription);
     }

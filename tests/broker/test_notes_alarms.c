@@ -104,6 +104,92 @@ static void test_only_the_operator_is_told_of_a_default_filter(void) {
     CHECK(broker_log_count(broker, SESSION) == 1, "the log");
 }
 
+/* ---- per:$topic[n] ---- */
+
+#define SAME      "is the same for all these topics"
+#define CANCELLED "plugin_opt_per_topic gives each topic its own state"
+
+static void test_which_levels_get_a_note(void) {
+    static const struct {
+        const char *per_topic, *entry, *advice;
+    } rows[] = {
+        {"false", "%23?changed&per:$topic[0]", NULL},
+        {"false", "site/%23?changed&per:$topic[0]", "$topic[0] " SAME},
+        {"false", "a/b/+/c/%2B?changed&per:$topic[3]", "The first that differs is $topic[2]"},
+        {"false", "a/b/+/c/%2B?changed&per:$topic[2]", NULL},
+        {"false", "site/%23?changed&per:$topic[0],$topic[1]", NULL},
+        {"false", "site/%23?changed&per:$topic[-2]", NULL},
+        {"false", "+/t?changed&per:$topic[-1]", "$topic[-1] " SAME},
+        {"false", "+/+/t?changed&per:$topic[-2]", NULL},
+        {"false", "+/t?changed&per:$topic[999]", SAME},
+        {"false", "+/t?changed&per:$topic[-999]", SAME},
+        {"false", "$share/w/site/%23?changed&per:$topic[0]", "The first that differs is $topic[1]"},
+        {"false", "site/t?changed&per:$topic[0]", NULL},
+        {"false", "site/%23?changed&per:$topic,$topic[0]", NULL},
+        {"true", "%23?changed&per:$topic[0]", CANCELLED},
+        {"true", "site/%23?changed&per:$topic[0]", CANCELLED},
+        {"true", "+/%2B?changed&per:$topic[0]", CANCELLED},
+        {"true", "%23?changed&per:.id", NULL},
+        {"device", "%23?changed&per:$topic[0]", CANCELLED},
+    };
+    struct broker *broker = NULL;
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        if (i == 0 || strcmp(rows[i].per_topic, rows[i - 1].per_topic) != 0) {
+            char options[100];
+            snprintf(options, sizeof options, NO_STATE "plugin_opt_per_topic %s\n",
+                     rows[i].per_topic);
+            broker = start(options, "{}");
+        }
+        struct client *reader = client_open(broker, "reader");
+        subscribe_noted(broker, reader, rows[i].entry, rows[i].advice);
+        client_disconnect(reader);
+    }
+}
+
+/* Two devices boot and report, and then "dead" falls silent. Returns the alarms of a client with this subscription. */
+static const char *alarms_of(struct broker *broker, unsigned listener, const char *entry) {
+    struct client *writer =
+        client_connect(broker, &(struct client_options){.id = "writer", .listener = listener});
+    struct client *reader = client_connect(
+        broker, &(struct client_options){
+                    .id = "reader", .keep = true, .expiry_s = 3600, .listener = listener});
+    subscribe(reader, entry, 1);
+    publish(writer, "alive/boot", "false", 1, NULL);
+    publish(writer, "dead/status", "dead", 1, NULL);
+    for (int i = 0; i < 2; i++) {
+        publish(writer, "alive/status", "false", 1, NULL);
+        pass_seconds(broker, writer, 40);
+    }
+    const char *alarms = arrived(reader, writer);
+    client_disconnect(reader);
+    client_disconnect(writer);
+    client_disconnect(client_open(broker, "reader")); /* ends the session */
+    return alarms;
+}
+
+static void test_a_mount_point_is_a_level(void) {
+    struct broker *broker =
+        start(PERSISTENT LISTENER("1") LISTENER("2") "mount_point site/\n", "{}");
+    CHECK(strcmp(alarms_of(broker, 2, "%23?silent:1m&per:$topic[0]"), "") == 0, "%s",
+          arrived_last());
+    CHECK(broker_await_line(broker, NOTED, "The first that differs is $topic[1]"), "the advice");
+    CHECK(strcmp(alarms_of(broker, 2, "%23?silent:1m&per:$topic[1]"), "dead") == 0, "%s",
+          arrived_last());
+    CHECK(broker_log_count(broker, NOTED) == 1, "no other note");
+}
+
+static void test_per_topic_cancels_a_level(void) {
+    struct broker *broker = start("plugin_opt_per_topic true\n" PERSISTENT, "{}");
+    CHECK(strstr(alarms_of(broker, 1, "%23?silent:1m&per:$topic[0]"), "false") != NULL, "%s",
+          arrived_last());
+    CHECK(broker_await_line(broker, CANCELLED, "such as +/status"), "the advice");
+    CHECK(strcmp(alarms_of(broker, 1, "+/status?silent:1m&per:$topic[0]"), "dead") == 0, "%s",
+          arrived_last());
+    CHECK(broker_log_count(broker, NOTED) == 1, "no other note");
+}
+
+/* ---- retained messages ---- */
+
 /* The manual says to subscribe at each connection. docs/troubleshooting.md has the cure for repeats. */
 static void test_retain_handling_1_repeats_nothing(void) {
     struct broker *broker = start(PERSISTENT, "{}");
@@ -125,6 +211,9 @@ int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_note_comes_if_a_restart_loses_the_alarm),
         TEST(test_filters_that_wait_for_no_alarm_get_no_note),
+        TEST(test_which_levels_get_a_note),
+        TEST(test_a_mount_point_is_a_level),
+        TEST(test_per_topic_cancels_a_level),
         TEST(test_retain_handling_1_repeats_nothing),
         TEST(test_only_the_operator_is_told_of_a_default_filter),
     };
