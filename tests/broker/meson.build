@@ -5,6 +5,7 @@
 
 broker_tests = [
     'access',
+    'alarm_recipes',
     'alarm_restarts',
     'alarms',
     'beside',
