@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "cli/grep_notes.h"
 
+#include "dryrun/alarm_lint.h"
 #include "dryrun/property_lint.h"
 #include "filter/base/error.h"
 #include "filter/host.h"
@@ -126,6 +127,16 @@ static void note_value(struct grep_notes *notes, struct replay *replay) {
     }
 }
 
+static void print_note_on_line(void *user, const char *text, size_t bytes) {
+    const struct replay *replay = user;
+    complain("note: line %zu: %.*s", replay->message.line->number, (int)bytes, text);
+}
+
+static void note_alarm(struct grep_notes *notes, struct replay *replay) {
+    notes->told_alarm = notes->told_alarm ||
+                        alarm_lint(&replay->simulator, replay->content, print_note_on_line, replay);
+}
+
 static void keep_hint(void *user, const char *text, size_t bytes) {
     struct grep_notes *notes = user;
     if (notes->hint[0] == '\0' || (notes->has_object && !notes->is_hint_final)) {
@@ -172,6 +183,7 @@ void grep_notes_watch(struct grep_notes *notes, struct replay *replay, bool is_r
     note_input(notes, replay, is_recorded);
     note_attributes(notes, replay);
     note_value(notes, replay);
+    note_alarm(notes, replay);
     if (!notes->is_settled && !notes->is_spelt_right) {
         examine(notes, replay);
     }

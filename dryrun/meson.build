@@ -3,6 +3,7 @@
 #   dryrun_dep   trying filters without a subscriber, for the plugin and the command line
 
 dryrun_sources = files(
+    'alarm_lint.c',
     'as_sent.c',
     'attributes.c',
     'format_lint.c',

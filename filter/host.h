@@ -42,6 +42,10 @@ void sf_filter_write_value_note(const struct sf_filter *filter, struct sf_messag
 /* Whether the payload of `message` can get such a note. This is quick. */
 bool sf_filter_may_misread(const struct sf_filter *filter, struct sf_message *message);
 
+/* Write the note for an alarm that goes on only because `message` lacks a list (sf_comparisons_lack_lists). */
+void sf_filter_write_list_note(const struct sf_filter *filter, struct sf_message *message,
+                               sf_write_fn *write, void *user);
+
 /* ---- delivery options (docs/options.md) ------------------------------------------------------------------------ */
 
 enum { SF_MAX_OPTION_FIELDS = 64 }; /* of each option */
@@ -144,6 +148,11 @@ void sf_comparisons_read(const struct sf_delivery *delivery, struct sf_message *
 
 /* Whether the expression is true if its comparisons have these values. */
 bool sf_comparisons_hold(const struct sf_delivery *delivery, const uint64_t *values);
+
+/* Set the bits of the comparisons that look for an element in a list that `message` lacks. Returns whether there are
+ * any. A payload that is not JSON has none, nor has Sparkplug, which leaves out what has not changed. */
+bool sf_comparisons_lack_lists(const struct sf_delivery *delivery, struct sf_message *message,
+                               uint64_t *bits_out);
 
 /* ---- digests of JSON payloads ------------------------------------------------------------------------------------ */
 

@@ -57,6 +57,7 @@ subfilter_sources = files(
     'eval/message_read.c',
     'eval/projection.c',
     'explain/advice.c',
+    'explain/alarm_notes.c',
     'explain/explain.c',
     'explain/listing.c',
     'explain/literal_notes.c',

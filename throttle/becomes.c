@@ -286,3 +286,16 @@ void becomes_take_end(struct throttle *throttle, struct throttle_message *messag
         records_remove(records, record);
     }
 }
+
+bool throttle_alarm_rests_on(const struct throttle *throttle, const uint64_t *comparisons) {
+    const struct record *record = records_find(&throttle->records, throttle->ticket.key);
+    if (record == NULL || (record->deferral == NULL && !is_known(throttle, record))) {
+        return false;
+    }
+    uint64_t others[SF_MAX_COMPARISON_WORDS];
+    for (size_t i = 0; i < sf_comparison_words(throttle->delivery); i++) {
+        others[i] = record->words[i] & ~comparisons[i];
+    }
+    return sf_comparisons_hold(throttle->delivery, record->words) &&
+           !sf_comparisons_hold(throttle->delivery, others);
+}

@@ -144,6 +144,10 @@ SF_MUST_CHECK enum throttle_answer throttle_take(struct throttle *throttle,
                                                  struct throttle_message *message,
                                                  enum sf_truth truth, uint64_t now_ms);
 
+/* With `becomes`, after throttle_take: whether that message's alarm or wait goes on, but would end if the comparisons
+ * with these bits were false (filter/host.h). */
+bool throttle_alarm_rests_on(const struct throttle *throttle, const uint64_t *comparisons);
+
 /* Set the pointer that identifies the subscriber in throttle_replace (peers.h). Call this before the first message.
  * If the subscriber later starts or stops mirroring (is_mirrored), call throttle_forget. */
 void throttle_set_subscriber(struct throttle *throttle, const void *subscriber);

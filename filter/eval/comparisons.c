@@ -405,3 +405,30 @@ bool sf_comparisons_hold(const struct sf_delivery *delivery, const uint64_t *val
     }
     return value;
 }
+
+static bool lacks_list(const struct sf_comparison *comparison, struct sf_message *message) {
+    const struct sf_fields *fields = &message->schema->fields;
+    for (uint32_t i = 0; comparison->outweighs != 0 && i < comparison->n_slots; i++) {
+        const uint32_t slot = comparison->slots[i];
+        struct sf_text text;
+        if (sf_fields_source(fields, slot) == SF_SOURCE_ELEMENTS &&
+            sf_read_text(message, sf_fields_argument(fields, slot), &text.data, &text.bytes) ==
+                SF_CONTENT_MISSING) {
+            return message->decode == NULL && sf_message_has_json(message);
+        }
+    }
+    return false;
+}
+
+bool sf_comparisons_lack_lists(const struct sf_delivery *delivery, struct sf_message *message,
+                               uint64_t *bits_out) {
+    bool has_any = false;
+    memset(bits_out, 0, sf_comparison_words(delivery) * sizeof *bits_out);
+    for (const struct sf_comparison *c = delivery->comparisons; c != NULL; c = c->next) {
+        if (lacks_list(c, message)) {
+            bits_out[c->number / 64] |= UINT64_C(1) << c->number % 64;
+            has_any = true;
+        }
+    }
+    return has_any;
+}

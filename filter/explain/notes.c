@@ -29,6 +29,7 @@ struct noter {
     bool is_rule;
     bool has_odd_key;
     bool has_name_note;
+    bool has_bit_note;
     struct sf_arena arena;
 };
 
@@ -149,6 +150,45 @@ static void note_length(struct noter *noter, const struct sf_field *field) {
     }
 }
 
+/* ---- bits ------------------------------------------------------------------------------------------------------- */
+
+static bool is_bit(const struct sf_node *node) {
+    return node->type == SF_NODE_ARITHMETIC && node->op->calculate == sf_number_bit;
+}
+
+static bool has_no_such_bit(const struct sf_node *node) {
+    return is_bit(node) && node->first->next->is_constant &&
+           sf_number_bit(sf_number_integer(0), node->first->next->number).kind == SF_NUMBER_NONE;
+}
+
+/* Whether a node compares a bit with a constant in vain, as BIT(.status, 3) = 8 does. */
+static bool misreads_bit(const struct sf_node *node) {
+    if (node->type != SF_NODE_COMPARE) {
+        return false;
+    }
+    const bool is_reversed = node->first->is_constant;
+    const struct sf_node *bit = is_reversed ? node->first->next : node->first;
+    const struct sf_node *constant = is_reversed ? node->first : node->first->next;
+    if (!is_bit(bit) || !constant->is_constant) {
+        return false;
+    }
+    unsigned possible = 0;
+    for (int64_t value = 0; value <= 1; value++) {
+        possible |= is_reversed ? sf_number_compare(constant->number, sf_number_integer(value))
+                                : sf_number_compare(sf_number_integer(value), constant->number);
+    }
+    return (possible & (sf_relation_is_equality(node->relation) ? SF_EQUAL : node->relation)) == 0;
+}
+
+static void note_bit(struct noter *noter, const struct sf_node *node) {
+    if (!noter->has_bit_note && (has_no_such_bit(node) || misreads_bit(node))) {
+        sf_note(&noter->notes,
+                "BIT takes the number of a bit, from 0 to 63, and gives 0 or 1; the bit with the "
+                "value 8 is tested as in BIT(.status, 3) = 1");
+        noter->has_bit_note = true;
+    }
+}
+
 /* ---- conditions ------------------------------------------------------------------------------------------------- */
 
 /* Whether a condition is $retain=false, or says the same in another way. */
@@ -214,6 +254,7 @@ static void note_conditions(struct noter *noter, const struct sf_node *node) {
     if (node->type == SF_NODE_FIELD && noter->all) {
         note_length(noter, &node->field);
     }
+    note_bit(noter, node);
     if (node->type == SF_NODE_AND) {
         note_elements(noter, node);
         note_two_values(noter, node);
@@ -325,6 +366,13 @@ void sf_filter_write_notes(const struct sf_filter *filter, const char *text, siz
     noter.has_odd_key = sf_notes_on_names(filter, noter.is_rule, &noter.notes);
     if (root != NULL) {
         note_tree(&noter, root);
+    }
+    if (all && filter->delivery != NULL && filter->delivery->has_becomes &&
+        filter->delivery->refresh_s > 0) {
+        sf_note(&noter.notes,
+                "refresh: repeats nothing by itself, so a reminder comes only when the device "
+                "reports again; to notice a device that has stopped, subscribe with silent:1h on a "
+                "second connection");
     }
     if (all && !noter.has_name_note) { /* a tip would call the same name a field of the payload */
         sf_filter_write_tips(filter, write, user);

@@ -42,6 +42,7 @@ struct search {
     bool is_for_option;
     bool is_optional; /* most messages rightly lack the field, as with unless: */
     bool all;         /* see sf_filter_write_missing */
+    bool has_string_note;
     struct sf_arena arena;
     struct sf_text written; /* the field, as a path without double quotes */
     struct steps here, best;
@@ -282,6 +283,38 @@ static void note_field(struct search *search, enum sf_dialect dialect, const str
     }
 }
 
+/* The beginning of a path at which the payload has a string with JSON in it. Empty: there is none. */
+static struct sf_text find_json_in_string(const struct sf_message *message, struct sf_text path) {
+    const struct sf_paths *paths = &message->schema->fields.paths;
+    char copy[MAX_PATH_BYTES];
+    uint32_t known = sf_message_has_json(message) ? SF_ROOT : SF_NO_PATH;
+    for (struct sf_text rest = path; known != SF_NO_PATH && rest.bytes > 0;) {
+        const struct sf_text step = sf_path_take_step(&rest, copy);
+        known = rest.bytes == 0 ? SF_NO_PATH : sf_paths_find(paths, known, step);
+        const struct sf_text value =
+            known == SF_NO_PATH ? (struct sf_text){0} : sf_json_text_at(&message->json, known);
+        if (sf_text_starts_with(value, "\"{") || sf_text_starts_with(value, "\"[")) {
+            return (struct sf_text){path.data, path.bytes - rest.bytes};
+        }
+    }
+    return (struct sf_text){0};
+}
+
+/* Whether a field is a path that leads into a string. The first such field gets a note. */
+static bool note_string(struct search *search, const struct sf_message *message,
+                        const struct sf_field *field, const struct sf_notes *notes) {
+    const struct sf_text string =
+        sf_field_is_path(field) ? find_json_in_string(message, field->name) : (struct sf_text){0};
+    if (string.bytes > 0 && !search->has_string_note) {
+        sf_note(notes,
+                "%.*s is a string, and filters do not read the JSON inside it; let the publisher "
+                "send it without quotes, or search its text, as in sql:%.*s CONTAINS 'word'",
+                (int)string.bytes, string.data, (int)string.bytes, string.data);
+        search->has_string_note = true;
+    }
+    return string.bytes > 0;
+}
+
 /* Note a field if the message lacks it. */
 static void note_slot(struct search *search, enum sf_dialect dialect, struct sf_message *message,
                       uint32_t slot, const struct sf_notes *notes) {
@@ -296,7 +329,9 @@ static void note_slot(struct search *search, enum sf_dialect dialect, struct sf_
         search->searches_left--;
         _Alignas(max_align_t) char first[FIRST_BYTES];
         sf_arena_init(&search->arena, first, sizeof first, SIZE_MAX);
-        note_field(search, dialect, &field, notes);
+        if (!note_string(search, message, &field, notes)) {
+            note_field(search, dialect, &field, notes);
+        }
         sf_arena_deinit(&search->arena);
     }
 }

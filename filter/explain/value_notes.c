@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Notes about values that equal no literal, because of their form: a list, a payload in quotes, or a number in other
- * digits. So = holds back every message, and != lets every message through. */
+ * digits. So = holds back every message, and != lets every message through. A list also defeats by:. */
 #include <stddef.h>
 
 #include "filter/eval/filter.h"
 #include "filter/explain/advice.h"
+#include "filter/json/json_walk.h"
 
 enum { FIRST_BYTES = 4096 };
 
@@ -28,6 +29,25 @@ static enum form read_form(struct sf_message *message, const struct sf_field *fi
     return sf_number_parse(*value_out).kind == SF_NUMBER_NONE ? ORDINARY : NUMBER_AS_TEXT;
 }
 
+/* The slot of a field of changed: that is a list of numbers, if the filter has by:. Otherwise SF_NO_SLOT. Other lists may
+ * well be meant to count with every change. */
+static uint32_t find_list_under_by(const struct sf_filter *filter, struct sf_message *message) {
+    const struct sf_delivery *options = filter->delivery;
+    const bool has_by = options != NULL && (options->by > 0 || options->by_percent > 0);
+    for (size_t i = 0; has_by && i < sf_delivery_n(options, SF_LIST_CHANGED); i++) {
+        const uint32_t slot = options->slots[options->starts[SF_LIST_CHANGED] + i];
+        struct sf_text json = {0};
+        (void)sf_read_json(message, slot, &json.data, &json.bytes);
+        if (sf_text_starts_with(json, "[")) {
+            const char first = *sf_json_skip_space(json.data + 1);
+            if (first == '-' || sf_is_digit(first)) {
+                return slot;
+            }
+        }
+    }
+    return SF_NO_SLOT;
+}
+
 bool sf_filter_may_misread(const struct sf_filter *filter, struct sf_message *message) {
     for (uint32_t i = 0; i < filter->n_slots; i++) {
         const struct sf_field field = sf_fields_at(&filter->schema->fields, filter->slots[i]);
@@ -37,7 +57,7 @@ bool sf_filter_may_misread(const struct sf_filter *filter, struct sf_message *me
             return true;
         }
     }
-    return false;
+    return find_list_under_by(filter, message) != SF_NO_SLOT;
 }
 
 struct search {
@@ -57,6 +77,23 @@ static void note_list(struct search *search, const struct sf_field *field) {
                 (int)name.bytes, name.data, (int)name.bytes, name.data);
     }
     search->is_noted = true;
+}
+
+static void note_by(struct search *search) {
+    const struct sf_filter *filter = search->advice.filter;
+    const uint32_t slot = find_list_under_by(filter, search->message);
+    if (slot == SF_NO_SLOT) {
+        return;
+    }
+    const struct sf_field field = sf_fields_at(&filter->schema->fields, slot);
+    struct sf_buffer name = {.arena = search->advice.why.arena};
+    sf_notes_write_field(&name, SF_DIALECT_KV, true, &field);
+    if (!name.failed) {
+        sf_note(&search->notes,
+                "%.*s is a list, so by: has no effect on it; name its elements, as in "
+                "changed:%.*s[0],%.*s[1]",
+                (int)name.bytes, name.data, (int)name.bytes, name.data, (int)name.bytes, name.data);
+    }
 }
 
 static void note_quoted(struct search *search, const struct sf_node *literal) {
@@ -135,6 +172,9 @@ void sf_filter_write_value_note(const struct sf_filter *filter, struct sf_messag
     if (root != NULL) {
         examine_tree(&search, root);
         sf_advice_write(&search.advice, root, &search.notes);
+    }
+    if (message != NULL) {
+        note_by(&search);
     }
     sf_arena_deinit(&arena);
 }

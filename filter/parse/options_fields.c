@@ -123,7 +123,8 @@ static bool check_field(struct sf_parse *parse, struct sf_text sent, enum sf_opt
                         const struct sf_field *field) {
     if (field->source == SF_SOURCE_ELEMENTS) {
         return sf_option_refuse(parse, SF_E_KIND, sent,
-                                "an option takes one value, and [*] stands for several");
+                                "an option takes one value, and [*] stands for several; name each "
+                                "element, as in .list[0],.list[1]");
     }
     if ((list == SF_LIST_EXCEPT || list == SF_LIST_ONLY) && !sf_field_is_path(field)) {
         return sf_option_refuse(parse, SF_E_NAME, sent,

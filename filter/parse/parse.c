@@ -44,7 +44,11 @@ void sf_parse_refuse_attribute(struct sf_parse *parse, size_t start, struct sf_t
     struct sf_quoted quoted;
     sf_quote(&quoted, name);
     if (sf_field_find_attribute(name, true, &field)) {
-        sf_parse_refuse(parse, SF_E_NAME, start, name.bytes, "only rules know %s", quoted.text);
+        sf_parse_refuse(parse, SF_E_NAME, start, name.bytes,
+                        "only rules know %s; with plugin_opt_publisher true, that of the sender is "
+                        "the User Property %s",
+                        quoted.text,
+                        field.attribute == SF_ATTRIBUTE_CLIENTID ? "publisher" : "publisher_user");
         return;
     }
     const char *why =

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/admin/replay.h"
 
+#include "dryrun/alarm_lint.h"
 #include "filter/host.h"
 #include "plugin/admin/sample_message.h"
 #include "plugin/admin/trial.h"
@@ -33,6 +34,7 @@ struct filter_replay {
     json_t *hint;              /* the probable mistake in the filter; NULL: none was found */
     bool is_hint_of_json;      /* `hint` is from JSON, and final; one from a plain value is a guess */
     bool needs_no_hint;
+    bool has_alarm_note;   /* it comes once */
     size_t examined_bytes; /* by the running command */
 };
 
@@ -144,7 +146,7 @@ static void forecast(void *user, uint64_t key, const void *copy, uint64_t left_m
     }
 }
 
-/* ---- the hint ---- */
+/* ---- the hint and the note ---- */
 
 static void keep_first(void *user, const char *text, size_t bytes) {
     json_t **note = user;
@@ -179,6 +181,14 @@ static void find_hint(struct filter_replay *replay, json_t *described, enum thro
     } else if (!replay->is_hint_of_json && payload != NULL && replay->examined_bytes < MAX_EXAMINED_BYTES) {
         examine(replay, payload, json_object_get(described, "decoded") != NULL);
     }
+}
+
+/* Add a note to the result of the last message, if its alarm goes on only because a list is missing. */
+static void note_alarm(struct filter_replay *replay, json_t *result) {
+    json_t *note = NULL;
+    replay->has_alarm_note =
+        replay->has_alarm_note || alarm_lint(&replay->simulator, replay->trial.message, keep_first, &note);
+    replay->failed |= note != NULL && json_object_set_new(result, "note", note) != 0;
 }
 
 /* ---- one replay ---- */
@@ -243,6 +253,7 @@ static bool take(struct filter_replay *replay, json_t *described, const char **e
         trial_publish(&replay->simulator, message, described, true, &ticket, envelope_bytes, reason);
     json_decref(envelope);
     json_t *result = report(&ticket, state, THROTTLE_NEVER, reason);
+    note_alarm(replay, result);
     find_hint(replay, described, state);
     sample_message_add_decoded(described, result);
     replay->n_messages++;

@@ -4,9 +4,10 @@
 Whoever adds advice adds a case that takes the spelling from the real message. These are all places that advise, and who follows them:
 
     filter/explain/advice.c, literal_notes.c   whole filters                         KEY_VALUE, SQL: crossed with options, default filters, rules
-    filter/explain/value_notes.c               examine                               BY_MESSAGE, test_lists, test_a_payload_in_quotes
+    filter/explain/value_notes.c               examine, note_by                      BY_MESSAGE, test_lists, test_a_payload_in_quotes, test_a_dead_band_*
+    filter/explain/alarm_notes.c               whole filters                         test_a_list_that_exists_only_during_a_fault
     filter/explain/notes.c, name_notes.c       note_*, doubt_*                       EXAMPLES, EDITS, test_advice.c
-    filter/explain/suggest.c                   note_field                            test_a_plain_number, test_advice.c
+    filter/explain/suggest.c                   note_field, note_string               test_a_plain_number, test_json_inside_a_string, test_advice.c
     filter/parse/lexer.c, parse*.c, check.c    refuse_*, *hint                       EXAMPLES, EDITS, RULES, test_advice.c
     filter/parse/foreign.c, options*.c         options, rows, sf_option_hint         OPTIONS, test_*options*
     filter/parse/foreign.h                     queries and templates                 test_queries_and_templates
@@ -115,6 +116,9 @@ EXAMPLES: list[tuple[str, str, str, list[str], list[str]]] = [
     *((text, r'(\w+) and ENDSWITH stand', "sql:.a {} 'x'", ['{"a":"xy"}'], ['{"a":"yx"}']) for text in (
         "sql:.a.startsWith('x')", "sql:startsWith(.a, 'x')")),
     ('sql:.a & 1 = 1', r'and (BIT.*?) is', 'sql:{} = 1', ['{"a":5}'], ['{"a":2}']),
+    *((f'sql:{text}', 'as in (.*)', 'sql:{}', ['{"status":8}', '{"status":9}'], ['{"status":7}']) for text in (
+        'BIT(.x, 3) = 8', '8 = BIT(.x, 3)', 'BIT(.x, 3) > 1', '1 < BIT(.x, 3)', 'BIT(.x, 3) <> 8', 'BIT(.x, 64) = 1', 'BIT(.x, -1) = 0',
+        'BIT(.x, 128) = 128 OR BIT(.x, 0.5) = 1')),
     ('len(.a)=2', r'(\w+) and BIT, after sql:', 'sql:{}(.a) = 2', ['{"a":"ab"}'], ['{"a":"a"}']),
     ("sql:.a IN ['x']", '(parentheses)', "sql:.a IN ('x')", ['{"a":"x"}'], ['{"a":"y"}']),
     ('sql:.a = x', 'a field begins with a (dot)', 'sql:.a = .x', ['{"a":1,"x":1}'], ['{"a":"x"}']),
@@ -478,6 +482,70 @@ def test_entries_of_default_filters() -> None:
 def test_lists() -> None:
     field = find(r'(\S+) stands for its elements', run('match', '.z=a', '--payload', '{"z":["a"]}'))
     assert grep(f'{field}=a', ['{"z":["b","a"]}', '{"z":["b"]}'])[0] == [0]
+
+
+def test_a_list_that_exists_only_during_a_fault() -> None:
+    faults = ['{"errors":["hot",7],"t":1}', '{"t":1}'] * 3
+    for mistake in ('becomes&.errors[*]=hot', 'becomes&.t>0&.errors[*]=7', 'becomes&.errors[*]>5', "becomes&sql:.errors[*] LIKE 'h_t'",
+                    "becomes&sql:.t > 5 OR .errors[*] IN ('hot', 'cold')", "becomes&sql:.errors[*] = 'hot' AND .errors[*] = 7",
+                    'becomes:1s&per:.t&.errors[*]=hot', 'becomes&get:.t&.errors[*]=hot'):
+        result = run('grep', mistake, text=''.join(f't {payload}\n' for payload in faults))
+        assert 'line 2: the alarm goes on only because .errors is missing' in result.stderr, f'{mistake}: {result.stderr}'
+        advice = advice_in(result)
+        assert grep(advice, faults)[0] == [0, 2, 4], f'{mistake}: {advice}'
+
+
+def test_a_missing_list_that_keeps_no_alarm_raised() -> None:
+    fault = '{"errors":["hot"],"t":90}'
+    for text, payloads, topics in (  # grep() fails if there is a note
+            ('becomes&.errors[*]=hot', ['{}', fault, '{"errors":[]}', '{}'], 'aaaa'),
+            ('becomes&.errors[*]=hot', [fault, '{}', 'offline'], 'aba'),
+            ("becomes&sql:.errors[*] = 'hot' OR .t > 80", [fault, '{}'], 'aa'),
+            ('becomes&.errors[*]!=cold', [fault, '{}'], 'aa'),
+            ("becomes&sql:NOT .errors[*] = 'cold'", [fault, '{}'], 'aa'),
+            ('becomes&partial&.errors[*]=hot&.t>80', [fault, '{"t":91}'], 'aa'),
+            ('changed&.errors[*]=hot', [fault, '{}'], 'aa')):
+        assert len(grep(text, payloads, list(topics))[0]) == 1, text
+
+
+def test_a_dead_band_on_a_list() -> None:
+    payloads = [json.dumps({'v': v, 'my v': v, 't': 1, 'errors': ['hot']}) for v in ([-1, 2], [-1.1, 2], [-1, 3])]
+    for changed, rest in ('changed:.v', '&by:0.5'), ('changed:.my%20v', '&by:20%&.t=1'):
+        advice = find('as in (.*)', run('grep', changed + rest, text=''.join(f't {payload}\n' for payload in payloads))) + rest
+        assert grep(advice, payloads)[0] == [0, 2], advice
+    advice = find('as in (.*)', run('check', 'changed:.v[*]&by:0.5')).replace('.list', '.v')
+    assert grep(f'changed:{advice}&by:0.5', payloads)[0] == [0, 2], advice
+    assert grep('changed:.t,.errors&by:0.5', payloads)[0] == [0] and grep('changed:.v', payloads)[0] == [0, 1, 2]
+
+
+def test_json_inside_a_string() -> None:
+    inner = [{'temp': 10, 'z': [1]}, {'hum': 10}]
+    payloads = [json.dumps({'up': {'object': json.dumps(value)}}) for value in inner]
+    for mistake in '.up.object.temp>5', 'get:.up.object.temp', 'sql:.up.object.z[*] = 1 AND .up.object.temp > 5':
+        for result in run('match', mistake, '--payload', payloads[0]), run('grep', mistake, text=f't {payloads[0]}\n'):
+            assert '.up.object is a string' in result.stderr, f'{mistake}: {result.stderr}'
+            assert grep(advice_in(result, 'as in ').replace('word', 'temp'), payloads)[0] == [0], mistake
+        assert grep(mistake, [json.dumps({'up': {'object': value}}) for value in inner])[0] == [0], mistake
+    assert 'string' not in run('match', '.state.on=true', '--payload', '{"state":"offline"}').stderr
+
+
+def test_a_reminder_needs_reports() -> None:
+    reminder, log = 'becomes&refresh:1h&.t>30', ['{"t":31}', '', '', '{"t":32}']
+    assert grep(reminder, log)[0] == [0, 3]
+    assert grep(find(r'repeats nothing.* subscribe with (\S+)', run('check', reminder)), log)[0] == [0]
+    assert run('check', 'changed&refresh:1h').stderr == ''
+
+
+def test_the_client_that_has_published() -> None:
+    for attribute, expected in ('$clientid', 'publisher'), ('$username', 'publisher_user'):
+        for mistake in f'{attribute}=pump', f"sql:{attribute} = 'pump'":
+            name = find(r'with plugin_opt_publisher true.* User Property (\w+)', run('check', mistake))
+            assert name == expected and run('match', mistake.replace(attribute, name), f'{expected}=pump').returncode == 0, mistake
+
+
+def test_bits_that_can_be_true_get_no_note() -> None:
+    for text in 'BIT(.x, 0) = 0', 'BIT(.x, 63) <> 1', 'BIT(.x, 3) > 0', '1 > BIT(.x, 3)', 'BIT(.x, .n) = .y', 'BIT(.x, 0) %2B BIT(.x, 1) = 2':
+        assert run('check', f'sql:{text}').stderr == '', text
 
 
 def test_numbers_that_are_compared_as_text() -> None:

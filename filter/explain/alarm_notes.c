@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The note about an alarm that does not end, because its device sends a list only during a fault. */
+#include <stddef.h>
+
+#include "filter/eval/filter.h"
+#include "filter/explain/advice.h"
+
+enum { FIRST_BYTES = 4096 };
+
+/* The list in which `condition` looks for an element, if the message lacks that list. Otherwise NULL. */
+static const struct sf_field *find_missing_list(const struct sf_filter *filter,
+                                                struct sf_message *message,
+                                                const struct sf_node *condition) {
+    const struct sf_node *elements = sf_node_elements(condition);
+    if (elements == NULL || condition->negated || condition->type == SF_NODE_IS_NULL ||
+        condition->relation == (SF_LESS | SF_GREATER)) {
+        return NULL;
+    }
+    const struct sf_field *list = elements->field.argument;
+    const uint32_t slot = sf_fields_find(&filter->schema->fields, list);
+    struct sf_text text;
+    const bool is_missing = slot != SF_NO_SLOT && sf_read_text(message, slot, &text.data,
+                                                               &text.bytes) == SF_CONTENT_MISSING;
+    return is_missing ? list : NULL;
+}
+
+/* Turn `condition` into: list IS NOT NULL AND condition. Returns the last node that now stands in its place. */
+static struct sf_node *require_list(struct sf_advice *advice, const struct sf_field *list,
+                                    struct sf_node *condition, bool is_in_and) {
+    const struct sf_node field = {.type = SF_NODE_FIELD, .field = *list};
+    struct sf_node *test = sf_advice_operator(advice, "IS", sf_advice_copy(advice, &field));
+    struct sf_node *copy = sf_advice_copy(advice, condition);
+    struct sf_node *next = condition->next;
+    test->negated = true;
+    test->next = copy;
+    *condition = is_in_and ? *test : *sf_advice_operator(advice, "AND", test);
+    struct sf_node *last = is_in_and ? copy : condition;
+    last->next = next;
+    return last;
+}
+
+/* Mend the conditions from `node` on, and those below them. Under NOT, the test would have the opposite effect. */
+static void mend(struct sf_advice *advice, struct sf_message *message, struct sf_node *node,
+                 bool is_in_and) {
+    for (; node != NULL; node = node->next) {
+        if (node->type == SF_NODE_AND || node->type == SF_NODE_OR) {
+            mend(advice, message, node->first, node->type == SF_NODE_AND);
+            continue;
+        }
+        const struct sf_field *list = find_missing_list(advice->filter, message, node);
+        if (list == NULL) {
+            continue;
+        }
+        if (advice->why.bytes == 0) {
+            sf_buffer_print(&advice->why,
+                            "the alarm goes on only because %.*s is missing. If the device sends "
+                            "that list only during a fault, test that it is there",
+                            (int)list->name.bytes, list->name.data);
+        }
+        node = require_list(advice, list, node, is_in_and);
+    }
+}
+
+void sf_filter_write_list_note(const struct sf_filter *filter, struct sf_message *message,
+                               sf_write_fn *write, void *user) {
+    _Alignas(max_align_t) char first[FIRST_BYTES];
+    struct sf_arena arena;
+    sf_arena_init(&arena, first, sizeof first, SIZE_MAX);
+    struct sf_advice advice = {.filter = filter, .needs_sql = true, .why.arena = &arena};
+    struct sf_node *root = sf_filter_parse(filter, &arena);
+    if (root != NULL) {
+        mend(&advice, message, root, false);
+        sf_advice_write(&advice, root, &(struct sf_notes){write, user});
+    }
+    sf_arena_deinit(&arena);
+}
