@@ -3,6 +3,7 @@
  * What partial, skip:first, refresh: and changed make alarms remember: across reconnects, reloads and restarts, in share
  * groups, beside rules, and at the limits (docs/options-reference.md). */
 #include "tests/broker/faults.h"
+#include "tests/support/protobuf_text.h"
 
 #include <stdio.h>
 
@@ -267,6 +268,36 @@ static void test_a_full_queue_loses_no_alarm(void) {
     }
 }
 
+/* ---- Sparkplug ---- */
+
+#define TEMP(value) "2{1:'t' 4:3 10:" #value "} "
+#define MODE(value) "2{1:'m' 4:12 15:'" #value "'} "
+
+/* Returns how many alarms the message raises. */
+static size_t send_metrics(struct client *reader, const char *topic, const char *metrics,
+                           bool is_retained) {
+    const struct sf_text bytes = protobuf(metrics);
+    client_publish(writer, &(struct publish){topic, bytes.data, bytes.bytes, 1, is_retained});
+    return count_arrived(reader, writer);
+}
+
+static void test_a_birth_replaces_results_unless_it_is_replayed_or_the_alarm_goes_on(void) {
+    const char *birth = "spBv1.0/g/NBIRTH/n", *data = "spBv1.0/g/NDATA/n";
+    const char *subscription = "spBv1.0/%23?becomes&partial&.metrics.t>80&.metrics.m=run";
+    begin(NO_STATE CONFIG);
+    reload("config.json", "{\"formats\": [{\"topic\": \"spBv1.0/#\", \"format\": \"sparkplug\"}]}");
+    struct client *reader = reader_of("reader", subscription, 1);
+    CHECK(send_metrics(reader, birth, TEMP(20) MODE(off), true) == 0, "the birth");
+    CHECK(send_metrics(reader, data, MODE(run), false) == 0, "it runs");
+    subscribe(reader, subscription, 1);
+    CHECK(send_metrics(reader, data, TEMP(90), false) == 1, "hot after the replayed birth");
+    CHECK(send_metrics(reader, birth, TEMP(91), false) == 0, "a birth during the alarm");
+    CHECK(send_metrics(reader, data, MODE(run), false) == 0, "the alarm goes on");
+    CHECK(send_metrics(reader, birth, TEMP(20), false) == 0, "a birth that ends it");
+    CHECK(send_metrics(reader, data, TEMP(92), false) == 0, "the mode is forgotten");
+    CHECK(send_metrics(reader, data, MODE(run), false) == 1, "the second alarm");
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_persistent_session_forgets_nothing),
@@ -277,6 +308,7 @@ int main(int argc, char **argv) {
         TEST(test_healthy_topics_count_for_the_limit),
         TEST(test_a_share_group_has_one_state),
         TEST(test_a_full_queue_loses_no_alarm),
+        TEST(test_a_birth_replaces_results_unless_it_is_replayed_or_the_alarm_goes_on),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -79,6 +79,7 @@ static const struct row refinements[] = {
     {PARTIAL, "0 a 90; 1 *a {'m':'run','t':20}; 2 *a {'m':'run','t':20}; 3 a 91", "1 a {'m':'run','t':20}"},
     {PARTIAL, "0 a {'m':'run'}; 1 a 90; 2 *a {'m':'off'}; 3 a 91", "1 a 90"},
     {PARTIAL, "0 a 20; 1 *a {'m':'run','t':90}; 2 a 20; 3 a 91", "1 a {'m':'run','t':90}; 3 a 91"},
+    {"becomes&partial&sql:.a OR .b", "0 a {'a':false,'b':false}; 1 *a {'a':true}; 2 a {'a':false}; 3 a {'b':true}", "1 a {'a':true}; 3 a {'b':true}"},
     {"becomes&skip:first&.t<5", "0 a 1; 1 *a 900; 2 a 2", ""},
     /* after a loss, the next message that has a part of the condition is the alarm */
     {PARTIAL, "0 a {'m':'run'}; 1 a 90; 1 !lost; 2 a {'u':1}; 3 a 91; 4 a 92", "1 a 90; 3 a 91"},
@@ -89,6 +90,7 @@ static const struct row refinements[] = {
     {"becomes:1m&refresh:1m&.t>30", "0 a 31; 119 a 32; 120 a 33; 121 a 34; 999", "60 a 31; 120 a 33"},
     {"becomes&refresh:1m&.t>30", "0 +a 31; 99 !forget; 99 *a 31", "0 a 31"},
     {"silent:1m&changed:.a,.b", "0 a {'a':1}; 10 a {'b':1}; 20 a {'a':1}; 99 a {'a':1}; 999", "70 a {'b':1}"},
+    {"silent:1m&changed&per:.t", "0 a 1; 1 b 1; 2 +b -; 999", ""},
     {"silent:1m&changed", "0 a 1; 61 !lost; 62 a 1; 999", "60 a 1; 122 a 1"},
     {"silent:1m&changed", "0 a 1; 10 a 2; 80 a 3; 90 a 2; 999", "70 a 2; 150 a 2"},
 };
@@ -107,11 +109,30 @@ static void test_refinements(void) {
     check_rows(refinements, N_ROWS(refinements));
 }
 
-static void test_a_word_does_not_cancel_a_restored_wait(void) {
-    const struct row row = {"becomes:1m&sql:.t = 17", "1 a {'t':'ok'}; 999", "60 a 17"};
-    struct world *world = world_open(row.filter);
-    CHECK(world_restore(world, "a", "17", 0), "it is not restored");
-    check_in(world, &row);
+static void test_only_a_false_live_message_cancels_a_restored_wait(void) {
+    static const struct row rows[] = {
+        {"becomes:1m&sql:.t = 17", "1 a {'t':'ok'}; 999", "60 a 17"},
+        {"becomes:1m&.t=17&.e=jam", "1 a {'t':'nan','e':null}; 999", "60 a 17"},
+        {"becomes:1m&partial&.t=17&.e=jam", "1 *a 0; 999", "60 a 17"},
+        {"becomes:1m&partial&.t=17&.e=jam", "1 a 0; 999", ""},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct world *world = world_open(rows[i].filter);
+        CHECK(world_restore(world, "a", "17", 0), "it is not restored");
+        check_in(world, &rows[i]);
+    }
+}
+
+/* They are delivered in order, and a loss makes the next report count, whichever fields they have. */
+static void test_alarms_of_a_stuck_sensor_have_the_tickets_of_other_alarms(void) {
+    struct world *world = world_open("silent:1m");
+    const uint64_t fields = world_restore_due(world, "a", "{\"a\":1}").fields;
+    world = world_open("silent:1m&changed:.a,.b");
+    CHECK(world_restore_due(world, "b", "{\"b\":1}").fields == fields, "after a restart");
+    (void)world_run(world, "0 a {\"a\":1}; 999");
+    const struct throttle_ticket *ticket = throttle_ticket(world->throttle);
+    CHECK(ticket->fields == fields && throttle_relies_on(world->throttle, ticket),
+          "when it is due");
 }
 
 /* Such a message is false for every filter. */
@@ -184,7 +205,8 @@ int main(int argc, char **argv) {
         TEST(test_null_cancels_no_wait),
         TEST(test_words_without_a_reading_end_no_alarm),
         TEST(test_refinements),
-        TEST(test_a_word_does_not_cancel_a_restored_wait),
+        TEST(test_only_a_false_live_message_cancels_a_restored_wait),
+        TEST(test_alarms_of_a_stuck_sensor_have_the_tickets_of_other_alarms),
         TEST(test_too_many_properties_end_an_alarm),
         TEST(test_a_stuck_sensor_is_reported_at_the_limit_of_bytes),
         TEST(test_a_stuck_sensor_that_reports_is_forgotten_last),
