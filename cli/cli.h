@@ -75,6 +75,7 @@ struct subject {
     struct sf_subscription split;
     size_t topic_bytes;   /* of the decoded topic filter */
     bool is_subscription; /* by --subscription, or by its looks */
+    bool is_sparkplug;    /* by --format, or by its topic */
     const char
         *topic_filter; /* in `text`, of a subscription that was told by its looks; otherwise NULL */
     struct sf_schema *schema;

@@ -2,6 +2,7 @@
  *
  * The commands check, explain, match and split. Answers go to standard output, errors to standard error. */
 #include "cli/cli.h"
+#include "dryrun/format_lint.h"
 #include "dryrun/property_lint.h"
 #include "dryrun/simulator.h"
 #include "dryrun/topic_lint.h"
@@ -38,6 +39,9 @@ void print_filter_notes(const struct subject *subject, bool all) {
     if (subject->filter) {
         sf_filter_write_notes(subject->filter, subject->text + subject->split.expression_offset,
                               subject->split.expression_bytes, all, print_note, NULL);
+    }
+    if (subject->filter && subject->is_sparkplug) {
+        format_lint_alarm(subject->sent, subject->filter, print_note, NULL);
     }
 }
 

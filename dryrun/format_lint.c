@@ -38,6 +38,17 @@ static void note_no_format(const char *topic_filter, const struct sf_filter *fil
     }
 }
 
+void format_lint_alarm(const char *topic_filter, const struct sf_filter *filter, sf_write_fn *write, void *user) {
+    static const char apart[] =
+        "Sparkplug metrics come in separate messages, so becomes with an AND of two misses most "
+        "alarms. Write becomes&partial, and of get: use only get:.";
+    const struct sf_delivery *options = sf_filter_delivery(filter);
+    if (options != NULL && !options->keeps_results && strstr(topic_filter, "BIRTH/") == NULL &&
+        sf_comparisons_join_fields(filter, ".metrics.")) {
+        write(user, apart, strlen(apart));
+    }
+}
+
 void format_lint(const struct format_topics *topics, const char *topic_filter, const struct sf_filter *filter,
                  sf_write_fn *write, void *user) {
     static const char host[] =
@@ -63,6 +74,7 @@ void format_lint(const struct format_topics *topics, const char *topic_filter, c
     } else if (options != NULL && options->every_s > 0 && !options->has_partial && !gets_one_metric(filter, options)) {
         write(user, every, strlen(every));
     }
+    format_lint_alarm(topic_filter, filter, write, user);
 }
 
 void format_lint_per_topic(const char *topic_filter, const struct sf_filter *filter, sf_write_fn *write, void *user) {

@@ -10,7 +10,10 @@
 void format_lint(const struct format_topics *topics, const char *topic_filter, const struct sf_filter *filter,
                  sf_write_fn *write, void *user);
 
-/* The same for a filter that remembers messages, if the broker has plugin_opt_per_topic. */
+/* The part of format_lint that is about missed alarms, for a caller that knows that the messages are Sparkplug. */
+void format_lint_alarm(const char *topic_filter, const struct sf_filter *filter, sf_write_fn *write, void *user);
+
+/* Like format_lint, for a filter that remembers messages, if the broker has plugin_opt_per_topic. */
 void format_lint_per_topic(const char *topic_filter, const struct sf_filter *filter, sf_write_fn *write, void *user);
 
 #endif

@@ -149,6 +149,10 @@ void sf_comparisons_read(const struct sf_delivery *delivery, struct sf_message *
 /* Whether the expression is true if its comparisons have these values. */
 bool sf_comparisons_hold(const struct sf_delivery *delivery, const uint64_t *values);
 
+/* Whether an AND in the expression of becomes joins comparisons of two different fields whose names begin with `start`.
+ * `filter` must have delivery options. */
+bool sf_comparisons_join_fields(const struct sf_filter *filter, const char *start);
+
 /* Set the bits of the comparisons that look for an element in a list that `message` lacks. Returns whether there are
  * any. A payload that is not JSON has none, nor has Sparkplug, which leaves out what has not changed. */
 bool sf_comparisons_lack_lists(const struct sf_delivery *delivery, struct sf_message *message,

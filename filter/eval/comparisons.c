@@ -406,6 +406,37 @@ bool sf_comparisons_hold(const struct sf_delivery *delivery, const uint64_t *val
     return value;
 }
 
+/* The first field of a comparison whose name begins with `start`. SF_NO_SLOT: it has none. */
+static uint32_t find_field(const struct sf_filter *filter, const struct sf_comparison *comparison,
+                           const char *start) {
+    for (uint32_t i = 0; i < comparison->n_slots; i++) {
+        bool is_property;
+        const struct sf_text name =
+            sf_filter_field_name(filter, comparison->slots[i], &is_property);
+        if (!is_property && sf_text_starts_with(name, start)) {
+            return comparison->slots[i];
+        }
+    }
+    return SF_NO_SLOT;
+}
+
+/* Only an AND asks another comparison after a true one. */
+bool sf_comparisons_join_fields(const struct sf_filter *filter, const char *start) {
+    const struct sf_delivery *delivery = sf_filter_delivery(filter);
+    for (const struct sf_comparison *c = delivery->comparisons; c != NULL; c = c->next) {
+        const uint32_t own = find_field(filter, c, start);
+        uint32_t other = SF_NO_SLOT;
+        for (const struct sf_comparison *d = c->then[true];
+             own != SF_NO_SLOT && d != NULL && other == SF_NO_SLOT; d = d->then[true]) {
+            other = find_field(filter, d, start);
+        }
+        if (other != SF_NO_SLOT && other != own) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool lacks_list(const struct sf_comparison *comparison, struct sf_message *message) {
     const struct sf_fields *fields = &message->schema->fields;
     for (uint32_t i = 0; comparison->outweighs != 0 && i < comparison->n_slots; i++) {

@@ -3,6 +3,7 @@
 
 #include "config/rule_lint.h"
 #include "dryrun/as_sent.h"
+#include "dryrun/format_lint.h"
 #include "dryrun/topic_lint.h"
 #include "filter/host.h"
 #include "plugin/admin/sample_message.h"
@@ -131,6 +132,9 @@ static json_t *test_filter(struct trial *trial, char *text, const json_t *sent, 
     }
     if (is_subscription) {
         topic_lint(json_string_value(sent), true, add_note, data);
+    }
+    if (is_subscription && format_topics_overlap(decoding_formats()->topics, text + share_topic_offset(text))) {
+        format_lint_alarm(text, trial->filter, add_note, data);
     }
     sf_filter_write_notes(trial->filter, text + split.expression_offset, split.expression_bytes, false, add_note, data);
     note_missing(trial->filter, trial->message, command, data);

@@ -3,7 +3,9 @@
  * Natural subscriptions that miss alarms. Each gets one note, and the alarm comes if its advice is followed.
  */
 #include "tests/broker/admin.h"
+#include "tests/broker/program.h"
 #include "tests/broker/scenario.h"
+#include "tests/support/protobuf_text.h"
 
 #include <stdio.h>
 
@@ -102,6 +104,78 @@ static void test_only_the_operator_is_told_of_a_default_filter(void) {
         "{\"subscriptions\": [{\"name\": \"d\", \"topic\": \"t\", \"filter\": \"silent:1m\"}]}");
     subscribe_noted(broker, client_open(broker, "reader"), "t", NULL);
     CHECK(broker_log_count(broker, SESSION) == 1, "the log");
+}
+
+/* ---- Sparkplug ---- */
+
+#define FORMATS  "{\"formats\": [{\"topic\": \"spBv1.0/#\", \"format\": \"sparkplug\"}]}"
+#define PLANT    "spBv1.0/g/%23?get:.&becomes&"
+#define HOT_RUN  ".metrics.T>80&.metrics.Mode=1"
+#define SEPARATE "Write becomes&partial"
+
+static bool tool_notes(const char *command, const char *argument) {
+    static const char script[] = "\"$0\" $1 \"$2\" 2>&1 < /dev/null | grep -c '" SEPARATE "'";
+    const char *const arguments[] = {"sh", "-c", script, TEST_CLI, command, argument, NULL};
+    struct program *tool = program_start((char *const *)(uintptr_t)arguments);
+    return strcmp(program_read_line(tool), "1") == 0;
+}
+
+static bool control_notes(struct client *admin, const char *entry) {
+    char command[300];
+    snprintf(command, sizeof command, "{'command': 'testFilter', 'subscription': '%s'}", entry);
+    json_t *notes = json_object_get(admin_data(admin, command), "notes");
+    const char *note = json_string_value(json_array_get(notes, 0));
+    return note != NULL && strstr(note, SEPARATE) != NULL;
+}
+
+static void test_which_conditions_on_metrics_get_a_note(void) {
+    static const struct {
+        const char *entry;
+        bool is_noted;
+    } rows[] = {
+        {PLANT HOT_RUN, true},
+        {"$share/w/" PLANT HOT_RUN, true},
+        {"spBv1.0/g/%23?get:.&becomes&.metrics.Oil%20Temp>80&.seq>0&.metrics.Oil%20Level<5", true},
+        {PLANT "sql:.metrics.Fire = 1 OR (.metrics.T > 80 AND .metrics.Mode = 1)", true},
+        {PLANT "sql:NOT (.metrics.T < 80 OR .metrics.Mode = 0)", true},
+        {PLANT "partial&" HOT_RUN, false},
+        {PLANT "sql:.metrics.T > 80 OR .metrics.Mode = 1", false},
+        {PLANT "sql:(.metrics.T > 80 AND .metrics.T < 999) OR .metrics.Fire = 1", false},
+        {PLANT ".metrics.T>80&.seq>0", false},
+        {"spBv1.0/g/%23?get:.&" HOT_RUN, false},
+        {"spBv1.0/g/NBIRTH/n?get:.&becomes&" HOT_RUN, false},
+        {"servers/%23?becomes&" HOT_RUN, false},
+    };
+    struct broker *broker = start(NO_STATE CONTROL, FORMATS);
+    struct client *admin = admin_open(broker, "admin");
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct client *reader = client_open(broker, "reader");
+        subscribe_noted(broker, reader, rows[i].entry, rows[i].is_noted ? SEPARATE : NULL);
+        client_disconnect(reader);
+        CHECK(control_notes(admin, rows[i].entry) == rows[i].is_noted, "testFilter, row %zu", i);
+        CHECK(tool_notes("check", rows[i].entry) == rows[i].is_noted, "check, row %zu", i);
+    }
+    CHECK(tool_notes("grep --format sparkplug", "becomes&" HOT_RUN), "grep");
+    CHECK(!tool_notes("grep", "becomes&" HOT_RUN), "JSON can have metrics too");
+}
+
+static void test_partial_finds_the_alarm_of_two_metrics(void) {
+    static const char *const reports[][2] = {
+        {"spBv1.0/g/NBIRTH/n", "2{1:'T' 4:3 10:20} 2{1:'Mode' 4:3 10:1}"},
+        {"spBv1.0/g/NDATA/n", "2{1:'T' 4:3 10:90}"},
+    };
+    struct broker *broker = start(NO_STATE, FORMATS);
+    struct client *node = client_open(broker, "node");
+    struct client *natural = client_open(broker, "natural"),
+                  *advised = client_open(broker, "advised");
+    subscribe(natural, PLANT HOT_RUN, 1);
+    subscribe(advised, PLANT "partial&" HOT_RUN, 1);
+    for (size_t i = 0; i < N_ROWS(reports); i++) {
+        const struct sf_text bytes = protobuf(reports[i][1]);
+        client_publish(node, &(struct publish){reports[i][0], bytes.data, bytes.bytes, .qos = 1});
+    }
+    CHECK(count_arrived(natural, node) == 0, "the note is needless");
+    CHECK(count_arrived(advised, node) == 1, "the advice works");
 }
 
 /* ---- per:$topic[n] ---- */
@@ -211,6 +285,8 @@ int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_note_comes_if_a_restart_loses_the_alarm),
         TEST(test_filters_that_wait_for_no_alarm_get_no_note),
+        TEST(test_which_conditions_on_metrics_get_a_note),
+        TEST(test_partial_finds_the_alarm_of_two_metrics),
         TEST(test_which_levels_get_a_note),
         TEST(test_a_mount_point_is_a_level),
         TEST(test_per_topic_cancels_a_level),
