@@ -283,17 +283,24 @@ static void note_field(struct search *search, enum sf_dialect dialect, const str
     }
 }
 
-/* The beginning of a path at which the payload has a string with JSON in it. Empty: there is none. */
-static struct sf_text find_json_in_string(const struct sf_message *message, struct sf_text path) {
-    const struct sf_paths *paths = &message->schema->fields.paths;
+/* Whether a value, as it stands in the payload, is a string that seems to contain an object or a list. */
+static bool is_json_in_string(struct sf_text value) {
+    return (sf_text_starts_with(value, "\"{") && value.data[value.bytes - 2] == '}') ||
+           (sf_text_starts_with(value, "\"[") && value.data[value.bytes - 2] == ']');
+}
+
+/* The string with JSON that a path leads into: the path's beginning, or $payload. Empty: there is none. */
+static struct sf_text find_json_in_string(const struct search *search,
+                                          const struct sf_message *message, struct sf_text path) {
+    if (is_json_in_string(sf_text_trim(search->payload))) {
+        return (struct sf_text){SF_PAYLOAD, strlen(SF_PAYLOAD)};
+    }
     char copy[MAX_PATH_BYTES];
     uint32_t known = sf_message_has_json(message) ? SF_ROOT : SF_NO_PATH;
     for (struct sf_text rest = path; known != SF_NO_PATH && rest.bytes > 0;) {
         const struct sf_text step = sf_path_take_step(&rest, copy);
-        known = rest.bytes == 0 ? SF_NO_PATH : sf_paths_find(paths, known, step);
-        const struct sf_text value =
-            known == SF_NO_PATH ? (struct sf_text){0} : sf_json_text_at(&message->json, known);
-        if (sf_text_starts_with(value, "\"{") || sf_text_starts_with(value, "\"[")) {
+        known = sf_paths_find(&message->schema->fields.paths, known, step);
+        if (known != SF_NO_PATH && is_json_in_string(sf_json_text_at(&message->json, known))) {
             return (struct sf_text){path.data, path.bytes - rest.bytes};
         }
     }
@@ -303,8 +310,9 @@ static struct sf_text find_json_in_string(const struct sf_message *message, stru
 /* Whether a field is a path that leads into a string. The first such field gets a note. */
 static bool note_string(struct search *search, const struct sf_message *message,
                         const struct sf_field *field, const struct sf_notes *notes) {
-    const struct sf_text string =
-        sf_field_is_path(field) ? find_json_in_string(message, field->name) : (struct sf_text){0};
+    const struct sf_text string = sf_field_is_path(field)
+                                      ? find_json_in_string(search, message, field->name)
+                                      : (struct sf_text){0};
     if (string.bytes > 0 && !search->has_string_note) {
         sf_note(notes,
                 "%.*s is a string, and filters do not read the JSON inside it; let the publisher "

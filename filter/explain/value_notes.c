@@ -6,7 +6,6 @@
 
 #include "filter/eval/filter.h"
 #include "filter/explain/advice.h"
-#include "filter/json/json_walk.h"
 
 enum { FIRST_BYTES = 4096 };
 
@@ -29,6 +28,21 @@ static enum form read_form(struct sf_message *message, const struct sf_field *fi
     return sf_number_parse(*value_out).kind == SF_NUMBER_NONE ? ORDINARY : NUMBER_AS_TEXT;
 }
 
+static bool is_list_of_numbers(const struct sf_filter *filter, struct sf_message *message,
+                               uint32_t slot) {
+    struct sf_text text = {0};
+    if (slot == filter->schema->fields.payload_slot) {
+        (void)sf_read_text(message, slot, &text.data, &text.bytes);
+    } else {
+        (void)sf_read_json(message, slot, &text.data, &text.bytes);
+    }
+    if (!sf_text_starts_with(text, "[")) {
+        return false;
+    }
+    const struct sf_text rest = sf_text_trim((struct sf_text){text.data + 1, text.bytes - 1});
+    return rest.bytes > 0 && (rest.data[0] == '-' || sf_is_digit(rest.data[0]));
+}
+
 /* The slot of a field of changed: that is a list of numbers, if the filter has by:. Otherwise SF_NO_SLOT. Other lists may
  * well be meant to count with every change. */
 static uint32_t find_list_under_by(const struct sf_filter *filter, struct sf_message *message) {
@@ -36,13 +50,8 @@ static uint32_t find_list_under_by(const struct sf_filter *filter, struct sf_mes
     const bool has_by = options != NULL && (options->by > 0 || options->by_percent > 0);
     for (size_t i = 0; has_by && i < sf_delivery_n(options, SF_LIST_CHANGED); i++) {
         const uint32_t slot = options->slots[options->starts[SF_LIST_CHANGED] + i];
-        struct sf_text json = {0};
-        (void)sf_read_json(message, slot, &json.data, &json.bytes);
-        if (sf_text_starts_with(json, "[")) {
-            const char first = *sf_json_skip_space(json.data + 1);
-            if (first == '-' || sf_is_digit(first)) {
-                return slot;
-            }
+        if (is_list_of_numbers(filter, message, slot)) {
+            return slot;
         }
     }
     return SF_NO_SLOT;
@@ -88,11 +97,12 @@ static void note_by(struct search *search) {
     const struct sf_field field = sf_fields_at(&filter->schema->fields, slot);
     struct sf_buffer name = {.arena = search->advice.why.arena};
     sf_notes_write_field(&name, SF_DIALECT_KV, true, &field);
+    const int path_bytes = sf_field_is_path(&field) ? (int)name.bytes : 0;
     if (!name.failed) {
         sf_note(&search->notes,
                 "%.*s is a list, so by: has no effect on it; name its elements, as in "
                 "changed:%.*s[0],%.*s[1]",
-                (int)name.bytes, name.data, (int)name.bytes, name.data, (int)name.bytes, name.data);
+                (int)name.bytes, name.data, path_bytes, name.data, path_bytes, name.data);
     }
 }
 

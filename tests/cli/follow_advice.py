@@ -515,6 +515,8 @@ def test_a_dead_band_on_a_list() -> None:
         assert grep(advice, payloads)[0] == [0, 2], advice
     advice = find('as in (.*)', run('check', 'changed:.v[*]&by:0.5')).replace('.list', '.v')
     assert grep(f'changed:{advice}&by:0.5', payloads)[0] == [0, 2], advice
+    advice = find('as in (.*)', run('grep', 'changed:$payload&by:0.5', text='t [ 1, 2]\n'))
+    assert grep(advice + '&by:0.5', ['[1,2]', '[1.1,2]', '[1,3]'])[0] == [0, 2], advice
     assert grep('changed:.t,.errors&by:0.5', payloads)[0] == [0] and grep('changed:.v', payloads)[0] == [0, 1, 2]
 
 
@@ -526,7 +528,10 @@ def test_json_inside_a_string() -> None:
             assert '.up.object is a string' in result.stderr, f'{mistake}: {result.stderr}'
             assert grep(advice_in(result, 'as in ').replace('word', 'temp'), payloads)[0] == [0], mistake
         assert grep(mistake, [json.dumps({'up': {'object': value}}) for value in inner])[0] == [0], mistake
-    assert 'string' not in run('match', '.state.on=true', '--payload', '{"state":"offline"}').stderr
+    payloads = [json.dumps(json.dumps(value)) for value in inner]
+    assert grep(advice_in(run('match', '.temp>5', '--payload', payloads[0]), 'as in ').replace('word', 'temp'), payloads)[0] == [0]
+    for text in 'offline', '[warn] offline':
+        assert 'string' not in run('match', '.state.on=true', '--payload', json.dumps({'state': text})).stderr, text
 
 
 def test_a_reminder_needs_reports() -> None:
