@@ -25,6 +25,7 @@ static bool read_change(struct throttle *throttle, struct throttle_message *mess
     struct record *record = find_record(throttle, message, sample->key);
     const uint64_t *last = last_values(throttle, record);
     if (!sample_has_changed(throttle->delivery, sample->words, last)) {
+        COUNT(&throttle->records, unchanged, record != NULL);
         if (record != NULL && record->deferral == NULL) {
             records_move(&throttle->records, record, PLACE_IDLE); /* evict it last */
         }

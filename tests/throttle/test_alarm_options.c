@@ -163,6 +163,7 @@ static void test_a_stuck_sensor_that_reports_is_forgotten_last(void) {
     struct world *world = world_open(row.filter);
     world->budget.max_topics = 2;
     check_in(world, &row);
+    CHECK(world->budget.counts.unchanged == 2, "its repeats count as unchanged");
 }
 
 static void test_a_wait_that_cannot_begin_keeps_the_results(void) {
