@@ -44,6 +44,7 @@ endif
 if get_option('cli')
     foreach name, inputs : {
         'lives': [files('lives.py'), cli_exe, files('../data/lives.jsonl')],
+        'mean': [files('mean.py'), cli_exe],
         'model': [files('compare.py'), cli_exe],
         'values': [files('values.py'), cli_exe],
     }

@@ -1,0 +1,217 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""mean:, min: and max: in mosquitto_filter grep.
+
+    TEST_SEED=<number> TEST_LONG=1 meson test -C build --no-rebuild -v throttle-mean
+"""
+import json
+import os
+import random
+import subprocess
+import sys
+from collections.abc import Callable, Iterable, Iterator
+from datetime import datetime, timedelta, timezone
+from pathlib import Path
+from typing import Any
+
+from mean_model import Model, Tie, choose_message, choose_options, choose_pause
+
+TOOL = sys.argv[1]
+IS_LONG = os.environ.get('TEST_LONG', '0') not in ('', '0')
+SEED = int(os.environ.get('TEST_SEED', random.SystemRandom().randrange(1 << 31) if IS_LONG else 1))
+START = datetime(2026, 1, 1, tzinfo=timezone.utc)
+DAY_S = 86400
+NO_RESULTS = 'results of mean:, min: or max: are missing'
+
+Entry = tuple[float, str, str]  # seconds, topic, payload
+
+
+def run(text: str, *arguments: str) -> 'subprocess.CompletedProcess[str]':
+    return subprocess.run([TOOL, *arguments], input=text, capture_output=True, encoding='utf-8', check=False)
+
+
+def record(entries: Iterable[Entry]) -> str:
+    return ''.join(json.dumps({'tst': (START + timedelta(seconds=at)).strftime('%Y-%m-%dT%H:%M:%S.%f+0000'), 'topic': topic, 'payload': payload}) + '\n'
+                   for at, topic, payload in entries)
+
+
+def grep(subscription: str, entries: Iterable[Entry]) -> list[dict[str, Any]]:
+    result = run(record(entries), 'grep', subscription)
+    assert result.returncode in (0, 1), result.stderr
+    return [json.loads(line) for line in result.stdout.splitlines()]
+
+
+def halves(first: str, second: str) -> list[Entry]:
+    """Each holds for half a minute."""
+    return [(0, 't', first), (30, 't', second)]
+
+
+def approximately(payload: str) -> object:
+    return json.loads(payload, parse_float=lambda text: round(float(text), 2), object_pairs_hook=lambda pairs: list(dict(pairs).items()))
+
+
+def test_lives_of_devices() -> None:
+    """The results in mean.jsonl are model-labelled."""
+    for case in map(json.loads, (Path(__file__).resolve().parent.parent / 'data/mean.jsonl').read_text().splitlines()):
+        got = [each['payload'] for each in grep(case['subscription'], [(m['at'], m['topic'], m['payload']) for m in case['messages']])]
+        assert list(map(approximately, got)) == list(map(approximately, case['expect'])), f'{case["id"]}: {got}'
+
+
+def test_random_logs_equal_the_model() -> None:
+    choose = random.Random(SEED)
+    n_results = 0
+    for _ in range(3000 if IS_LONG else 150):
+        model, entries, now = Model(choose_options(choose)), [], 0
+        try:
+            for number in range(choose.randint(1, 80)):
+                now += choose_pause(choose)
+                message = choose_message(choose, number)
+                model.pass_until(now)
+                model.publish(message)
+                entries.append((now / 1000, message.topic, message.payload()))
+            model.pass_until(now + DAY_S * 1000)
+        except Tie:
+            continue
+        difference = model.difference([(each['topic'], each['payload']) for each in grep(model.options.text(), entries)])
+        assert not difference, f'{model.options.text()}: {difference}\n{record(entries)}'
+        n_results += sum(bool(arrival.results) for arrival in model.arrivals)
+    assert n_results > 1000, f'only {n_results} results were compared'
+
+
+def test_how_results_are_written() -> None:
+    for option, first, second, result in (
+            ('mean', '1', '2', '1.5'), ('mean', '1', '3', '2'), ('mean', '1.0', '3.0', '2.0'), ('mean', '-1', '1', '0'), ('mean', '-1', '-2', '-1.5'),
+            ('mean', '"1"', '"2"', '"1.5"'), ('mean', '"\\u0031"', '" \\u0032 "', '"1.5"'), ('mean', '0.001', '0.002', '0.0015'),
+            ('mean', '1e-20', '3e-20', '2e-20'), ('mean', '1e3', '3e3', '2000.0'), ('mean', '-1.7e308', '1.7e308', '0.0'),
+            ('mean', '1e308', '1.5e308', '1.25e+308'), ('min', '5e-324', '1', '5e-324'), ('max', '1798761600123', '1', '1798761600123'),
+            ('max', '9007199254740991', '1', '9007199254740991'), ('max', '230.10000610351562', '1', '230.10000610351562'),
+            ('min', '-0.123456789012', '1', '-0.123456789012'), ('max', '230', '229.10000610351562', '230.0')):
+        got = [each['payload'] for each in grep(f'every:1m&{option}:.p', halves(f'{{"p":{first}}}', f'{{"p":{second}}}'))]
+        assert got[1:] == [f'{{"p":{result}}}', f'{{"p":{second}}}'], f'{option} of {first} and {second}: {got}'
+
+
+def test_all_other_bytes_stay() -> None:
+    for field, shape in (('.p', '\ufeff{ "é": "\\n",\r\n\t"p" :  @ }\r\n'), ('$payload', '\ufeff @\r\n'), ('[1]', '[1,@,3]'),
+                         ('.e[n:b].v', '{"e":[{"n":"a","v":7},{"v":@,"n":"b"}]}'), ('.e[0].v,.e[n:a].v', '{"e":[{"n":"a","v":@}]}')):
+        got = [each['payload'] for each in grep(f'every:1m&mean:{field}', halves(shape.replace('@', '1'), shape.replace('@', '2')))]
+        assert got == [shape.replace('@', number) for number in ('1', '1.5', '2')], f'{field}: {got}'
+
+
+def test_a_result_that_rounds_to_the_own_number_arrives_once() -> None:
+    assert [each['payload'] for each in grep('every:1m&mean:$payload', [(0, 't', '231'), (0.1, 't', '230')])] == ['231', '230']
+
+
+def test_each_form_of_a_log_keeps_its_form() -> None:
+    for line, result in (('2026-01-01T00:00:@ t {"p":#}', '2026-01-01T00:00:30 t {"p":1.5}'),
+                         ('2026-01-01T00:00:@ {"p":\t#}', '2026-01-01T00:00:30 {"p":\t1.5}'),
+                         ('{"tst":"2026-01-01T00:00:@+0000","topic":"t","payloadlen":7,"payload":{"p":#}}',
+                          '{"tst":"2026-01-01T00:00:30+0000","topic":"t","payloadlen":9,"payload":{"p":1.5}}'),
+                         ('{"tst":"2026-01-01T00:00:@+0000","topic":"t","payloadHex":"7b2270223a3#7d"}',
+                          '{"tst":"2026-01-01T00:00:30+0000","topic":"t","payload":"{\\"p\\":1.5}"}')):
+        lines = [line.replace('@', at).replace('#', number) for at, number in (('00', '1'), ('30', '2'))]
+        got = run('\n'.join(lines) + '\n', 'grep', 'every:1m&mean:.p').stdout.splitlines()
+        assert got == [lines[0], result, lines[1]], got
+
+
+def test_a_line_that_has_carried_results_is_not_held_back() -> None:
+    log = record([(0, 't', '1'), (10, 't', '2'), (20, 't', '3'), (70, 't', '4')])
+    assert [json.loads(line)['payload'] for line in run(log, 'grep', '-v', 'every:1m&mean:$payload').stdout.splitlines()] == ['2']
+
+
+def test_missing_results_get_a_note() -> None:
+    def padded(number: int, size: int) -> str:
+        return f'{{"p":{number},"x":"{"x" * (size - 14)}"}}'
+
+    for options, payloads, expected, reason in (
+            ('', [padded(1, 98), padded(2, 98)], [padded(1, 98), padded(2, 98).replace('2', '1.5'), padded(2, 98)], ''),
+            ('', [padded(1, 101), padded(2, 101)], [padded(1, 101), padded(2, 101)], 'too long'),
+            ('&get:.p', [padded(1, 99), padded(2, 99)], ['1', '2'], 'too long'),
+            ('&per:.id', [padded(1, 101), padded(2, 101)], [padded(1, 101), padded(2, 101)], 'too long'),
+            ('&unless:.a', ['{"p":1}', '{"p":2'], ['{"p":1}', '{"p":2'], 'broken JSON'),
+            ('', ['{"p":1}', 'offline'], ['{"p":1}', 'offline'], '')):
+        result = run(record(halves(*payloads)), 'grep', '--max-payload-bytes', '100', 'every:1m&mean:.p' + options)
+        assert [json.loads(line)['payload'] for line in result.stdout.splitlines()] == expected, result
+        assert result.stderr.count(NO_RESULTS) == bool(reason) and reason in result.stderr, result
+
+
+def test_what_is_refused() -> None:
+    many = ','.join(f'.f{i}' for i in range(32))
+    for text, reason in (('mean:.p', 'as in every:1m&mean:.power'), ('every:1m&changed&min:.p', 'cannot be combined'),
+                         ('every:1m&partial&max:.p', 'cannot be combined'), ('every:1m&mean:.p&max:.p', 'only one of'),
+                         ('every:1m&mean:.p,.p', 'only once'), (f'every:1m&mean:{many}&max:.g', 'at most 32'), ('every:1m&mean:.p[*]', '[*]'),
+                         ('every:1m&mean:power', 'with a dot'), ('every:1m&mean:$topic[0]', 'with a dot'), ('every:1m&mean', 'fields are missing')):
+        result = run('', 'check', text)
+        assert result.returncode == 1 and reason in result.stderr, result
+    assert run('', 'check', f'every:1m&mean:{many}').returncode == 0
+
+
+def test_the_words_stay_names_of_properties() -> None:
+    for word in 'mean', 'min', 'max':
+        for text, name in (('@>5', '@'), ('@:temp>5', '@:temp'), ('every:1m&@:temp>5', '@:temp'), ('sql:@ > 5', '@'), ('sql:1 = 1 && @', '@')):
+            value = 'true' if text.endswith('@') else '6'
+            result = run('', 'match', text.replace('@', word), f'{name.replace("@", word)}={value}')
+            assert result.returncode == 0 and 'option' not in result.stderr, result
+
+
+# ---- energy ----
+
+def kettle(choose: random.Random) -> Iterator[tuple[float, float]]:
+    """Seconds and watts. The plug reports only changes."""
+    yield 0, 0
+    for hour in 6, 7, 10, 13, 16, 21:
+        at = hour * 3600 + choose.uniform(0, 3000)
+        for _ in range(choose.randint(3, 20)):
+            yield at, choose.randint(1950, 2050)
+            at += choose.uniform(5, 15)
+        yield at, 0
+
+
+def pump(choose: random.Random) -> Iterator[tuple[float, float]]:
+    """Bursts of about 20 seconds, with a peak at the start."""
+    at = 0.0
+    yield at, 0.4
+    while (at := at + choose.uniform(30, 900)) < DAY_S - 1000:
+        yield from ((at, 1400), (at + 1, round(choose.uniform(740, 760), 1)), (at := at + choose.uniform(15, 25), 0.4))
+
+
+def energy(readings: list[tuple[float, float]]) -> float:
+    """For a consumer that holds each value until the next."""
+    return sum(watts * (until - at) for (at, watts), (until, _) in zip(readings, [*readings[1:], (DAY_S, 0)]))
+
+
+def energy_at_subscriber(subscription: str, readings: list[tuple[float, float]]) -> float:
+    """The tool prints when a message was published. So a second topic ticks each second, and shows when it has arrived."""
+    entries = [(at, 'plug', json.dumps({'power': watts})) for at, watts in readings]
+    entries += [(s, 'clock', f'{{"tick":{s}}}') for s in sorted({int(at) + s for at, _ in readings for s in range(125)})]
+    now, arrived = 0, []
+    for each in grep(subscription + '&unless:.tick', sorted(entries)):
+        payload = json.loads(each['payload'])
+        now = payload.get('tick', now)
+        arrived += [(float(now), payload['power'])] if 'power' in payload else []
+    return energy(arrived)
+
+
+def test_the_energy_of_a_day_is_right() -> None:
+    device: Callable[[random.Random], Iterator[tuple[float, float]]]
+    for device in kettle, pump:
+        readings = [(round(at, 3), watts) for at, watts in device(random.Random(SEED))]
+        errors = [100 * (energy_at_subscriber(text, readings) / energy(readings) - 1) for text in ('every:1m&mean:.power', 'every:1m')]
+        print(f'# {device.__name__}: {errors[0]:+.3f} % with mean:, {errors[1]:+.1f} % without')
+        assert abs(errors[0]) <= 0.5, device.__name__
+
+
+def main() -> int:
+    tests = [test for name, test in globals().items() if name.startswith('test_') and all(word in name for word in sys.argv[2:])]
+    n_failed = 0
+    print(f'1..{len(tests)}\n# seed {SEED}')
+    for number, test in enumerate(tests, 1):
+        try:
+            test()
+            print(f'ok {number} - {test.__name__}')
+        except AssertionError as error:
+            n_failed += 1
+            print(f'not ok {number} - {test.__name__}\n# ' + str(error).replace('\n', '\n# '))
+    return int(n_failed > 0)
+
+
+if __name__ == '__main__':
+    sys.exit(main())
