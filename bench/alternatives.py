@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The plugin beside its alternatives: CPU time of brokers and republishers for each published message.
 
-One publisher sends 1,000 messages a second, in bursts of ten. The systems of a task take turns, and the median round
+One publisher sends 1,000 messages a second (for the mean 4,000), in bursts of ten. The systems of a task take turns, and the median round
 counts. Delivered copies are counted. The output is a table with tabs, which docs/performance.gp draws.
 ActiveMQ and the republisher are left out unless Debian's activemq and python3-paho-mqtt are installed.
-The exit status is 1 if the plugin is beyond its limit, as a multiple of the empty plugin.
+The exit status is 1 if the plugin is beyond its limit, as a multiple of the second system of its task.
 """
 import argparse
 import math
@@ -24,7 +24,7 @@ from rig import Connection, Mosquitto, System, compact, message, prepare, readin
 ACTIVEMQ = Path("/usr/share/activemq")
 PYTHON = "/usr/bin/python3"  # which has Debian's packages
 RATE, BURST, N_KEYS = 1000, 10, 100
-LIMITS = {"throttle_shared_1000": 1.4}  # bench/README.md says what this consists of
+LIMITS = {"throttle_shared_1000": 1.4, "mean_1000": 1}  # bench/README.md says what the first consists of
 
 
 class Stomp(Connection):
@@ -80,19 +80,20 @@ class Contender:
     messages: list[bytes]  # of a round
     copies: int  # of a round; if it is throttled, of each second
     is_throttled: bool = False
+    rate: int = RATE
     costs: list[float] = field(default_factory=list)
     delivered: int = 0
 
     def run(self) -> None:
         start, start_us = time.monotonic(), self.system.cpu_us()
         for i in range(0, len(self.messages), BURST):
-            time.sleep(max(0, start + i / RATE - time.monotonic()))
+            time.sleep(max(0, start + i / self.rate - time.monotonic()))
             self.system.publisher.socket.sendall(b"".join(self.messages[i:i + BURST]))
         self.system.publisher.sync()
         time.sleep(2.3 if self.is_throttled else 0.1)  # for the last copies, and for the interval after them
         self.costs.append((self.system.cpu_us() - start_us) / len(self.messages))
         if self.is_throttled:
-            intervals = math.ceil(len(self.messages) / RATE)
+            intervals = math.ceil(len(self.messages) / self.rate)
             self.delivered += self.system.expect(self.copies * intervals, self.copies * math.ceil(time.monotonic() - start))
         else:
             self.delivered += self.system.expect(self.copies)
@@ -151,11 +152,24 @@ def throttle(n: int, shared: bool, stack: ExitStack, arguments: argparse.Namespa
         yield Contender("republisher", with_republisher(broker("out/+" if shared else "out/{}"), "throttle"), messages, copies, True)
 
 
+def mean(n: int, stack: ExitStack, arguments: argparse.Namespace) -> Iterator[Contender]:
+    """Each subscriber wants the mean temperature of each second, from a topic of its own that has four messages in that time."""
+    def broker(topic: str, plugin: str | None) -> Mosquitto:
+        return Mosquitto(stack, [arguments.mosquitto], plugin, [[topic.format(i)] for i in range(n)])
+
+    n = 50 if arguments.smoke else n
+    messages = [message(f"in/{i % n}", reading(i, temperature=20 + i % 7 / 4)) for i in range(200 if arguments.smoke else 15 * n)]
+    yield Contender("plugin", broker("in/{}?every:1s&mean:.temperature", arguments.plugin), messages, n, True, 4 * n)
+    if has_paho():
+        yield Contender("republisher", with_republisher(broker("out/{}", None), "mean"), messages, n, True, 4 * n)
+
+
 TASKS: dict[str, Callable[[ExitStack, argparse.Namespace], Iterator[Contender]]] = {
     "select_100": partial(select, 100),
     "select_1000": partial(select, 1000),
     "throttle_1000": partial(throttle, 1000, False),
     "throttle_shared_1000": partial(throttle, 1000, True),
+    "mean_1000": partial(mean, 1000),
 }
 
 
@@ -175,10 +189,10 @@ def main() -> None:
                 costs = contender.costs
                 figures = statistics.median(costs), min(costs), max(costs), contender.system.memory_mb()
                 print(name, f"{contender.name:16}", *(f"{figure:.1f}" for figure in figures), contender.delivered, sep="\t", flush=True)
-            if name in LIMITS and not arguments.smoke:
-                plugin, empty = contenders[:2]
-                ratio = statistics.median(cost / least for cost, least in zip(plugin.costs, empty.costs))
-                print(f"{name}: {ratio:.2f} times the empty plugin, limit {LIMITS[name]}", file=sys.stderr)
+            if name in LIMITS and len(contenders) > 1 and not arguments.smoke:
+                plugin, other = contenders[:2]
+                ratio = statistics.median(cost / least for cost, least in zip(plugin.costs, other.costs))
+                print(f"{name}: {ratio:.2f} times the {other.name}, limit {LIMITS[name]}", file=sys.stderr)
                 failed += [name] * (ratio > LIMITS[name])
     if failed:
         sys.exit("beyond the limit: " + ", ".join(failed))

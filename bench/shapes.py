@@ -123,6 +123,13 @@ def every_shared(run: Run, hard: bool) -> Load:
                 [message(f"t/{i % 10}", reading(i, temperature=20 + i % 7 / 4)) for i in range(300)])
 
 
+def mean_counted(run: Run, hard: bool, n_topics: int = 1) -> Load:
+    """The field is always equal, so that changed: holds it back."""
+    options = "every:1h&mean:.temperature" if hard else "changed:.temperature"
+    n = run.scaled(1000)
+    return Load([[f"t/{i % n_topics}?{options}"] for i in range(n)], [message(f"t/{i % min(n, n_topics)}", reading(i)) for i in range(n_topics * 3 + 300)])
+
+
 def changed_object(run: Run, hard: bool) -> Load:
     return Load(each(run.scaled(500), "t?changed:.data" if hard else "t?changed:.humidity"), readings(50, 5000))
 
@@ -329,6 +336,8 @@ SHAPES = {
     "every_limit": Shape(1, None, 1, every_limit, "300 x every: on 1 MB of messages: copies that arrive / should"),
     "every_late": Shape(1.5, 1.4, 3, every_late, "a deferred copy, two clients: 10,000 subscriptions each / 1", counted_rounds=1),
     "late_live": Shape(1.6, 11, 3, late_live, "100 subscribers of 200 topics: a deferred copy / one that is delivered at once", counted_rounds=1),
+    "mean_own": Shape(1.5, 1.35, 7, messages(partial(mean_counted, n_topics=1000)), "1,000 subscribers of a topic each: mean: counts / changed: holds back"),
+    "mean_shared": Shape(1.5, 1.5, 7, messages(mean_counted), "the same with one topic for all"),
     "changed_object": Shape(1.6, 1.5, 7, messages(changed_object), "500 x changed:, an object of 5 KB / a number"),
     "except_mixed": Shape(1.6, 4.8, 7, messages(except_mixed), "500 different filters with four lists of except:, 5 KB / 85 bytes"),
     "rule_readers": Shape(4, 3.3, 7, messages(rule_readers), "1,000 readers, five User Properties: a rule denies / their filters hold back"),

@@ -38,6 +38,7 @@ static struct row {
     {"held back by changed", "changed", 1000, payload},
     {"held back by changed:.temperature&by:0.5", "changed:.temperature&by:0.5", 1000, payload},
     {"replaces what waits for every:1m", "every:1m", 1000, payload},
+    {"counted by every:1m&mean:.temperature", "every:1m&mean:.temperature", 1000, payload},
     {"held back by changed:.temperature, 100,000 topics", "changed:.temperature", MAX_TOPICS,
      payload},
     {"held back by .gateways[*].rssi>-50, 3 elements", ".gateways[*].rssi>-50", 1000, list},
