@@ -155,6 +155,10 @@ Delivery options say which of the matching messages arrive, and when. They come 
 	With *changed*, the payload is compared without these fields.
 *only:*_fields_
 	With *every*, only changes of these fields wait. A message in which anything else differs, or that has no fields, arrives at once.
+*mean:*_fields_, *min:*_fields_, *max:*_fields_
+	With *every*, the newest message arrives with the mean, minimum or maximum of its interval in these fields of the payload, or in *$payload*.
+	The mean is weighted by time. After a pause, a number waits for the end of its interval. If no message follows the results, theirs arrives
+	again, unchanged. Not with *changed* or *partial*. Sparkplug messages stay unchanged.
 *partial*
 	With *every*, a message replaces only a deferred one with the same set of fields. All deferred messages arrive, in order.
 	With *becomes*, fields may come in separate messages: each comparison keeps its last result, and the message that completes the condition is the
@@ -179,7 +183,7 @@ in _/usr/share/doc/mosquitto-subscription-filter/docs/options.md_, and _guarante
 
 4096 bytes of expression, unless configured otherwise; 512 operators, clauses or tags; 200 levels of parentheses, NOT, BIT and
 signs; 256 literals in an IN; 64 characters between two % of a pattern with \_; 16 searches (LIKE, CONTAINS, LOWER, UPPER, LENGTH, *[\*]*,
-*[*_key_*:*_value_*]*, *=* between two names, *only:*, *partial* with *every*, *changed* without fields); 64 fields in a delivery option. A message with
+*[*_key_*:*_value_*]*, *=* between two names, *only:*, *partial* with *every*, *changed* without fields); 64 fields in a delivery option, and 32 in *mean:*, *min:* and *max:* together. A message with
 more than 256 User Properties matches no filter.
 
 # ERRORS
