@@ -78,6 +78,15 @@ static char *entry_of(const struct subscription *subscription) {
     return entry;
 }
 
+/* Add one note with a fixed text. */
+static void tell(struct slips *slips, const struct subscription *subscription, unsigned audience, const char *text) {
+    char *entry = entry_of(subscription);
+    if (entry != NULL) {
+        note_queue_add(&slips->notes, subscription->session->id, entry, text, audience);
+    }
+    free(entry);
+}
+
 /* Who may get a note that depends on messages. */
 static unsigned allowed_audience(const struct slips *slips) {
     return slips->settings->notes_from_messages ? EVERYBODY : NOTE_FOR_OPERATOR;
@@ -240,14 +249,9 @@ static void note_other_get(struct slips *slips, const struct subscription *subsc
         return;
     }
     const bool is_same = strcmp(section_topic(other->section), section_topic(subscription->section)) == 0;
-    char *entry = entry_of(subscription);
-    struct slip slip = {.slips = slips,
-                        .client_id = subscription->session->id,
-                        .entry = entry,
-                        .audience = is_same ? EVERYBODY : NOTE_FOR_CLIENT};
-    write_note(&slip, "another subscription of this client has a different get:, and on a topic of both, both will "
-                      "carry the same value. To have both values, " REPLACEMENTS_ONE_GET);
-    free(entry);
+    tell(slips, subscription, is_same ? EVERYBODY : NOTE_FOR_CLIENT,
+         "another subscription of this client has a different get:, and on a topic of both, both will "
+         "carry the same value. To have both values, " REPLACEMENTS_ONE_GET);
 }
 
 /* A member of the same share name and topic filter that has another filter, if possible of the same user. NULL: there is
@@ -274,15 +278,10 @@ static void note_other_filter(struct slips *slips, const struct subscription *me
     if (other == NULL || (!is_same_user && slips->permissions->has_read) || ++slips->n_tips > MOST_TIPS) {
         return;
     }
-    char *entry = entry_of(member);
-    struct slip slip = {.slips = slips,
-                        .client_id = member->session->id,
-                        .entry = entry,
-                        .audience = is_same_user ? EVERYBODY : NOTE_FOR_OPERATOR};
-    write_note(&slip, "another member of this share name has a different filter. Both get a message that matches both "
-                      "filters, so a job can run twice. Give all members the same filter; to change it, stop the old "
-                      "members and end their sessions first");
-    free(entry);
+    tell(slips, member, is_same_user ? EVERYBODY : NOTE_FOR_OPERATOR,
+         "another member of this share name has a different filter. Both get a message that matches both "
+         "filters, so a job can run twice. Give all members the same filter; to change it, stop the old "
+         "members and end their sessions first");
 }
 
 /* ---- newcomers: subscriptions that have got nothing yet ---- */
