@@ -41,6 +41,7 @@ if get_option('plugin')
     subdir('twin')
     subdir('extremes')
     subdir('promises')
+    subdir('last_release')
     subdir('web')
     subdir('install')
 endif

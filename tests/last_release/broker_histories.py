@@ -1,0 +1,138 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Histories for real brokers: random ones under each setting that the manual recommends, and subscriptions beyond each limit."""
+import os
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from itertools import product
+from random import Random
+
+import jobs
+from builds import Build
+from connection import NO_LOCAL, RETAIN_AS_PUBLISHED
+from difference import Difference
+from history import Devices
+from on_brokers import History, Setting, Step
+
+USUAL = 'plugin_opt_mqtt3 filter\nplugin_opt_retained filter\n'  # as in mosquitto.conf.example
+PLAIN = Setting('persistence', USUAL)
+UPGRADE = Setting('upgrade_outgoing_qos', USUAL, 'persistence true\nautosave_interval 10\nupgrade_outgoing_qos true', store=None)  # docs/guarantees.md
+EMPTY_FILE = Setting('empty config_file', USUAL, config_file={})
+RULE = Setting('read rule', USUAL, config_file={'rules': [{'name': 'r', 'topic': '#', 'read': "n NOT LIKE '%7'"}]})
+OTHER_RULES = Setting('rules that do not overlap', USUAL, config_file={'rules': [{'name': 'r', 'topic': 'other/#', 'read': 'n > 0'},
+                                                                                 {'name': 'w', 'topic': '#', 'write': 'n > 0'}]})
+DEFAULT_FILTER = Setting('default filter', USUAL, config_file={'subscriptions': [{'name': 'd', 'topic': '#', 'filter': 'changed'}]})
+SETTINGS = [
+    Setting('only the plugin', store=None),
+    PLAIN,
+    Setting('persist-sqlite', USUAL, store='sqlite'),
+    Setting('max_queued_messages', USUAL, 'max_queued_messages 20000'),
+    UPGRADE,
+    Setting('queue_qos0_messages', USUAL, 'queue_qos0_messages true'),
+    Setting('packet_buffer_size and bridge_retained', USUAL + 'plugin_opt_bridge_retained once', 'packet_buffer_size 1'),
+    Setting('per_listener_settings', USUAL, 'per_listener_settings true'),
+    Setting('acl_file and per_topic', USUAL + 'plugin_opt_per_topic true', 'acl_file acl'),
+    Setting('mount_point', USUAL, listener='mount_point site/'),
+    Setting('publisher and control', USUAL + 'plugin_opt_publisher true\nplugin_opt_control true\nplugin_opt_control_users admin'),
+    Setting('few topics', USUAL + 'plugin_opt_max_topics_per_client 2'),
+    Setting('little memory', USUAL + 'plugin_opt_max_waiting_bytes_per_client 2000'),
+    EMPTY_FILE,
+    RULE,
+    DEFAULT_FILTER,
+]
+
+# ---- random histories ----
+
+WEIGHTS = {'publish': 30, 'log': 8, 'wait': 20, 'leave': 6, 'connect': 8, 'subscribe': 4, 'reload': 1, 'restart': 1}
+
+
+def choose_subscriptions(random: Random) -> list[Step]:
+    """Each client has one subscription to the devices, and `log` without a filter, which shows the order between the two."""
+    steps: list[Step] = []
+    for i, job in enumerate([jobs.PLAIN, jobs.CHANGED, jobs.BECOMES, *random.sample(jobs.VALUES, 5), *random.sample(jobs.ALARMS, 4)]):
+        if job.time or 'refresh' in job.filter:
+            job = replace(job, topics=random.choice(['d/0', 'd/1', 'd/2', 'd/3']))  # one timer, because those that end together have no order
+        share = random.choice(['', '', f'$share/g{i}/'])
+        as_bridge = random.choice([0, 0, 0 if share else NO_LOCAL | RETAIN_AS_PUBLISHED])
+        steps.append(('subscribe', f'client{i}', [share + job.text(), 'log'], random.choice([0, 1, 1, 1, 2]) | as_bridge))
+    return steps
+
+
+def choose_steps(random: Random) -> Iterator[Step]:
+    subscriptions = choose_subscriptions(random)
+    devices = Devices(random, burst=3)
+    devices.states[0] = replace(devices.states[0], qos=0)
+    yield from subscriptions
+    for name in random.choices(list(WEIGHTS), list(WEIGHTS.values()), k=80):
+        some = random.sample(subscriptions, random.randint(1, len(subscriptions)))
+        if name == 'publish':
+            devices.active = random.sample(range(len(devices.states)), 2) + [0]
+            yield from ((name, m.topic, m.payload, m.qos, m.retain) for m in devices.burst())
+        elif name == 'log':
+            yield 'publish', 'log', b'line', random.choice([0, 1])
+        elif name == 'wait':
+            yield name, random.choice([1_500, 4_500, 10_500, 70_500])
+        elif name in ('leave', 'connect'):
+            yield from ((name, step[1]) for step in some)
+        elif name == 'subscribe':
+            yield from some
+        else:
+            yield (name,)
+    yield from (('connect', step[1]) for step in subscriptions)
+    yield 'wait', 70_500
+
+
+def settings(old: Build, new: Build, random: Random) -> Iterator[Difference]:
+    for setting in SETTINGS * 2 + [UPGRADE] * 6:  # it changes only what absent clients get
+        yield from History(setting, list(choose_steps(random))).differences(old, new)
+
+
+# ---- beyond the limits ----
+
+def arrangement(number: int) -> str:
+    """Each number has its wildcards in other places, and all match d/a/a/…"""
+    return 'd/' + '/'.join('a+'[number >> bit & 1] for bit in range(14))
+
+
+def filtered(topic: str, text: str = '.v>30') -> str:
+    return topic.replace('+', '%2B') + '?' + text
+
+
+def shared(topic: str) -> str:
+    return '$share/g/' + topic
+
+
+def sets_of_subscriptions() -> Iterator[tuple[str, dict[str, list[str]]]]:
+    """For each limit in docs/limits.md, what the clients subscribe to."""
+    yield 'limits of an expression', {'c': [filtered('d/0', text) for more in (0, 1) for text in [
+        '.v!=' + 'x' * (4092 + more), 'tag:' + '||'.join(['a'] * (512 + more)), 'sql:' + '(' * (200 + more) + '.v>30' + ')' * (200 + more),
+        'sql:.v IN (' + ','.join(['31'] * (256 + more)) + ')', "sql:.v LIKE '%" + '_' * (64 + more) + "%'",
+        'sql:' + ' OR '.join(f".v LIKE '%{i}%'" for i in range(16 + more)), '.v' * (32 + more) + '=1',
+        'changed:' + ','.join(f'.f{i}' for i in range(64 + more)), f'every:{30 + more}d']]}
+    yield 'filters of a client', {'c': [filtered(f'd/{i}') for i in range(1010)]}
+    yield 'searches of a client', {'c': [filtered(f'd/{i}', f"sql:.v LIKE '%1%' OR .v = {i}") for i in range(70)]}
+    yield 'operators of a client', {'c': [filtered(f'd/{i}', '&'.join(f'.v!={i}.{k}' for k in range(300))) for i in range(40)]}
+    kinds: dict[str, Callable[[str], str]] = {'filtered': filtered, 'shared': shared, 'plain': str}
+    for kind, write in kinds.items():
+        yield f'arrangements of a client, {kind}', {'c': [write(arrangement(i)) for i in range(1, 131)]}
+        yield f'arrangements of a user, {kind}', {f'c{c}': [write(arrangement(16 * c + i)) for i in range(1, 17)] for c in range(65)}
+        yield f'bytes of a long identifier, {kind}', {'c' * 60_000: [write(f'd/{i}') for i in range(40)]}
+        if kind != 'filtered':
+            yield f'bytes of a client, {kind}', {'c': [write(f'd/{i}' + 'x' * 60_000 * (i % 10 > 0)) for i in range(170)]}
+
+
+def take_all_arrangements() -> Iterator[Step]:
+    for c in range(630):
+        yield 'connect', f'c{c}', f'user{c}'
+        yield 'subscribe', f'c{c}', [filtered(arrangement(16 * c + i)) for i in range(1, 17)]
+        yield 'leave', f'c{c}'
+    yield 'subscribe', 'last', [shared(arrangement(16_000))]
+
+
+def limits(old: Build, new: Build, _: Random) -> Iterator[Difference]:
+    topics = ['d/0', 'd/30', 'd/160', 'd/1005', arrangement(0)]
+    messages: list[Step] = [('publish', topic, payload) for topic in topics for payload in (b'{"v":20}', b'{"v":31}', b'{"v":31}')]
+    for (name, clients), setting in product(sets_of_subscriptions(), [PLAIN, EMPTY_FILE, OTHER_RULES, RULE, DEFAULT_FILTER]):
+        steps: list[Step] = [('subscribe', client, texts) for client, texts in clients.items()]
+        yield from History(setting, steps + messages, name).differences(old, new)
+    if 'TEST_LONG' in os.environ:  # it takes a minute
+        yield from History(EMPTY_FILE, [*take_all_arrangements(), *messages], 'arrangements of all users').differences(old, new)

@@ -1,0 +1,197 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Plays the same history on a broker with each of two builds. Compares what each client gets, and in which step."""
+import json
+import os
+import select
+import signal
+from collections import defaultdict
+from collections.abc import Iterator
+from itertools import groupby
+from typing import Any, NamedTuple
+
+import mqtt
+from builds import Build
+from connection import Connection, Received, publish_packets
+from difference import REFUSED, Difference, Effect, effect_of_counts
+from process import STORES, Broker
+
+Step = tuple[Any, ...]  # a method of Player, and its arguments
+GRANTED = 'granted'
+CONFIGURATION = '''{above}
+log_dest stdout
+log_dest file {folder}/log
+persistence_location {folder}/
+global_plugin {plugin}
+{lines}
+listener 0 {folder}/socket
+allow_anonymous true
+{listener}
+'''
+
+
+class Setting(NamedTuple):
+    name: str
+    lines: str = ''  # below global_plugin
+    above: str = ''
+    listener: str = ''
+    config_file: dict[str, Any] | None = None
+    store: str | None = 'mosquitto.db'
+
+    def configuration(self, folder: str, plugin: str) -> str:
+        lines = [self.lines, 'plugin_opt_config_file config.json' * (self.config_file is not None)]
+        if self.store:
+            lines.append(STORES[self.store].format(plugins=os.environ['MOSQUITTO_PLUGINS']))
+        return CONFIGURATION.format(above=self.above, folder=folder, plugin=plugin, lines='\n'.join(lines), listener=self.listener)
+
+
+class Event(NamedTuple):
+    """A message, or with only a text: a code of a SUBACK, or the end of the connection."""
+    text: str
+    topic: str = ''
+    qos: int = 0
+    retain: bool = False
+    properties: tuple[tuple[bytes, bytes], ...] = ()
+
+    def __str__(self) -> str:
+        properties = ''.join(f' {name.decode()}={value.decode()}' for name, value in self.properties)
+        return f'{self.topic} {self.text:.60} (QoS {self.qos}{" retained" * self.retain}{properties})' if self.topic else self.text
+
+
+Events = dict[str, list[Event]]  # of one step, for each client
+
+
+def event_of(received: Received) -> Event:
+    return Event(received.payload.decode(), received.topic, received.qos, received.retain, tuple(received.properties.items()))
+
+
+class Player:
+    def __init__(self, setting: Setting, build: Build):
+        self.broker = Broker('', setting.store or 'mosquitto.db')
+        self.broker.configuration = setting.configuration(str(self.broker.folder), build.plugin)
+        self.broker.write('config.json', json.dumps(setting.config_file))
+        self.broker.write('acl', 'user device\ntopic #\nuser reader\ntopic read #\ntopic deny d/1\n')
+        self.connections: dict[str, Connection] = {}
+        self.unreleased: dict[str, set[bytes]] = defaultdict(set)
+        self.events: Events = defaultdict(list)
+        self.n_published = 0
+
+    def play(self, steps: list[Step]) -> list[Events]:
+        result: list[Events] = []
+        try:
+            self.start()
+            for name, *arguments in steps:
+                self.events = defaultdict(list)
+                getattr(self, name)(*arguments)
+                self.settle()
+                result.append(self.events)
+        except OSError as error:
+            raise ChildProcessError(f'{error}; the log ends with:\n{self.broker.log()[-3000:]}') from error
+        finally:
+            self.broker.close()
+        return result
+
+    def settle(self) -> None:
+        """Return when the broker has nothing more to send, as in tests/promises/world.py."""
+        quiet_turns = 0
+        while quiet_turns < 3:
+            self.publisher.ping()
+            quiet_turns += 1
+            readable = select.select(self.connections.values(), [], [], 0)[0]
+            for client, connection in list(self.connections.items()):
+                if connection in readable or connection.inbox or connection.releases:
+                    quiet_turns = 0
+                    self.receive(client, connection in readable)
+
+    def receive(self, client: str, is_readable: bool) -> None:
+        connection = self.connections[client]
+        try:
+            if is_readable:
+                connection.read()
+            self.events[client] += map(event_of, connection.take(self.unreleased[client]))
+        except ConnectionError:
+            self.events[client].append(Event('disconnected'))
+            self.connections.pop(client).socket.close()
+
+    def start(self) -> None:
+        self.broker.start()
+        self.publisher = Connection(self.broker.address, 'devices', 'device', expiry_s=0)
+
+    # ---- steps ----
+
+    def publish(self, topic: str, payload: bytes, qos: int = 1, retain: bool = False) -> None:
+        self.n_published += 1
+        self.broker.pass_time(1)  # no two timers begin together
+        self.publisher.ping(publish_packets(topic, payload, qos, retain, self.n_published))
+
+    def wait(self, ms: int) -> None:
+        self.broker.pass_time(ms)
+
+    def connect(self, client: str, user: str = 'reader') -> None:
+        if client not in self.connections:
+            self.connections[client] = Connection(self.broker.address, client, user)
+
+    def leave(self, client: str) -> None:
+        if client in self.connections:
+            self.connections[client].disconnect()
+            self.connections.pop(client).socket.close()
+
+    def subscribe(self, client: str, texts: list[str], options: int = 1) -> None:
+        self.connect(client)
+        self.settle()
+        for text in texts:
+            code = self.connections[client].ask(mqtt.packet(mqtt.SUBSCRIBE, mqtt.subscription([text], options)), mqtt.SUBACK)[-1]
+            self.events[client].append(Event(f'{GRANTED} {code}' if code <= 2 else f'{REFUSED} {code:#x}'))
+
+    def reload(self) -> None:
+        self.broker.process.send_signal(signal.SIGHUP)
+
+    def restart(self) -> None:
+        for client in list(self.connections):
+            self.leave(client)
+        self.broker.process.terminate()
+        self.publisher.socket.close()  # wakes a broker that was about to sleep
+        self.broker.await_exit()
+        self.start()
+
+
+def summary(texts: list[str]) -> str:
+    runs = [(text, len(list(run))) for text, run in groupby(texts)]
+    return ' | '.join(f'{n} times ' * (n > 1) + text for text, n in runs)
+
+
+def effect_of(before: list[Event], after: list[Event]) -> Effect:
+    changes = {(old.text.split()[0], new.text.split()[0]) for old, new in zip(before, after) if not old.topic and not new.topic}
+    if (GRANTED, REFUSED) in changes:
+        return 'refused'
+    if (REFUSED, GRANTED) in changes:
+        return 'accepted'
+    return effect_of_counts(len(before), len(after))
+
+
+class History(NamedTuple):
+    setting: Setting
+    steps: list[Step]
+    name: str = ''
+
+    def result(self, build: Build) -> str:
+        played = Player(self.setting, build).play(self.steps)
+        return summary([event.text for events in played for client in sorted(events) for event in events[client]])
+
+    def first_subscription(self, client: str) -> str:
+        return next(str(step[2][0]) for step in self.steps if step[:2] == ('subscribe', client))
+
+    def describe(self, client: str, last: int) -> list[str]:
+        """The last steps that concern a client."""
+        steps = [step for step in self.steps[:last + 1] if step[0] not in ('connect', 'leave', 'subscribe') or step[1] == client]
+        return [f'{" ".join(map(str, step)):.150}' for step in steps[-12:]]
+
+    def differences(self, old: Build, new: Build) -> Iterator[Difference]:
+        """The first of each client. What follows may be its consequence."""
+        done: set[str] = set()
+        for i, (before, after) in enumerate(zip(*(Player(self.setting, build).play(self.steps) for build in (old, new)))):
+            for client in sorted((before.keys() | after.keys()) - done):
+                if before[client] != after[client]:
+                    done.add(client)
+                    results = [f'{when} {summary(list(map(str, events[client]))):.1000}' for when, events in [('before:', before), ('after: ', after)]]
+                    yield Difference(self.setting.name, self.first_subscription(client), self.name or self.steps[i][0],
+                                     effect_of(before[client], after[client]), self.describe(client, i) + results)
