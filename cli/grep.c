@@ -57,7 +57,11 @@ static enum cli_exit leave_out(struct search *search, const struct line *line) {
                            "a list of them"
                          : message->fault);
     }
-    return search->n_read == 0 && (is_open || search->n_left_out == MAX_NAMED) ? CLI_DATA : CLI_OK;
+    if (search->n_read == 0 && (is_open || search->n_left_out == MAX_NAMED)) {
+        complain("the rest is skipped too");
+        return CLI_DATA;
+    }
+    return CLI_OK;
 }
 
 /* The length of the text up to where another recording begins. */

@@ -110,6 +110,18 @@ static void note_topic_end(struct grep_notes *notes, const struct log_message *m
         sf_quote(&payload, message->payload), way_out);
 }
 
+/* Only the first line of JSON is examined. A filter that names .Payload wants the whole line. */
+static void note_capitals(struct grep_notes *notes, const struct replay *replay) {
+    const struct log_message *message = &replay->message;
+    const char *filter = sf_filter_text(replay->subject->filter, NULL);
+    if (is_news(&notes->told_capitals, message->form == FORM_JSON) && !strstr(filter, ".Payload") &&
+        log_message_is_like_a_record(message)) {
+        complain("note: all of line %zu is read as the payload. If it is a topic and a payload, "
+                 "write these keys in lower case: jq -c 'with_entries(.key |= ascii_downcase)'",
+                 message->line->number);
+    }
+}
+
 /* ---- the filter ---- */
 
 static void print_value_note(void *user, const char *text, size_t bytes) {
@@ -180,6 +192,7 @@ void grep_notes_watch(struct grep_notes *notes, struct replay *replay, bool is_r
     if (!replay->subject->filter || !replay->is_subscribed) {
         return;
     }
+    note_capitals(notes, replay);
     note_input(notes, replay, is_recorded);
     note_attributes(notes, replay);
     note_value(notes, replay);

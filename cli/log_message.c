@@ -8,6 +8,7 @@
 #include "util/hex.h"
 
 #include <stdlib.h>
+#include <strings.h>
 
 /* ---- mosquitto_sub -F %j ---- */
 
@@ -160,6 +161,17 @@ static bool is_debris(struct sf_text text, struct sf_text topic) {
            sf_text_starts_with(text, "Client ") || sf_text_starts_with(text, "Subscribed (");
 }
 
+/* Whether a word is the title of a column of times. */
+static bool names_a_time(struct sf_text word) {
+    static const char *const titles[] = {"time", "timestamp", "ts",    "tst",     "date",
+                                         "unix", "unixtime",  "epoch", "datetime"};
+    bool found = false;
+    for (size_t i = 0; i < sizeof titles / sizeof titles[0]; i++) {
+        found |= sf_text_is_word(word, titles[i]);
+    }
+    return found;
+}
+
 static bool read_verbose(struct log_message *message, struct sf_text text) {
     static const struct sf_text empty = {"(null)", 6};
     const struct sf_text separator = find_separator(message, text);
@@ -180,6 +192,7 @@ static bool read_verbose(struct log_message *message, struct sf_text text) {
         payload.bytes = 0;
     }
     message->topic = topic;
+    message->is_header = message->n_verbose == 0 && names_a_time(topic);
     message->n_verbose++;
     return take_payload(message, FORM_VERBOSE, payload) == CLI_OK;
 }
@@ -219,6 +232,17 @@ static struct line rest_of(const struct line *line, const char *at) {
     return (struct line){line->number, line->text + start, line->bytes - start};
 }
 
+/* Whether `head` is `topic` and a separator, not a longer topic. */
+static bool is_whole_topic(const struct log_message *message, struct sf_text head,
+                           struct sf_text topic) {
+    if (!sf_starts_with(head, topic)) {
+        return false;
+    }
+    const struct sf_text rest = {head.data + topic.bytes, head.bytes - topic.bytes};
+    return log_prefix_starts_with_separator(rest) ||
+           (message->cli->separator && sf_text_starts_with(rest, message->cli->separator));
+}
+
 /* mosquitto_sub -F '%t %j' prints a topic before the record, which has it too. Read such a record. */
 static bool follows_its_topic(struct log_message *message, struct sf_text text) {
     const char *brace = memchr(text.data, '{', text.bytes);
@@ -226,10 +250,11 @@ static bool follows_its_topic(struct log_message *message, struct sf_text text) 
         return false;
     }
     const struct line rest = rest_of(message->line, brace);
+    const struct sf_text head = {text.data, (size_t)(brace - text.data)};
     const struct sf_text *topic = &message->record.values[LOG_TOPIC].text;
     return sf_text_starts_with(line_content(&rest), "{\"tst\":") &&
            log_record_read(&message->record, &rest) == CLI_OK && is_record(message) &&
-           sf_starts_with(text, *topic);
+           is_whole_topic(message, head, *topic);
 }
 
 /* Read what follows the prefix. */
@@ -269,6 +294,16 @@ static bool has_topic(struct sf_text text) {
                                : !strchr("[\"", text.data[0]) && sf_text_has(text, ' ');
 }
 
+/* Whether the lines before a number had topics and no times, and the number can be one more topic. */
+static bool follows_topics(const struct log_message *message, struct sf_text separator,
+                           struct sf_text rest) {
+    if (message->n_verbose == 0 || message->prefix.bytes > 0) {
+        return false;
+    }
+    const bool ends_a_topic = message->cli->separator || sf_text_starts_with(separator, " ");
+    return ends_a_topic && !(message->is_header && rest.data[0] == '{');
+}
+
 /* Read the time at the start of a line. A bare number there can also be a topic, such as a serial number. It is taken
  * as the topic if, as a time, it is in the future, or if the lines before it had no time. */
 static struct log_prefix read_prefix(struct log_message *message, struct sf_text text) {
@@ -282,10 +317,10 @@ static struct log_prefix read_prefix(struct log_message *message, struct sf_text
         return prefix;
     }
     const bool is_future = prefix.time.ms[0] > clock_wall_ms() + DAY_MS;
-    const bool follows_topics = message->n_verbose > 0 && message->prefix.bytes == 0;
     const struct sf_text rest = {text.data + prefix.bytes, text.bytes - prefix.bytes};
     if (message->number == NUMBER_UNSEEN && (is_future || !has_topic(rest))) {
-        message->number = is_future || follows_topics ? NUMBER_IS_TOPIC : NUMBER_IS_TIME;
+        const bool is_topic = is_future || follows_topics(message, prefix.separator, rest);
+        message->number = is_topic ? NUMBER_IS_TOPIC : NUMBER_IS_TIME;
     }
     return message->number == NUMBER_IS_TOPIC ? none : prefix;
 }
@@ -302,6 +337,19 @@ enum cli_exit log_message_read(struct log_message *message, const struct line *l
     const struct line rest = rest_of(line, line->text + message->prefix.bytes);
     return follows_its_topic(message, line_content(&rest)) ? read_record(message)
                                                            : read_message(message, &rest);
+}
+
+bool log_message_is_like_a_record(const struct log_message *message) {
+    json_t *object = json_loadb(message->payload.data, message->payload.bytes, 0, NULL);
+    bool has_topic_name = false, has_payload_name = false;
+    for (void *at = json_object_iter(object); at; at = json_object_iter_next(object, at)) {
+        const char *name = json_object_iter_key(at);
+        has_topic_name |=
+            strcasecmp(name, "topic") == 0 && json_is_string(json_object_iter_value(at));
+        has_payload_name |= strcasecmp(name, "payload") == 0;
+    }
+    json_decref(object);
+    return has_topic_name && has_payload_name;
 }
 
 bool log_message_time(const struct log_message *message, struct log_time *time_out) {

@@ -30,6 +30,7 @@ struct log_message {
     /* What a number at the start of a line is, if it can be either. The first such line decides. */
     enum { NUMBER_UNSEEN, NUMBER_IS_TIME, NUMBER_IS_TOPIC } number;
     size_t n_verbose; /* lines in FORM_VERBOSE so far */
+    bool is_header;   /* the only such line looks like "time topic payload" */
     const struct line *line;
     struct log_prefix prefix;
     struct sf_text
@@ -49,6 +50,9 @@ struct log_message {
 
 /* Read a line (kept). CLI_OK; CLI_DATA: see `fault`; CLI_NOMEM, which was reported. */
 enum cli_exit log_message_read(struct log_message *message, const struct line *line);
+
+/* Whether the payload has "topic" and "payload" in any letter case. It parses the payload again. */
+bool log_message_is_like_a_record(const struct log_message *message);
 
 /* The time of the message, which may be TIME_NONE. False: a record has a "tst" that is not a time. */
 bool log_message_time(const struct log_message *message, struct log_time *time_out);

@@ -48,6 +48,11 @@ struct log_prefix log_prefix_read(struct sf_text line) {
 
 /* ---- other text ---- */
 
+bool log_prefix_starts_with_separator(struct sf_text text) {
+    const size_t at = skip(text, 0, ":-=>"); /* alone, these can be inside a topic */
+    return at == text.bytes || is_one_of(text.data[at], " \t,;|");
+}
+
 /* Whether a topic looks like a time, such as 08:00 or 20260105T080000. */
 static bool is_like_a_time(struct sf_text topic) {
     return topic.bytes >= strlen("08:00") && skip(topic, 0, "0123456789") < topic.bytes &&

@@ -15,6 +15,9 @@ struct log_prefix {
 
 struct log_prefix log_prefix_read(struct sf_text line);
 
+/* Whether `text` is empty, or begins with what can end a column: a blank, a tab or punctuation. */
+bool log_prefix_starts_with_separator(struct sf_text text);
+
 /* Whether a topic and its payload look as if they contained other text, as in `MQT: tele/plug = {"a":1}`. */
 bool log_prefix_is_suspected(struct sf_text topic, struct sf_text payload);
 

@@ -178,6 +178,7 @@ Each file is a log of its own; join files with *cat* to read them as one. *-* is
 *mosquitto_sub -V 5 -F %j*
 	Has everything: time, topic, payload and User Properties. *$qos* and *$retain* are those of the message as it was received; to see what
 	the publisher sent, subscribe with *-q 2 --retain-as-published*. Such a line is recognized anywhere, and sets the format of the rest.
+	Its topic may stand in front of it, as with *-F '%t %j'*.
 
 *mosquitto_sub -v*
 	The topic, a space, and a payload of one line. The topic may contain spaces only before a JSON object, or with *--last-word* or
@@ -185,7 +186,7 @@ Each file is a log of its own; join files with *cat* to read them as one. *-* is
 
 JSON lines
 	Each line is a payload. An object with *topic* is a payload too, and has that topic, unless it also has *payload*, *payloadlen*, *payloadHex*
-	or the *properties* of MQTT.
+	or the *properties* of MQTT. These keys must be in lower case.
 
 Given a whole subscription, *grep* also selects by its topic filter; *home/%23?sql:TRUE* selects by that alone. With *--subscription*, it checks the
 topic filter, but does not select by it.
@@ -210,7 +211,7 @@ Blanks, a tab or punctuation such as *;* can follow. Where a date is missing or 
 time of day that goes back by more than two hours is the next day's.
 
 A count such as 1901234567 before a payload can also be a serial number. It is read as the topic if that time is in the future, or if
-earlier lines have no time. A note says how it was read, and *--time* or *--no-time* chooses.
+earlier lines have no time, except for a header such as *time topic payload*. A note says how it was read, and *--time* or *--no-time* chooses.
 
 Delivery options go by these times, so a day passes in a moment. A message at the very end of a timer counts as before it. At the end, what still
 waits for *every:* is printed.
