@@ -3,6 +3,12 @@
 
 #include "filter/base/hash.h"
 
+/* Not shared with message.c: a property that filters begin to read there must not count as compared here. */
+static bool holds_text(int identifier) {
+    return identifier == MQTT_PROP_USER_PROPERTY || identifier == MQTT_PROP_CONTENT_TYPE ||
+           identifier == MQTT_PROP_RESPONSE_TOPIC;
+}
+
 /* The value to compare; NULL: no rule reads it. */
 static const char *value_to_keep(const mosquitto_property *property, const char *name, const struct sf_schema *schema) {
     if (name != NULL && !sf_schema_reads_property(schema, name, strlen(name))) {
@@ -12,16 +18,58 @@ static const char *value_to_keep(const mosquitto_property *property, const char 
     return value == NULL ? "" : value;
 }
 
-/* Note where the texts are. false: there are too many properties. */
+static bool keep_correlation_data(struct content *content, const mosquitto_property *property) {
+    void *data = NULL;
+    bool is_kept = mosquitto_property_read_binary(property, MQTT_PROP_CORRELATION_DATA, &data,
+                                                  &content->correlation_bytes, false) != NULL &&
+                   text_buffer_reserve(&content->copies, content->correlation_bytes);
+    if (is_kept && data != NULL) {
+        memcpy(content->copies.text, data, content->correlation_bytes);
+    }
+    mosquitto_free(data);
+    return is_kept;
+}
+
+/* Keep the value of a property that is not a text. false: out of memory, or its kind is unknown here. Ignoring such a
+ * value would let a rule that reads it judge a message by the one before. */
+static bool keep_binary(struct content *content, const mosquitto_property *property) {
+    int identifier = mosquitto_property_identifier(property);
+    if (identifier == MQTT_PROP_PAYLOAD_FORMAT_INDICATOR) {
+        return mosquitto_property_read_byte(property, identifier, &content->payload_format, false) != NULL;
+    }
+    return identifier == MQTT_PROP_CORRELATION_DATA && keep_correlation_data(content, property);
+}
+
+bool content_is_binary(const struct content *content, const mosquitto_property *property) {
+    int identifier = mosquitto_property_identifier(property);
+    if (identifier == MQTT_PROP_PAYLOAD_FORMAT_INDICATOR) {
+        uint8_t format = 0;
+        return mosquitto_property_read_byte(property, identifier, &format, false) != NULL &&
+               format == content->payload_format;
+    }
+    void *data = NULL;
+    uint16_t bytes = 0;
+    bool is_same = mosquitto_property_read_binary(property, identifier, &data, &bytes, false) != NULL &&
+                   bytes == content->correlation_bytes &&
+                   (bytes == 0 || memcmp(data, content->copies.text, bytes) == 0);
+    mosquitto_free(data);
+    return is_same;
+}
+
+/* Note where the texts are, and keep the other values. false: there are too many properties, or one cannot be kept. */
 static bool list_properties(struct content *content, const mosquitto_property *first, const struct sf_schema *schema) {
     content->n_properties = 0;
+    content->correlation_bytes = 0;
     for (const mosquitto_property *p = first; p != NULL; p = mosquitto_property_next(p)) {
-        if (content->n_properties == CONTENT_PROPERTIES) {
+        int identifier = mosquitto_property_identifier(p);
+        bool is_text = holds_text(identifier);
+        if (content->n_properties == CONTENT_PROPERTIES || (!is_text && !keep_binary(content, p))) {
             return false;
         }
         const char *name = quirk_property.name(p);
         content->properties[content->n_properties++] = (struct kept_property){
-            .identifier = mosquitto_property_identifier(p),
+            .identifier = identifier,
+            .is_text = is_text,
             .name = name,
             .value = value_to_keep(p, name, schema),
         };
@@ -34,7 +82,7 @@ static size_t text_bytes(const char *text) {
 }
 
 static size_t count_bytes(const struct content *content) {
-    size_t bytes = content->payload == NULL ? 0 : content->payload_bytes;
+    size_t bytes = content->correlation_bytes + (content->payload == NULL ? 0 : (size_t)content->payload_bytes);
     for (uint32_t i = 0; i < content->n_properties; i++) {
         bytes += text_bytes(content->properties[i].name) + text_bytes(content->properties[i].value);
     }
@@ -63,7 +111,7 @@ void content_keep(struct content *content, const struct mosquitto_evt_acl_check 
         !text_buffer_reserve(&content->copies, count_bytes(content))) {
         return;
     }
-    char *end = content->copies.text;
+    char *end = content->copies.text + content->correlation_bytes;
     for (uint32_t i = 0; i < content->n_properties; i++) {
         struct kept_property *kept = &content->properties[i];
         kept->name = copy(&end, kept->name, text_bytes(kept->name));

@@ -25,18 +25,22 @@ struct content {
     uint8_t qos;
     uint32_t payload_bytes;
     const char *payload; /* NULL: only its length is compared */
+    uint8_t payload_format;
+    uint16_t correlation_bytes;
     uint32_t n_properties;
     struct kept_property {
         int identifier;
+        bool is_text;      /* false: it is the payload format or the correlation data */
         const char *name;  /* NUL-terminated, like `value`; NULL: it has none, or an empty one */
         const char *value; /* NULL: no rule reads it */
     } properties[CONTENT_PROPERTIES];
-    struct text_buffer copies; /* of the texts above, one after another */
+    struct text_buffer copies; /* the correlation data, then the texts above, one after another */
 };
 
 /* Copy from the message of `check` the values that the filters of `schema` read, and the payload if it has at most
  * `max_payload_bytes` (0: none of them reads it), but not the topic. If that is not possible (out of memory, more than
- * CONTENT_PROPERTIES, or the broker only returns copies of properties), content_is_same returns false for every message. */
+ * CONTENT_PROPERTIES, a kind of property that this module cannot compare, or the broker only returns copies of
+ * properties), content_is_same returns false for every message. */
 void content_keep(struct content *content, const struct mosquitto_evt_acl_check *check, const struct sf_schema *schema,
                   size_t max_payload_bytes);
 
@@ -52,11 +56,18 @@ static inline bool content_is_text(const char *text, const char *kept) {
     return text == NULL ? *kept == '\0' : strcmp(text, kept) == 0;
 }
 
-static inline bool content_is_property(const struct kept_property *kept, const mosquitto_property *property) {
+/* Whether a property that is not a text has the value in the copy. */
+bool content_is_binary(const struct content *content, const mosquitto_property *property);
+
+static inline bool content_is_property(const struct content *content, const struct kept_property *kept,
+                                       const mosquitto_property *property) {
     const char *name = quirk_property.name(property);
     if (name == NULL || kept->name == NULL) {
         if (name != kept->name || mosquitto_property_identifier(property) != kept->identifier) {
             return false;
+        }
+        if (!kept->is_text) {
+            return content_is_binary(content, property);
         }
     } else if (strcmp(name, kept->name) != 0) {
         return false;
@@ -74,7 +85,7 @@ static inline bool content_is_same(const struct content *content, const struct m
     const mosquitto_property *property = check->properties;
     const struct kept_property *end = content->properties + content->n_properties;
     for (const struct kept_property *kept = content->properties; kept != end; kept++) {
-        if (property == NULL || !content_is_property(kept, property)) {
+        if (property == NULL || !content_is_property(content, kept, property)) {
             return false;
         }
         property = mosquitto_property_next(property);

@@ -102,6 +102,31 @@ static void test_other_things_that_differ(void) {
     }
 }
 
+/* No rule reads these values yet. One that does must not be given the message before. */
+static void test_properties_that_are_not_texts(void) {
+    static const struct {
+        const char *name, *first, *second;
+        bool is_same;
+    } rows[] = {
+        {"$format", "1", "1", true},  {"$format", "1", "0", false},  {"$other", "ab", "ab", true},
+        {"$other", "", "", true},     {"$other", "ab", "ac", false}, {"$other", "ab", "a", false},
+        {"$expiry", "1", "2", false},
+    };
+    start("tenant = $username");
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct mosquitto_evt_acl_check first = message_new(
+            "t/1", (const char *const[]){"tenant", "acme", rows[i].name, rows[i].first, NULL});
+        struct mosquitto_evt_acl_check second = message_new(
+            "t/1", (const char *const[]){"tenant", "acme", rows[i].name, rows[i].second, NULL});
+        bool can_compare = quirk_property.name != NULL;
+        CHECK(ask(first, 0) && content_is_same(&permissions.content, &second) ==
+                                   (rows[i].is_same && can_compare),
+              "row %zu", i);
+        message_free(&first);
+        message_free(&second);
+    }
+}
+
 /* Binding a message takes long if it has many properties, so it is done once for all readers. */
 static void test_a_message_with_many_properties_is_bound_once(void) {
     static const char *pairs[2 * SF_MAX_PROPERTIES + 3] = {"$content_type", "text/plain"};
@@ -230,6 +255,7 @@ int main(int argc, char **argv) {
         TEST(test_memory_that_is_used_again),
         TEST(test_messages_that_differ_a_little),
         TEST(test_other_things_that_differ),
+        TEST(test_properties_that_are_not_texts),
         TEST(test_a_message_with_many_properties_is_bound_once),
         TEST(test_what_describes_a_member_is_short),
         TEST(test_no_memory),

@@ -11,9 +11,10 @@ enum { PAYLOAD_BYTES = 8 };
 struct mqtt5__property {
     struct mqtt5__property *next;
     int identifier;
-    const char *name;  /* NULL: empty, or it is not a User Property */
-    const char *value; /* NULL: empty, or not a text */
-    char text[];       /* both */
+    const char *name;   /* NULL: empty, or it is not a User Property */
+    const char *value;  /* NULL: empty, or not a text */
+    const char *binary; /* the value, also if it is not a text */
+    char text[];        /* all these */
 };
 
 static void *check(void *memory) {
@@ -27,6 +28,8 @@ static int identifier_of(const char *name) {
     return strcmp(name, "$content_type") == 0     ? MQTT_PROP_CONTENT_TYPE
            : strcmp(name, "$response_topic") == 0 ? MQTT_PROP_RESPONSE_TOPIC
            : strcmp(name, "$other") == 0          ? MQTT_PROP_CORRELATION_DATA
+           : strcmp(name, "$format") == 0         ? MQTT_PROP_PAYLOAD_FORMAT_INDICATOR
+           : strcmp(name, "$expiry") == 0         ? MQTT_PROP_MESSAGE_EXPIRY_INTERVAL
                                                   : MQTT_PROP_USER_PROPERTY;
 }
 
@@ -39,9 +42,11 @@ static struct mqtt5__property *new_property(int identifier, const char *name, co
     }
     *property = (struct mqtt5__property){.identifier = identifier};
     bool has_name = identifier == MQTT_PROP_USER_PROPERTY && *name != '\0';
-    bool has_value = identifier != MQTT_PROP_CORRELATION_DATA && *value != '\0';
+    bool is_text = identifier == MQTT_PROP_USER_PROPERTY || identifier == MQTT_PROP_CONTENT_TYPE ||
+                   identifier == MQTT_PROP_RESPONSE_TOPIC;
     property->name = has_name ? strcpy(property->text, name) : NULL;
-    property->value = has_value ? strcpy(property->text + name_bytes, value) : NULL;
+    property->binary = strcpy(property->text + name_bytes, value);
+    property->value = is_text && *value != '\0' ? property->binary : NULL;
     return property;
 }
 
@@ -148,7 +153,7 @@ int mosquitto_property_add_string(mosquitto_property **properties, int identifie
     return mosquitto_property_add_string_pair(properties, identifier, "", value);
 }
 
-/* ---- messages here have no other properties ---- */
+/* ---- other properties can only be read ---- */
 
 int mosquitto_property_add_binary(mosquitto_property **properties, int identifier,
                                   const void *value, uint16_t bytes) {
@@ -164,15 +169,24 @@ int mosquitto_property_add_byte(mosquitto_property **properties, int identifier,
 const mosquitto_property *mosquitto_property_read_binary(const mosquitto_property *property,
                                                          int identifier, void **value,
                                                          uint16_t *bytes, bool skip_first) {
-    (void)property, (void)identifier, (void)value, (void)bytes, (void)skip_first;
-    return NULL;
+    (void)skip_first;
+    if (property == NULL || property->identifier != identifier) {
+        return NULL;
+    }
+    *bytes = (uint16_t)strlen(property->binary);
+    *value = *bytes == 0 ? NULL : mosquitto_strdup(property->binary);
+    return property;
 }
 
 const mosquitto_property *mosquitto_property_read_byte(const mosquitto_property *property,
                                                        int identifier, uint8_t *value,
                                                        bool skip_first) {
-    (void)property, (void)identifier, (void)value, (void)skip_first;
-    return NULL;
+    (void)skip_first;
+    if (property == NULL || property->identifier != identifier) {
+        return NULL;
+    }
+    *value = (uint8_t)(property->binary[0] - '0');
+    return property;
 }
 
 /* ---- lists ---- */
