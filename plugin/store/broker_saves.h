@@ -7,7 +7,8 @@
  * - mosquitto.db (the name can be configured) is written to <name>.new and renamed, which inotify reports.
  * - persist-sqlite commits to mosquitto.sqlite3 every few seconds. SQLite counts commits in mosquitto.sqlite3-shm.
  *
- * If we miss a save, filters are only kept longer. We never report a save that did not happen.
+ * If we miss a save, filters are only kept longer. We cannot tell who writes the files. A second broker on the same
+ * folder rewrites mosquitto.db even if its start is refused, and that counts as a save (docs/edge-cases.md).
  */
 #ifndef PLUGIN_BROKER_SAVES_H
 #define PLUGIN_BROKER_SAVES_H
