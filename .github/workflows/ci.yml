@@ -23,6 +23,7 @@ jobs:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git nodejs npm
       - uses: actions/checkout@v7
         with:
+          fetch-depth: 0 # the test last_release builds a released commit
           persist-credentials: false
       - run: git config --global --add safe.directory "$PWD"
 
