@@ -104,7 +104,7 @@ def test_quiet_for_the_recipes_of_the_manual() -> None:
         'README.md', 'docs/filters.md', 'docs/recipes.md', 'docs/subscriptions.md'))
     recipes = [re.findall(r'^    [\w/+%.]+\?(.+?)  ', readme, re.MULTILINE),
                re.findall(r'^\| [^|]+ \| `[^`?]+\?([^`]+)`', filters.split('## Recipes')[1], re.MULTILINE),
-               re.findall(r"^\$ mosquitto_filter grep '([^']+)'", options, re.MULTILINE),
+               re.findall(r"^\$ mosquitto_filter grep '(?:[\w/+%.]+\?)?([^']+)'", options, re.MULTILINE),
                re.findall(r'^\| [^|]+ \| `[^`]*/[^`]*` \| `([^`]+)`', defaults, re.MULTILINE)]
     check(len(recipes[0]) >= 3 and all(len(found) >= 5 for found in recipes[1:]), recipes)
     payloads = re.findall(r'"payload":({.*})}$', options, re.MULTILINE) + re.findall(r'\| ({.*}) ->', filters) + ['ON', '26', '']
