@@ -251,9 +251,10 @@ static bool must_defer(const struct throttle *throttle, const struct record *rec
             has_changed(throttle, record, sample->words, message->is_mirrored, now_ms));
 }
 
-static enum throttle_answer pace(struct throttle *throttle, struct record *record,
-                                 const struct throttle_message *message,
-                                 const struct sample *sample, bool is_urgent, uint64_t now_ms) {
+/* Inline: a call would add 4 % to each message that `changed` holds back. */
+__attribute__((always_inline)) static inline enum throttle_answer
+pace(struct throttle *throttle, struct record *record, const struct throttle_message *message,
+     const struct sample *sample, bool is_urgent, uint64_t now_ms) {
     if (!is_urgent && must_defer(throttle, record, message, sample, now_ms) &&
         !skips_interval(throttle, message)) {
         if (defer(throttle, record, message, sample, now_ms)) {
@@ -276,9 +277,9 @@ static enum throttle_answer pace(struct throttle *throttle, struct record *recor
 
 /* `pace` with mean:, min: or max:. Only a key's first message arrives at once. After a pause, a number begins an interval
  * and waits for its end. The subscriber would otherwise take a peak of seconds for the mean of a whole interval. */
-static enum throttle_answer pace_numbers(struct throttle *throttle, struct record *record,
-                                         struct throttle_message *message, struct sample *sample,
-                                         bool is_urgent, uint64_t now_ms) {
+__attribute__((noinline)) static enum throttle_answer
+pace_numbers(struct throttle *throttle, struct record *record, struct throttle_message *message,
+             struct sample *sample, bool is_urgent, uint64_t now_ms) {
     if (message->is_replay && record->deferral != NULL) { /* the interval goes on */
         return has_interval(throttle, record) ? THROTTLE_DROP : THROTTLE_DELIVER;
     }
@@ -296,6 +297,22 @@ static enum throttle_answer pace_numbers(struct throttle *throttle, struct recor
     }
     aggregates_hold(aggregates, readings, answer == THROTTLE_DEFER, now_ms);
     return answer;
+}
+
+/* The fast path of pace_numbers: a message replaces the deferred one, and the options let none through at once. False:
+ * nothing has changed. */
+static bool only_count(struct throttle *throttle, struct record *record,
+                       struct throttle_message *message, struct sample *sample, uint64_t now_ms) {
+    sample->fields = throttle->ticket.fields = FIELDS_REST;
+    if (message->is_replay || skips_interval(throttle, message) ||
+        defer_until(throttle, record, message, sample, record->deferral->due_ms) != THROTTLE_OK) {
+        return false;
+    }
+    struct aggregates *aggregates = aggregates_of(throttle, record);
+    struct readings uncached;
+    aggregates_count(aggregates, throttle->delivery, now_ms);
+    aggregates_hold(aggregates, results_read(throttle, message, &uncached), true, now_ms);
+    return true;
 }
 
 /* Whether a retained message that is replayed may be older than the deferred one. */
@@ -335,6 +352,10 @@ static enum throttle_answer take_unreadable(struct throttle *throttle, struct re
 enum throttle_answer pace_take(struct throttle *throttle, struct throttle_message *message,
                                struct sample *sample, bool is_readable, uint64_t now_ms) {
     struct record *record = find_record(throttle, message, sample->key);
+    if (throttle->counts_all && record != NULL && record->deferral != NULL && is_readable &&
+        only_count(throttle, record, message, sample, now_ms)) {
+        return THROTTLE_DEFER;
+    }
     if (message->is_replay && is_replay_outdated(throttle, record)) {
         /* Drop the outdated replay, unless the subscriber mirrors retained messages and no retained one is deferred for
          * it. The deferred messages then follow the replay. */

@@ -28,8 +28,8 @@ static void report_fault(const struct throttle *throttle, const struct throttle_
     }
 }
 
-const struct readings *results_read(const struct throttle *throttle,
-                                    struct throttle_message *message, struct readings *uncached) {
+const struct readings *results_read(struct throttle *throttle, struct throttle_message *message,
+                                    struct readings *uncached) {
     static const struct readings nothing;
     struct sample_cache *cache = message->cache;
     struct readings *readings = cache == NULL ? uncached : &cache->readings;
@@ -45,10 +45,11 @@ const struct readings *results_read(const struct throttle *throttle,
     if ((readings->unreadable | readings->decoded) != 0) {
         report_fault(throttle, message, readings);
     }
+    throttle->has_numbers = true;
     return readings;
 }
 
-void results_report_unread(const struct throttle *throttle, struct throttle_message *message) {
+void results_report_unread(struct throttle *throttle, struct throttle_message *message) {
     struct readings uncached;
     if (has_aggregates(throttle)) {
         (void)results_read(throttle, message, &uncached);

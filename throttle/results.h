@@ -9,11 +9,11 @@
 
 /* What a message says about the fields. The answer is in its cache, or else in `uncached`. A replay says nothing: it is
  * old, and can come any number of times. */
-const struct readings *results_read(const struct throttle *throttle,
-                                    struct throttle_message *message, struct readings *uncached);
+const struct readings *results_read(struct throttle *throttle, struct throttle_message *message,
+                                    struct readings *uncached);
 
 /* A message is delivered without being read. Tell the host if it may have numbers. The options need no aggregates. */
-void results_report_unread(const struct throttle *throttle, struct throttle_message *message);
+void results_report_unread(struct throttle *throttle, struct throttle_message *message);
 
 /* End the interval of a record that has one deferred message. Returns a new copy of that with the results, which the
  * caller frees. NULL: they are the message's own numbers, or no copy could be made. */

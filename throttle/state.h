@@ -22,6 +22,8 @@ struct throttle {
     uint32_t epoch;
     uint32_t first_epoch;
     bool has_losable;      /* a losable message was delivered since throttle_lost_since */
+    bool counts_all;       /* it has aggregates, but neither unless: nor only: */
+    bool has_numbers;      /* aggregates may have some since throttle_forget_numbers */
     bool watches_commands; /* throttle_set_topic_filter */
     bool is_resubscribed;  /* throttle_forget was called */
     bool is_ending;        /* throttle_end_every */

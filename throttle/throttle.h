@@ -225,7 +225,7 @@ bool throttle_end_every(struct throttle *throttle, bool is_ending);
 void throttle_set_budget(struct throttle *throttle, struct throttle_budget *budget);
 
 /* The subscribers change, and the new ones may not read what the old ones could: forget the numbers of mean:, min: and
- * max:. throttle_merge does that for the records that it copies. */
+ * max:. It takes no time to call this again. */
 void throttle_forget_numbers(struct throttle *throttle);
 
 /* Copy the records of `from` that `throttle` lacks or has in an older state, as far as the limits allow. Both have the

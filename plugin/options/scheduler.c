@@ -254,7 +254,6 @@ void scheduler_join_group(struct schedule *schedule, struct section *group) {
     }
     if (schedule->group != group) {
         schedule->group = group;
-        throttle_forget_numbers(schedule->throttle);
         report_all(schedule);
     }
     schedule->is_moving = false;

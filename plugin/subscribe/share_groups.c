@@ -37,8 +37,13 @@ static void regroup(struct store *store, const struct permissions *permissions, 
     char *group_filter = share_groups_describe_member(permissions, client, member->section->text,
                                                       sf_filter_text(member->terms.filter, NULL), NULL);
     if (group_filter != NULL) {
+        const uintptr_t old_group = (uintptr_t)member->section; /* it may be freed */
         struct schedule *schedule = scheduler_leave_group(member);
-        scheduler_join_group(schedule, store_regroup(store, member, group_filter));
+        struct section *group = store_regroup(store, member, group_filter);
+        scheduler_join_group(schedule, group);
+        if ((uintptr_t)group != old_group && group->schedule != NULL) {
+            throttle_forget_numbers(group->schedule->throttle); /* rules may have hidden them from some members */
+        }
     }
     free(group_filter);
 }
