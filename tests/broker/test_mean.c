@@ -1,0 +1,378 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * mean:, min: and max: in a real broker: who else notices them, what may enter a result, and what is said if results are
+ * missing. tests/throttle/mean.py and mean_broker.py judge the arithmetic.
+ */
+#include "tests/broker/admin.h"
+#include "tests/broker/faults.h"
+#include "tests/support/protobuf_text.h"
+
+#include <stdio.h>
+
+#define PEAK       "every:2s&max:$payload"
+#define PEAK_OF_P  "every:2s&max:.p"
+#define NO_RESULTS "results of mean:, min: or max: are missing"
+#define READ_RULE(expression)                                                                      \
+    "{\"rules\":[{\"name\":\"r\",\"topic\":\"t\",\"read\":\"" expression "\"}]}"
+
+/* ---- others notice nothing ---- */
+
+static void test_other_clients_and_the_retained_message_keep_the_original(void) {
+    begin(NO_STATE);
+    struct client *peak = reader_of("peak", "t?" PEAK, 1);
+    struct client *low = reader_of("low", "t?every:2s&min:$payload", 1);
+    struct client *paced = reader_of("paced", "t?every:2s", 1);
+    struct client *plain = reader_of("plain", "t", 1);
+    struct raw *mirror = slow_reader_of("t?" PEAK, MIRROR);
+    play("t", "1(r) 9(r) 5(r) .", 1);
+    CHECK_ARRIVED(peak, writer, "1 9");
+    CHECK_ARRIVED(low, writer, "1 1");
+    CHECK_ARRIVED(paced, writer, "1 5");
+    CHECK_ARRIVED(plain, writer, "1 9 5");
+    CHECK_ARRIVED(reader_of("late", "t", 1), writer, "5");
+    CHECK_DRAINED(mirror, "1(r) 9(r) 5(r)");
+}
+
+static void test_other_subscriptions_of_the_client_keep_the_original(void) {
+    begin(NO_STATE);
+    struct client *reader = client_open(broker, "reader");
+    const char *const topics[] = {"a/t?" PEAK, "a/%2B?every:2s", "a/#"};
+    char got[3][32] = {""};
+    for (uint32_t i = 0; i < 3; i++) {
+        client_subscribe_with(reader,
+                              &(struct subscribe){.topic = topics[i], .qos = 1, .id = i + 1});
+    }
+    play("a/t", "1 9 5 . .", 1);
+    for (size_t i = 0, n = client_fence(reader, writer); i < n; i++) {
+        const struct message *message = client_message(reader, i);
+        REQUIRE(message->n_ids == 1 && message->ids[0] <= 3, "one identifier");
+        char *text = got[message->ids[0] - 1];
+        snprintf(text + strlen(text), sizeof got[0] - strlen(text), "%s ", message->payload);
+    }
+    CHECK(strcmp(got[0], "1 9 5 ") == 0, "with max: %s", got[0]);
+    CHECK(strcmp(got[1], "1 5 ") == 0, "with every: %s", got[1]);
+    CHECK(strcmp(got[2], "1 9 5 ") == 0, "without a filter: %s", got[2]);
+}
+
+static void test_a_result_keeps_the_properties_of_its_message(void) {
+    begin(NO_STATE);
+    struct client *reader = reader_of("reader", "t?" PEAK_OF_P "&get:.p,x", 1);
+    publish(writer, "t", "{\"p\":9}", 1, "a");
+    publish(writer, "t", "{\"p\":5}", 1, "b");
+    pass(2);
+    REQUIRE(client_fence(reader, writer) == 2, "the first message, and the result");
+    CHECK(strcmp(message_user(client_message(reader, 1), "x"), "b") == 0, "the User Property");
+    CHECK_ARRIVED(reader, writer, "{\"p\":9,\"x\":\"a\"} {\"p\":9,\"x\":\"b\"}");
+}
+
+/* ---- what enters a result ---- */
+
+static void test_a_number_that_a_rule_hides_is_not_counted(void) {
+    begin(NO_STATE CONFIG);
+    reload("config.json", READ_RULE("x IS NULL OR $clientid = 'boss'"));
+    struct client *reader = reader_of("reader", "t?" PEAK, 1);
+    struct client *boss = reader_of("boss", "t?" PEAK, 1);
+    play("t", "1 7", 1);
+    publish(writer, "t", "4711", 1, "secret");
+    play("t", "5 . .", 1);
+    CHECK_ARRIVED(reader, writer, "1 7 5");
+    CHECK_ARRIVED(boss, writer, "1 4711 5");
+}
+
+static void test_a_rule_judges_the_rewritten_payload_too(void) {
+    begin(NO_STATE CONFIG);
+    reload("config.json", READ_RULE("$payload IN (0, 100)"));
+    struct client *reader = reader_of("reader", "t?every:4s&mean:$payload", 1);
+    play("t", "0 . 100 . . .", 1);
+    CHECK_ARRIVED(reader, writer, "0 100");
+}
+
+static void test_per_joins_no_topics(void) {
+    begin(NO_STATE ACL);
+    struct client *reader = reader_of("reader", "%2B/t?" PEAK_OF_P "&per:.id&get:.p", 1);
+    report("open/t", "{\"id\":1,\"p\":1}");
+    report("open/t", "{\"id\":1,\"p\":7}");
+    report("secret/t", "{\"id\":1,\"p\":4711}");
+    report("secret/t", "{\"id\":1,\"p\":4712}");
+    report("open/t", "{\"id\":1,\"p\":5}");
+    pass(4);
+    CHECK_ARRIVED(reader, writer, "1 7 5");
+}
+
+static void test_a_replay_is_not_counted_and_ends_no_interval(void) {
+    begin(NO_STATE);
+    retain("t", "99");
+    struct client *reader = reader_of("reader", "t?" PEAK, 1);
+    play("t", "7(r) 5(r)", 1);
+    subscribe(reader, "t?" PEAK, 1);
+    play("t", "3(r) . .", 1);
+    CHECK_ARRIVED(reader, writer, "99 5 7 3");
+}
+
+static void test_a_share_group_has_one_result(void) {
+    begin(NO_STATE CONFIG);
+    struct client *a = reader_of("a", "$share/g/t?" PEAK, 1);
+    struct client *b = reader_of("b", "$share/g/t?" PEAK, 1);
+    play("t", "1 9", 1);
+    reload("config.json", "{\"rules\":[{\"name\":\"r\",\"topic\":\"o\",\"read\":\"x = 1\"}]}");
+    play("t", "5 . .", 1);
+    CHECK(client_fence(a, writer) + client_fence(b, writer) == 3, "three messages");
+    CHECK(client_count_payload(a, "9") + client_count_payload(b, "9") == 1, "one result");
+}
+
+/* The members get the same rules, and become one group. One of them was never allowed to read 4711. */
+static void test_groups_that_new_rules_join_forget_their_numbers(void) {
+    static const char *const orders[][2] = {{"boss", "other"}, {"other", "boss"}};
+    for (size_t row = 0; row < N_ROWS(orders); row++) {
+        begin(NO_STATE CONFIG);
+        reload("config.json", READ_RULE("x IS NULL OR $clientid = 'boss'"));
+        struct client *a = reader_of(orders[row][0], "$share/g/t?" PEAK, 1);
+        struct client *b = reader_of(orders[row][1], "$share/g/t?" PEAK, 1);
+        publish(writer, "t", "1", 1, "secret");
+        publish(writer, "t", "4711", 1, "secret");
+        pass(1);
+        report("t", "5");
+        reload("config.json", READ_RULE("x IS NULL OR x = 'open'"));
+        pass(5);
+        (void)client_fence(a, writer);
+        (void)client_fence(b, writer);
+        CHECK(client_count_payload(a, "4711") + client_count_payload(b, "4711") == 0, "row %zu",
+              row);
+        CHECK(broker_log_count(broker, "has other rules now") == 1, "row %zu: the log", row);
+    }
+}
+
+/* ---- slow and absent clients ---- */
+
+static void test_a_full_queue_loses_no_result(void) {
+    begin(NO_STATE SMALL_QUEUE);
+    struct raw *raw = slow_reader_of("t?" PEAK, 1);
+    report("t", "0");
+    report_many("fill", 5, "x", false);
+    play("t", "5 1 . 6 1 . 7 1 . 8 1 . 9 1 .", 1);
+    CHECK_DRAINED(raw, "0 5 6 7 8 9 1");
+}
+
+static void test_an_offline_client_needs_qos_1_at_both_ends(void) {
+    static const struct {
+        int published, subscribed;
+        const char *expected;
+    } rows[] = {{1, 1, "0 8 9 1"}, {0, 1, "1"}, {1, 0, "1"}};
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(NO_STATE);
+        raw_disconnect(slow_reader_of("t?" PEAK, (unsigned)rows[i].subscribed));
+        play("t", "0 8 1 . 9 1 . .", rows[i].published);
+        check_row(slow_connect(), rows[i].expected, i);
+    }
+}
+
+static void test_a_restart_sends_the_results_so_far(void) {
+    for (size_t i = 0; i < 2 * N_ROWS(stores); i++) {
+        begin(stores[i / 2]);
+        struct client *reader = reader_of("reader", "t?" PEAK, 1);
+        play("t", "1 9 5", (int)(i % 2));
+        CHECK_ARRIVED(reader, writer, "1");
+        client_disconnect(reader);
+        stop_and_start();
+        reader = keep(broker, "reader");
+        play("t", "7 3 . .", (int)(i % 2));
+        CHECK_ARRIVED(reader, writer, "9 7 3");
+    }
+}
+
+static void test_removing_a_default_filter_sends_the_results_and_the_newest_message(void) {
+    begin(NO_STATE CONFIG);
+    reload("config.json", "{\"subscriptions\":[{\"name\":\"d\",\"topic\":\"t\",\"filter\":\"every:"
+                          "1h&max:$payload\"}]}");
+    struct client *reader = reader_of("reader", "t", 1);
+    play("t", "1 9 5", 1);
+    reload("config.json", "{}");
+    pass(1);
+    CHECK_ARRIVED(reader, writer, "1 9 5");
+}
+
+/* ---- never an unchanged number in silence ---- */
+
+static void report_padded(int number, int bytes) {
+    char payload[2048];
+    snprintf(payload, sizeof payload, "{\"p\":%d,\"x\":\"%0*d\"}", number, bytes - 14, 0);
+    report("t", payload);
+}
+
+static void test_the_log_says_why_results_are_missing(void) {
+    static const struct {
+        const char *settings;
+        int bytes;
+        const char *expected, *reason;
+    } rows[] = {
+        {"plugin_opt_max_payload_bytes 1001\n", 1000, "1 99 5", NULL},
+        {"plugin_opt_max_payload_bytes 1000\n", 1000, "1 5", "Raise plugin_opt_max_payload_bytes"},
+        {"plugin_opt_max_waiting_bytes 2000\n", 1000, "1 5", "Raise plugin_opt_max_waiting_bytes"},
+        {"plugin_opt_max_waiting_bytes_per_client 1000\n", 1000, "1 5", "limits for one client"},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(rows[i].settings);
+        struct client *reader = reader_of("reader", "t?" PEAK_OF_P "&get:.p", 1);
+        report_padded(1, rows[i].bytes);
+        report("t", "{\"p\":99}");
+        report_padded(5, rows[i].bytes);
+        pass(4);
+        CHECK(strcmp(arrived(reader, writer), rows[i].expected) == 0, "row %zu: '%s'", i,
+              arrived_last());
+        CHECK(broker_log_count(broker, "client reader: " NO_RESULTS) == (rows[i].reason != NULL),
+              "row %zu: the warning", i);
+        CHECK(rows[i].reason == NULL || broker_log_count(broker, rows[i].reason) == 1,
+              "row %zu: the reason", i);
+    }
+}
+
+static void test_the_log_says_that_a_payload_is_too_long_to_be_counted(void) {
+    begin(NO_STATE "plugin_opt_max_payload_bytes 100\n");
+    (void)reader_of("reader", "t?" PEAK_OF_P, 1);
+    report_padded(1, 101);
+    pass(1);
+    CHECK(broker_log_count(broker, "because a payload is too long") == 1, "the warning");
+}
+
+static void test_the_log_says_that_a_slow_client_has_lost_results(void) {
+    begin(NO_STATE SMALL_QUEUE "plugin_opt_max_waiting_bytes_per_client 6000\n");
+    (void)stalled("t?" PEAK_OF_P, 1, 5);
+    for (int i = 0; i < 8; i++) {
+        report_padded(9, 500);
+        report_padded(1, 500);
+        pass(2);
+    }
+    CHECK(broker_log_count(broker, "client slow: " NO_RESULTS) == 1, "the warning");
+}
+
+static void report_sparkplug(const char *topic, const char *text) {
+    const struct sf_text bytes = protobuf(text);
+    client_publish(
+        writer, &(struct publish){
+                    .topic = topic, .payload = bytes.data, .payload_bytes = bytes.bytes, .qos = 1});
+}
+
+static void test_sparkplug_arrives_unchanged_and_says_so(void) {
+    begin(NO_STATE CONFIG);
+    reload("config.json", "{\"formats\":[{\"topic\":\"spBv1.0/#\",\"format\":\"sparkplug\"}]}");
+    struct client *reader =
+        reader_of("reader", "spBv1.0/%23?every:2s&max:.metrics.T&get:.metrics.T", 1);
+    pass(1);
+    CHECK(broker_log_count(broker, "leave Sparkplug messages unchanged") == 1, "the note");
+    report_sparkplug("spBv1.0/p/NBIRTH/n", "1:7 2{1:'T' 2:1 4:3 10:1}");
+    report_sparkplug("spBv1.0/p/NDATA/n", "1:7 2{2:1 10:9}");
+    report_sparkplug("spBv1.0/p/NDATA/n", "1:7 2{2:1 10:5}");
+    pass(4);
+    CHECK_ARRIVED(reader, writer, "1 5");
+    CHECK(broker_log_count(broker, "Sparkplug messages cannot be rewritten") == 1, "the warning");
+}
+
+/* ---- the control API ---- */
+
+#define KETTLE                                                                                     \
+    "'messages':[{'time':10,'payload':'[0]'},{'time':1000,'payload':'[2000]'},"                    \
+    "{'time':1006,'payload':'[0]','properties':{'x':'a'}}]"
+
+/* `expected` has ' for ". Members that it lacks are not compared. */
+static void check_members(const json_t *result, const char *expected) {
+    char text[256];
+    snprintf(text, sizeof text, "%s", expected);
+    for (char *quote = text; (quote = strchr(quote, '\'')) != NULL;) {
+        *quote = '"';
+    }
+    json_t *members = json_loads(text, 0, NULL), *value;
+    const char *name;
+    REQUIRE(members != NULL, "%s is JSON", text);
+    json_object_foreach(members, name, value) {
+        const json_t *got = json_object_get(result, name);
+        CHECK(json_is_null(value) ? got == NULL : json_equal(got, value), "%s of %s", name, text);
+    }
+    json_decref(members);
+}
+
+static void test_replay_filter_reports_the_results_and_then_the_message(void) {
+    static const char *const expected[] = {
+        "{'index':0,'state':'delivered'}",
+        "{'index':1,'state':'waits'}",
+        "{'index':1,'state':'held back'}",
+        "{'index':2,'state':'waits'}",
+        "{'index':2,'state':'delivered','arrives':1060.0,'payload':'[200]','computed':{'[0]':200.0}"
+        "}",
+        "{'index':2,'state':'delivered','arrives':1120.0,'payload':null,'computed':null}",
+    };
+    struct client *admin = admin_open(start_plugin(CONTROL), "admin");
+    const json_t *results = json_object_get(
+        admin_data(admin,
+                   "{'command':'replayFilter','expression':'every:1m&mean:[0]','until':2000," KETTLE
+                   "}"),
+        "results");
+    REQUIRE(json_array_size(results) == N_ROWS(expected), "%zu results", json_array_size(results));
+    for (size_t i = 0; i < N_ROWS(expected); i++) {
+        check_members(json_array_get(results, i), expected[i]);
+    }
+}
+
+static void test_a_message_that_has_carried_results_is_not_reported_as_held_back(void) {
+    struct client *admin = admin_open(start_plugin(CONTROL), "admin");
+    (void)admin_data(
+        admin, "{'command':'replayFilter','expression':'every:1m&mean:[0]&get:[0],x'," KETTLE "}");
+    const json_t *results = json_object_get(
+        admin_data(
+            admin,
+            "{'command':'replayFilter','offset':3,'messages':[{'time':1070,'payload':'[1]'}]}"),
+        "results");
+    REQUIRE(json_array_size(results) == 2, "%zu results", json_array_size(results));
+    check_members(json_array_get(results, 0),
+                  "{'index':2,'payload':'{\\'0\\':200,\\'x\\':\\'a\\'}'}");
+    check_members(json_array_get(results, 1), "{'index':3,'state':'waits'}");
+}
+
+static void test_test_filter_shows_the_results(void) {
+    struct client *admin = admin_open(start_plugin(CONTROL), "admin");
+    const json_t *data = admin_data(
+        admin, "{'command':'testFilter','expression':'every:1m&max:[0]&get:[0]'," KETTLE "}");
+    check_members(
+        json_array_get(json_object_get(data, "results"), 2),
+        "{'arrives':1060.0,'payload':'2000','computed':{'[0]':2000.0},'arrivesAgain':1120.0}");
+}
+
+static void test_the_control_api_notes_missing_results(void) {
+    static const char *const commands[] = {
+        "{'command':'testFilter','expression':'every:1m&max:[0]'," KETTLE "}",
+        "{'command':'replayFilter','expression':'every:1m&max:[0]'," KETTLE "}",
+    };
+    struct client *admin =
+        admin_open(start_plugin(CONTROL "plugin_opt_max_waiting_bytes_per_client 2\n"), "admin");
+    for (size_t i = 0; i < N_ROWS(commands); i++) {
+        const json_t *notes = json_object_get(admin_data(admin, commands[i]), "notes");
+        const char *note = json_string_value(json_array_get(notes, 0));
+        CHECK(note != NULL && strstr(note, NO_RESULTS) != NULL, "row %zu", i);
+    }
+}
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_other_clients_and_the_retained_message_keep_the_original),
+        TEST(test_other_subscriptions_of_the_client_keep_the_original),
+        TEST(test_a_result_keeps_the_properties_of_its_message),
+        TEST(test_a_number_that_a_rule_hides_is_not_counted),
+        TEST(test_a_rule_judges_the_rewritten_payload_too),
+        TEST(test_per_joins_no_topics),
+        TEST(test_a_replay_is_not_counted_and_ends_no_interval),
+        TEST(test_a_share_group_has_one_result),
+        TEST(test_groups_that_new_rules_join_forget_their_numbers),
+        TEST(test_a_full_queue_loses_no_result),
+        TEST(test_an_offline_client_needs_qos_1_at_both_ends),
+        TEST(test_a_restart_sends_the_results_so_far),
+        TEST(test_removing_a_default_filter_sends_the_results_and_the_newest_message),
+        TEST(test_the_log_says_why_results_are_missing),
+        TEST(test_the_log_says_that_a_payload_is_too_long_to_be_counted),
+        TEST(test_the_log_says_that_a_slow_client_has_lost_results),
+        TEST(test_sparkplug_arrives_unchanged_and_says_so),
+        TEST(test_replay_filter_reports_the_results_and_then_the_message),
+        TEST(test_a_message_that_has_carried_results_is_not_reported_as_held_back),
+        TEST(test_test_filter_shows_the_results),
+        TEST(test_the_control_api_notes_missing_results),
+    };
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}

@@ -1,0 +1,139 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""mean:, min: and max: on a broker, compared with the model. The client is slow, goes away and subscribes again; the broker
+gets SIGHUP and restarts. Publisher and subscription have QoS 1, so every result must arrive, in order.
+
+    TEST_SEED=<number> TEST_LONG=1 meson test -C build --no-rebuild -v broker-mean_random
+"""
+import os
+import random
+import signal
+import sys
+from pathlib import Path
+
+from mean_model import Model, Tie, choose_message, choose_options, choose_pause
+
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'promises'))
+from connection import Connection, publish_packets  # noqa: E402
+from process import Broker  # noqa: E402
+
+IS_LONG = os.environ.get('TEST_LONG', '0') not in ('', '0')
+SEED = int(os.environ.get('TEST_SEED', random.SystemRandom().randrange(1 << 31) if IS_LONG else 1))
+LATE_MS = 10  # timers are rounded up (plugin/options/calendar.h)
+TURNS = 4  # of the broker's loop, in which it sends what is due
+
+
+class History:
+    def __init__(self, broker: Broker, choose: random.Random, name: str) -> None:
+        self.broker, self.choose, self.name = broker, choose, name
+        self.model = Model(choose_options(choose))
+        self.got: list[tuple[str, str]] = []
+        self.steps: list[str] = []
+        self.writer = Connection(broker.address, 'writer', 'writer', expiry_s=0)
+        self.reader: Connection | None = None
+        self.subscribe_again()
+
+    def settle(self) -> None:
+        for _ in range(TURNS):
+            self.writer.ping()
+
+    def connect(self) -> Connection:
+        self.reader = self.reader or Connection(self.broker.address, self.name, 'reader', window=1)
+        return self.reader
+
+    def pass_until(self, time: int) -> None:
+        """The clock stops whenever the broker notices the end of an interval."""
+        while self.model.now < time:
+            due = self.model.next_due()
+            stop = time if due is None or due > time else due + LATE_MS
+            self.broker.pass_time(stop - self.model.now)
+            self.model.wake_at(stop)
+            self.settle()
+
+    def publish(self) -> None:
+        self.pass_until(self.model.now + choose_pause(self.choose))
+        message = choose_message(self.choose, len(self.steps), self.name)
+        self.steps[-1] += f' at {self.model.now}: {message.topic} {message.payload()}'
+        self.model.publish(message)
+        self.writer.ping(publish_packets(message.topic, message.payload().encode(), 1, False, len(self.steps)))
+        self.settle()
+
+    def read(self) -> bool:
+        """Acknowledge one message. False: there is none."""
+        reader = self.connect()
+        self.settle()
+        reader.ping()
+        taken = reader.take(set())
+        self.got += [(message.topic, message.payload.decode()) for message in taken]
+        reader.ping()
+        return bool(taken)
+
+    def catch_up(self) -> None:
+        while self.read():
+            pass
+
+    def leave(self) -> None:
+        """What it has not acknowledged comes again."""
+        if self.reader:
+            self.reader.disconnect()
+            self.reader.socket.close()
+        self.reader = None
+
+    def subscribe_again(self) -> None:
+        self.connect().subscribe(f'{self.name}/%2B?{self.model.options.text()}', 1, 1)
+        self.model.subscribe_again()
+
+    def reload(self) -> None:
+        self.broker.process.send_signal(signal.SIGHUP)
+        self.settle()
+
+    def restart(self) -> None:
+        self.leave()
+        self.broker.process.terminate()
+        self.broker.await_exit()
+        self.model.restart()
+        self.broker.start()
+        self.writer.socket.close()
+        self.writer = Connection(self.broker.address, 'writer', 'writer', expiry_s=0)
+        self.settle()
+
+    def run(self) -> str:
+        """What is wrong, or ''."""
+        weights = {self.publish: 80, self.read: 8, self.catch_up: 3, self.leave: 2, self.subscribe_again: 2, self.reload: 2, self.restart: 1}
+        try:
+            for step in self.choose.choices(list(weights), list(weights.values()), k=120):
+                self.steps.append(step.__name__)
+                step()
+            self.pass_until(self.model.now + 200_000)
+            self.catch_up()
+            return self.model.difference(self.got, is_slow=True)
+        except Tie:
+            return ''
+        finally:
+            self.connect().disconnect(expiry_s=0)
+            self.writer.disconnect(expiry_s=0)
+
+
+def main() -> int:
+    print(f'1..1\n# seed {SEED}')
+    choose = random.Random(SEED)
+    broker = Broker(f'global_plugin {os.environ["TEST_PLUGIN"]}\n', 'mosquitto.db')
+    broker.write('acl', 'pattern readwrite #\n')
+    broker.start()
+    try:
+        n_results = 0
+        for number in range(300 if IS_LONG else 12):
+            history = History(broker, choose, f'h{number}')
+            if difference := history.run():
+                print(f'not ok 1 - {history.model.options.text()}: {difference}', *history.steps, *history.got, sep='\n# ')
+                return 1
+            n_results += sum(bool(arrival.results) for arrival in history.model.arrivals)
+        broker.process.terminate()
+        broker.await_exit()
+    finally:
+        broker.close()
+    print(f'ok 1 - {n_results} results' if n_results > 100 else f'not ok 1 - only {n_results} results were compared')
+    return int(n_results <= 100)
+
+
+if __name__ == '__main__':
+    sys.exit(main())
