@@ -28,6 +28,7 @@ enum {
     OLD_PART_BYTES = 8 << 20, /* freed at once, in a millisecond or two */
     MIN_DEAD_BYTES = 2 << 20, /* a small file need not be rewritten */
     MAX_DEAD_BYTES = 7 << 20, /* leaves room for one more line */
+    BUSY_BYTES = 256 << 10,   /* a writer with more in `written` is busy */
     WRITERS = 1024,           /* counters of written bytes; users that share one are stopped together */
     SOURCE_BYTES = 8 << 20,   /* of changes to deferred messages, in one second */
     SYNC_MS = 1000,           /* between two syncs of changes */
@@ -50,6 +51,7 @@ struct state_file {
     bool is_started;
     bool is_outdated;        /* it lacks a change of a writer that was stopped */
     size_t written[WRITERS]; /* by writer, in about a second; longer while the file is crowded */
+    size_t busy_bytes;       /* what busy writers have added while the file was crowded */
 
     struct state_source *source; /* NULL: none */
     bool is_source_new;          /* the file has the lines of another one */
@@ -254,6 +256,7 @@ static void rename_new(struct state_file *file) {
     file->format = file->new_format;
     file->is_outdated = file->is_new_outdated;
     file->most_live_bytes = file->live_bytes;
+    file->busy_bytes = 0;
     file->synced_bytes = 0; /* changes may have come while it was synced */
 }
 
@@ -362,10 +365,20 @@ static void write_source_changes(struct state_file *file) {
 
 /* ---- ticks ---- */
 
-/* Whether rewriting is behind. What is left until state_file_error is for those who write little, and for the lines that
- * remove all subscriptions. */
+/* Rewriting begins when the file has 1.5 times its live size, and clients go on writing meanwhile. Two sizes limit that:
+ *
+ *     crowded   2 * live + 5 MB   rewriting is behind
+ *     full      3 * live + 7 MB   busy writers are stopped
+ *
+ * The room between them is reserved for everybody else. It has 1 * live for the lines that remove all subscriptions, and
+ * 2 MB for writers that are not busy. So what busy writers add there does not count against the others. `live` is
+ * most_live_bytes, because clients that leave must not lower the limits. */
 static bool is_crowded(const struct state_file *file) {
     return file->bytes > 2 * file->most_live_bytes + MAX_DEAD_BYTES - MIN_DEAD_BYTES;
+}
+
+static size_t full_bytes(const struct state_file *file) {
+    return 3 * file->most_live_bytes + MAX_DEAD_BYTES;
 }
 
 int state_file_error(const struct state_file *file) {
@@ -375,8 +388,7 @@ int state_file_error(const struct state_file *file) {
     if (file->last_new_error != 0 && is_crowded(file)) {
         return file->last_new_error;
     }
-    return file->bytes > 3 * file->most_live_bytes + MAX_DEAD_BYTES ? EBUSY
-                                                                    : 0; /* the disk is slower than the clients */
+    return file->bytes > full_bytes(file) + file->busy_bytes ? EBUSY : 0; /* the disk is slower than the clients */
 }
 
 static size_t place_of(struct state_writer writer) {
@@ -384,9 +396,9 @@ static size_t place_of(struct state_writer writer) {
 }
 
 bool state_file_stops(const struct state_file *file, struct state_writer writer) {
-    enum { WHEN_CROWDED_BYTES = 256 << 10 };
     size_t written = file == NULL ? 0 : file->written[place_of(writer)];
-    return (written > WHEN_CROWDED_BYTES && is_crowded(file)) || (written > LONG_ID_MAX_BYTES && writer.has_long_id);
+    return (written > BUSY_BYTES && file->bytes > full_bytes(file)) ||
+           (written > LONG_ID_MAX_BYTES && writer.has_long_id);
 }
 
 /* Once a second, try again after a failure, and check whether somebody has removed or changed the file. */
@@ -465,7 +477,11 @@ bool state_file_write(struct state_file *file, struct subscription *subscription
         return false;
     }
     bool made = add_subscription(file, subscription);
-    file->written[place_of(writer)] += subscription->record_bytes;
+    size_t *written = &file->written[place_of(writer)];
+    if (*written > BUSY_BYTES && is_crowded(file)) {
+        file->busy_bytes += subscription->record_bytes;
+    }
+    *written += subscription->record_bytes;
     return write_changes(file, made);
 }
 

@@ -25,8 +25,9 @@
  * "topic" is as the client wrote it, without the filter. Only version 1.0.0 wrote the names that share groups have in the
  * broker, because persist-sqlite had saved them. If the broker brings back one that is "replaced", the client must leave
  * it. To keep the file small, it is rewritten now and then: a part at each
- * TICK goes to <path>.new, which then replaces it. Until then changes go to both files. So the file is never larger
- * than three times what it needs, plus 8 MB. Whoever fills it faster is stopped before all are (state_file_stops).
+ * TICK goes to <path>.new, which then replaces it. Until then changes go to both files. Whoever fills it faster is
+ * stopped at three times the size that it needs, plus 8 MB (state_file_stops). Others can then add that size once more,
+ * plus 2 MB.
  *
  * If a write fails, the file is *failing*: filters must be refused until state_file_tick has rewritten it.
  */

@@ -238,6 +238,28 @@ static void test_who_fills_it_is_stopped_alone(void) {
     CHECK(state_file_write(world.file, world_set_long()), "it is still stopped");
 }
 
+/* A fleet under one user name reconnects again and again, and rewriting makes no progress. */
+static void test_one_user_may_fill_it_and_leaves_room_for_others(void) {
+    enum { N_DEVICES = 20 };
+    static char topic[LONG_TOPIC_BYTES];
+    memset(topic, 't', sizeof topic - 1);
+    struct subscription *fleet[N_DEVICES];
+    world_set_up();
+    for (int i = 0; i < N_DEVICES; i++) {
+        fleet[i] = world_set((char[]){(char)('a' + i), '\0'}, topic, "a=1", 0, 0);
+    }
+    world_open();
+    const size_t live = world_size("");
+    for (int i = 0; write_as(user_of("fleet"), fleet[i % N_DEVICES]); i++) {
+        REQUIRE(world_size("") <= 3 * live + (8 << 20), "%zu bytes", world_size(""));
+    }
+    CHECK(world_size("") > 3 * live + (7 << 20) - 100, "stopped at %zu bytes", world_size(""));
+    for (uint32_t user = 2; user < 2 + N_DEVICES + 30;
+         user++) { /* the live size, and nearly 2 MB */
+        CHECK(state_file_error(world.file) == 0 && write_as(user, fleet[0]), "user %u", user);
+    }
+}
+
 /* Nothing else makes it worth rewriting. */
 static void test_what_a_long_identifier_could_not_write_is_saved_later(void) {
     static char id[65536];
@@ -412,6 +434,7 @@ int main(int argc, char **argv) {
         TEST(test_cut_at_every_byte),
         TEST(test_changes_while_it_is_written_anew),
         TEST(test_who_fills_it_is_stopped_alone),
+        TEST(test_one_user_may_fill_it_and_leaves_room_for_others),
         TEST(test_what_a_long_identifier_could_not_write_is_saved_later),
         TEST(test_it_never_grows_beyond_its_limit),
         TEST(test_a_copy_stays),
