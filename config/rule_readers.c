@@ -162,6 +162,11 @@ static void find_rules(const struct rules *rules, const char *topic_filter) {
     topic_tree_visit_overlapping(rules->by_topic, topic_filter, consider, &(struct search){readers, topic_filter});
 }
 
+const struct rule *rules_find_by_reader(const struct rules *rules, const char *topic_filter) {
+    find_rules(rules, topic_filter);
+    return rules->readers->n_found == 0 ? NULL : rules->readers->found[0];
+}
+
 /* The sum of the rules of find_rules, for the client of set_client. NULL: out of memory. */
 static const struct sum *find_sum(struct rule_readers *readers) {
     if (readers->has_sum) {

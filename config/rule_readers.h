@@ -27,6 +27,10 @@ char *rules_describe_member(const struct rules *rules, const char *topic_filter,
                             const char *username, const char *clientid, const struct rule **rule_out)
     __attribute__((warn_unused_result));
 
+/* A rule on `topic_filter` whose `read` uses $username or $clientid. NULL: there is none, so all clients may read the same
+ * messages there. */
+const struct rule *rules_find_by_reader(const struct rules *rules, const char *topic_filter);
+
 /* Whether a rule can deny this client any message. `username` can be NULL. If memory runs out, it is assumed to. */
 bool rules_can_hide(const struct rules *rules, const struct rule *rule, const char *username, const char *clientid);
 

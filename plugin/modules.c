@@ -40,6 +40,7 @@ bool modules_init(const struct settings *settings, char error[SETTINGS_ERROR_BYT
         .markers = &plugin.store.sections.markers,
         .self_check = &plugin.self_check,
     };
+    plugin.store.keeps_plain = settings->config_file != NULL;
     plugin.permissions.is_in_cluster = settings->cluster != NULL;
     plugin.refusals.publish = settings->sys_interval_s != 0;
     plugin.slips = (struct slips){

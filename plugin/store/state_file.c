@@ -216,7 +216,7 @@ static void begin_new(struct state_file *file) {
 
 static void copy_part(struct state_file *file) {
     while (file->next != NULL && file->lines.used < STATE_FILE_PART_BYTES && file->new_error == 0) {
-        if (add_subscription(file, file->next)) {
+        if (subscription_is_unsaved(file->next) || add_subscription(file, file->next)) {
             file->next = subscription_after(file->next);
         } else {
             file->new_error = ENOMEM;

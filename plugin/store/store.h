@@ -30,11 +30,13 @@ struct store {
     bool has_database;             /* the broker saves to mosquitto.db, even if it has not done so yet */
     struct state_lock lock;
     struct tombstones tombstones;
+    bool keeps_plain;     /* there is a config_file, so members without a filter are held, or else plain */
     unsigned lingering;   /* for this many TICKs the tree may have subscriptions of sessions that have ended */
     int64_t repair_at_ms; /* do not repair markers before this time */
     time_t swept_at_s;
-    time_t failure_logged_at_s; /* of the state file; 0: it can be written */
-    struct session *sweep_next; /* NULL: the first one */
+    time_t failure_logged_at_s;     /* of the state file; 0: it can be written */
+    const struct mosquitto *kicked; /* during store_kick; otherwise NULL */
+    struct session *sweep_next;     /* NULL: the first one */
 };
 
 /* Lock and read the state file at `path`, which the store owns from now on (NULL: there is none). `store` must be zeroed.
@@ -52,7 +54,8 @@ void store_deinit(struct store *store);
 /* The filter (a new reference) for a subscription that the broker has restored. NULL: out of memory. */
 typedef struct sf_filter *store_compile_fn(void *user, const struct state_record *record);
 
-/* Give the restored subscriptions their filters, and open the state file for writing. Call this once, after the broker
+/* Give the restored subscriptions their filters, and open the state file for writing. With keeps_plain, members without a
+ * filter are plain at first. Call this once, after the broker
  * has restored its sessions. false: `error` says why, and filters must be refused from now on. */
 bool store_restore(struct store *store, store_compile_fn *compile, void *user, char error[STATE_FILE_ERROR_BYTES])
     __attribute__((warn_unused_result));
@@ -84,11 +87,22 @@ struct section *store_regroup(struct store *store, const struct subscription *su
  * group `wanted` needs the filter that is always true; the caller keeps its reference. */
 void store_subscribe_plain(struct store *store, const struct wanted *wanted);
 
-/* Whether a member of a share group that needs no filter can stay in the group where the broker has restored it. */
+/* Add a plain member that the broker has restored, unless the store knows it. Its terms are unknown, so it is unsaved. Can
+ * be called while the broker checks the subscriptions of a kicked client. */
+void store_add_unsaved(struct store *store, const struct mosquitto *client, const char *plain);
+
+/* Whether there are plain members in the group that clients name with this shared subscription. */
+bool store_has_plain_members(const struct store *store, const char *text);
+
+/* Whether a member without a filter, where no rule needs one, belongs in the group that its client has named. */
 bool store_may_release(struct store *store, const struct subscription *member);
 
-/* Leave such a member to the broker, and only remember it. `member` may be freed. */
+/* Leave such a member to the broker in that group, and only remember it. `member` may be freed. If memory runs out, it
+ * stays where it is. */
 void store_release(struct store *store, struct subscription *member);
+
+/* End a subscription that the broker has lost without an UNSUBSCRIBE. It may be freed, and its session too. */
+void store_lost(struct store *store, struct subscription *subscription);
 
 /* Give a held subscription other terms. They cannot be refused: if the state file cannot be written, it will be written later. The
  * store owns the reference to the filter from now on. */
@@ -102,6 +116,9 @@ struct subscription *store_find(const struct store *store, const struct mosquitt
 
 /* The same for a session, which can be NULL. */
 struct subscription *store_find_held(const struct store *store, const struct session *session, const char *plain);
+
+/* The session's subscription to `plain`, with or without a filter. NULL: the store has none, or `session` is NULL. */
+struct subscription *store_find_present(const struct store *store, const struct session *session, const char *plain);
 
 /* Whether the client has written too much to get new filters now (state_file_stops). */
 bool store_is_stopped(const struct store *store, const struct mosquitto *client);
@@ -126,6 +143,10 @@ void store_check_sessions(struct store *store);
 /* A client has connected. Call this before store_check_sessions, which would otherwise give a session with Clean Start
  * what a repair of markers had no memory for. */
 void store_connected(struct store *store, const struct mosquitto *client);
+
+/* Disconnect a client, and let it keep its subscriptions. The broker checks each of them (docs/broker.md, F7), and
+ * ACL_CHECK must allow those of `kicked`. That saves the work of kicks.h, which takes minutes for 30,000 share groups. */
+void store_kick(struct store *store, const struct mosquitto *client, bool with_will);
 
 /* Set the counters of all subscriptions to 0. */
 void store_reset_counters(struct store *store);

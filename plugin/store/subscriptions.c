@@ -164,7 +164,7 @@ struct subscription *subscription_find_in_group(const struct subscriptions *subs
     return subscription == NULL || subscription->state != state ? NULL : subscription;
 }
 
-/* Add a subscription to the list for its share group: the held one comes first, then the removed ones. false: out of
+/* Add a subscription to the list for its share group, which is sorted by state. false: out of
  * memory, which can only happen for a new subscription. */
 static bool enter_group(struct subscriptions *subscriptions, struct subscription *subscription) {
     const void *key = group_key(subscription->section->share_hash);
@@ -172,14 +172,15 @@ static bool enter_group(struct subscriptions *subscriptions, struct subscription
         return true;
     }
     struct subscription *first = map_get(&subscriptions->by_group, subscription->session, key);
-    struct subscription *held = NULL; /* the last one: there are two only if hashes are equal */
-    for (struct subscription *s = first; s != NULL && s->state == SUBSCRIPTION_HELD; s = s->next_in_group) {
-        held = s;
+    struct subscription *before = NULL;
+    for (struct subscription *s = first; s != NULL && s->state < subscription->state && s->state < SUBSCRIPTION_REMOVED;
+         s = s->next_in_group) {
+        before = s;
     }
     if (subscription->state == SUBSCRIPTION_REPLACED) {
         DL_APPEND2(first, subscription, prev_in_group, next_in_group);
-    } else if (subscription->state == SUBSCRIPTION_REMOVED && held != NULL) {
-        DL_APPEND_ELEM2(first, held, subscription, prev_in_group, next_in_group);
+    } else if (before != NULL) {
+        DL_APPEND_ELEM2(first, before, subscription, prev_in_group, next_in_group);
     } else {
         DL_PREPEND2(first, subscription, prev_in_group, next_in_group);
     }
@@ -371,6 +372,14 @@ static void count_held(struct subscriptions *subscriptions, const struct subscri
     count_own(subscriptions, subscription, change);
 }
 
+static void count_plain(const struct subscription *subscription, int change) {
+    subscription->section->n_plain += (uint32_t)change;
+    subscription->session->n_plain += (uint32_t)change;
+    if (!subscription_is_unsaved(subscription)) {
+        subscription->session->held_bytes += (size_t)change * bytes_of(subscription);
+    }
+}
+
 static void forget(const struct subscriptions *subscriptions, struct schedule **schedule) {
     if (*schedule != NULL) {
         subscriptions->end_schedule(*schedule);
@@ -384,6 +393,8 @@ static void enlist(struct subscriptions *subscriptions, struct subscription *sub
         subscriptions->changes++;
         DL_APPEND(subscription->section->members, subscription);
         count_held(subscriptions, subscription, 1);
+    } else if (subscription->state == SUBSCRIPTION_PLAIN) {
+        count_plain(subscription, 1);
     } else {
         DL_APPEND(subscriptions->gone, subscription);
         count_gone(subscriptions, subscription, 1);
@@ -402,6 +413,8 @@ static void delist(struct subscriptions *subscriptions, struct subscription *sub
         } else if (subscription->section->schedule != NULL) {
             subscriptions->member_left(subscription->section->schedule, subscription->session);
         }
+    } else if (subscription->state == SUBSCRIPTION_PLAIN) {
+        count_plain(subscription, -1);
     } else {
         DL_DELETE(subscriptions->gone, subscription);
         count_gone(subscriptions, subscription, -1);

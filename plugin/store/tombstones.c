@@ -34,7 +34,10 @@ bool tombstones_keep(struct tombstones *tombstones, struct subscription *subscri
     if (subscription->section->shared != NULL && !tombstones_have_groups(tombstones)) {
         return false;
     }
-    if (subscription->state == SUBSCRIPTION_HELD && !tombstones_have_room(subscription->session)) {
+    if (subscription_is_unsaved(subscription)) {
+        return false;
+    }
+    if (subscription->state != SUBSCRIPTION_REMOVED && !tombstones_have_room(subscription->session)) {
         return false;
     }
     const struct session *session = subscription->session;

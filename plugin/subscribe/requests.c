@@ -98,23 +98,30 @@ static bool has_room_for_markers(const struct requests *requests, struct marker_
     return true;
 }
 
-enum filter_kind { OWN_FILTER, DEFAULT_FILTER, NO_FILTER };
+enum filter_kind { OWN_FILTER, DEFAULT_FILTER, GROUPED_MEMBER, PLAIN_MEMBER };
 
-/* Whether the plugin can keep a subscription of the client to `topic`. Its own filters are limited by their number, which
- * is enough unless its identifier is long. */
-static bool has_room(const struct requests *requests, const struct mosquitto *client, const char *topic,
-                     enum filter_kind kind, struct sf_error *error) {
-    const struct session *session = store_session(requests->store, client);
+/* Whether a session (can be NULL) has room for a subscription to `topic`. Its own filters are limited by their number, and
+ * its plain members need not be saved. These limits are enough unless its identifier is long. */
+static bool has_room_in_session(const struct requests *requests, const struct session *session, const char *topic,
+                                enum filter_kind kind, struct sf_error *error) {
     bool is_full = session != NULL && session->held_bytes >= session_max_bytes(session) &&
-                   (kind != OWN_FILTER || session_has_long_id(session));
-    if (is_full && store_find_held(requests->store, session, topic) == NULL) {
+                   (kind == DEFAULT_FILTER || kind == GROUPED_MEMBER || session_has_long_id(session));
+    if (is_full && store_find_present(requests->store, session, topic) == NULL) {
         return refuse(error,
                       "the client's subscriptions take %zu MB, and its identifier of %zu bytes counts in each; use a "
                       "shorter one, or fewer subscriptions",
                       session_max_bytes(session) >> 20, session_id_bytes(session));
     }
+    return true;
+}
+
+/* Whether the plugin can hold a subscription of the client to `topic`. */
+static bool has_room(const struct requests *requests, const struct mosquitto *client, const char *topic,
+                     enum filter_kind kind, struct sf_error *error) {
+    const struct session *session = store_session(requests->store, client);
     uint32_t user = user_of(mosquitto_client_username(client));
-    return has_room_for_markers(requests, marker_maker_of(session, user, kind == DEFAULT_FILTER), topic, error);
+    return has_room_in_session(requests, session, topic, kind, error) &&
+           has_room_for_markers(requests, marker_maker_of(session, user, kind == DEFAULT_FILTER), topic, error);
 }
 
 /* Whether the filters of the client stay within the limits for searches and operators if it gets `filter` on
@@ -205,9 +212,9 @@ static char *topic_of(const char *entry) {
     return text;
 }
 
-/* With a config_file, the plugin chooses the group of each member, also of one without a filter. */
+/* Whether a member must be in a group that the plugin chooses, even if it has no filter. */
 static bool needs_group(const struct requests *requests, const char *text) {
-    return requests->permissions->rules != NULL && share_topic_offset(text) != 0;
+    return share_groups_find_rule(requests->permissions, text) != NULL;
 }
 
 /* Whether the rules let a client take turns with others on `text`, if that is a shared subscription. */
@@ -282,11 +289,20 @@ static int refuse_entry(const struct requests *requests, const struct mosquitto 
     return MOSQ_ERR_ACL_DENIED;
 }
 
+/* Whether a client may subscribe to `text` without a filter. */
+static bool may_be_plain(const struct requests *requests, const struct mosquitto *client, const char *text,
+                         struct sf_error *error) {
+    if (needs_group(requests, text)) {
+        return has_room(requests, client, text, GROUPED_MEMBER, error) && may_share(requests, client, text, error);
+    }
+    return !requests->store->keeps_plain || share_topic_offset(text) == 0 ||
+           has_room_in_session(requests, store_session(requests->store, client), text, PLAIN_MEMBER, error);
+}
+
 static int check_plain(struct requests *requests, const struct mosquitto *client, const char *buffer,
                        bool is_taken_off) {
     struct sf_error error;
-    if (needs_group(requests, buffer) &&
-        !(has_room(requests, client, buffer, NO_FILTER, &error) && may_share(requests, client, buffer, &error))) {
+    if (!may_be_plain(requests, client, buffer, &error)) {
         return refuse_entry(requests, client, buffer, &error);
     }
     note_plain(requests, client, buffer);
@@ -442,13 +458,23 @@ static int commit_filter(struct requests *requests, struct mosquitto_evt_subscri
     return MOSQ_ERR_SUCCESS;
 }
 
+/* Whether the plugin chooses the group of a member without a filter. Otherwise the broker keeps it in the one that it has
+ * named. */
+static bool gets_group(const struct requests *requests, const struct mosquitto *client, const char *text) {
+    struct sf_error ignored;
+    if (!requests->store->keeps_plain || share_topic_offset(text) == 0) {
+        return false;
+    }
+    return needs_group(requests, text) || (!store_has_plain_members(requests->store, text) &&
+                                           has_room(requests, client, text, GROUPED_MEMBER, &ignored));
+}
+
 /* Put a member without a filter into its group, with the filter `always` (NULL: out of memory). In the group that it has
  * named, it would take turns with clients that may read other messages. So a failure closes the connection. */
 static int commit_member(struct requests *requests, struct mosquitto_evt_subscribe *event, struct sf_filter *always) {
     struct sf_error error;
-    if (has_room(requests, event->client, event->data.topic_filter, NO_FILTER, &error)) {
-        if (always != NULL && delivery_reserve(requests->delivery, always) &&
-            commit_filter(requests, event, always, 0) == MOSQ_ERR_SUCCESS) {
+    if (has_room(requests, event->client, event->data.topic_filter, GROUPED_MEMBER, &error)) {
+        if (always != NULL && commit_filter(requests, event, always, 0) == MOSQ_ERR_SUCCESS) {
             return MOSQ_ERR_SUCCESS;
         }
         refuse(&error, "out of memory");
@@ -456,16 +482,25 @@ static int commit_member(struct requests *requests, struct mosquitto_evt_subscri
     return refuse_entry(requests, event->client, event->data.topic_filter, &error);
 }
 
+/* The filter ALWAYS_TRUE, a new reference. NULL: out of memory. */
+static struct sf_filter *compile_always(const struct requests *requests) {
+    struct sf_filter *always = NULL;
+    if (sf_compile(requests->schema, NULL, ALWAYS_TRUE, strlen(ALWAYS_TRUE), &always, NULL) != SF_OK) {
+        return NULL;
+    }
+    if (!delivery_reserve(requests->delivery, always)) {
+        sf_filter_unref(always);
+        return NULL;
+    }
+    return always;
+}
+
 /* Store a subscription without a filter. In a share group it gets one that is always true. */
 static int commit_plain(struct requests *requests, struct mosquitto_evt_subscribe *event) {
     const char *text = event->data.topic_filter;
-    struct sf_filter *always = NULL;
-    if (share_topic_offset(text) != 0 &&
-        sf_compile(requests->schema, NULL, ALWAYS_TRUE, strlen(ALWAYS_TRUE), &always, NULL) != SF_OK) {
-        always = NULL;
-    }
+    struct sf_filter *always = share_topic_offset(text) == 0 ? NULL : compile_always(requests);
     int rc = MOSQ_ERR_SUCCESS;
-    if (needs_group(requests, text)) {
+    if (gets_group(requests, event->client, text)) {
         rc = commit_member(requests, event, always);
     } else {
         const struct wanted wanted = {
@@ -474,6 +509,7 @@ static int commit_plain(struct requests *requests, struct mosquitto_evt_subscrib
             .terms = {always, event->data.identifier, event->data.options, 0},
         };
         store_subscribe_plain(requests->store, &wanted);
+        share_groups_follow_plain(requests->store, text);
     }
     sf_filter_unref(always);
     return rc;
@@ -503,11 +539,12 @@ static bool commit_default(struct requests *requests, struct mosquitto_evt_subsc
 
 static int commit(struct requests *requests, struct mosquitto_evt_subscribe *event, struct sf_filter *filter) {
     const char *text = event->data.topic_filter;
-    bool is_plain_share = share_topic_offset(text) != 0 && requests->permissions->rules == NULL;
     if (!subscription_text_is_possible(text)) {
         return MOSQ_ERR_SUCCESS; /* the broker closes the connection */
     }
-    if (filter != NULL && !(is_plain_share && filter_is_always_true(filter))) {
+    bool is_plain_member = filter != NULL && share_topic_offset(text) != 0 && filter_is_always_true(filter) &&
+                           !gets_group(requests, event->client, text);
+    if (filter != NULL && !is_plain_member) {
         return commit_filter(requests, event, filter, 0);
     }
     if (requests->pending.buffer == NULL) { /* the client has written no filter */

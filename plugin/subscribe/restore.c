@@ -4,6 +4,7 @@
 #include "plugin/broker/log.h"
 #include "plugin/options/deferred_state.h"
 #include "plugin/store/persist_hooks.h"
+#include "plugin/store/subscription_text.h"
 #include "plugin/subscribe/share_groups.h"
 
 #include <stdio.h>
@@ -100,6 +101,10 @@ static void warn_if_missing(const char *path) {
     }
 }
 
+static void regroup(const struct requests *requests) {
+    share_groups_regroup_all(requests->store, requests->permissions, requests->settings, true);
+}
+
 static void restore_now(struct restore *restore) {
     static char error[STATE_FILE_ERROR_BYTES];
     struct requests *requests = restore->requests;
@@ -110,7 +115,7 @@ static void restore_now(struct restore *restore) {
         requests->refuse_all = error;
         return;
     }
-    share_groups_regroup_all(requests->store, requests->permissions);
+    regroup(requests);
     deferred_state_restore(requests->store, &requests->delivery->scheduler, &requests->delivery->tracker,
                            requests->permissions);
     defaults_compare(requests->defaults);
@@ -146,8 +151,42 @@ void restore_begin(struct restore *restore, mosquitto_plugin_id_t *id, struct re
     }
 }
 
+/* ---- members that the state file lacks ---- */
+
+/* Whether a client may have had more members than were saved. Half of the limit counts, because it may have left some of
+ * the saved ones since. */
+static bool may_have_unsaved(const struct store *store, const struct mosquitto *client) {
+    const char *id = mosquitto_client_id(client);
+    const struct session *session = store_session(store, client);
+    uint32_t n_known = session == NULL ? 0 : session->n_held + session->n_plain;
+    if (id == NULL || marker_is_id(id) || (uint32_t)mosquitto_client_sub_count(client) <= n_known) {
+        return false;
+    }
+    return strlen(id) > LONG_ID_BYTES || (session != NULL && session->held_bytes >= SESSION_MAX_BYTES / 2);
+}
+
+/* The kick leaves the session as it is: it has no connection, and keeps its will. */
+static int list_unsaved(const struct mosquitto *client, void *store) {
+    if (may_have_unsaved(store, client)) {
+        store_kick(store, client, true);
+    }
+    return MOSQ_ERR_SUCCESS;
+}
+
+void restore_note_subscription(const struct restore *restore, const struct mosquitto_evt_acl_check *check) {
+    if (restore->is_listing && share_topic_offset(check->topic) != 0 && !share_has_filter(check->topic)) {
+        store_add_unsaved(restore->requests->store, check->client, check->topic);
+    }
+}
+
 void restore_end(struct restore *restore) {
     if (!restore->done) {
         restore_now(restore);
+    }
+    if (restore->has_persist_events && restore->requests->store->keeps_plain) {
+        restore->is_listing = true;
+        mosquitto_apply_on_all_clients(list_unsaved, restore->requests->store);
+        restore->is_listing = false;
+        regroup(restore->requests);
     }
 }

@@ -9,6 +9,10 @@
  *     a persistence plugin,   after that plugin has       it delivers wills right after this event, before the first
  *     such as persist-sqlite  answered PERSIST_RESTORE    TICK
  *     nowhere                 at the first TICK           there are none, but the state file must be opened
+ *
+ * A persistence plugin also restores the members of share groups that did not fit into the state file. Rules must reach
+ * them too (share_groups.h). The broker names a client's subscriptions only when it is kicked (docs/broker.md, F7), so
+ * the first TICK kicks the offline sessions that may have such members.
  */
 #ifndef PLUGIN_RESTORE_H
 #define PLUGIN_RESTORE_H
@@ -23,6 +27,7 @@ struct restore {
     struct requests *requests;
     bool done;
     bool has_persist_events; /* `persistence` is off, so the broker accepts callbacks for persistence events */
+    bool is_listing;         /* restore_end is looking for members that the state file lacks */
 };
 
 /* Find the state file and read it. `option` is plugin_opt_state_file; NULL: not set. false: `error` says what is wrong and what to
@@ -36,5 +41,8 @@ void restore_begin(struct restore *restore, mosquitto_plugin_id_t *id, struct re
 
 /* Call this at the first TICK: it restores the filters if nothing else has. */
 void restore_end(struct restore *restore);
+
+/* Call this for ACL_CHECK(SUBSCRIBE) during store_kick. */
+void restore_note_subscription(const struct restore *restore, const struct mosquitto_evt_acl_check *check);
 
 #endif

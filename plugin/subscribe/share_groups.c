@@ -3,11 +3,20 @@
 
 #include "config/rule_readers.h"
 #include "plugin/broker/broker.h"
+#include "plugin/broker/log.h"
 #include "plugin/options/scheduler.h"
+#include "plugin/store/broker_tree.h"
 #include "plugin/store/subscription_text.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+#include <utlist.h>
+
+const struct rule *share_groups_find_rule(const struct permissions *permissions, const char *text) {
+    size_t offset = permissions->has_read ? share_topic_offset(text) : 0;
+    return offset == 0 ? NULL : rules_find_by_reader(permissions->rules, text + offset);
+}
 
 char *share_groups_describe_member(const struct permissions *permissions, const struct mosquitto *client,
                                    const char *plain, const char *filter, const struct rule **rule_out) {
@@ -27,13 +36,9 @@ static struct subscription *find_membership(struct subscription *s) {
     return s;
 }
 
-/* Move a member to the group that it belongs to now. */
-static void regroup(struct store *store, const struct permissions *permissions, const struct mosquitto *client,
-                    struct subscription *member) {
-    if (permissions->rules == NULL && member->takes_all && store_may_release(store, member)) {
-        store_release(store, member); /* the member had a filter only because of rules, and there are none now */
-        return;
-    }
+/* Move a member to the group for its filter and rules. */
+static void move(struct store *store, const struct permissions *permissions, const struct mosquitto *client,
+                 struct subscription *member) {
     char *group_filter = share_groups_describe_member(permissions, client, member->section->text,
                                                       sf_filter_text(member->terms.filter, NULL), NULL);
     if (group_filter != NULL) {
@@ -48,6 +53,17 @@ static void regroup(struct store *store, const struct permissions *permissions, 
     free(group_filter);
 }
 
+/* Move a held member to the group that it belongs to now. */
+static void regroup(struct store *store, const struct permissions *permissions, const struct mosquitto *client,
+                    struct subscription *member) {
+    if (member->takes_all && share_groups_find_rule(permissions, member->section->text) == NULL &&
+        store_may_release(store, member)) {
+        store_release(store, member);
+    } else {
+        move(store, permissions, client, member);
+    }
+}
+
 void share_groups_regroup(struct store *store, const struct permissions *permissions, const struct session *session) {
     const struct mosquitto *client = mosquitto_client(session->id);
     struct subscription *member = client == NULL ? NULL : find_membership(session->subscriptions);
@@ -58,7 +74,120 @@ void share_groups_regroup(struct store *store, const struct permissions *permiss
     }
 }
 
-void share_groups_regroup_all(struct store *store, const struct permissions *permissions) {
+/* ---- plain members ---- */
+
+void share_groups_follow_plain(struct store *store, const char *plain) {
+    const struct section *named = store->keeps_plain ? section_find(&store->sections, plain) : NULL;
+    if (named == NULL || named->n_plain != 1) { /* the others have followed the first */
+        return;
+    }
+    for (struct section *group = named->shared->groups; group != NULL; group = group->next) {
+        if (!share_is_same(group->text, plain) || group->members == NULL || !group->members->takes_all) {
+            continue;
+        }
+        struct subscription *member, *next;
+        DL_FOREACH_SAFE(group->members, member, next) {
+            store_release(store, member);
+        }
+    }
+}
+
+struct regrouping {
+    struct store *store;
+    const struct permissions *permissions;
+    const struct settings *settings;
+    bool is_start;
+};
+
+/* The first plain member from `s` on. */
+static struct subscription *find_plain(struct subscription *s) {
+    while (s != NULL && s->state != SUBSCRIPTION_PLAIN) {
+        s = s->next_of_session;
+    }
+    return s;
+}
+
+static bool may_hold(const struct regrouping *regrouping, const struct subscription *member) {
+    if (subscription_is_unsaved(member)) {
+        return false;
+    }
+    if (regrouping->is_start && share_groups_find_rule(regrouping->permissions, member->section->text) != NULL) {
+        return true;
+    }
+    const struct marker_maker maker = marker_maker_of(member->session, member->session->user, false);
+    return markers_room_for(&regrouping->store->sections.markers, section_topic(member->section), maker,
+                            regrouping->settings->max_arrangements_per_user) == MARKERS_ROOM;
+}
+
+/* Hold the plain members of a session that are within the limits. */
+static void hold_plain(const struct regrouping *regrouping, const struct session *session,
+                       const struct mosquitto *client) {
+    for (struct subscription *member = find_plain(session->subscriptions), *next; member != NULL; member = next) {
+        next = find_plain(member->next_of_session);
+        if (!may_hold(regrouping, member)) {
+            continue;
+        }
+        if (broker_tree_has(member)) {
+            move(regrouping->store, regrouping->permissions, client, member);
+        } else { /* another plugin has removed it */
+            store_lost(regrouping->store, member);
+        }
+    }
+}
+
+/* Unsubscribe the plain members of a session where a rule allows none. MQTT cannot tell a client so. But after a
+ * disconnect most clients subscribe again, and then they are refused. */
+static void remove_plain(const struct regrouping *regrouping, const struct session *session,
+                         const struct mosquitto *client) {
+    const char *id = mosquitto_client_id(client);
+    const bool is_online = !session->is_offline;
+    const struct rule *first_rule = NULL;
+    char shown_id[LOG_TEXT_BYTES], shown[LOG_TEXT_BYTES];
+    size_t n = 0;
+    for (struct subscription *member = find_plain(session->subscriptions), *next; member != NULL; member = next) {
+        next = find_plain(member->next_of_session);
+        const struct rule *rule = share_groups_find_rule(regrouping->permissions, member->section->text);
+        if (rule == NULL) {
+            continue;
+        }
+        if (broker_tree_remove(id, member->section->text) && n++ == 0) {
+            first_rule = rule;
+            log_text(shown, member->section->text);
+        }
+        store_lost(regrouping->store, member);
+    }
+    if (first_rule == NULL) {
+        return;
+    }
+    log_warning("client %s is %s and has lost %zu shared subscription%s, such as '%s'. Rule \"%s\" needs separate "
+                "groups there, and the client is beyond a limit for them (docs/limits.md). Let it use fewer topic "
+                "filters, with wildcards in fewer places.",
+                log_text(shown_id, id), is_online ? "disconnected" : "offline", n, n == 1 ? "" : "s", shown,
+                first_rule->name);
+    if (is_online) {
+        store_kick(regrouping->store, client, false);
+    }
+}
+
+/* Call `step` for each session with plain members. It may free that session. */
+static void for_plain_members(const struct regrouping *regrouping,
+                              void (*step)(const struct regrouping *, const struct session *,
+                                           const struct mosquitto *)) {
+    struct session *session, *next;
+    HASH_ITER(hh, regrouping->store->subscriptions.sessions, session, next) {
+        const struct mosquitto *client = session->n_plain == 0 ? NULL : mosquitto_client(session->id);
+        if (client != NULL) {
+            step(regrouping, session, client);
+        }
+    }
+}
+
+void share_groups_regroup_all(struct store *store, const struct permissions *permissions,
+                              const struct settings *settings, bool is_start) {
+    const struct regrouping regrouping = {store, permissions, settings, is_start};
+    for_plain_members(&regrouping, hold_plain);
+    for_plain_members(&regrouping, hold_plain); /* an arrangement is free once a later session has brought it */
+    for_plain_members(&regrouping, remove_plain);
     struct session *session, *next;
     HASH_ITER(hh, store->subscriptions.sessions, session, next) {
         share_groups_regroup(store, permissions, session);

@@ -66,6 +66,7 @@ broker_tests = [
     'settings',
     'share',
     'share_restart',
+    'share_rules',
     'sparkplug',
     'sparkplug_memory',
     'sparkplug_page',

@@ -216,7 +216,7 @@ static void test_the_arrangements_of_a_user_are_limited(void) {
     subscribe(second, "a/b/%2B?x=1", 1);
     subscribe(second, "b/%2B?x=1", 1);
     subscribe_refused(broker, second, "d/%23?x=1", setting);
-    subscribe_refused(broker, second, "$share/w/d/#", setting);
+    subscribe(second, "$share/w/d/#", 1); /* no rule needs a group there */
     struct client *other = keep_as(broker, "other", "acme");
     subscribe(other, "$share/w/+/e", 1);
     subscribe(other, "d/#", 1);
