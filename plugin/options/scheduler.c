@@ -361,7 +361,7 @@ static struct throttle_message *describe(const struct schedule *schedule, const 
     scheduler->live.check = check;
     message->deferred_bytes = scheduler->live.bytes + schedule->name_bytes;
     message->is_mirrored = check->retain && is_mirror(subscription);
-    message->is_losable = is_losable(schedule, subscription, check->qos);
+    message->is_losable = is_losable(schedule, subscription, outbox_qos(schedule->outboxes, check->qos, subscription));
     return message;
 }
 

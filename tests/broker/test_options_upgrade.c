@@ -106,6 +106,17 @@ static void test_a_queued_alarm_arrives_once(void) {
     }
 }
 
+/* With QoS 0 the plugin would repeat it, because the dead connection may have lost it. */
+static void test_a_broken_connection_repeats_no_acknowledged_alarm(void) {
+    begin(NO_STATE UPGRADE);
+    struct raw *raw = slow_reader_of("t?becomes&$payload>0", 1);
+    play("t", "1", 0);
+    CHECK_DRAINED(raw, "1");
+    raw = slow_connect();
+    play("t", "2", 0);
+    CHECK_DRAINED(raw, "");
+}
+
 static void test_measuring_leaves_nothing_in_the_database(void) {
     static const char *const configurations[] = {SQLITE UPGRADE,
                                                  SQLITE "queue_qos0_messages true\n"};
@@ -133,6 +144,7 @@ int main(int argc, char **argv) {
         TEST(test_a_change_behind_the_queue_is_not_repeated),
         TEST(test_switching_on_and_off_loses_no_last_change),
         TEST(test_a_queued_alarm_arrives_once),
+        TEST(test_a_broken_connection_repeats_no_acknowledged_alarm),
         TEST(test_measuring_leaves_nothing_in_the_database),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
