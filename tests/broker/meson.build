@@ -6,6 +6,7 @@
 broker_tests = [
     'access',
     'alarm_recipes',
+    'alarm_options',
     'alarm_restarts',
     'alarms',
     'beside',
@@ -27,7 +28,9 @@ broker_tests = [
     'get',
     'harness',
     'kicks',
+    'levels',
     'limits',
+    'lives',
     'loading',
     'log',
     'long_topics',
