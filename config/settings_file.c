@@ -125,7 +125,14 @@ static const char *spelling(enum option_kind kind) {
                                         : ", as a JSON string";
 }
 
-static bool read_member(struct settings *settings, const char *key, const json_t *value,
+/* What to say of an unknown key. The web console offers a single default filter to copy. */
+static const char *why_unknown(const json_t *file) {
+    return json_object_get(file, "topic") != NULL && json_object_get(file, "filter") != NULL
+               ? "is not a setting. A default filter belongs in a list: {\"subscriptions\": [{...}]}"
+               : "is not a setting";
+}
+
+static bool read_member(struct settings *settings, const json_t *file, const char *key, const json_t *value,
                         char error[SETTINGS_ERROR_BYTES]) {
     const struct option *option = settings_find(key);
     char shown[LOG_TEXT_BYTES];
@@ -133,7 +140,7 @@ static bool read_member(struct settings *settings, const char *key, const json_t
     log_text(shown, key);
     if (option == NULL || option->kind == OPTION_FIXED) {
         snprintf(error, SETTINGS_ERROR_BYTES, "config_file '%s': \"%s\" %s", settings->config_file, shown,
-                 option == NULL ? "is not a setting"
+                 option == NULL ? why_unknown(file)
                                 : "cannot be changed while the broker runs: it belongs in mosquitto.conf");
         return false;
     }
@@ -155,7 +162,7 @@ static bool read_members(struct settings *settings, json_t *object, char error[S
     json_object_foreach(object, key, value) {
         bool is_setting = strcmp(key, RULES) != 0 && strcmp(key, DEFAULT_FILTERS) != 0 && strcmp(key, FORMATS) != 0 &&
                           strcmp(key, COMMENT) != 0;
-        if (is_setting && !read_member(settings, key, value, error)) {
+        if (is_setting && !read_member(settings, object, key, value, error)) {
             return false;
         }
     }

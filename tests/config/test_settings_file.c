@@ -137,6 +137,8 @@ static void test_bad_files(void) {
         {"{\"max_expression_bytes\": 1.0}",
          ": \"max_expression_bytes\" takes a number from 1 to 65535, not quoted"},
         {"{\"enabled\": false, \"what\": 1}", ": \"what\" is not a setting"},
+        {"{\"name\": \"a\", \"topic\": \"t\", \"filter\": \"changed\"}",
+         ": \"name\" is not a setting. A default filter belongs in a list: {\"subscriptions\": ["},
         {"{\"a\\nb\": 1}", ": \"a<U+000A>b\" is not a setting"},
         {"{\"tag_key\": \"x\"}",
          ": \"tag_key\" cannot be changed while the broker runs: it belongs in mosquitto.conf"},
