@@ -197,12 +197,14 @@ void grep_notes_watch(struct grep_notes *notes, struct replay *replay, bool is_r
     note_attributes(notes, replay);
     note_value(notes, replay);
     note_alarm(notes, replay);
+    misspelt_watch(&notes->misspelt, replay);
     if (!notes->is_settled && !notes->is_spelt_right) {
         examine(notes, replay);
     }
 }
 
 void grep_notes_conclude(struct grep_notes *notes, const struct subject *subject) {
+    misspelt_conclude(&notes->misspelt);
     if (notes->is_settled) {
         return;
     }

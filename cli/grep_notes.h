@@ -5,6 +5,7 @@
 #ifndef CLI_GREP_NOTES_H
 #define CLI_GREP_NOTES_H
 
+#include "cli/misspelt.h"
 #include "cli/replay.h"
 
 /* Begin with zeros. */
@@ -19,6 +20,7 @@ struct grep_notes {
     unsigned n_examined;
     size_t parsed_bytes;
     char hint[512]; /* the field that was probably meant */
+    struct misspelt misspelt;
 };
 
 /* Look at the message that `replay` has just read. `is_recorded`: it is from a regular file. */

@@ -13,6 +13,7 @@ cli_sources = files(
     'log_prefix.c',
     'log_record.c',
     'log_time.c',
+    'misspelt.c',
     'replay.c',
     'rules.c',
     'subject.c',

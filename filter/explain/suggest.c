@@ -344,6 +344,33 @@ static void note_slot(struct search *search, enum sf_dialect dialect, struct sf_
     }
 }
 
+/* A search for the fields of options. `searches_left` is 0 if the payload cannot be searched. */
+static struct search begin_search(const struct sf_filter *filter, struct sf_message *message,
+                                  struct sf_text payload, bool all) {
+    struct search search = {
+        .filter = filter, .payload = payload, .is_for_option = true, .all = all};
+    if (message->decode != NULL) {
+        if (sf_message_unreadable(message) != 0 || !sf_message_has_json(message)) {
+            return search;
+        }
+        search.payload = (struct sf_text){message->json.text, message->json.bytes};
+    }
+    if (search.payload.bytes > 0 && search.payload.bytes <= SF_MAX_PAYLOAD_BYTES) {
+        const size_t n = MAX_SEARCHED_BYTES / search.payload.bytes;
+        search.searches_left = n < MAX_SEARCHES ? n : MAX_SEARCHES;
+    }
+    return search;
+}
+
+void sf_filter_write_meant(const struct sf_filter *filter, struct sf_message *message,
+                           struct sf_text payload, uint32_t slot, sf_write_fn *write, void *user) {
+    struct search search = begin_search(filter, message, payload, true);
+    search.is_optional = true;
+    if (search.searches_left > 0) {
+        note_slot(&search, SF_DIALECT_KV, message, slot, &(struct sf_notes){write, user});
+    }
+}
+
 void sf_filter_write_missing(const struct sf_filter *filter, struct sf_message *message,
                              const char *payload, size_t bytes, bool all, sf_write_fn *write,
                              void *user) {
@@ -355,19 +382,7 @@ void sf_filter_write_missing(const struct sf_filter *filter, struct sf_message *
     if (all) {
         sf_filter_write_value_note(filter, message, write, user);
     }
-    if (message->decode != NULL) {
-        if (sf_message_unreadable(message) != 0 || !sf_message_has_json(message)) {
-            return;
-        }
-        payload = message->json.text;
-        bytes = message->json.bytes;
-    }
-    struct search search = {
-        .filter = filter, .payload = {payload, bytes}, .is_for_option = true, .all = all};
-    if (bytes > 0 && bytes <= SF_MAX_PAYLOAD_BYTES) {
-        const size_t n = MAX_SEARCHED_BYTES / bytes;
-        search.searches_left = n < MAX_SEARCHES ? n : MAX_SEARCHES;
-    }
+    struct search search = begin_search(filter, message, (struct sf_text){payload, bytes}, all);
     uint32_t slot;
     for (size_t i = 0; i < n_of_options && search.searches_left > 0; i++) {
         search.is_optional =

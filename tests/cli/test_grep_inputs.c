@@ -279,6 +279,11 @@ static void test_hints(void) {
          "mosquitto_filter: note: nothing has matched: the message has no User Property t; its payload has .t\n"},
         {"L 'a 4.5' 'b " WARM "' 'a 4.5' | F grep 't>25'", 1, NULL, "...its payload has .t\n"},
         {"L '{\"Temp\":30}' '{\"temp\":20}' | F grep '.temp>25'", 1},
+        {"L '{\"linkquality\":1,\"last_seen\":2}' | F grep 'changed&except:.linkQuality,.lastseen' >/dev/null", 0, NULL,
+         "mosquitto_filter: note: the payload has no .lastseen; it has .last_seen\n"
+         "mosquitto_filter: note: the payload has no .linkQuality; it has .linkquality\n"},
+        {"L '{\"power\":1}' | F grep 'every:1m&only:.Power' >/dev/null", 0, NULL, "...it has .power\n"},
+        {"L '{\"Time\":1}' '{\"time\":2}' | F grep 'changed&except:.time,.rssi' >/dev/null", 0},
         {"L '{\"s\":\"ON\"}' | F grep '.s=\"ON\"'", 1, NULL, "...the quotes are part of the value"},
         {"R 08:00:00 a '\"properties\":{\"user-properties\":[{\"r\":\"A\"}]}' | F grep .r=A", 1, NULL, "...without the dot"},
         {"L 'h/a/c " WARM "' 'h/b/c " COLD "' 'other " WARM "' | F grep 'h/+/c?.t>25'", 0, "h/a/c " WARM "\n"},

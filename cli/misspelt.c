@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "cli/misspelt.h"
+
+#include "filter/host.h"
+
+enum { MAX_MESSAGES = 200 }; /* each is read several times */
+
+static void keep_note(void *user, const char *text, size_t bytes) {
+    struct misspelt_field *field = user;
+    snprintf(field->note, sizeof field->note, "%.*s", (int)bytes, text);
+}
+
+static void examine(struct misspelt_field *field, uint32_t slot, struct replay *replay) {
+    struct sf_text value;
+    const enum sf_content content = sf_read_text(replay->content, slot, &value.data, &value.bytes);
+    field->was_found |= content != SF_CONTENT_MISSING && content != SF_CONTENT_UNREADABLE;
+    if (!field->was_found && field->note[0] == '\0' && replay->input.payload.data) {
+        sf_filter_write_meant(replay->subject->filter, replay->content, replay->input.payload, slot,
+                              keep_note, field);
+    }
+}
+
+void misspelt_watch(struct misspelt *misspelt, struct replay *replay) {
+    const struct sf_delivery *options = sf_filter_delivery(replay->subject->filter);
+    if (!options || misspelt->n_messages == MAX_MESSAGES) {
+        return;
+    }
+    const uint32_t *slots = &options->slots[options->starts[SF_LIST_EXCEPT]];
+    const size_t n = sf_delivery_n(options, SF_LIST_EXCEPT) + sf_delivery_n(options, SF_LIST_ONLY);
+    for (size_t i = 0; i < n && i < MISSPELT_MAX_FIELDS; i++) {
+        examine(&misspelt->fields[i], slots[i], replay);
+    }
+    if (++misspelt->n_messages == MAX_MESSAGES) {
+        misspelt_conclude(misspelt);
+    }
+}
+
+void misspelt_conclude(struct misspelt *misspelt) {
+    for (size_t i = 0; i < MISSPELT_MAX_FIELDS; i++) {
+        struct misspelt_field *field = &misspelt->fields[i];
+        if (!field->was_found && field->note[0] != '\0') {
+            complain("note: %s", field->note);
+            field->note[0] = '\0';
+        }
+    }
+}

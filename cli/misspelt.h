@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Notes on misspelt fields after except: and only:. Such a filter still matches, so nothing else shows the mistake. A field is
+ * misspelt if no message has it, and one has a field with nearly that name.
+ */
+#ifndef CLI_MISSPELT_H
+#define CLI_MISSPELT_H
+
+#include "cli/replay.h"
+
+enum { MISSPELT_MAX_FIELDS = 8 }; /* further ones are not examined */
+
+/* Begin with zeros. */
+struct misspelt {
+    unsigned n_messages;
+    struct misspelt_field {
+        bool was_found;
+        char note[512];
+    } fields[MISSPELT_MAX_FIELDS];
+};
+
+/* Look at the message that `replay` has just read. After enough messages, this prints the notes. */
+void misspelt_watch(struct misspelt *misspelt, struct replay *replay);
+
+/* Print the notes that have not been printed yet. */
+void misspelt_conclude(struct misspelt *misspelt);
+
+#endif
