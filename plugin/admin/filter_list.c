@@ -24,6 +24,7 @@ enum {
 
 struct row {
     const char *client, *topic, *expression; /* in `item`, if there is one */
+    const char *username;                    /* the broker's; NULL: the client has none */
     const char *default_name;                /* the entry that gave the filter; NULL: the client wrote it */
     uint64_t passed, dropped;
     const struct throttle_counts *throttle_counts; /* NULL: the filter has no options that remember */
@@ -143,8 +144,9 @@ static void keep_best(struct filter_list *list) {
 
 /* The JSON of a row, new. NULL: out of memory. */
 static json_t *describe(const struct row *row) {
-    json_t *item = json_pack("{ss, ss, ss, sI, sI}", "clientid", row->client, "topic", row->topic, "expression",
-                             row->expression, "passed", (json_int_t)row->passed, "dropped", (json_int_t)row->dropped);
+    json_t *item = json_pack("{ss, ss*, ss, ss, sI, sI}", "clientid", row->client, "username", row->username, "topic",
+                             row->topic, "expression", row->expression, "passed", (json_int_t)row->passed, "dropped",
+                             (json_int_t)row->dropped);
     const struct throttle_counts *counts = row->throttle_counts;
     json_t *more = counts == NULL ? NULL
                                   : json_pack("{sI, sI, sI, sI}", "waiting", (json_int_t)counts->waiting, "unchanged",
@@ -230,8 +232,9 @@ static bool look_at(struct filter_list *list, const struct subscription *subscri
         list->to_skip--;
         return true;
     }
-    row.bytes = strlen(row.client) + strlen(row.topic) + filter_bytes + ROW_BYTES +
-                (row.throttle_counts == NULL ? 0 : ROW_BYTES) +
+    row.username = mosquitto_client_username(mosquitto_client(row.client));
+    row.bytes = strlen(row.client) + (row.username == NULL ? 0 : strlen(row.username) + sizeof "username") +
+                strlen(row.topic) + filter_bytes + ROW_BYTES + (row.throttle_counts == NULL ? 0 : ROW_BYTES) +
                 (row.default_name == NULL ? 0 : strlen(row.default_name));
     return list->compare == NULL ? add_unsorted(list, &row) : add_sorted(list, &row);
 }
