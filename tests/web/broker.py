@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A broker with the plugin that serves the page, and the clients of Mosquitto."""
 import contextlib
+import mmap
 import os
 import shutil
 import socket
@@ -50,22 +51,33 @@ def accepts_origin(port: int, origin: str, certificate: str | None = None) -> bo
 class Broker:
     """`options` stand before the lines of the plugin, `plugin_options` after them; `text` replaces it all. {folder} is the broker's own folder."""
 
-    def __init__(self, options=ANONYMOUS + WEBSOCKETS, plugin_options=CONTROL, listeners=LISTENERS, files=(), text=None):
+    def __init__(self, options=ANONYMOUS + WEBSOCKETS, plugin_options=CONTROL, listeners=LISTENERS, files=(), text=None, stops_clocks=False):
         self.folder = tempfile.mkdtemp(prefix='subfilter-page-')
         self.text = text or options + listeners + REST + plugin_options
         for name, text in files:
             with open(os.path.join(self.folder, name), 'w', encoding='utf-8') as file:
                 file.write(text)
+        self.environment = None
+        if stops_clocks:
+            self.stop_clocks()
         self.log = []
         self.login = []  # arguments of the clients
         self.reserved = [reserve_port() for _ in range(3)]
         self.port, self.websockets, self.http = (port for port, _ in self.reserved)
         self.start()
 
+    def stop_clocks(self):
+        """Only Client.wait moves them (tests/support/stopped_clocks.h)."""
+        with open(os.path.join(self.folder, 'clocks'), 'w+b') as file:
+            file.truncate(16)
+            self.clocks = memoryview(mmap.mmap(file.fileno(), 0)).cast('q')
+        self.clocks[0], self.clocks[1] = 30_000, 1_800_000_000_000
+        self.environment = {**os.environ, 'LD_PRELOAD': os.environ['TEST_PRELOAD']}
+
     def start(self):
         self.process = Mosquitto(Path(self.folder), self.text.format(
             port=self.port, websockets=self.websockets, http=self.http, folder=self.folder, page=os.path.join(os.environ['TEST_SOURCE_DIR'], 'web'),
-            plugin=os.environ['TEST_PLUGIN']))
+            plugin=os.environ['TEST_PLUGIN']), env=self.environment)
         self.log += self.process.log
         if not self.process.has_started:
             self.process.wait()
@@ -124,18 +136,34 @@ class Client:
     def __init__(self, broker: Broker, persistent: bool = False) -> None:
         self.socket = socket.create_connection(('127.0.0.1', broker.port), timeout=60)
         self.file = self.socket.makefile('rb')
+        self.broker = broker
         self.n_retained = self.n_live = 0  # messages received
+        self.packets: list[bytes] = []  # the bodies of the live ones
         self.send(mqtt.packet(mqtt.CONNECT, mqtt.connection(uuid.uuid4().hex, properties=mqtt.session_expiry(256 * persistent))))
 
     def send(self, packets: bytes = b'') -> None:
         """Send them and a PINGREQ, and read up to the PINGRESP or the end of the connection."""
         self.socket.sendall(packets + mqtt.packet(mqtt.PINGREQ))
         with contextlib.suppress(ConnectionResetError):
-            for first_byte, _ in mqtt.read_packets(self.file):
+            for first_byte, body in mqtt.read_packets(self.file):
                 if first_byte == mqtt.PINGRESP:
                     return
                 self.n_live += first_byte == mqtt.PUBLISH
+                self.packets += [body] * (first_byte == mqtt.PUBLISH)
                 self.n_retained += first_byte == mqtt.PUBLISH | 1
+
+    def wait(self, seconds: int) -> None:
+        """Move the broker's stopped clocks. A deferred message needs one turn of its loop to become due, and one to be sent."""
+        self.broker.clocks[0] += 1000 * seconds
+        for _ in range(3):
+            self.send()
+
+    def received(self) -> list[tuple[str, str]]:
+        """The topics and payloads of the live messages since the last call. Their properties must be short."""
+        self.send()
+        bodies, self.packets = self.packets, []
+        ends = [2 + int.from_bytes(body[:2], 'big') for body in bodies]
+        return [(body[2:end].decode(), body[end + 1 + body[end]:].decode()) for body, end in zip(bodies, ends)]
 
     def subscribe(self, subscription: str) -> None:
         self.send(mqtt.packet(mqtt.SUBSCRIBE, mqtt.subscription([subscription])))

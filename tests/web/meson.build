@@ -33,6 +33,16 @@ if get_option('b_sanitize') == 'none'
         priority: 2,
         timeout: 300,
     )
+    test('web-jobs',
+        import('python').find_installation('python3'),
+        args: files('test_jobs.py'),
+        env: web_env + {'TEST_PRELOAD': stopped_clocks.full_path()},
+        suite: 'broker',
+        protocol: 'tap',
+        depends: [plugin_module, stopped_clocks],
+        priority: 2,
+        timeout: 300,
+    )
     test('web-manual',
         import('python').find_installation('python3'),
         args: files('test_manual.py'),

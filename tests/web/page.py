@@ -30,8 +30,11 @@ def start(*arguments: Any, **options: Any) -> Broker:
     return broker
 
 
-def open_page(address: str, condition: str = READY) -> None:
+def open_page(address: str, condition: str = READY, as_tree: bool = False) -> None:
+    """The console begins with the topic tree. Most cases read the list of messages."""
     browser.open(address)
+    if not as_tree:
+        browser.run('document.querySelector("#as-list").click()')
     browser.wait(condition)
 
 
@@ -55,6 +58,36 @@ def try_filter(topic: str, filter: str) -> None:
     browser.run('location.hash = new URLSearchParams({topic: arguments[0], filter: arguments[1]})', topic, filter)
 
 
+def await_counts() -> None:
+    browser.wait('feed.topic == document.querySelector("#topic").value && replay?.feed == feed && !replay.isCounting')
+
+
+def click_row(selector: str, text: str) -> None:
+    """Point first, as a user does: until then, each new message moves the texts down by a row."""
+    row = f'[...document.querySelectorAll("{selector} button")].find(row => row.textContent.includes({text!r}))'
+    box = browser.run('arguments[0].scrollIntoView({block: "nearest"}); return arguments[0].getBoundingClientRect()', browser.wait(row))
+    browser.command('Input.dispatchMouseEvent', type='mouseMoved', x=box['x'] + box['width'] / 2, y=box['y'] + box['height'] / 2)
+    browser.send('POST', f'/element/{list(browser.wait(row).values())[0]}/click')
+
+
+def has_value(selector: str, value: str) -> None:
+    browser.wait(f'document.querySelector({selector!r}).value == {value!r}')
+
+
+def pasted() -> str:
+    """What the clipboard has."""
+    browser.run('document.body.append(Object.assign(document.createElement("textarea"), {id: "elsewhere", style: "position: fixed; top: 0"}))')
+    browser.paste('#elsewhere')
+    return browser.run('const field = document.getElementById("elsewhere"); field.remove(); return field.value')
+
+
+def copy(name: str) -> str:
+    """Click a button Copy, and return what can then be pasted."""
+    browser.click(f'[data-name="{name}"] button')
+    says(f'[data-name="{name}"] button', 'Copied')
+    return pasted()
+
+
 def check_errors(but: str | None = None) -> None:
     errors = browser.errors(but)
     check(not errors, errors)
@@ -72,6 +105,10 @@ def snippet(name: str) -> str:
 def open_snippets() -> None:
     browser.wait('!document.querySelector("#uses-details").hidden')
     browser.click('#uses-details summary')
+
+
+def close_snippets() -> None:
+    browser.click('#uses-details .close')
 
 
 def open_editor() -> None:

@@ -13,15 +13,21 @@ import time
 from pathlib import Path
 from random import Random
 
-from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Client, accepts_origin
+from broker import ANONYMOUS, CONTROL, LISTENERS, REST, WEBSOCKETS, Client, accepts_origin
 from cases import check, to_close
-from page import (IS_LONG, READY, SOURCE, browser, check_accessibility, check_errors, main, only_long, open_editor, open_page, open_snippets,
-                  says, snippet, start, texts, try_filter)
+from page import (IS_LONG, READY, SOURCE, browser, check_accessibility, check_errors, close_snippets, copy, main, only_long, open_editor, open_page,
+                  open_snippets, says, snippet, start, texts, try_filter)
 from webdriver import DOWN, END, ENTER, HOME, LEFT, RIGHT, TAB, UP
 
 HOSTILE = '''<img src=x onerror="hacked=1"><script>hacked=1</script>'"&amp;'''
 
 PROGRAMS = {'PATH': os.environ['MOSQUITTO_BIN'] + ':' + os.environ['PATH'], 'NODE_PATH': os.path.join(SOURCE, '.deps/mqttjs/node_modules')}
+INTERPRETERS = [
+    ('mosquitto_sub', ['sh', '-c'], 'true'),
+    ('MQTT.js', ['node', '-e'], 'require("mqtt")'),
+    ('Python', ['python3', '-uc'], 'import paho.mqtt.client'),
+    ('Python', ['/usr/bin/python3', '-uc'], 'import paho.mqtt.client'),  # Debian's, which has Debian's library
+]
 
 
 # ---- try a filter ----
@@ -96,27 +102,32 @@ def test_pasted_subscription_with_the_filter_in_its_share_name():
         check(got == parts, got)
 
 
-def test_suggested_filters_deliver_the_message():
+def test_offered_conditions_deliver_the_message():
     broker = start()
     open_page(broker.address + '#topic=t&filter=')
     payload = ('{"serial":"0x1F","zones":["porch"],"error":null,"id":18446744073709551615,"on":true,"v":2.5,'
                '"a":{"toString":1},"x.y [z]":"a&b=5% ","e":[{"n":"oil temp","v":-3}]}')
     broker.publish('t', payload)
-    says('#summary', 'Try .serial')
-    check(texts('#summary a') == ['.serial=0x1F', '.zones[0]=porch'], texts('#summary a'))
+    says('#payload', 'serial')
     filters = offered_filters()
     check(len(filters) == 10 and 'sql:.error IS NULL' in filters, filters)
     browser.type('#filter', 'sql:.v > 0 OR .w > 0')
-    browser.wait('document.querySelector("#payload [title]").title.includes("OR")')
     filters += offered_filters()
-    check("sql:(.v > 0 OR .w > 0) AND .e[n:'oil temp'].v >= -3" in filters, filters)
+    check("sql:(.v > 0 OR .w > 0) AND .e[n:'oil temp'].v = -3" in filters, filters)
     for filter in filters:
         check_delivers(broker, filter, payload)
 
 
 def offered_filters():
-    """What a click on each value of the message would make of the filter."""
-    return browser.run('return [...document.querySelectorAll("#viewer [title]")].map(row => row.title)')
+    """The filter that the menu of each value makes for "equals"."""
+    return browser.run('''return [...document.querySelectorAll("#viewer [aria-haspopup]")].flatMap(row => {
+        row.click();
+        document.querySelector('[name=relation][value="="]').click();
+        const choice = document.querySelector('[data-choice=condition]');
+        choice?.dispatchEvent(new Event('pointerenter'));
+        document.querySelector('#menu').close();
+        return choice ? splitSubscription(document.querySelector('#menu-result').textContent)[1] : [];
+    })''')
 
 
 def check_delivers(broker, filter, payload):
@@ -152,14 +163,15 @@ def test_does_a_client_get_this_message():
     open_editor()
     browser.type('#message-topic', 'home/bath/climate')
     for client, properties, verdict in (('heating', 'room=bath', 'passes'), ('heating', 'room=attic', 'held back'),
-                                        ('display', '', 'unknown'), ('paced', '', 'passes'), ('nobody', '', '')):
+                                        ('display', '', 'unknown'), ('paced', '', '? depends on earlier messages'), ('nobody', '', '')):
         browser.type('#client', client)
         browser.type('#message-properties', properties)
         says('#client-verdict', verdict)
         if verdict == 'passes':
             says('#client-reason', 'access control')
         if client == 'paced':
-            says('#tried', 'Its options decide too')
+            says('#tried', 'So far 1 passed, 0 held back.')
+            check('✓' not in browser.text('#client-card'), browser.text('#client-card'))
     says('#client-reason', 'the broker has no client with this identifier')
     browser.type('#client', 'dotless')
     says('#tried', 'its payload has .temperature')
@@ -264,11 +276,7 @@ def test_subscription_works_as_copied():
 
 
 def check_programs(broker, **environment):
-    for name, interpreter, library in (
-            ('mosquitto_sub', ['sh', '-c'], 'true'),
-            ('MQTT.js', ['node', '-e'], 'require("mqtt")'),
-            ('Python', ['python3', '-uc'], 'import paho.mqtt.client'),
-            ('Python', ['/usr/bin/python3', '-uc'], 'import paho.mqtt.client')):  # Debian's, which has Debian's library
+    for name, interpreter, library in INTERPRETERS:
         if works([*interpreter, library]):
             check_program([*interpreter, snippet(name)], broker, environment)
         else:
@@ -281,16 +289,42 @@ def works(command):
 
 def check_program(command, broker, environment):
     """It subscribes with the filter, and prints the topics and payloads of messages."""
-    says('nav', 'Filters 0')
+    browser.wait('document.querySelector("#n-filters").textContent == ""')
     with subprocess.Popen(command, stdout=subprocess.PIPE, env=PROGRAMS | environment, start_new_session=True) as program:
         try:
-            says('nav', 'Filters 1')
+            says('nav', 'Clients 1')
             broker.publish('t/1', '{"n":1}', note="it's #1")
             broker.publish('t/1', '{"n":2}', note="it's #1")
             line = program.stdout.readline()
             check(line == b't/1 {"n":2}\n', line)
         finally:
             os.killpg(program.pid, signal.SIGKILL)
+
+
+def test_copied_watchdog_has_a_persistent_session():
+    """The plugin has a note for each watchdog that a restart would end."""
+    saves = 'persistence true\npersistence_location {folder}/\n'
+    broker = start(text=ANONYMOUS + WEBSOCKETS + saves + LISTENERS + REST.replace('plugin_opt_state_file none', CONTROL))
+    open_page(broker.address)
+    for number, (name, interpreter, library) in enumerate(INTERPRETERS, 1):
+        try_filter(f't/{number}', 'silent:1h')
+        says('#result', f't/{number}')
+        if not works([*interpreter, library]):
+            continue
+        with subprocess.Popen([*interpreter, snippet(name)], env=PROGRAMS, start_new_session=True) as program:
+            try:
+                await_listed(f't/{number}')
+            finally:
+                os.killpg(program.pid, signal.SIGKILL)
+        check(snippet('Node-RED') == f'$share/?silent:1h/t/{number}', snippet('Node-RED'))
+    broker.run('mosquitto_sub', '-t', 'clean?silent:1h', '-E')
+    browser.click('[data-view=refused]')
+    says('#noted', 'a restart of the broker ends this subscription')
+    check(texts('#noted td.code') == ['clean?silent:1h'], texts('#noted td'))
+
+
+def await_listed(topic):
+    browser.run('return (async () => { while (!(await ask("listFilters", {search: arguments[0]})).totalCount); })()', topic)
 
 
 def test_entry_works_as_copied():
@@ -364,11 +398,11 @@ def test_sparkplug_keeps_its_names():
 
 # ---- any message ----
 
-# A payload, how its row begins, and the filters that a click offers.
+# A payload, how its row begins, and the filters that its menus offer.
 PAYLOADS: list[tuple[str | bytes, str, list[str] | None]] = [
     ('ON', '$payload=ON', ['$payload=ON']),
     ('{"contact":false}', '.contact=false', ['.contact=false']),
-    ('21.5', '$payload=21.5', ['$payload>=21.5']),
+    ('21.5', '$payload=21.5', ['$payload=21.5']),
     ('', 'empty', []),
     (b'\xff\xd8\x00', '3 bytes, not text: ff d8 00', []),
     ('["a",{"b":null},[true]]', '[0]=a  [1].b=null', ['[0]=a', 'sql:[1].b IS NULL', '[2][0]=true']),
@@ -401,7 +435,7 @@ def test_any_message():
     for i, (payload, beginning, _) in enumerate(PAYLOADS):
         row = f'#messages li:nth-child({len(PAYLOADS) - i})'
         browser.run('document.querySelector(arguments[0]).click()', row + ' button')
-        browser.wait(f'document.querySelector("#shown-topic").textContent == "t/{i}" && !document.querySelector("#reason").hidden')
+        browser.wait(f'document.querySelector("#shown-topic").textContent == "t/{i}" && document.querySelector("#reason").textContent')
         check(browser.text('#verdict') == ('✓ delivered' if payload == 'ON' else '– held back'), (i, browser.text('#message-card')))
         check(texts(row + ' .content')[0].startswith(beginning), texts(row + ' .content'))
         check(texts('#plot-card:not([hidden])') == [], 'there is nothing to plot')
@@ -438,15 +472,6 @@ def test_a_bug_is_an_error_of_the_page():
 
 # ---- from an empty broker to a subscription ----
 
-def copy(name):
-    """Click a button Copy, and return what can then be pasted."""
-    browser.click(f'[data-name="{name}"] button')
-    says(f'[data-name="{name}"] button', 'Copied')
-    browser.run('document.body.append(Object.assign(document.createElement("textarea"), {id: "elsewhere"}))')
-    browser.paste('#elsewhere')
-    return browser.run('const field = document.getElementById("elsewhere"); field.remove(); return field.value')
-
-
 def put_in_clipboard(text):
     browser.run('document.body.append(Object.assign(document.createElement("textarea"), {id: "elsewhere", value: arguments[0]}))', text)
     browser.click('#elsewhere')
@@ -477,10 +502,11 @@ def test_recipes_of_the_manual():
         browser.paste('#topic')  # beside the # that is there
         browser.wait('feed.topic != "#" && replay?.feed == feed && document.querySelector("#filter").value != ""')
         open_snippets()
-        open_editor()
         subscribers = [Client(broker), Client(broker)]
         subscribers[0].subscribe(copy('Subscription'))
         subscribers[1].subscribe(copy('Node-RED').replace('$share/warm', '$share/other'))  # else the two would take turns
+        close_snippets()
+        open_editor()
         for payload, verdict in ((unwanted, 'held back'), (wanted, 'delivered')):
             publish_in_console(topic, payload)
             says('#verdict', verdict)
@@ -572,13 +598,13 @@ def test_keyboard():
     says('#delivered', 'Of 60 messages')
     check(browser.run('return document.querySelector("#list-card").getBoundingClientRect().bottom > innerHeight - 20'), 'the list fills the window')
     browser.click('#filter')
-    for keys, place in ((TAB, 'result: Copy Subscription'), (TAB * 6, 'messages: y/59'), (DOWN * 3 + UP, 'messages: y/57'),
-                        (TAB, 'edit: Edit or publish …'), (TAB + DOWN, 'payload: b: 2'), (TAB, 'client: ')):
+    for keys, place in ((TAB, 'result: Copy Subscription'), (TAB * 7, 'messages: y/59'), (DOWN * 3 + UP, 'messages: y/57'),
+                        (TAB * 2, 'edit: Edit or publish …'), (TAB * 3 + DOWN, 'payload: b: 2'), (TAB, 'client: ')):
         browser.press(keys)
         check(focused() == place, (place, focused()))
     browser.click('#as-tree')
-    check(texts('#messages .content') == ['1 of 30 topics matches'] * 2, texts('#messages .content'))
-    for keys, place in ((TAB * 3 + END, 'messages: ▸ y/'), (HOME + RIGHT + DOWN * 2, 'messages: 2'), (LEFT, 'messages: ▾ x/'), (LEFT, 'messages: ▸ x/')):
+    check(texts('#messages [aria-expanded] .content')[0] == '1 of 30 topics would arrive', texts('#messages .content'))
+    for keys, place in ((TAB * 3 + HOME + LEFT + DOWN + LEFT + HOME + END, 'messages: ▸ y/'), (HOME + RIGHT + DOWN * 2, 'messages: 2'), (LEFT, 'messages: ▾ x/'), (LEFT, 'messages: ▸ x/')):
         browser.press(keys)
         check(focused() == place, (place, focused()))
     says('#reason', ".a is '2'")
@@ -637,7 +663,7 @@ def test_counts_with_other_settings():
     browser.click('#delivered-only')
     says('#messages li', 'zz/1 .battery=19')
     browser.click('#as-tree')
-    says('#messages .branch', '11 of 101 topics match')  # the others arrive only because they are retained
+    says('#messages .branch', '11 of 101 topics would arrive')  # the others arrive only because they are retained
 
 
 def test_counts_on_unusual_brokers():
@@ -760,16 +786,17 @@ def test_filters_are_sorted_and_searched():
 def test_filters_that_the_operator_gives():
     given = '{"subscriptions": [{"name": "once a minute", "topic": "home/+", "filter": "every:1m"}]}'
     broker = start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/given\n', files=[('given', given)])
+    broker.login = ['-u', 'homeassistant']
     broker.subscribe('display', 'home/bath')
     broker.subscribe('phone', 'home/bath?x=1')
     open_page(broker.address + '#filters')
     browser.type('#search', 'minute')
     says('#shown', '1 filter')
-    says('#filters', 'display home/bath every:1m given by once a minute')
+    says('#filters', 'display user homeassistant home/bath every:1m given by once a minute')
     for payload in '12':
         broker.publish('home/bath', payload)
     says('#filters', 'given by once a minute · 1 waiting')
-    says('header', '2 held back, 1 waiting')
+    says('#totals', '2 held back, 1 waiting')
 
 
 def test_deferred_message_counts_once():
@@ -778,7 +805,7 @@ def test_deferred_message_counts_once():
     subscriber.subscribe('t?every:1s&$payload>0')
     Client(broker).publish([('t', '1'), ('t', '0'), ('t', '2')])
     open_page(broker.address + '#filters')
-    says('header', '2 passed, 1 held back')
+    says('#totals', '2 passed, 1 held back')
     says('#filters', ' 2 1 67 %')
 
 
@@ -978,6 +1005,7 @@ def test_another_user_learns_nothing():
     browser.wait(READY)
     broker.publish('sensors/1', '{"tenant":"acme","price":4711}')
     says('#reason', "'4711'")
+    browser.click('#open-to-all summary')
     check('Set plugin_opt_control_users' in browser.text('#open-to-all'), 'the warning')
     broker.publish('end', 'nothing before this')
     first = broker.run('mosquitto_sub', '-i', 'dev', '-c', '-t', 'end', '-C', '1')
@@ -1012,6 +1040,7 @@ def test_example_with_tls_and_logins():
     says('[data-name="Default filter"]', "$username = 'homeassistant'")
     check('secret' not in browser.text('#uses') and browser.text('#open-to-all') == '', browser.text('main'))
     check_programs(broker, MQTT_PASSWORD='secret', SSL_CERT_FILE=certificate, NODE_EXTRA_CA_CERTS=certificate)
+    close_snippets()
     browser.click('#log-out')
     says('#problem', 'This broker asks for a user name')
     check(browser.run('return location.href') == broker.address.replace('http:', 'https:'), 'the address is cleared')
@@ -1044,8 +1073,10 @@ def test_broker_restarts():
     open_page(broker.address)
     broker.stop()
     says('#notice', 'The connection to the broker is lost.')
+    says('#connection', 'Not connected')
     broker.start()
     browser.wait('document.getElementById("notice").hidden')
+    says('#connection', f'Connected to localhost:{broker.websockets}')
     broker.publish('t', 'after the restart')
     says('#messages', 'after the restart')
     broker.stop()
@@ -1089,7 +1120,9 @@ def test_warns_of_a_vulnerable_broker():
             browser.type('[name=address]', f'localhost:{broker.websockets}')
             log_in('', '')
         if version in ('2.1.0', '2.1.1', '2.1.2'):
-            says('#vulnerable', f'Mosquitto {version} has a critical security hole if WebSockets are built in. Upgrade to 2.1.4')
+            says('#vulnerable', f'Mosquitto {version} has a critical security hole')
+            browser.click('#vulnerable summary')
+            says('#vulnerable', 'Upgrade to 2.1.4')
             says('#vulnerable', 'websockets_origin')
     for version, warns in (('2.1.0', True), ('2.1.3', False), ('2.1.2', True), ('2.1.10', False), ('2.1.20', False), ('12.1.1', False)):
         browser.run('showVersion(arguments[0])', 'mosquitto version ' + version)
@@ -1120,6 +1153,7 @@ def test_demo():
     for text in ('$payload=O', '.contact=', '$payload=412.5', '[0]=ground floor', '$payload={"moisture', '$payload=Watered', 'not text'):
         says('#messages', text)
     check_accessibility()
+    close_snippets()
     browser.click('#as-list')
     if IS_LONG:
         browser.look(375, 940)

@@ -10,8 +10,9 @@ import os
 
 from broker import CONTROL, Broker, Client
 from cases import check
-from page import IS_LONG, browser, check_accessibility, main, open_editor, open_page, open_snippets, says, snippet, start, texts, try_filter
-from webdriver import DOWN, ENTER, LEFT, RIGHT, TAB
+from page import (IS_LONG, await_counts, browser, check_accessibility, click_row, has_value, main, open_editor, open_page, open_snippets, pasted, says,
+                  snippet, start, texts, try_filter)
+from webdriver import DOWN, ENTER, ESCAPE, LEFT, RIGHT, TAB
 
 LONG_TOPIC = 'esphome/garage/sensor/outside_north_wall_temperature/calibrated/state'
 WORDS = [('zigbee2mqtt/bridge/state', '{"state":"online"}'), ('tele/washer/LWT', 'Online'), ('stat/washer/POWER', 'ON'), (LONG_TOPIC, '4.5')]
@@ -27,31 +28,33 @@ def zigbee(temperature: float = 22.82) -> str:
     return json.dumps({'last_seen': 1766737828000, 'battery': 87, 'linkquality': 120, 'temperature': temperature, 'action': None})
 
 
-def open_home(address: str = '', n_retained: int = 0) -> tuple[Broker, Client]:
+def open_home(address: str = '', n_retained: int = 0, as_tree: bool = False) -> tuple[Broker, Client]:
     """Each device has spoken once since the console was opened."""
     broker = start(plugin_options=CONTROL + 'plugin_opt_retained filter\n')
     client = Client(broker)
     client.publish(WORDS[:1] + [(f'homeassistant/sensor/device{i}/config', '{"name":"d%d","qos":%d}' % (i, i % 5)) for i in range(n_retained)], retain=True)
-    open_page(broker.address + address)
+    open_page(broker.address + address, as_tree=as_tree)
     await_counts()
     client.publish(WORDS[1:] + [('tele/washer/SENSOR', tasmota()), ('zigbee2mqtt/kitchen', zigbee())])
     return broker, client
 
 
-def await_counts() -> None:
-    browser.wait('feed.topic == document.querySelector("#topic").value && replay?.feed == feed && !replay.isCounting')
+def add_condition(relation: str) -> None:
+    """In the menu that is open."""
+    browser.click(f'[name=relation][value="{relation}"]')
+    browser.click('[data-choice=condition] button')
 
 
-def click_row(selector: str, text: str) -> None:
-    """Point first, as a user does: until then, each new message moves the texts down by a row."""
-    row = f'[...document.querySelectorAll("{selector} button")].find(row => row.textContent.includes({text!r}))'
-    box = browser.run('arguments[0].scrollIntoView({block: "nearest"}); return arguments[0].getBoundingClientRect()', browser.wait(row))
-    browser.command('Input.dispatchMouseEvent', type='mouseMoved', x=box['x'] + box['width'] / 2, y=box['y'] + box['height'] / 2)
-    browser.send('POST', f'/element/{list(browser.wait(row).values())[0]}/click')
+def let_time_pass(seconds: int) -> None:
+    """Move the clock of the console, which gives the messages their times. It then stands still."""
+    browser.run('const now = Date.now() + arguments[0]; Date.now = () => now', 1000 * seconds)
 
 
-def has_value(selector: str, value: str) -> None:
-    browser.wait(f'document.querySelector({selector!r}).value == {value!r}')
+def publish_after(seconds: int, client: Client, *messages: tuple[str, str]) -> None:
+    end = browser.run('return feed.end')
+    let_time_pass(seconds)
+    client.publish(list(messages), qos=1)
+    browser.wait(f'feed.end == {end + len(messages)}')
 
 
 def enter(selector: str, text: str) -> None:
@@ -78,10 +81,11 @@ def test_whole_message_is_in_view_and_builds_the_filter() -> None:
     check(len(texts('#payload button')) == 17, texts('#payload button'))
     check(browser.run('return document.querySelector("#payload").getBoundingClientRect().bottom <= innerHeight'), 'all of it is in view')
     click_row('#payload', 'Power: 45')
-    has_value('#filter', '.ENERGY.Power>=45')
+    add_condition('=')
+    has_value('#filter', '.ENERGY.Power=45')
     says('#reason', 'is true')
-    browser.press(DOWN * 4 + ENTER)
-    has_value('#filter', '.ENERGY.Power>=45&.ENERGY.Voltage>=231')
+    browser.press(DOWN * 4 + ENTER + '240' + ENTER + ENTER)
+    has_value('#filter', '.ENERGY.Power=45&.ENERGY.Voltage<240')
     says('#reason', 'Voltage')
     marked = texts('#payload [data-read=true] .key')
     check(marked == ['Power: ', 'Voltage: '], marked)
@@ -91,6 +95,9 @@ def test_whole_message_is_in_view_and_builds_the_filter() -> None:
     says('#reason', 'is false')
     says('#payload', '{11 fields}')
     click_row('#payload', 'TempUnit')
+    add_condition('=')
+    browser.wait('document.querySelector("#menu.has-conflict")')
+    browser.click('#replace')
     has_value('#filter', 'every:1m&.TempUnit=C')
     click_row('#payload', 'ENERGY')
     browser.press(LEFT + RIGHT)
@@ -104,6 +111,7 @@ def test_whole_message_is_in_view_and_builds_the_filter() -> None:
     says('#payload', '2: 0 1: 0')
     says('#properties', 'room: bath Content Type: application/json Response Topic: reply Correlation Data: 0x6162')
     click_row('#properties', 'Content Type')
+    add_condition('=')
     has_value('#filter', 'every:1m&.TempUnit=C&$content_type=application/json')
 
 
@@ -162,12 +170,64 @@ def test_publishing_is_deliberate() -> None:
     check(door.n_live == 0, 'the door got a command')
     click_row('#messages', 'door/set')
     check(browser.text('#publish') == '', 'choosing a message closes the editor')
-    browser.press(TAB + ENTER)
+    browser.press(TAB * 2 + ENTER)
     has_value('#message-topic', 'door/set')
-    browser.press(TAB * 4 + ENTER)
+    browser.press(TAB * 6 + ENTER)
     says('#published', 'Published')
     door.send()
     check(door.n_live == 1, 'the chosen message')
+
+
+def test_first_screen_shows_the_house() -> None:
+    browser.look(1366, 650)
+    _, client = open_home(n_retained=100, as_tree=True)
+    says('#shown-topic', 'tele/washer/LWT')  # the first live one
+    says('#messages', 'kitchen')
+    names = texts('#messages .name')
+    check(names[-1] == '▸ homeassistant/' and {'SENSOR', 'LWT', 'kitchen'} < set(names), names)
+    check(browser.run('return document.querySelector("#warnings").offsetHeight < 40'), 'the warnings take one line')
+
+    click_row('#messages', 'SENSOR')
+    client.publish([('tele/washer/SENSOR', tasmota(1840).replace('123.456', '123.459'))])
+    says('#payload', 'Power: 1840')
+    check('was 45' in texts('#payload .was'), texts('#payload .was'))
+    says('#messages [aria-selected=true]', 'SENSOR .ENERGY.Power=1840')
+    check(texts('#payload button:has(.was) .key') == ['Total: ', 'Power: ', 'ApparentPower: ', 'Current: '], texts('#payload button'))
+    has_value('#plot-field', '.ENERGY.Power')
+    check(browser.run('return document.querySelector("#plot-card").getBoundingClientRect().bottom <= innerHeight'), 'the plot is in view')
+    for button, text in (('#copy-topic', 'tele/washer/SENSOR'), ('#copy-payload', tasmota(1840).replace('123.456', '123.459'))):
+        browser.click(button)
+        check(pasted() == text, button)
+
+    browser.click('#plot circle')  # an earlier message stays
+    client.publish([('tele/washer/SENSOR', tasmota(7))])
+    says('#messages', 'Power=7')
+    browser.run('return refresh()')
+    says('#payload', 'Power: 45')
+
+
+def plotted(selector: str) -> list[float]:
+    """The heights of these shapes in the plot, in pixels from the top."""
+    return browser.run('return [...document.querySelectorAll(arguments[0])].map(shape => shape.getBBox()).map(box => box.y + box.height / 2)', selector)
+
+
+def test_plot_has_threshold_and_means() -> None:
+    browser.look(1920, 1080)
+    broker = start()
+    open_page(broker.address + '#topic=plug&filter=every:1m%26mean:.power%26.power<1000')
+    await_counts()
+    client = Client(broker)
+    for seconds, power in ((0, 0), (1000, 800), (30, 0), (100, 1200)):
+        publish_after(seconds, client, ('plug', '{"id":1,"power":%d}' % power))
+    browser.wait('document.querySelectorAll("#plot circle").length == 4 && document.querySelectorAll("#plot .result").length == 2')
+    says('#plot-card', '◆ mean')
+    (zero, high, _, _), (mean, quiet), (threshold,) = plotted('#plot circle'), plotted('#plot .result'), plotted('#plot line.threshold')
+    values = [800 * (zero - y) / (zero - high) for y in (mean, quiet, threshold)]
+    check([round(value) for value in values] == [400, 0, 1000], values)
+    check(zero - threshold > 300, 'the plot takes the room')
+    browser.click('#plot .result')
+    says('#value', 'The client gets {"id":1,"power":')
+    says('#reason', 'arrives again')
 
 
 # ---- finding things ----
@@ -217,6 +277,19 @@ def test_finding_among_many_topics() -> None:
     says('#delivered', 'Of 2,500 retained messages, 500 would be delivered')
 
 
+def test_completion_of_wildcards_and_options() -> None:
+    open_home()
+    says('#messages', 'kitchen')
+    for field, typed, expected in (('topic', 'zigbee2mqtt/', ['zigbee2mqtt/#', 'zigbee2mqtt/+']), ('topic', 'tele/+', ['tele/+', 'tele/+/LWT']),
+                                   ('topic', 'tele/+/S', ['tele/+/SENSOR']), ('filter', 'becomes&sk', ['skip:first']),
+                                   ('filter', 'every:1m&mean:.ENERGY.Po', ['.ENERGY.Power']), ('filter', 'silent:1m&per:$topic[', ['$topic[0]', '$topic[1]'])):
+        enter('#' + field, typed)
+        browser.wait(f'document.querySelector("#{field}-offers .code")?.textContent == {expected[0]!r}')
+        check(offers(field)[:2] == expected, (typed, offers(field)))
+    browser.press(ENTER + ENTER)
+    check(browser.run('return document.querySelector("#filter").value') == 'silent:1m&per:$topic[0]', 'Enter has inserted a line break')
+
+
 def test_another_topic_filter_keeps_the_messages() -> None:
     _, client = open_home('#topic=%23&filter=.battery>0')
     says('#delivered', 'Of 5 messages')
@@ -238,8 +311,8 @@ def test_another_topic_filter_keeps_the_messages() -> None:
 
 def test_says_why() -> None:
     _, client = open_home()
-    says('#shown-topic', 'zigbee2mqtt/bridge/state')
-    for filter, hint in (('battery<20', 'its payload has .battery'), ('.batery<20', 'it has .battery')):
+    for filter, hint in (('battery<20', 'its payload has .battery'), ('.batery<20', 'it has .battery'),
+                         ('changed&except:.linkQuality,.lastseen', 'no message has .lastseen; some have .last_seen')):
         try_filter('#', filter)
         says('#summary', hint)
     client.publish([('zigbee2mqtt/kitchen', zigbee(22.9))])
@@ -252,7 +325,66 @@ def test_says_why() -> None:
         says('#reason', reason)
 
 
+def test_says_why_it_is_delivered() -> None:
+    _, client = open_home()
+    client.publish([('zigbee2mqtt/kitchen', zigbee(23).replace('120', '99'))])
+    click_row('#messages', 'linkquality=99')
+    for filter, reason in (('changed', 'delivered: .linkquality, .temperature'), ('becomes&.temperature>22.9', 'the alarm begins'),
+                           ('changed&except:.linkquality', 'delivered: .temperature')):
+        try_filter('#', filter)
+        says('#reason', reason)
+    check(texts('#payload button:has(.ignored) .key') == ['linkquality: '] and not texts('#payload [data-read=true]'), texts('#payload button'))
+    check(texts('#messages .content')[0].startswith('.temperature=23'), texts('#messages .content'))
+    has_value('#plot-field', '.temperature')
+    check(not texts('#summary a'), 'there is no button')
+    client.publish([('zigbee2mqtt/button', '{"action":"single"}')])
+    browser.click('#summary a')
+    has_value('#filter', 'changed&except:.linkquality&unless:.action')
+
+
+def test_note_on_an_alarm_that_only_a_missing_list_keeps() -> None:
+    _, client = open_home('#topic=%23&filter=becomes%26.errors[*]=overtemp')
+    client.publish([('shelly', '{"errors":["overtemp"]}'), ('shelly', '{"apower":0}')])
+    says('#summary', 'the alarm goes on only because .errors is missing')
+    click_row('#messages', 'apower')
+    says('#reason', 'Note: the alarm goes on only because .errors is missing')
+
+
+def test_gap_in_listening_is_no_silence() -> None:
+    broker = start()
+    client = Client(broker)
+    open_page(broker.address)
+    await_counts()
+    publish_after(0, client, ('plug/alive', '1'), ('plug/dead', '1'))
+    publish_after(60, client, ('plug/alive', '2'))
+    try_filter('other', '')
+    await_counts()
+    let_time_pass(3600)
+    try_filter('plug/+', 'silent:10m')
+    await_counts()
+    publish_after(300, client, ('plug/alive', '3'))
+    says('#delivered', 'Of 4 messages')
+    says('#delivered', '0 would be delivered, and 2 topics are being watched')
+    says('#gaps', 'Timers began anew')
+    line = browser.wait('document.querySelectorAll("#plot circle").length == 3 && document.querySelector("#plot .raw").getAttribute("d")')
+    check([step for step in line if step in 'ML'] == ['M', 'L', 'M'], line)
+    let_time_pass(400)
+    says('#delivered', '1 would be delivered, and 1 topic is being watched')
+
+
 # ---- no harm ----
+
+def test_entry_names_the_topics_that_would_never_arrive() -> None:
+    open_home()
+    says('#messages', 'kitchen')
+    open_snippets()
+    try_filter('tele/#', 'changed:.ENERGY.Power')
+    says('[data-name="Default filter"]', 'Of the 2 topics seen so far, 1 would never arrive: tele/washer/LWT.')
+    try_filter('tele/#', 'changed')
+    browser.wait('document.querySelector(`[data-name="Default filter"] .caution`).textContent == ""')
+    browser.press(ESCAPE)
+    check(browser.text('#uses') == '', 'Escape closes it')
+
 
 def test_entry_warns_if_it_covers_discovery() -> None:
     open_page(start().address + '#topic=t&filter=.v>1')
@@ -275,7 +407,7 @@ def test_warnings_stay_closed() -> None:
     for warning in ('#vulnerable', '#open-to-all'):
         browser.send('POST', f'/element/{browser.find(warning + " button")}/value', {'text': ENTER})
     open_page(broker.address)
-    says('#passed', '0')
+    browser.wait('document.querySelector("#passed").textContent')
     browser.run('showVersion("2.1.1")')
     check(browser.text('#vulnerable') + browser.text('#open-to-all') == '', 'they are back')
     browser.run('showVersion("2.1.0")')
@@ -303,25 +435,26 @@ def test_pictures() -> None:
         check(browser.run('return document.documentElement.scrollWidth <= innerWidth'), f'{name}: too wide')
         browser.save_picture(f'{os.environ["TEST_PICTURES"]}/{name}.png')
 
-    broker, client = open_home('#topic=tele/%2B/SENSOR&filter=.ENERGY.Power>100')
+    broker, client = open_home('#topic=%23&filter=.ENERGY.Power>100', n_retained=40, as_tree=True)
+    says('#messages', 'kitchen')
     browser.run('document.querySelectorAll(".warning").forEach(warning => warning.style.display = "none")')
     broker.subscribe('display', 'tele/%2B/SENSOR?.ENERGY.Power>100')
-    browser.run('const real = Date.now; window.late = 0; Date.now = () => real() + late')
-    for i, power in enumerate((3, 2, 160, 1840, 1910, 1890, 240, 180, 75, 420, 510, 60)):
-        browser.run('late += 10000')
-        client.publish([('tele/fridge/SENSOR', tasmota(88 + i % 3)), ('tele/washer/SENSOR', tasmota(power))], qos=1)
-        browser.wait(f'feed.end == {3 + 2 * i}')
+    for i, power in enumerate((3, 2, 160, 1840, 1910, 1890, 240, 180, 75, 420, 60, 510)):
+        publish_after(10, client, ('zigbee2mqtt/kitchen', zigbee(22 + i / 10)), ('zigbee2mqtt/front_door', '{"battery":14,"contact":%s}' % json.dumps(i % 3 > 0)),
+                      ('tele/fridge/SENSOR', tasmota(88 + i % 3)), ('tele/washer/SENSOR', tasmota(power)))
+    browser.look(1366, 768)
     click_row('#messages', 'Power=510')
     says('#reason', '510')
+    says('nav', 'Clients 1')
     browser.command('Input.dispatchMouseEvent', type='mouseMoved', x=0, y=0)
-    says('header', '8 passed')
-    browser.run('document.querySelector("#client-card").hidden = true')  # it would be cut
-    for name, width, height in [('page', 1366, 836)] + IS_LONG * [('laptop', 1366, 650), ('phone', 375, 740)]:
+    check_accessibility()
+    browser.run('[...document.querySelectorAll("#payload button")].find(row => row.textContent.startsWith("Power")).click()')
+    browser.press(ENTER + DOWN)
+    for name, width, height in [('page', 1366, 768)] + IS_LONG * [('laptop', 1366, 650), ('phone', 375, 740)]:
         for theme in ('light', 'dark'):
             browser.look(width, height, theme)
-            if name == 'phone':
-                browser.run('document.querySelector("#message-card").scrollIntoView()')
             save(f'{name}-{theme}')
+    browser.press(ESCAPE)
     check_accessibility()
     browser.look(375, 740)
     open_editor()

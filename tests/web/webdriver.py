@@ -16,6 +16,7 @@ ARGUMENTS = ['--headless', '--disable-gpu', '--disable-dev-shm-usage', '--disabl
              '--disable-background-networking', '--disable-component-update', '--disable-sync', '--hide-scrollbars',
              '--host-resolver-rules=MAP *:9001 ~NOTFOUND']  # the console's default port may belong to another broker
 
+ESCAPE = '\ue00c'
 TAB, ENTER, END, HOME, LEFT, UP, RIGHT, DOWN = list('\ue004\ue007\ue010\ue011\ue012\ue013\ue014\ue015')
 
 

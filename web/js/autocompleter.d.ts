@@ -12,5 +12,5 @@ declare const autocomplete: {
         render(offer: Offer): Element;
         onSelect(offer: Offer): void;
     }): void;
-    PreventSubmit: {OnSelect: number};
+    PreventSubmit: {Always: number};
 };

@@ -29,6 +29,13 @@ function knownFields() {
     return [...fields.values()];
 }
 
+/** $topic and its levels, with the values that they have in the chosen message. */
+function levelOffers() {
+    const levels = chosen.topic.split('/').slice(0, 16);
+    const offers = [...levels.entries(), [-1, levels.at(-1)]].map(([i, level]) => ({label: `$topic[${i}]`, detail: `a level of the topic: ${level}`}));
+    return [{label: '$topic', detail: chosen.topic}, ...offers];
+}
+
 /** The offers that contain what was typed; first those that begin with it. @param {Offer[]} offers @param {string} typed */
 function fitting(offers, typed) {
     const wanted = typed.toLowerCase();
@@ -45,17 +52,27 @@ function filterOffers(before) {
     if (dialect) {
         const typed = expression.split(/[\s(,=<>]/).at(-1) ?? '';
         const isInString = expression.split("'").length % 2 == 0;
-        return [typed, dialect == 'sql' && !isInString && /^[.[$"]/.test(typed) ? fields() : []];
+        return [typed, dialect == 'sql' && !isInString && /^[.[$"]/.test(typed) ? [...fields(), ...levelOffers()] : []];
     }
     const clause = before.split('&').at(-1)?.trimStart() ?? '';
-    const [, field] = /^(?:changed|except|get|only|per|unless|unless:changed):(?:.*,)?([^:]*)$/.exec(clause) ?? [];
-    if (field !== undefined) return [field, fields()];
-    const options = Object.entries(OPTIONS).map(([label, detail]) => ({label, detail}));
-    return [clause, before == '' || /[=<>]/.test(clause) ? [] : [...options, ...fields()]];
+    const [, field] = (TAKES_FIELDS.test(clause) && /^\w+:(?:changed:)?(?:.*,)?([^:]*)$/.exec(clause)) || [];
+    if (field !== undefined) return [field, [...(clause.startsWith('per:') ? levelOffers() : []), ...fields()]];
+    const options = Object.entries(OPTIONS).map(([label, [detail]]) => ({label, detail}));
+    return [clause, before == '' || /[=<>]/.test(clause) ? [] : [...options, ...fields(), ...levelOffers()]];
 }
 
-/** @param {string} before @returns {[typed: string, offers: Offer[]]} */
-const topicOffers = before => [before, /^$|[+#]/.test(before) ? [] : [...seen.latest.keys()].map(label => ({label, detail: ''}))];
+/** The wildcards for the level that is being typed, and the topics, with + where `before` has one. @param {string} before @returns {[typed: string, offers: Offer[]]} */
+function topicOffers(before) {
+    if (before == '' || before.endsWith('#')) return [before, []];
+    const typed = before.split('/');
+    const topics = [...seen.latest.keys()];
+    const masked = before.includes('+') ? topics.map(topic => topic.split('/').map((level, i) => (typed[i] == '+' ? '+' : level)).join('/')) : topics;
+    const wildcards = before.endsWith('/') ? [before + '#', before + '+'] : [];
+    const branches = before.includes('/') ? [] : topics.filter(topic => topic.includes('/')).map(topic => topic.replace(/\/.*/s, '/#'));
+    const labels = new Set([...wildcards, ...(before.endsWith('+') ? [before] : []), ...branches, ...masked]); /* Enter must not spoil a finished one */
+    const detailOf = (/** @type {string} */ label) => ({'#': 'everything below', '+': 'any one level'})[label.slice(-1)] ?? '';
+    return [before, [...labels].map(label => ({label, detail: detailOf(label)}))];
+}
 
 /** @param {string} id of a text field @param {typeof topicOffers} offersFor */
 function complete(id, offersFor) {
@@ -64,7 +81,7 @@ function complete(id, offersFor) {
         input: field,
         container: $(id + '-offers'),
         minLength: 0,
-        preventSubmit: autocomplete.PreventSubmit.OnSelect,
+        preventSubmit: autocomplete.PreventSubmit.Always, /* Enter inserts no line break */
         fetch(text, update, _, cursor) {
             const [typed, offers] = offersFor(text.slice(0, cursor));
             update(document.activeElement == field && /^($|[&,=<>!\s)])/.test(text.slice(cursor)) ? fitting(offers, typed) : []);

@@ -1,47 +1,136 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Filters as text: which fields one names, and how a condition is added to it.
+ * Filters as text: their parts, the fields that they name, and how a condition is written.
  */
 'use strict';
 
+/** @typedef {'<' | '>' | '=' | '!='} Relation */
+/** @typedef {{options: string[], conditions: string[], dialect: string}} Parts `dialect` is '' for key-value */
+
 const MAX_COMPARED_LENGTH = 100; /* of a longer text, a condition has only the beginning */
 
-/** The delivery options, and what each does. */
+/**
+ * The delivery options: what each does, and its words in a filter, where … stands for its value.
+ * @type {Record<string, [help: string, words: string]>}
+ */
 const OPTIONS = {
-    'becomes': 'once, when the condition becomes true',
-    'by:': 'by at least this much, as in by:0.5',
-    'changed': 'only when the payload has changed',
-    'changed:': 'only when these fields have changed',
-    'every:': 'at most one message in this time, as in every:1m',
-    'except:': 'fields that changed ignores',
-    'get:': 'only the values of these fields',
-    'only:': 'only changes of these fields wait for every:',
-    'partial': 'fields come in separate messages',
-    'per:': 'for each value of these fields, not for each topic',
-    'refresh:': 'an unchanged message after this time',
-    'silent:': 'when no message has come for this time',
-    'unless:': 'at once if one of these fields is set',
+    'becomes': ['once, when the condition becomes true', 'warn once'],
+    'becomes:': ['once, when it has been true for this time', 'warn when it has lasted …'],
+    'by:': ['by at least this much, as in by:0.5', 'by at least …'],
+    'changed': ['only when the payload has changed', 'only changes'],
+    'changed:': ['only when these fields have changed', 'only changes of …'],
+    'every:': ['at most one message in this time, as in every:1m', 'one message in …'],
+    'except:': ['fields that changed ignores', 'ignore …'],
+    'get:': ['only the values of these fields', 'only the value of …'],
+    'max:': ['the highest value in the time of every:', 'the maximum of …'],
+    'mean:': ['the mean over the time of every:', 'the mean of …'],
+    'min:': ['the lowest value in the time of every:', 'the minimum of …'],
+    'only:': ['only changes of these fields wait for every:', 'only changes of … wait'],
+    'partial': ['fields come in separate messages', 'fields come separately'],
+    'per:': ['for each value of these fields, not for each topic', 'for each …'],
+    'refresh:': ['repeat an unchanged value or an alarm after this time', 'again after …'],
+    'silent:': ['when no message has come for this time', 'warn when quiet for …'],
+    'skip:first': ['becomes raises no alarm at the start', 'not at the start'],
+    'unless:': ['at once if one of these fields is set', 'always deliver …'],
 };
+const TAKES_FIELDS = /^(changed|except|get|max|mean|min|only|per|unless):/;
+const TIMED_ALARM = /^(becomes|silent):/;
+
+/** @type {Record<string, string>} */
+const UNITS = {s: 'second', m: 'minute', h: 'hour', d: 'day'};
+/** @type {Record<string, string>} */
+const RELATIONS = {'<': 'is below', '>': 'is above', '=': 'is', '!=': 'is not', '<=': 'is at most', '>=': 'is at least'};
+
+/* ---- the parts of a filter ---- */
+
+/** The key of an option in OPTIONS. @param {string} option */
+const kindOf = option => option.replace(/:.*/s, ':').replace('skip:', 'skip:first');
+
+/** What follows the colon. @param {string} option */
+const argumentOf = option => option.replace(/^[^:]*:?/, '');
 
 /** @param {string} clause */
-const isOption = clause => Object.hasOwn(OPTIONS, clause.trim().replace(/:.*/s, ':').replace('becomes:', 'becomes'));
+const isOption = clause => !/[=<>]/.test(clause) && Object.hasOwn(OPTIONS, kindOf(clause));
 
-/** The options and key-value clauses of a filter, and its expression if that has another dialect. @param {string} filter */
-function partsOf(filter) {
-    const [, head = filter, dialect = '', expression = ''] = /^(.*?)(?:^|&)\s*(sql|tag):(.*)$/is.exec(filter) ?? [];
-    const clauses = head.split('&').filter(clause => clause.trim());
-    return {options: clauses.filter(isOption), clauses: clauses.filter(clause => !isOption(clause)), dialect: dialect.toLowerCase(), expression};
+/** @param {string} expression of SQL */
+const withoutStrings = expression => expression.replace(/'[^']*'|"[^"]*"/g, text => '_'.repeat(text.length));
+
+/** The conditions that AND joins. An expression that is not so simple stays whole. @param {string} expression of SQL */
+function conjunctsOf(expression) {
+    const bare = withoutStrings(expression);
+    if (/\s(OR|BETWEEN)\s|[()]/i.test(bare)) return [expression];
+    const joints = [...bare.matchAll(/\sAND(?=\s|$)/gi)].map(({index = 0}) => index);
+    return [-4, ...joints].map((joint, i) => expression.slice(joint + 4, joints[i]));
 }
+
+/** The filter may be unfinished. @param {string} filter @returns {Parts & {expression: string}} */
+function partsOf(filter) {
+    const [, head = filter, prefix = '', expression = ''] = /^([^=<>]*?)(?:^|&)\s*(sql|tag):(.*)$/is.exec(filter) ?? [];
+    const present = (/** @type {string[]} */ texts) => texts.map(text => text.trim()).filter(Boolean);
+    const clauses = present(head.split('&'));
+    const dialect = prefix.toLowerCase();
+    const others = clauses.filter(clause => !isOption(clause)).map(clause => clause.replace(/^kv:/, ''));
+    const conditions = present([...others, ...(dialect == 'sql' ? conjunctsOf(expression) : [expression])]);
+    return {options: clauses.filter(isOption), conditions, dialect, expression};
+}
+
+/** @param {Parts} parts */
+function filterOf({options, conditions, dialect}) {
+    if (!dialect || conditions.length == 0) return [...options, ...conditions].join('&');
+    const closed = (/** @type {string} */ text) => (conditions.length > 1 && /\bOR\b/i.test(outsideParentheses(text)) ? `(${text})` : text);
+    return [...options, `${dialect}:${conditions.map(closed).join(' AND ')}`].join('&');
+}
+
+/** @param {string} expression of SQL */
+function outsideParentheses(expression) {
+    let depth = 0;
+    return withoutStrings(expression).replace(/./gs, c => ((depth += Number(c == '(') - Number(c == ')')) > 0 ? ' ' : c));
+}
+
+/** The first option of a filter that matches. @param {string} filter @param {RegExp} pattern */
+const optionIn = (filter, pattern) => partsOf(filter).options.find(option => pattern.test(option));
+
+/** @param {string} option @returns {[amount: number, unit: string] | undefined} */
+function timeIn(option) {
+    const [, amount, unit] = /^(?:becomes|every|refresh|silent):(\d+)([smhd])/.exec(option) ?? [];
+    return unit ? [Number(amount), unit] : undefined;
+}
+
+/** A condition that compares one field with a constant. While it is typed, its end is ''. @param {string} condition @param {string} dialect */
+function comparisonIn(condition, dialect) {
+    const [, name, sign = '', value = ''] = /^\s*([^=<>!]*[^=<>!\s])\s*(?:(<>|[<>!=]=?)\s*(.*?))?\s*$/s.exec(condition) ?? [];
+    const isSimple = !dialect || (dialect == 'sql' && /^[^\s()]+$/.test(withoutStrings(name ?? '')) && /^[\w.-]*$/.test(withoutStrings(value)));
+    return name && isSimple ? {name, relation: sign.replace('<>', '!=').replace('==', '='), value} : undefined;
+}
+
+/** An option or a condition in plain words. @param {string} part @param {Parts} parts of its filter */
+function inWords(part, {options, dialect}) {
+    if (!options.includes(part)) {
+        const {name, relation = '', value} = comparisonIn(part, dialect) ?? {};
+        return RELATIONS[relation] ? `${name} ${RELATIONS[relation]} ${value}` : part;
+    }
+    const time = timeIn(part);
+    let [, words] = OPTIONS[kindOf(part)];
+    if (kindOf(part) == 'silent:' && options.some(option => option.startsWith('changed'))) words = 'warn when unchanged for …';
+    return words.replace('…', () => (time ? counted(time[0], UNITS[time[1]]) : argumentOf(part).replace(/^changed:/, 'changes of ').replaceAll(',', ', ')));
+}
+
+/* ---- the fields that a filter names ---- */
 
 /** Without the quotes and escapes in which spellings of a path differ. @param {string} text */
 const looseSpelling = text => text.replace(/%[0-7][\da-f]/gi, decodeURIComponent).replace(/["']|\$(payload)?(?=[.[])/g, '');
 
+/** @param {string} name as a filter has it @param {{path: string}} field */
+const isNameOf = (name, {path}) => looseSpelling(name) == looseSpelling(path);
+
 /**
- * A function that says whether a filter names a field, or something inside it.
- * @param {string} filter @returns {(field: Field) => 'itself' | 'inside' | undefined}
+ * A function that says whether a filter reads a field, or something inside it, or ignores it.
+ * @param {string} filter @returns {(field: {path: string}) => 'itself' | 'inside' | 'ignored' | undefined}
  */
 function readingOf(filter) {
-    const text = looseSpelling(filter);
+    const except = optionIn(filter, /^except:/) ?? '';
+    const ignored = argumentOf(except).split(',').filter(Boolean).map(looseSpelling);
+    const text = looseSpelling(filter.replace(except, ''));
     const inName = String.raw`\p{L}\p{M}\p{N}_` + (partsOf(filter).dialect == 'sql' ? '' : '\\-'); /* in SQL, - subtracts */
     const joinsBefore = new RegExp(`[${inName}.\\]=]$`, 'u');
     const joinsAfter = new RegExp(`^[${inName}.[]`, 'u');
@@ -49,43 +138,43 @@ function readingOf(filter) {
         const spellings = [path, path.replace(/\[[^\]]*]/g, '[*]')].map(looseSpelling).filter(Boolean);
         const rests = spellings.flatMap(spelling => text.split(spelling).filter((_, i, around) => i > 0 && !joinsBefore.test(around[i - 1])));
         if (rests.some(rest => !joinsAfter.test(rest))) return 'itself';
-        return rests.some(rest => /^[.[]/.test(rest)) ? 'inside' : undefined;
+        if (rests.some(rest => /^[.[]/.test(rest))) return 'inside';
+        const own = looseSpelling(path);
+        return ignored.some(name => own.startsWith(name) && /^($|[.[])/.test(own.slice(name.length))) ? 'ignored' : undefined;
     };
 }
 
-/** A key-value clause that a field satisfies; '' if only SQL can say it. @param {Field} field */
-function clauseFor(field) {
-    const {path, value, json} = field;
-    if (json == 'null' || value == '' || value.length > MAX_COMPARED_LENGTH || value.includes('\0')) return '';
-    if (/%00|^$|\.($|[.[])/.test(path)) return ''; /* a name with NUL, or an empty one */
-    return isNaN(numberIn(field)) ? `${path}=${escapeKv(value, /[\p{C}\p{Z}&=<>%]/gu)}` : `${path}>=${value.trim()}`;
+/** The numbers with which a filter compares a field, also inside an OR. @param {string} filter @param {{path: string}} field */
+function thresholdsOf(filter, field) {
+    const {conditions, dialect} = partsOf(filter);
+    return conditions
+        .flatMap(condition => (dialect ? condition.split(/\s(?:AND|OR)\s|[()]/i) : condition))
+        .flatMap(condition => comparisonIn(condition, dialect) ?? [])
+        .filter(({name, relation, value}) => isNameOf(name, field) && /^[<>]/.test(relation) && value != '' && isFinite(Number(value)));
 }
 
-/** The same in SQL; '' if a subscription cannot have its characters. @param {Field} field */
-function comparisonFor(field) {
+/* ---- writing a condition ---- */
+
+/** Whether key-value clauses and options can name a field: not if a name is empty or has a NUL. @param {Field} field */
+const hasKey = ({path}) => !/%00|^$|\.($|[.[])/.test(path);
+
+/** A key-value clause that compares a field with its `value`; '' if only SQL can say it. @param {Field} field @param {Relation} relation */
+function clauseFor(field, relation) {
+    const {path, value, json} = field;
+    if (!hasKey(field) || json == 'null' || value == '' || value.length > MAX_COMPARED_LENGTH || value.includes('\0')) return '';
+    return path + relation + escapeKv(value, /[\p{C}\p{Z}&=<>%]/gu);
+}
+
+/** The same in SQL; '' if a subscription cannot have its characters. @param {Field} field @param {Relation} relation */
+function comparisonFor(field, relation) {
     const {sql, value, json} = field;
+    const [sign, not] = relation == '!=' ? ['<>', 'NOT '] : [relation, ''];
     const [beginning = ''] = /^[^\p{C}%]{1,30}/u.exec(value) ?? [];
     if (/\p{C}|(^|\.)""(?!")|%2[3b5]/iu.test(sql)) return '';
-    if (json == 'null') return `${sql} IS NULL`;
-    if (json == 'true' || json == 'false') return `${sql} = ${json.toUpperCase()}`;
-    if (Math.abs(numberIn(field)) <= Number.MAX_SAFE_INTEGER) return `${sql} >= ${value.trim()}`;
-    if (value.length <= MAX_COMPARED_LENGTH && !/\p{C}|%2[3b5]/iu.test(value)) return `${sql} = ${inSql(value)}`;
-    return beginning && `${sql} STARTSWITH ${inSql(beginning)}`;
-}
-
-/**
- * A filter with one more condition, which a field satisfies. It replaces key-value clauses on the same field.
- * @param {string} filter a valid one, or '' @param {Field} field
- * @returns {string} '' if the dialect of the filter cannot say it
- */
-function withCondition(filter, field) {
-    const {options, clauses, dialect, expression} = partsOf(filter);
-    if (typeof field.json == 'object' || dialect == 'tag') return '';
-    const others = clauses.filter(clause => clause.replace(/^\s*(kv:)?|\s*[!=<>].*/gs, '') != field.path);
-    if (!dialect && clauseFor(field)) return [...options, ...others, clauseFor(field)].join('&');
-    const comparison = comparisonFor(field);
-    if (!comparison || others.length) return '';
-    if (expression.includes(comparison)) return filter;
-    const before = /\bOR\b/i.test(expression) ? `(${expression.trim()})` : expression.trim();
-    return [...options, `sql:${before && before + ' AND '}${comparison}`].join('&');
+    if (json == 'null') return `${sql} IS ${not}NULL`;
+    if (/^(true|false)$/.test(String(json)) && /^(true|false)$/.test(value)) return `${sql} ${sign} ${value.toUpperCase()}`;
+    if (Math.abs(numberIn(field)) <= Number.MAX_SAFE_INTEGER) return `${sql} ${sign} ${value.trim()}`;
+    if (/[<>]/.test(relation)) return '';
+    if (value.length <= MAX_COMPARED_LENGTH && !/\p{C}|%2[3b5]/iu.test(value)) return `${sql} ${sign} ${inSql(value)}`;
+    return beginning && `${not}${sql} STARTSWITH ${inSql(beginning)}`;
 }

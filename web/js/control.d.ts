@@ -21,12 +21,16 @@ interface ReplayResult {
     arrives?: number;
     payload?: string;
     optionsReason?: string;
+    deliveryReason?: string;
+    computed?: Record<string, number>;
+    note?: string;
     decoded?: string;
     undecodable?: string;
 }
 
 interface ListedFilter extends Counters<'passed' | 'dropped'>, Partial<Counters<'waiting' | 'late' | 'unchanged' | 'beyondLimit'>> {
     clientid: string;
+    username?: string;
     topic: string;
     expression: string;
     given?: string;
@@ -58,7 +62,7 @@ interface Answers {
     listRefused: {refused: Problem[]};
     listNotes: {noted: Problem[]};
     listRules: {totalCount: number; rules: Rule[]};
-    replayFilter: {results: ReplayResult[]; filtersRetained: boolean; more?: true; hint?: string};
+    replayFilter: {results: ReplayResult[]; filtersRetained: boolean; more?: true; hint?: string; notes?: string[]};
     testFilter: ({valid: true} & Verdict) | ({valid: false; text: string} & Spot);
     testRules: {allowed: boolean; rule?: string; reason?: string; notes?: string[]};
     testDelivery: {

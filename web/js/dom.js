@@ -89,10 +89,7 @@ function showRows(id, rows) {
 }
 
 /** @param {string} id @param {boolean} isGood @param {string} text */
-const showVerdict = (id, isGood, text) => show($(id), make(isGood ? 'span.yes' : 'span.no', text));
-
-/** Offer values for a text field. @param {string} id of a datalist @param {Iterable<string>} values */
-const suggest = (id, values) => show($(id), ...[...values].sort().slice(0, 100).map(value => make('option', {value})));
+const showVerdict = (id, isGood, text) => show($(id), ...(text.trim() ? [make(isGood ? 'span.yes' : 'span.no', text)] : []));
 
 /** Whether the user points at a list, or is there with the keyboard: rows should not move. @param {Element} list */
 const isInUse = list =>
@@ -107,6 +104,19 @@ function soon(ms, action) {
             action();
         }, ms);
     };
+}
+
+/** Copy a text, and mark the button until the user leaves it. @param {HTMLElement} button @param {string} text */
+function copy(button, text) {
+    /* navigator.clipboard is missing on pages that come over plain HTTP. */
+    const put = (/** @type {ClipboardEvent} */ event) => {
+        event.clipboardData?.setData('text/plain', text);
+        event.preventDefault();
+    };
+    document.addEventListener('copy', put);
+    button.classList.toggle('copied', document.execCommand('copy'));
+    document.removeEventListener('copy', put);
+    button.onblur = button.onpointerleave = () => button.classList.remove('copied');
 }
 
 /** Undefined if the browser forbids it. @param {'sessionStorage' | 'localStorage'} name */
@@ -136,6 +146,9 @@ const clockOf = new Intl.DateTimeFormat('en-GB', {timeStyle: 'medium'}).format;
 
 /** "1 topic", "2,000 topics". @param {number} n @param {string} noun */
 const counted = (n, noun) => `${count(n)} ${noun}${n == 1 ? '' : 's'}`;
+
+/** "a, b, c and 7 more". @param {string[]} names */
+const someOf = (names, n = 4) => names.slice(0, n).map(name => name.slice(0, 100)).join(', ') + (names.length > n ? ` and ${count(names.length - n)} more` : '');
 
 /** The size of a list, of which a part may be shown. @param {number} shown @param {number} total @param {string} noun */
 const howMany = (shown, total, noun) => (shown < total ? `The first ${shown} of ${count(total)}` : counted(total, noun));

@@ -17,6 +17,7 @@ const PAUSE_MS = 5000;
 const BROKER_DROPS = '$SYS/broker/publish/messages/dropped';
 const DROPS_MS = 10000;
 const DEFAULT_MAX_QUEUED = 1000;
+const MAX_WATCHES = 1000;
 
 /**
  * A map of messages that forgets the oldest ones.
@@ -68,10 +69,25 @@ class Seen {
     log = new Recent(LOG_MESSAGES, LOG_BYTES);
     /** @type {Recent<string>} the last message of each topic, so that a busy topic does not displace a quiet one */
     latest = new Recent(BURST, 32 * MEGABYTE);
+    /** @type {{topic: string, time: number}[]} the topic filter that the console has listened to from each time on; '': none */
+    watches = [];
     #end = 0;
+
+    /** @param {string} topic */
+    watch(topic) {
+        this.watches = [...this.watches.slice(-MAX_WATCHES), {topic, time: Date.now()}];
+    }
+
+    /** The times at which the console began to hear all of these topics again. @param {string} topicFilter */
+    gapEnds(topicFilter) {
+        const hears = this.watches.map(({topic}) => covers(topic, topicFilter));
+        return this.watches.filter((_, i) => i > 0 && hears[i] && !hears[i - 1]).map(({time}) => time);
+    }
 
     /** @param {Message} message */
     add(message) {
+        const previous = this.latest.get(message.topic);
+        message.previous = previous && new WeakRef(previous);
         this.log.set(this.#end++, message);
         this.latest.set(message.topic, message);
     }
@@ -128,6 +144,10 @@ class Feed {
         return this.end - this.log.size;
     }
 
+    get isListening() {
+        return !this.#isClosed && !this.#pause;
+    }
+
     /** Whether the broker may have dropped messages without the feed noticing. */
     get isUnverified() {
         return this.#brokerDrops == Infinity && this.end >= DEFAULT_MAX_QUEUED;
@@ -147,6 +167,7 @@ class Feed {
     }
 
     async open() {
+        seen.watch(this.topic);
         /* An open filter opts out of a default filter. It is not used without need, because it counts in the statistics. */
         const optedOut = subscriptionOf(this.topic, '').text;
         this.#subscription = this.topic.includes('?') ? optedOut : this.topic;
@@ -219,7 +240,11 @@ class Feed {
         this.#filledAt = now;
         if (this.#tokens >= 0) return;
         this.hasPaused = true;
-        this.#pause = setTimeout(() => this.#resume(), PAUSE_MS);
+        seen.watch('');
+        this.#pause = setTimeout(() => {
+            seen.watch(this.topic);
+            this.#resume();
+        }, PAUSE_MS);
         mqtt?.unsubscribe(this.#subscription);
     }
 

@@ -163,10 +163,3 @@ const numberIn = ({value}) => (value.length < 40 && /^-?\d+(\.\d+)?(e[+-]?\d\d?)
 /** A date, or seconds or milliseconds since 1970 under a name that says so. @param {Field} field */
 const isTimestamp = ({name, value}) =>
     /^\d{4}-\d\d-\d\d[T ]\d\d:/.test(value) || (/time|seen|date|^b?ts?$|at$/i.test(name) && /^[12]\d{9}(\d{3})?(\.\d+)?$/.test(value));
-
-/** The fields of a message: first those that a filter reads, and timestamps last. @param {Message} message @param {string} filter */
-function fieldsFor(message, filter) {
-    const reading = readingOf(filter);
-    const fields = fieldsOf(message).map(field => ({...field, isRead: reading(field) == 'itself', isTime: isTimestamp(field)}));
-    return fields.sort((a, b) => Number(b.isRead) - Number(a.isRead) || Number(a.isTime) - Number(b.isTime));
-}

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The chosen message: why the filter delivers it or not, and what the filters of a client do with it.
+ * The chosen message: its card, and why the filter delivers it or not.
  */
 'use strict';
 
@@ -14,8 +14,11 @@ const example = {
     time: Date.now(),
 };
 let chosen = example;
-/** @typedef {'placeholder' | 'clicked' | 'edited'} Choice a placeholder is the example or the first message: the user has not chosen it */
-/** @type {Choice} */
+/**
+ * The user has not chosen a placeholder. In the topic tree, the card follows its topic, unless a point of the plot was pinned.
+ * @typedef {'placeholder' | 'clicked' | 'pinned' | 'edited'} ChosenAs
+ */
+/** @type {ChosenAs} */
 let chosenAs = 'placeholder';
 /** @type {Verdict | undefined} of the filter, for the chosen message alone */
 let verdict;
@@ -27,7 +30,7 @@ function adaptExample(topicFilter) {
     if (chosen == example) input('message-topic').value = example.topic;
 }
 
-/** @param {Message} message @param {Choice} how */
+/** @param {Message} message @param {ChosenAs} how */
 function choose(message, how) {
     chosen = message;
     chosenAs = how;
@@ -35,18 +38,38 @@ function choose(message, how) {
     refreshSoon();
 }
 
-/** Show the first message of the feed, until the user chooses one or opens the editor. */
-function choosePlaceholder() {
-    const fits = chosen != example && (feed.topic == '' || isFor(feed.topic, chosen.topic));
-    if (fits || isEditing() || chosenAs == 'edited') return;
-    const first = [...feed.log.values()].find(message => !replay || replay.fates.has(message)) ?? example;
-    if (first != chosen) choose(first, 'placeholder');
+const isInFeed = () => chosen != example && chosenAs != 'edited';
+
+/** How well a message shows what goes on: a live one is best, and discovery shows nothing. @param {Message} message */
+function livelinessOf(message) {
+    if (message == example || !isFor(feed.topic, message.topic)) return 0;
+    if (isDiscovery(message)) return isBrowsing() ? 0 : 1;
+    return message.isStored ? 2 : 3;
 }
 
-/** The user has chosen a message. On a phone its card is below the list. @param {Message} message */
-function inspect(message) {
+/** Show a message of the feed, until the user chooses one or opens the editor. */
+function choosePlaceholder() {
+    if (feed.topic == '' || isEditing() || chosenAs == 'edited' || menuDialog.open) return;
+    const isSettled = chosenAs != 'placeholder' || livelinessOf(chosen) == 3 || isInUse($('viewer'));
+    if (chosen != example && isFor(feed.topic, chosen.topic) && isSettled) return;
+    let [best, most] = [livelinessOf(chosen) ? chosen : example, livelinessOf(chosen)];
+    for (const message of feed.log.values()) {
+        const liveliness = !replay || replay.fates.has(message) ? livelinessOf(message) : 0;
+        if (liveliness > most) [best, most] = [message, liveliness];
+    }
+    if (best != chosen) choose(best, 'placeholder');
+}
+
+/** The message that the card should show next. */
+function followed() {
+    const follows = input('as-tree').checked && isInFeed() && chosenAs != 'pinned' && !isEditing() && !menuDialog.open;
+    return (follows && lastOf(chosen.topic)) || chosen;
+}
+
+/** The user has chosen a message. On a phone its card is below the list. @param {Message} message @param {ChosenAs} how */
+function inspect(message, how) {
     showEditor(false);
-    choose(message, 'clicked');
+    choose(message, how);
     showMessages();
     const card = $('message-card');
     const {top} = card.getBoundingClientRect();
@@ -57,26 +80,24 @@ function inspect(message) {
 
 function chosenTitle() {
     if (chosen == example) return 'An example';
-    return chosenAs == 'edited' ? 'Your message' : 'Message';
+    return chosenAs == 'edited' ? 'Your message' : '';
 }
 
 /** What the broker has said about a message. @param {Message} message */
 function factsOf({attributes: {$qos, $retain}, isStored, time, bytes, decoded}) {
     const size = (decoded ? 'decoded from ' : '') + counted(bytes, 'byte');
-    if (chosen == example || chosenAs == 'edited') return size;
+    if (!isInFeed()) return size;
     return joinPresent(' · ', [!isStored && clockOf(time), `QoS ${$qos}`, $retain ? 'retained' : 'not\u00a0retained', size]);
 }
 
 /** The part of the card that the tab "Rules" has too. */
 function showMessage() {
-    const isPlain = input('filter').value.trim() == '';
-    const filter = isPlain || $('filter').ariaInvalid == 'true' ? '' : input('filter').value;
     show($('message-title'), chosenTitle());
     show($('shown-topic'), chosen.topic);
     show($('facts'), factsOf(chosen));
     show($('edit'), editLabel());
-    show($('viewer-hint'), `Click a value to ${filter ? 'add it to the filter' : 'filter by it'}.`);
-    if (!isEditing()) showViewer(chosen, viewNow() == 'try' ? filter : undefined);
+    input('topic-menu').disabled = viewNow() != 'try';
+    if (!isEditing()) showViewer(chosen, viewNow() == 'try' ? input('filter').value : undefined);
 }
 
 /** @returns {Fate | undefined} */
@@ -91,20 +112,43 @@ function chosenFate() {
 function showChosen() {
     const topicFilter = input('topic').value;
     showMessage();
+    $('message-card').classList.toggle('has-filter', input('filter').value.trim() != '');
     $('value').hidden = true;
     if (isTopicFilter(topicFilter) && !isFor(topicFilter, chosen.topic)) {
         showVerdict('verdict', false, '– another topic');
-        return showSentences('reason', [`The topic filter ${topicFilter} is not for ${chosen.topic}.`]);
+        return showSentences('reason', [`The topics ${topicFilter} do not include ${chosen.topic}.`]);
     }
     const fate = chosenFate();
     const {sign, text} = wordsFor(fate, chosen);
     showVerdict('verdict', fate?.state == 'delivered', `${sign} ${text}`);
     showSentences('reason', [
-        fate?.optionsReason ?? ((input('filter').value.trim() && verdict?.reason) || chosen.undecodable),
+        ...reasonsFor(fate),
         fate?.isUnfiltered && 'It arrives because it is retained.',
+        fate?.repeats && `No message has followed, so it arrives again at ${clockOf(1000 * fate.repeats)}, unchanged.`,
+        fate?.note && `Note: ${fate.note}`,
     ]);
     $('value').hidden = fate?.payload === undefined || fate.state == 'held back';
     show($('value'), 'The client gets ', make('code', fate?.payload ?? ''));
+}
+
+/** What the condition says of the chosen message, and then the delivery options. @param {Fate | undefined} fate */
+function reasonsFor(fate) {
+    const ofCondition = partsOf(input('filter').value).conditions.length > 0 && verdict?.reason;
+    const ofDelivery = fate?.deliveryReason?.replace(/^it differs from.*/, reason => joinPresent(': ', [reason, changedSinceDelivery()]));
+    if (ofDelivery) return [ofDelivery, verdict?.match && ofCondition]; /* with partial, earlier messages complete the condition */
+    if (fate?.optionsReason) return [fate.optionsReason];
+    return [ofCondition || chosen.undecodable];
+}
+
+/** The fields that made plain `changed` deliver the chosen message. The plugin remembers only a hash of them. */
+function changedSinceDelivery() {
+    const filter = input('filter').value;
+    let last = chosen.previous?.deref();
+    while (last && replay?.fates.get(last)?.state != 'delivered') last = last.previous?.deref();
+    if (!last || optionIn(filter, /^(per|get):/)) return '';
+    const reading = readingOf(filter);
+    const paths = new Set([...differences(chosen, last).keys(), ...differences(last, chosen).keys()]);
+    return someOf([...paths].filter(path => /^[.[]/.test(path) && reading({path}) != 'ignored'));
 }
 
 /** The chosen message, for a command. */
@@ -113,44 +157,5 @@ function describeChosen() {
     return described(chosen);
 }
 
-async function showDelivery() {
-    const clientid = input('client').value;
-    let answer;
-    let problem = 'Any client of this broker, also one that is not connected now.';
-    try {
-        if (clientid != '') answer = await ask('testDelivery', {clientid, ...describeChosen()});
-    } catch (error) {
-        problem = textOf(error);
-    }
-    const [title, reason] = answer ? explainDelivery(answer) : ['', problem];
-    showVerdict('client-verdict', answer?.result == 'delivered', title);
-    showSentences('client-reason', [reason]);
-    show($('tried'), ...(answer?.subscriptions ?? []).map(triedItem));
-}
-
-/** @param {Answers['testDelivery']} answer */
-function explainDelivery({result, rule, reason, unfiltered}) {
-    const caveat = 'access control (acl_file, dynamic security) allows the topic. The plugin cannot check that.';
-    return {
-        delivered: ['✓ passes its filters', `It arrives only if ${caveat}`],
-        'held back': ['– held back', 'All of its filters hold the message back.'],
-        'not subscribed': ['– not subscribed', 'It has no subscription for this topic.'],
-        denied: ['– denied', `Rule ${rule} does not let it read the message: ${reason}`],
-        unknown: ['? unknown', `It has ${counted(unfiltered, 'subscription')} without a filter. The message arrives if one matches, and ${caveat}`],
-    }[result];
-}
-
-/** @param {Answers['testDelivery']['subscriptions'][number]} subscription */
-function triedItem({topic, expression, match, reason = '', remembers, notes = []}) {
-    const filter = readableFilter(expression);
-    return make(
-        'li',
-        make(match ? 'span.yes' : 'span.no', match ? '✓ ' : '– '),
-        make('a.code', {href: addressOf(topic, filter, input('client').value)}, `${topic}?${filter}`),
-        make('p.soft', reason, match && remembers ? '\nIts options decide too, by the messages before.' : ''),
-        make('p.no', notes.join(' · ')),
-    );
-}
-
-$('client').onfocus = () =>
-    ask('listFilters', {sort: 'clientid'}).then(({filters}) => suggest('clients', new Set(filters.map(({clientid}) => clientid))), textOf);
+$('copy-topic').onclick = () => copy($('copy-topic'), chosen.topic);
+$('copy-payload').onclick = () => copy($('copy-payload'), chosen.decoded ?? chosen.payload ?? chosen.payloadHex ?? '');

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The messages of the feed, as a list with the newest first, or as a tree of topics with their last values.
+ * The messages of the feed, as a tree of topics with their last values, or as a list with the newest first.
  */
 'use strict';
 
 const PAGE_ROWS = 50;
 const OPEN_TOPICS = 12; /* a branch with no more than these is open at first */
+const HOUSE_TOPICS = 300; /* up to this many in all, each top branch that fits on a page is open at first */
 const CHARACTER_PIXELS = 7.9; /* in a row */
 const TWO_LINES = '(max-width: 560px)'; /* as in console.css */
 const byName = new Intl.Collator('en', {numeric: true}).compare;
@@ -85,23 +86,31 @@ function firstByName(children, n) {
     return first;
 }
 
+/** The message that the tree shows for a topic. @param {string} topic */
+function lastOf(topic) {
+    if (input('delivered-only').checked) return [...(replay?.delivered.values() ?? [])].filter(message => message.topic == topic).at(-1);
+    const message = feed.latest.get(topic);
+    return message && lastAnswered(message);
+}
+
 function treeRows() {
     if (input('delivered-only').checked)
-        return branchOf(new Map(candidates().map(message => [message.topic, message])).values(), '', 0);
+        return branchOf([...new Map(candidates().map(message => [message.topic, message])).values()], '', 0);
     return branchOf(matchingSearch([...feed.latest.values()]).map(lastAnswered), '', 0);
 }
 
-/** "3 of 12 topics match". @param {Message[]} messages the last one of each topic */
-function matchesAmong(messages) {
+/** Whether the user has not asked for particular topics. Discovery then stays out of the way. */
+const isBrowsing = () => feed.topic == '#' && input('topic-search').value.trim() == '';
+
+/** "3 of 12 topics would arrive". @param {Message[]} messages the last one of each topic */
+function arrivalsAmong(messages) {
     const topics = counted(messages.length, 'topic');
     if (!replay || input('filter').value.trim() == '') return topics;
-    const {fates} = replay;
-    const matches = messages.map(message => fates.get(message)).filter(fate => fate && fate.state != 'held back' && !fate.isUnfiltered);
-    return `${count(matches.length)} of ${topics} ${matches.length == 1 ? 'matches' : 'match'}`;
+    return `${count(messages.filter(message => replay?.hasArrived(message)).length)} of ${topics} would arrive`;
 }
 
 /**
- * @param {Iterable<Message>} messages one for each topic that begins with `prefix`
+ * @param {Message[]} messages one for each topic that begins with `prefix`
  * @param {string} prefix @param {number} depth
  * @returns {Element[]}
  */
@@ -113,33 +122,39 @@ function branchOf(messages, prefix, depth) {
         if (!children.get(name)?.push(message)) children.set(name, [message]);
     }
     const limit = branchRows.get(prefix) ?? PAGE_ROWS;
-    const rows = firstByName(children, limit).flatMap(([name, below]) => {
-        if (below.length == 1) return [messageRow(below[0], below[0].topic.slice(prefix.length), depth)];
+    const isHouse = depth == 0 && messages.filter(message => !isDiscovery(message)).length <= HOUSE_TOPICS;
+    const shown = firstByName(children, limit).map(([name, below]) => ({name, below, isAside: below.every(isDiscovery)}));
+    const rows = shown.sort((a, b) => Number(a.isAside) - Number(b.isAside)).flatMap(({name, below, isAside}) => {
+        if (below.length == 1 && !(isAside && depth == 0 && name.endsWith('/') && isBrowsing())) return [messageRow(below[0], below[0].topic.slice(prefix.length), depth)];
         const path = prefix + name;
-        const isOpen = Boolean(branchRows.get(path) ?? (children.size == 1 || Math.max(children.size, below.length) <= OPEN_TOPICS));
+        const isSmall = Math.max(children.size, below.length) <= OPEN_TOPICS || (isHouse && below.length <= PAGE_ROWS);
+        const isOpen = Boolean(branchRows.get(path) ?? (isAside && isBrowsing() ? false : children.size == 1 || isSmall));
         const toggle = () => branchRows.set(path, isOpen ? 0 : PAGE_ROWS);
-        const row = actionRow(toggle, {'aria-expanded': isOpen}, (isOpen ? '▾ ' : '▸ ') + name, matchesAmong(below), depth);
+        const row = actionRow(toggle, {'aria-expanded': isOpen}, (isOpen ? '▾ ' : '▸ ') + name, arrivalsAmong(below), depth);
         return isOpen ? [row, ...branchOf(below, path, depth + 1)] : [row];
     });
     if (children.size > limit) rows.push(actionRow(() => branchRows.set(prefix, 2 * limit), {}, 'Show more', '', depth));
     return rows;
 }
 
+/** In characters. @param {number} depth */
+const indentOf = depth => 2 * Math.min(depth, 8);
+
 /** Topics differ at their end, so a long one loses its first levels. @param {string} name @param {number} depth */
 function nameIn(name, depth) {
-    const indent = 2 * Math.min(depth, 8);
+    const indent = indentOf(depth);
     const cut = name.length + indent > nameRoom ? name.slice(0, -1).indexOf('/', name.length + indent - nameRoom + 1) : -1;
     const shown = cut < 0 ? name.slice(-200) : '…' + name.slice(cut);
     nameWidth = Math.max(nameWidth, shown.length + indent);
     return make('span.code.name', cut < 0 ? {} : {title: name}, make('bdi', {dir: 'ltr'}, shown));
 }
 
-/** @param {number} depth @param {Element} button */
-function rowOf(depth, button) {
+/** @param {number} depth @param {Element} button @param {number} [indented] the depth that it looks like */
+function rowOf(depth, button, indented = depth) {
     const isTree = input('as-tree').checked;
     button.role = isTree ? 'treeitem' : 'option';
     if (isTree) button.ariaLevel = String(depth + 1);
-    return make('li', {role: 'none', style: `--indent: ${2 * Math.min(depth, 8)}ch`}, button);
+    return make('li', {role: 'none', style: `--indent: ${indentOf(indented)}ch`}, button);
 }
 
 /**
@@ -157,19 +172,33 @@ function actionRow(action, attributes, name, detail, depth) {
 function messageRow(message, name, depth) {
     const fate = replay?.fates.get(message);
     const {sign, text, isLate} = wordsFor(fate, message);
-    const value = fate?.state == 'held back' ? undefined : fate?.payload;
-    const content = value === undefined ? summaryOf(message, input('filter').value) : [make('span', value.slice(0, 200))];
+    const isTree = input('as-tree').checked;
+    const indented = isTree ? depth + 1 : 0; /* by the arrow of a branch */
+    const content = contentOf(message, fate);
     if (isLate) content.splice(1, 0, ' ', make('span.late', `(${text})`));
     const button = make(
         fate?.state == 'delivered' ? 'button' : 'button.dropped',
-        {type: 'button', 'aria-selected': message == chosen},
+        {type: 'button', 'aria-selected': isTree ? message.topic == chosen.topic && isInFeed() : message == chosen},
         make('span.sign', make('span', {'aria-hidden': true}, sign), make('span.only-heard', text)),
         make('span.code.soft.time', message.isStored ? 'retained' : clockOf(message.time)),
-        nameIn(name, depth),
+        nameIn(name, indented),
         make('span.code.content', ...content),
     );
-    return rowOf(depth, clickable(() => inspect(message), button));
+    if (isTree && fate?.ofTopic && input('filter').value.trim()) button.append(tallyOf(fate.ofTopic));
+    return rowOf(depth, clickable(() => inspect(message, 'clicked'), button), indented);
 }
+
+/** What the client gets of a message, or the message itself. @param {Message} message @param {Fate | undefined} fate @returns {Child[]} */
+function contentOf(message, fate) {
+    const filter = input('filter').value;
+    const payload = fate?.state == 'held back' ? undefined : fate?.payload;
+    if (payload === undefined) return summaryOf(message, filter);
+    return optionIn(filter, /^get:/) ? [make('span', payload.slice(0, 200))] : summaryOf({...message, payload}, filter);
+}
+
+/** The last message of a topic does not tell whether an earlier one was an alarm. @param {{all: number, arrived: number}} counts */
+const tallyOf = ({all, arrived}) =>
+    make(arrived ? 'span.tally.yes' : 'span.tally.soft', `${count(arrived)} of ${count(all)}`, make('span.only-heard', ' delivered'));
 
 $('messages').onkeydown = event => {
     const row = moveFocus(event);
@@ -179,4 +208,5 @@ $('messages').onkeydown = event => {
 $('list-options').oninput = () => {
     $('messages').scrollTop = 0;
     resetList();
+    refreshSoon();
 };

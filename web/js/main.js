@@ -21,9 +21,7 @@ function readAddress() {
     /* The message is the same for filters and for rules. */
     const side = document.querySelector(`main > [data-view=${viewNow()}] .side`);
     if (side && !side.contains($('message-card'))) side.prepend($('message-card'));
-    /* A value of the message has changed the filter: the user may want to add another. */
-    if (topic !== null && !$('viewer').contains(document.activeElement))
-        $(given.has('client') ? 'client-card' : 'filter').scrollIntoView({block: 'nearest'});
+    if (topic !== null) $(given.has('client') ? 'client-card' : 'subscription-card').scrollIntoView({block: 'nearest'});
     adaptExample(input('topic').value);
     $('try-link').setAttribute('href', tryAddress());
     refresh();
@@ -32,7 +30,7 @@ function readAddress() {
 /** @param {Answers['getStats']} stats */
 function showStats(stats) {
     const {passed, dropped, waiting} = countedOnce(stats.messages);
-    show($('n-filters'), count(stats.subscriptions));
+    show($('n-filters'), stats.subscriptions ? count(stats.subscriptions) : '');
     show($('n-refused'), stats.refused + stats.noted ? count(stats.refused + stats.noted) : '');
     show($('passed'), count(passed));
     show($('dropped'), count(dropped));
@@ -85,12 +83,19 @@ function tick() {
 const LOGIN_FIELDS = ['address', 'user', 'password'].map(input);
 const LOGIN_KEY = 'login ' + location.pathname;
 
+/** @param {boolean} isConnected */
+function showConnection(isConnected) {
+    const {host} = new URL(input('address').value);
+    $('app').classList.toggle('is-lost', !isConnected);
+    show($('connection'), isConnected ? 'Connected' : 'Not connected', make('span.host', ` to ${host}`));
+}
+
 async function start() {
     const [address, user, password] = LOGIN_FIELDS;
     if (!address.value.includes('://')) address.value = `${location.protocol == 'https:' ? 'wss' : 'ws'}://${address.value}`;
     await connect(address.value, user.value, password.value, {onmessage: takeMessage, onclose: reconnect});
     askVersion();
-    $('app').classList.remove('is-lost');
+    showConnection(true);
     $('login').hidden = true;
     $('app').hidden = false;
     readAddress();
@@ -99,7 +104,7 @@ async function start() {
 /** The broker may be restarting. */
 async function reconnect() {
     stopWatching();
-    $('app').classList.add('is-lost');
+    showConnection(false);
     showSentences('notice', [LOST]);
     while (!mqtt) {
         await sleep(2000);
@@ -131,6 +136,7 @@ $('log-out').onclick = () => {
 };
 onhashchange = readAddress;
 setInterval(tick, 1000);
+new ResizeObserver(showMessagesSoon).observe($('plot'));
 findBroker().then(address => {
     const values = JSON.parse(storage('sessionStorage')?.getItem(LOGIN_KEY) ?? 'null') ?? [address, '', ''];
     LOGIN_FIELDS.forEach((field, i) => (field.value = values[i]));

@@ -18,6 +18,7 @@
  * @property {number} bytes of the payload
  * @property {number} time of its arrival here, in milliseconds
  * @property {boolean} [isStored] the broker had retained it before the subscription
+ * @property {WeakRef<Message>} [previous] of the same topic
  */
 
 /** @param {Publish} publish @param {boolean} isStored */
@@ -41,6 +42,9 @@ function described({topic, properties, attributes, payload, payloadHex, decoded,
 
 /** @param {Message} message */
 const isWhole = ({payload, payloadHex}) => (payload ?? payloadHex) !== undefined;
+
+/** Whether a message describes a device for Home Assistant, or the bridge of Zigbee2MQTT. @param {Message} message */
+const isDiscovery = ({topic}) => /^homeassistant\/.*\/config$|^[^/]*\/(discovery|bridge)\//.test(topic);
 
 /** About the bytes that a message takes here, with room to decode it. @param {Message} message */
 const weightOf = ({topic, properties, attributes: {$content_type = '', $response_topic = ''}, payload = '', payloadHex = ''}) =>
@@ -71,9 +75,17 @@ function summaryOf(message, filter) {
     return parts.flatMap((part, i) => (i ? ['  ', part] : [part]));
 }
 
-/** @param {Field & {isRead: boolean}} field */
-function summaryPart({path, value, isRead, isProperty}) {
-    const text = [make('span.soft', path.slice(0, 200) + '='), value.slice(0, 200).replace(/\s+/g, ' ')];
+/** The class for the colour of a value. @param {Field} field */
+function colourOf(field) {
+    if (field.json !== undefined && String(field.json)[0] == '"') return 'string';
+    return isNaN(numberIn(field)) ? (field.json ? 'word' : 'string') : 'numeral';
+}
+
+/** @param {Field & {isRead: boolean, isIgnored: boolean}} field */
+function summaryPart(field) {
+    const {path, value, isRead, isIgnored, isProperty} = field;
+    const text = [make('span.soft', path.slice(0, 200) + '='), make('span.' + colourOf(field), value.slice(0, 200).replace(/\s+/g, ' '))];
+    if (isIgnored) return make('s', {title: 'ignored'}, ...text);
     const name = isRead ? 'b' : 'span';
     return isProperty ? make(name + '.property', {title: 'User Property'}, ...text) : make(name, ...text);
 }

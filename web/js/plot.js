@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * A numeric field of the chosen topic over time, with marks on the messages that would arrive.
+ * A numeric field of the chosen topic over time, with marks on the messages that would arrive. It also has the filter's
+ * thresholds, and the results of mean:, min: and max:.
  */
 'use strict';
 
+/** @typedef {{message: Message, time: number, value: number}} Point */
+
 const MAX_POINTS = 150;
-const PLOT_HEIGHT = 130;
-const MARGIN = {left: 56, right: 8, top: 8, bottom: 24};
-const axisNumber = new Intl.NumberFormat('en', {notation: 'compact', maximumSignificantDigits: 4}).format;
+const MARGIN = {left: 48, right: 8, top: 10, bottom: 22};
+const TICK_PIXELS = 45; /* the least distance of the horizontal lines */
+const axisNumber = new Intl.NumberFormat('en', {notation: 'compact', maximumSignificantDigits: 5}).format;
 
 let wantedPath = ''; /* the user's choice */
 /** @type {WeakMap<Message, {path: string, value: number}>} so that each payload is parsed once */
@@ -23,22 +26,36 @@ function valueAt(message, path) {
     return value;
 }
 
-function showPlot() {
-    const paths = fieldsFor(chosen, input('filter').value).filter(field => !isNaN(numberIn(field))).map(({path}) => path);
-    $('plot-card').hidden ||= paths.length == 0;
-    if (paths.length == 0) return;
-    const path = paths.includes(wantedPath) ? wantedPath : paths[0];
-    const points = [...feed.log.values()]
+/** The last numbers of a field in the chosen topic. @param {Field} field @returns {Point[]} */
+function pointsOf({path}) {
+    return [...feed.log.values()]
         .filter(message => message.topic == chosen.topic && replay?.fates.has(message))
         .slice(-MAX_POINTS)
-        .map(message => ({message, value: valueAt(message, path)}))
+        .map(message => ({message, time: message.time, value: valueAt(message, path)}))
         .filter(({value}) => !isNaN(value));
+}
+
+/** What mean:, min: or max: delivers for a field, at the time of its arrival. @param {Point[]} points @param {Field} field @returns {Point[]} */
+function resultsOf(points, field) {
+    return points.flatMap(({message, value}) => {
+        const {state, arrives = 0, computed = {}, repeats = 0} = replay?.fates.get(message) ?? {};
+        const result = {message, time: 1000 * arrives, value: Object.entries(computed).find(([name]) => isNameOf(name, field))?.[1] ?? value};
+        return state == 'delivered' ? [result, {message, time: 1000 * repeats, value}].filter(point => point.time) : [];
+    });
+}
+
+function showPlot() {
+    const filter = input('filter').value;
+    const fields = fieldsFor(chosen, filter).filter(field => !isNaN(numberIn(field)));
+    const field = fields.find(({path}) => path == wantedPath) ?? fields.at(0);
+    const points = field ? pointsOf(field) : [];
     $('plot-card').hidden = points.length < 2;
-    if (points.length < 2) return;
-    show($('plot-topic'), chosen.topic);
-    show($('plot-field'), ...paths.map(value => make('option', {value}, value)));
-    if (input('plot-field').value != path) input('plot-field').value = path;
-    show($('plot'), ...drawPlot(points, $('plot').clientWidth));
+    if (!field || points.length < 2) return;
+    const statistic = partsOf(filter).options.find(option => /^(mean|min|max):/.test(option) && argumentOf(option).split(',').some(name => isNameOf(name, field)));
+    show($('plot-field'), ...fields.map(({path}) => make('option', {value: path}, path)));
+    if (input('plot-field').value != field.path) input('plot-field').value = field.path;
+    show($('plot-result'), statistic ? `◆ ${kindOf(statistic).slice(0, -1)}` : '');
+    show($('plot'), ...drawPlot(points, statistic ? resultsOf(points, field) : [], thresholdsOf(filter, field)));
 }
 
 /** Maps the range of some numbers to pixels. @param {number[]} numbers @param {number} from @param {number} to */
@@ -47,26 +64,57 @@ function scaleOf(numbers, from, to) {
     return {min, max, at: (/** @type {number} */ number) => from + (to - from) * (max > min ? (number - min) / (max - min) : 0.5)};
 }
 
-/** @param {{message: Message, value: number}[]} points @param {number} width */
-function drawPlot(points, width) {
-    const right = width - MARGIN.right;
-    const x = scaleOf(points.map(({message}) => message.time), MARGIN.left, right);
-    const y = scaleOf(points.map(({value}) => value), PLOT_HEIGHT - MARGIN.bottom, MARGIN.top);
-    const dots = points.map(({message, value}) => {
-        const fate = replay?.fates.get(message);
-        const place = {cx: x.at(message.time), cy: y.at(value), r: fate?.state == 'held back' ? 2 : 4};
-        const title = make('svg:title', `${clockOf(message.time)}: ${value}, ${wordsFor(fate, message).text}`);
-        return clickable(() => inspect(message), make('svg:circle', place, {'data-state': fate?.state ?? ''}, title));
-    });
+/** About `n` round numbers that span all the given ones. @param {number[]} numbers @param {number} n */
+function ticksFor(numbers, n) {
+    const [min, max] = [Math.min(...numbers), Math.max(...numbers)];
+    if (max - min <= 1e-12 * Math.abs(max)) return [min];
+    const power = 10 ** Math.floor(Math.log10((max - min) / n));
+    const step = power * ([1, 2, 5].find(factor => factor * power * n >= max - min) ?? 10);
+    const first = Math.floor(min / step);
+    return Array.from({length: Math.ceil(max / step) - first + 1}, (_, i) => (first + i) * step);
+}
+
+/** The line through some points. It breaks where the console has not listened. @param {Point[]} points @param {(point: Point) => string} place */
+function lineThrough(points, place) {
+    const gaps = seen.gapEnds(chosen.topic);
+    const isJoined = (/** @type {number} */ i) => i > 0 && !gaps.some(end => points[i - 1].time < end && end <= points[i].time);
+    return {d: points.map((point, i) => (isJoined(i) ? 'L' : 'M') + place(point)).join('')};
+}
+
+/** @param {Point[]} points @param {Point[]} results @param {{relation: string, value: string}[]} thresholds */
+function drawPlot(points, results, thresholds) {
+    const {clientWidth, clientHeight} = $('plot');
+    const [right, bottom] = [clientWidth - MARGIN.right, clientHeight - MARGIN.bottom];
+    const values = [...points, ...results, ...thresholds].map(({value}) => Number(value));
+    const ticks = ticksFor(values, Math.max(2, Math.floor(bottom / TICK_PIXELS)));
+    const x = scaleOf([...points, ...results].map(({time}) => time), MARGIN.left, right);
+    const y = scaleOf(ticks, bottom, MARGIN.top);
+    const place = (/** @type {Point} */ {time, value}) => `${x.at(time)},${y.at(value)}`;
+    const across = (/** @type {number} */ value) => ({x1: MARGIN.left, x2: right, y1: y.at(value), y2: y.at(value)});
+    const mark = (/** @type {Point} */ {message, time, value}, /** @type {string} */ text, /** @type {SVGElement | HTMLElement} */ shape) => {
+        shape.append(make('svg:title', `${clockOf(time)}: ${value}, ${text}`));
+        return clickable(() => inspect(message, 'pinned'), shape);
+    };
     return [
-        ...[y.min, y.max].flatMap(value => [
-            make('svg:line', {x1: MARGIN.left, x2: right, y1: y.at(value), y2: y.at(value)}),
-            make('svg:text', {x: MARGIN.left - 10, y: y.at(value) + 4, 'text-anchor': 'end'}, axisNumber(value)),
+        ...ticks.flatMap(value => [
+            make('svg:line', across(value)),
+            make('svg:text', {x: MARGIN.left - 8, y: y.at(value) + 4, 'text-anchor': 'end'}, axisNumber(value)),
         ]),
-        make('svg:text', {x: MARGIN.left, y: PLOT_HEIGHT - 4}, clockOf(x.min)),
-        make('svg:text', {x: right, y: PLOT_HEIGHT - 4, 'text-anchor': 'end'}, clockOf(x.max)),
-        make('svg:polyline', {points: points.map(({message, value}) => `${x.at(message.time)},${y.at(value)}`).join(' ')}),
-        ...dots,
+        make('svg:text', {x: MARGIN.left, y: clientHeight - 3}, clockOf(x.min)),
+        make('svg:text', {x: right, y: clientHeight - 3, 'text-anchor': 'end'}, clockOf(x.max)),
+        make('svg:path.raw', lineThrough(points, place)),
+        make('svg:path.results', lineThrough(results, place)),
+        ...thresholds.flatMap(({relation, value}) => [
+            make('svg:line.threshold', across(Number(value))),
+            make('svg:text.threshold', {x: MARGIN.left + 6, y: y.at(Number(value)) + (y.at(Number(value)) < 24 ? 15 : -5)}, `${RELATIONS[relation].slice(3)} ${value}`),
+        ]),
+        ...points.map(point => {
+            const fate = replay?.fates.get(point.message);
+            const state = results.some(({message}) => message == point.message) ? 'held back' : (fate?.state ?? ''); /* its own number does not arrive then */
+            const shape = make('svg:circle', {cx: x.at(point.time), cy: y.at(point.value), r: state == 'held back' ? 2.5 : 4, 'data-state': state});
+            return mark(point, wordsFor(fate, point.message).text, shape);
+        }),
+        ...results.map(point => mark(point, 'arrives', make('svg:path.result', {d: `M${place(point)}m0,-6l6,6l-6,6l-6,-6z`}))),
     ];
 }
 

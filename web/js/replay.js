@@ -9,8 +9,13 @@
  * @typedef {object} Fate
  * @property {ReplayResult['state']} state
  * @property {number} [arrives] in seconds since 1970
- * @property {string} [payload] what get: delivers
+ * @property {number} [repeats] when it arrives once more, unchanged, after its mean
+ * @property {string} [payload] what arrives in its place, with get: or mean:
+ * @property {Record<string, number>} [computed] the results of mean:, min: and max:, by field
  * @property {string} [optionsReason] why delivery options hold it back, or let it wait
+ * @property {string} [deliveryReason] why they deliver it
+ * @property {string} [note] a probable mistake in the filter, which shows in this message
+ * @property {{all: number, arrived: number}} [ofTopic] messages; all fates of a topic share this object
  * @property {boolean} [isUnfiltered] it arrives although it does not match, because it is retained
  */
 /** @typedef {{message: Message, isStored: boolean}} Entry */
@@ -43,6 +48,8 @@ class Replay {
     isStopped = false;
     /** @type {string | undefined} the probable mistake, if nothing has matched */
     hint;
+    /** @type {string | undefined} the first one about a message */
+    note;
 
     /** @type {Map<number, boolean>} by index: whether a message that waits is a stored one */
     #waiting = new Map();
@@ -52,6 +59,7 @@ class Replay {
     #next; /* in the feed's log, after those */
     #endOfEarlier;
     #offset = 0; /* messages sent */
+    #nAnswered = 0; /* those with a first result */
     #isBusy = false;
 
     /** @param {Feed} feed @param {string} expression a valid one */
@@ -59,10 +67,17 @@ class Replay {
         this.feed = feed;
         this.expression = expression;
         this.since = feed.since;
+        this.timer = optionIn(expression, TIMED_ALARM);
+        this.timersSince = this.#lastGapEnd;
         this.hasSkipped = feed.retained.hasForgotten;
         const retained = [...feed.retained.values()].map(message => ({message, isStored: true}));
         this.#earlier = retained.concat([...feed.log.values()].map(entryOf)).reverse();
         this.#next = this.#endOfEarlier = feed.end;
+    }
+
+    /** A gap in the console's listening is not a device's silence. So the timers of alarms begin anew at its end, as after a restart. */
+    get #lastGapEnd() {
+        return this.timer ? Math.max(this.since, ...seen.gapEnds(this.feed.topic)) : this.since;
     }
 
     /** Whether the counts still lack retained or earlier messages. */
@@ -76,6 +91,7 @@ class Replay {
 
     /** Catch up with the feed. After an error the replay is stopped. @param {() => void} onprogress */
     async advance(onprogress) {
+        this.isStopped ||= this.#lastGapEnd > this.timersSince;
         if (this.#isBusy || this.isStopped) return;
         this.#isBusy = true;
         try {
@@ -104,7 +120,7 @@ class Replay {
 
     /** Times are those of this machine: the broker's clock may differ. @param {Entry} entry */
     #describe({message, isStored}) {
-        return {...described(message), onSubscribe: isStored || undefined, time: Math.max(message.time, this.since) / 1000};
+        return {...described(message), onSubscribe: isStored || undefined, time: Math.max(message.time, this.timersSince) / 1000};
     }
 
     /** The next messages, as many as fit into one request. */
@@ -127,20 +143,22 @@ class Replay {
         const batch = this.#takeBatch();
         const [offset, end] = [this.#offset, this.#next - this.#earlier.length];
         this.#offset += batch.length;
-        const {results, filtersRetained, more, hint} = await ask('replayFilter', {
+        const {results, filtersRetained, more, hint, notes = []} = await ask('replayFilter', {
             expression: this.expression,
             topicFilter: this.feed.topic,
             offset,
             messages: batch.map(entry => this.#describe(entry)),
-            until: this.backlog == 0 ? Date.now() / 1000 : undefined,
+            until: this.backlog == 0 && this.feed.isListening ? Date.now() / 1000 : undefined,
         });
         for (const result of results) {
             const wasStored = this.#waiting.get(result.index);
-            if (wasStored === undefined) this.#add(result, batch[result.index - offset], filtersRetained);
-            else this.#change(result, wasStored);
+            if (wasStored !== undefined) this.#change(result, wasStored);
+            else if (result.index < this.#nAnswered) this.#repeat(result);
+            else this.#add(result, batch[result.index - offset], filtersRetained);
         }
         this.end = end;
         this.hint = hint;
+        this.note ??= notes.at(0);
         return more;
     }
 
@@ -157,8 +175,13 @@ class Replay {
         const isUnfiltered = isStored && !filtersRetained && result.state != 'delivered';
         if (isUnfiltered) this.nUnfiltered++;
         (isStored ? this.stored : this.live).all++;
+        const previous = this.latest.get(message.topic);
+        const {ofTopic = {all: 0, arrived: 0}} = (previous && this.fates.get(previous)) ?? {};
+        ofTopic.all++;
         this.latest.set(message.topic, message);
-        this.#record(isUnfiltered ? {...result, state: 'delivered', isUnfiltered} : result, message, isStored);
+        this.#nAnswered = result.index + 1;
+        this.note ??= result.note;
+        this.#record({...result, ofTopic, ...(isUnfiltered && {state: 'delivered', isUnfiltered})}, message, isStored);
     }
 
     /** There is news of a message that waits. @param {ReplayResult} result @param {boolean} isStored */
@@ -167,18 +190,32 @@ class Replay {
         this.#waiting.delete(result.index);
         this.#waitingMessages.delete(result.index);
         (isStored ? this.stored : this.live).waits--;
-        const {payload, optionsReason} = (message && this.fates.get(message)) ?? {};
-        this.#record({payload, optionsReason: result.state == 'waits' ? optionsReason : undefined, ...result}, message, isStored);
+        const {payload, optionsReason, note, ofTopic} = (message && this.fates.get(message)) ?? {};
+        this.#record({payload, note, ofTopic, optionsReason: result.state == 'waits' ? optionsReason : undefined, ...result}, message, isStored);
+    }
+
+    /** There is news of a message that has arrived with a mean. @param {ReplayResult} result */
+    #repeat({index, state, arrives}) {
+        const message = this.delivered.get(index);
+        const fate = message && this.fates.get(message);
+        if (fate && state == 'delivered') fate.repeats = arrives;
     }
 
     /** @param {ReplayResult & Fate} result @param {Message | undefined} message @param {boolean} isStored */
-    #record({index, state, arrives, payload, optionsReason, isUnfiltered}, message, isStored) {
+    #record({index, ...fate}, message, isStored) {
+        const {state, ofTopic, isUnfiltered} = fate;
         (isStored ? this.stored : this.live)[state]++;
         if (state == 'waits') this.#waiting.set(index, isStored);
         if (!message) return;
-        this.fates.set(message, {state, arrives, payload, optionsReason, isUnfiltered});
+        this.fates.set(message, fate);
+        if (ofTopic && state == 'delivered' && !isUnfiltered) ofTopic.arrived++;
         if (state == 'waits') this.#waitingMessages.set(index, message);
         if (state == 'delivered') this.delivered.set(index, message);
+    }
+
+    /** Whether the filter has delivered any message of this one's topic. @param {Message} message */
+    hasArrived(message) {
+        return Boolean(this.fates.get(message)?.ofTopic?.arrived);
     }
 }
 
@@ -187,6 +224,7 @@ function wordsFor(fate, message) {
     if (!fate) return {sign: '', text: ''};
     if (fate.state == 'held back') return {sign: '–', text: fate.state};
     const at = fate.arrives && fate.arrives * 1000;
+    if (fate.state == 'waits' && replay?.timer) return {sign: '…', text: at ? `would warn at ${clockOf(at)}` : 'watched', isLate: true};
     if (fate.state == 'waits') return {sign: '…', text: at ? `arrives at ${clockOf(at)}` : 'waits', isLate: true};
     if (at && at >= message.time + 1000) return {sign: '✓', text: `delivered at ${clockOf(at)}`, isLate: true};
     return {sign: '✓', text: fate.state};

@@ -4,7 +4,10 @@
  */
 'use strict';
 
-/** @typedef {{host: string, port: number, tls: boolean, user: string, subscription: string}} Target */
+/** @typedef {{host: string, port: number, tls: boolean, user: string, subscription: string, session: string}} Target */
+
+/* The timer of an alarm survives a reconnect or a restart only in a persistent session. `session` is its client identifier, or ''. */
+const SESSION_S = 86400;
 
 /* No command contains a HIDDEN character: a terminal would act on it while the command is pasted. */
 
@@ -22,38 +25,42 @@ function inShell(text) {
 const joinPresent = (separator, parts) => parts.filter(Boolean).join(separator);
 
 /** @param {Target} target */
-const shellSnippet = ({host, port, tls, user, subscription}) =>
+const shellSnippet = ({host, port, tls, user, subscription, session}) =>
     joinPresent(' ', [
         `mosquitto_sub -V 5 -v -h ${inShell(host)}`,
         port != 1883 && `-p ${port}`,
         tls && '--tls-use-os-certs',
         user && `-u ${inShell(user)} -P "\${MQTT_PASSWORD:?}"`,
+        session && `-q 1 -c -i ${session}`,
         `-t ${inShell(subscription)}`,
     ]);
 
 /** @param {Target} target */
-const nodeSnippet = ({host, port, tls, user, subscription}) =>
+const nodeSnippet = ({host, port, tls, user, subscription, session}) =>
     joinPresent('\n', [
         host === 'localhost' && "require('net').setDefaultAutoSelectFamily?.(true); // or Node.js 18 tries only ::1",
         "const client = require('mqtt').connect({",
         `    protocol: '${tls ? 'mqtts' : 'mqtt'}', host: ${quoted(host)}, port: ${port}, protocolVersion: 5,`,
         user && `    username: ${quoted(user)}, password: process.env.MQTT_PASSWORD,`,
+        session && `    clientId: '${session}', clean: false, properties: {sessionExpiryInterval: ${SESSION_S}},`,
         '});',
         "client.on('message', (topic, payload) => console.log(topic, payload.toString()));",
-        `client.subscribe(${quoted(subscription)});`,
+        `client.subscribe(${quoted(subscription)}${session && ', {qos: 1}'});`,
     ]);
 
 /** @param {Target} target */
-const pythonSnippet = ({host, port, tls, user, subscription}) =>
+const pythonSnippet = ({host, port, tls, user, subscription, session}) =>
     joinPresent('\n', [
         user && 'import os',
         'import paho.mqtt.client as mqtt',
-        'client = mqtt.Client(protocol=mqtt.MQTTv5)',
+        session && 'from paho.mqtt.packettypes import PacketTypes',
+        `client = mqtt.Client(${session && `client_id='${session}', `}protocol=mqtt.MQTTv5)`,
+        session && `session = mqtt.Properties(PacketTypes.CONNECT)\nsession.SessionExpiryInterval = ${SESSION_S}`,
         tls && 'client.tls_set()',
         user && `client.username_pw_set(${quoted(user)}, os.environ['MQTT_PASSWORD'])`,
-        `client.on_connect = lambda *_: client.subscribe(${quoted(subscription)})`,
+        `client.on_connect = lambda *_: client.subscribe(${quoted(subscription)}${session && ', qos=1'})`,
         "client.on_message = lambda client, data, message: print(message.topic, message.payload.decode(errors='replace'))",
-        `client.connect(${quoted(host)}, ${port})`,
+        `client.connect(${quoted(host)}, ${port}${session && ', clean_start=False, properties=session'})`,
         'client.loop_forever()',
     ]);
 
@@ -64,20 +71,27 @@ function entrySnippet({topic, expression}, user) {
     return `{"name": ${quoted(name)}, "for": ${quoted(who)}, "topic": ${quoted(topic)}, "filter": ${quoted(expression)}}`;
 }
 
-/* Nodes with one share name would take turns, or replace each other's subscription. So each subscription gets a new name. */
-let share = {text: '', name: ''};
+/* Clients with one identifier, and nodes with one share name, would replace each other. So each subscription gets a new name. */
+let named = {text: '', suffix: ''};
+
+/** @param {string} prefix @param {Subscription} subscription */
+function nameFor(prefix, {text}) {
+    if (named.text != text) named = {text, suffix: randomName().slice(-6)};
+    return `${prefix}-${named.suffix}`;
+}
 
 /** Node-RED compares topics with its subscription, so the filter must be in the share name. @param {Subscription} subscription */
 function nodeRedSnippet(subscription) {
-    const {topic, isPlain, text} = subscription;
-    if (share.text != text) share = {text, name: 'node-' + randomName().slice(-6)};
-    return isPlain ? topic : withFilterInFront(subscription, share.name);
+    const {topic, filter, isPlain} = subscription;
+    return isPlain ? topic : withFilterInFront(subscription, optionIn(filter, TIMED_ALARM) ? '' : nameFor('node', subscription));
 }
 
 /** @param {Subscription} subscription */
 const nodeRedHelp = ({expression}) => [
-    'For the Topic of an "mqtt in" node, with the protocol MQTT V5. Give each node its own name after $share/. ',
-    'A shared subscription gets no retained messages. ',
+    'For the Topic of an "mqtt in" node, with the protocol MQTT V5. ',
+    optionIn(expression, TIMED_ALARM)
+        ? 'So that a restart loses no alarm, give the node QoS 1 and its own broker node, with a Client ID, no clean start and a Session Expiry. '
+        : 'Give each node its own name after $share/. A shared subscription gets no retained messages. ',
     /(^|&)\s*get:/i.test(expression) ? make('span.no', 'Give this node its own broker node: get: also affects the other nodes on these topics. ') : '',
     manualLink('clients.md#node-red'),
 ];
@@ -88,31 +102,43 @@ function coversDiscovery(topic) {
     return ['+', '+/+'].some(device => covers(topic, `homeassistant/${component.replace('#', 'sensor')}/${device}/config`));
 }
 
-const DISCOVERY = "This topic filter also covers Home Assistant's discovery, so it would lose its devices. Choose a narrower one, such as zigbee2mqtt/+. ";
+const DISCOVERY = "These topics include Home Assistant's discovery, so it would lose its devices. Choose fewer, such as zigbee2mqtt/+.";
 
-/** @param {Subscription} subscription */
-const entryHelp = ({topic}) => [
-    coversDiscovery(topic) ? make('b.bad', DISCOVERY) : '',
-    'For Home Assistant and other programs that cannot write a filter. Add it to "subscriptions" in the config_file. ',
+/** A default filter applies to all of a user's subscriptions, so say which devices it would cut off. @param {Subscription} subscription */
+function entryWarning({topic, filter, expression}) {
+    const warnings = [coversDiscovery(topic) && DISCOVERY];
+    const topics = replay?.expression == expression && replay.feed.topic == topic && !replay.isCounting ? [...replay.latest.values()] : [];
+    const lost = topics.filter(message => !replay?.hasArrived(message)).sort((a, b) => Number(isDiscovery(a)) - Number(isDiscovery(b)));
+    if (lost.length)
+        warnings.push(`Of the ${counted(topics.length, 'topic')} seen so far, ${count(lost.length)} would never arrive: ${someOf(lost.map(({topic}) => topic))}.`);
+    if (topics.length == 0) warnings.push('The console cannot tell yet which topics would never arrive.');
+    if (optionIn(filter, /^(becomes|silent)/)) warnings.push('With an alarm, this user gets nothing else on these topics.');
+    return joinPresent(' ', warnings);
+}
+
+const entryHelp = () => [
+    'For Home Assistant and other programs that cannot write a filter. It applies to all of their subscriptions to these topics. ',
+    'The config_file has it in a list: {"subscriptions": [ … ]}. ',
     manualLink('subscriptions.md'),
 ];
 
 /** @param {Subscription} subscription */
 function showSnippets(subscription) {
-    const {topic, isPlain, text} = subscription;
+    const {topic, filter, isPlain, text} = subscription;
     const {hostname, protocol} = new URL(input('address').value);
     const isSecure = protocol == 'wss:';
     const {port = 1883, tls = false} = findListener('mqtt', isSecure) ?? (isSecure ? {port: 8883, tls: true} : {});
     const user = input('snippet-user').value;
     const host = hostname.replace(/[[\]]/g, '');
-    const target = {host, port: Number(port), tls, user, subscription: isPlain && !topic.includes('?') ? topic : text};
+    const session = optionIn(filter, TIMED_ALARM) ? nameFor('alarm', subscription) : '';
+    const target = {host, port: Number(port), tls, user, session, subscription: isPlain && !topic.includes('?') ? topic : text};
     show($('result'), snippetRow('Subscription', target.subscription));
     const rows = [];
     /* Node-RED would not recognize a topic that has escapes. */
     if (!/\?|%(23|2b|3f|25)/i.test(topic))
         rows.push(snippetRow('Node-RED', nodeRedSnippet(subscription), isPlain ? [] : nodeRedHelp(subscription)));
     if (!isPlain && topic == withoutGroup(topic))
-        rows.push(snippetRow('Default filter', entrySnippet(subscription, input('entry-user').value), entryHelp(subscription)));
+        rows.push(snippetRow('Default filter', entrySnippet(subscription, input('entry-user').value), entryHelp(), entryWarning(subscription)));
     rows.push(
         snippetRow('mosquitto_sub', shellSnippet(target)),
         snippetRow('Python', pythonSnippet(target)),
@@ -127,16 +153,15 @@ const manualLink = page => make('a', {href: 'manual.html#' + page, target: 'manu
 let copied = '';
 
 /** @param {string} name @param {string} text @param {Child[]} [help] */
-function snippetRow(name, text, help = []) {
+function snippetRow(name, text, help = [], warning = '') {
     const button = make('button', {type: 'button'}, text == copied ? 'Copied' : 'Copy', make('span.only-heard', ` ${name}`));
-    const value = make('dd', make('pre', new Text(text)), button, make('p.label', ...help));
+    const value = make('dd', make('p.caution', warning), make('pre', new Text(text)), button, make('p.label', ...help));
     return make('div', {'data-name': name}, make('dt', name), value);
 }
 
-/* navigator.clipboard is missing on pages that come over plain HTTP. */
 $('result').onclick = $('uses').onclick = ({target}) => {
     if (!(target instanceof HTMLButtonElement && target.previousSibling)) return;
-    getSelection()?.selectAllChildren(target.previousSibling);
-    if (document.execCommand('copy')) copied = target.previousSibling.textContent ?? '';
+    copied = target.previousSibling.textContent ?? '';
+    copy(target, copied);
     refresh();
 };

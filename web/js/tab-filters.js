@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The tab "Filters": the subscriptions that have a filter, with their counters.
+ * The tab "Clients": the subscriptions that have a filter, with their counters.
  */
 'use strict';
 
@@ -15,6 +15,9 @@ let decidedAt = 0;
  * @param {Counts} counts
  */
 const countedOnce = counts => ({...counts, dropped: Math.max(0, counts.dropped - (counts.waiting ?? 0) - (counts.late ?? 0))});
+
+/** The members of a group have their own `dropped`, but the group's `waiting` and `late`. @param {ListedFilter} filter */
+const countsOf = filter => (filter.topic == withoutGroup(filter.topic) ? countedOnce(filter) : filter);
 
 /** Messages a second, since the last call. @param {ListedFilter[]} filters */
 function ratesOf(filters) {
@@ -34,8 +37,7 @@ const heldBackShare = ({passed, dropped}) => dropped / (passed + dropped || 1);
 async function showFilters() {
     const search = input('search').value;
     const {filters: listed, totalCount} = await ask('listFilters', {sort: order, search, count: 100});
-    /* The members of a group have their own `dropped`, but the group's `waiting` and `late`. */
-    const filters = listed.map(filter => (filter.topic == withoutGroup(filter.topic) ? countedOnce(filter) : filter));
+    const filters = listed.map(countsOf);
     if (order == 'dropped') filters.sort((a, b) => b.dropped - a.dropped);
     if (order == 'share') filters.sort((a, b) => heldBackShare(b) - heldBackShare(a));
     const rates = ratesOf(filters);
@@ -70,11 +72,11 @@ const detailsOf = ({given, waiting, late, unchanged, beyondLimit}) =>
 
 /** @param {ListedFilter} row @param {number} rate */
 function filterRow(row, rate) {
-    const {clientid, topic, expression, passed, dropped} = row;
+    const {clientid, username, topic, expression, passed, dropped} = row;
     const filter = readableFilter(expression);
     return make(
         'tr',
-        make('td', make('a', {href: addressOf(topic, filter, clientid), title: 'Does this client get a message?'}, clientid)),
+        make('td', make('a', {href: addressOf(topic, filter, clientid), title: 'Does this client get a message?'}, clientid), make('p.soft', username ? `user ${username}` : '')),
         make('td.code', topic),
         make('td.code', make('a', {href: addressOf(topic, filter)}, filter), make('p.soft', detailsOf(row))),
         make('td.number', {'data-name': 'passed'}, count(passed)),

@@ -23,7 +23,8 @@ const ruleRow = ({name, topic, read, write, judged, deniedReads, deniedWrites, n
 /** @param {Answers['getStats']} stats */
 function describeInForce({configFile, rules, defaultFilters, formats}) {
     if (!configFile) return 'The plugin has no config_file. For rules, set plugin_opt_config_file directly below the line that loads it, and restart.';
-    return `In force: ${counted(rules, 'rule')}, ${counted(defaultFilters, 'default filter')} and ${counted(formats, 'format')}.`;
+    const where = defaultFilters ? ' The tab "Clients" shows who has got a default filter.' : '';
+    return `In force: ${counted(rules, 'rule')}, ${counted(defaultFilters, 'default filter')} and ${counted(formats, 'format')}.${where}`;
 }
 
 async function showRules() {

@@ -34,6 +34,7 @@ async function watchTopic(topic) {
 /** The next refresh subscribes again. */
 function stopWatching() {
     feed.close();
+    seen.watch('');
     feed = new Feed('');
 }
 
@@ -78,7 +79,7 @@ function receiveMessage(publish) {
 async function showTry() {
     const subscription = subscriptionOf(input('topic').value, input('filter').value);
     await watchTopic(withoutGroup(subscription.topic)); /* as a member, the console would take messages from the group */
-    const message = chosen;
+    const [shown, message] = [chosen, followed()];
     const question = {subscription: subscription.text, ...described(message), time: Date.now() / 1000};
     const fits = isWhole(message) && jsonBytes(question) <= requestRoom();
     const [answer] = await Promise.all([
@@ -87,6 +88,7 @@ async function showTry() {
         showHiding(),
     ]);
     if (subscription.filter != input('filter').value) return; /* the next refresh is due */
+    if (chosen == shown && followed() != chosen) chosen = message; /* together with its verdict, so that the card does not flicker */
     verdict = answer.valid && message == chosen ? answer : undefined;
     if (verdict && !fits) verdict = {reason: 'This message is too large to try.'};
     replayWith(answer.valid ? subscription.expression : undefined);
@@ -112,6 +114,17 @@ function topicNotes(topic) {
     return /%(23|2B)/i.test(topic) ? ['this field takes # and + as they are, without %23 and %2B'] : [];
 }
 
+/** A misspelt field after except: ignores nothing. @param {string} filter */
+function exceptNotes(filter) {
+    const names = argumentOf(optionIn(filter, /^except:/) ?? '').split(',').filter(Boolean);
+    const fields = names.length ? knownFields() : [];
+    const plain = (/** @type {string} */ name) => looseSpelling(name).toLowerCase().replace(/[_-]/g, '');
+    return names.flatMap(name => {
+        const meant = fields.some(field => isNameOf(name, field)) ? undefined : fields.find(({path}) => plain(path) == plain(name));
+        return meant ? `no message has ${name}; some have ${meant.path}` : [];
+    });
+}
+
 /** @param {Answers['testFilter']} answer @param {Subscription} subscription */
 function showValidity(answer, subscription) {
     const {topic, filter, isPlain, pieces} = subscription;
@@ -120,26 +133,44 @@ function showValidity(answer, subscription) {
     $('filter').ariaInvalid = String(from >= 0);
     $('result').hidden = $('uses-details').hidden = !answer.valid || !isMqttString(subscription.text);
     show($('underlined'), ...(from >= 0 ? underline([...filter], [from, to]) : [filter]), '\n');
+    showParts(answer.valid ? filter : '');
     if (!answer.valid) return show($('summary'), make('span.bad', answer.text));
     const hint = replay?.hint && `Nothing has matched: ${replay.hint}`;
-    const notes = joinPresent(' · ', [...topicNotes(topic), ...(answer.notes ?? []).filter(note => note != replay?.hint), hint ?? '']);
-    if (isPlain && !notes) show($('summary'), 'Without a filter everything is delivered. ', ...suggestions());
-    else show($('summary'), make('span.only-heard', 'This filter is valid. '), make('span.no', notes));
+    const notes = joinPresent(' · ', [...topicNotes(topic), ...exceptNotes(filter), ...(answer.notes ?? []).filter(note => note != replay?.hint), hint ?? '', replay?.note ?? '']);
+    if (isPlain && !notes) show($('summary'), 'Without a filter everything is delivered. ', make('b', 'Choose a topic, then click one of its values.'));
+    else show($('summary'), make('span.only-heard', 'This filter is valid. '), make('span.no', notes), ...buttonAdvice(filter));
     showSnippets(subscription);
 }
 
-/** Filters to begin with, from the chosen message. */
-function suggestions() {
-    const filters = fieldsFor(chosen, '').map(clauseFor).filter(filter => filter && filter.length <= 40).slice(0, 2);
-    return filters.flatMap((filter, i) => [i ? ' or ' : 'Try ', make('a.code', {href: addressOf(input('topic').value, filter)}, filter)]);
+/** The filter in words. A click takes a part out. @param {string} filter a valid one */
+function showParts(filter) {
+    const parts = partsOf(filter);
+    const chips = [...parts.options, ...parts.conditions].map(part => {
+        const remove = () => {
+            goTo(input('topic').value, withoutPart(filter, part));
+            if (parts.options.length + parts.conditions.length == 1 || $('parts').lastChild?.contains(document.activeElement)) $('filter').focus();
+        };
+        const words = inWords(part, parts);
+        return make('li', {title: part}, make('span', words), clickable(remove, make('button', {type: 'button', 'aria-label': `Remove: ${words}`}, '×')));
+    });
+    show($('parts'), ...chips);
+}
+
+/** Zigbee2MQTT reports each press of a button in .action, and two equal presses are no change. @param {string} filter @returns {Child[]} */
+function buttonAdvice(filter) {
+    if (!optionIn(filter, /^(changed|every)/) || optionIn(filter, /^(unless|silent|get):/)) return [];
+    if (![...feed.latest.values()].some(({payload}) => /"action":\s*"[^"]/.test(payload?.slice(0, 2000) ?? ''))) return [];
+    const href = addressOf(input('topic').value, withChoice(filter, {options: ['unless:.action']}).filter);
+    return [make('span.no', ' Presses of a button can get lost. '), make('a', {href}, 'Always deliver .action')];
 }
 
 function showMessages() {
     choosePlaceholder();
+    if (followed() != chosen) refreshSoon();
     showCounts();
     showList();
-    showPlot();
     showChosen();
+    showPlot();
 }
 
 /** A time in words, rounded up. @param {number} ms */
@@ -151,29 +182,31 @@ function howLong(ms) {
 /** @param {string} what @param {Replay['live']} tally @param {boolean} isCounting */
 function countLine(what, {all, delivered, waits}, isCounting) {
     if (isCounting) return make('p.soft', `Still counting: of ${what} so far, `, make('b', count(delivered)), ' …');
-    const rest = ` would be delivered${waits ? `, and ${count(waits)} would wait` : ''}.\u2003`;
+    const waiting = replay?.timer ? `${counted(waits, 'topic')} ${waits == 1 ? 'is' : 'are'} being watched` : `${count(waits)} would wait`;
+    const rest = ` would be delivered${waits ? `, and ${waiting}` : ''}.\u2002`;
     return make('p', `Of ${what}, `, make(delivered + waits ? 'b.yes' : 'b.no', count(delivered)), rest, shareBar(delivered / all));
 }
 
 function showCounts() {
     $('counts').hidden = !replay;
     if (!replay) return;
-    const {stored, live, since, isCounting, nUnfiltered, nTooLarge, nOutdated, hasSkipped} = replay;
+    const {stored, live, since, timersSince, isCounting, nUnfiltered, nTooLarge, nOutdated, hasSkipped} = replay;
     const isPlain = input('filter').value.trim() == '';
     const lines = [];
     if (stored.all) lines.push(countLine(counted(stored.all, 'retained message'), stored, isCounting));
     if (live.all) lines.push(countLine(`${counted(live.all, 'message')} in the last ${howLong(Date.now() - since)}`, live, isCounting));
     $('delivered').hidden = isPlain;
     show($('delivered'), ...(lines.length ? lines : [isCounting ? make('p.soft', 'Still counting …') : 'This filter is valid.']));
-    $('gaps').hidden = !feed.hasGaps;
+    $('gaps').hidden = !feed.hasGaps && timersSince == since;
+    show($('timers'), timersSince > since ? `Timers began anew at ${clockOf(timersSince)}.` : '');
     showSentences('caveats', [
         nUnfiltered &&
             `This broker does not filter retained messages. With "plugin_opt_retained filter", ${count(stored.delivered - nUnfiltered)} would be delivered.`,
         (feed.hasPaused || hasSkipped) &&
-            'This is a sample: there are more messages than the console can follow. For exact counts, choose a narrower topic filter.',
+            'This is a sample: there are more messages than the console can follow. For exact counts, choose fewer topics.',
         feed.brokerHasDropped &&
             'This may be a sample: the broker has dropped messages for a client with a full queue, perhaps for the console. ' +
-                'Raise max_queued_messages, or choose a narrower topic filter.',
+                'Raise max_queued_messages, or choose fewer topics.',
         feed.isUnverified && `This may be a sample: the console cannot read ${BROKER_DROPS}.`,
         nTooLarge && `Not counted: ${counted(nTooLarge, 'message')} too large to try.`,
         nOutdated && `Counted as unreadable: ${counted(nOutdated, 'message')}, because ${OUTDATED}.`,
@@ -189,6 +222,11 @@ const splitTyped = (text, event) => splitSubscription(isPasted(event) ? withFilt
 const isPasted = event => event instanceof InputEvent && event.inputType == 'insertFromPaste';
 
 const tryAddress = () => addressOf(input('topic').value, input('filter').value, input('client').value);
+
+/** Try another subscription. The browser's Back button returns to the present one. @param {string} topic @param {string} filter */
+function goTo(topic, filter) {
+    location.hash = addressOf(topic, filter);
+}
 
 function changeSubscription() {
     adaptExample(input('topic').value);
@@ -219,6 +257,15 @@ $('filter').oninput = event => {
         [input('topic').value, input('filter').value] = parts;
     changeSubscription();
 };
+
+for (const drawer of /** @type {HTMLDetailsElement[]} */ (all('.more details'))) {
+    const close = () => {
+        drawer.open = false;
+        drawer.querySelector('summary')?.focus();
+    };
+    drawer.querySelector('.close')?.addEventListener('click', close);
+    drawer.onkeydown = ({key}) => void (key == 'Escape' && close());
+}
 
 $('anew').onclick = startAnew;
 $('client').oninput = $('uses-details').oninput = changeSubscription;

@@ -1,27 +1,28 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The payload and the properties of a message, as a tree that folds. A click on a value adds a condition to the filter.
+ * The payload and the properties of a message, as a tree that folds. A click on a value opens its menu.
  */
 'use strict';
 
 const OPEN_ROWS = 150; /* objects and lists are open at first, as long as the tree stays this short */
 const PAGE_MEMBERS = 100;
 const MAX_HEX_BYTES = 256;
+const MAX_EARLIER_LENGTH = 20; /* of a value that is shown beside the new one */
 
 /** @type {Map<string, number>} by path: how many members are shown, where the user has chosen that; 0: it is folded */
 const memberRows = new Map();
 /** @type {{message?: Message, text?: string, filter?: string}} what the tree shows. Drawing it each second would be too slow */
 let viewed = {};
 
-/** @param {Message} message @param {string | undefined} filter a valid one, or ''; undefined: values start no filter */
+/** @param {Message} message @param {string | undefined} filter undefined: values have no menu */
 function showViewer(message, filter) {
     const text = textIn(message);
     if (message == viewed.message && text === viewed.text && filter === viewed.filter) return;
     if (message.topic != viewed.message?.topic) memberRows.clear();
     viewed = {message, text, filter};
     const root = payloadField(text, Infinity);
-    showTree('payload', text == '' ? [] : [root], filter);
-    showTree('properties', [...propertyFields(message), ...attributeFields(message)], filter);
+    showTree('payload', text == '' ? [] : [root], message, filter);
+    showTree('properties', [...propertyFields(message), ...attributeFields(message)], message, filter);
     showSentences('payload-remark', [text == '' && payloadRemark(message, MAX_HEX_BYTES)]);
     $('properties-title').hidden = $('properties').hidden;
 }
@@ -32,9 +33,10 @@ function attributeFields({attributes: {$content_type, $response_topic}, details 
     return rows.flatMap(([name = '', value, path = '']) => (value === undefined ? [] : {name, value, path, sql: path}));
 }
 
-/** @param {string} id @param {Field[]} fields @param {string | undefined} filter */
-function showTree(id, fields, filter) {
+/** @param {string} id @param {Field[]} fields @param {Message} message @param {string | undefined} filter */
+function showTree(id, fields, message, filter) {
     const reading = readingOf(filter ?? '');
+    const changed = differences(message, message.previous?.deref());
     /** @type {Element[]} */
     const rows = [];
 
@@ -44,7 +46,7 @@ function showTree(id, fields, filter) {
         const isRead = reading(field);
         const isOpenAtFirst = depth < 0 || isRead == 'inside' || rows.length + size <= OPEN_ROWS;
         const nShown = memberRows.get(field.path) ?? (isOpenAtFirst ? PAGE_MEMBERS : 0);
-        if (size == 0) return void rows.push(valueRow(field, depth, isRead == 'itself', filter));
+        if (size == 0) return void rows.push(valueRow(field, depth, isRead, changed, filter === undefined ? undefined : message));
         if (depth >= 0) {
             const cells = [nameCell(field), make('span.soft', nShown ? '' : previewOf(field))];
             const attributes = {'aria-expanded': nShown > 0, 'data-read': isRead == 'itself' || (isRead == 'inside' && !nShown)};
@@ -77,29 +79,36 @@ const nameCell = ({name, path}) => make('span.key', path == '$payload' ? '' : na
 function valueCell(field) {
     const {json, value} = field;
     if (typeof json == 'object') return make('span.soft', json instanceof Map ? '{}' : '[]');
-    if (json?.[0] == '"') return make('span.string', `"${value}"`);
-    return make(isNaN(numberIn(field)) ? (json ? 'span.word' : 'span.string') : 'span.numeral', value);
+    return make('span.' + colourOf(field), json?.[0] == '"' ? `"${value}"` : value);
 }
 
-/** @param {Field} field @param {number} depth @param {boolean} isRead @param {string | undefined} filter */
-function valueRow(field, depth, isRead, filter) {
-    const isUsable = filter !== undefined && field.path != '';
-    const added = isUsable && filter ? withCondition(filter, field) : '';
-    const next = added || (isUsable && withCondition('', field));
-    const cells = [nameCell(field), valueCell(field), make('span.only-heard', isRead ? ', read by the filter' : '')];
-    if (!next) return treeRow(depth, () => {}, {'data-read': isRead}, cells);
-    const attributes = {'data-read': isRead, 'data-action': added ? 'add to filter' : 'new filter', title: next};
-    return treeRow(depth, () => (location.hash = addressOf(input('topic').value, next)), attributes, cells);
+/** Says how a field differs from the topic's previous message. @param {Field} field @param {string | undefined} before */
+function changeCell(field, before) {
+    if (before === undefined) return make('span.was', 'new');
+    return make('span.was', before.length > MAX_EARLIER_LENGTH || isTimestamp(field) ? 'changed' : `was ${before || '""'}`);
 }
 
-/** @param {number} depth @param {() => void} action @param {Attributes} attributes @param {Child[]} cells */
+/**
+ * @param {Field} field @param {number} depth @param {string | undefined} use what the filter does with it
+ * @param {Map<string, string | undefined>} changed @param {Message | undefined} message for its menu
+ */
+function valueRow(field, depth, use, changed, message) {
+    const cells = [nameCell(field), valueCell(field), make('span.only-heard', use == 'itself' ? ', read by the filter' : '')];
+    if (use == 'ignored') cells.push(make('span.ignored', 'ignored'));
+    else if (changed.has(field.path)) cells.push(changeCell(field, changed.get(field.path)));
+    const attributes = {'data-read': use == 'itself'};
+    if (!message || !hasMenu(field)) return treeRow(depth, () => {}, attributes, cells);
+    return treeRow(depth, row => openValueMenu(field, message, row), {...attributes, 'aria-haspopup': 'dialog'}, cells);
+}
+
+/** @param {number} depth @param {(row: Element) => void} action @param {Attributes} attributes @param {Child[]} cells */
 function treeRow(depth, action, attributes, cells) {
     const place = {type: 'button', role: 'treeitem', 'aria-level': depth + 1, style: `--depth: ${Math.min(depth, 10)}`};
     const row = make('button', place, attributes, ...cells);
     /* Selecting a value, to copy it, also ends with a click. */
     row.onclick = ({detail, currentTarget}) => {
-        const selection = getSelection();
-        if (!(detail && selection?.type == 'Range' && selection.containsNode(/** @type {Node} */ (currentTarget), true))) action();
+        const [selection, shown] = [getSelection(), /** @type {Element} */ (currentTarget)];
+        if (!(detail && selection?.type == 'Range' && selection.containsNode(shown, true))) action(shown);
     };
     return row;
 }
