@@ -6,13 +6,8 @@ from typing import Literal, NamedTuple, Protocol
 from builds import Build
 
 # What the new build does: it accepts or refuses a filter or subscription, or it delivers more, fewer or other messages.
-Effect = Literal['accepted', 'refused', 'more', 'fewer', 'other']
-
-
-def effect_of_counts(before: int, after: int) -> Effect:
-    if before == after:
-        return 'other'
-    return 'more' if after > before else 'fewer'
+# On brokers, it can also deliver the same messages in another order, or with more or fewer repeats.
+Effect = Literal['accepted', 'refused', 'more', 'fewer', 'other', 'order', 'more repeats', 'fewer repeats']
 
 
 class Difference(NamedTuple):

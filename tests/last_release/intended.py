@@ -19,11 +19,11 @@ WAIT = r'.*becomes:\d+s.*'
 NO_READING = r'\S+ is "?(?i:nan|unavailable|unknown)"?, compared as .*(number|truth).*'
 
 INTENDED = [
-    Intended('corrected', 'With upgrade_outgoing_qos, an absent client lost changes that the broker would have queued, or got them out of order.',
+    Intended('corrected', 'With upgrade_outgoing_qos, an absent client lost changes that the broker would have queued, or got them out of order or twice.',
              History(UPGRADE, [('subscribe', 'c', ['$share/g/t?changed']), ('leave', 'c'),
                                ('publish', 't', b'open', 0), ('publish', 't', b'shut', 0), ('connect', 'c')]),
              'granted 1 | shut', 'granted 1 | open | shut',
-             [Key(UPGRADE.name, r'.*\?.*(every|changed|becomes|silent).*', 'connect|subscribe', {'more', 'other'})]),
+             [Key(UPGRADE.name, r'.*\?.*(every|changed|becomes|silent).*', 'connect|subscribe', {'more', 'order', 'fewer repeats'})]),
     Intended('corrected', 'null ended the wait of becomes:<time>, so the alarm was lost.',
              Grep('becomes:10s&.s=OPEN', ['08:00:00 t {"s":"OPEN"}', '08:00:05 t {"s":null}', '08:01:00 u {}']),
              'exit 1', '08:00:00 t {"s":"OPEN"}',

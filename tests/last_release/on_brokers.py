@@ -6,13 +6,13 @@ import select
 import signal
 from collections import defaultdict
 from collections.abc import Iterator
-from itertools import groupby
+from itertools import groupby, takewhile
 from typing import Any, NamedTuple
 
 import mqtt
 from builds import Build
 from connection import Connection, Received, publish_packets
-from difference import REFUSED, Difference, Effect, effect_of_counts
+from difference import REFUSED, Difference, Effect
 from process import STORES, Broker
 
 Step = tuple[Any, ...]  # a method of Player, and its arguments
@@ -165,7 +165,19 @@ def effect_of(before: list[Event], after: list[Event]) -> Effect:
         return 'refused'
     if (REFUSED, GRANTED) in changes:
         return 'accepted'
-    return effect_of_counts(len(before), len(after))
+    if set(before) == set(after):
+        if len(before) == len(after):
+            return 'order'
+        return 'more repeats' if len(after) > len(before) else 'fewer repeats'
+    if set(before) < set(after):
+        return 'more'
+    return 'fewer' if set(before) > set(after) else 'other'
+
+
+def describe_results(before: list[Event], after: list[Event]) -> list[str]:
+    equal = sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], zip(before, after)))
+    return [f'the first {equal} events of this step are equal', *(f'{when} {summary([str(event) for event in events[equal:]]):.500}'
+                                              for when, events in [('before:', before), ('after: ', after)])]
 
 
 class History(NamedTuple):
@@ -192,6 +204,6 @@ class History(NamedTuple):
             for client in sorted((before.keys() | after.keys()) - done):
                 if before[client] != after[client]:
                     done.add(client)
-                    results = [f'{when} {summary(list(map(str, events[client]))):.1000}' for when, events in [('before:', before), ('after: ', after)]]
+                    details = self.describe(client, i) + describe_results(before[client], after[client])
                     yield Difference(self.setting.name, self.first_subscription(client), self.name or self.steps[i][0],
-                                     effect_of(before[client], after[client]), self.describe(client, i) + results)
+                                     effect_of(before[client], after[client]), details)

@@ -14,7 +14,7 @@ from typing import NamedTuple
 import compare
 from builds import Build
 from conditions import comparisons
-from difference import REFUSED, Difference, Effect, effect_of_counts
+from difference import REFUSED, Difference, Effect
 
 MATCH, NO_MATCH, BAD_FILTER = range(3)  # exit status
 
@@ -32,6 +32,12 @@ class Output(NamedTuple):
 def grep(build: Build, *arguments: str, log: str = '') -> Output:
     done = subprocess.run([build.tool, 'grep', *arguments], input=log, capture_output=True, encoding='utf-8', errors='replace', check=False)
     return Output(done.returncode, done.stdout.splitlines())
+
+
+def effect_of_counts(before: int, after: int) -> Effect:
+    if before == after:
+        return 'other'
+    return 'more' if after > before else 'fewer'
 
 
 def effect_of(before: Output, after: Output) -> Effect:
