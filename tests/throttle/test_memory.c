@@ -6,6 +6,7 @@
 #include "tests/support/runner.h"
 #include "tests/throttle/world.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static void check_compiling(const char *text) {
@@ -47,6 +48,42 @@ static void test_messages(void) {
     CHECK(!has_failed, "it never succeeds");
 }
 
+/* The world's messages are a topic of one letter, a blank and the payload. */
+static struct sf_text payload_of(const void *copy) {
+    return (struct sf_text){(const char *)copy + 2, strlen(copy) - 2};
+}
+
+static struct world *rewriting;
+static size_t n_missed;
+
+static void *with_payload(const void *copy, struct sf_text payload) {
+    char text[64];
+    snprintf(text, sizeof text, "%.2s%.*s", (const char *)copy, (int)payload.bytes, payload.data);
+    return rewriting->host.copy(text);
+}
+
+static void miss_results(void *user, const char *reason) {
+    (void)user, (void)reason;
+    n_missed++;
+}
+
+static void test_a_mean_arrives_or_is_reported_missing(void) {
+    bool has_failed = true;
+    for (size_t n = 0; has_failed && n < 100; n++) {
+        rewriting = world_open("every:1m&mean:[0]");
+        rewriting->host.payload_of = payload_of;
+        rewriting->host.with_payload = with_payload;
+        rewriting->host.miss_results = miss_results;
+        n_missed = 0;
+        memory_arm_one(n);
+        const char *got = world_run(rewriting, "0 a [1]; 30 a [3]; 200");
+        has_failed = memory_disarm();
+        CHECK(strstr(got, " a [3]") != NULL, "%zu: %s", n, got);
+        CHECK((strstr(got, "60 a [2]") != NULL) == (n_missed == 0), "%zu: %s", n, got);
+    }
+    CHECK(!has_failed, "it never succeeds");
+}
+
 static enum throttle_outcome restore(struct world *world) {
     struct throttle_message message = {.topic = "a",
                                        .topic_bytes = 1,
@@ -80,6 +117,7 @@ int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_compiling),
         TEST(test_messages),
+        TEST(test_a_mean_arrives_or_is_reported_missing),
         TEST(test_restoring_names_the_cause),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
