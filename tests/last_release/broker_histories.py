@@ -17,8 +17,8 @@ USUAL = 'plugin_opt_mqtt3 filter\nplugin_opt_retained filter\n'  # as in mosquit
 PLAIN = Setting('persistence', USUAL)
 UPGRADE = Setting('upgrade_outgoing_qos', USUAL, 'persistence true\nautosave_interval 10\nupgrade_outgoing_qos true', store=None)  # docs/guarantees.md
 EMPTY_FILE = Setting('empty config_file', USUAL, config_file={})
-RULE = Setting('read rule', USUAL, config_file={'rules': [{'name': 'r', 'topic': '#', 'read': "n NOT LIKE '%7'"}]})
-OTHER_RULES = Setting('rules that do not overlap', USUAL, config_file={'rules': [{'name': 'r', 'topic': 'other/#', 'read': 'n > 0'},
+RULE = Setting('read rule', USUAL, config_file={'rules': [{'name': 'r', 'topic': '#', 'read': "n NOT LIKE '%7' OR $username = 'admin'"}]})
+OTHER_RULES = Setting('rules that do not overlap', USUAL, config_file={'rules': [{'name': 'r', 'topic': 'other/#', 'read': 'n = $username'},
                                                                                  {'name': 'w', 'topic': '#', 'write': 'n > 0'}]})
 DEFAULT_FILTER = Setting('default filter', USUAL, config_file={'subscriptions': [{'name': 'd', 'topic': '#', 'filter': 'changed'}]})
 SETTINGS = [

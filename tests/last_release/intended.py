@@ -4,7 +4,7 @@
 An entry is `new` if its input was refused before, and `corrected` if the old result was wrong. Anything else is a break, even if the
 changelog announces it. The test runs each example with both builds. Keep the keys narrow: they hide every difference that they cover.
 """
-from broker_histories import UPGRADE
+from broker_histories import EMPTY_FILE, UPGRADE
 from difference import REFUSED, Intended, Key
 from on_brokers import History
 from through_grep import Grep
@@ -23,7 +23,7 @@ INTENDED = [
              History(UPGRADE, [('subscribe', 'c', ['$share/g/t?changed']), ('leave', 'c'),
                                ('publish', 't', b'open', 0), ('publish', 't', b'shut', 0), ('connect', 'c')]),
              'granted 1 | shut', 'granted 1 | open | shut',
-             [Key(UPGRADE.name, r'.*\?.*(every|changed|becomes|silent).*', 'connect|subscribe', {'more', 'order', 'fewer repeats'})]),
+             [Key(UPGRADE.name, r'.*\?.*(every|changed|becomes|silent).*', 'connect|subscribe|wait', {'more', 'order', 'fewer repeats'})]),
     Intended('corrected', 'null ended the wait of becomes:<time>, so the alarm was lost.',
              Grep('becomes:10s&.s=OPEN', ['08:00:00 t {"s":"OPEN"}', '08:00:05 t {"s":null}', '08:01:00 u {}']),
              'exit 1', '08:00:00 t {"s":"OPEN"}',
@@ -44,6 +44,11 @@ INTENDED = [
              Grep('a?$payload=1', ['time topic payload', '1767600000\ta\t1']),
              'exit 65', '1767600000\ta\t1',
              [Key('grep', '.*', 'a header, a Unix time.*, tabs', {'more', 'other'})]),
+    Intended('new', 'With a config_file, a shared subscription without a filter is accepted beyond the limits, unless a rule needs its group.',
+             History(EMPTY_FILE, [('subscribe', 'c', ['$share/g/' + 'a/' * levels + '#' for levels in range(17)])]),
+             '16 times granted 1 | refused 0x87', '17 times granted 1',
+             [Key('empty config_file|rules that do not overlap|default filter', r'\$share/[^?]*',
+                  '(arrangements of a client|arrangements of a user|bytes of a client), shared|arrangements of all users', {'accepted'})]),
     Intended('new', 'becomes&partial',
              Grep('becomes&partial&.a=1&.b=1', ['t {"a":1}', 't {"b":1}']), REFUSED, 't {"b":1}', accepted('becomes', 'partial')),
     Intended('new', 'becomes&skip:first',
