@@ -54,9 +54,9 @@ void store_deinit(struct store *store);
 /* The filter (a new reference) for a subscription that the broker has restored. NULL: out of memory. */
 typedef struct sf_filter *store_compile_fn(void *user, const struct state_record *record);
 
-/* Give the restored subscriptions their filters, and open the state file for writing. With keeps_plain, members without a
- * filter are plain at first. Call this once, after the broker
- * has restored its sessions. false: `error` says why, and filters must be refused from now on. */
+/* Give the restored subscriptions their filters, and open the state file for writing. With keeps_plain, members without
+ * a filter are plain at first. Call this once, after the broker has restored its sessions. false: `error` says why, and
+ * filters must be refused from now on. */
 bool store_restore(struct store *store, store_compile_fn *compile, void *user, char error[STATE_FILE_ERROR_BYTES])
     __attribute__((warn_unused_result));
 

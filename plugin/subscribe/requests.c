@@ -290,7 +290,7 @@ static int refuse_entry(const struct requests *requests, const struct mosquitto 
 }
 
 /* Whether a client may subscribe to `text` without a filter. */
-static bool may_be_plain(const struct requests *requests, const struct mosquitto *client, const char *text,
+static bool may_go_unfiltered(const struct requests *requests, const struct mosquitto *client, const char *text,
                          struct sf_error *error) {
     if (needs_group(requests, text)) {
         return has_room(requests, client, text, GROUPED_MEMBER, error) && may_share(requests, client, text, error);
@@ -302,7 +302,7 @@ static bool may_be_plain(const struct requests *requests, const struct mosquitto
 static int check_plain(struct requests *requests, const struct mosquitto *client, const char *buffer,
                        bool is_taken_off) {
     struct sf_error error;
-    if (!may_be_plain(requests, client, buffer, &error)) {
+    if (!may_go_unfiltered(requests, client, buffer, &error)) {
         return refuse_entry(requests, client, buffer, &error);
     }
     note_plain(requests, client, buffer);
