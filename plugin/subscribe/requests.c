@@ -291,7 +291,7 @@ static int refuse_entry(const struct requests *requests, const struct mosquitto 
 
 /* Whether a client may subscribe to `text` without a filter. */
 static bool may_go_unfiltered(const struct requests *requests, const struct mosquitto *client, const char *text,
-                         struct sf_error *error) {
+                              struct sf_error *error) {
     if (needs_group(requests, text)) {
         return has_room(requests, client, text, GROUPED_MEMBER, error) && may_share(requests, client, text, error);
     }
