@@ -45,6 +45,6 @@ const char *throttle_reason_to_replace(const struct throttle *throttle,
 #define THROTTLE_MISSED_BROKEN  "a payload is broken JSON; mosquitto_filter match says why"
 #define THROTTLE_MISSED_DECODED "Sparkplug messages cannot be rewritten. Leave these options out"
 #define THROTTLE_MISSED_REGROUPED                                                                  \
-    "a shared subscription has other rules now, so its running intervals begin anew"
+    "other rules apply to the subscription now, so its running intervals begin anew"
 
 #endif

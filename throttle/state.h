@@ -113,8 +113,7 @@ static inline bool is_useless(const struct throttle *throttle, const struct reco
                               uint64_t now_ms) {
     const struct sf_delivery *delivery = throttle->delivery;
     if (is_running(throttle, record, now_ms) || record->has_retained ||
-        remembers_healthy(throttle) ||
-        (has_aggregates(throttle) && has_interval(throttle, record))) {
+        remembers_healthy(throttle) || has_aggregates(throttle)) {
         return false;
     }
     if (!is_known(throttle, record)) {

@@ -79,6 +79,29 @@ static void test_a_number_that_a_rule_hides_is_not_counted(void) {
     CHECK_ARRIVED(boss, writer, "1 4711 5");
 }
 
+static void test_another_user_of_the_session_gets_no_hidden_number(void) {
+    static const struct {
+        const char *user, *expected;
+    } rows[] = {{"boss", "4711 5"}, {"other", "5"}};
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct client_options options = {
+            .id = "c", .keep = true, .expiry_s = 99, .username = "boss"};
+        begin(NO_STATE CONFIG);
+        reload("config.json", READ_RULE("x IS NULL OR $username = 'boss'"));
+        struct client *reader = client_connect(broker, &options);
+        subscribe(reader, "t?" PEAK, 1);
+        report("t", "1");
+        publish(writer, "t", "4711", 1, "secret");
+        CHECK_ARRIVED(reader, writer, "1");
+        client_disconnect(reader);
+        options.username = rows[i].user;
+        reader = client_connect(broker, &options);
+        play("t", "5 . .", 1);
+        CHECK(strcmp(arrived(reader, writer), rows[i].expected) == 0, "row %zu: '%s'", i,
+              arrived_last());
+    }
+}
+
 static void test_a_rule_judges_the_rewritten_payload_too(void) {
     begin(NO_STATE CONFIG);
     reload("config.json", READ_RULE("$payload IN (0, 100)"));
@@ -138,7 +161,7 @@ static void test_groups_that_new_rules_join_forget_their_numbers(void) {
         (void)client_fence(b, writer);
         CHECK(client_count_payload(a, "4711") + client_count_payload(b, "4711") == 0, "row %zu",
               row);
-        CHECK(broker_log_count(broker, "has other rules now") == 1, "row %zu: the log", row);
+        CHECK(broker_log_count(broker, "other rules apply") == 1, "row %zu: the log", row);
     }
 }
 
@@ -356,6 +379,7 @@ int main(int argc, char **argv) {
         TEST(test_other_subscriptions_of_the_client_keep_the_original),
         TEST(test_a_result_keeps_the_properties_of_its_message),
         TEST(test_a_number_that_a_rule_hides_is_not_counted),
+        TEST(test_another_user_of_the_session_gets_no_hidden_number),
         TEST(test_a_rule_judges_the_rewritten_payload_too),
         TEST(test_per_joins_no_topics),
         TEST(test_a_replay_is_not_counted_and_ends_no_interval),
