@@ -220,7 +220,7 @@ def log_forms() -> Iterator[tuple[str, list[str]]]:
                  for s, t in [(0, 30), (5, 20), (7, 31), (30, 32)]]
         yield f'{time}, {message}, {separator}', lines
         if times[time] and message.startswith('topic'):
-            yield f'a header, {time}, {message}, {separator}', [blank.join(['time', 'topic', 'payload']), *lines]
+            yield f'a header, {time}, {message}, {separator}', ['time topic payload', *lines]
 
 
 def logs(old: Build, new: Build, _: Random) -> Iterator[Difference]:
