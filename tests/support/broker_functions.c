@@ -8,7 +8,7 @@
 #include <string.h>
 
 const char *mosquitto_client_username(const struct mosquitto *client) {
-    return client->username;
+    return client == NULL ? NULL : client->username;
 }
 
 const char *mosquitto_client_address(const struct mosquitto *client) {
