@@ -29,8 +29,11 @@ const hasMenu = field => typeof field.json != 'object' && field.path != '' && Bo
 /** @param {Field} field @param {Message} message @returns {(Item | false)[]} */
 function conditionItems(field, message) {
     const withOptions = (/** @type {string[]} */ ...options) => ({options, condition: conditionOn(field)});
+    const [label, hint] = optionIn(input('filter').value, /^becomes/)
+        ? ['Use this in the present alarm', 'Only the condition changes.']
+        : ['Only such messages', 'All other messages are held back.'];
     return [
-        {name: 'condition', label: 'Deliver every such message', hint: 'All other messages are held back.', choice: () => withOptions()},
+        {name: 'condition', label, hint, choice: () => withOptions()},
         {name: 'once', label: 'Warn once', hint: 'One message for each topic when this begins. The next comes only after it has ended.', choice: () => withOptions('becomes')},
         {
             name: 'lasted',
