@@ -6,6 +6,7 @@ from random import Random
 from typing import Any, Iterator
 
 import jobs
+import recommended
 from jobs import Job, Message
 
 SECRET = 'd/secret'  # no subscriber may ever read it
@@ -36,6 +37,8 @@ class History:
     steps: list[Step]
     queue: int = 1000
     per_topic: bool = False
+    upgrades: bool = False  # upgrade_outgoing_qos
+    is_recommended: bool = False  # recommended.py
     is_busy: bool = False  # clients get other messages all the time
     is_plant: bool = False  # the devices speak Sparkplug (plant.py)
 
@@ -65,7 +68,6 @@ QUEUES = {'noise': 2}
 ACCESS = {'secret': 15, 'deny': 1, 'allow': 2, 'reload': 1}
 RESTARTS = {'reload': 1, 'restart': 1, 'failed_start': 1, 'kill': 1, 'subscribe': 5, 'recover': 2}
 MIXES = {
-    'calm': CALM | RACES,
     'clients': CALM | RACES | CLIENTS,
     'queues': CALM | CLIENTS | QUEUES,
     'busy': CALM | CLIENTS | QUEUES,
@@ -74,6 +76,7 @@ MIXES = {
     'absences': CALM | CLIENTS | RESTARTS,
     'everything': CALM | CLIENTS | QUEUES | ACCESS | RESTARTS,
     'crowd': CALM | CLIENTS | QUEUES | ACCESS | RESTARTS,  # several subscribers have the same `every`
+    'recommended': CALM | CLIENTS | ACCESS | RESTARTS,
 }
 
 
@@ -105,7 +108,7 @@ class Devices:
     def unusual(self, m: Message) -> Message:
         if self.chance(1):
             return replace(m, padding=jobs.MAX_PAYLOAD_BYTES)
-        changes: list[dict[str, Any]] = [{'action': True}, {'v': None}, {'v': None, 'action': True}, {'is_cut': True}, {'is_empty': m.retain}]
+        changes: list[dict[str, Any]] = [{'action': True}, {'v': None}, {'v': None}, {'v': None, 'action': True}, {'is_cut': True}, {'is_empty': m.retain}]
         return replace(m, **self.random.choice(changes))
 
     def burst(self) -> list[Message]:
@@ -152,13 +155,14 @@ def random_steps(random: Random, weights: dict[str, int], clients: list[str], de
             yield name,
 
 
-def random_history(mix: str, seed: int, store: str, left_out: list[str], largest_burst: int) -> History:
+def random_history(mix: str, seed: int, store: str, upgrades: bool, left_out: list[str], largest_burst: int) -> History:
     random = Random(f'{mix} {seed}')
     weights = MIXES[mix]
     has_secrets = 'secret' in weights
 
     def usable(candidates: list[Job]) -> list[Job]:
-        return [replace(job, key=jobs.topic_and_device) if has_secrets and job.key is jobs.device else job
+        return [replace(job, key=jobs.topic_and_device) if has_secrets and job.key is jobs.device
+                else replace(job, key=jobs.PLAIN.key) if has_secrets and job.key is jobs.gateways else job
                 for job in candidates if not any(text in job.filter for text in left_out)]
 
     subscribers = list(random_subscribers(random, usable(jobs.VALUES), usable(jobs.ALARMS)))
@@ -167,9 +171,13 @@ def random_history(mix: str, seed: int, store: str, left_out: list[str], largest
         subscribers = [replace(s, jobs=(random.choice(its_jobs),)) if s.name.startswith('client') else s for s in subscribers]
     if has_secrets:
         subscribers.append(Subscriber('curious', (Job('.vv>30', truth=lambda m: None, topics=SECRET),)))
+    if mix == 'recommended':
+        subscribers = [replace(s, qos=recommended.QOS, window=20, role='client', as_published=False) for s in subscribers]
     steps = list(random_steps(random, weights, [name for s in subscribers for name in s.clients()], Devices(random, largest_burst)))
-    per_topic = has_secrets and any('per:.id' in job.filter for s in subscribers for job in s.jobs)
-    return History(store, subscribers, steps, SMALL_QUEUE if 'noise' in weights else 1000, per_topic, mix == 'busy')
+    per_topic = has_secrets and any('per:.id' in job.filter or 'per:$topic[' in job.filter for s in subscribers for job in s.jobs)
+    if mix == 'recommended':
+        return History('mosquitto.db', subscribers, steps, per_topic=True, upgrades=recommended.UPGRADES, is_recommended=True)
+    return History(store, subscribers, steps, SMALL_QUEUE if 'noise' in weights else 1000, per_topic, upgrades, is_busy=mix == 'busy')
 
 
 def fixed_histories(store: str) -> dict[str, History]:
@@ -202,6 +210,12 @@ def fixed_histories(store: str) -> dict[str, History]:
         again = [('subscribe', f'client{i}') for i in range(len(its_jobs))]
         return history(its_jobs, *before, ('restart',), *after, *again, ('wait', 6000), retained_alarm, wait, report(20))
 
+    def upgraded(subscriber: Subscriber, *steps: Step) -> History:
+        return History(store, [subscriber], list(steps), upgrades=True)
+
+    quick_changes = [('publish', Message('d/1', qos=0, v=v)) for v in (1, 2, 1)]
+    readings: list[list[int | None]] = [[40], [40], [20], [None], [40, None], [40], [None], [40], [20]]
+    life = [step for values in readings for step in (report(*values), ('wait', 12_600))]
     retained_alarm = report(40, retain=True)
     leave, back, wait = ('leave', 'client'), ('come_back', 'client'), ('wait', 12_000)
     return {
@@ -213,23 +227,18 @@ def fixed_histories(store: str) -> dict[str, History]:
         'remembered-alarm': one([jobs.BECOMES], report(40), ('reload',), report(40), ('subscribe', 'client'), report(40), leave, back, report(40)),
         'lost-press': History(store, [Subscriber('client', (jobs.CHANGES_AND_PRESSES,), 0)], [
             leave, report(None, action=True), report(34), report(22, action=True), back, wait, report(22)]),
-        'unsaved-alarms': History(store, [Subscriber(name, (jobs.SILENT, replace(jobs.BECOMES, topics='d/#'))) for name in ('away', 'slow')], [
-            ('leave', 'away'), ('stall', 'slow'), ('kill', Message('d/1', v=40))]),
         'outdated-retained-alarm': around_restart([retained_alarm, wait], [report(20), wait]),
         'ended-before-restart': around_restart([retained_alarm, wait, report(20)], []),
         'standing-retained-alarm': around_restart([retained_alarm, wait], []),
-        # Exceptions of docs/guarantees.md.
-        'truncated-queue': replace(one([jobs.BECOMES], ('stall', 'client'), ('publish', *[Message('noise')] * SMALL_QUEUE), report(40), ('restart',),
-                                       window=3), queue=SMALL_QUEUE),
-        'leftover-queue': History(store, [Subscriber('plain', (jobs.PLAIN,), window=3), Subscriber('client', (jobs.HOT,))], [
-            leave, ('stall', 'plain'), report(*[20] * SMALL_QUEUE), report(40), ('restart',),
-            ('leave', 'plain'), ('restart',), report(*[20] * SMALL_QUEUE)], SMALL_QUEUE),
-        'unknown-queue-alarm': one([jobs.BECOMES], leave, ('restart',), report(40), ('restart',)),
-        'unknown-queue-order': one([jobs.BECOMES, replace(jobs.CHANGED, topics='d/#')], leave, ('restart',), report(40), ('restart',), report(41, 42)),
         'unknown-queue-retained': one([jobs.CHANGED], leave, ('restart',), report(40, retain=True), ('restart',)),
-        'alarm-on-two-topics': one([jobs.BECOMES_PER_DEVICE], ('stall', 'client'), ('publish', Message('noise')),
-                                   ('publish', Message('d/2', qos=2, v=40)), report(40, 20), report(34), ('kill',), window=1),
-        'replaced-change': one([jobs.EVERY_CHANGE], ('stall', 'client'), report(1, 2), wait, wait, report(3, 4), wait, report(3), wait, window=1),
+        'upgraded-changes': upgraded(Subscriber('client', (jobs.CHANGED,), role='group'), ('leave', 'clienta'), ('leave', 'clientb'), *quick_changes),
+        'upgraded-order': upgraded(Subscriber('client', (jobs.BECOMES, replace(jobs.PLAIN, topics='log'))), leave, *[
+            ('publish', Message(topic, qos=0, v=40)) for topic in ('d/1', 'log', 'd/2', 'log')]),
+        'upgraded-repeat': upgraded(Subscriber('client', (jobs.CHANGED,), window=1), leave, ('publish', *[Message('noise')] * 3), quick_changes[0],
+                                    ('come_back_slowly', 'client'), quick_changes[1], back, quick_changes[1]),
+        'alarm-lives': history(jobs.ALARMS, *life, ('restart',), *life),
+        'retired-gateway': history([jobs.SILENT_GATEWAYS], *[step for topic in ('d/4', 'd/5') for step in (
+            ('publish', Message('d/4'), Message('d/5'), Message(topic, retain=True, is_empty=True)), wait)]),
         'denied-alarm': beside_denied(jobs.BECOMES_PER_DEVICE),
         'denied-value': beside_denied(jobs.CHANGED_PER_DEVICE),
         # The turn of the absent member gives an alarm the subscription's QoS. The next one must not overtake it.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The messages of the devices, and filters with their meaning according to docs/options.md. Times are in milliseconds."""
+"""The messages of the devices, and filters with their meaning according to docs/options-reference.md. Times are in milliseconds."""
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Callable, Hashable
@@ -14,7 +14,7 @@ class Message:
     id: int = 0
     qos: int = 1
     retain: bool = False
-    v: int | None = 20  # the measurement; None: missing
+    v: int | None = 20  # the measurement; None: missing. Then "hot" and "level" have no reading, and "mode" has the state
     state: int = 0
     action: bool = False
     rssi: int = 0
@@ -30,6 +30,9 @@ class Message:
         if self.v is not None:
             elements = [f'{{"n":"t","v":{self.v}}}', f'{{"n":"h","v":{60 - self.v}}}']
             text += f',"v":{self.v},"e":[{elements[self.rssi]},{elements[1 - self.rssi]}]'
+            text += ',"hot":1,"level":"high"' if self.v > 30 else ',"hot":0,"level":"low"'
+        else:
+            text += f',"hot":"{["nan", "Unavailable", "UNKNOWN"][self.id % 3]}","level":null,"mode":{self.state}'
         if self.action:
             text += ',"action":"single"'
         if self.padding:
@@ -69,6 +72,14 @@ class Job:
     urgent: Relation = lambda old, new: False
     payload: Callable[[Message], bytes] = lambda m: m.payload
     topics: str = 'd/+'
+    refresh: int = 0  # becomes: the time between reminders
+    skips_first: bool = False
+    comparisons: Callable[[Message], list[bool | None]] | None = None  # becomes&partial: of an AND. `truth` then says what may arrive
+    is_null: Callable[[Message], bool] = lambda m: False  # it ends an alarm, but not its wait
+
+    @property
+    def has_changed(self) -> bool:
+        return 'changed' in self.filter
 
     def covers(self, topic: str) -> bool:
         return topic.startswith(self.topics.rstrip('+#'))
@@ -89,6 +100,18 @@ def is_hot_with_hysteresis(m: Message) -> bool | None:
 
 def may_have_value(m: Message) -> bool:
     return m.v is not None or not m.is_readable
+
+
+def is_hot_and_running(m: Message) -> list[bool | None]:
+    return [is_hot(m), m.state == 0 if m.is_readable and m.v is None else None]
+
+
+def is_from_gateway(m: Message) -> bool:
+    return m.topic in ('d/4', 'd/5')
+
+
+def gateways(m: Message) -> Hashable:
+    return 'd' if is_from_gateway(m) else m.topic
 
 
 def device(m: Message) -> Hashable:
@@ -123,6 +146,7 @@ def only_value(m: Message) -> bytes:
 PLAIN = Job('')
 HOT = Job('.v>30', truth=is_hot)
 EVERY = Job('every:10s', time=TIME)
+EVERY_PER_DEVICE = replace(EVERY, filter='every:10s&per:.id', key=device)
 CHANGED = Job('changed', same=same_payload)
 EVERY_CHANGE = replace(CHANGED, filter='every:10s&changed', time=TIME)
 CHANGED_VALUE = Job('changed:.v', counts=may_have_value, same=same_fields('v'))
@@ -132,6 +156,8 @@ BECOMES_PER_DEVICE = replace(BECOMES, filter='becomes&per:.id&.v>30', key=device
 ALL_CLEAR = Job('becomes&.v<=30', 'becomes', truth=lambda m: None if m.value is None else m.value <= 30, topics='d/#')
 STAYS = Job('becomes:10s&.v>30', 'becomes', TIME, is_hot)
 SILENT = Job('silent:10s', 'silent', TIME)
+SILENT_GATEWAYS = replace(SILENT, filter='silent:10s&per:$topic[0]&$topic[-1]>3', key=gateways, truth=is_from_gateway)
+HOT_WHILE_RUNNING = Job('becomes&partial&.v>30&.mode=0', 'becomes', truth=lambda m: any(is_hot_and_running(m)), comparisons=is_hot_and_running)
 BUTTONS = Job('every:10s&partial&unless:.action', time=TIME, shape=lambda m: m.is_readable and (m.v is None, m.action),
               urgent=lambda old, new: new.action)
 CHANGES_AND_PRESSES = replace(CHANGED_VALUE, filter='every:10s&changed:.v&unless:.action', time=TIME, urgent=lambda old, new: new.action)
@@ -146,10 +172,10 @@ VALUES = FOR_BRIDGES + [
     CHANGED_VALUE,
     *UNCOMPARED,
     replace(EVERY, filter='every:10s&unless:changed:.state', urgent=differ_in('state')),
-    replace(EVERY, filter='every:10s&only:.v,.e,.rssi', urgent=differ_in('id', 'state', 'action')),
+    replace(EVERY, filter='every:10s&only:.v,.e,.rssi,.hot,.level,.mode', urgent=differ_in('id', 'state', 'action')),
     replace(EVERY, filter='every:10s&partial', shape=BUTTONS.shape),
     BUTTONS,
-    replace(EVERY, filter='every:10s&per:.id', key=device),
+    EVERY_PER_DEVICE,
     replace(CHANGED, filter='changed&except:.rssi,.e', same=same_fields('id', 'v', 'state', 'action')),
     replace(CHANGED_VALUE, filter='changed:.e[n:t].v'),
     replace(CHANGED_VALUE, filter='changed:.v&get:.v', payload=only_value),
@@ -168,4 +194,13 @@ ALARMS = [
     replace(STAYS, filter='becomes:10s&get:.v&.v>30', payload=only_value),
     replace(SILENT, filter='silent:10s&.v>30', truth=is_hot),
     replace(SILENT, filter='silent:10s&per:$topic,.id&.v>0', key=topic_and_device, truth=lambda m: m.value is not None),
+    replace(BECOMES, filter='becomes&.hot=1'),
+    replace(STAYS, filter='becomes:10s&.level=high', is_null=lambda m: m.is_readable and m.v is None),
+    HOT_WHILE_RUNNING,
+    replace(HOT_WHILE_RUNNING, filter='becomes:10s&partial&.v>30&.mode=0', time=TIME),
+    replace(BECOMES, filter='becomes&skip:first&.v>30', skips_first=True),
+    replace(STAYS, filter='becomes:10s&skip:first&.v>30', skips_first=True),
+    replace(BECOMES, filter='becomes&refresh:10s&.v>30', refresh=TIME),
+    replace(SILENT, filter='silent:10s&changed:.v', truth=lambda m: m.value is not None, same=same_fields('v')),
+    SILENT_GATEWAYS,
 ]

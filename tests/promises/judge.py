@@ -3,23 +3,28 @@
 
     scripts/test promises
     scripts/test promises 'queues --seed 7 --rounds 1 --shrink'
+    scripts/test promises '--refuse old-payload --shrink'
     scripts/test promises '--messages 1000000 --burst 600'
 """
 import argparse
 import os
 import random
 import sys
+from collections import Counter
 from itertools import count, groupby
 from typing import Iterator
 
 import plant
+from excuses import EXCUSES
 from history import MIXES, SECRET, History, fixed_histories, random_history
 from process import STORES
-from promises import Breach, check, compare
-from record import NEVER, Record
+from promises import check, compare
+from record import NEVER, Excuses, Record
+from stream import Breach
 from world import World
 
 TWIN_RULE = 0
+ROUNDS = 2  # of the ordinary run
 
 
 def judge(history: History, plugin: str, promise: int | None = None) -> tuple[Record, list[Breach]]:
@@ -79,17 +84,34 @@ def describe(record: Record, breach: Breach) -> Iterator[str]:
             yield f'  {">" if i == middle or is_about_it else " "}{time / 1000:9.3f} s  {text}'
 
 
-def histories(arguments: argparse.Namespace) -> Iterator[tuple[str, History]]:
+def histories(arguments: argparse.Namespace) -> Iterator[tuple[str, int, History]]:
+    """With their names and seeds. In four seeds, each mix meets each store with and without upgrade_outgoing_qos."""
+    def is_wanted(name: str) -> bool:
+        return name in arguments.names or not arguments.names
+
+    yield from ((name, arguments.seed, excuse.history) for name, excuse in EXCUSES.items() if is_wanted(name) and (plant.has_encoder() or not excuse.history.is_plant))
     for turn in count() if arguments.messages else range(arguments.rounds):
         seed = arguments.seed + turn
         store = list(STORES)[seed % len(STORES)]
         fixed = fixed_histories(store) if turn < len(STORES) else {}
-        for name in [*fixed, *MIXES]:
-            if name in arguments.names or not arguments.names:
-                yield f'{name} --seed {seed} ({store})', fixed.get(name) or random_history(name, seed, store, arguments.without, arguments.burst)
-        for name in plant.MIXES:  # unless they are named, they take turns
-            if name in (arguments.names or [list(plant.MIXES)[(seed + 1) // 2 % 2]]) and plant.has_encoder():
-                yield f'{name} --seed {seed} ({store})', plant.random_history(name, seed, store, arguments.burst)
+        yield from ((name, seed, history) for name, history in fixed.items() if is_wanted(name))
+        for i, name in enumerate([*MIXES, *plant.MIXES]):
+            upgrades = (i + seed + (seed + 1) // 2) % 2 == 0
+            if name in MIXES and is_wanted(name):
+                yield name, seed, random_history(name, seed, store, upgrades, arguments.without, arguments.burst)
+            elif name in plant.MIXES and name in (arguments.names or [list(plant.MIXES)[(seed + 1) // 2 % 2]]) and plant.has_encoder():
+                yield name, seed, plant.random_history(name, seed, store, upgrades, arguments.burst)  # unless they are named, they take turns
+
+
+def count_excuses(record: Record) -> Counter[str]:
+    return Counter(name for name, _ in set(record.excuses.uses))
+
+
+def keeps_caps(uses: Counter[str], factor: int) -> bool:
+    print('# uses of excuses in the random histories, and their caps:')
+    for name, excuse in EXCUSES.items():
+        print(f'# {uses[name]:6} {excuse.cap * factor:6}  {name}' + ': too often' * (uses[name] > excuse.cap * factor))
+    return all(n <= EXCUSES[name].cap * factor for name, n in uses.items())
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -97,14 +119,15 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('names', nargs='*', help='only these kinds of history')
     parser.add_argument('--seed', type=int, default=os.environ.get('TEST_SEED', random.randrange(10**9) if is_long else 1))
-    parser.add_argument('--rounds', type=int, default=50 if is_long else 2, help='how many seeds')
+    parser.add_argument('--rounds', type=int, default=50 if is_long else ROUNDS, help='how many seeds')
     parser.add_argument('--messages', type=int, help='go on until so many have been published')
     parser.add_argument('--burst', type=int, default=60, help='the most messages at one time')
     parser.add_argument('--shrink', action='store_true', help='reduce a failing history to the steps that matter')
+    parser.add_argument('--refuse', nargs='+', default=[], choices=EXCUSES, metavar='EXCUSE', help='fail where one of these excuses is needed')
     parser.add_argument('--plugin', default=os.environ['TEST_PLUGIN'], help='another module')
     parser.add_argument('--without', nargs='+', default=[], metavar='TEXT', help='no filters that contain this, for older modules')
     arguments = parser.parse_args()
-    known = [*fixed_histories(''), *MIXES, *plant.MIXES]
+    known = [*EXCUSES, *fixed_histories(''), *MIXES, *plant.MIXES]
     if not set(arguments.names) <= set(known):
         parser.error('the kinds of history are ' + ', '.join(known))
     return arguments
@@ -114,21 +137,34 @@ def main() -> int:
     arguments = parse_arguments()
     if not plant.has_encoder():
         print('# no Sparkplug histories: scripts/setup has not installed sparkplug-payload')
+    Excuses.refused = arguments.refuse
+    uses: Counter[str] = Counter()
+    seeds = set()
     played = failed = published = delivered = 0
-    for played, (name, history) in enumerate(histories(arguments), 1):
-        print('# playing', name, flush=True)
+    for played, (name, seed, history) in enumerate(histories(arguments), 1):
+        title = f'{name} --seed {seed} ({history.store}{", upgrade_outgoing_qos" * history.upgrades})'
+        print('# playing', title, flush=True)
         record, breaches = judge(history, arguments.plugin)
+        used = count_excuses(record)
+        if used:
+            print('# excused:', ', '.join(f'{n} {excuse}' for excuse, n in sorted(used.items())))
+        if name in MIXES or name in plant.MIXES:
+            uses += used
+            seeds.add(seed)
         published += record.published
         delivered += record.delivered
-        failed += bool(breaches)
-        print(f'{"not ok" if breaches else "ok"} {played} - {name}')
+        is_needless = name in EXCUSES and not used[name] and not breaches
+        failed += bool(breaches) or is_needless
+        print(f'{"not ok" if breaches or is_needless else "ok"} {played} - {title}' + ': it needs its excuse no more' * is_needless)
         for breach in {b[:2]: b for b in reversed(breaches)}.values():
             for line in describe_shrunk(history, arguments.plugin, record, breach) if arguments.shrink else describe(record, breach):
                 print('#', line)
         if arguments.messages and published >= arguments.messages:
             break
-    print(f'# {published} messages published, {delivered} copies delivered, {failed} of {played} histories failed\n1..{played}')
-    return int(failed > 0)
+    print(f'# {published} messages published, {delivered} copies delivered, {failed} of {played} histories failed')
+    is_modest = not seeds or keeps_caps(uses, 1 if seeds == set(range(1, ROUNDS + 1)) else max(len(seeds), 2 * ROUNDS))
+    print(f'{"ok" if is_modest else "not ok"} {played + 1} - excuses stay within their caps\n1..{played + 1}')
+    return int(failed > 0 or not is_modest)
 
 
 if __name__ == '__main__':

@@ -156,7 +156,7 @@ ALARMS = [
 ]
 
 
-def random_history(mix: str, seed: int, store: str, largest_burst: int) -> History:
+def random_history(mix: str, seed: int, store: str, upgrades: bool, largest_burst: int) -> History:
     random = Random(f'{mix} {seed}')
 
     def subscriber(name: str, job: Job, role: str = 'client') -> Subscriber:
@@ -166,7 +166,7 @@ def random_history(mix: str, seed: int, store: str, largest_burst: int) -> Histo
     subscribers += [subscriber('group', random.choice(VALUES + ALARMS), 'group'), subscriber('plain', for_plant(jobs.PLAIN))]
     weights = MIXES[mix]
     steps = list(random_steps(random, weights, [name for s in subscribers for name in s.clients()], Nodes(random, largest_burst)))
-    return History(store, subscribers, steps, SMALL_QUEUE if 'noise' in weights else 1000, is_plant=True)
+    return History(store, subscribers, steps, SMALL_QUEUE if 'noise' in weights else 1000, upgrades=upgrades, is_plant=True)
 
 
 # ---- playing ----

@@ -33,12 +33,13 @@ MONOTONIC, WALL_AHEAD = range(2)
 
 
 class Broker:
-    def __init__(self, lines: str, store: str):
+    def __init__(self, lines: str, store: str, store_lines: str = ''):
+        """`store_lines` replace those of STORES."""
         self.store = store
         self.temporary = tempfile.TemporaryDirectory(prefix='subfilter-promises-')
         self.folder = Path(self.temporary.name)
         self.address = str(self.folder / 'socket')
-        self.configuration = (CONFIGURATION + lines + STORES[store]).format(folder=self.folder, plugins=os.environ['MOSQUITTO_PLUGINS'])
+        self.configuration = (CONFIGURATION + lines + (store_lines or STORES[store])).format(folder=self.folder, plugins=os.environ['MOSQUITTO_PLUGINS'])
         with open(self.folder / 'clocks', 'w+b') as file:
             file.truncate(16)
             self.clocks = memoryview(mmap.mmap(file.fileno(), 0)).cast('q')
@@ -84,6 +85,9 @@ class Broker:
     def state_files(self) -> set[tuple[int, int, int]]:
         """Each write of the plugin makes a new element."""
         return {(s.st_ino, s.st_size, s.st_mtime_ns) for s in map(os.stat, self.folder.glob('subscription-filter*'))}
+
+    def last_save(self) -> list[int]:
+        return [path.stat().st_mtime_ns for path in self.folder.glob('mosquitto.db')]
 
     def log(self) -> str:
         return (self.folder / 'log').read_text(errors='replace')

@@ -2,11 +2,12 @@
 """What was published, what went wrong and what arrived, as seen from outside the broker. No two steps have the same time."""
 from dataclasses import dataclass, field
 from enum import Enum
-from typing import NamedTuple
+from typing import ClassVar, Hashable, NamedTuple
 
 from jobs import Job, Message
 
 NEVER = 1 << 60
+MODEL = ''  # in place of an excuse: the promises, or the meaning of the options, allow it
 
 
 class Fault(Enum):
@@ -54,6 +55,21 @@ class Copy(NamedTuple):
     place: int  # counts the copies of all clients
 
 
+class Excuses:
+    """Counts the uses of the excuses in excuses.py. Ask only about what would otherwise be a breach."""
+    refused: ClassVar[list[str]] = []  # --refuse
+
+    def __init__(self) -> None:
+        self.uses: list[tuple[str, Hashable]] = []
+
+    def grant(self, subject: Hashable, causes: dict[str, object]) -> bool:
+        """Whether one of the causes is true. The first counts, once for each subject."""
+        name = next((name for name, is_true in causes.items() if is_true and name not in self.refused), None)
+        if name:
+            self.uses.append((name, subject))
+        return name is not None
+
+
 @dataclass(eq=False)
 class Subscription:
     name: str
@@ -63,6 +79,8 @@ class Subscription:
     as_published: bool  # Retain As Published
     troubles: list[Trouble]
     received: set[int]  # the numbers of the messages that have come through any subscription of the subscriber
+    excuses: Excuses  # of the record
+    is_upgraded: bool  # upgrade_outgoing_qos: each copy has the subscription's QoS
     end: int = NEVER
     offers: list[Offer] = field(default_factory=list)
     copies: list[Copy] = field(default_factory=list)
@@ -73,6 +91,7 @@ class Record:
     subscriptions: list[Subscription] = field(default_factory=list)
     notes: list[tuple[str, bytes]] = field(default_factory=list)
     events: list[tuple[int, str]] = field(default_factory=list)  # for the reader of a failure
+    excuses: Excuses = field(default_factory=Excuses)
     has_needless_writes: bool = False
     published: int = 0
     delivered: int = 0

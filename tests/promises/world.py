@@ -4,6 +4,7 @@ import select
 import signal
 from dataclasses import dataclass, field
 
+import recommended
 from connection import NO_LOCAL, RETAIN_AS_PUBLISHED, Connection, Received, publish_packets
 from history import MOMENT, REVOCABLE, SECRET, History, Subscriber
 from jobs import MAX_PAYLOAD_BYTES, TIME, Message
@@ -53,11 +54,11 @@ class World:
             troubles: list[Trouble] = []
             subscriptions: list[Subscription] = []
             self.clients |= {name: Client(name, subscriber, troubles, subscriptions) for name in subscriber.clients()}
-        lines = f'max_queued_messages {history.queue}\n'
+        lines = f'max_queued_messages {history.queue}\n' + 'upgrade_outgoing_qos true\n' * (history.upgrades and not history.is_recommended)
         if plugin:
             lines += f'global_plugin {plugin}\nplugin_opt_retained filter\nplugin_opt_max_payload_bytes {MAX_PAYLOAD_BYTES}\n'
             lines += 'plugin_opt_per_topic true\n' * history.per_topic + self.PLUGIN_LINES
-        self.broker = Broker(lines, history.store)
+        self.broker = Broker(lines, history.store, recommended.BROKER_LINES * history.is_recommended)
 
     def play(self) -> Record:
         try:
@@ -120,7 +121,7 @@ class World:
             subscription, replays = self.identifiers[received.subscription_id]
             number = int(received.properties[b'n'])
             offer = replays.get(number) or self.published[number]
-            if self.is_left_over(client, subscription, offer):
+            if self.record.excuses.grant((subscription, number), {'leftovers-return': self.is_left_over(client, subscription, offer)}):
                 return
             subscription.received.add(number)
             self.record.delivered += 1
@@ -135,6 +136,9 @@ class World:
         return (len(starts) > 1 and any(t.fault is Fault.FULL and t.end >= offer.time and t.start <= starts[-2] for t in client.troubles)
                 and (not subscription.job.filter  # with a filter, the plugin may have sent it again
                      or any(c.topic == offer.message.topic and c.offer.number >= offer.number and c.time < starts[-1] for c in subscription.copies)))
+
+    def avoids(self, name: str, is_ahead: object) -> bool:
+        return self.record.excuses.grant(self.now, {name: is_ahead})
 
     def one_of_each(self) -> list[Client]:
         return [self.clients[subscriber.clients()[0]] for subscriber in self.history.subscribers]
@@ -190,7 +194,7 @@ class World:
         start = self.now
         while (left := start + ms - self.now) > 0:
             is_exact = self.now - start < 1.5 * TIME or self.history.is_busy  # by then, only repeats are left
-            stride = min(STRIDE if is_exact else 5 * STRIDE, left) if self.has_plugin or self.history.is_busy else left
+            stride = min(STRIDE if is_exact else 5 * STRIDE, left) if self.has_plugin or self.history.is_busy or self.history.is_recommended else left
             if self.history.is_busy:
                 self.publish(Message('noise'))
                 self.settle()
@@ -246,7 +250,8 @@ class World:
         if not client.subscriptions:
             s = client.subscriber
             received: set[int] = set()
-            client.subscriptions += [Subscription(s.name, job, s.qos, s.role, s.as_published, client.troubles, received) for job in s.jobs]
+            client.subscriptions += [Subscription(s.name, job, s.qos, s.role, s.as_published, client.troubles, received, self.record.excuses,
+                                                  self.history.upgrades) for job in s.jobs]
             self.record.subscriptions += client.subscriptions
         self.send_subscriptions(client, is_replay=False)
         self.settle()
@@ -329,12 +334,17 @@ class World:
                 client.connection = None
                 self.come_back(name)
 
-    def come_back(self, name: str) -> None:
+    def come_back_slowly(self, name: str) -> None:
+        """It connects, but does not read yet."""
         client = self.clients[name]
         if not client.connection:
             self.connect(client)
-            if client.subscriber.role != 'client':  # Mosquitto's bridges do, and mosquitto.db has no groups
+            if client.subscriber.role != 'client' or self.history.is_recommended:  # Mosquitto's bridges do, and mosquitto.db has no groups
                 self.subscribe(name)
+
+    def come_back(self, name: str) -> None:
+        self.come_back_slowly(name)
+        client = self.clients[name]
         while client.absence:
             client.absence.pop().end = self.now
         client.backlog = 0
@@ -352,7 +362,8 @@ class World:
 
     def deny(self) -> None:
         if not self.denial:
-            self.all_come_back()  # a denied message in a queue would stall its client (docs/broker.md, F13)
+            if self.avoids('denial-in-queue', any(client.absence for client in self.clients.values())):
+                self.all_come_back()
             self.denial = Trouble(Fault.DENIED, self.now, topic=REVOCABLE)
             self.trouble_all(self.denial)
             self.reload()
@@ -404,13 +415,23 @@ class World:
         self.broker.fail_to_start()
         self.start_again(Fault.RESTART)
 
+    def save(self) -> None:
+        if not self.history.is_recommended:
+            self.broker.process.send_signal(signal.SIGUSR1)
+            return
+        before, deadline = self.broker.last_save(), self.now + REST
+        while self.broker.last_save() == before:
+            if self.now > deadline:
+                raise ChildProcessError('the broker does not save by itself')
+            self.wait(STRIDE)
+
     def kill(self, *messages: Message) -> None:
         """The broker has saved its sessions and retained messages: no plugin can make up for their loss. But after that save,
         `messages` come and timers end."""
-        if self.history.store == 'mosquitto.db':
-            self.broker.process.send_signal(signal.SIGUSR1)
-        elif self.set_back:
-            self.step_clock(self.set_back)  # persist-sqlite saves nothing until then (docs/broker.md, F32)
+        if self.avoids('unsaved-session', self.history.store == 'mosquitto.db'):
+            self.save()
+        elif self.avoids('crash-after-clock-change', self.history.store == 'sqlite' and self.set_back):
+            self.step_clock(self.set_back)
         self.settle()
         saved = self.now
         if messages:
@@ -419,7 +440,7 @@ class World:
             self.settle()
             self.wait(TIME + 2 * STRIDE)
         for client in self.clients.values():
-            if messages and client.connection and client.absence and self.history.store == 'mosquitto.db':
+            if (messages or self.history.is_recommended) and client.connection and client.absence and self.history.store == 'mosquitto.db':
                 client.troubles.append(Trouble(Fault.UNSAVED, saved, self.now))
         self.broker.kill()
         self.start_again(Fault.KILL)

@@ -1,0 +1,123 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Promises 2 and 3: whether the alarms of a stream have arrived, and no others."""
+from collections import defaultdict
+from typing import Iterator
+
+from episodes import Episode, Question, Reading, due_time
+from record import MODEL, Copy, Fault, Offer
+from stream import STARTS, Breach, Stream
+
+
+def may_lose_alarm(stream: Stream, offer: Offer, due: int, deadline: int) -> bool:
+    return stream.excuse(offer, {
+        MODEL: offer.is_replay or stream.is_retired(offer, deadline) or stream.during(offer.time, deadline, Fault.DENIED),
+        'dissolved-group': stream.during(offer.time, deadline, Fault.DISSOLVED),
+        'dead-connection-loss': stream.has_qos_0(offer) and any(t.start < t.end for t in stream.during(offer.time, deadline, Fault.BROKEN)),
+        'unsaved-alarm': stream.during(offer.time, due, Fault.UNSAVED),
+        'truncated-queue': stream.during(offer.time, due, Fault.TRUNCATED),
+    })
+
+
+def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
+    """If a fault excuses the loss of an alarm, the next message of the episode must raise it."""
+    first = episode.offers[0]
+    for i, offer in enumerate(episode.offers):
+        due = due_time(stream, Episode(episode.offers[i:], episode.end))
+        deadline = stream.deadline(offer.time, due - offer.time)
+        if due > episode.end or deadline >= stream.subscription.end:
+            return
+        if any(first.time + stream.job.time <= copy.time <= deadline for copy in episode.copies):
+            return
+        if may_lose_alarm(stream, offer, due, deadline):
+            continue
+        others = [copy for copy in stream.copies if first.time + stream.job.time <= copy.time <= deadline and deadline > due]
+        has_equal = any(copy.offer.message.payload == offer.message.payload for copy in others)
+        # The broker does not say for which subscription a copy has left (docs/broker.md, F39).
+        is_elsewhere = offer.number in stream.subscription.received and not episode.copies and not stream.job.time
+        if not stream.excuse(offer, {
+            'group-merges-alarms': others and stream.subscription.role == 'group',
+            'equal-alarms-merge': has_equal and stream.during(first.time, deadline, *STARTS) and stream.during(first.time, deadline, Fault.FULL, Fault.KILL),
+            'alarm-through-overlap': is_elsewhere and stream.during(offer.time, offer.time, Fault.DROPPED),
+        }):
+            yield Breach(3 if stream.job.kind == 'silent' else 2, 'an alarm does not arrive', stream, offer)
+        return
+
+
+def check_reminders(stream: Stream, episode: Episode) -> Iterator[Breach]:
+    for offer in episode.offers:
+        last = next((copy for copy in reversed(episode.copies) if copy.offer.number <= offer.number), None)
+        if not last or offer.is_replay:
+            continue
+        # The interval begins when the broker gets the alarm, which may be as late as its arrival.
+        is_held = stream.has_qos_0(offer) or stream.subscription.role == 'group' or stream.during(last.offer.time, last.time, Fault.FULL, *STARTS)
+        if offer.time >= (last.time if is_held else last.offer.time) + stream.job.refresh and last.offer.number != offer.number:
+            yield from check_alarm_arrives(stream, Episode([offer], episode.end, [c for c in episode.copies if c.offer.number > last.offer.number]))
+
+
+def check_alarm_is_true(stream: Stream, episode: Episode) -> Iterator[Breach]:
+    for copy in episode.copies:
+        if not episode.has_lasted(stream.job.time, copy.time):
+            yield Breach(2, 'a false alarm', stream, copy.offer)
+    for old, new in zip(episode.copies, episode.copies[1:]):
+        is_reminder = 0 < stream.job.refresh <= new.offer.time - old.offer.time
+        if not (is_reminder or stream.excuse(new.offer, {'alarm-on-two-topics': stream.is_late_repeat_after_crash(new)})
+                or stream.may_repeat(old.offer, episode.offers[0].time, new)):
+            yield Breach(2, 'an alarm is repeated without cause', stream, new.offer)
+
+
+def episode_of(stream: Stream, copy: Copy, candidates: list[Episode], found: list[Episode]) -> Episode:
+    """The candidates contain the alarm's message. But a watchdog may know only the retained message, or after a kill the one
+    that armed it."""
+    def latest_due(among: list[Episode]) -> Episode:
+        due = [episode for episode in among if episode.has_lasted(stream.job.time, copy.time)] or among[:1]
+        if len(due) > 1:  # a slow client can read it during a later silence, which has an alarm of its own
+            others = {c.offer.number for c in stream.copies} - {copy.offer.number}
+            due = [episode for episode in due if episode.offers[0].number not in others] or due
+        return due[-1]
+
+    first, own = candidates[0], latest_due(candidates)
+    causes: dict[str, object] = {MODEL: copy.offer.is_replay and not first.has_lasted(stream.job.time, copy.time),
+                                 'old-payload': stream.during(first.offers[0].time, copy.time, Fault.KILL)}
+    if stream.job.kind != 'silent' or not any(causes.values()):
+        return own
+    later = latest_due(found[found.index(first):])
+    return later if later is not own and stream.excuse(copy.offer, causes) else own
+
+
+def check_episodes(stream: Stream, found: list[Episode]) -> Iterator[Breach]:
+    by_number = defaultdict(list)
+    for episode in found:
+        for offer in episode.offers:
+            by_number[offer.number].append(episode)
+    for copy in stream.copies:
+        if copy.offer.number in by_number:
+            episode_of(stream, copy, by_number[copy.offer.number], found).copies.append(copy)
+        elif stream.job.truth(copy.offer.message):
+            yield Breach(2, 'an alarm that the messages before it rule out', stream, copy.offer)
+    for episode in found:
+        yield from check_alarm_arrives(stream, episode)
+        yield from check_alarm_is_true(stream, episode)
+        if stream.job.refresh:
+            yield from check_reminders(stream, episode)
+
+
+def check_alarms(stream: Stream) -> list[Breach]:
+    """With the reading that fits best."""
+    uses = stream.subscription.excuses.uses
+    n_uses = len(uses)
+
+    def attempt(affirmed: set[Question]) -> tuple[list[Breach], list[Question]]:
+        del uses[n_uses:]
+        stream.repeats.clear()
+        reading = Reading(stream, affirmed)
+        return list(check_episodes(stream, reading.episodes)), reading.questions
+
+    affirmed: set[Question] = set()
+    breaches, questions = attempt(affirmed)
+    while breaches and questions:
+        best = min((affirmed ^ {question} for question in questions), key=lambda each: len(attempt(each)[0]))
+        if len(attempt(best)[0]) >= len(breaches):
+            break
+        affirmed = best
+        breaches, questions = attempt(affirmed)
+    return breaches

@@ -1,0 +1,129 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Which alarms the messages of a stream raise, according to docs/options-reference.md."""
+from collections import Counter
+from dataclasses import dataclass, field
+
+from jobs import Message
+from record import NEVER, Copy, Fault, Offer
+from stream import HOLD_UPS, SLACK, STARTS, Stream
+
+Question = tuple[int, str]  # with its place among the offers
+
+
+@dataclass(eq=False)
+class Episode:
+    """A time in which the expression of becomes is true, or the silence after a message."""
+    offers: list[Offer]
+    end: int = NEVER
+    copies: list[Copy] = field(default_factory=list)
+
+    def has_lasted(self, duration: int, now: int) -> bool:
+        return self.offers[0].time + duration <= min(now, self.end)
+
+
+def due_time(stream: Stream, episode: Episode) -> int:
+    """The latest time for the alarm. It begins anew with each start of the broker."""
+    duration = stream.job.time and stream.job.time + SLACK
+    due = episode.offers[0].time + duration
+    for start in stream.during(episode.offers[0].time, episode.end, *STARTS):
+        if start.start < due:
+            due = start.end + duration
+    return due
+
+
+class Reading:
+    """Finds the episodes. Sometimes it cannot be seen from outside what the options remember, for example whether a wait was over at a restart.
+    Then both answers are right. It collects such `questions`, and answers yes to those in `affirmed`."""
+
+    def __init__(self, stream: Stream, affirmed: set[Question]):
+        self.stream, self.job, self.affirmed = stream, stream.job, affirmed
+        self.questions: list[Question] = []
+        self.episodes: list[Episode] = []
+        self.seen_at: Counter[int] = Counter()
+        self.forget()
+        starts = stream.during(0, NEVER, *STARTS)
+        for self.place, offer in enumerate(stream.offers):
+            while starts and starts[0].start <= offer.time:
+                self.restart(starts.pop(0).start)
+            self.read(offer)
+
+    def forget(self) -> None:
+        self.results: dict[int, bool] = {}  # partial
+        self.was_healthy = False  # skip:first
+        self.is_blank = True  # no message has had a result
+        self.has_null = False  # since the last true message
+        self.last_change: Message | None = None  # silent&changed
+
+    def ask(self, text: str) -> bool:
+        self.questions.append((self.place, text))
+        return self.questions[-1] in self.affirmed
+
+    def may_have_forgotten(self, now: int) -> bool:
+        first = self.episodes[-1].offers[0]
+        return bool(self.stream.during(first.time + 1, now - 1, Fault.DENIED, *self.stream.forgetting(first)))
+
+    def is_waiting(self, now: int) -> bool:
+        """Whether the timer of the last episode is running."""
+        if not self.job.time or not self.episodes or self.episodes[-1].end != NEVER:
+            return False
+        episode = self.episodes[-1]
+        if not episode.has_lasted(self.job.time, now):
+            return True
+        return (now <= due_time(self.stream, episode) or self.may_have_forgotten(now)) and self.ask('is the timer running?')
+
+    def restart(self, now: int) -> None:
+        """A restart keeps only running timers and undelivered alarms, each with its message."""
+        last_change = self.last_change
+        is_needed = self.job.skips_first or self.job.has_changed
+        self.forget()
+        if not is_needed or self.stream.during(now, now, Fault.DISSOLVED):
+            return
+        if self.is_waiting(now) or self.stream.during(now, now, *HOLD_UPS) and self.ask('is the alarm undelivered?'):
+            self.was_healthy, self.is_blank, self.last_change = True, False, last_change
+
+    def is_change(self, offer: Offer) -> bool:
+        if not self.last_change:
+            return True
+        is_change = not offer.is_replay and not self.job.same(self.last_change, offer.message)
+        is_unknown = self.stream.during(self.episodes[-1].offers[0].time, offer.time, Fault.KILL)  # the watchdog has an old message
+        return is_change != bool((is_unknown or not is_change and self.may_have_forgotten(offer.time)) and self.ask('is another value remembered?'))
+
+    def complete(self, offer: Offer, comparisons: list[bool | None]) -> bool | None:
+        """A replayed retained message counts only for comparisons that have had no result."""
+        news = {i: result for i, result in enumerate(comparisons) if result is not None}
+        self.results = news | self.results if offer.is_replay else self.results | news
+        if any(news.values()) and sum(self.results.values()) == len(comparisons):
+            return True
+        return False if False in news.values() else None
+
+    def truth(self, offer: Offer) -> bool | None:
+        m = offer.message
+        if m.is_empty:
+            self.forget()
+            return False
+        truth = self.complete(offer, self.job.comparisons(m)) if self.job.comparisons else self.job.truth(m)
+        self.was_healthy |= truth is False and (self.is_blank or not offer.is_replay)
+        self.is_blank &= truth is None
+        if self.job.skips_first and truth and not self.was_healthy:
+            return None
+        if self.job.has_changed and truth and not self.is_change(offer):
+            return None
+        return truth
+
+    def read(self, offer: Offer) -> None:
+        truth, found = self.truth(offer), self.episodes
+        # A retained message is news again only if a restart has made the options forget it.
+        is_forgotten = self.job.kind == 'becomes' and self.stream.during(self.seen_at[offer.number], offer.time, *STARTS)
+        if offer.is_replay and not (truth and (is_forgotten or self.job.has_changed)):
+            return
+        self.seen_at[offer.number] = offer.time
+        follows_outdated = truth and found and found[-1].offers[0].is_replay and not offer.is_replay  # it is a new alarm
+        follows_null = truth and self.has_null and not offer.is_replay and not self.is_waiting(offer.time)
+        if found and (offer.message.is_empty or truth is (self.job.kind == 'silent') or follows_outdated or follows_null):
+            found[-1].end = min(found[-1].end, offer.time)
+        if truth and found and found[-1].end == NEVER:
+            found[-1].offers.append(offer)
+        elif truth:
+            found.append(Episode([offer]))
+        self.has_null = self.job.is_null(offer.message) or self.has_null and not truth
+        self.last_change = offer.message if truth else self.last_change
