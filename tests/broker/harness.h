@@ -91,6 +91,9 @@ int broker_status(const struct broker *broker);
 /* Say that the broker may end with any status: for cases that kill it, or make it refuse to start. */
 void broker_expect_failure(struct broker *broker);
 
+/* Meson has freed memory overwritten (MALLOC_PERTURB_). Switch that off or on, from the broker's next start on. */
+void broker_keep_freed_memory(struct broker *broker, bool keeps);
+
 long broker_pid(const struct broker *broker);
 int broker_port(const struct broker *broker, unsigned number); /* number from 1 */
 const char *broker_dir(const struct broker *broker);

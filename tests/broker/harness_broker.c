@@ -44,6 +44,7 @@ struct broker {
     int life;  /* readable when the broker has ended */
     int status;
     bool may_fail;
+    bool keeps_freed_memory;
 
     char *log; /* as last read */
     size_t log_bytes;
@@ -361,9 +362,7 @@ static void exec_broker(const struct broker *broker, int log) {
         _exit(127);
     }
     set_preload(broker);
-    if (strstr(broker->config, "persist_sqlite") != NULL) {
-        /* Meson sets this variable, so that freed memory is overwritten. With persist-sqlite, the broker can read
-         * freed memory at shutdown (docs/broker.md, F93). */
+    if (broker->keeps_freed_memory) {
         unsetenv("MALLOC_PERTURB_");
     }
     if (TEST_BROKER_PRELOAD[0] != '\0') {
@@ -512,6 +511,10 @@ bool broker_is_running(const struct broker *broker) {
 
 int broker_status(const struct broker *broker) {
     return broker->status;
+}
+
+void broker_keep_freed_memory(struct broker *broker, bool keeps) {
+    broker->keeps_freed_memory = keeps;
 }
 
 void broker_expect_failure(struct broker *broker) {

@@ -13,12 +13,17 @@ struct copies {
     size_t n;
 };
 
+static int qos_of_copy(const struct twin_message *message,
+                       const struct subscription *subscription) {
+    return has(UPGRADE) || subscription->qos < message->qos ? subscription->qos : message->qos;
+}
+
 /* ---- markers in doubt ------------------------------------------------------------------------------------------ */
 
 /* The plugin sees a removal at its next repair. With --in-doubt that follows every tenth message, but can wait for a burst. */
 enum { UNSEEN_MESSAGES = 2 * BURST };
 
-/* Exception 9 in main.c: whether the plugin can have asked the client's filters about a message for `own`, which has none. */
+/* Whether the plugin can have asked the client's filters about a message for `own`, which has none. */
 static bool is_miscounted(const struct subscription *own, unsigned message) {
     if (!run.in_doubt || own->filter != NO_FILTER) {
         return false;
@@ -52,7 +57,7 @@ static bool is_miscounted(const struct subscription *own, unsigned message) {
 
 /* ---- subscriptions that are not shared ------------------------------------------------------------------------- */
 
-/* Whether a copy was sent because of the SUBSCRIBE: the filter does not matter then (exception 2 in main.c). */
+/* Whether a copy was sent because of the SUBSCRIBE: the filter does not matter then. */
 static bool is_retained_copy(const struct wire_message *copy) {
     const struct subscription *subscription = &run.subscriptions[copy->id];
     return copy->retain &&
@@ -119,7 +124,7 @@ static bool has_old_options(const struct wire_message *plain, const struct wire_
     const struct twin_message *message = &run.messages[copy->number];
     for (size_t i = 1; i < copy->id && subscription->forgotten; i++) {
         const struct subscription *old = &run.subscriptions[i];
-        int qos = old->qos < message->qos ? old->qos : message->qos;
+        int qos = qos_of_copy(message, old);
         bool retain = message->retain && old->as_published;
         if (is_same_place(old, subscription) && copy->qos == qos &&
             (copy->retain == retain || copy->retain == plain->retain)) {
@@ -129,13 +134,19 @@ static bool has_old_options(const struct wire_message *plain, const struct wire_
     return false;
 }
 
+static bool may_leak(const struct wire_message *copy) {
+    return (run.subscriptions[copy->id].forgotten && excuse("forgotten-filter")) ||
+           (run.in_doubt && excuse("leak-in-doubt"));
+}
+
 static void compare_one(int client, const struct wire_message *plain,
                         const struct wire_message *filtering) {
-    if (!is_wanted(plain) && !run.subscriptions[plain->id].forgotten) {
+    bool has_other_options = plain->qos != filtering->qos || plain->retain != filtering->retain;
+    if (!is_wanted(plain) && !may_leak(plain)) {
         fail_copy("the filter does not hold", client, filtering);
     } else if (strcmp(plain->topic, filtering->topic) != 0 ||
-               ((plain->qos != filtering->qos || plain->retain != filtering->retain) &&
-                !has_old_options(plain, filtering))) {
+               (has_other_options &&
+                !(has_old_options(plain, filtering) && excuse("old-options")))) {
         fail_copy("another qos, retain flag or topic", client, filtering);
     }
 }
@@ -152,13 +163,11 @@ static bool has_old_filter(const struct wire_message *copy) {
     return false;
 }
 
-/* What dynamic security denies when a client comes back to its queue narrows the client's window for good (F13 in
- * docs/broker.md). Without the plugin more is queued, so more is denied, and the next messages can have to wait there
- * until the client connects again. */
+/* Whether the broker without the plugin may still have this copy in its queue. */
 static bool comes_early(int client, const struct wire_message *copy) {
     struct pair *pair = &run.clients[client];
     if (!run.denies_reading || !pair->resumed || copy->qos == 0 || !is_wanted(copy) ||
-        pair->n_early == MAX_EARLY) {
+        pair->n_early == MAX_EARLY || !excuse("narrowed-window")) {
         return false;
     }
     pair->early[pair->n_early++] = *copy;
@@ -187,7 +196,6 @@ static bool comes_before(const char *a, const char *b) {
     return rank_b != NULL && (rank_a == NULL || rank_a < rank_b);
 }
 
-/* Exception 7 in main.c. */
 static bool looks_like_replay(const struct wire_message *copy) {
     const struct twin_message *message = &run.messages[copy->number];
     const struct subscription *own = &run.subscriptions[copy->id];
@@ -195,6 +203,13 @@ static bool looks_like_replay(const struct wire_message *copy) {
     return run.filters_retained && message->retain && !holds(newer->filter, copy->number) &&
            own->client == newer->client && own->filter == NO_FILTER && own->time < newer->time &&
            matches(newer->topic, copy->number) && comes_before(own->topic, newer->topic);
+}
+
+static bool may_be_missing(const struct wire_message *copy) {
+    return (looks_like_replay(copy) && excuse("taken-for-replay")) ||
+           (is_miscounted(&run.subscriptions[copy->id], copy->number) && excuse("loss-in-doubt")) ||
+           (has_old_filter(copy) && excuse("old-filter")) ||
+           (has_other_copies(copy) && excuse("old-options"));
 }
 
 static void compare(int client, const struct copies *plain, const struct copies *filtering) {
@@ -210,17 +225,13 @@ static void compare(int client, const struct copies *plain, const struct copies 
         } else if (k < filtering->n && !is_among(actual, plain, i)) {
             if (is_among(actual, plain, 0)) {
                 fail_copy("wrong order, or twice", client, actual);
-            } else if (!comes_early(client, actual) && !has_other_copies(actual)) {
+            } else if (!comes_early(client, actual) &&
+                       !(has_other_copies(actual) && excuse("old-options"))) {
                 fail_copy("not delivered without the plugin", client, actual);
             }
             k++;
         } else {
-            if (looks_like_replay(expected)) {
-                count("taken for a replay (exception 7)");
-            } else if (is_miscounted(&run.subscriptions[expected->id], expected->number)) {
-                count("lost after a removal (exception 9)");
-            } else if (is_wanted(expected) && !came_early(client, expected) &&
-                       !has_old_filter(expected) && !has_other_copies(expected)) {
+            if (is_wanted(expected) && !came_early(client, expected) && !may_be_missing(expected)) {
                 fail_copy(is_among(expected, filtering, k) ? "wrong order" : "lost", client,
                           expected);
             }
@@ -283,7 +294,7 @@ static struct token *find_token(const struct wire_message *copy) {
 static void take_shared(int client, enum side side, const struct wire_message *copy) {
     run.copies += side == FILTERING;
     if (side == FILTERING && !holds(run.subscriptions[copy->id].filter, copy->number) &&
-        !run.subscriptions[copy->id].forgotten) {
+        !may_leak(copy)) {
         fail_copy("the filter of a share group does not hold", client, copy);
         return;
     }
@@ -298,7 +309,7 @@ static bool is_gone(const struct subscription *subscription, unsigned time) {
 }
 
 /* What can have become of a message that only one broker has delivered: on the other one it may have been another
- * member's turn, who was not there or may not read it (exception 8 in main.c). */
+ * member's turn, who was not there or may not read it. */
 static enum fate missing_copy(const struct token *token) {
     const struct twin_message *message = &run.messages[token->message];
     enum fate fate = IS_MISSING;
@@ -309,20 +320,19 @@ static enum fate missing_copy(const struct token *token) {
             continue;
         }
         if (member->client != run.subscriptions[token->subscription].client &&
-            may_be_denied(member->client, token->message)) {
-            count("denied to another member (exception 8)");
+            may_be_denied(member->client, token->message) && excuse("denied-member")) {
             return MAY_BE_GONE;
         }
         if (token->copies[PLAIN] > token->copies[FILTERING] &&
-            is_miscounted(member, token->message)) {
-            count("lost after a removal (exception 9)");
+            is_miscounted(member, token->message) && excuse("loss-in-doubt")) {
             return MAY_BE_GONE;
         }
         const struct pair *client = &run.clients[member->client];
         if (client->online && !client->deaf && client->away < message->time) {
             continue; /* it has taken whatever was for it */
         }
-        if (client->lost >= message->time || message->qos == 0 || member->qos == 0) {
+        if ((client->lost >= message->time || qos_of_copy(message, member) == 0) &&
+            excuse("absent-member")) {
             return MAY_BE_GONE;
         }
         if (!client->online || client->deaf) {
@@ -338,7 +348,7 @@ static void judge_tokens(void) {
         const struct token *token = &run.tokens[i];
         if (token->copies[PLAIN] == token->copies[FILTERING] ||
             !holds(run.subscriptions[token->subscription].filter, token->message) ||
-            is_forgotten_group(token)) {
+            (is_forgotten_group(token) && excuse("forgotten-group"))) {
             continue;
         }
         enum fate fate = missing_copy(token);
@@ -356,9 +366,9 @@ static void judge_tokens(void) {
 
 /* ---- all ------------------------------------------------------------------------------------------------------- */
 
-/* The subscription that a copy is for. Usually it has the identifier of the copy; but a crash can bring an old one back
- * (exception 3). Then it is the last one that the client made there before the message. An old state file brings back old
- * identifiers too (exception 6). There the time of a message says nothing: persist-sqlite repeats old wills at each start. */
+/* The subscription that a copy is for. Usually it has the identifier of the copy; but a crash can bring an old one back.
+ * Then it is the last one that the client made there before the message. An old state file brings back old
+ * identifiers too. There the time of a message says nothing: persist-sqlite repeats old wills at each start. */
 static unsigned subscription_of(const struct wire_message *copy) {
     const struct subscription *own = &run.subscriptions[copy->id];
     unsigned last = copy->id;
@@ -369,7 +379,8 @@ static unsigned subscription_of(const struct wire_message *copy) {
             last = i;
         }
     }
-    return last;
+    const char *name = run.subscriptions[last].forgotten ? "old-options" : "old-subscription";
+    return last != copy->id && excuse(name) ? last : copy->id;
 }
 
 /* Take what has been received and acknowledged out of a connection; shared copies go to the tokens. */

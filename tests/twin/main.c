@@ -2,15 +2,17 @@
  *
  * Runs of the twin test (see twin.h).
  *
- *     twin                                      all mixes, one run of each; many with TEST_LONG=1
+ *     twin                                      all excuses, then one run of each mix; many with TEST_LONG=1
  *     twin --mix share --seed 7 --steps 500     one run
+ *     twin --mix old-filter                     the fixed history of an excuse (excuses.c)
+ *     twin --refuse old-filter                  fail where this excuse is needed
  *     twin --plugin PATH                        another build of the plugin
  *     twin --option 'plugin_opt_x y'            a line for its configuration; may be repeated
  *     twin --alone                              no plugin and no filters: tests the test
  *     twin --runs 100                           that many seeds of each mix, beginning with --seed
  *     twin --count                              count the failures by their kind instead of stopping at the first
  *     twin --only 'lost'                        look only for failures of this kind
- *     twin --in-doubt                           copies that filters exclude may come; only exception 9 may lose any
+ *     twin --in-doubt                           with the excuses for markers in doubt
  *     twin --no-shrink                          do not look for a shorter history that fails in the same way
  *     twin --skip 3,10-15                       leave steps out
  *
@@ -18,29 +20,9 @@
  * step does depends on its number, the seed and the state it finds, not on the random numbers of the steps before it.
  * TWIN_LOG=1 lets the brokers log everything; the logs are printed after a failure.
  *
- * Where a subscription with a filter does not behave like the same one without:
- *
- * 1. Members of a share group that have different filters do not share messages: each filter has its own group.
- * 2. Retained messages that are sent on subscribing pass whatever the filter says, unless `retained filter` is set.
- * 3. After a crash Mosquitto goes back to what it saved last in mosquitto.db, so an old subscription can come back. It
- *    has the filter, the options and the identifier then that its client last used for this topic filter.
- * 4. When another plugin subscribes a client where it has a filter already, the filter stays, and the QoS and the identifier
- *    that the client asked for can come back. The filter can also stay if a plugin has removed that subscription before.
- *    A plugin that adds or removes subscriptions does not find those of share groups with filters.
- * 5. For a moment after the last subscription with a filter to some topics has gone, publishers are told that there are
- *    subscribers (reason code 0) although there are none (16).
- * 6. Without its state file the plugin does not know the filters of sessions that a restart brings back. Until their clients
- *    subscribe again, they get what is not for them, and members of a share group get messages twice or not at all. With an
- *    old one it uses the filters, options and identifiers of that time.
- * 7. A retained message whose PUBREL directly follows a SUBSCRIBE can be taken for a replay. Then the new filter decides about
- *    the client's copies for unfiltered subscriptions that the broker serves before the new one.
- * 8. The members of a share group can take their turns in another order, for example after a restart. A member that may not read
- *    a message uses up its turn on both brokers (F20 in docs/broker.md), so they can lose different messages.
- * 9. The plugin counts a client's subscriptions to learn whether one has no filter. Filtered ones that another plugin has just
- *    removed spoil that count. If the client then adds a filter to an unfiltered subscription, one message can pass it. If
- *    markers are in doubt, the client's filters decide about its unfiltered subscriptions.
+ * The uses of each excuse are counted. Its cap is for the ordinary run; other runs get it for each 100 steps of a mix.
  */
-#include "tests/twin/twin.h"
+#include "tests/twin/script.h"
 
 #include <getopt.h>
 #include <inttypes.h>
@@ -55,7 +37,7 @@ static const struct mix mixes[] = {
     {"plain", 0},
     {"share", SHARES},
     {"sessions", SESSIONS},
-    {"wills", SESSIONS | WILLS},
+    {"changed", CHANGED | UPGRADE | CROWD | SHARES | SESSIONS},
     {"all", SHARES | SESSIONS | WILLS},
     {"retained", RETAINED | SESSIONS},
     {"mqtt3", MQTT3 | SESSIONS | WILLS | KICKS},
@@ -77,14 +59,15 @@ static const struct mix mixes[] = {
     {"turns-kicks", TURNS | KICKS | MQTT3 | RETAINED | SHARES | SESSIONS | WILLS},
 };
 
-enum { MAX_KINDS = 32 };
+enum { MAX_KINDS = 32, MAX_EXCUSES = 32, ORDINARY_STEPS = 300 };
 
 static struct {
     unsigned runs; /* of each mix; 0: as usual */
     bool shrinks;
     const char *skip;
-    const char *mix;  /* NULL: all */
-    const char *kind; /* NULL: all */
+    const char *mix;     /* NULL: all */
+    const char *kind;    /* NULL: all */
+    const char *refused; /* an excuse; NULL: none */
     char options[1024];
     const char *seed; /* NULL: test_seed() */
     unsigned steps;   /* 0: as usual */
@@ -95,6 +78,10 @@ static struct {
     size_t n;
     uint64_t seed; /* of the first run that had it */
 } kinds[MAX_KINDS];
+
+/* Of each excuse. */
+static size_t uses[MAX_EXCUSES];       /* in the present case */
+static size_t total_uses[MAX_EXCUSES]; /* in all mixes */
 
 /* ---- what is said ---------------------------------------------------------------------------------------------- */
 
@@ -112,7 +99,7 @@ void note(const char *format, ...) {
     run.history[run.step] = grown;
 }
 
-void count(const char *kind) {
+static void count(const char *kind) {
     size_t i = 0;
     while (i < MAX_KINDS - 1 && kinds[i].kind != NULL && strcmp(kinds[i].kind, kind) != 0) {
         i++;
@@ -122,25 +109,23 @@ void count(const char *kind) {
     kinds[i].n++;
 }
 
-/* With --in-doubt. The last kind is what remains of options that another plugin has set, after markers were repaired. */
-static bool is_excused(const char *kind) {
-    static const char *const excused[] = {
-        "the filter does not hold",
-        "the filter of a share group does not hold",
-        "another qos, retain flag or topic",
-    };
+static size_t find_excuse(const char *name) {
     size_t i = 0;
-    while (i < N_ROWS(excused) && strcmp(kind, excused[i]) != 0) {
+    while (i < n_excuses && strcmp(excuses[i].name, name) != 0) {
         i++;
     }
-    return i < N_ROWS(excused);
+    REQUIRE(i < n_excuses && i < MAX_EXCUSES, "there is no excuse %s", name);
+    return i;
+}
+
+bool excuse(const char *name) {
+    bool is_granted = wanted.refused == NULL || strcmp(name, wanted.refused) != 0;
+    uses[find_excuse(name)] += is_granted;
+    return is_granted;
 }
 
 void fail(const char *kind, const char *format, ...) {
     count(kind);
-    if (run.in_doubt && is_excused(kind)) {
-        return;
-    }
     if (run.kind != NULL || (wanted.kind != NULL && strcmp(kind, wanted.kind) != 0)) {
         return; /* the first one counts */
     }
@@ -217,6 +202,21 @@ static void begin(void) {
     start_brokers(true);
 }
 
+/* False: something was wrong. */
+static bool end(void) {
+    run.published += run.n_messages;
+    end_visits();
+    close_connections();
+    for (enum side side = 0; side < SIDES; side++) {
+        int status = broker_stop(run.brokers[side]);
+        if (status != 0) {
+            fail("end of the broker", "the broker %s the plugin ended with status %d",
+                 side == PLAIN ? "without" : "with", status);
+        }
+    }
+    return run.kind == NULL;
+}
+
 /* Run all steps that are not to be skipped, until one fails. False: something was wrong. */
 static bool execute(void) {
     begin();
@@ -230,17 +230,7 @@ static bool execute(void) {
         }
     }
     run.step -= run.failed && run.step > 0 ? 1 : 0;
-    run.published += run.n_messages;
-    end_visits();
-    close_connections();
-    for (enum side side = 0; side < SIDES; side++) {
-        int status = broker_stop(run.brokers[side]);
-        if (status != 0) {
-            fail("end of the broker", "the broker %s the plugin ended with status %d",
-                 side == PLAIN ? "without" : "with", status);
-        }
-    }
-    return run.kind == NULL;
+    return end();
 }
 
 /* Leave out each part of this many steps that the failure does not need. Returns whether there was one. */
@@ -312,13 +302,19 @@ static void print_counts(void) {
     for (size_t i = 0; i < MAX_KINDS && kinds[i].kind != NULL; i++) {
         test_note("%8zu  %s (seed %" PRIu64 ")", kinds[i].n, kinds[i].kind, kinds[i].seed);
     }
+    for (size_t i = 0; i < n_excuses; i++) {
+        if (uses[i] > 0) {
+            test_note("%8zu  excused: %s", uses[i], excuses[i].name);
+        }
+        total_uses[i] += uses[i];
+    }
 }
 
-static bool is_mix_wanted(const struct mix *mix) {
-    return wanted.mix == NULL || strcmp(mix->name, wanted.mix) == 0;
+static bool is_wanted(const char *name) {
+    return wanted.mix == NULL || strcmp(name, wanted.mix) == 0;
 }
 
-static void run_mix(const struct mix *mix) {
+static void open_run(const struct mix *mix) {
     run.mix = *mix;
     for (enum side side = 0; side < SIDES; side++) {
         run.brokers[side] = broker_new("%s", "");
@@ -333,18 +329,44 @@ static void run_mix(const struct mix *mix) {
     }
     test_defer(close_run, NULL);
     memset(kinds, 0, sizeof kinds);
+    memset(uses, 0, sizeof uses);
     run.copies = 0;
     run.published = 0;
+}
+
+static void forget_logs(void) {
+    for (enum side side = 0; side < SIDES && getenv("TWIN_LOG") == NULL; side++) {
+        broker_forget_log(run.brokers[side]);
+    }
+}
+
+/* The settings that only some runs of a mix have. */
+static unsigned features_by_seed(void) {
+    uint64_t turn = run.seed + strlen(run.mix.name);
+    return (turn % 2 == 0 ? RULES : 0) | (turn % 3 == 0 ? UPGRADE : 0) |
+           (run.seed % 4 == 0 ? FILTERS_RETAINED : 0);
+}
+
+static unsigned n_runs(void) {
+    return wanted.runs > 0 ? wanted.runs : wanted.seed == NULL && test_long() ? 20 : 1;
+}
+
+static unsigned n_steps(void) {
+    return wanted.steps > 0                        ? wanted.steps
+           : test_long()                           ? 1000
+           : has(TURNS | CHANGED) && !run.in_doubt ? 800
+                                                   : ORDINARY_STEPS;
+}
+
+static void run_mix(const struct mix *mix) {
+    open_run(mix);
     bool good = true;
     uint64_t seed = wanted.seed == NULL ? test_seed() : strtoull(wanted.seed, NULL, 10);
-    unsigned runs = wanted.runs > 0 ? wanted.runs : wanted.seed != NULL ? 1 : test_long() ? 20 : 1;
-    for (unsigned i = 0; i < runs && (good || run.go_on); i++) {
+    for (unsigned i = 0; i < n_runs() && (good || run.go_on); i++) {
         read_skip();
         run.seed = seed + i;
-        run.steps = wanted.steps > 0              ? wanted.steps
-                    : test_long()                 ? 1000
-                    : has(TURNS) && !run.in_doubt ? 800
-                                                  : 300;
+        run.mix.features = (mix->features | features_by_seed()) & ~(run.in_doubt ? CHANGED : 0U);
+        run.steps = n_steps();
         good = execute() && good;
     }
     print_counts();
@@ -356,38 +378,73 @@ static void run_mix(const struct mix *mix) {
         }
         print_history();
     }
-    for (enum side side = 0; side < SIDES && getenv("TWIN_LOG") == NULL; side++) {
-        broker_forget_log(run.brokers[side]);
-    }
+    forget_logs();
     CHECK(good, "%s: %s", run.kind, run.error);
 }
 
 /* The cases are the mixes that are wanted, in the order of the table. */
 static void run_next_mix(void) {
     static size_t next;
-    while (!is_mix_wanted(&mixes[next])) {
+    while (!is_wanted(mixes[next].name)) {
         next++;
     }
     run_mix(&mixes[next++]);
+}
+
+/* ---- excuses --------------------------------------------------------------------------------------------------- */
+
+static bool is_history_wanted(const struct excuse *row) {
+    return is_wanted(row->name) && row->in_doubt == run.in_doubt && run.plugin != NULL;
+}
+
+static bool play_history(const struct excuse *row, const char *refused) {
+    const char *as_wanted = wanted.refused;
+    wanted.refused = refused;
+    run.seed = run.random = 0;
+    begin();
+    script_connect_all();
+    row->history();
+    wanted.refused = as_wanted;
+    return end();
+}
+
+static void run_next_history(void) {
+    static size_t next;
+    while (!is_history_wanted(&excuses[next])) {
+        next++;
+    }
+    const struct excuse *row = &excuses[next++];
+    open_run(&(struct mix){row->name, row->features});
+    bool good = play_history(row, NULL);
+    CHECK(good, "step %u: %s: %s", run.step, run.kind, run.error);
+    CHECK(uses[row - excuses] > 0, "the history does not use its excuse");
+    CHECK(row->fails_by_chance || !play_history(row, row->name), "the excuse is needed no more");
+    forget_logs();
+}
+
+static void check_caps(void) {
+    bool is_ordinary = wanted.seed == NULL && wanted.runs == 0 && wanted.steps == 0 &&
+                       !test_long() && getenv("TEST_SEED") == NULL;
+    size_t factor = is_ordinary ? 1 : n_runs() * (1 + n_steps() / 100);
+    test_note("uses of excuses in all mixes, and their caps:");
+    for (size_t i = 0; i < n_excuses; i++) {
+        size_t cap = excuses[i].cap * factor;
+        test_note("%8zu %8zu  %s", total_uses[i], cap, excuses[i].name);
+        CHECK(total_uses[i] <= cap, "%s is used too often", excuses[i].name);
+    }
 }
 
 /* ---- arguments ------------------------------------------------------------------------------------------------- */
 
 static bool read_arguments(int argc, char **argv) {
     static const struct option options[] = {
-        {"plugin", required_argument, NULL, 'p'},
-        {"option", required_argument, NULL, 'o'},
-        {"mix", required_argument, NULL, 'm'},
-        {"seed", required_argument, NULL, 's'},
-        {"steps", required_argument, NULL, 'n'},
-        {"runs", required_argument, NULL, 'r'},
-        {"skip", required_argument, NULL, 'k'},
-        {"only", required_argument, NULL, 'y'},
-        {"count", no_argument, NULL, 'c'},
-        {"no-shrink", no_argument, NULL, 'x'},
-        {"alone", no_argument, NULL, 'a'},
-        {"in-doubt", no_argument, NULL, 'd'},
-        {0},
+        {"plugin", required_argument, NULL, 'p'}, {"option", required_argument, NULL, 'o'},
+        {"mix", required_argument, NULL, 'm'},    {"seed", required_argument, NULL, 's'},
+        {"steps", required_argument, NULL, 'n'},  {"runs", required_argument, NULL, 'r'},
+        {"skip", required_argument, NULL, 'k'},   {"only", required_argument, NULL, 'y'},
+        {"refuse", required_argument, NULL, 'f'}, {"count", no_argument, NULL, 'c'},
+        {"no-shrink", no_argument, NULL, 'x'},    {"alone", no_argument, NULL, 'a'},
+        {"in-doubt", no_argument, NULL, 'd'},     {0},
     };
     int option;
     while ((option = getopt_long(argc, argv, "", options, NULL)) != -1) {
@@ -417,6 +474,9 @@ static bool read_arguments(int argc, char **argv) {
         case 'y':
             wanted.kind = optarg;
             break;
+        case 'f':
+            wanted.refused = optarg;
+            break;
         case 'c':
             run.go_on = true;
             break;
@@ -438,17 +498,25 @@ static bool read_arguments(int argc, char **argv) {
 }
 
 int main(int argc, char **argv) {
-    struct test_case cases[N_ROWS(mixes)];
+    struct test_case cases[MAX_EXCUSES + N_ROWS(mixes) + 1];
     size_t n = 0;
     run.plugin = TEST_PLUGIN;
     if (!read_arguments(argc, argv)) {
         fprintf(stderr, "usage: see the top of tests/twin/main.c\n");
         return 2;
     }
+    for (size_t i = 0; i < n_excuses && i < MAX_EXCUSES; i++) {
+        if (is_history_wanted(&excuses[i])) {
+            cases[n++] = (struct test_case){excuses[i].name, run_next_history};
+        }
+    }
     for (size_t i = 0; i < N_ROWS(mixes); i++) {
-        if (is_mix_wanted(&mixes[i])) {
+        if (is_wanted(mixes[i].name)) {
             cases[n++] = (struct test_case){mixes[i].name, run_next_mix};
         }
+    }
+    if (wanted.mix == NULL) {
+        cases[n++] = (struct test_case){"excuses stay within their caps", check_caps};
     }
     return run_tests(1, argv, cases, n);
 }

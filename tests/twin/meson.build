@@ -6,11 +6,13 @@
 #   build/tests/twin/twin --alone      the brokers without the plugin are equal, so what the test says about it is true
 
 twin = executable('twin',
+    'excuses.c',
     'judge.c',
     'main.c',
     'others.c',
     'pair.c',
     'pool.c',
+    'script.c',
     'sessions.c',
     'steps.c',
     'turns.c',
@@ -22,7 +24,7 @@ twin = executable('twin',
 test('twin', twin, suite: 'broker', protocol: 'tap', depends: broker_test_depends, timeout: 600, priority: 1)
 
 # The same with a plugin that often takes its markers for wrong although they are right. Clients may get messages that their
-# filters exclude then, but none is lost, apart from exception 9 in main.c.
+# filters exclude then, but none is lost, apart from loss-in-doubt in excuses.c.
 doubting_module = shared_module('doubting', '../../plugin/plugin.c',
     c_args: '-DDOUBT_EVERY=10',
     link_with: plugin_parts,

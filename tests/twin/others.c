@@ -178,6 +178,31 @@ bool may_be_denied(int client, unsigned message) {
 }
 
 /* Change what half of the clients may do; they are disconnected. */
+static void change_role(struct rule *rule) {
+    if (strcmp(rule->type, "publishClientReceive") == 0) {
+        note_reading_rule(rule);
+    }
+    note("r%d: %s %s %s%s%s", rule->role, rule->type,
+         rule->removes  ? "has no rule for"
+         : rule->allows ? "is allowed for"
+                        : "is denied for",
+         rule->about.group, rule->about.group[0] == '\0' ? "" : ": ", rule->about.topic);
+    for (enum side side = 0; side < SIDES; side++) {
+        send_rule(side, rule);
+    }
+    for (int i = rule->role; i < CLIENTS && !run.failed; i += ROLES_N) {
+        if (run.clients[i].online) {
+            notice_kick(i, false);
+        }
+    }
+}
+
+void deny_reading(int client, const char *topic) {
+    struct rule rule = {.role = client % ROLES_N, .type = "publishClientReceive"};
+    snprintf(rule.about.topic, sizeof rule.about.topic, "%s", topic);
+    change_role(&rule);
+}
+
 void do_change_role(int unused) {
     (void)unused;
     static const char *const types[] = {
@@ -195,22 +220,7 @@ void do_change_role(int unused) {
     strcpy(rule.about.group, strncmp(rule.type, "subscribe", 9) != 0 ? ""
                              : known != 0 ? run.subscriptions[known].group
                                           : pool_group());
-    if (strcmp(rule.type, "publishClientReceive") == 0) {
-        note_reading_rule(&rule);
-    }
-    note("r%d: %s %s %s%s%s", rule.role, rule.type,
-         rule.removes  ? "has no rule for"
-         : rule.allows ? "is allowed for"
-                       : "is denied for",
-         rule.about.group, rule.about.group[0] == '\0' ? "" : ": ", rule.about.topic);
-    for (enum side side = 0; side < SIDES; side++) {
-        send_rule(side, &rule);
-    }
-    for (int i = rule.role; i < CLIENTS && !run.failed; i += ROLES_N) {
-        if (run.clients[i].online) {
-            notice_kick(i, false);
-        }
-    }
+    change_role(&rule);
 }
 
 /* ---- messages and subscriptions -------------------------------------------------------------------------------- */
@@ -232,31 +242,37 @@ void do_publish_by_plugin(int client) {
     for (enum side side = 0; side < SIDES; side++) {
         tell(side, &publish);
     }
+    if (to_all) {
+        notice_delivery(number);
+    }
 }
 
-/* A share group with a filter has another name in the broker, so plugins that change subscriptions do not find it
- * (exception 4 in main.c). */
-static bool is_known_to_plugins(const struct subscription *subscription) {
-    return subscription->group[0] == '\0' || subscription->filter == NO_FILTER;
+static bool is_hidden(const struct subscription *subscription) {
+    return subscription->group[0] != '\0' && subscription->filter != NO_FILTER &&
+           excuse("hidden-group");
 }
 
-static void remove_by_plugin(unsigned chosen) {
+void remove_by_plugin(unsigned chosen) {
     struct subscription *subscription = &run.subscriptions[chosen];
+    if (is_hidden(subscription)) {
+        return;
+    }
     char name[TEXT_BYTES];
     write_name(FILTERING, subscription, name);
     note("a plugin removes c%d's subscription to %s (s%u)", subscription->client, name, chosen);
     for (enum side side = 0; side < SIDES; side++) {
+        write_name(side, subscription, name);
         command(side, "remove %s %s", name_of(subscription->client), name);
     }
     subscription->gone = ++run.time;
     subscription->removed_at = run.n_messages;
+    subscription->is_unseen = subscription->filter != NO_FILTER;
 }
 
-/* A subscription with a filter, as the client asked for it: what another plugin asks for may not last (exception 4). */
+/* A subscription with a filter, as the client asked for it. A plugin cannot ask for all options. */
 static void add_again(unsigned chosen) {
     const struct subscription *subscription = &run.subscriptions[chosen];
     if (subscription->no_local || subscription->as_published) {
-        do_publish(subscription->client);
         return;
     }
     char name[TEXT_BYTES];
@@ -268,10 +284,13 @@ static void add_again(unsigned chosen) {
     }
 }
 
-/* Whether another plugin has removed this subscription with a filter from its client's present session. */
-static bool may_be_unseen(const struct subscription *old) {
-    return old->filter != NO_FILTER && old->removed_at > 0 && old->client != NOBODY &&
-           old->gone > run.clients[old->client].lost;
+void notice_delivery(unsigned message) {
+    for (size_t i = 1; i < run.n_subscriptions; i++) {
+        struct subscription *old = &run.subscriptions[i];
+        if (old->is_unseen && !old->no_local && matches(old->topic, message)) {
+            old->is_unseen = false;
+        }
+    }
 }
 
 bool may_be_miscounted(int client) {
@@ -281,41 +300,33 @@ bool may_be_miscounted(int client) {
         const struct subscription *subscription = &run.subscriptions[i];
         if (subscription->client == client) {
             n_unfiltered += subscription->filter == NO_FILTER && subscription->gone == 0;
-            n_unseen += may_be_unseen(subscription);
+            n_unseen += subscription->is_unseen;
         }
     }
     return n_unseen >= n_unfiltered;
 }
 
-/* Whether the last subscription at this place had a filter, and another plugin has removed it. That filter can stay for the
- * next one that a plugin adds (exception 4). */
+/* Whether the removal of the last subscription at this place is unseen. */
 static bool may_keep_filter(unsigned id) {
     for (unsigned i = id - 1; i > 0; i--) {
         const struct subscription *old = &run.subscriptions[i];
         if (is_same_place(old, &run.subscriptions[id])) {
-            return may_be_unseen(old);
+            return old->is_unseen;
         }
     }
     return false;
 }
 
-/* `again`: one of its subscriptions, to be replaced; 0: whatever comes. */
-static void add_by_plugin(int client, unsigned again) {
-    unsigned id = new_subscription();
+void add_by_plugin(unsigned id) {
     struct subscription *subscription = &run.subscriptions[id];
-    const struct subscription *like = &run.subscriptions[again];
-    subscription->qos = (int)below(3);
-    strcpy(subscription->topic, again != 0 ? like->topic : pool_topic_filter(5));
-    strcpy(subscription->group, again != 0 ? like->group : pool_group());
-    subscription->client = client;
-    subscription->gone = 1; /* until it is made */
+    const int client = subscription->client;
     unsigned old = find_subscription(subscription);
-    if (may_keep_filter(id) || (old != 0 && !is_known_to_plugins(&run.subscriptions[old]))) {
+    if ((may_keep_filter(id) && excuse("added-after-removal")) ||
+        (old != 0 && is_hidden(&run.subscriptions[old]))) {
         subscription->client = NOBODY;
-        do_publish(client);
         return;
     }
-    if (old != 0 && run.subscriptions[old].filter != NO_FILTER) {
+    if (old != 0 && run.subscriptions[old].filter != NO_FILTER && excuse("added-over-filter")) {
         subscription->client = NOBODY;
         add_again(old);
         return;
@@ -333,15 +344,28 @@ static void add_by_plugin(int client, unsigned again) {
     }
 }
 
+/* `again`: one of its subscriptions, to be replaced; 0: whatever comes. */
+static unsigned invent_for_plugin(int client, unsigned again) {
+    unsigned id = new_subscription();
+    struct subscription *subscription = &run.subscriptions[id];
+    const struct subscription *like = &run.subscriptions[again];
+    subscription->qos = (int)below(3);
+    strcpy(subscription->topic, again != 0 ? like->topic : pool_topic_filter(5));
+    strcpy(subscription->group, again != 0 ? like->group : pool_group());
+    subscription->client = client;
+    subscription->gone = 1; /* until it is made */
+    return id;
+}
+
 /* Subscribe a client without its knowledge, or unsubscribe it. Where it has a filter, it keeps that. */
 void do_subscribe_by_plugin(int client) {
     size_t n = 0;
     unsigned chosen = choose_subscription(client, &n);
     if (run.clients[client].protocol != 5) {
         do_publish(client);
-    } else if (chosen != 0 && often(50) && is_known_to_plugins(&run.subscriptions[chosen])) {
+    } else if (chosen != 0 && often(50)) {
         remove_by_plugin(chosen);
     } else {
-        add_by_plugin(client, often(50) ? chosen : 0);
+        add_by_plugin(invent_for_plugin(client, often(50) ? chosen : 0));
     }
 }

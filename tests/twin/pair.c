@@ -39,13 +39,12 @@ static const char *persistence(void) {
     return "";
 }
 
-/* In every other run there are rules. They allow everything, so nobody may notice them. (Share groups from before the plugin, and
- * those that other plugins make, have no rules in their names.) */
+/* The rules allow everything, so nobody may notice them. */
 static const char *write_config_file(struct broker *broker) {
     static const char rules[] = "\"rules\": [{\"name\": \"all\", \"topic\": \"#\","
                                 " \"read\": \".k = $username OR LENGTH($clientid) > 0\","
                                 " \"write\": \"$payload_bytes >= 0 OR UPPER($username) = 'C1'\"}]";
-    bool has_rules = (run.seed + strlen(run.mix.name)) % 2 == 0 && !has(LATE | ADDS);
+    bool has_rules = has(RULES) && !(has(LATE | ADDS) && excuse("group-without-rules"));
     if (!has_rules && !has(DEFAULTS)) {
         return "";
     }
@@ -71,11 +70,12 @@ static void configure(enum side side) {
     const char *log = has(KICKS) ? "log_dest topic\n" : "connection_messages false\n";
     const char *roles = "plugin @PLUGINS@/mosquitto_dynamic_security.so\n"
                         "plugin_opt_config_file @DIR@/dynsec.json\n";
-    broker_configure(run.brokers[side],
-                     "%s%smax_queued_messages 0\n%splugin " TEST_PLUGINS_DIR
-                     "/test_command.so\n%s%slistener @PORT1@ 127.0.0.1\nallow_anonymous true\n%s",
-                     getenv("TWIN_LOG") != NULL ? "" : quiet, log, plugin, has(ROLES) ? roles : "",
-                     persistence(), has(VISITS) ? HTTP_LISTENER : "");
+    broker_configure(
+        run.brokers[side],
+        "%s%smax_queued_messages 0\nupgrade_outgoing_qos %s\n%splugin " TEST_PLUGINS_DIR
+        "/test_command.so\n%s%slistener @PORT1@ 127.0.0.1\nallow_anonymous true\n%s",
+        getenv("TWIN_LOG") != NULL ? "" : quiet, log, has(UPGRADE) ? "true" : "false", plugin,
+        has(ROLES) ? roles : "", persistence(), has(VISITS) ? HTTP_LISTENER : "");
 }
 
 /* What earlier runs left in a broker's folder. */
@@ -116,9 +116,18 @@ static void connect_admins(void) {
     }
 }
 
+static bool restores_will_delay(void) {
+    bool restores = false;
+    for (int i = 0; i < CLIENTS; i++) {
+        restores = restores || run.clients[i].had_delayed_will;
+    }
+    return restores && has(SQLITE);
+}
+
 void start_brokers(bool first) {
     run.has_plugin = run.plugin != NULL && !(first && has(LATE));
-    run.filters_retained = run.has_plugin && (run.seed % 4 == 0 || has(FILTERS_RETAINED));
+    run.filters_retained = run.has_plugin && has(FILTERS_RETAINED);
+    bool keeps_freed_memory = restores_will_delay() && excuse("freed-session");
     for (enum side side = 0; side < SIDES && !run.failed; side++) {
         if (first) {
             remove_files(run.brokers[side]);
@@ -126,6 +135,7 @@ void start_brokers(bool first) {
             write_roles(side);
         }
         configure(side);
+        broker_keep_freed_memory(run.brokers[side], keeps_freed_memory);
         if (!broker_try_run(run.brokers[side])) {
             fail("start", "the broker %s the plugin does not start",
                  side == PLAIN ? "without" : "with");
@@ -166,8 +176,9 @@ void close_connections(void) {
 }
 
 int same_code(const char *what, int client, const int codes[SIDES]) {
-    if (run.has_plugin && codes[PLAIN] == NO_SUBSCRIBERS && codes[FILTERING] == 0) {
-        return 0; /* exception 5 in main.c */
+    if (run.has_plugin && codes[PLAIN] == NO_SUBSCRIBERS && codes[FILTERING] == 0 &&
+        excuse("no-subscribers")) {
+        return 0;
     }
     if (codes[PLAIN] != codes[FILTERING]) {
         fail(codes[FILTERING] < 0 ? "no answer with the plugin" : "another answer",

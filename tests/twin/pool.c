@@ -132,19 +132,20 @@ void write_subscription(enum side side, const char *group, const char *topic, un
     char *at = out;
     *at = '\0';
     if (group[0] != '\0') {
-        /* Members with different filters are different groups (exception 1 in main.c): without the plugin they have
+        /* Members with different filters are different groups: without the plugin they have
          * different names. */
         at += side == PLAIN && filter != NO_FILTER ? sprintf(at, "$share/%s-%u/", group, filter)
                                                    : sprintf(at, "$share/%s/", group);
     }
     size_t bytes = strlen(topic);
     char last = topic[bytes - 1];
+    const char *option = has(CHANGED) ? "changed&" : "";
     if (text == NULL) {
         strcpy(at, topic);
     } else if (last == '#' || last == '+') { /* it may only stand alone in its level */
-        sprintf(at, "%.*s%%%02X?%s", (int)bytes - 1, topic, (unsigned)last, text);
+        sprintf(at, "%.*s%%%02X?%s%s", (int)bytes - 1, topic, (unsigned)last, option, text);
     } else {
-        sprintf(at, "%s?%s", topic, text);
+        sprintf(at, "%s?%s%s", topic, option, text);
     }
 }
 
@@ -160,7 +161,7 @@ unsigned new_message(int protocol) {
     struct twin_message *message = &run.messages[number];
     *message = (struct twin_message){
         .qos = (int)below(3),
-        .retain = often(has(RETAINED) ? 60 : 15),
+        .retain = often(has(RETAINED) ? 60 : 15) && !has(CHANGED),
         .k = protocol == 5 && often(80) ? 1 + (int)below(3) : -1,
         .n = protocol == 5 && often(80) ? (int)below(8) : -1,
     };

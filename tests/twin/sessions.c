@@ -19,8 +19,10 @@ static void forget_session(int client) {
     run.clients[client].lost = ++run.time;
     run.clients[client].n_held = 0;
     for (size_t i = 1; i < run.n_subscriptions; i++) {
-        if (run.subscriptions[i].client == client && run.subscriptions[i].gone == 0) {
-            run.subscriptions[i].gone = run.time;
+        struct subscription *subscription = &run.subscriptions[i];
+        if (subscription->client == client) {
+            subscription->gone = subscription->gone == 0 ? run.time : subscription->gone;
+            subscription->is_unseen = false;
         }
     }
 }
@@ -102,8 +104,6 @@ static unsigned new_will(int protocol, bool *waits) {
         run.messages[will].retain = false; /* it is not known when exactly it is passed on */
     }
     run.messages[will].time = run.time;
-    note(", %swill", *waits ? "delayed " : "");
-    note_message(will);
     return will;
 }
 
@@ -150,43 +150,60 @@ static void finish_connect(struct move *move) {
     pair->kept = move->wishes.kept;
     pair->will = move->wishes.will;
     pair->will_waits = move->wishes.will_waits;
+    pair->had_delayed_will =
+        move->wishes.will_waits || (pair->had_delayed_will && (present || !pair->kept));
     pair->has_keepalive = move->wishes.has_keepalive;
     pair->online = true;
     pair->away = ++run.time;
 }
 
-void plan_connect(struct move *move) {
+static int protocol_of(int client) {
+    return client >= (int)n_clients() - (has(MQTT3) ? 3 : 1) ? 4 : 5;
+}
+
+void plan_connection(struct move *move) {
     const int client = move->client;
     const struct pair *pair = &run.clients[client];
-    int protocol = client >= (int)n_clients() - (has(MQTT3) ? 3 : 1) ? 4 : 5;
-    bool clean = pair->protocol == 0 || often(20);
-    bool kept = has(SESSIONS) && (protocol == 5 ? often(85) : !clean);
-    bool has_keepalive = has(TURNS) && often(25);
+    const struct wishes *wishes = &move->wishes;
+    const int protocol = protocol_of(client);
     note("c%d connects%s: MQTT %s%s%s%s", client, pair->online ? ", taking over" : "",
-         protocol == 5 ? "5" : "3.1.1", clean ? ", clean" : "", kept ? ", kept" : "",
-         has_keepalive ? ", keepalive" : "");
-    bool waits = protocol == 5 && kept;
-    unsigned number = new_will(protocol, &waits);
-    const struct publish will = publish_of(number);
+         protocol == 5 ? "5" : "3.1.1", wishes->clean ? ", clean" : "",
+         wishes->kept ? ", kept" : "", wishes->has_keepalive ? ", keepalive" : "");
+    if (wishes->will != 0) {
+        note(", %swill", wishes->will_waits ? "delayed " : "");
+        note_message(wishes->will);
+    }
+    const struct publish will = publish_of(wishes->will);
     const struct mqtt_connect options = {
         .id = name_of(client),
         .username = has(ROLES) ? name_of(client) : NULL,
         .protocol = protocol,
-        .clean = clean,
-        .expiry_s = kept && protocol == 5 ? LONG_S : 0,
-        .receive_maximum = (uint16_t)(often(50) ? 0 : 1 + below(3)),
-        .will = number == 0 ? NULL : &will,
-        .will_delay_s = waits ? LONG_S : 0,
-        .keepalive_s = has_keepalive ? 1 : 0,
+        .clean = wishes->clean,
+        .expiry_s = wishes->kept && protocol == 5 ? LONG_S : 0,
+        .receive_maximum = wishes->receive_maximum,
+        .will = wishes->will == 0 ? NULL : &will,
+        .will_delay_s = wishes->will_waits ? LONG_S : 0,
+        .keepalive_s = wishes->has_keepalive ? 1 : 0,
     };
     for (enum side side = 0; side < SIDES; side++) {
         wire_init(&move->fresh[side]);
         move->fresh[side].last_mid = pair->wires[side].last_mid;
         wire_open(&move->fresh[side], run.brokers[side], &options);
     }
-    move->wishes = (struct wishes){clean, kept, waits, has_keepalive, number};
     move->way = ON_A_NEW_CONNECTION;
     move->finish = finish_connect;
+}
+
+void plan_connect(struct move *move) {
+    const int protocol = protocol_of(move->client);
+    struct wishes *wishes = &move->wishes;
+    wishes->clean = run.clients[move->client].protocol == 0 || often(20);
+    wishes->kept = has(SESSIONS) && (protocol == 5 ? often(85) : !wishes->clean);
+    wishes->has_keepalive = has(TURNS) && often(25);
+    wishes->will_waits = protocol == 5 && wishes->kept;
+    wishes->will = new_will(protocol, &wishes->will_waits);
+    wishes->receive_maximum = (uint16_t)(often(50) ? 0 : 1 + below(3));
+    plan_connection(move);
 }
 
 /* ---- reading --------------------------------------------------------------------------------------------------- */
@@ -227,10 +244,7 @@ void do_reload(int unused) {
     }
 }
 
-/* The plugin starts with another state file than it had, or with none. */
-static void change_state_file(void) {
-    static const char *const names[] = {"@DIR@/filters", "@DIR@/filters", "@DIR@/others", "none"};
-    const char *name = names[below(N_ROWS(names))];
+void change_state_file(const char *name) {
     if (name == run.state_file && strcmp(name, "none") != 0) {
         return;
     }
@@ -241,7 +255,7 @@ static void change_state_file(void) {
     }
 }
 
-static void restart(bool crash) {
+void restart_brokers(bool crash) {
     note("the brokers are %s and started again", crash ? "killed" : "stopped");
     end_visits();
     for (enum side side = 0; side < SIDES; side++) {
@@ -275,14 +289,16 @@ static void restart(bool crash) {
         }
     }
     if (has(FORGETS)) {
-        change_state_file();
+        static const char *const names[] = {"@DIR@/filters", "@DIR@/filters", "@DIR@/others",
+                                            "none"};
+        change_state_file(ONE_OF(names));
     }
     start_brokers(false);
 }
 
 void do_restart(int unused) {
     (void)unused;
-    restart(often(50));
+    restart_brokers(often(50));
 }
 
 /* A session ends by itself. Its client leaves it for a second, and then nothing happens until both brokers say that it is
@@ -303,7 +319,7 @@ void do_expire(int client) {
     leave(client, with_will);
     if (restarts) {
         note("; meanwhile ");
-        restart(false);
+        restart_brokers(false);
     } else if (has(TURNS)) {
         note("; ");
         do_turn_with_timeouts(client);

@@ -29,6 +29,7 @@ static void finish_release(struct move *move) {
     for (size_t i = 0; i < move->n && !run.failed; i++) {
         run.messages[move->messages[i]].time = ++run.time;
         run.messages[move->messages[i]].follows = move->is_in_turn ? run.replaying : 0;
+        notice_delivery(move->messages[i]);
         await_both("PUBCOMP", move->client, RAW_PUBCOMP, move->mids[i]);
     }
 }
@@ -69,6 +70,9 @@ static void finish_publish(struct move *move) {
     }
     for (size_t i = 0; i < move->n && !run.failed; i++) {
         int qos = run.messages[move->messages[i]].qos;
+        if (qos < 2) {
+            notice_delivery(move->messages[i]);
+        }
         if (qos == 1) {
             await_both("PUBACK", move->client, RAW_PUBACK, move->mids[i]);
         } else if (qos == 2) {
@@ -84,24 +88,31 @@ static void finish_publish(struct move *move) {
     }
 }
 
-static void plan_messages(struct move *move, size_t n, bool is_qos_2) {
-    struct pair *pair = &run.clients[move->client];
-    bool clears = n == 1 && !is_qos_2 && !move->is_in_turn && often(5);
+void plan_sending(struct move *move) {
     note("c%d publishes", move->client);
-    for (size_t i = 0; i < n; i++) {
-        move->messages[i] =
-            clears ? new_clearing_message(pair->protocol) : new_message(pair->protocol);
-        if (is_qos_2) {
-            run.messages[move->messages[i]].qos = 2;
-        }
+    for (size_t i = 0; i < move->n; i++) {
         note_message(move->messages[i]);
         for (enum side side = 0; side < SIDES; side++) {
             const struct publish publish = publish_of(move->messages[i]);
-            move->mids[i][side] = wire_put_publish(&pair->wires[side], &publish);
+            move->mids[i][side] =
+                wire_put_publish(&run.clients[move->client].wires[side], &publish);
+        }
+    }
+    move->finish = finish_publish;
+}
+
+static void plan_messages(struct move *move, size_t n, bool is_qos_2) {
+    int protocol = run.clients[move->client].protocol;
+    /* Empty messages have no numbers, so none may wait in a queue. */
+    bool clears = n == 1 && !is_qos_2 && !move->is_in_turn && !has(UPGRADE) && often(5);
+    for (size_t i = 0; i < n; i++) {
+        move->messages[i] = clears ? new_clearing_message(protocol) : new_message(protocol);
+        if (is_qos_2) {
+            run.messages[move->messages[i]].qos = 2;
         }
     }
     move->n = n;
-    move->finish = finish_publish;
+    plan_sending(move);
 }
 
 static void plan_burst(struct move *move) {
@@ -200,11 +211,9 @@ static void leave_other_groups(unsigned id) {
     wires[FILTERING].last_mid = wires[PLAIN].last_mid;
 }
 
-/* After a crash a subscription may have old options (exception 3). So that this makes no difference, they are always the
- * same ones for one topic filter where there are crashes of that kind. */
 static void choose_options(struct subscription *subscription) {
     bool five = run.clients[subscription->client].protocol == 5;
-    unsigned chance = has(DATABASE) ? (unsigned)strlen(subscription->topic) : below(30);
+    unsigned chance = below(30);
     subscription->qos = (int)(chance % 3);
     subscription->as_published = five && chance % 10 < 3;
     subscription->no_local =
@@ -233,6 +242,11 @@ static unsigned invent_subscription(int client) {
     }
     subscription->gone = 1;
     choose_options(subscription);
+    if (has(CHANGED) && subscription->group[0] != '\0') {
+        /* With delivery options, a group gets more than its twin if a member is away and has QoS 0, or is not alone. */
+        strcpy(subscription->group, name_of(client));
+        subscription->qos += subscription->qos == 0;
+    }
     return id;
 }
 
@@ -263,25 +277,44 @@ static void finish_subscribe(struct move *move) {
     }
 }
 
-void plan_subscribe(struct move *move) {
+static void keep_options(unsigned id) {
+    struct subscription *subscription = &run.subscriptions[id];
+    const struct subscription *first = &run.subscriptions[1];
+    while (!is_same_place(first, subscription)) {
+        first++;
+    }
+    bool differs = first->qos != subscription->qos || first->no_local != subscription->no_local ||
+                   first->as_published != subscription->as_published;
+    if (differs && excuse("newer-options")) {
+        subscription->qos = first->qos;
+        subscription->no_local = first->no_local;
+        subscription->as_published = first->as_published;
+    }
+}
+
+void plan_subscription(struct move *move, unsigned id, int retain_handling) {
     struct pair *pair = &run.clients[move->client];
-    unsigned id = invent_subscription(move->client);
     struct subscription *subscription = &run.subscriptions[id];
     unsigned old = find_subscription(subscription);
     if (move->is_in_turn && old != 0 && subscription->group[0] != '\0') {
         subscription->filter =
             run.subscriptions[old].filter; /* leave_other_groups would come too late */
     }
-    if (old != 0 && run.subscriptions[old].filter == NO_FILTER && subscription->group[0] == '\0' &&
-        may_be_miscounted(move->client)) {
-        subscription->filter = NO_FILTER; /* one message could pass a new filter */
+    bool adds_filter =
+        old != 0 && run.subscriptions[old].filter == NO_FILTER && subscription->filter != NO_FILTER;
+    if (adds_filter && subscription->group[0] == '\0' && may_be_miscounted(move->client) &&
+        excuse("filter-after-removal")) {
+        subscription->filter = NO_FILTER;
+    }
+    if (has(DATABASE)) {
+        keep_options(id);
     }
     struct subscribe subscribe = {
         .qos = subscription->qos,
         .id = pair->protocol == 5 ? id : 0,
         .no_local = subscription->no_local,
         .retain_as_published = subscription->as_published,
-        .retain_handling = pair->protocol == 5 ? (int)below(3) : 0,
+        .retain_handling = pair->protocol == 5 ? retain_handling : 0,
     };
     for (enum side side = 0; side < SIDES; side++) {
         char text[TEXT_BYTES];
@@ -296,6 +329,11 @@ void plan_subscribe(struct move *move) {
     move->subscription = id;
     move->has_replay = subscribe.retain_handling != 2 && subscription->group[0] == '\0';
     move->finish = finish_subscribe;
+}
+
+void plan_subscribe(struct move *move) {
+    unsigned id = invent_subscription(move->client);
+    plan_subscription(move, id, (int)below(3));
 }
 
 /* Ask for a filter that is not valid, where the client may have a subscription already: that one stays as it is. */

@@ -7,6 +7,7 @@
 #include "tests/twin/twin.h"
 
 #include <signal.h>
+#include <string.h>
 #include <sys/socket.h>
 
 enum { TIMEOUT_MS = 3000 }; /* for a keepalive or a Session Expiry of one second */
@@ -129,6 +130,12 @@ static void play_turn(struct turn *turn) {
             notice_kick(client, true);
         }
     }
+}
+
+void play_together(const struct move *moves, size_t n) {
+    struct turn turn = {.n = n};
+    memcpy(turn.moves, moves, n * sizeof *moves);
+    play_turn(&turn);
 }
 
 void do_turn(int unused) {

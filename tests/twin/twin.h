@@ -7,7 +7,10 @@
  *
  * The one with the plugin must deliver exactly the copies of the other one whose filter holds. Each SUBSCRIBE has a
  * Subscription Identifier of its own, so it is known which subscription a copy is for; payloads are serial numbers.
- * Nothing here knows how the plugin works.
+ * Nothing here knows how the plugin works. Two things belong to the meaning of a filter:
+ *
+ * - Members of a share group that have different filters do not share messages: each filter has its own group.
+ * - Retained messages that are sent on subscribing pass whatever the filter says, unless `retained filter` is set.
  *
  *     pool.c       topics, filters, messages
  *     pair.c       a client or a broker, twice
@@ -16,6 +19,7 @@
  *     turns.c      several of these in one turn of the brokers' loops
  *     others.c     what other plugins do
  *     judge.c      whether the copies are right
+ *     excuses.c    all other differences, each with a fixed history in the steps of script.h
  *     main.c       runs, and leaving steps out of a run that failed
  */
 #ifndef TEST_TWIN_H
@@ -66,12 +70,29 @@ enum feature {
         << 16, /* several clients act in one turn; PUBRELs are held back for long; the clocks stand still */
     DEFAULTS = 1 << 17,         /* the operator gives some clients a default filter */
     FILTERS_RETAINED = 1 << 18, /* `retained filter` in all runs, otherwise in a quarter */
+    RULES = 1 << 19,            /* rules that allow everything in all runs, otherwise in half */
+    UPGRADE = 1 << 20,          /* upgrade_outgoing_qos in all runs, otherwise in a third */
+    CHANGED =
+        1
+        << 21, /* filters have the option `changed`. All payloads differ, so nobody may notice it. Not with --in-doubt */
 };
 
 struct mix {
     const char *name;
     unsigned features;
 };
+
+struct excuse {
+    const char *name;
+    size_t cap; /* on its uses in the ordinary run of all mixes */
+    void (*history)(void);
+    unsigned features;    /* for the history */
+    bool in_doubt;        /* only with --in-doubt */
+    bool fails_by_chance; /* without the excuse, the history may pass */
+};
+
+extern const struct excuse excuses[];
+extern const size_t n_excuses;
 
 struct filter {
     const char *text; /* what follows the '?'; NULL: there is none */
@@ -102,8 +123,9 @@ struct subscription {
     bool as_published; /* Retain As Published */
     unsigned time;
     unsigned gone; /* when it was replaced or removed, as far as the clients know; 0: it is there */
-    bool forgotten;    /* the plugin has lost its filter (exception 6 in main.c) */
+    bool forgotten;    /* the plugin has lost its filter */
     size_t removed_at; /* run.n_messages when another plugin removed it; 0: none did */
+    bool is_unseen;    /* it had a filter, and no message has shown that removal yet */
 };
 
 /* A client, on both brokers. */
@@ -112,13 +134,14 @@ struct pair {
     int protocol; /* 0: it was never connected */
     bool online;
     bool deaf;
-    bool has_keepalive; /* it times out when time passes */
-    bool clean;         /* it last connected with Clean Start */
-    bool kept;          /* the session outlives the connection */
-    unsigned will;      /* a message; 0: none */
-    bool will_waits;    /* it is delayed until the session ends */
-    unsigned away;      /* when it last did not take messages */
-    unsigned lost;      /* when its session last ended */
+    bool has_keepalive;    /* it times out when time passes */
+    bool clean;            /* it last connected with Clean Start */
+    bool kept;             /* the session outlives the connection */
+    unsigned will;         /* a message; 0: none */
+    bool will_waits;       /* it is delayed until the session ends */
+    bool had_delayed_will; /* in its last persistent session */
+    unsigned away;         /* when it last did not take messages */
+    unsigned lost;         /* when its session last ended */
     struct {
         unsigned message;
         uint16_t mids[SIDES];
@@ -157,6 +180,7 @@ struct move {
     struct wishes {
         bool clean, kept, will_waits, has_keepalive;
         unsigned will;
+        uint16_t receive_maximum;
     } wishes; /* as in struct pair */
 };
 
@@ -231,8 +255,8 @@ static inline unsigned n_clients(void) {
 /* Append to what is said about the present step. */
 void note(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* Count something for the summary of a mix. `kind` is a literal. */
-void count(const char *kind);
+/* Count a use of a row in excuses.c. Call this only for what would otherwise fail, or is avoided. False: it is refused. */
+bool excuse(const char *name);
 
 /* Say what is wrong. `kind` is a literal: failures of one kind have the same. */
 void fail(const char *kind, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -315,6 +339,12 @@ plan_fn plan_hoard;
 /* plan_release sends all PUBRELs that the client has held back. Each publishes instead if it has nothing to do. */
 plan_fn plan_publish, plan_release, plan_subscribe, plan_unsubscribe;
 
+/* Send move->messages. */
+plan_fn plan_sending;
+
+/* Make a subscription that is only invented yet. */
+void plan_subscription(struct move *move, unsigned id, int retain_handling);
+
 /* Publish many messages in one write, so that the brokers find them all at once. */
 void do_burst(int client);
 
@@ -331,6 +361,9 @@ unsigned find_subscription(const struct subscription *like);
 
 plan_fn plan_connect, plan_disconnect, plan_drop;
 
+/* Connect as move->wishes say. */
+plan_fn plan_connection;
+
 void do_deafen(int client);
 void do_wake(int client);
 void do_expire(int client);
@@ -339,6 +372,10 @@ void do_expire(int client);
 void do_save(int unused);
 void do_restart(int unused);
 void do_reload(int unused);
+void restart_brokers(bool crash);
+
+/* For the next start. */
+void change_state_file(const char *name);
 
 /* Take note that another plugin, or a timeout, has disconnected a client. */
 void notice_kick(int client, bool with_will);
@@ -350,6 +387,7 @@ void make_move(struct move *move);
 void play(int client, plan_fn *plan);
 
 void do_turn(int unused);
+void play_together(const struct move *moves, size_t n);
 
 /* Some seconds pass in this turn. The client `absent` does nothing. */
 void do_turn_with_timeouts(int absent);
@@ -365,7 +403,16 @@ void do_change_role(int client);
 void do_publish_by_plugin(int client);
 void do_subscribe_by_plugin(int client);
 
-/* Whether other plugins have removed as many of a client's filtered subscriptions as it has unfiltered ones (exception 9). */
+void add_by_plugin(unsigned id); /* one that is only invented yet */
+void remove_by_plugin(unsigned id);
+
+/* Dynamic security denies a topic to the role of this client. */
+void deny_reading(int client, const char *topic);
+
+/* The brokers have passed a message on. That shows the plugin the removal of the subscriptions that match it. */
+void notice_delivery(unsigned message);
+
+/* Whether a client has as many unseen removals as unfiltered subscriptions. */
 bool may_be_miscounted(int client);
 
 /* Whether dynamic security has had a rule against the client reading the message, when that came or since. */
