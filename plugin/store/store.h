@@ -27,7 +27,6 @@ struct store {
     char *path;                    /* of that file; NULL: there is none */
     struct state_record *restored; /* the content of the file at the start, until store_restore */
     bool torn;                     /* its last line was incomplete */
-    bool has_database;             /* the broker saves to mosquitto.db, even if it has not done so yet */
     struct state_lock lock;
     struct tombstones tombstones;
     bool keeps_plain;     /* there is a config_file, so members without a filter are held, or else plain */

@@ -33,7 +33,8 @@ enum ended { BY_CLIENT, BY_OTHERS };
 struct tombstones {
     struct subscriptions *subscriptions;
     struct broker_saves saves;
-    char *folder; /* where the broker saves; NULL: not known */
+    char *folder;      /* where the broker saves; NULL: not known */
+    bool has_database; /* it saves to mosquitto.db, even if it has not done so yet */
 };
 
 /* `tombstones` must be zeroed; `subscriptions` must outlive it. `folder` is borrowed; NULL: not known. */
