@@ -47,8 +47,7 @@ void per_levels_lint(const char *topic_filter, const struct sf_filter *filter, b
     static const char start[] = "$topic[";
     static const char cancelled[] =
         "plugin_opt_per_topic gives each topic its own state, so per:$topic[n] joins none, and silent: reports the "
-        "rare "
-        "topics of a healthy device. Subscribe to one topic that each device sends regularly, such as +/status";
+        "rare topics of a healthy device. Subscribe to one topic that each device sends regularly, such as +/status";
     const struct sf_delivery *options = sf_filter_delivery(filter);
     const struct wildcards wildcards = find_wildcards(topic_filter);
     int n_named = 0, n_differing = 0;
@@ -71,8 +70,9 @@ void per_levels_lint(const char *topic_filter, const struct sf_filter *filter, b
         write(user, cancelled, strlen(cancelled));
     } else if (n_differing == 0) {
         snprintf(note, sizeof note,
-                 "$topic[%ld] is the same for all these topics, so they count as one device. If they are several, name "
-                 "the level that has the device; a mount_point counts too. The first that differs is $topic[%d]",
+                 "$topic[%ld] is the same for all these topics, so they count as one device. For one device, that is "
+                 "right. For several, name the level that has the device; a mount_point counts too. The first that "
+                 "differs is $topic[%d]",
                  index, wildcards.first);
         write(user, note, strlen(note));
     }
