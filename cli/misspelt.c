@@ -25,8 +25,8 @@ void misspelt_watch(struct misspelt *misspelt, struct replay *replay) {
     if (!options || misspelt->n_messages == MAX_MESSAGES) {
         return;
     }
-    const uint32_t *slots = &options->slots[options->starts[SF_LIST_EXCEPT]];
-    const size_t n = sf_delivery_n(options, SF_LIST_EXCEPT) + sf_delivery_n(options, SF_LIST_ONLY);
+    const uint32_t *slots = &options->slots[options->starts[SF_LIST_MEAN]];
+    const size_t n = (size_t)(options->starts[SF_LIST_ONLY + 1] - options->starts[SF_LIST_MEAN]);
     for (size_t i = 0; i < n && i < MISSPELT_MAX_FIELDS; i++) {
         examine(&misspelt->fields[i], slots[i], replay);
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Notes on misspelt fields after except: and only:. Such a filter still matches, so nothing else shows the mistake. A field is
- * misspelt if no message has it, and one has a field with nearly that name.
+ * Notes on misspelt fields after mean:, min:, max:, except: and only:. Such a filter still matches, so nothing else shows
+ * the mistake. A field is misspelt if no message has it, and one has a field with nearly that name.
  */
 #ifndef CLI_MISSPELT_H
 #define CLI_MISSPELT_H

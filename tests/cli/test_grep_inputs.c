@@ -283,6 +283,7 @@ static void test_hints(void) {
          "mosquitto_filter: note: the payload has no .lastseen; it has .last_seen\n"
          "mosquitto_filter: note: the payload has no .linkQuality; it has .linkquality\n"},
         {"L '{\"power\":1}' | F grep 'every:1m&only:.Power' >/dev/null", 0, NULL, "...it has .power\n"},
+        {"L '{\"power\":1}' | F grep 'every:1m&mean:.powr' >/dev/null", 0, NULL, "...it has .power\n"},
         {"L '{\"Time\":1}' '{\"time\":2}' | F grep 'changed&except:.time,.rssi' >/dev/null", 0},
         {"L '{\"s\":\"ON\"}' | F grep '.s=\"ON\"'", 1, NULL, "...the quotes are part of the value"},
         {"R 08:00:00 a '\"properties\":{\"user-properties\":[{\"r\":\"A\"}]}' | F grep .r=A", 1, NULL, "...without the dot"},
