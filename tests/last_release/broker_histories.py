@@ -42,13 +42,15 @@ SETTINGS = [
 
 # ---- random histories ----
 
+# .hot and .level have odd values. Those are for through_grep.py, which can say what value has made a difference.
+ALARMS = [job for job in jobs.ALARMS if '&.hot=' not in job.filter and '&.level=' not in job.filter]
 WEIGHTS = {'publish': 30, 'log': 8, 'wait': 20, 'leave': 6, 'connect': 8, 'subscribe': 4, 'reload': 1, 'restart': 1}
 
 
 def choose_subscriptions(random: Random) -> list[Step]:
     """Each client has one subscription to the devices, and `log` without a filter, which shows the order between the two."""
     steps: list[Step] = []
-    for i, job in enumerate([jobs.PLAIN, jobs.CHANGED, jobs.BECOMES, *random.sample(jobs.VALUES, 5), *random.sample(jobs.ALARMS, 4)]):
+    for i, job in enumerate([jobs.PLAIN, jobs.CHANGED, jobs.BECOMES, *random.sample(jobs.VALUES, 5), *random.sample(ALARMS, 4)]):
         if job.time or 'refresh' in job.filter:
             job = replace(job, topics=random.choice(['d/0', 'd/1', 'd/2', 'd/3']))  # one timer, because those that end together have no order
         share = random.choice(['', '', f'$share/g{i}/'])
@@ -81,7 +83,13 @@ def choose_steps(random: Random) -> Iterator[Step]:
     yield 'wait', 70_500
 
 
+# Random histories are rarely away for two restarts.
+TWO_RESTARTS = History(UPGRADE, [('subscribe', 'c', ['t?becomes&$payload>0']), ('leave', 'c'), ('restart',),
+                                 ('publish', 't', b'1', 0), ('restart',), ('connect', 'c')])
+
+
 def settings(old: Build, new: Build, random: Random) -> Iterator[Difference]:
+    yield from TWO_RESTARTS.differences(old, new)
     for setting in SETTINGS * 2 + [UPGRADE] * 6:  # it changes only what absent clients get
         yield from History(setting, list(choose_steps(random))).differences(old, new)
 

@@ -4,7 +4,7 @@
 An entry is `new` if its input was refused before, and `corrected` if the old result was wrong. Anything else is a break, even if the
 changelog announces it. The test runs each example with both builds. Keep the keys narrow: they hide every difference that they cover.
 """
-from broker_histories import EMPTY_FILE, UPGRADE
+from broker_histories import EMPTY_FILE, TWO_RESTARTS, UPGRADE
 from difference import REFUSED, Intended, Key
 from on_brokers import History
 from through_grep import Grep
@@ -24,6 +24,14 @@ INTENDED = [
                                ('publish', 't', b'open', 0), ('publish', 't', b'shut', 0), ('connect', 'c')]),
              'granted 1 | shut', 'granted 1 | open | shut',
              [Key(UPGRADE.name, r'.*\?.*(every|changed|becomes|silent).*', 'connect|subscribe|wait', {'more', 'order', 'fewer repeats'})]),
+    Intended('corrected', 'With upgrade_outgoing_qos, an alarm with QoS 0 was kept out of the queue of an absent client, and lost its place in the order. '
+             'It is now queued like one with QoS 1. Like that one, it arrives twice if the client is away for two restarts.',
+             TWO_RESTARTS, 'granted 1 | 1', 'granted 1 | 2 times 1',
+             [Key(UPGRADE.name, '.*becomes.*', 'connect|subscribe', {'more repeats'})]),
+    Intended('corrected', 'If a restart fell into the wait of becomes:<time>, null or a word did not end that alarm, so the next one was lost.',
+             History(UPGRADE, [('subscribe', 'c', ['t?becomes:10s&.e=jam']), ('publish', 't', b'{"e":"jam"}'), ('restart',), ('connect', 'c'), ('wait', 11_000),
+                               ('publish', 't', b'{"e":null}'), ('publish', 't', b'{"e":"jam"}'), ('wait', 11_000)]),
+             'granted 1 | {"e":"jam"}', 'granted 1 | 2 times {"e":"jam"}', []),
     Intended('corrected', 'null ended the wait of becomes:<time>, so the alarm was lost.',
              Grep('becomes:10s&.s=OPEN', ['08:00:00 t {"s":"OPEN"}', '08:00:05 t {"s":null}', '08:01:00 u {}']),
              'exit 1', '08:00:00 t {"s":"OPEN"}',

@@ -176,8 +176,8 @@ def effect_of(before: list[Event], after: list[Event]) -> Effect:
 
 def describe_results(before: list[Event], after: list[Event]) -> list[str]:
     equal = sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], zip(before, after)))
-    return [f'the first {equal} events of this step are equal', *(f'{when} {summary([str(event) for event in events[equal:]]):.500}'
-                                              for when, events in [('before:', before), ('after: ', after)])]
+    return [f'the first {equal} events of this step are equal',
+            *(f'{when} {summary([str(event) for event in events[equal:]]):.500}' for when, events in [('before:', before), ('after: ', after)])]
 
 
 class History(NamedTuple):
