@@ -365,6 +365,7 @@ static void run_mix(const struct mix *mix) {
     for (unsigned i = 0; i < n_runs() && (good || run.go_on); i++) {
         read_skip();
         run.seed = seed + i;
+        /* In doubt, `changed` can deliver through an overlapping subscription (docs/edge-cases.md). */
         run.mix.features = (mix->features | features_by_seed()) & ~(run.in_doubt ? CHANGED : 0U);
         run.steps = n_steps();
         good = execute() && good;
