@@ -280,14 +280,21 @@ def test_finding_among_many_topics() -> None:
 def test_completion_of_wildcards_and_options() -> None:
     open_home()
     says('#messages', 'kitchen')
-    for field, typed, expected in (('topic', 'zigbee2mqtt/', ['zigbee2mqtt/#', 'zigbee2mqtt/+']), ('topic', 'tele/+', ['tele/+', 'tele/+/LWT']),
-                                   ('topic', 'tele/+/S', ['tele/+/SENSOR']), ('filter', 'becomes&sk', ['skip:first']),
-                                   ('filter', 'every:1m&mean:.ENERGY.Po', ['.ENERGY.Power']), ('filter', 'silent:1m&per:$topic[', ['$topic[0]', '$topic[1]'])):
+
+    def check_offers(field: str, typed: str, *expected: str) -> None:
         enter('#' + field, typed)
         browser.wait(f'document.querySelector("#{field}-offers .code")?.textContent == {expected[0]!r}')
-        check(offers(field)[:2] == expected, (typed, offers(field)))
+        check(offers(field)[:2] == list(expected), (typed, offers(field)))
+
+    check_offers('filter', 'becomes&sk', 'skip:first')
+    check_offers('filter', 'every:1m&mean:.ENERGY.Po', '.ENERGY.Power')
+    check_offers('filter', 'silent:1m&per:$topic[', '$topic[0]', '$topic[1]')
     browser.press(ENTER + ENTER)
     check(browser.run('return document.querySelector("#filter").value') == 'silent:1m&per:$topic[0]', 'Enter has inserted a line break')
+    # These come last: the console soon listens to what is typed, and then offers only the fields of those topics.
+    check_offers('topic', 'zigbee2mqtt/', 'zigbee2mqtt/#', 'zigbee2mqtt/+')
+    check_offers('topic', 'tele/+', 'tele/+', 'tele/+/LWT')
+    check_offers('topic', 'tele/+/S', 'tele/+/SENSOR')
 
 
 def test_another_topic_filter_keeps_the_messages() -> None:
