@@ -177,10 +177,10 @@ static const char *why_deferred(const struct sf_delivery *delivery) {
         return "the alarm waits until the condition has lasted long enough";
     }
     if (sf_delivery_n_aggregates(delivery) > 0) {
-        return "it waits for the end of the interval of every:, and then carries the results, "
+        return "it waits for the end of the interval, and then carries the results, "
                "unless a newer message replaces it";
     }
-    return "it waits for the end of the interval of every:, and a newer message can replace it";
+    return "it waits for the end of the interval, and a newer message can replace it";
 }
 
 /* Whether `changed` names fields, and the message has none of them. */
