@@ -20,7 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     json_decref(answer);
 
     const size_t logged = strlen(broker.log);
-    broker_call(MOSQ_EVT_RELOAD, &(struct mosquitto_evt_reload){0});
+    world_reload();
     world_check(logged > sizeof broker.log / 2 ||
                     strstr(broker.log + logged, "nothing has changed") != NULL,
                 "SIGHUP finds a change");

@@ -98,6 +98,11 @@ bool world_start(void) {
     return true;
 }
 
+void world_reload(void) {
+    broker_call(MOSQ_EVT_RELOAD, &(struct mosquitto_evt_reload){0});
+    tick();
+}
+
 /* Outside text must not forge a line, move the cursor or break the encoding. A full log may end anywhere. */
 static void check_log(void) {
     const size_t bytes = strlen(broker.log);

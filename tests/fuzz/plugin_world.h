@@ -24,6 +24,9 @@ bool world_start(void);
 /* Clients connect, subscribe and publish. */
 void world_use(void);
 
+/* SIGHUP, and the TICK that logs its result. */
+void world_reload(void);
+
 /* The one answer to a control request. New. */
 json_t *world_ask(struct sf_text request);
 
