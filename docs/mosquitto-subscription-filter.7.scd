@@ -151,10 +151,10 @@ Delivery options say which of the matching messages arrive, and when. They come 
 
 *by:*_number_, *by:*_number_*%*
 	With *changed:*, numbers must differ by at least this much. With *becomes*, hysteresis: *becomes&by:2&.battery<20* resets at 22.
-*except:*_fields_
+*except:*_paths_
 	With *changed*, the payload is compared without these fields.
-*only:*_fields_
-	With *every*, only changes of these fields wait. A message in which anything else differs, or that has no fields, arrives at once.
+*only:*_paths_
+	With *every*, only changes of these fields of the payload wait. A message in which anything else differs, or that has no fields, arrives at once.
 *mean:*_fields_, *min:*_fields_, *max:*_fields_
 	With *every*, the newest message arrives with the mean, minimum or maximum of its interval in these fields of the payload, or in *$payload*.
 	The mean is weighted by time. After a pause, a number waits for the end of its interval. If no message follows the results, theirs arrives

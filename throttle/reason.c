@@ -216,7 +216,7 @@ static const char *why_dropped(const struct throttle *throttle, struct throttle_
         return "the fields of per: cannot be read";
     }
     if (is_no_sign_of_life(throttle, message)) {
-        return "a Sparkplug death or command is no sign of life";
+        return "a Sparkplug death or command is not a sign of life";
     }
     const struct record *record = records_find(&throttle->records, sample.key);
     if (record != NULL && throttle->delivery->skips_first && !record->was_healthy) {
@@ -227,10 +227,10 @@ static const char *why_dropped(const struct throttle *throttle, struct throttle_
     }
     if (throttle->delivery->silent_s > 0 && throttle->delivery->has_changed) {
         if (!sample_values(throttle->filter, throttle->records.host, message, &sample)) {
-            return "the payload cannot be read, so it is no sign of life";
+            return "the payload cannot be read, so it is not a sign of life";
         }
         if (record != NULL) {
-            return "nothing has changed, so it is no sign of life";
+            return "nothing has changed, so it is not a sign of life";
         }
     }
     return "the limit of remembered topics is reached";
