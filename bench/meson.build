@@ -39,9 +39,8 @@ if get_option('plugin')
     foreach name, some : {
         'alternatives': ['select_100'],
         'crowd': [],
-        'pauses': ['filters', 'clients', 'tenants'],
+        'events': ['groups', 'options', 'costly-filters', 'greedy-user', 'many-rules'],
         'shapes': ['backlog'],
-        'stalls': ['subscribe', 'list-100', 'set-enabled', 'reload-users'],
     }
         command = [files(name + '.py'), '--mosquitto', bench_broker, '--plugin', plugin_module, '--floor', empty_plugin]
         benchmark(name, import('python').find_installation('python3'), args: command, timeout: 1200)

@@ -15,7 +15,7 @@ import sys
 import tempfile
 import time
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "tests" / "support"))
@@ -28,14 +28,16 @@ TIMEOUT_S = 300
 SKIPPED = 77  # the exit status of a test that cannot run here
 
 
-def prepare(description: str, names: Sequence[str], **switches: str) -> argparse.Namespace:
-    """Read the command line, and let this process have many connections. `switches` are further flags, with their help."""
+def prepare(description: str, names: Sequence[str], numbers: Mapping[str, str] | None = None, **switches: str) -> argparse.Namespace:
+    """Read the command line, and let this process have many connections. `numbers` and `switches` are further flags, with their help."""
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", default=names, metavar="NAME", help="run only these: " + ", ".join(names))
     parser.add_argument("--mosquitto", default=ROOT / ".deps/mosquitto/sbin/mosquitto")
     parser.add_argument("--plugin", default=ROOT / "build/plugin/mosquitto_subscription_filter.so")
     parser.add_argument("--floor", default=ROOT / "build/bench/bench_one_in.so", help="the empty plugin")
     parser.add_argument("--smoke", action="store_true", help="a short run that checks the deliveries, but no times")
+    for number, explanation in (numbers or {}).items():
+        parser.add_argument("--" + number, type=int, help=explanation)
     for switch, explanation in switches.items():
         parser.add_argument("--" + switch, action="store_true", help=explanation)
     arguments = parser.parse_args()

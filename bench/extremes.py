@@ -1,23 +1,17 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""How long the broker is busy while other clients wait, in ms of its CPU time. stalls.py does the same for many rules.
-
-  filters   one message of 65 KB, if a client has as many expensive filters as the default limits allow
-  retained  one SUBSCRIBE whose filter reads 100 MB of retained messages, or as much as its budget allows
-  clients   many clients change their subscriptions at once, and a new rule moves 8,000 members of shared subscriptions
-  tenants   a greedy user takes all that it can, mostly with an identifier of 65,535 bytes. Another user must lose nothing, and
-            wait at most 50 ms or twice as long as without the plugin. Otherwise the exit status is 1
-"""
+"""The cases of events.py that have a fixed size: the most that the limits allow. Each prints its pauses, and returns what has failed."""
 import argparse
-import signal
+import json
+import select
 import statistics
-import sys
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from contextlib import ExitStack, closing
 from functools import partial
+from pathlib import Path
+from typing import Any
 
-from rig import DISCONNECT, Client, SUBACK, SUBSCRIBE, UNSUBSCRIBE, Mosquitto, compact, message, packet, prepare, reading, subscription, text
+from rig import PUBLISH, SUBACK, SUBSCRIBE, Client, Mosquitto, message, packet, reading, subscription
 
 LONG = "x" * 245
 
@@ -42,7 +36,8 @@ COSTLY = {
 }
 
 
-def filters(arguments: argparse.Namespace) -> None:
+def costly_filters(arguments: argparse.Namespace) -> list[str]:
+    """One message of 65 KB, if a client has as many expensive filters as the default limits allow."""
     for description, (expression, costly) in COSTLY.items():
         with ExitStack() as stack:
             broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin)
@@ -52,9 +47,11 @@ def filters(arguments: argparse.Namespace) -> None:
                 n += 1
             assert n > 0, f"refused: {description}"
             print(f"{statistics.median(broker.publish([costly]) for _ in range(11)) / 1000:7.1f}  {n} x {description}", flush=True)
+    return []
 
 
-def retained(arguments: argparse.Namespace) -> None:
+def retained(arguments: argparse.Namespace) -> list[str]:
+    """One SUBSCRIBE whose filter reads 100 MB of retained messages, or as much as its budget allows."""
     with ExitStack() as stack:
         broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, config={"retained": "filter"})
         for description, payload, expression in [
@@ -73,59 +70,7 @@ def retained(arguments: argparse.Namespace) -> None:
             client.sync()
             print(f"{(broker.cpu_us() - start) / 1000:7.1f}  {description}; {client.received} copies", flush=True)
             client.close()
-
-
-def busy_ms(broker: Mosquitto, start: float) -> float:
-    """The CPU time from `start` until the broker has nothing more to do."""
-    last, n_idle = start, 0
-    while n_idle < 5:
-        broker.publisher.sync()
-        before, last = last, broker.cpu_us()
-        n_idle = n_idle + 1 if last - before < 300 else 0
-    return (last - start) / 1000
-
-
-def topics(client: int, value: int | None) -> list[str]:
-    return [f"{client}/{i}" + ("" if value is None else f"?r={value}") for i in range(1000)]
-
-
-def at_once(arguments: argparse.Namespace, has_plugin: bool, n_clients: int, request: Callable[[int], bytes]) -> float:
-    with ExitStack() as stack:
-        broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin if has_plugin else None,
-                           [topics(i, 0 if has_plugin else None) for i in range(2 if arguments.smoke else n_clients)])
-        start = broker.cpu_us()
-        for i, client in enumerate(broker.subscribers):
-            client.socket.sendall(request(i))
-        cost = busy_ms(broker, start)
-    return cost
-
-
-def new_rule(arguments: argparse.Namespace) -> float:
-    def config(name: str) -> object:
-        return {"rules": [{"name": "r", "topic": "#", "read": f"{name} = $username"}]}
-
-    with ExitStack() as stack:
-        members: Sequence[list[str]] = [[f"$share/g{i % 8}/jobs?size>1"] for i in range(16 if arguments.smoke else 8000)]
-        broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, members, config("old"))
-        (broker.folder / "config.json").write_bytes(compact(config("new")))
-        start = broker.cpu_us()
-        broker.processes[0].send_signal(signal.SIGHUP)
-        cost = busy_ms(broker, start)
-    return cost
-
-
-def clients(arguments: argparse.Namespace) -> None:
-    for has_plugin in False, True:
-        values = range(1, 8) if has_plugin else [None] * 7
-        rows: dict[str, tuple[int, Callable[[int], bytes]]] = {
-            "end their sessions": (40, lambda i: packet(DISCONNECT, b"")),
-            "unsubscribe": (40, lambda i: packet(UNSUBSCRIBE, b"\0\1\0" + b"".join(map(text, topics(i, None))))),
-            "change them 7 times": (10, lambda i: packet(SUBSCRIBE, subscription([topic for value in values for topic in topics(i, value)]))),
-        }
-        for description, (n, request) in rows.items():
-            median = statistics.median(at_once(arguments, has_plugin, n, request) for _ in range(1 if arguments.smoke else 3))
-            print(f"{median:7.1f}  {'plugin' if has_plugin else 'no plugin'}: {n} clients with 1,000 subscriptions {description}", flush=True)
-    print(f"{new_rule(arguments):7.1f}  a new rule for 8,000 members of shared subscriptions")
+    return []
 
 
 LONG_ID = "g" * 65535
@@ -189,7 +134,8 @@ def without_plugin(arguments: argparse.Namespace, name: str, entries: list[str])
     return cost
 
 
-def tenants(arguments: argparse.Namespace) -> None:
+def greedy_user(arguments: argparse.Namespace) -> list[str]:
+    """A user takes all that it can. Another must lose nothing, and wait at most 50 ms or twice as long as without the plugin."""
     failed = []
     for description, (config, connections) in GREEDY.items():
         runs, floors = [], []
@@ -202,16 +148,109 @@ def tenants(arguments: argparse.Namespace) -> None:
         print(f"{wait_ms:7.1f}  {description}; state file {file_mb:.1f} MB; {floor_ms:.1f} without the plugin", flush=True)
         if wait_ms > max(50, 2 * floor_ms):  # the broker searches a client's subscriptions for each new one
             failed.append(description)
-    if failed and not arguments.smoke:
-        sys.exit("another tenant waits too long: " + "; ".join(failed))
+    return failed
 
 
-def main() -> None:
-    parts = {"filters": filters, "retained": retained, "clients": clients, "tenants": tenants}
-    arguments = prepare(__doc__, list(parts))
-    for name in arguments.names:
-        parts[name](arguments)
+CONTROL = "$CONTROL/subscription-filter/v1"
+READS = {
+    "equal": "tenant = $username",
+    "different": "$username IN ('admin', 'user{0}') OR level > {0}",
+}
 
 
-if __name__ == "__main__":
-    main()
+class RulesRun:
+    """A broker with 10,000 rules. One client pings all the time."""
+
+    def __init__(self, stack: ExitStack, arguments: argparse.Namespace, read: str) -> None:
+        self.n_rules, self.n_users = (200, 5) if arguments.smoke else (10000, 300)
+        self.rules = [{"name": f"r{i}", "topic": f"z/{i}/#", "read": read.format(i)} for i in range(self.n_rules)]
+        self.broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, config={"rules": self.rules},
+                                settings=["plugin_opt_control true"])
+        self.client = self.broker.connect("user7", [CONTROL + "/response"])
+        self.pause_ms = self.grown_mb = 0.0
+
+    def peak_mb(self) -> float:
+        status = Path(f"/proc/{self.broker.processes[0].pid}/status").read_text()
+        return int(status.split("VmHWM:")[1].split()[0]) / 1024
+
+    def watch(self, begin: Callable[[], Callable[[], object]]) -> None:
+        """`begin` returns what tells the end. A ping before the end may still overtake, so a few more follow."""
+        peak, further, cpu = self.peak_mb(), 3, self.broker.cpu_us()
+        has_ended = begin()
+        while further > 0:
+            further -= bool(has_ended())
+            self.broker.publisher.sync()
+            before, cpu = cpu, self.broker.cpu_us()
+            self.pause_ms = max(self.pause_ms, (cpu - before) / 1000)
+        self.grown_mb = self.peak_mb() - peak
+
+    def send(self, request: bytes, answer: int) -> bytes:
+        def begin() -> Callable[[], object]:
+            self.client.socket.sendall(request)
+            return lambda: select.select([self.client.socket], [], [], 0)[0]
+
+        self.watch(begin)
+        return self.client.receive(answer)
+
+    def ask(self, commands: list[dict[str, object]]) -> Any:
+        body = self.send(message(CONTROL, {"commands": commands}), PUBLISH)
+        return json.loads(body[body.index(b"{"):])["responses"]
+
+    def reload(self, rules: list[dict[str, str]]) -> None:
+        self.watch(lambda: self.broker.begin_reload({"rules": rules}))
+
+
+def subscribe(run: RulesRun, topic: str) -> None:
+    request = packet(SUBSCRIBE, subscription([topic.format(i) for i in range(100)]))
+    assert run.send(request, SUBACK)[3:] == bytes(100), "refused"
+
+
+def list_rules(run: RulesRun, n: int) -> None:
+    responses = run.ask([{"command": "listRules"}] * n)
+    assert len(responses) == n and len(responses[0]["data"]["rules"]) == run.n_rules
+
+
+def search(run: RulesRun) -> None:
+    for i in range(10):  # the broker limits the size of a SUBSCRIBE
+        run.client.subscribe([f"{i}{'a' * 60000}?x=1"])
+    assert run.ask([{"command": "listFilters", "search": "A" * 30000 + "b"}])[0]["data"]["totalCount"] == 0
+
+
+def set_enabled(run: RulesRun) -> None:
+    assert run.ask([{"command": "setEnabled", "enabled": "deliver"}])[0]["data"] == {"enabled": "deliver"}
+
+
+def reload(run: RulesRun, n_changed: int, has_users: bool = False) -> None:
+    run.client.subscribe([f"$share/g{i}/z/#" for i in range(100)])
+    for i in range(run.n_users if has_users else 0):
+        run.broker.connect(f"user{10 + i}", ["$share/g/z/#"])
+    run.reload([{**rule, "read": "owner = $username"} for rule in run.rules[:n_changed]] + run.rules[n_changed:])
+
+
+WITH_RULES: list[tuple[int, Callable[[RulesRun], None], str]] = [  # the limit in ms comes first
+    (50, lambda run: subscribe(run, "$share/g{}/z/#"), "one SUBSCRIBE of 100 share groups on all rules"),
+    (200, lambda run: subscribe(run, "$share/g/z/+/t{}"), "the same with 100 topic filters"),
+    (50, lambda run: list_rules(run, 1), "listRules"),
+    (50, lambda run: list_rules(run, 100), "100 listRules in one message"),
+    (50, search, "listFilters: 30 KB that nearly match ten topics of 60 KB"),
+    (50, set_enabled, "setEnabled"),
+    (50, lambda run: reload(run, 0), "SIGHUP with these share groups, the file is unchanged"),
+    (400, lambda run: reload(run, 1), "the same, a rule has changed"),
+    (800, lambda run: reload(run, 1, True), "the same with 300 more members, all different users"),
+]
+
+
+def many_rules(arguments: argparse.Namespace) -> list[str]:
+    failed = []
+    for limit, act, description in WITH_RULES:
+        for kind, read in READS.items():
+            with ExitStack() as stack:
+                run = RulesRun(stack, arguments, read)
+                act(run)
+            print(f"{run.pause_ms:7.1f}  limit {limit:<4} {run.grown_mb:3.0f} MB more, {kind} rules: {description}", flush=True)
+            if run.pause_ms > limit:
+                failed.append(f"{description} ({kind} rules)")
+    return failed
+
+
+EXTREMES = {"costly-filters": costly_filters, "retained": retained, "greedy-user": greedy_user, "many-rules": many_rules}

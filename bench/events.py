@@ -1,0 +1,291 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Does an event freeze the broker? All figures are ms of its CPU time.
+
+Each event meets each shape, with filters alone and with delivery options, at N and 4N subscriptions. A row fails if the time
+that the plugin adds to a plain broker's grows more than sixfold and is above 50 ms, in the median of three runs. A row in
+which the broker's own search dominates names its fact in docs/broker.md, and does not fail.
+
+Names of events, of shapes, and "filters" or "options" select rows: events.py stop start own-topics options.
+The other names are cases with a fixed size. The exit status is 1 if anything fails.
+"""
+import argparse
+import os
+import signal
+import sys
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import Future, ProcessPoolExecutor
+from contextlib import ExitStack
+from dataclasses import dataclass, replace
+from functools import partial
+
+from extremes import EXTREMES
+from fleet import CLEAN, FOREVER, SHAPES, Cost, Fleet, Setup
+from rig import UNSUBACK, UNSUBSCRIBE, message, packet, prepare, text
+
+MOST_GROWTH, HARMLESS_MS = 6, 50
+
+
+def connect(fleet: Fleet) -> None:
+    with fleet.measured():
+        fleet.join(list(fleet.topics), CLEAN)
+
+
+def disconnect(fleet: Fleet, expiry_s: int = CLEAN) -> None:
+    """Half the clients lose their connections, in six turns of the broker. Each turn ends with 20 messages that no filter wants."""
+    monitor = fleet.connect("monitor", ["status/%2B?.state=lost" if fleet.setup.has_plugin else "status/+"])
+    publishers = [fleet.connect(f"p{i}") for i in range(20)]
+    report = fleet.reports(1, level=-1)[0] if fleet.setup.has_plugin else message("nobody", 0)
+    fleet.populate(expiry_s, has_wills=True)
+    leaving = list(fleet.devices)[::2]
+    with fleet.measured():
+        for turn in range(6):
+            with fleet.one_turn():
+                for i in leaving[turn::6]:
+                    fleet.devices.pop(i).close()
+                for publisher in publishers:
+                    publisher.socket.sendall(report)
+    fleet.subscribers = [monitor]
+    fleet.expect(len(leaving))
+
+
+def takeover(fleet: Fleet) -> None:
+    fleet.populate(FOREVER)
+    with fleet.measured():
+        fleet.join(list(fleet.topics), FOREVER)
+
+
+def expiry(fleet: Fleet) -> None:
+    fleet.populate(expiry_s=1)
+    with fleet.one_turn():
+        fleet.close_devices()
+    with fleet.measured():
+        fleet.wait(2)
+
+
+def change_role(fleet: Fleet, expiry_s: int = FOREVER, denied: str = "other/#") -> None:
+    """Dynamic security kicks all clients that have the role."""
+    fleet.populate(expiry_s)
+    command = {"command": "addRoleACL", "rolename": "fleet", "acltype": "subscribePattern", "topic": denied, "allow": False}
+    with fleet.measured():
+        fleet.publish([message("$CONTROL/dynamic-security/v1", {"commands": [command]})])
+    fleet.devices[0].input.read()  # returns because the broker has closed the connection
+
+
+def unsubscribe(fleet: Fleet) -> None:
+    fleet.populate(FOREVER)
+    with fleet.measured():
+        for i, device in fleet.devices.items():
+            device.socket.sendall(packet(UNSUBSCRIBE, b"\0\1\0" + b"".join(map(text, fleet.topics[i]))))
+            if i % 50 == 0:
+                fleet.ping()
+        for device in fleet.devices.values():
+            assert not any(device.receive(UNSUBACK)[3:]), "no such subscription"
+
+
+def sighup(fleet: Fleet) -> None:
+    if fleet.setup.has_plugin:
+        fleet.reload(fleet.config(1))
+    else:
+        fleet.processes[0].send_signal(signal.SIGHUP)
+
+
+def reload(fleet: Fleet) -> None:
+    fleet.populate(FOREVER)
+    with fleet.measured():
+        sighup(fleet)
+
+
+def after_reload(fleet: Fleet, is_one_absent: bool = True) -> None:
+    """One client in 25 reconnects. An absent client has a deferred message, and so cannot get its new default filter yet."""
+    fleet.populate(FOREVER)
+    slow = fleet.connect("slow", ["slow"], persistent=True)
+    fleet.publish([message("slow", 1), message("slow", 2)])
+    if is_one_absent:
+        slow.close()
+    sighup(fleet)
+    fleet.wait(fleet.settle_s)
+    with fleet.measured():
+        for i in list(fleet.topics)[::25]:
+            fleet.join([i], FOREVER, subscribes=False)
+            for _ in range(8):  # other traffic
+                fleet.ping()
+
+
+def autosave(fleet: Fleet) -> None:
+    fleet.populate(FOREVER)
+    with fleet.measured():
+        fleet.processes[0].send_signal(signal.SIGUSR1)
+
+
+def stop(fleet: Fleet) -> None:
+    fleet.populate(FOREVER)
+    fleet.wait(0)
+    fleet.processes[0].terminate()
+    _, status, usage = os.wait4(fleet.processes[0].pid, 0)
+    assert status == 0, f"the broker has ended with status {status}"
+    total = (usage.ru_utime + usage.ru_stime) * 1000 - fleet.last_us / 1000
+    fleet.cost = Cost(total, total)
+
+
+def start(fleet: Fleet) -> None:
+    fleet.populate(FOREVER)
+    total = fleet.restart() / 1000
+    fleet.cost = Cost(total, total)
+
+
+@dataclass(frozen=True)
+class Event:
+    run: Callable[[Fleet], None]
+    has_defaults: bool = False
+    has_roles: bool = False
+
+
+EVENTS = {
+    "connect": Event(connect),
+    "disconnect": Event(disconnect),
+    "takeover": Event(takeover),
+    "expiry": Event(expiry),
+    "kick": Event(partial(change_role, expiry_s=CLEAN), has_roles=True),
+    "role": Event(change_role, has_roles=True),
+    "revoke": Event(partial(change_role, denied="#"), has_roles=True),
+    "unsubscribe": Event(unsubscribe),
+    "reload": Event(reload, has_defaults=True),
+    "after-reload": Event(after_reload, has_defaults=True),
+    "autosave": Event(autosave),
+    "stop": Event(stop),
+    "start": Event(start),
+}
+KINDS = ["filters", "options"]
+
+# The rows in which the broker's own search dominates, by event and shape.
+BROKER_FACTS = {
+    ("connect", "one-topic"): "F76",
+    ("connect", "one-group"): "F76",
+    ("start", "one-topic"): "F76",
+    ("start", "one-group"): "F76",
+    ("reload", "one-group"): "F76",
+}
+
+
+def run_once(arguments: argparse.Namespace, event: Event, setup: Setup) -> Cost:
+    with ExitStack() as stack:
+        fleet = Fleet(stack, arguments, setup, event.has_defaults, event.has_roles)
+        event.run(fleet)
+    return fleet.cost
+
+
+class Runs:
+    """Runs several brokers at a time, because each mostly waits. It keeps the results."""
+
+    def __init__(self, arguments: argparse.Namespace, pool: ProcessPoolExecutor) -> None:
+        self.arguments, self.pool = arguments, pool
+        self.futures: dict[tuple[Event, Setup], list[Future[Cost]]] = {}
+
+    def begin(self, event: Event, setups: Sequence[Setup], n_runs: int) -> None:
+        for setup in setups:
+            futures = self.futures.setdefault((event, setup), [])
+            futures += [self.pool.submit(run_once, self.arguments, event, setup) for _ in range(n_runs - len(futures))]
+
+    def medians(self, event: Event, setups: Sequence[Setup], n_runs: int) -> list[Cost]:
+        self.begin(event, setups, n_runs)
+        results = [sorted(future.result() for future in self.futures[event, setup][:n_runs]) for setup in setups]
+        return [costs[n_runs // 2] for costs in results]
+
+
+def chosen(arguments: argparse.Namespace, names: Sequence[str]) -> list[str]:
+    return [name for name in names if name in arguments.names] or list(names)
+
+
+def setups_of(arguments: argparse.Namespace, shape: str, kind: str) -> list[Setup]:
+    """Plain and with the plugin at N, and the same at 4N."""
+    n = arguments.size or (8 if arguments.smoke else SHAPES[shape].size)
+    return [setup for size in (n, 4 * n) for setup in (Setup(shape, size, has_plugin=False), Setup(shape, size, True, kind == "options"))]
+
+
+def growth(costs: Sequence[Cost]) -> float:
+    """Of the time that the plugin adds. At N, a difference below a tenth of the plain broker's time is noise."""
+    plain, ours, plain_4n, ours_4n = (cost.total for cost in costs)
+    return max(ours_4n - plain_4n, 0) / max(ours - plain, plain / 10, 1)
+
+
+def is_cliff(costs: Sequence[Cost]) -> bool:
+    return growth(costs) > MOST_GROWTH and costs[3].total - costs[2].total > HARMLESS_MS
+
+
+def crossing(arguments: argparse.Namespace, runs: Runs) -> Iterator[str]:
+    """Prints the rows, and yields those that fail."""
+    rows = [(event, shape, kind) for event in chosen(arguments, list(EVENTS)) for shape in chosen(arguments, list(SHAPES))
+            for kind in chosen(arguments, KINDS)]
+    print(f"{'':32}      N   plain  plugin  4N: plain  plugin   pause  growth")
+    for at, (name, shape, kind) in enumerate(rows):
+        for next_name, next_shape, next_kind in rows[at:at + 4]:
+            runs.begin(EVENTS[next_name], setups_of(arguments, next_shape, next_kind), arguments.runs or 1)
+        setups, fact = setups_of(arguments, shape, kind), BROKER_FACTS.get((name, shape), "")
+        costs = runs.medians(EVENTS[name], setups, arguments.runs or 1)
+        if is_cliff(costs) and not fact:
+            costs = runs.medians(EVENTS[name], setups, arguments.runs or 3)
+        has_failed = is_cliff(costs) and not fact
+        plain, ours, plain_4n, ours_4n = costs
+        print(f"{name:13} {shape:10} {kind:7} {setups[0].n:6} {plain.total:7.0f} {ours.total:7.0f} {plain_4n.total:10.0f} "
+              f"{ours_4n.total:7.0f} {ours_4n.pause:7.0f} {growth(costs):7.1f}  {'FAILS' if has_failed else fact}".rstrip(), flush=True)
+        if has_failed:
+            yield f"{name} {shape} {kind}"
+
+
+@dataclass(frozen=True)
+class Target:
+    """A large fleet, whose cost is at most `factor` times that of a baseline, plus `margin_ms`."""
+    description: str
+    event: Event
+    setup: Setup
+    base_event: Event
+    base_setup: Setup
+    factor: int = 3
+    margin_ms: int = 100
+
+
+CROWD, MANY = Setup("one-topic", 10000), Setup("own-topics", 100000)
+TARGETS = {
+    "large-disconnect": Target("5,000 of 10,000 clients on one topic disconnect; with persistent sessions", EVENTS["disconnect"], CROWD,
+                               Event(partial(disconnect, expiry_s=FOREVER)), CROWD),
+    "large-after-reload": Target("100 reconnects beside 100,000 changed default filters; without an absent client", EVENTS["after-reload"], MANY,
+                                 Event(partial(after_reload, is_one_absent=False), has_defaults=True), MANY),
+    "large-role": Target("a role change for 10,000 clients on one topic; a plain broker", EVENTS["role"], CROWD,
+                         EVENTS["role"], replace(CROWD, has_plugin=False)),
+    "large-stop": Target("a stop with 200,000 filters; with 50,000", EVENTS["stop"], replace(MANY, n=200000),
+                         EVENTS["stop"], replace(MANY, n=50000), factor=6, margin_ms=0),
+}
+
+
+def meets(target: Target, runs: Runs, n_runs: int) -> bool:
+    runs.begin(target.event, [target.setup], n_runs)
+    base, = runs.medians(target.base_event, [target.base_setup], n_runs)
+    cost, = runs.medians(target.event, [target.setup], n_runs)
+    limit = target.factor * base.total + target.margin_ms
+    print(f"{cost.total:7.0f}, limit {limit:<5.0f} pause {cost.pause:<5.0f} {target.description}: {base.total:.0f}", flush=True)
+    return cost.total <= limit
+
+
+def main() -> None:
+    selectors = [*EVENTS, *SHAPES, *KINDS]
+    shapes = "".join(f"\n  {name:12}{shape.description} (N = {shape.size:,})" for name, shape in SHAPES.items())
+    arguments = prepare(__doc__ + shapes, [*selectors, *TARGETS, *EXTREMES], numbers={
+        "size": "N for all shapes", "runs": "take the median of this many runs", "jobs": "brokers at a time (default: 6)"})
+    failed: list[str] = []
+    with ExitStack() as stack:
+        pool = ProcessPoolExecutor(arguments.jobs or 6)
+        stack.callback(pool.shutdown, cancel_futures=True)
+        runs = Runs(arguments, pool)
+        if set(arguments.names) & set(selectors):
+            failed += crossing(arguments, runs)
+        failed += [name for name, target in TARGETS.items() if name in arguments.names and not meets(target, runs, arguments.runs or 1)]
+    for name, run in EXTREMES.items():
+        if name in arguments.names:
+            failed += run(arguments)
+    if failed and not arguments.smoke:
+        sys.exit("beyond the limit: " + ", ".join(failed))
+
+
+if __name__ == "__main__":
+    main()
