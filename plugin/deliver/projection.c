@@ -2,6 +2,7 @@
 #include "plugin/deliver/projection.h"
 
 #include "filter/base/hash.h"
+#include "plugin/report/slips_watch.h"
 #include "util/topics.h"
 
 #include <stdlib.h>

@@ -3,8 +3,7 @@
  * slips: finds valid subscriptions that are probably mistakes, and adds a note for each (note_queue.h): once for each
  * SUBSCRIBE, so that a client which subscribes to its notes and then again to its topic gets them.
  *
- * Filters see messages before access control by topic does. So a note that depends on a message, or on the lack of one,
- * reaches the client only with `plugin_opt_notes messages`. */
+ * slips.c judges what a SUBSCRIBE says, and slips_watch.h the messages that follow. */
 #ifndef PLUGIN_SLIPS_H
 #define PLUGIN_SLIPS_H
 
@@ -17,13 +16,16 @@
 
 #include <stddef.h>
 
-struct mosquitto_evt_acl_check;
 struct permissions;
 struct subscription;
 struct subscriptions;
 
-/* SLIPS_WATCHED: slips_watch looks at this many copies that a new filter holds back because of a missing value. */
-enum { SLIPS_WATCHED = 30, SLIPS_NEWCOMERS = 32, SLIPS_FLAWLESS = 1024, SLIPS_READERS = 4096 };
+enum {
+    SLIPS_NEWCOMERS = 32,
+    SLIPS_FLAWLESS = 1024,
+    SLIPS_READERS = 4096,
+    SLIPS_MOST_WORK = 60000, /* between two TICKs: a few ms, as a payload is read several times */
+};
 
 /* A new subscription that has got nothing yet. Each TICK checks the counters of one, because slips_watch is not called
  * if no message comes, or if the filter's guard (host.h) excludes all of them. */
@@ -65,22 +67,6 @@ void slips_begin(struct slips *slips, struct subscription *subscription);
 /* The client has got no default filter for `text`. Tell the operator if it would get one for a part of these topics. */
 void slips_note_missed_default(struct slips *slips, const struct default_filters *default_filters,
                                const struct mosquitto *client, const char *text);
-
-/* Add a note that get: of this subscription has affected a copy for another subscription of the client: the copy had
- * only the value (`has_value`), or was held back because the value is missing. It can be called in the middle of a
- * delivery. */
-void slips_note_value(struct slips *slips, const struct subscription *subscription, bool has_value);
-
-/* The filter of a subscription, whose `watched` is not 0, has held back a message because a value is missing. After the first
- * such message the client learns why. If the payload has the field that was probably meant, everybody does: at once for a
- * User Property, and after twenty messages for any field. It can be called in the middle of a delivery. */
-void slips_watch(struct slips *slips, struct subscription *subscription, struct sf_message *message,
-                 const struct mosquitto_evt_acl_check *check);
-
-/* The filter of a subscription delivers its first message. Add a note if it matched only because of the form of a
- * value, as a list does in .tags!=a: then all other messages will match too. It can be called in the middle of a
- * delivery. */
-void slips_first_delivery(struct slips *slips, const struct subscription *subscription, struct sf_message *message);
 
 /* Send the notes. Call this at each TICK. */
 void slips_tick(struct slips *slips, time_t now_s);

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/report/note_writer.h"
+
+#include "plugin/store/subscription_text.h"
+#include "plugin/store/subscriptions.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* What the client could have sent for a subscription. New; NULL: out of memory. */
+static char *entry_of(const struct subscription *subscription) {
+    char *plain = strdup(subscription->section->text);
+    char *entry = NULL;
+    if (plain != NULL) {
+        subscription_write_plain(plain, plain);
+        entry = subscription_entry(NULL, plain, sf_filter_text(subscription->terms.filter, NULL));
+    }
+    free(plain);
+    return entry;
+}
+
+struct note_writer note_writer_open(struct note_queue *queue, const struct subscription *subscription,
+                                    unsigned audience) {
+    char *entry = entry_of(subscription);
+    return (struct note_writer){.queue = queue,
+                                .client_id = subscription->session->id,
+                                .entry = entry,
+                                .own_entry = entry,
+                                .audience = audience};
+}
+
+void note_writer_close(struct note_writer *writer) {
+    free(writer->own_entry);
+}
+
+void note_writer_add(void *user, const char *text, size_t bytes) {
+    struct note_writer *writer = user;
+    char note[NOTE_BYTES];
+    snprintf(note, sizeof note, "%.*s", (int)bytes, text);
+    if (writer->entry != NULL) {
+        note_queue_add(writer->queue, writer->client_id, writer->entry, note, writer->audience);
+    }
+    writer->n++;
+}
+
+void note_writer_printf(struct note_writer *writer, const char *format, ...) {
+    char text[NOTE_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    note_writer_add(writer, text, strlen(text));
+}

@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/report/slips_watch.h"
+
+#include "dryrun/property_lint.h"
+#include "dryrun/topic_lint.h"
+#include "filter/host.h"
+#include "plugin/broker/broker.h"
+#include "plugin/broker/log.h"
+#include "plugin/broker/user_property.h"
+#include "plugin/report/note_writer.h"
+#include "plugin/store/subscriptions.h"
+#include "util/clock.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    LEAST_WORK = 1000, /* for a short payload */
+    /* Say "no message has matched" no earlier than this: the first messages may be old retained ones. */
+    FIRST_MS = 3000,
+    SILENCE_MS = 10000, /* without a message on the topic */
+    ENOUGH = 20,        /* messages without a value, until the operator is told */
+};
+
+/* Who may get a note that depends on messages. */
+static unsigned allowed_audience(const struct slips *slips) {
+    return slips->settings->notes_from_messages ? NOTE_FOR_BOTH : NOTE_FOR_OPERATOR;
+}
+
+/* Whether the filter has found its values in a message that it held back while it was watched. */
+static bool has_judged(const struct subscription *subscription) {
+    return (uint32_t)subscription_dropped(subscription) != subscription->unjudged;
+}
+
+/* ---- newcomers: subscriptions that have got nothing yet ---- */
+
+static void forget(struct newcomer *newcomer) {
+    free(newcomer->client);
+    free(newcomer->text);
+    *newcomer = (struct newcomer){0};
+}
+
+static void add_newcomer(struct slips *slips, const struct subscription *subscription) {
+    struct newcomer *newcomer = &slips->newcomers[slips->next_newcomer++ % SLIPS_NEWCOMERS];
+    forget(newcomer);
+    newcomer->client = strdup(subscription->session->id);
+    newcomer->text = strdup(subscription->section->text);
+    newcomer->hash = subscription->session->hash;
+    newcomer->since_ms = clock_ms();
+    if (newcomer->client == NULL || newcomer->text == NULL) {
+        forget(newcomer);
+    }
+}
+
+/* The subscription of a newcomer. NULL: it no longer exists. */
+static const struct subscription *find(const struct slips *slips, const struct newcomer *newcomer) {
+    const struct session *session = session_find(slips->subscriptions, newcomer->client, newcomer->hash);
+    const struct subscription *s = session == NULL ? NULL : session->subscriptions;
+    while (s != NULL && (s->state != SUBSCRIPTION_HELD || strcmp(s->section->text, newcomer->text) != 0)) {
+        s = s->next_of_session;
+    }
+    return s;
+}
+
+/* Whether a filter can rightly deliver nothing for a long time, whatever the messages are. */
+static bool is_patient(const struct sf_filter *filter) {
+    const struct sf_delivery *delivery = sf_filter_delivery(filter);
+    return delivery != NULL && sf_delivery_has_alarms(delivery);
+}
+
+static void tell_silence(struct note_writer *writer, const struct section *section) {
+    char topic[LOG_TEXT_BYTES];
+    note_writer_printf(
+        writer,
+        "nothing has come on %s so far that this client may read. Letter case, slashes and blanks of a topic "
+        "matter; mosquitto_sub -v -t '#' shows the topics in use",
+        log_text(topic, section->text + section->topic_offset));
+    topic_lint(writer->entry, true, note_writer_add, writer);
+}
+
+/* Tell the client why it has got nothing yet. If a value was missing, slips_watch has said it. */
+static void look_at(struct slips *slips, struct newcomer *newcomer) {
+    const struct subscription *subscription = newcomer->client == NULL ? NULL : find(slips, newcomer);
+    if (subscription == NULL || subscription->passed > 0 || subscription->watched == 0) {
+        forget(newcomer);
+        return;
+    }
+    int64_t age_ms = clock_ms() - newcomer->since_ms;
+    uint64_t n_held_back = subscription_dropped(subscription);
+    bool is_false = has_judged(subscription) && age_ms >= FIRST_MS && !is_patient(subscription->terms.filter);
+    bool is_silent = n_held_back == 0 && age_ms >= SILENCE_MS && !newcomer->is_told;
+    if (!is_false && !is_silent) {
+        return;
+    }
+    struct note_writer writer = note_writer_open(&slips->notes, subscription, NOTE_FOR_CLIENT);
+    if (writer.entry != NULL && is_false) {
+        note_writer_printf(&writer, "no message has matched so far, which may be right. Letter case matters");
+        forget(newcomer);
+    } else if (writer.entry != NULL) {
+        tell_silence(&writer, subscription->section);
+        newcomer->is_told = true;
+    }
+    note_writer_close(&writer);
+}
+
+void slips_watch_begin(struct slips *slips, struct subscription *subscription) {
+    bool is_own = subscription->terms.default_number == 0; /* the client has written the filter */
+    subscription->watched = is_own ? SLIPS_WATCHED : 0;
+    subscription->unjudged = (uint32_t)subscription_dropped(subscription);
+    if (is_own && !subscription->takes_all && slips->settings->notes_from_messages) {
+        add_newcomer(slips, subscription);
+    }
+}
+
+void slips_watch_tick(struct slips *slips) {
+    look_at(slips, &slips->newcomers[slips->looked_at++ % SLIPS_NEWCOMERS]);
+}
+
+void slips_watch_deinit(struct slips *slips) {
+    for (size_t i = 0; i < SLIPS_NEWCOMERS; i++) {
+        forget(&slips->newcomers[i]);
+    }
+}
+
+/* ---- get: ---- */
+
+void slips_note_value(struct slips *slips, const struct subscription *subscription, bool has_value) {
+    struct note_writer writer = note_writer_open(&slips->notes, subscription, allowed_audience(slips));
+    note_writer_printf(
+        &writer,
+        "get: holds for all messages that this client gets on these topics. One for another of its subscriptions %s. "
+        "To get whole messages too, use a second connection",
+        has_value ? "had only the value" : "was held back, because the value is missing");
+    note_writer_close(&writer);
+}
+
+/* ---- messages that are delivered ---- */
+
+void slips_first_delivery(struct slips *slips, const struct subscription *subscription, struct sf_message *message) {
+    if (slips->work > SLIPS_MOST_WORK || !sf_filter_may_misread(subscription->terms.filter, message)) {
+        return;
+    }
+    slips->work += LEAST_WORK;
+    struct note_writer writer =
+        note_writer_open(&slips->notes, subscription,
+                         subscription->terms.default_number == 0 ? allowed_audience(slips) : NOTE_FOR_OPERATOR);
+    sf_filter_write_value_note(subscription->terms.filter, message, note_writer_add, &writer);
+    note_writer_close(&writer);
+}
+
+/* ---- messages that are held back ---- */
+
+/* Add a note if the payload has the field that was probably meant. `all`: see sf_filter_write_missing. */
+static void note_missing(struct slips *slips, struct note_writer *writer, const struct subscription *subscription,
+                         struct sf_message *message, const struct mosquitto_evt_acl_check *check, bool all) {
+    slips->work += check->payloadlen + LEAST_WORK;
+    if (check->payloadlen > 0) {
+        sf_filter_write_missing(subscription->terms.filter, message, check->payload, check->payloadlen, all,
+                                note_writer_add, writer);
+    }
+}
+
+/* Write why a filter is unknown for a message. No values: another plugin may hide the message from the client. */
+static void write_reason(const struct sf_filter *filter, struct sf_message *message, bool is_too_long,
+                         char reason[NOTE_BYTES]) {
+    bool is_true = sf_eval(filter, message) == SF_TRUE;
+    uint32_t field;
+    snprintf(reason, NOTE_BYTES, "%s",
+             is_true ? "a value that get: or changed: names is missing"
+                     : "a value is not a number, or is missing in a list; mosquitto_filter match says which");
+    for (size_t i = 0; !is_true && (field = sf_filter_field(filter, i)) != SF_NO_FIELD; i++) {
+        const char *text;
+        size_t bytes;
+        enum sf_content content = sf_read_text(message, field, &text, &bytes);
+        if (content == SF_CONTENT_UNREADABLE) {
+            snprintf(reason, NOTE_BYTES, "%s",
+                     is_too_long ? "the payload is longer than plugin_opt_max_payload_bytes"
+                                 : "the payload cannot be read as JSON; mosquitto_filter match says why");
+            return;
+        }
+        if (content == SF_CONTENT_MISSING || content == SF_CONTENT_NULL) {
+            bool is_property;
+            const struct sf_text name = sf_filter_field_name(filter, field, &is_property);
+            snprintf(reason, NOTE_BYTES, "%s%.*s is %s", is_property ? "the User Property " : "", (int)name.bytes,
+                     name.data, content == SF_CONTENT_NULL ? "null" : "missing");
+        }
+    }
+}
+
+static bool has_property(const void *properties, const char *name) {
+    return user_property_find(properties, &name, 1) != NULL;
+}
+
+/* Name the field that was probably meant. If there is none, write `opening` (NULL: nothing) and the reason. */
+static void explain(struct slips *slips, struct note_writer *writer, const struct subscription *subscription,
+                    struct sf_message *message, const struct mosquitto_evt_acl_check *check, const char *opening) {
+    const struct sf_filter *filter = subscription->terms.filter;
+    note_missing(slips, writer, subscription, message, check, true);
+    property_lint(filter, message, has_property, check->properties, note_writer_add, writer);
+    const char *fault = sf_message_decoding_fault(message);
+    if (writer->n == 0 && fault != NULL) {
+        note_writer_printf(writer, "a message could not be decoded: %s", fault);
+    } else if (writer->n == 0 && opening != NULL && !has_judged(subscription)) {
+        char reason[NOTE_BYTES];
+        write_reason(filter, message, check->payloadlen > slips->settings->max_payload_bytes, reason);
+        note_writer_printf(writer, "%s: %s", opening, reason);
+    }
+}
+
+/* Add a note about a message that was held back for a missing value. One message may rightly lack a field, so for the
+ * first one the operator is told only of a forgotten dot. Below a wildcard, many messages may rightly lack it, so there
+ * a later note needs a similar field or a decoding fault. */
+static void examine(struct slips *slips, struct subscription *subscription, struct sf_message *message,
+                    const struct mosquitto_evt_acl_check *check, bool is_first) {
+    struct note_writer writer = note_writer_open(&slips->notes, subscription, allowed_audience(slips));
+    if (is_first) {
+        note_missing(slips, &writer, subscription, message, check, false);
+    } else {
+        bool has_wildcard = strpbrk(section_topic(subscription->section), "+#") != NULL;
+        explain(slips, &writer, subscription, message, check,
+                has_wildcard ? NULL : "all messages were held back so far, the last one for this reason");
+    }
+    if (writer.n > 0) {
+        subscription->watched = 0;
+    } else if (is_first && slips->settings->notes_from_messages) {
+        writer.audience = NOTE_FOR_CLIENT;
+        explain(slips, &writer, subscription, message, check, "the first message was held back");
+    }
+    note_writer_close(&writer);
+}
+
+void slips_watch(struct slips *slips, struct subscription *subscription, struct sf_message *message,
+                 const struct mosquitto_evt_acl_check *check) {
+    unsigned nth = SLIPS_WATCHED + 1u - subscription->watched;
+    bool is_spelt_right = has_judged(subscription) && sf_filter_field(subscription->terms.filter, 1) == SF_NO_FIELD &&
+                          sf_eval(subscription->terms.filter, message) == SF_UNKNOWN;
+    if (subscription->passed > 0) {
+        subscription->watched = 0;
+    } else if (is_spelt_right || (nth > 1 && nth < ENOUGH)) {
+        subscription->watched--;
+    } else if (slips->work <= SLIPS_MOST_WORK) { /* over the limit of work, a later message is examined instead */
+        subscription->watched--;
+        examine(slips, subscription, message, check, nth == 1);
+    }
+    subscription->unjudged++;
+}
