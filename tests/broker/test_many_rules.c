@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * A config_file with thousands of rules: lists, share groups, $SYS and the log. bench/stalls.py has the times.
+ * A config_file with thousands of rules: lists, share groups, $SYS and the log. bench/events.py has the times.
  */
 #include "tests/broker/admin.h"
 #include "tests/broker/scenario.h"
