@@ -70,31 +70,34 @@ if get_option('plugin') and get_option('b_sanitize') == 'none'
     endforeach
 endif
 
-# It only reads sources. But for a test that depends on nothing, meson builds everything.
-test('links', import('python').find_installation('python3'), args: files('links.py'), depends: subfilter_static, suite: 'unit')
+# These three run none of our code, so sanitizers add nothing.
+if get_option('b_sanitize') == 'none'
+    # It only reads sources. But for a test that depends on nothing, meson builds everything.
+    test('links', import('python').find_installation('python3'), args: files('links.py'), depends: subfilter_static, suite: 'unit')
 
-test('architecture', import('python').find_installation('python3'),
-    args: [files('architecture.py'), meson.project_build_root()],
-    depends: [subfilter_static, get_variable('plugin_module', []), get_variable('cli_exe', [])],
-    suite: 'unit',
-    timeout: 120,
-)
-
-# The manuals are made only where scdoc is.
-if get_option('plugin') and get_option('cli') and find_program('scdoc', required: false).found()
-    test('installed',
-        import('python').find_installation('python3'),
-        args: [
-            files('installed.py'),
-            meson.project_build_root(),
-            get_option('prefix'),
-            get_option('libdir'),
-            plugin_dir,
-            get_option('mandir'),
-            find_program('meson').full_path(),
-        ],
+    test('architecture', import('python').find_installation('python3'),
+        args: [files('architecture.py'), meson.project_build_root()],
+        depends: [subfilter_static, get_variable('plugin_module', []), get_variable('cli_exe', [])],
         suite: 'unit',
+        timeout: 120,
     )
+
+    # The manuals are made only where scdoc is.
+    if get_option('plugin') and get_option('cli') and find_program('scdoc', required: false).found()
+        test('installed',
+            import('python').find_installation('python3'),
+            args: [
+                files('installed.py'),
+                meson.project_build_root(),
+                get_option('prefix'),
+                get_option('libdir'),
+                plugin_dir,
+                get_option('mandir'),
+                find_program('meson').full_path(),
+            ],
+            suite: 'unit',
+        )
+    endif
 endif
 
 # An ordinary program cannot be linked with a library that has a sanitizer.
