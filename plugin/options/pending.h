@@ -20,7 +20,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { MAX_OF_KEY = 128 }; /* a new copy is compared with at most this many older ones */
+/* A new copy is compared with at most this many older ones. So with per: and a full queue, a copy that is older still
+ * can arrive after an unreadable message. */
+enum { MAX_OF_KEY = 128 };
 
 /* Who has the copy, and how the broker got it. */
 enum pending_state {

@@ -8,7 +8,8 @@
  * - persist-sqlite commits to mosquitto.sqlite3 every few seconds. SQLite counts commits in mosquitto.sqlite3-shm.
  *
  * If we miss a save, filters are only kept longer. We cannot tell who writes the files. A second broker on the same
- * folder rewrites mosquitto.db even if its start is refused, and that counts as a save (docs/edge-cases.md).
+ * folder rewrites mosquitto.db even if its start is refused, and that counts as a save. If the first broker then
+ * crashes before it saves again, a subscription that was removed since its last save returns without its filter.
  */
 #ifndef PLUGIN_BROKER_SAVES_H
 #define PLUGIN_BROKER_SAVES_H

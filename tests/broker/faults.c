@@ -16,6 +16,15 @@ void begin(const char *configuration) {
     writer = client_open(broker, "writer");
 }
 
+void begin_as_recommended(const char *more) {
+    const char *const unchanged[] = {NULL};
+    const char *recommended = example_on_page("guarantees.md", "persistence true", unchanged);
+    char configuration[1000];
+    snprintf(configuration, sizeof configuration, "%.*spersistence_location @DIR@/\n%s",
+             (int)strcspn(recommended, "`"), recommended, more);
+    begin(configuration);
+}
+
 void stop_and_start(void) {
     client_disconnect(writer);
     restart(broker);

@@ -67,6 +67,7 @@ broker_tests = [
     'rules_reach',
     'sessions',
     'settings',
+    'several_alarms',
     'share',
     'share_restart',
     'share_rules',

@@ -66,12 +66,13 @@ static const struct life lives[] = {
     {"becomes&by:200&.co2>1000", AT_ONCE("{'co2':800}", "{'co2':1001}") " {'co2':900} {'co2':1100} !"},
     {"becomes&by:200&.co2<=800",
      "{'co2':600} !{'co2':600} [ ] {'co2':600} !?{'co2':600} {'co2':1000} {'co2':700} ! {'co2':1001} [ {'co2':800} ] !{'co2':800}"},
-    {"becomes&per:.id&.temperature>30",
-     AT_ONCE("{'id':1,'temperature':20}", "{'id':1,'temperature':31}") " {'id':2,'temperature':20} {'id':1,'temperature':32} !"},
+    {"becomes&per:.id&.temperature_C>30",
+     AT_ONCE("{'id':1,'temperature_C':20}", "{'id':1,'temperature_C':31}") " {'id':2,'temperature_C':20} {'id':1,'temperature_C':32} !"},
     {"becomes&per:.after.id&.after.label=person",
      AT_ONCE("{'after':{'id':1,'label':'cat'}}", "{'after':{'id':1,'label':'person'}}")
      " {'after':{'id':2,'label':'person'}} !{'after':{'id':2,'label':'person'}}"},
     {"silent:2s", "+10 [ ] ! 10 90 [ 140 +3 ] !140 +10 !"},
+    {"silent:2h", WATCHDOG("{'battery':90}", "+5000", "+7201")},
     {"silent:15m", WATCHDOG("{'temperature':-18}", "+600", "+901")},
     {"silent:1d&.status=ok", WATCHDOG("{'status':'ok'}", "+60000", "+86401") " {'status':'ok'} +60000 {'status':'failed'} +60000 !{'status':'ok'}"},
     {"silent:10m&changed:.depth",
@@ -171,13 +172,7 @@ static void live(const struct life *life) {
 }
 
 static void live_all(enum interruption how) {
-    const char *const unchanged[] = {NULL};
-    char configuration[1000];
-    const char *recommended = example_on_page("guarantees.md", "persistence true", unchanged);
-    snprintf(configuration, sizeof configuration,
-             "%.*spersistence_location @DIR@/\n" LISTENER("") LISTENER("2") "mount_point site/\n",
-             (int)strcspn(recommended, "`"), recommended);
-    begin(configuration);
+    begin_as_recommended(LISTENER("") LISTENER("2") "mount_point site/\n");
     interruption = how;
     for (size_t i = 0; i < N_ROWS(lives); i++) {
         live(&lives[i]);
@@ -207,7 +202,7 @@ static bool read_recipe(const char *at, char recipe[WORD_BYTES]) {
     snprintf(recipe, WORD_BYTES, "%.*s", (int)strcspn(at, end), at);
     return (strncmp(recipe, "becomes", strlen("becomes")) == 0 && strchr(recipe, '&') != NULL) ||
            strncmp(recipe, "silent:", strlen("silent:")) == 0 ||
-           strstr(recipe, "by:999999") != NULL;
+           strstr(recipe, "&by:999999") != NULL;
 }
 
 static void test_the_lives_are_the_recipes_of_the_pages(void) {
