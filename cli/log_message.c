@@ -380,9 +380,13 @@ void log_message_bind(const struct log_message *message, struct sf_message *cont
     set_text(content, &values[LOG_RESPONSE_TOPIC], sf_message_set_response_topic);
     sf_message_set_qos(content, (int)log_record_number(&values[LOG_QOS]));
     sf_message_set_retain(content, message->is_retained);
-    for (size_t i = 0; i < json_array_size(message->properties); i += 2) {
-        const json_t *name = json_array_get(message->properties, i);
-        const json_t *value = json_array_get(message->properties, i + 1);
+    log_properties_bind(message->properties, content);
+}
+
+void log_properties_bind(const json_t *properties, struct sf_message *content) {
+    for (size_t i = 0; i < json_array_size(properties); i += 2) {
+        const json_t *name = json_array_get(properties, i);
+        const json_t *value = json_array_get(properties, i + 1);
         sf_message_add(content, json_string_value(name), json_string_length(name),
                        json_string_value(value), json_string_length(value));
     }

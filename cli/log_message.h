@@ -60,6 +60,9 @@ bool log_message_time(const struct log_message *message, struct log_time *time_o
 /* Give filters everything but the payload. */
 void log_message_bind(const struct log_message *message, struct sf_message *content);
 
+/* Give filters the User Properties of log_message.properties, or of a copy. NULL is allowed. */
+void log_properties_bind(const json_t *properties, struct sf_message *content);
+
 /* A has_property_fn for a log_message. */
 bool log_message_has_property(const void *message, const char *name);
 

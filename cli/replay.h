@@ -20,11 +20,9 @@ struct replay {
     struct json_text topic;     /* with a NUL */
     struct format_input input;
     struct sf_message *content;
-    bool is_subscribed; /* the topic filter matches its topic */
-    bool has_matched;   /* any message was delivered or deferred */
-    /* With mean:, min: and max:, a deferred line is read again when its results arrive. */
-    struct log_message earlier;
-    struct sf_message *rewritten;
+    bool is_subscribed;           /* the topic filter matches its topic */
+    bool has_matched;             /* any message was delivered or deferred */
+    struct sf_message *rewritten; /* only with mean:, min: and max:, for get: to read the results */
     size_t n_selected;
     bool failed; /* out of memory */
 };

@@ -117,14 +117,16 @@ static json_t *describe_numbers(const struct trial *trial) {
     return numbers;
 }
 
-bool trial_add_results(const struct trial *trial, json_t *envelope, struct sf_text rewritten, json_t *answer) {
+bool trial_add_arrival(const struct trial *trial, json_t *envelope, const struct simulator_arrival *arrival,
+                       json_t *answer) {
+    const struct sf_text payload = arrival->payload;
     json_t *described = json_copy(envelope);
     const char *error = NULL;
-    bool done = json_object_set_new(described, "payload", json_stringn_nocheck(rewritten.data, rewritten.bytes)) == 0 &&
+    bool done = json_object_set_new(described, "payload", json_stringn_nocheck(payload.data, payload.bytes)) == 0 &&
                 sample_message_bind(trial->rewritten, described, true, &error) &&
-                sample_message_set_payload(answer, rewritten) &&
+                (!arrival->has_results || sample_message_set_payload(answer, payload)) &&
                 sample_message_add_payload(trial->filter, trial->rewritten, answer) &&
-                json_object_set_new(answer, "computed", describe_numbers(trial)) == 0;
+                (!arrival->has_results || json_object_set_new(answer, "computed", describe_numbers(trial)) == 0);
     json_decref(described);
     return done;
 }

@@ -17,7 +17,7 @@ struct trial {
     struct sf_schema *schema;
     struct sf_filter *filter;
     struct sf_message *message;
-    struct sf_message *rewritten; /* for trial_add_results; NULL without mean:, min: and max: */
+    struct sf_message *rewritten; /* for trial_add_arrival; NULL without mean:, min: and max: */
 };
 
 /* Call trial_deinit whatever it returns. */
@@ -42,10 +42,10 @@ SF_MUST_CHECK enum throttle_answer trial_publish(struct simulator *simulator, st
  * memory. */
 json_t *trial_envelope(json_t *described);
 
-/* A message arrives with results of mean:, min: or max: in its payload. Add the "payload" that the subscriber gets to an
- * answer, and the numbers as "computed". `envelope` is from trial_envelope. false: out of memory. */
-SF_MUST_CHECK bool trial_add_results(const struct trial *trial, json_t *envelope, struct sf_text rewritten,
-                                     json_t *answer);
+/* A message arrives with mean:, min: or max:. If results or get: change it, add the "payload" that the subscriber gets
+ * to an answer. Add the results as "computed". `envelope` is from trial_envelope. false: out of memory. */
+SF_MUST_CHECK bool trial_add_arrival(const struct trial *trial, json_t *envelope,
+                                     const struct simulator_arrival *arrival, json_t *answer);
 
 /* Add a note to the data of an answer if the simulator has missed such results since the last call. */
 void trial_note_no_results(struct simulator *simulator, json_t *data);

@@ -350,6 +350,16 @@ static void test_a_message_that_has_carried_results_is_not_reported_as_held_back
     check_members(json_array_get(results, 1), "{'index':3,'state':'waits'}");
 }
 
+static void test_replay_filter_reports_the_value_of_get_for_a_repeat(void) {
+    struct client *admin = admin_open(start_plugin(CONTROL), "admin");
+    const json_t *results = json_object_get(
+        admin_data(admin, "{'command':'replayFilter','expression':'every:1m&mean:[0]&get:[0]',"
+                          "'until':2000," KETTLE "}"),
+        "results");
+    check_members(json_array_get(results, 4), "{'arrives':1060.0,'payload':'200'}");
+    check_members(json_array_get(results, 5), "{'arrives':1120.0,'payload':'0','computed':null}");
+}
+
 static void test_test_filter_shows_the_results(void) {
     struct client *admin = admin_open(start_plugin(CONTROL), "admin");
     const json_t *data = admin_data(
@@ -395,6 +405,7 @@ int main(int argc, char **argv) {
         TEST(test_sparkplug_arrives_unchanged_and_says_so),
         TEST(test_replay_filter_reports_the_results_and_then_the_message),
         TEST(test_a_message_that_has_carried_results_is_not_reported_as_held_back),
+        TEST(test_replay_filter_reports_the_value_of_get_for_a_repeat),
         TEST(test_test_filter_shows_the_results),
         TEST(test_the_control_api_notes_missing_results),
     };

@@ -80,10 +80,10 @@ static bool may_move(void) {
     return strchr(sf_filter_text(run.filter, NULL), '[') != NULL;
 }
 
-static void receive(void *user, void *deferred, uint64_t at_ms, struct sf_text rewritten) {
-    (void)user, (void)at_ms;
-    const struct sf_text original = *(const struct sf_text *)deferred;
-    if (rewritten.data == NULL) {
+static void receive(void *user, void *deferred, const struct simulator_arrival *arrival) {
+    (void)user;
+    const struct sf_text original = *(const struct sf_text *)deferred, rewritten = arrival->payload;
+    if (!arrival->has_results) {
         return;
     }
     must(rewritten.bytes <= MAX_PAYLOAD_BYTES && original.bytes <= MAX_PAYLOAD_BYTES, "too long");
