@@ -95,9 +95,9 @@ bool delivery_reserve(struct delivery *delivery, const struct sf_filter *filter)
 void delivery_expect_retained(struct delivery *delivery, const struct mosquitto *client,
                               struct subscription *subscription, enum replay replay);
 
-/* A client has connected to a session with filters. If it is another user, rules may hide the numbers that mean:, min:
- * and max: have counted so far, so forget them. */
-void delivery_connected(struct session *session, const struct mosquitto *client, bool has_read_rules);
+/* A client has connected to a session with filters. If it is another user, rules may hide what its delivery options
+ * have seen so far (scheduler_change_user). Returns whether that is so. */
+bool delivery_connected(struct session *session, const struct mosquitto *client, bool has_read_rules);
 
 /* The slow parts of delivery_read: whether a copy is delivered. delivery_decide is for the expected member, the one
  * before now->next. delivery_find looks up the subscription first. */

@@ -2,7 +2,7 @@
  *
  * deferred_state: deferred messages survive a restart in the state file. An orderly stop saves all of them. While the
  * broker runs, the file has only watchdogs and alarms (alarm_journal.h): after a crash, a saved value could follow a
- * newer one.
+ * newer one. For the same reason, only an orderly stop saves what `partial` and skip:first know (memory_json.h).
  */
 #ifndef PLUGIN_DEFERRED_STATE_H
 #define PLUGIN_DEFERRED_STATE_H

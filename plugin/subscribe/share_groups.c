@@ -38,14 +38,14 @@ static struct subscription *find_membership(struct subscription *s) {
 
 /* Move a member to the group for its filter and rules. */
 static void move(struct store *store, const struct permissions *permissions, const struct mosquitto *client,
-                 struct subscription *member) {
+                 struct subscription *member, bool is_new_user) {
     char *group_filter = share_groups_describe_member(permissions, client, member->section->text,
                                                       sf_filter_text(member->terms.filter, NULL), NULL);
     if (group_filter != NULL) {
         const uintptr_t old_group = (uintptr_t)member->section; /* it may be freed */
         struct schedule *schedule = scheduler_leave_group(member);
         struct section *group = store_regroup(store, member, group_filter);
-        scheduler_join_group(schedule, group);
+        scheduler_join_group(schedule, group, is_new_user);
         if ((uintptr_t)group != old_group && group->schedule != NULL) {
             throttle_forget_numbers(group->schedule->throttle); /* rules may have hidden them from some members */
         }
@@ -55,21 +55,22 @@ static void move(struct store *store, const struct permissions *permissions, con
 
 /* Move a held member to the group that it belongs to now. */
 static void regroup(struct store *store, const struct permissions *permissions, const struct mosquitto *client,
-                    struct subscription *member) {
+                    struct subscription *member, bool is_new_user) {
     if (member->takes_all && share_groups_find_rule(permissions, member->section->text) == NULL &&
         store_may_release(store, member)) {
         store_release(store, member);
     } else {
-        move(store, permissions, client, member);
+        move(store, permissions, client, member, is_new_user);
     }
 }
 
-void share_groups_regroup(struct store *store, const struct permissions *permissions, const struct session *session) {
+void share_groups_regroup(struct store *store, const struct permissions *permissions, const struct session *session,
+                          bool is_new_user) {
     const struct mosquitto *client = mosquitto_client(session->id);
     struct subscription *member = client == NULL ? NULL : find_membership(session->subscriptions);
     while (member != NULL) {
         struct subscription *next = find_membership(member->next_of_session); /* `member` may be freed */
-        regroup(store, permissions, client, member);
+        regroup(store, permissions, client, member, is_new_user);
         member = next;
     }
 }
@@ -128,7 +129,7 @@ static void hold_plain(const struct regrouping *regrouping, const struct session
             continue;
         }
         if (broker_tree_has(member)) {
-            move(regrouping->store, regrouping->permissions, client, member);
+            move(regrouping->store, regrouping->permissions, client, member, false);
         } else { /* another plugin has removed it */
             store_lost(regrouping->store, member);
         }
@@ -190,6 +191,6 @@ void share_groups_regroup_all(struct store *store, const struct permissions *per
     for_plain_members(&regrouping, remove_plain);
     struct session *session, *next;
     HASH_ITER(hh, store->subscriptions.sessions, session, next) {
-        share_groups_regroup(store, permissions, session);
+        share_groups_regroup(store, permissions, session, false);
     }
 }

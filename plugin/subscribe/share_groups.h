@@ -29,8 +29,10 @@ const struct rule *share_groups_find_rule(const struct permissions *permissions,
 char *share_groups_describe_member(const struct permissions *permissions, const struct mosquitto *client,
                                    const char *plain, const char *filter, const struct rule **rule_out);
 
-/* Move a client to the groups that it belongs to now. Call this when the client's user may have changed. */
-void share_groups_regroup(struct store *store, const struct permissions *permissions, const struct session *session);
+/* Move a client to the groups that it belongs to now. Call this when the client's user may have changed.
+ * `is_new_user`: it has, so it takes nothing along that alarms have learnt. */
+void share_groups_regroup(struct store *store, const struct permissions *permissions, const struct session *session,
+                          bool is_new_user);
 
 /* The same for all clients, when the rules may have changed. This can disconnect clients. `is_start`: the members were
  * restored, so they get the groups that rules need even beyond the limits for arrangements. */

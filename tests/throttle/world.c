@@ -129,8 +129,8 @@ enum throttle_answer world_send(struct world *w, const char *topic, const char *
 }
 
 bool world_restore(struct world *w, const char *topic, const char *payload, uint64_t left_ms) {
-    return throttle_restore(w->throttle, make_message(topic, payload), w->now_ms, left_ms, false) ==
-           THROTTLE_OK;
+    return throttle_restore(w->throttle, make_message(topic, payload), w->now_ms,
+                            &(struct throttle_saved){.left_ms = left_ms}) == THROTTLE_OK;
 }
 
 struct throttle_ticket world_restore_due(struct world *w, const char *topic, const char *payload) {
