@@ -1,21 +1,24 @@
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# The five promises of docs/guarantees.md under faults: see judge.py.
+#   promises        the five promises of docs/guarantees.md under faults: see judge.py
+#   interruptions   alarms with and without a reconnect, SIGHUP, restart or crash
 
-test('promises', import('python').find_installation('python3'),
-    args: files('judge.py'),
-    env: {
-        'MOSQUITTO': broker_path,
-        'MOSQUITTO_PLUGINS': broker_plugin_dir,
-        'TEST_PLUGIN': plugin_module.full_path(),
-        'TEST_PRELOAD': broker_preload + ' ' + stopped_clocks.full_path(),
-        'LSAN_OPTIONS': 'print_suppressions=0:suppressions=' + meson.project_source_root() / 'tests/support/broker-leaks.supp',
-        'NODE_PATH': meson.project_source_root() / '.deps/sparkplug/node_modules',
-        'PYTHONDONTWRITEBYTECODE': '1',
-    },
-    suite: 'broker',
-    protocol: 'tap',
-    depends: [plugin_module, stopped_clocks],
-    timeout: 3600, # for --messages; a broker that hangs is noticed much earlier
-    priority: 1,
-)
+foreach name, script : {'promises': 'judge.py', 'interruptions': 'interruptions.py'}
+    test(name, import('python').find_installation('python3'),
+        args: files(script),
+        env: {
+            'MOSQUITTO': broker_path,
+            'MOSQUITTO_PLUGINS': broker_plugin_dir,
+            'TEST_PLUGIN': plugin_module.full_path(),
+            'TEST_PRELOAD': broker_preload + ' ' + stopped_clocks.full_path(),
+            'LSAN_OPTIONS': 'print_suppressions=0:suppressions=' + meson.project_source_root() / 'tests/support/broker-leaks.supp',
+            'NODE_PATH': meson.project_source_root() / '.deps/sparkplug/node_modules',
+            'PYTHONDONTWRITEBYTECODE': '1',
+        },
+        suite: 'broker',
+        protocol: 'tap',
+        depends: [plugin_module, stopped_clocks],
+        timeout: 3600, # for long runs; a broker that hangs is noticed much earlier
+        priority: name == 'promises' ? 1 : 0,
+    )
+endforeach

@@ -1,0 +1,167 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Does a reconnect, SIGHUP, restart or crash change the alarms? This judge has no model: it compares a real broker with itself. Prints TAP.
+
+Random lives of devices are played without an interruption, and then with one. The second run must lose no alarm. An alarm that it adds or brings
+earlier is false, unless it repeats a standing alarm after a start.
+
+    scripts/test interruptions
+    scripts/test interruptions '--seed 7 --rounds 20'
+"""
+import argparse
+import os
+import random
+import sys
+from collections import Counter
+from enum import Enum
+from typing import Iterator, NamedTuple
+
+from devices import BURST, FILTERS, N_PHASES, PHASE, WAIT, Life, random_life
+from playback import Alarm, Interruption, Playback
+
+LIVES_PER_FILTER = 16
+N_SLOTS = N_PHASES * PHASE + 2 * WAIT
+KINDS = ['reconnect', 'reload', 'restart', 'restart', 'crash', 'crash']  # of each round
+STARTS = ('restart', 'crash')
+SHOWN = 3  # faults of one run
+
+
+class State(Enum):
+    QUIET, WAITING, STANDING = range(3)
+
+
+class Moment(NamedTuple):
+    device: int
+    slot: int
+    n_reports: int
+
+
+class Difference(NamedTuple):
+    device: int
+    alarm: Alarm
+    is_lost: bool  # or added
+
+    def moment(self) -> Moment:
+        """When an added alarm arrived, or just before the report that should have raised a lost one."""
+        return Moment(self.device, self.alarm.slot, self.alarm.n_reports - self.is_lost)
+
+
+def find_states(plugin: str, lives: list[Life], moments: list[Moment]) -> dict[Moment, State]:
+    """Play each life up to its moment, without an interruption, and then once more with a true report. An alarm stands if that raises nothing."""
+    shortened = []
+    for device, slot, n_reports in moments:
+        life = lives[device]
+        probe = [] if life.filter.has('silent:') else [life.true_report(slot)]
+        shortened += [life._replace(reports=life.reports[:n_reports] + more) for more in ([], probe)]
+    alarms = Playback(plugin, shortened, has_reminders=False).play(N_SLOTS + WAIT)
+
+    def state(moment: Moment, plain: list[Alarm], probed: list[Alarm]) -> State:
+        if any(alarm.slot > moment.slot for alarm in plain):
+            return State.WAITING
+        return State.STANDING if plain and len(probed) == len(plain) else State.QUIET
+
+    return {moment: state(moment, plain, probed) for moment, plain, probed in zip(moments, alarms[::2], alarms[1::2])}
+
+
+class Run:
+    """All lives with one interruption, beside the alarms that they get without it."""
+
+    def __init__(self, plugin: str, lives: list[Life], wanted: list[list[Alarm]], interruption: Interruption):
+        self.lives, self.wanted, self.interruption = lives, wanted, interruption
+        self.is_start = interruption.kind in STARTS
+        self.got = Playback(plugin, lives).play(N_SLOTS, interruption)
+        self.differences = [difference for device in range(len(lives)) for difference in self.compare(device)]
+
+    def compare(self, device: int) -> Iterator[Difference]:
+        """After a start, a timed alarm may be late within its pause, and carry another report. One that is early counts as added."""
+        may_be_late = self.is_start and self.lives[device].filter.is_timed()
+        added = list(self.got[device])
+        for alarm in self.wanted[device]:
+            in_phase = [other for other in added if may_be_late and other.slot // PHASE == alarm.slot // PHASE]
+            same = [other for other in added if other == alarm or other in in_phase and other.slot >= alarm.slot]
+            if same:
+                added.remove(same[0])
+            elif not in_phase:
+                yield Difference(device, alarm, is_lost=True)
+        yield from (Difference(device, alarm, is_lost=False) for alarm in added)
+
+    def interrupted(self, device: int) -> Moment:
+        return Moment(device, self.interruption.slot, sum(report.slot <= self.interruption.slot for report in self.lives[device].reports))
+
+    def moments(self) -> set[Moment]:
+        return {moment for each in self.differences for moment in (each.moment(), self.interrupted(each.device))}
+
+    def is_repeat(self, difference: Difference, states: dict[Moment, State]) -> bool:
+        """A standing alarm comes again after a start, except with skip:first. That also shifts the next reminder."""
+        its_filter, slot = self.lives[difference.device].filter, difference.alarm.slot
+        if not self.is_start or states[difference.moment()] is not State.STANDING:
+            return False
+        if difference.is_lost:
+            return its_filter.has('refresh:') and any(slot - WAIT < other.slot <= slot for other in self.got[difference.device])
+        return not its_filter.has('skip:first')
+
+    def limit(self, difference: Difference, states: dict[Moment, State]) -> str | None:
+        """The three limits that docs/edge-cases.md names."""
+        life, (kind, slot) = self.lives[difference.device], self.interruption
+        before = states[self.interrupted(difference.device)]
+        if kind == 'crash' and life.filter.has('partial', 'skip:first') and before is not State.WAITING:
+            return 'a crash forgets partial and skip:first'
+        if life.filter.has('silent:') and life.filter.has('by:') and (kind == 'crash' or kind == 'restart' and before is State.STANDING):
+            return 'by: gets a new base'
+        has_null = any(slot < report.slot <= difference.alarm.slot and None in report.values.values() for report in life.reports)
+        if self.is_start and life.filter.has('becomes:') and before is State.STANDING and has_null and not difference.is_lost:
+            return 'null in the wait for a repeat'
+        return None
+
+    def verdict(self, difference: Difference, states: dict[Moment, State]) -> str:
+        if self.is_repeat(difference, states):
+            return 'repeat'
+        return self.limit(difference, states) or ('lost' if difference.is_lost else 'false')
+
+    def describe(self, difference: Difference) -> Iterator[str]:
+        device, alarm, is_lost = difference
+        life = self.lives[device]
+        yield f'the alarm of slot {alarm.slot} is {"lost" if is_lost else "false"}: {life.filter.text}' + ', with retained reports' * life.retains
+        yield f'  reports {[(report.slot, report.values) for report in life.reports[:alarm.n_reports]]}'
+        yield f'  slots of alarms without the interruption {[each.slot for each in self.wanted[device]]}, and with it {[each.slot for each in self.got[device]]}'
+
+
+def random_interruption(chance: random.Random, kind: str) -> Interruption:
+    """Mostly within a burst."""
+    return Interruption(kind, chance.randrange(N_PHASES - 1) * PHASE + chance.randrange(BURST if chance.random() < .75 else PHASE))
+
+
+def judge(plugin: str, seed: int) -> Iterator[tuple[str, list[str]]]:
+    """For each run: its title, and what is wrong."""
+    chance = random.Random(seed)
+    lives = [random_life(chance, each) for each in FILTERS for _ in range(LIVES_PER_FILTER)]
+    wanted = Playback(plugin, lives).play(N_SLOTS)
+    alarming = {life.filter.text for life, alarms in zip(lives, wanted) if alarms}
+    yield f'--seed {seed}: {sum(map(len, wanted))} alarms without an interruption', [f'none for {each.text}' for each in FILTERS if each.text not in alarming]
+    runs = [Run(plugin, lives, wanted, random_interruption(chance, kind)) for kind in KINDS]
+    states = find_states(plugin, lives, sorted(set().union(*(run.moments() for run in runs))))
+    for run in runs:
+        verdicts = [run.verdict(difference, states) for difference in run.differences]
+        faults = [difference for difference, verdict in zip(run.differences, verdicts) if verdict in ('lost', 'false')]
+        counts = ''.join(f'; {verdict}: {n}' for verdict, n in sorted(Counter(verdicts).items()))
+        yield f'--seed {seed}: {run.interruption.kind} after slot {run.interruption.slot}{counts}', [line for each in faults[:SHOWN] for line in run.describe(each)]
+
+
+def main() -> int:
+    is_long = 'TEST_LONG' in os.environ
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument('--seed', type=int, default=os.environ.get('TEST_SEED', random.randrange(10**9) if is_long else 1))
+    parser.add_argument('--rounds', type=int, default=100 if is_long else 2, help='how many seeds')
+    parser.add_argument('--plugin', default=os.environ['TEST_PLUGIN'], help='another module')
+    arguments = parser.parse_args()
+    n_runs = n_failed = 0
+    for seed in range(arguments.seed, arguments.seed + arguments.rounds):
+        for title, faults in judge(arguments.plugin, seed):
+            n_runs += 1
+            n_failed += bool(faults)
+            print(f'{"not ok" if faults else "ok"} {n_runs} - {title}', *faults, sep='\n# ', flush=True)
+    print(f'1..{n_runs}')
+    return int(n_failed > 0)
+
+
+if __name__ == '__main__':
+    sys.exit(main())
