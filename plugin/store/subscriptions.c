@@ -46,6 +46,26 @@ struct session *session_find(const struct subscriptions *subscriptions, const ch
     return session;
 }
 
+struct session *session_find_by_id(const struct subscriptions *subscriptions, const char *id) {
+    struct session *session = NULL;
+    HASH_FIND(by_id, subscriptions->by_id, id, strlen(id), session);
+    return session;
+}
+
+/* Add a session to both tables. false: out of memory, it is in neither. */
+static bool add_to_tables(struct subscriptions *subscriptions, struct session *session, size_t id_bytes) {
+    session->in_table = true;
+    HASH_ADD_KEYPTR_BYHASHVALUE(hh, subscriptions->sessions, session->id, id_bytes, session->hash, session);
+    if (!session->in_table) {
+        return false;
+    }
+    HASH_ADD_KEYPTR(by_id, subscriptions->by_id, session->id, id_bytes, session);
+    if (!session->in_table) {
+        HASH_DEL(subscriptions->sessions, session);
+    }
+    return session->in_table;
+}
+
 struct session *session_get(struct subscriptions *subscriptions, const char *id, uint32_t hash) {
     struct session *session = session_find(subscriptions, id, hash);
     if (session != NULL) {
@@ -59,9 +79,7 @@ struct session *session_get(struct subscriptions *subscriptions, const char *id,
     memcpy(session->id, id, bytes);
     session->hash = hash;
     session->number = ++subscriptions->n_sessions_made;
-    session->in_table = true;
-    HASH_ADD_KEYPTR_BYHASHVALUE(hh, subscriptions->sessions, session->id, bytes, hash, session);
-    if (!session->in_table) {
+    if (!add_to_tables(subscriptions, session, bytes)) {
         free(session);
         return NULL;
     }
@@ -80,6 +98,7 @@ void session_free(struct subscriptions *subscriptions, struct session *session) 
     client_set_remove(subscriptions->clients, session->hash);
     filter_costs_forget(&subscriptions->costs, session);
     HASH_DEL(subscriptions->sessions, session);
+    HASH_DELETE(by_id, subscriptions->by_id, session);
     topic_tree_free(session->by_topic);
     if (session->outbox != NULL) {
         subscriptions->end_outbox(session->outbox);

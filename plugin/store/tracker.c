@@ -373,9 +373,8 @@ static struct copy for_client(struct tracker *tracker, const struct mosquitto_ev
     struct session *session = session_find(tracker->subscriptions, id, mosquitto_client_id_hashv(check->client));
     if (is_inside(tracker, check)) {
         struct section *section = tracker->now->section;
-        struct subscription *member =
-            session == NULL ? NULL : subscription_find(tracker->subscriptions, session, section);
-        if (member != NULL && member->state == SUBSCRIPTION_HELD) {
+        struct subscription *member = subscription_find_held(tracker->subscriptions, session, section);
+        if (member != NULL) {
             session->client = check->client;
             struct copy copy = for_member(tracker, check, member);
             if (tracker->now->is_group) { /* there is only one READ for each group */
@@ -403,10 +402,8 @@ static struct copy for_unregistered(struct tracker *tracker, const struct mosqui
     }
     /* If a new connection with this identifier has subscriptions, the stored filters belong to that connection. */
     bool has_successor = mosquitto_client_sub_count(mosquitto_client(id)) > 0;
-    struct subscription *member = has_successor ? NULL : tracker->now->section->members;
-    while (member != NULL && strcmp(member->session->id, id) != 0) {
-        member = member->next;
-    }
+    const struct session *session = has_successor ? NULL : session_find_by_id(tracker->subscriptions, id);
+    struct subscription *member = subscription_find_held(tracker->subscriptions, session, tracker->now->section);
     struct copy copy = member == NULL ? plain : for_member(tracker, check, member);
     if (tracker->now->is_group) {
         leave(tracker);
