@@ -279,6 +279,10 @@ struct hidden_session *markers_session_ended(const struct markers *markers, cons
     return session;
 }
 
+bool marker_is_lost(const struct hidden_session *session) {
+    return session != NULL && session->is_ended;
+}
+
 bool markers_have_expired(const struct markers *markers) {
     for (size_t kind = 0; markers->patterns != NULL && kind < MARKER_KINDS; kind++) {
         const struct hidden_session *session = markers->patterns->sessions[kind];

@@ -123,6 +123,9 @@ void markers_remove_unused(struct markers *markers);
  * it; NULL: we do not know it. Can be called while the broker delivers a message. */
 struct hidden_session *markers_session_ended(const struct markers *markers, const char *id);
 
+/* Whether the markers of `session` (can be NULL) are gone for that reason. */
+bool marker_is_lost(const struct hidden_session *session);
+
 /* Whether the broker lets hidden sessions expire, which has no event. Looks at those of the oldest pattern. */
 bool markers_have_expired(const struct markers *markers);
 

@@ -312,9 +312,13 @@ void sections_doubt_all(struct sections *sections) {
 }
 
 void sections_session_ended(struct sections *sections, const char *hidden_session_id) {
-    const struct hidden_session *ended = markers_session_ended(&sections->markers, hidden_session_id);
-    for (struct section *section = sections->all; ended != NULL && section != NULL; section = section->next_of_all) {
-        if (section->begin == ended || section->end == ended) {
+    sections->has_lost_markers |= markers_session_ended(&sections->markers, hidden_session_id) != NULL;
+}
+
+void sections_doubt_lost(struct sections *sections) {
+    sections->has_lost_markers = false;
+    for (struct section *section = sections->all; section != NULL; section = section->next_of_all) {
+        if (!section->is_in_doubt && (marker_is_lost(section->begin) || marker_is_lost(section->end))) {
             section_doubt(sections, section);
         }
     }

@@ -43,6 +43,7 @@ struct sections {
     size_t n_in_doubt;
     size_t n_groups_in_doubt; /* of them */
     uint32_t round;           /* of the broker's loop */
+    bool has_lost_markers;    /* from sections_session_ended until sections_doubt_lost */
     struct markers markers;
 };
 
@@ -104,9 +105,16 @@ void sections_begin_round(struct sections *sections);
  * the broker delivers a message. */
 void section_doubt(struct sections *sections, struct section *section);
 
-/* The same for all topic filters, and for those that have markers of a hidden session which another plugin has ended. */
+/* The same for all topic filters. */
 void sections_doubt_all(struct sections *sections);
+
+/* Another plugin has ended a hidden session, or the broker is stopping and ends them all. This only sets
+ * has_lost_markers, so that the sections are searched once, and not for each session. */
 void sections_session_ended(struct sections *sections, const char *hidden_session_id);
+
+/* Put the sections in doubt that had markers of such sessions. If has_lost_markers is set, call this before relying on
+ * any marker. Can be called while the broker delivers a message. */
+void sections_doubt_lost(struct sections *sections);
 
 /* Place the markers that are in doubt again, with all held subscriptions between them. Do not call this while the broker
  * delivers a message. `with_groups`: also those of share groups, which is only possible while the tree has no

@@ -412,6 +412,9 @@ static struct copy for_unregistered(struct tracker *tracker, const struct mosqui
 }
 
 struct copy tracker_find(struct tracker *tracker, const struct mosquitto_evt_acl_check *check) {
+    if (tracker->sections->has_lost_markers) {
+        sections_doubt_lost(tracker->sections);
+    }
     if (tracker->now != NULL && tracker->now->changes != tracker->subscriptions->changes) {
         tracker->now = NULL; /* a delivery broke off, and members have come or gone since */
     }
