@@ -72,7 +72,7 @@ void modules_deinit(void) {
     deferred_state_save(&plugin.store);
     control_deinit(&plugin.control_queue);
     requests_deinit(&plugin.requests);
-    kicks_forget(&plugin.kicks);
+    kicks_forget(&plugin.kicks, &plugin.store);
     deferred_send_deinit(&plugin.sender);
     delivery_deinit(&plugin.delivery);
     alarm_journal_deinit(&plugin.journal);

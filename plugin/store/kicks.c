@@ -5,16 +5,16 @@
 #include "plugin/broker/quirks.h"
 #include "plugin/store/broker_tree.h"
 #include "plugin/store/subscription_text.h"
+#include "util/table.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include <utlist.h>
-
 struct kicked_group {
-    struct kicked_group *next;
+    struct subscription *subscription; /* the key */
+    UT_hash_handle hh;
+    bool in_table;
     const struct mosquitto *client; /* compared only */
-    struct subscription *subscription;
     char *tree_text; /* the broker's; NULL: not changed */
     char plain[];    /* as the client wrote it, NUL-terminated */
 };
@@ -28,7 +28,13 @@ static void show_plain(struct kicks *kicks, struct subscription *subscription, c
     if (group == NULL) {
         return; /* other plugins see the name in the broker, and may deny it */
     }
-    *group = (struct kicked_group){.client = client, .subscription = subscription, .tree_text = tree_text};
+    *group =
+        (struct kicked_group){.subscription = subscription, .in_table = true, .client = client, .tree_text = tree_text};
+    HASH_ADD_PTR(kicks->groups, subscription, group);
+    if (!group->in_table) {
+        free(group);
+        return;
+    }
     subscription_write_plain(section->text, group->plain);
     const struct mosquitto_subscription member = {
         .clientid = subscription->session->id,
@@ -36,70 +42,92 @@ static void show_plain(struct kicks *kicks, struct subscription *subscription, c
         .options = subscription->terms.options,
     };
     if (mosquitto_subscription_add(&member) > 0) {
+        HASH_DEL(kicks->groups, group);
         free(group);
         return;
     }
     if (tree_text != NULL) {
         memcpy(tree_text, group->plain, strlen(group->plain) + 1); /* it is shorter */
     }
-    LL_PREPEND(kicks->groups, group);
 }
 
-static bool is_shown(const struct kicks *kicks, const struct subscription *subscription) {
-    const struct kicked_group *group = kicks->groups;
-    while (group != NULL && group->subscription != subscription) {
-        group = group->next;
-    }
-    return group != NULL;
+static struct kicked_group *find_shown(const struct kicks *kicks, const struct subscription *subscription) {
+    struct kicked_group *group = NULL;
+    HASH_FIND_PTR(kicks->groups, &subscription, group);
+    return group;
 }
 
-/* The held subscription of a share group in the tree. `text` may have been overwritten by the client's form at an
- * earlier kick. NULL: there is none. */
-static struct subscription *find_group(const struct store *store, const struct session *session,
-                                       const struct mosquitto *client, const char *text) {
+/* Remove the membership that show_plain has added. If it is gone, another plugin has denied it. */
+static void end_shown(struct kicks *kicks, struct kicked_group *group) {
+    struct subscription *subscription = group->subscription;
+    subscription->denied |= !broker_tree_remove(subscription->session->id, group->plain);
+    HASH_DEL(kicks->groups, group);
+    free(group);
+}
+
+/* The held subscription for a text in the tree. That of a share group may have been overwritten by the client's form at
+ * an earlier kick. NULL: there is none. */
+static struct subscription *find_held(const struct store *store, const struct session *session, const char *text) {
     if (!share_has_filter(text)) {
-        return store_find(store, client, text);
+        return store_find_held(store, session, text);
     }
-    const struct section *section = section_find(&store->sections, text);
-    struct subscription *subscription =
-        section == NULL ? NULL : subscription_find(&store->subscriptions, session, section);
-    return subscription == NULL || subscription->state != SUBSCRIPTION_HELD ? NULL : subscription;
+    return subscription_find_held(&store->subscriptions, session, section_find(&store->sections, text));
+}
+
+/* The broker is done with the subscription that it checked last. It has kept it if the client has as many as before. */
+static void end_check(struct kicks *kicks, struct store *store) {
+    struct subscription *checked =
+        subscription_find_held(&store->subscriptions, kicks->last.session, kicks->last.section);
+    if (checked != NULL) {
+        const struct mosquitto *client = mosquitto_client(checked->session->id);
+        checked->has_survived_kick = mosquitto_client_sub_count(client) == kicks->last.n_subscriptions;
+    }
+    kicks->last = (struct kick_check){0};
 }
 
 void kicks_check(struct kicks *kicks, struct store *store, const struct mosquitto *client, const char *text) {
+    end_check(kicks, store);
     struct session *session = store_session(store, client);
     if (session == NULL) {
         return;
     }
     session_set_unsure(&store->subscriptions, session);
-    struct subscription *subscription = share_topic_offset(text) == 0 ? NULL : find_group(store, session, client, text);
-    if (subscription != NULL && !is_shown(kicks, subscription)) {
+    struct subscription *subscription = find_held(store, session, text);
+    if (subscription == NULL) {
+        return;
+    }
+    if (subscription->section->shared != NULL && find_shown(kicks, subscription) == NULL) {
         show_plain(kicks, subscription, client, share_has_filter(text) ? quirk_writable_topic(text) : NULL);
     }
+    kicks->last = (struct kick_check){client, session, subscription->section, mosquitto_client_sub_count(client)};
 }
 
-void kicks_end(struct kicks *kicks, const struct mosquitto *client) {
-    struct kicked_group *group, *next;
-    LL_FOREACH_SAFE(kicks->groups, group, next) {
-        if (group->client != client) {
+void kicks_end(struct kicks *kicks, struct store *store, const struct mosquitto *client) {
+    if (kicks->last.client == client) {
+        end_check(kicks, store);
+    }
+    const struct session *session = kicks->groups == NULL ? NULL : store_session(store, client);
+    if (session == NULL) {
+        return;
+    }
+    for (const struct subscription *s = session->subscriptions; s != NULL; s = s->next_of_session) {
+        struct kicked_group *group = find_shown(kicks, s);
+        if (group == NULL || group->client != client) {
             continue;
         }
-        struct subscription *subscription = group->subscription;
         if (group->tree_text != NULL) {
-            memcpy(group->tree_text, subscription->section->text, subscription->section->text_bytes + 1);
+            memcpy(group->tree_text, s->section->text, s->section->text_bytes + 1);
         }
-        subscription->denied |= !broker_tree_remove(subscription->session->id, group->plain);
-        LL_DELETE(kicks->groups, group);
-        free(group);
+        end_shown(kicks, group);
     }
 }
 
-void kicks_forget(struct kicks *kicks) {
+void kicks_forget(struct kicks *kicks, struct store *store) {
+    if (kicks->last.client != NULL) {
+        end_check(kicks, store);
+    }
     struct kicked_group *group, *next;
-    LL_FOREACH_SAFE(kicks->groups, group, next) {
-        struct subscription *subscription = group->subscription;
-        subscription->denied |= !broker_tree_remove(subscription->session->id, group->plain);
-        LL_DELETE(kicks->groups, group);
-        free(group);
+    HASH_ITER(hh, kicks->groups, group, next) {
+        end_shown(kicks, group);
     }
 }

@@ -8,6 +8,9 @@
  * because of its filter (sections.h). So until the check is over, the tree has the client's text, and the client is
  * also a member of the group with that name. If a plugin denies it, the broker removes that membership, and we see that
  * it is gone.
+ *
+ * The number of the client's subscriptions shows which ones the broker has kept. To ask the broker instead would make it
+ * search all subscribers of each topic filter, for each client of a fleet (docs/broker.md, F76).
  */
 #ifndef PLUGIN_KICKS_H
 #define PLUGIN_KICKS_H
@@ -22,17 +25,27 @@ struct mosquitto;
 
 struct kicked_group;
 
+/* The broker checks a held subscription. The addresses are only compared. */
+struct kick_check {
+    const struct mosquitto *client; /* NULL: there is no such check */
+    const struct session *session;
+    const struct section *section;
+    int n_subscriptions; /* of the client, before the broker may have removed this one */
+};
+
+/* Both parts end with the kicked client's will or connection, or at the next event. */
 struct kicks {
-    struct kicked_group *groups; /* by next; ends with the kicked client's will or connection, or at the next event */
+    struct kicked_group *groups; /* uthash, by subscription */
+    struct kick_check last;      /* ends at the next check too */
 };
 
 /* The broker asks whether a kicked client may keep the subscription `text`, which is in its tree. */
 void kicks_check(struct kicks *kicks, struct store *store, const struct mosquitto *client, const char *text);
 
 /* The client has been disconnected: restore the tree, and mark the subscriptions that were denied. */
-void kicks_end(struct kicks *kicks, const struct mosquitto *client);
+void kicks_end(struct kicks *kicks, struct store *store, const struct mosquitto *client);
 
 /* Another event came before kicks_end: mark what was denied, but do not write into the tree, which may have changed. */
-void kicks_forget(struct kicks *kicks);
+void kicks_forget(struct kicks *kicks, struct store *store);
 
 #endif
