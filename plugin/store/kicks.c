@@ -15,8 +15,8 @@ struct kicked_group {
     UT_hash_handle hh;
     bool in_table;
     const struct mosquitto *client; /* compared only */
-    char *tree_text; /* the broker's; NULL: not changed */
-    char plain[];    /* as the client wrote it, NUL-terminated */
+    char *tree_text;                /* the broker's; NULL: not changed */
+    char plain[];                   /* as the client wrote it, NUL-terminated */
 };
 
 /* Show other plugins the group with the client's name for it. This overwrites `tree_text` in the broker; NULL: it was

@@ -2,6 +2,10 @@
  *
  * store: changes subscriptions with filters. They exist in three places: in the broker's tree, in memory, and in the
  * state file. The functions here keep all three the same.
+ *
+ *     store.c          what clients ask for: subscribing and unsubscribing
+ *     store_upkeep.c   what the broker does without an event, from store_check_sessions to store_tick
+ *     store_restore.c  the start
  */
 #ifndef PLUGIN_STORE_H
 #define PLUGIN_STORE_H
@@ -144,7 +148,7 @@ void store_check_sessions(struct store *store);
 void store_connected(struct store *store, const struct mosquitto *client);
 
 /* Disconnect a client, and let it keep its subscriptions. The broker checks each of them (docs/broker.md, F7), and
- * ACL_CHECK must allow those of `kicked`. That saves the work of kicks.h, which takes minutes for 30,000 share groups. */
+ * ACL_CHECK must allow those of `kicked`. That saves the work of kicks.h, which takes seconds for 30,000 share groups. */
 void store_kick(struct store *store, const struct mosquitto *client, bool with_will);
 
 /* Set the counters of all subscriptions to 0. */

@@ -186,8 +186,11 @@ static void for_plain_members(const struct regrouping *regrouping,
 void share_groups_regroup_all(struct store *store, const struct permissions *permissions,
                               const struct settings *settings, bool is_start) {
     const struct regrouping regrouping = {store, permissions, settings, is_start};
+    /* The limits count only the arrangements of wildcards that a client is the first to use. So a member that was beyond
+     * a limit in the first pass fits in the second, if a later session has added its arrangement. The second pass adds
+     * no arrangement, because a client at its limit is still at it. So a third pass would find nothing. */
     for_plain_members(&regrouping, hold_plain);
-    for_plain_members(&regrouping, hold_plain); /* an arrangement is free once a later session has brought it */
+    for_plain_members(&regrouping, hold_plain);
     for_plain_members(&regrouping, remove_plain);
     struct session *session, *next;
     HASH_ITER(hh, store->subscriptions.sessions, session, next) {

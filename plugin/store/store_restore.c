@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The part of store.h that runs at the start: it joins the filters in the state file with the subscriptions that the
+ * broker has restored.
+ */
+#include "plugin/broker/broker.h"
+#include "plugin/broker/log.h"
+#include "plugin/store/broker_tree.h"
+#include "plugin/store/store_internal.h"
+#include "plugin/store/subscription_text.h"
+
+#include <stdio.h>
+
+enum { NAMED_GROUPS = 100 }; /* the log names this many shared subscriptions that a restart has ended */
+
+/* Version 1.0.0 had persist-sqlite save share groups under the names that they have in the broker. Remove the client from
+ * such a group, and remember to do so at the next restart. Returns whether it was in the group. */
+static bool leave_old_group(struct store *store, struct session *session, const char *text) {
+    if (!broker_tree_remove(session->id, text)) {
+        return false;
+    }
+    struct subscription *old = store_get(store, session, section_get(&store->sections, text));
+    if (old != NULL) { /* otherwise the client gets copies from both groups after the next restart */
+        old->save = ANY_SAVE;
+        subscription_set_state(&store->subscriptions, old, SUBSCRIPTION_REPLACED);
+    }
+    return true;
+}
+
+/* Give one subscription its filter, if the broker has restored its session. A share group gets the name that the client
+ * uses, until share_groups_regroup_all. false: out of memory. */
+static bool restore(struct store *store, const struct state_record *record, store_compile_fn *compile, void *user) {
+    const struct mosquitto *client = mosquitto_client(record->client);
+    struct session *session = client == NULL ? NULL : store_get_session(store, client);
+    if (session == NULL) {
+        return client == NULL;
+    }
+    session->is_offline = true;
+    bool was_there = !share_has_filter(record->topic) || leave_old_group(store, session, record->topic);
+    struct subscription *subscription =
+        record->replaced ? NULL : store_get(store, session, store_named_section(store, record->topic));
+    if (subscription == NULL || (subscription->terms.filter != NULL && !was_there)) {
+        store_free_session_if_empty(store, session);
+        return record->replaced || subscription != NULL;
+    }
+    struct terms terms = record->terms;
+    terms.filter = compile(user, record);
+    subscription_set_terms(&store->subscriptions, subscription, terms);
+    subscription_set_state(&store->subscriptions, subscription, SUBSCRIPTION_HELD);
+    return terms.filter != NULL;
+}
+
+/* Subscribe the clients that leave_old_group has removed to the same groups again, under the names that the clients
+ * use. false: out of memory. */
+static bool restore_members(const struct store *store) {
+    for (const struct session *session = store->subscriptions.sessions; session != NULL; session = session->hh.next) {
+        for (const struct subscription *s = session->subscriptions; s != NULL; s = s->next_of_session) {
+            if (s->state == SUBSCRIPTION_HELD && store_has_replaced(store, s) && !broker_tree_add(s)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+/* Make the members without a filter plain, so that they take no markers beyond the limits. */
+static void restore_plain(struct store *store) {
+    for (struct subscription *s = subscriptions_first(store->subscriptions.sessions), *next; s != NULL; s = next) {
+        next = subscription_after(s);
+        if (s->takes_all && broker_tree_has(s)) {
+            store_release(store, s);
+        }
+    }
+}
+
+struct unrestored {
+    struct store *store;
+    size_t n_shared; /* with a filter, which mosquitto.db has not saved */
+};
+
+/* Forget a subscription from the state file that the broker has not restored: it was removed, or the client has a new
+ * session. Or it is shared: then its client is told "session present", and may never notice. */
+static void drop_unrestored(void *user, struct subscription *subscription) {
+    struct unrestored *unrestored = user;
+    if (subscription->section->shared != NULL && !subscription->takes_all &&
+        !tombstones_have_groups(&unrestored->store->tombstones) && ++unrestored->n_shared <= NAMED_GROUPS) {
+        char id[LOG_TEXT_BYTES], text[LOG_TEXT_BYTES];
+        log_warning("client %s: the restart has ended its filtered subscription '%s', because mosquitto.db holds no "
+                    "shared subscriptions. The client must subscribe whenever it connects; persist-sqlite keeps them.",
+                    log_text(id, subscription->session->id), log_text(text, subscription->section->text));
+    }
+    store_forget(unrestored->store, subscription);
+}
+
+bool store_restore(struct store *store, store_compile_fn *compile, void *user, char error[STATE_FILE_ERROR_BYTES]) {
+    snprintf(error, STATE_FILE_ERROR_BYTES, "out of memory");
+    tombstones_begin_event(&store->tombstones);
+    /* 1. The state file says which filter each subscription had last. */
+    for (const struct state_record *record = store->restored; record != NULL; record = record->hh.next) {
+        if (!restore(store, record, compile, user)) {
+            return false;
+        }
+    }
+    state_records_free(store->restored);
+    store->restored = NULL;
+    if (!restore_members(store)) {
+        return false;
+    }
+    if (store->keeps_plain) {
+        restore_plain(store);
+    }
+    /* 2. The broker says which subscriptions there are. All others are dropped while the markers are placed. */
+    sections_doubt_all(&store->sections);
+    struct unrestored unrestored = {.store = store};
+    sections_repair(&store->sections, true, drop_unrestored, &unrestored);
+    if (unrestored.n_shared > NAMED_GROUPS) {
+        log_warning("more shared subscriptions that the restart has ended: %zu.", unrestored.n_shared - NAMED_GROUPS);
+    }
+    /* 3. From state_file_start on, the state file has what is in memory. */
+    store->file = store->path == NULL ? NULL : state_file_open(store->path, &store->subscriptions);
+    return store->path == NULL || store->file != NULL;
+}

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The part of store.h that follows what the broker does without an event: sessions expire, and other plugins remove
+ * subscriptions and markers.
+ */
+#include "plugin/broker/broker.h"
+#include "plugin/broker/invariant.h"
+#include "plugin/broker/log.h"
+#include "plugin/store/broker_tree.h"
+#include "plugin/store/state_log.h"
+#include "plugin/store/store_internal.h"
+#include "util/clock.h"
+
+#include <utlist.h>
+
+enum {
+    SWEEP_AT_LEAST = 256,     /* sessions to check in one second */
+    SWEEP_PARTS = 64,         /* if there are many sessions, check a 64th of them instead */
+    FORGOTTEN_AT_ONCE = 1000, /* subscriptions in one second */
+    FAILURE_LOG_INTERVAL_S = 60,
+};
+
+/* ---- sessions ---- */
+
+/* Whether the broker has lost a held or plain subscription. One that another plugin has denied is removed from the broker
+ * here. A plain one is checked only when a rule needs it, so it may stay until its session ends. */
+static bool must_go(const struct session *session, const struct subscription *subscription) {
+    const struct mosquitto *client = mosquitto_client(session->id);
+    if (client == NULL) {
+        return true;
+    }
+    if (subscription->state == SUBSCRIPTION_PLAIN) {
+        return mosquitto_client_sub_count(client) == 0;
+    }
+    if (subscription->denied && broker_tree_remove(session->id, subscription->section->text)) {
+        return true;
+    }
+    if (subscription->has_survived_kick && mosquitto_client_sub_count(client) > 0) {
+        return false;
+    }
+    return !subscription->is_out && !broker_tree_has(subscription);
+}
+
+static void drop_lost(void *store, struct subscription *subscription) {
+    store_lost(store, subscription);
+}
+
+static void check_session(struct store *store, struct session *session) {
+    struct subscription *subscription, *next;
+    LL_FOREACH_SAFE2(session->subscriptions, subscription, next, next_of_session) {
+        bool is_lost = subscription_is_present(subscription) && must_go(session, subscription);
+        subscription->has_survived_kick = false;
+        if (is_lost) {
+            store_lost(store, subscription); /* this cannot free the session, because `unsure` is still set */
+        }
+    }
+    session->unsure = false;
+    store_free_session_if_empty(store, session);
+}
+
+/* Repair the markers that are in doubt. Then pause nine times as long as that took, so that repairs take at most a
+ * tenth of the time if another plugin keeps destroying markers. */
+static void repair_markers(struct store *store) {
+    const struct sections *sections = &store->sections;
+    bool with_groups = store->lingering == 0;
+    if (sections->n_in_doubt - (with_groups ? 0 : sections->n_groups_in_doubt) == 0) {
+        return;
+    }
+    int64_t start_ms = clock_ms();
+    if (start_ms >= store->repair_at_ms) {
+        sections_repair(&store->sections, with_groups, drop_lost, store);
+        int64_t end_ms = clock_ms();
+        store->repair_at_ms = end_ms + 9 * (end_ms - start_ms);
+    }
+}
+
+void store_connected(struct store *store, const struct mosquitto *client) {
+    struct session *session = store_session(store, client);
+    if (session == NULL) {
+        return;
+    }
+    if (!mosquitto_client_clean_session(client)) {
+        session->may_be_saved = true;
+        return;
+    }
+    for (struct subscription *s = session->subscriptions; s != NULL; s = s->next_of_session) {
+        s->is_out = false;
+    }
+}
+
+void store_check_sessions(struct store *store) {
+    NOT_DURING_DELIVERY();
+    tombstones_begin_event(&store->tombstones);
+    if (store->sections.has_lost_markers) {
+        sections_doubt_lost(&store->sections);
+    }
+    while (store->subscriptions.unsure != NULL) {
+        struct session *session = store->subscriptions.unsure;
+        store->subscriptions.unsure = session->next_unsure;
+        check_session(store, session);
+    }
+    repair_markers(store);
+}
+
+void store_kick(struct store *store, const struct mosquitto *client, bool with_will) {
+    store->kicked = client;
+    (void)mosquitto_kick_client_by_clientid(mosquitto_client_id(client), with_will);
+    store->kicked = NULL;
+}
+
+void store_reset_counters(struct store *store) {
+    for (struct section *section = store->sections.all; section != NULL; section = section->next_of_all) {
+        for (struct subscription *member = section->members; member != NULL; member = member->next) {
+            subscription_reset_counters(member);
+        }
+    }
+}
+
+/* ---- the clock ---- */
+
+/* Find expired sessions, which have no event. Each call checks a part of them. */
+static void sweep(struct store *store) {
+    size_t n = HASH_COUNT(store->subscriptions.sessions) / SWEEP_PARTS;
+    n = n < SWEEP_AT_LEAST ? SWEEP_AT_LEAST : n;
+    struct session *session = store->sweep_next == NULL ? store->subscriptions.sessions : store->sweep_next;
+    for (; n > 0 && session != NULL; n--, session = session->hh.next) {
+        if (session->n_held + session->n_plain > 0 && mosquitto_client(session->id) == NULL) {
+            session_set_unsure(&store->subscriptions, session);
+        }
+    }
+    store->sweep_next = session;
+}
+
+/* Forget subscriptions that are gone, once the broker has saved without them. */
+static void forget_past(struct store *store) {
+    size_t n = 0;
+    struct subscription *subscription, *next;
+    DL_FOREACH_SAFE(store->subscriptions.gone, subscription, next) {
+        if (n == FORGOTTEN_AT_ONCE) {
+            return;
+        }
+        if (tombstones_is_past(&store->tombstones, subscription)) {
+            store_forget(store, subscription);
+            n++;
+        }
+    }
+}
+
+static void log_news(struct store *store, enum state_file_news news, time_t now_s) {
+    if (news == STATE_FILE_MENDED) {
+        store->failure_logged_at_s = 0;
+        log_notice("the state file '%s' can be written again; filters are accepted.", store->path);
+    } else if (news == STATE_FILE_FAILING &&
+               (store->failure_logged_at_s == 0 ||
+                clock_has_passed(FAILURE_LOG_INTERVAL_S, store->failure_logged_at_s, now_s))) {
+        store->failure_logged_at_s = now_s;
+        state_log_failure(store->path, state_file_error(store->file));
+    }
+}
+
+void store_tick(struct store *store, time_t now_s) {
+    sections_begin_round(&store->sections);
+    if (now_s != store->swept_at_s) {
+        store->swept_at_s = now_s;
+        sweep(store);
+        forget_past(store);
+        sections_close(&store->sections);
+    }
+    store->lingering -= store->lingering > 0;
+    store_check_sessions(store);
+    if (store->sections.unused != NULL) {
+        sections_remove_unused(&store->sections);
+    }
+    log_news(store, state_file_tick(store->file), now_s);
+}
