@@ -8,7 +8,10 @@
 
 #include <utlist.h>
 
-enum { LINE_BYTES = 1000 }; /* the broker cuts longer lines */
+enum {
+    LINE_BYTES = 1000, /* the broker cuts longer lines */
+    MAX_HELD_LINES = 1000,
+};
 
 struct held_line {
     struct held_line *prev; /* utlist */
@@ -17,7 +20,7 @@ struct held_line {
     char text[LINE_BYTES];
 };
 
-static bool is_holding;
+static size_t room; /* for more held lines; 0 outside a reload */
 static struct held_line *held;
 
 void log_at(int level, const char *format, ...) {
@@ -27,21 +30,22 @@ void log_at(int level, const char *format, ...) {
     va_start(arguments, format);
     vsnprintf(line.text, sizeof line.text, format, arguments);
     va_end(arguments);
-    struct held_line *copy = is_holding ? malloc(sizeof *copy) : NULL;
+    struct held_line *copy = room > 0 ? malloc(sizeof *copy) : NULL;
     if (copy == NULL) {
         mosquitto_log_printf(level, "%s", line.text);
     } else {
         *copy = line;
         DL_APPEND(held, copy);
+        room--;
     }
 }
 
 void log_hold(void) {
-    is_holding = true;
+    room = MAX_HELD_LINES;
 }
 
 void log_release(void) {
-    is_holding = false;
+    room = 0;
     while (held != NULL) {
         struct held_line *line = held;
         DL_DELETE(held, line);
