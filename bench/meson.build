@@ -98,6 +98,11 @@ if get_option('plugin')
     if build_name.endswith('-O2')
         test('bench-shapes', import('python').find_installation('python3'), suite: 'bench', timeout: 600, priority: 1,
             args: [files('shapes.py'), '--mosquitto', bench_broker, '--plugin', plugin_module, '--count'])
+        if is_variable('test_plugins')
+            test('bench-growth', import('python').find_installation('python3'), suite: 'bench', timeout: 600, priority: 1,
+                args: [files('growth.py'), '--mosquitto', bench_broker, '--plugin', plugin_module], depends: test_plugins,
+                env: {'COMMAND_PLUGIN': meson.project_build_root() / 'tests/broker/plugins/test_command.so'})
+        endif
     endif
     benchmark('instructions', import('python').find_installation('python3'), args: count_instructions, timeout: 300)
 endif

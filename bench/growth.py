@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Finds events whose cost grows faster than the fleet, without a clock.
+
+Each case runs at two sizes in callgrind, which counts the instructions in the plugin's callbacks, with the functions of the broker that they
+call. Four times the size may take MOST_GROWTH times the instructions: linear work takes 4 times as many, and quadratic work 16.
+"""
+import argparse
+import contextlib
+import os
+import signal
+import sys
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
+
+import rig
+
+MOST_GROWTH = 5.5
+
+# Callgrind counts from the entry of such a function. If one of them calls another, it does not count that call.
+# That leaves out store_tick, whose work depends on the clock.
+CALLBACKS = ("on_acl_check", "on_message_in", "on_connect", "on_disconnect", "on_client_offline", "on_reload", "on_tick", "store_tick")
+BROKER_SEARCHES = ("mosquitto_subscription_add", "mosquitto_subscription_delete")
+
+Start = Callable[..., rig.CountedMosquitto]  # takes `subscriptions`, `config` and `settings`, as that class does
+
+
+def command(broker: rig.Mosquitto, texts: Sequence[str]) -> None:
+    """For tests/broker/plugins/command.c."""
+    broker.publisher.socket.sendall(b"".join(rig.publication("$CONTROL/test/v1", text.encode()) for text in texts))
+    broker.publisher.sync()
+
+
+def arrangement(number: int, n_levels: int) -> str:
+    """A topic filter for t/t/…/t, with a wildcard for each bit of the number."""
+    return "".join("+/" if number >> level & 1 else "t/" for level in range(n_levels)) + "t"
+
+
+def mass_disconnect(start: Start, n: int) -> float:
+    """Half the clients on one topic lose their connections, and a message comes before the broker has removed their subscriptions."""
+    broker = start([[f"cmd/all?.id=d{i}"] for i in range(n)])
+    before, pid, writer = broker.cpu_us(), broker.processes[0].pid, broker.subscribers[0]
+    os.kill(pid, signal.SIGSTOP)  # so that the broker reads all of it in one turn
+    os.waitpid(pid, os.WUNTRACED)
+    for client in broker.subscribers[n // 2:]:
+        client.close()
+    writer.socket.sendall(rig.message("cmd/all", {"id": "d0"}))
+    os.kill(pid, signal.SIGCONT)
+    writer.sync()
+    assert writer.received == 1
+    return broker.cpu_us() - before
+
+
+def stop(start: Start, n: int) -> float:
+    """The broker stops. Each topic filter has wildcards in other places, so that a few of them need many hidden sessions."""
+    filters = [f"{arrangement(i, 10)}?.a=1" for i in range(n)]
+    broker = start([filters[i:i + 10] for i in range(0, n, 10)])
+    broker.cpu_us()
+    pid = broker.processes[0].pid
+    broker.stop()
+    return rig.instructions(broker.reports / str(pid))
+
+
+def role_change(start: Start, n: int) -> float:
+    """All clients on one topic are kicked, and each loses another subscription."""
+    broker = start()
+    for i in range(n):
+        broker.connect(f"c{i}", [f"own/{i}?.a=1", f"cmd/all?.id=d{i}"], persistent=True)
+    before = broker.cpu_us()
+    command(broker, [f"kick c{i} 0 own/{i}" for i in range(n)])
+    return broker.cpu_us() - before
+
+
+def kick_of_one(start: Start, n: int) -> float:
+    """One client with many shared subscriptions is kicked."""
+    broker = start(config={})
+    broker.connect("c", [f"$share/g/t/{i}" for i in range(n)], persistent=True)
+    before = broker.cpu_us()
+    command(broker, ["kick c 0"])
+    return broker.cpu_us() - before
+
+
+def nested_fields(start: Start, n: int) -> float:
+    """One client has many filters on the same 30 nested objects, and all of these contain one long text."""
+    paths = ",".join(".a" * depth for depth in range(1, 31))
+    broker = start([[f"{arrangement(i, 4)}?changed:{paths},.b{i}" for i in range(n)]])
+    payload: object = "x" * 2000 * n
+    for _ in range(30):
+        payload = {"a": payload}
+    broker.publish([rig.message("t/t/t/t/t", payload)])
+    return broker.publish([rig.message("t/t/t/t/t", payload)])
+
+
+class Case(NamedTuple):
+    run: Callable[[Start, int], float]  # returns the instructions
+    size: int
+    counted: Sequence[str] = CALLBACKS
+
+
+CASES = {case.run.__name__: case for case in (
+    Case(mass_disconnect, 200),
+    Case(stop, 100, ["on_disconnect"]),
+    Case(role_change, 150),
+    Case(kick_of_one, 500, CALLBACKS + BROKER_SEARCHES),  # those stay quadratic (docs/broker.md, F95)
+    Case(nested_fields, 4),
+)}
+
+
+def count(arguments: argparse.Namespace, case: Case, size: int) -> float:
+    with contextlib.ExitStack() as stack:
+        def start(subscriptions: Sequence[Sequence[str]] = (), config: object = None, settings: Sequence[str] = ()) -> rig.CountedMosquitto:
+            program = [*(f"--toggle-collect={function}" for function in case.counted), arguments.mosquitto]
+            others = [f"global_plugin {os.environ.get('COMMAND_PLUGIN', rig.ROOT / 'build/tests/broker/plugins/test_command.so')}"]
+            return rig.CountedMosquitto(stack, program, arguments.plugin, subscriptions, config, [*settings, *others])
+
+        instructions = case.run(start, size)
+    assert instructions > 100 * size, f"{case.run.__name__}: callgrind has not seen the event"
+    return instructions
+
+
+def main() -> int:
+    arguments = rig.prepare(__doc__, list(CASES))
+    rig.prepare_counting()
+    has_failed = False
+    for name in arguments.names:
+        case = CASES[name]
+        small, large = (count(arguments, case, size) for size in (case.size, 4 * case.size))
+        is_too_much = large > MOST_GROWTH * small
+        has_failed |= is_too_much
+        print(f"{name:16} {small:12,.0f} {large:12,.0f} instructions, {large / small:4.1f} times{'  too many' * is_too_much}", flush=True)
+    return int(has_failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
