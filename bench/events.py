@@ -20,7 +20,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from extremes import EXTREMES
-from fleet import CLEAN, FOREVER, SHAPES, Cost, Fleet, Setup
+from fleet import CLEAN, FOREVER, SHAPES, Cost, Fleet, Setup, hundreds
 from rig import UNSUBACK, UNSUBSCRIBE, message, packet, prepare, text
 
 MOST_GROWTH, HARMLESS_MS = 6, 50
@@ -76,7 +76,7 @@ def unsubscribe(fleet: Fleet) -> None:
     fleet.populate(FOREVER)
     with fleet.measured():
         for i, device in fleet.devices.items():
-            device.socket.sendall(packet(UNSUBSCRIBE, b"\0\1\0" + b"".join(map(text, fleet.topics[i]))))
+            device.socket.sendall(b"".join(packet(UNSUBSCRIBE, b"\0\1\0" + b"".join(map(text, part))) for part in hundreds(fleet.topics[i])))
             if i % 50 == 0:
                 fleet.ping()
         for device in fleet.devices.values():
@@ -162,6 +162,8 @@ KINDS = ["filters", "options"]
 BROKER_FACTS = {
     ("connect", "one-topic"): "F76",
     ("connect", "one-group"): "F76",
+    ("takeover", "one-topic"): "F76",
+    ("takeover", "one-group"): "F76",
     ("start", "one-topic"): "F76",
     ("start", "one-group"): "F76",
     ("reload", "one-group"): "F76",

@@ -34,9 +34,9 @@ class Shape:
 
 SHAPES = {
     "one-topic": Shape("clients on one topic filter", 1000, lambda i: i, lambda i: "t/all"),
-    "own-topics": Shape("clients with 40 topics of their own", 20000, lambda i: i // 40, lambda i: f"t/{i // 40}/{i}", lambda i: i % 40),
+    "own-topics": Shape("clients with 40 topics of their own", 10000, lambda i: i // 40, lambda i: f"t/{i // 40}/{i}", lambda i: i % 40),
     "one-client": Shape("one client with all subscriptions", 2000, lambda i: 0, lambda i: f"t/{i}"),
-    "groups": Shape("share groups of 8 clients, 10 for each client", 4000, lambda i: i // 80 * 8 + i % 8,
+    "groups": Shape("share groups of 8 clients, 10 for each client", 2000, lambda i: i // 80 * 8 + i % 8,
                     lambda i: f"$share/g/t/{i // 8}", lambda i: i // 8),
     "one-group": Shape("clients in one share group", 1000, lambda i: i, lambda i: "$share/g/t/all", lambda i: 0),
     "one-member": Shape("one client in all share groups", 2000, lambda i: 0, lambda i: f"$share/g/t/{i}"),
@@ -60,6 +60,11 @@ class Cost:
     pause: float  # the most between two answers to a client that pings
 
 
+def hundreds(topics: Sequence[str]) -> list[Sequence[str]]:
+    """The broker limits the size of a packet."""
+    return [topics[i:i + 100] for i in range(0, len(topics), 100)]
+
+
 class Device(Client):
     """Sends its CONNECT and SUBSCRIBEs without waiting. `finish` reads the answers."""
 
@@ -68,7 +73,7 @@ class Device(Client):
         will = (f"status/{name}", compact({"state": "lost"}), 0, ()) if has_will else None
         body = bytearray(connection(name, user, expiry_s == CLEAN, session_expiry(expiry_s), will) + text(PASSWORD))
         body[7] |= 0x40  # the Password Flag
-        self.requests = [packet(SUBSCRIBE, subscription(topics[i:i + 100])) for i in range(0, len(topics), 100)]
+        self.requests = [packet(SUBSCRIBE, subscription(part)) for part in hundreds(topics)]
         self.socket.sendall(packet(CONNECT, bytes(body)) + b"".join(self.requests))
 
     def finish(self) -> None:
@@ -80,12 +85,12 @@ class Device(Client):
 def dynamic_security(users: set[str]) -> object:
     """The users have the role "fleet"."""
     salt = bytes(12)
-    secret: dict[str, object] = {"password": base64.b64encode(hashlib.pbkdf2_hmac("sha512", PASSWORD.encode(), salt, 1)).decode(),
-                                 "salt": base64.b64encode(salt).decode(), "iterations": 1}
+    digest = hashlib.pbkdf2_hmac("sha512", PASSWORD.encode(), salt, 1)
+    secret: dict[str, object] = {"password": base64.b64encode(digest).decode(), "salt": base64.b64encode(salt).decode(), "iterations": 1}
+    roles = {"operator": "admin", **dict.fromkeys(users, "fleet")}
     return {
         "defaultACLAccess": dict.fromkeys(["publishClientSend", "publishClientReceive", "subscribe", "unsubscribe"], True),
-        "clients": [{"username": "operator", **secret, "roles": [{"rolename": "admin"}]},
-                    *({"username": user, **secret, "roles": [{"rolename": "fleet"}]} for user in users)],
+        "clients": [dict(secret, username=user, roles=[{"rolename": role}]) for user, role in roles.items()],
         "roles": [{"rolename": "fleet", "acls": []},
                   {"rolename": "admin", "acls": [{"acltype": "publishClientSend", "topic": "$CONTROL/#", "allow": True}]}],
     }
