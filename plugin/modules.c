@@ -46,6 +46,9 @@ bool modules_init(const struct settings *settings, char error[SETTINGS_ERROR_BYT
     plugin.slips = (struct slips){
         .notes.publish = plugin.refusals.publish,
         .replacements.notes = &plugin.slips.notes,
+        .watch = {.notes = &plugin.slips.notes,
+                  .settings = &plugin.settings,
+                  .subscriptions = &plugin.store.subscriptions},
         .settings = &plugin.settings,
         .permissions = &plugin.permissions,
         .subscriptions = &plugin.store.subscriptions,

@@ -2,7 +2,6 @@
 #include "plugin/deliver/projection.h"
 
 #include "filter/base/hash.h"
-#include "plugin/report/slips_watch.h"
 #include "util/topics.h"
 
 #include <stdlib.h>
@@ -147,7 +146,7 @@ bool projection_may_read(struct projection *projection, const struct mosquitto_e
     bool has_value = projection_has_value(projection, applying->terms.filter, check);
     if (!applying->has_value_note) {
         applying->has_value_note = true;
-        slips_note_value(projection->slips, applying, has_value);
+        slips_note_value(&projection->slips->watch, applying, has_value);
     }
     return has_value;
 }

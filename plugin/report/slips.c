@@ -11,7 +11,6 @@
 #include "plugin/report/client_topics.h"
 #include "plugin/report/note_writer.h"
 #include "plugin/report/per_levels.h"
-#include "plugin/report/slips_watch.h"
 #include "plugin/store/subscription_text.h"
 #include "plugin/store/subscriptions.h"
 #include "util/text_hash.h"
@@ -20,6 +19,7 @@
 #include <string.h>
 
 enum {
+    MOST_WORK = 60000, /* between two TICKs: a few ms */
     OVERLAP_WORK = 10, /* to compare two subscriptions */
     MOST_TIPS = 100,   /* of all clients between two TICKs */
     MOST_GROUPS = 100, /* that a new member is compared with */
@@ -98,7 +98,7 @@ void slips_note_plain(struct slips *slips, const char *client_id, const char *en
 void slips_note_missed_default(struct slips *slips, const struct default_filters *default_filters,
                                const struct mosquitto *client, const char *text) {
     const char *id = mosquitto_client_id(client);
-    if (strpbrk(text, "+#") == NULL || slips->work > SLIPS_MOST_WORK) {
+    if (strpbrk(text, "+#") == NULL || slips->work > MOST_WORK) {
         return;
     }
     slips->work += default_filters->n;
@@ -163,7 +163,7 @@ static void note_options(struct slips *slips, const struct subscription *subscri
 static const struct subscription *find_other_get(struct slips *slips, const struct subscription *subscription) {
     const char *topic = section_topic(subscription->section);
     const struct subscription *s = subscription->session->subscriptions;
-    for (; s != NULL && slips->work <= SLIPS_MOST_WORK; s = s->next_of_session) {
+    for (; s != NULL && slips->work <= MOST_WORK; s = s->next_of_session) {
         slips->work += OVERLAP_WORK;
         if (s->has_value && s->state == SUBSCRIPTION_HELD && s->terms.default_number == 0 &&
             topic_filters_overlap(topic, section_topic(s->section)) &&
@@ -230,18 +230,18 @@ void slips_begin(struct slips *slips, struct subscription *subscription) {
     if (slips->readers[subscription->session->hash % SLIPS_READERS]) {
         give_tip(slips, subscription);
     }
-    slips_watch_begin(slips, subscription);
+    slips_watch_begin(&slips->watch, subscription);
 }
 
 void slips_tick(struct slips *slips, time_t now_s) {
     replacements_tick(&slips->replacements);
     slips->work = 0;
     slips->n_tips = 0;
-    slips_watch_tick(slips);
+    slips_watch_tick(&slips->watch);
     note_queue_tick(&slips->notes, now_s);
 }
 
 void slips_deinit(struct slips *slips) {
-    slips_watch_deinit(slips);
+    slips_watch_deinit(&slips->watch);
     note_queue_deinit(&slips->notes);
 }

@@ -12,6 +12,7 @@
 #include "filter/subfilter.h"
 #include "plugin/report/note_queue.h"
 #include "plugin/report/replacements.h"
+#include "plugin/report/slips_watch.h"
 #include "plugin/report/unsaved.h"
 
 #include <stddef.h>
@@ -20,37 +21,20 @@ struct permissions;
 struct subscription;
 struct subscriptions;
 
-enum {
-    SLIPS_NEWCOMERS = 32,
-    SLIPS_FLAWLESS = 1024,
-    SLIPS_READERS = 4096,
-    SLIPS_MOST_WORK = 60000, /* between two TICKs: a few ms, as a payload is read several times */
-};
-
-/* A new subscription that has got nothing yet. Each TICK checks the counters of one, because slips_watch is not called
- * if no message comes, or if the filter's guard (host.h) excludes all of them. */
-struct newcomer {
-    char *client;     /* owned, like `text`; NULL: no newcomer */
-    char *text;       /* the subscription as the broker stores it */
-    uint32_t hash;    /* of the session */
-    int64_t since_ms; /* clock_ms */
-    bool is_told;     /* the client has got the note that no message has come */
-};
+enum { SLIPS_FLAWLESS = 1024, SLIPS_READERS = 4096 };
 
 struct slips {
     struct note_queue notes;
     struct replacements replacements;
     struct unsaved unsaved;
+    struct slips_watch watch;
     const struct settings *settings;
     const struct permissions *permissions;
     const struct subscriptions *subscriptions;
-    struct newcomer newcomers[SLIPS_NEWCOMERS]; /* a ring; each TICK looks at one */
-    unsigned next_newcomer;
-    unsigned looked_at;
     uint32_t flawless[SLIPS_FLAWLESS]; /* hashes of expressions that got no note: many clients send the same */
     bool readers[SLIPS_READERS];       /* which clients have subscribed to notes, by a hash of the identifier */
     unsigned n_tips;                   /* since the last TICK */
-    size_t work;                       /* bytes of payloads since the last TICK, about */
+    size_t work;                       /* since the last TICK, in default filters compared */
 };
 
 /* A client subscribes with `filter`. Both texts are borrowed: `entry` is NUL-terminated, as the client sent it, and

@@ -16,6 +16,7 @@
 #include <string.h>
 
 enum {
+    MOST_WORK = 60000, /* between two TICKs: a few ms, as a payload is read several times */
     LEAST_WORK = 1000, /* for a short payload */
     /* Say "no message has matched" no earlier than this: the first messages may be old retained ones. */
     FIRST_MS = 3000,
@@ -24,8 +25,8 @@ enum {
 };
 
 /* Who may get a note that depends on messages. */
-static unsigned allowed_audience(const struct slips *slips) {
-    return slips->settings->notes_from_messages ? NOTE_FOR_BOTH : NOTE_FOR_OPERATOR;
+static unsigned allowed_audience(const struct slips_watch *watch) {
+    return watch->settings->notes_from_messages ? NOTE_FOR_BOTH : NOTE_FOR_OPERATOR;
 }
 
 /* Whether the filter has found its values in a message that it held back while it was watched. */
@@ -41,8 +42,8 @@ static void forget(struct newcomer *newcomer) {
     *newcomer = (struct newcomer){0};
 }
 
-static void add_newcomer(struct slips *slips, const struct subscription *subscription) {
-    struct newcomer *newcomer = &slips->newcomers[slips->next_newcomer++ % SLIPS_NEWCOMERS];
+static void add_newcomer(struct slips_watch *watch, const struct subscription *subscription) {
+    struct newcomer *newcomer = &watch->newcomers[watch->next_newcomer++ % SLIPS_NEWCOMERS];
     forget(newcomer);
     newcomer->client = strdup(subscription->session->id);
     newcomer->text = strdup(subscription->section->text);
@@ -54,8 +55,8 @@ static void add_newcomer(struct slips *slips, const struct subscription *subscri
 }
 
 /* The subscription of a newcomer. NULL: it no longer exists. */
-static const struct subscription *find(const struct slips *slips, const struct newcomer *newcomer) {
-    const struct session *session = session_find(slips->subscriptions, newcomer->client, newcomer->hash);
+static const struct subscription *find(const struct slips_watch *watch, const struct newcomer *newcomer) {
+    const struct session *session = session_find(watch->subscriptions, newcomer->client, newcomer->hash);
     const struct subscription *s = session == NULL ? NULL : session->subscriptions;
     while (s != NULL && (s->state != SUBSCRIPTION_HELD || strcmp(s->section->text, newcomer->text) != 0)) {
         s = s->next_of_session;
@@ -80,8 +81,8 @@ static void tell_silence(struct note_writer *writer, const struct section *secti
 }
 
 /* Tell the client why it has got nothing yet. If a value was missing, slips_watch has said it. */
-static void look_at(struct slips *slips, struct newcomer *newcomer) {
-    const struct subscription *subscription = newcomer->client == NULL ? NULL : find(slips, newcomer);
+static void look_at(struct slips_watch *watch, struct newcomer *newcomer) {
+    const struct subscription *subscription = newcomer->client == NULL ? NULL : find(watch, newcomer);
     if (subscription == NULL || subscription->passed > 0 || subscription->watched == 0) {
         forget(newcomer);
         return;
@@ -93,7 +94,7 @@ static void look_at(struct slips *slips, struct newcomer *newcomer) {
     if (!is_false && !is_silent) {
         return;
     }
-    struct note_writer writer = note_writer_open(&slips->notes, subscription, NOTE_FOR_CLIENT);
+    struct note_writer writer = note_writer_open(watch->notes, subscription, NOTE_FOR_CLIENT);
     if (writer.entry != NULL && is_false) {
         note_writer_printf(&writer, "no message has matched so far, which may be right. Letter case matters");
         forget(newcomer);
@@ -104,29 +105,30 @@ static void look_at(struct slips *slips, struct newcomer *newcomer) {
     note_writer_close(&writer);
 }
 
-void slips_watch_begin(struct slips *slips, struct subscription *subscription) {
+void slips_watch_begin(struct slips_watch *watch, struct subscription *subscription) {
     bool is_own = subscription->terms.default_number == 0; /* the client has written the filter */
     subscription->watched = is_own ? SLIPS_WATCHED : 0;
     subscription->unjudged = (uint32_t)subscription_dropped(subscription);
-    if (is_own && !subscription->takes_all && slips->settings->notes_from_messages) {
-        add_newcomer(slips, subscription);
+    if (is_own && !subscription->takes_all && watch->settings->notes_from_messages) {
+        add_newcomer(watch, subscription);
     }
 }
 
-void slips_watch_tick(struct slips *slips) {
-    look_at(slips, &slips->newcomers[slips->looked_at++ % SLIPS_NEWCOMERS]);
+void slips_watch_tick(struct slips_watch *watch) {
+    watch->work = 0;
+    look_at(watch, &watch->newcomers[watch->looked_at++ % SLIPS_NEWCOMERS]);
 }
 
-void slips_watch_deinit(struct slips *slips) {
+void slips_watch_deinit(struct slips_watch *watch) {
     for (size_t i = 0; i < SLIPS_NEWCOMERS; i++) {
-        forget(&slips->newcomers[i]);
+        forget(&watch->newcomers[i]);
     }
 }
 
 /* ---- get: ---- */
 
-void slips_note_value(struct slips *slips, const struct subscription *subscription, bool has_value) {
-    struct note_writer writer = note_writer_open(&slips->notes, subscription, allowed_audience(slips));
+void slips_note_value(struct slips_watch *watch, const struct subscription *subscription, bool has_value) {
+    struct note_writer writer = note_writer_open(watch->notes, subscription, allowed_audience(watch));
     note_writer_printf(
         &writer,
         "get: holds for all messages that this client gets on these topics. One for another of its subscriptions %s. "
@@ -137,14 +139,15 @@ void slips_note_value(struct slips *slips, const struct subscription *subscripti
 
 /* ---- messages that are delivered ---- */
 
-void slips_first_delivery(struct slips *slips, const struct subscription *subscription, struct sf_message *message) {
-    if (slips->work > SLIPS_MOST_WORK || !sf_filter_may_misread(subscription->terms.filter, message)) {
+void slips_first_delivery(struct slips_watch *watch, const struct subscription *subscription,
+                          struct sf_message *message) {
+    if (watch->work > MOST_WORK || !sf_filter_may_misread(subscription->terms.filter, message)) {
         return;
     }
-    slips->work += LEAST_WORK;
+    watch->work += LEAST_WORK;
     struct note_writer writer =
-        note_writer_open(&slips->notes, subscription,
-                         subscription->terms.default_number == 0 ? allowed_audience(slips) : NOTE_FOR_OPERATOR);
+        note_writer_open(watch->notes, subscription,
+                         subscription->terms.default_number == 0 ? allowed_audience(watch) : NOTE_FOR_OPERATOR);
     sf_filter_write_value_note(subscription->terms.filter, message, note_writer_add, &writer);
     note_writer_close(&writer);
 }
@@ -152,9 +155,9 @@ void slips_first_delivery(struct slips *slips, const struct subscription *subscr
 /* ---- messages that are held back ---- */
 
 /* Add a note if the payload has the field that was probably meant. `all`: see sf_filter_write_missing. */
-static void note_missing(struct slips *slips, struct note_writer *writer, const struct subscription *subscription,
+static void note_missing(struct slips_watch *watch, struct note_writer *writer, const struct subscription *subscription,
                          struct sf_message *message, const struct mosquitto_evt_acl_check *check, bool all) {
-    slips->work += check->payloadlen + LEAST_WORK;
+    watch->work += check->payloadlen + LEAST_WORK;
     if (check->payloadlen > 0) {
         sf_filter_write_missing(subscription->terms.filter, message, check->payload, check->payloadlen, all,
                                 note_writer_add, writer);
@@ -193,17 +196,17 @@ static bool has_property(const void *properties, const char *name) {
 }
 
 /* Name the field that was probably meant. If there is none, write `opening` (NULL: nothing) and the reason. */
-static void explain(struct slips *slips, struct note_writer *writer, const struct subscription *subscription,
+static void explain(struct slips_watch *watch, struct note_writer *writer, const struct subscription *subscription,
                     struct sf_message *message, const struct mosquitto_evt_acl_check *check, const char *opening) {
     const struct sf_filter *filter = subscription->terms.filter;
-    note_missing(slips, writer, subscription, message, check, true);
+    note_missing(watch, writer, subscription, message, check, true);
     property_lint(filter, message, has_property, check->properties, note_writer_add, writer);
     const char *fault = sf_message_decoding_fault(message);
     if (writer->n == 0 && fault != NULL) {
         note_writer_printf(writer, "a message could not be decoded: %s", fault);
     } else if (writer->n == 0 && opening != NULL && !has_judged(subscription)) {
         char reason[NOTE_BYTES];
-        write_reason(filter, message, check->payloadlen > slips->settings->max_payload_bytes, reason);
+        write_reason(filter, message, check->payloadlen > watch->settings->max_payload_bytes, reason);
         note_writer_printf(writer, "%s: %s", opening, reason);
     }
 }
@@ -211,26 +214,26 @@ static void explain(struct slips *slips, struct note_writer *writer, const struc
 /* Add a note about a message that was held back for a missing value. One message may rightly lack a field, so for the
  * first one the operator is told only of a forgotten dot. Below a wildcard, many messages may rightly lack it, so there
  * a later note needs a similar field or a decoding fault. */
-static void examine(struct slips *slips, struct subscription *subscription, struct sf_message *message,
+static void examine(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
                     const struct mosquitto_evt_acl_check *check, bool is_first) {
-    struct note_writer writer = note_writer_open(&slips->notes, subscription, allowed_audience(slips));
+    struct note_writer writer = note_writer_open(watch->notes, subscription, allowed_audience(watch));
     if (is_first) {
-        note_missing(slips, &writer, subscription, message, check, false);
+        note_missing(watch, &writer, subscription, message, check, false);
     } else {
         bool has_wildcard = strpbrk(section_topic(subscription->section), "+#") != NULL;
-        explain(slips, &writer, subscription, message, check,
+        explain(watch, &writer, subscription, message, check,
                 has_wildcard ? NULL : "all messages were held back so far, the last one for this reason");
     }
     if (writer.n > 0) {
         subscription->watched = 0;
-    } else if (is_first && slips->settings->notes_from_messages) {
+    } else if (is_first && watch->settings->notes_from_messages) {
         writer.audience = NOTE_FOR_CLIENT;
-        explain(slips, &writer, subscription, message, check, "the first message was held back");
+        explain(watch, &writer, subscription, message, check, "the first message was held back");
     }
     note_writer_close(&writer);
 }
 
-void slips_watch(struct slips *slips, struct subscription *subscription, struct sf_message *message,
+void slips_watch(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
                  const struct mosquitto_evt_acl_check *check) {
     unsigned nth = SLIPS_WATCHED + 1u - subscription->watched;
     bool is_spelt_right = has_judged(subscription) && sf_filter_field(subscription->terms.filter, 1) == SF_NO_FIELD &&
@@ -239,9 +242,9 @@ void slips_watch(struct slips *slips, struct subscription *subscription, struct 
         subscription->watched = 0;
     } else if (is_spelt_right || (nth > 1 && nth < ENOUGH)) {
         subscription->watched--;
-    } else if (slips->work <= SLIPS_MOST_WORK) { /* over the limit of work, a later message is examined instead */
+    } else if (watch->work <= MOST_WORK) { /* over the limit of work, a later message is examined instead */
         subscription->watched--;
-        examine(slips, subscription, message, check, nth == 1);
+        examine(watch, subscription, message, check, nth == 1);
     }
     subscription->unjudged++;
 }

@@ -7,32 +7,60 @@
 #ifndef PLUGIN_SLIPS_WATCH_H
 #define PLUGIN_SLIPS_WATCH_H
 
-#include "plugin/report/slips.h"
+#include "config/settings.h"
+#include "filter/subfilter.h"
+#include "plugin/report/note_queue.h"
 
 struct mosquitto_evt_acl_check;
+struct subscription;
+struct subscriptions;
 
-/* slips_watch looks at this many copies that a new filter holds back because of a missing value. */
-enum { SLIPS_WATCHED = 30 };
+/* SLIPS_WATCHED: slips_watch looks at this many copies that a new filter holds back because of a missing value. */
+enum { SLIPS_WATCHED = 30, SLIPS_NEWCOMERS = 32 };
 
-/* The parts of slips_begin, slips_tick and slips_deinit that concern messages. */
-void slips_watch_begin(struct slips *slips, struct subscription *subscription);
-void slips_watch_tick(struct slips *slips);
-void slips_watch_deinit(struct slips *slips);
+/* A new subscription that has got nothing yet. Each TICK checks the counters of one, because slips_watch is not called
+ * if no message comes, or if the filter's guard (host.h) excludes all of them. */
+struct newcomer {
+    char *client;     /* owned, like `text`; NULL: no newcomer */
+    char *text;       /* the subscription as the broker stores it */
+    uint32_t hash;    /* of the session */
+    int64_t since_ms; /* clock_ms */
+    bool is_told;     /* the client has got the note that no message has come */
+};
+
+struct slips_watch {
+    struct note_queue *notes;
+    const struct settings *settings;
+    const struct subscriptions *subscriptions;
+    struct newcomer newcomers[SLIPS_NEWCOMERS]; /* a ring; each TICK looks at one */
+    unsigned next_newcomer;
+    unsigned looked_at;
+    size_t work; /* bytes of payloads since the last TICK, about */
+};
+
+/* A subscription has been made. */
+void slips_watch_begin(struct slips_watch *watch, struct subscription *subscription);
+
+/* Call this at each TICK. */
+void slips_watch_tick(struct slips_watch *watch);
+
+void slips_watch_deinit(struct slips_watch *watch);
 
 /* Add a note that get: of this subscription has affected a copy for another subscription of the client: the copy had
  * only the value (`has_value`), or was held back because the value is missing. It can be called in the middle of a
  * delivery. */
-void slips_note_value(struct slips *slips, const struct subscription *subscription, bool has_value);
+void slips_note_value(struct slips_watch *watch, const struct subscription *subscription, bool has_value);
 
 /* The filter of a subscription, whose `watched` is not 0, has held back a message because a value is missing. After the first
  * such message the client learns why. If the payload has the field that was probably meant, everybody does: at once for a
  * User Property, and after twenty messages for any field. It can be called in the middle of a delivery. */
-void slips_watch(struct slips *slips, struct subscription *subscription, struct sf_message *message,
+void slips_watch(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
                  const struct mosquitto_evt_acl_check *check);
 
 /* The filter of a subscription delivers its first message. Add a note if it matched only because of the form of a
  * value, as a list does in .tags!=a: then all other messages will match too. It can be called in the middle of a
  * delivery. */
-void slips_first_delivery(struct slips *slips, const struct subscription *subscription, struct sf_message *message);
+void slips_first_delivery(struct slips_watch *watch, const struct subscription *subscription,
+                          struct sf_message *message);
 
 #endif
