@@ -165,6 +165,152 @@ static void test_groups_that_new_rules_join_forget_their_numbers(void) {
     }
 }
 
+/* ---- subscribing again ---- */
+
+#define MEAN         "every:4s&mean:$payload"
+#define KETTLE_BOILS "100 . 0 . . . ."
+
+static void test_a_reconnect_keeps_the_number_that_holds(void) {
+    static const struct {
+        const char *before, *after, *expected;
+    } rows[] = {
+        {"0 . . .", KETTLE_BOILS, "50 0"},
+        {"0 .", "100 . 0 . . . .", "50 0"}, /* in the running interval */
+        {"0(r) . . .", "100(r) . 0(r) . . . .", "0 50 0"},
+        {"off .", "on", "on"}, /* a topic without numbers begins anew */
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(NO_STATE);
+        struct client *reader = reader_of("reader", "t?" MEAN, 1);
+        play("t", rows[i].before, 1);
+        (void)arrived(reader, writer);
+        client_disconnect(reader);
+        reader = reader_of("reader", "t?" MEAN, 1);
+        play("t", rows[i].after, 1);
+        CHECK(strcmp(arrived(reader, writer), rows[i].expected) == 0, "row %zu: '%s'", i,
+              arrived_last());
+    }
+}
+
+static void test_another_user_of_the_session_begins_with_a_first_message(void) {
+    struct client_options options = {.id = "c", .keep = true, .expiry_s = 99, .username = "boss"};
+    begin(NO_STATE CONFIG);
+    reload("config.json", READ_RULE("x IS NULL OR $username = 'boss'"));
+    struct client *reader = client_connect(broker, &options);
+    subscribe(reader, "t?" MEAN, 1);
+    publish(writer, "t", "4711", 1, "secret");
+    CHECK_ARRIVED(reader, writer, "4711");
+    client_disconnect(reader);
+    options.username = "other";
+    reader = client_connect(broker, &options);
+    subscribe(reader, "t?" MEAN, 1);
+    play("t", ". 0 . . . .", 1);
+    CHECK_ARRIVED(reader, writer, "0");
+}
+
+static void test_a_retained_message_gives_the_first_number_of_a_mean(void) {
+    for (int restarts = 0; restarts < 2; restarts++) {
+        begin(stores[0]);
+        retain("t", "0");
+        struct client *reader = reader_of("reader", "t?" MEAN, 1);
+        if (restarts) {
+            CHECK_ARRIVED(reader, writer, "0");
+            client_disconnect(reader);
+            stop_and_start();
+            reader = reader_of("reader", "t?" MEAN, 1);
+        }
+        play("t", ". 100(r) . . .", 1);
+        CHECK_ARRIVED(reader, writer, "0 50 100");
+    }
+}
+
+static void test_a_retained_message_replaces_no_newer_number(void) {
+    begin(NO_STATE);
+    struct client *reader = reader_of("reader", "t?" MEAN, 1);
+    play("t", "900(r) . . . 0 . . .", 1);
+    subscribe(reader, "t?" MEAN, 1);
+    play("t", ". 100 . . .", 1);
+    CHECK_ARRIVED(reader, writer, "900 0 900 50 100");
+}
+
+/* ---- untidy topics ---- */
+
+static void test_a_gap_counts_although_it_is_held_back(void) {
+    static const char *const subscriptions[] = {"t?every:8s&mean:[0]&get:[0]",
+                                                "t?every:8s&mean:[0]&get:[0]&[0]<9000"};
+    begin(NO_STATE);
+    struct client *readers[4];
+    for (size_t i = 0; i < N_ROWS(readers); i++) { /* equal filters share their work */
+        readers[i] = reader_of((char[]){(char)('a' + i), '\0'}, subscriptions[i / 2], 1);
+    }
+    play("t", "[90] . [null] . [0] . . . . . .", 1);
+    for (size_t i = 0; i < N_ROWS(readers); i++) {
+        CHECK_ARRIVED(readers[i], writer, "90 30 0");
+    }
+}
+
+#define TWO_PEAKS   "every:2s&max:.a,.b"
+#define TWO_KINDS   "{\"a\":0} {\"a\":9} {\"a\":1} {\"b\":8} {\"b\":2}"
+#define TWO_RESULTS "{\"a\":9} {\"b\":8} {\"a\":1} {\"b\":2}"
+
+static void test_a_full_queue_loses_no_result_of_an_older_message(void) {
+    begin(NO_STATE SMALL_QUEUE);
+    struct raw *raw = stalled("t?" TWO_PEAKS, 1, 5);
+    play("t", TWO_KINDS " . .", 1);
+    CHECK_DRAINED(raw, TWO_RESULTS);
+}
+
+static void test_a_share_group_gets_the_results_of_older_messages(void) {
+    begin(NO_STATE CONFIG);
+    struct client *a = reader_of("a", "$share/g/t?" TWO_PEAKS, 1);
+    struct client *b = reader_of("b", "$share/g/t?" TWO_PEAKS, 1);
+    play("t", TWO_KINDS " . .", 1);
+    CHECK(client_fence(a, writer) + client_fence(b, writer) == 5, "five messages");
+    CHECK(client_count_payload(a, "{\"a\":9}") + client_count_payload(b, "{\"a\":9}") == 1, "one");
+}
+
+static void test_groups_that_new_rules_divide_keep_their_older_messages(void) {
+    begin(NO_STATE CONFIG);
+    struct client *a = reader_of("a", "$share/g/t?" TWO_PEAKS, 1);
+    struct client *b = reader_of("b", "$share/g/t?" TWO_PEAKS, 1);
+    play("t", TWO_KINDS, 1);
+    reload("config.json", READ_RULE("x IS NULL OR $clientid = 'a'"));
+    play("t", "{\"b\":3} . .", 1);
+    (void)client_fence(a, writer);
+    (void)client_fence(b, writer);
+    CHECK(client_count_payload(a, "{\"a\":1}") == 1 && client_count_payload(b, "{\"a\":1}") == 1,
+          "each new group gets the last value of .a");
+}
+
+static void test_a_mirror_retains_the_newest_retained_message(void) {
+    begin(NO_STATE);
+    struct raw *mirror = slow_reader_of("t?" PEAK_OF_P, MIRROR);
+    play("t", "{\"p\":9}(r) {\"p\":1}(r) on(r) x . .", 1);
+    CHECK_DRAINED(mirror, "{\"p\":9}(r) {\"p\":9}(r) {\"p\":1}(r) on(r) x");
+}
+
+static void test_a_restart_keeps_the_results_of_an_older_message(void) {
+    for (size_t i = 0; i < N_ROWS(stores); i++) {
+        begin(stores[i]);
+        struct client *reader = reader_of("reader", "t?" PEAK_OF_P, 1);
+        play("t", "{\"p\":0} {\"p\":2000} {\"p\":0} {\"q\":1}", 1);
+        CHECK_ARRIVED(reader, writer, "{\"p\":0}");
+        client_disconnect(reader);
+        stop_and_start();
+        reader = reader_of("reader", "t?" PEAK_OF_P, 1);
+        pass(4);
+        CHECK_ARRIVED(reader, writer, "{\"p\":2000} {\"p\":0} {\"q\":1}");
+    }
+}
+
+static void test_a_restart_keeps_the_order_of_unsent_results(void) {
+    begin(stores[0]);
+    (void)stalled("t?" TWO_PEAKS, 1, 0);
+    play("t", TWO_KINDS " . . " TWO_KINDS " . .", 1);
+    stop_and_start();
+    CHECK_DRAINED(slow_connect(), "{\"a\":0} " TWO_RESULTS " " TWO_RESULTS);
+}
+
 /* ---- slow and absent clients ---- */
 
 static void test_a_full_queue_loses_no_result(void) {
@@ -395,6 +541,17 @@ int main(int argc, char **argv) {
         TEST(test_a_replay_is_not_counted_and_ends_no_interval),
         TEST(test_a_share_group_has_one_result),
         TEST(test_groups_that_new_rules_join_forget_their_numbers),
+        TEST(test_a_reconnect_keeps_the_number_that_holds),
+        TEST(test_another_user_of_the_session_begins_with_a_first_message),
+        TEST(test_a_retained_message_gives_the_first_number_of_a_mean),
+        TEST(test_a_retained_message_replaces_no_newer_number),
+        TEST(test_a_gap_counts_although_it_is_held_back),
+        TEST(test_a_full_queue_loses_no_result_of_an_older_message),
+        TEST(test_a_share_group_gets_the_results_of_older_messages),
+        TEST(test_groups_that_new_rules_divide_keep_their_older_messages),
+        TEST(test_a_mirror_retains_the_newest_retained_message),
+        TEST(test_a_restart_keeps_the_results_of_an_older_message),
+        TEST(test_a_restart_keeps_the_order_of_unsent_results),
         TEST(test_a_full_queue_loses_no_result),
         TEST(test_an_offline_client_needs_qos_1_at_both_ends),
         TEST(test_a_restart_sends_the_results_so_far),

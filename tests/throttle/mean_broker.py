@@ -10,7 +10,7 @@ import signal
 import sys
 from pathlib import Path
 
-from mean_model import Model, Tie, choose_message, choose_options, choose_pause
+from mean_model import Model, Tie, choose_device, choose_message, choose_options, choose_pause
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'promises'))
 from connection import Connection, publish_packets  # noqa: E402
@@ -26,6 +26,7 @@ class History:
     def __init__(self, broker: Broker, choose: random.Random, name: str) -> None:
         self.broker, self.choose, self.name = broker, choose, name
         self.model = Model(choose_options(choose))
+        self.device = choose_device(choose)
         self.got: list[tuple[str, str]] = []
         self.steps: list[str] = []
         self.writer = Connection(broker.address, 'writer', 'writer', expiry_s=0)
@@ -51,7 +52,7 @@ class History:
 
     def publish(self) -> None:
         self.pass_until(self.model.now + choose_pause(self.choose))
-        message = choose_message(self.choose, len(self.steps), self.name)
+        message = choose_message(self.choose, self.device, len(self.steps), self.name)
         self.steps[-1] += f' at {self.model.now}: {message.topic} {message.payload()}'
         self.model.publish(message)
         self.writer.ping(publish_packets(message.topic, message.payload().encode(), 1, False, len(self.steps)))
