@@ -73,6 +73,30 @@ def retained(arguments: argparse.Namespace) -> list[str]:
     return []
 
 
+def peak_mb(broker: Mosquitto) -> float:
+    status = Path(f"/proc/{broker.processes[0].pid}/status").read_text()
+    return int(status.split("VmHWM:")[1].split()[0]) / 1024
+
+
+def large_mean(arguments: argparse.Namespace) -> list[str]:
+    """An interval ends for 4,000 subscribers, and each gets its mean in a message of 60 KB. Nobody may wait more than 60 ms."""
+    n, every = (20, "1s") if arguments.smoke else (4000, "3s")
+    with ExitStack() as stack:
+        broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, [[f"t?every:{every}&mean:.p"]] * n)
+        broker.publish([message("t", {"p": 1000})] * 2)  # the first arrives, and the second keeps the interval open
+        broker.expect(n)
+        waits = [broker.publish([message("t", {"p": 1, "text": "x" * 60000})])]
+        watched, cpu = select.poll(), broker.cpu_us()
+        for subscriber in broker.subscribers[::-n // 20]:
+            watched.register(subscriber.socket, select.POLLIN)
+        while len(watched.poll(0)) < 20:
+            broker.publisher.sync()
+            before, cpu = cpu, broker.cpu_us()
+            waits.append(cpu - before)
+        print(f"{max(waits) / 1000:7.1f}  limit 60   {peak_mb(broker):3.0f} MB: {n} subscribers of a mean in 60 KB", flush=True)
+    return ["large-mean"] * (max(waits) > 60000)
+
+
 LONG_ID = "g" * 65535
 TENANT_RULES = {"rules": [{"name": "own", "topic": "sensors/#", "read": "tenant = $username"}],
                 "subscriptions": [{"name": "slow", "topic": "d/#", "filter": "every:1s"}]}
@@ -169,20 +193,16 @@ class RulesRun:
         self.client = self.broker.connect("user7", [CONTROL + "/response"])
         self.pause_ms = self.grown_mb = 0.0
 
-    def peak_mb(self) -> float:
-        status = Path(f"/proc/{self.broker.processes[0].pid}/status").read_text()
-        return int(status.split("VmHWM:")[1].split()[0]) / 1024
-
     def watch(self, begin: Callable[[], Callable[[], object]]) -> None:
         """`begin` returns what tells the end. A ping before the end may still overtake, so a few more follow."""
-        peak, further, cpu = self.peak_mb(), 3, self.broker.cpu_us()
+        peak, further, cpu = peak_mb(self.broker), 3, self.broker.cpu_us()
         has_ended = begin()
         while further > 0:
             further -= bool(has_ended())
             self.broker.publisher.sync()
             before, cpu = cpu, self.broker.cpu_us()
             self.pause_ms = max(self.pause_ms, (cpu - before) / 1000)
-        self.grown_mb = self.peak_mb() - peak
+        self.grown_mb = peak_mb(self.broker) - peak
 
     def send(self, request: bytes, answer: int) -> bytes:
         def begin() -> Callable[[], object]:
@@ -253,4 +273,4 @@ def many_rules(arguments: argparse.Namespace) -> list[str]:
     return failed
 
 
-EXTREMES = {"costly-filters": costly_filters, "retained": retained, "greedy-user": greedy_user, "many-rules": many_rules}
+EXTREMES = {"costly-filters": costly_filters, "retained": retained, "large-mean": large_mean, "greedy-user": greedy_user, "many-rules": many_rules}
