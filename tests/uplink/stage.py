@@ -1,0 +1,301 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""An edge with the files of examples/uplink, the uplink, and two kinds of cloud. All are on loopback, and end with the case."""
+import configparser
+import contextlib
+import itertools
+import os
+import re
+import shlex
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+from collections.abc import Callable, Iterable, Sequence
+from pathlib import Path
+from typing import Any
+
+ROOT = Path(__file__).resolve().parents[2]
+EXAMPLE = ROOT / 'examples/uplink'
+sys.path += [str(ROOT / 'tests' / folder) for folder in ('support', 'promises', 'web')]
+import mqtt  # noqa: E402
+from brokers import Mosquitto, reserve_port  # noqa: E402
+from cases import check, run_cases, to_close  # noqa: E402
+from connection import PATIENCE_S, RETAIN_AS_PUBLISHED, Connection, Received, read_publish  # noqa: E402
+
+PYTHON = next((python for python in (str(ROOT / '.deps/paho/bin/python'), '/usr/bin/python3', sys.executable)
+               if shutil.which(python) and subprocess.run([python, '-c', 'import paho.mqtt.enums'], capture_output=True).returncode == 0), '')
+SHORT_PAUSES = {'FIRST_PAUSE_S': 0.01, 'MAX_PAUSE_S': 0.05, 'REFUSED_PAUSE_S': 0.2, 'FIRST_REPORT_S': 0, 'REPORT_S': 0}
+markers = itertools.count()
+
+
+def run(names: dict[str, Any], missing: Sequence[str] = ()) -> None:
+    sys.exit(run_cases(names, list(missing) if PYTHON else ['Paho 2, which scripts/setup installs if micromamba is there']))
+
+
+def expect(found: object, wanted: object) -> None:
+    check(found == wanted, f'{found!r:.2000} instead of {wanted!r:.2000}')
+
+
+def numbers(end: int, start: int = 0) -> list[str]:
+    return [str(number) for number in range(start, end)]
+
+
+def readme_block(language: str, index: int = 0) -> str:
+    blocks = re.findall(rf'```{language}\n(.*?) *```', (EXAMPLE / 'README.md').read_text(encoding='utf-8'), re.DOTALL)
+    return re.sub('^ +', '', blocks[index], flags=re.MULTILINE)
+
+
+def new_folder() -> Path:
+    folder = tempfile.TemporaryDirectory(prefix='subfilter-uplink-')
+    to_close.append(folder.cleanup)
+    return Path(folder.name)
+
+
+def new_port() -> int:
+    port, lock = reserve_port()
+    to_close.append(lock.close)
+    return port
+
+
+class Log:
+    """The lines of a process, over all its starts."""
+
+    def __init__(self) -> None:
+        self.lines: list[str] = []
+        self.changed = threading.Condition()
+
+    def follow(self, lines: Iterable[str]) -> threading.Thread:
+        def read() -> None:
+            for line in lines:
+                self.add(line)
+        thread = threading.Thread(target=read, daemon=True)
+        thread.start()
+        return thread
+
+    def add(self, line: str) -> None:
+        with self.changed:
+            self.lines.append(line)
+            self.changed.notify_all()
+
+    def having(self, text: str, start: int = 0) -> list[str]:
+        return [line for line in self.lines[start:] if text in line]
+
+    def await_line(self, text: str, start: int = 0, times: int = 1) -> str:
+        with self.changed:
+            check(self.changed.wait_for(lambda: len(self.having(text, start)) >= times, PATIENCE_S), f'no {text!r} in {self.lines[-20:]}')
+        return self.having(text, start)[times - 1]
+
+
+class Process:
+    process: subprocess.Popen[str]
+    reader: threading.Thread
+    log: Log
+
+    def stop(self, how: int = signal.SIGTERM) -> None:
+        self.process.send_signal(how)
+        self.process.wait(PATIENCE_S)
+        self.reader.join()
+
+
+class Broker(Process):
+    """It has a login for the uplink. The test's own `client` is anonymous, and has a persistent session."""
+
+    def __init__(self, lines: str, user: str, acl: str) -> None:
+        self.folder, self.port, self.log = new_folder(), new_port(), Log()
+        self.lines = ('log_type all\nallow_anonymous true\npassword_file passwords\nacl_file acl\nlistener 0 socket\n'
+                      f'listener {self.port} 127.0.0.1\npersistence_location {self.folder}/\n{lines}')
+        self.write('acl', f'topic #\n{acl}')
+        self.set_password(user, f'{user} #password%')
+        to_close.append(lambda: hasattr(self, 'reader') and self.stop(signal.SIGKILL))
+
+    def write(self, name: str, text: str) -> None:
+        (self.folder / name).touch(0o600)
+        (self.folder / name).write_text(text)
+
+    def set_password(self, user: str, password: str) -> None:
+        self.write('passwords', '')
+        subprocess.run([os.environ['MOSQUITTO_BIN'] + '/mosquitto_passwd', '-b', self.folder / 'passwords', user, password], check=True, capture_output=True)
+
+    def start(self) -> None:
+        self.process = broker = Mosquitto(self.folder, self.lines)
+        self.reader = self.log.follow(broker.stdout)
+        check(broker.has_started, broker.log)
+        self.client = self.connect('test')
+
+    def connect(self, name: str) -> Connection:
+        client = Connection(str(self.folder / 'socket'), name, '')
+        to_close.append(client.socket.close)
+        return client
+
+    def signal(self, number: int, answer: str) -> None:
+        start = len(self.log.lines)
+        self.process.send_signal(number)
+        self.log.await_line(answer, start)
+        self.client.ping()
+
+    def reload(self) -> None:
+        self.signal(signal.SIGHUP, 'Reloading config')
+
+    def save(self) -> None:
+        self.signal(signal.SIGUSR1, 'Saving in-memory database')
+
+    def publish(self, *payloads: str, topic: str = 'home/event', qos: int = 1, retain: bool = False, properties: mqtt.Properties = ()) -> None:
+        for payload in payloads:
+            self.client.ping(mqtt.publication(topic, payload.encode(), properties, retain, qos))
+
+    def receive_until(self, topic: str) -> list[Received]:
+        messages: list[Received] = []
+        while True:
+            while not self.client.inbox:
+                self.client.read()
+            for message in self.client.take(set()):
+                if message.topic == topic:
+                    self.client.ping()
+                    return messages
+                messages.append(message)
+
+    def retained(self, topic: str) -> dict[str, bytes]:
+        late = self.connect(f'late{next(markers)}')
+        late.subscribe(topic, 0, 0)
+        late.ping()
+        return {message.topic: message.payload for message in late.inbox}
+
+
+class Edge(Broker):
+    PLUGIN = f'global_plugin {os.environ["TEST_PLUGIN"]}\nplugin_opt_retained filter\nplugin_opt_config_file config.json\n'
+
+    def __init__(self, lines: str = (EXAMPLE / 'edge.conf').read_text(), config: str = '{}') -> None:
+        super().__init__(self.PLUGIN + lines, 'uplink', readme_block('conf'))
+        self.write('config.json', config)
+        self.start()
+
+    def run_client(self, command: str) -> int:
+        program, *arguments = (word.replace('PASSWORD', 'uplink #password%') for word in shlex.split(command))
+        return subprocess.run([f'{os.environ["MOSQUITTO_BIN"]}/{program}', '-h', '127.0.0.1', '-p', str(self.port), *arguments], capture_output=True).returncode
+
+
+class PlainCloud(Broker):
+    """Mosquitto without the plugin."""
+
+    def __init__(self, lines: str = '') -> None:
+        super().__init__(f'persistence true\nmax_queued_messages 0\n{lines}', 'edge-1', 'user edge-1\ntopic #\n')
+
+    def start(self) -> None:
+        super().start()
+        self.client.subscribe('home/#', 1 | RETAIN_AS_PUBLISHED | 2 << 4, 0)  # without retained messages
+
+
+ACCEPT, CLOSE, IGNORE, FALL_SILENT = 0, -1, -2, -3
+Policy = Callable[[str, int], int]  # from a payload and the number of its attempt to one of these, or to a reason code
+
+
+class MockCloud:
+    """It keeps no sessions, and treats each message as its `policy` says."""
+
+    def __init__(self, policy: Policy) -> None:
+        self.policy, self.port, self.log = policy, new_port(), Log()
+        self.attempts: list[str] = []
+        self.accepted: list[Received] = []
+        self.listener = socket.create_server(('127.0.0.1', self.port))
+        to_close.extend([self.listener.close, lambda: self.listener.shutdown(socket.SHUT_RDWR)])
+        threading.Thread(target=self.listen, daemon=True).start()
+
+    def listen(self) -> None:
+        with contextlib.suppress(OSError):
+            while link := self.listener.accept()[0]:
+                with contextlib.suppress(OSError), link, link.makefile('rb') as file:
+                    self.serve(link, mqtt.read_packets(file))
+
+    def serve(self, link: socket.socket, packets: Iterable[tuple[int, bytes]]) -> None:
+        is_silent = False
+        for first_byte, body in packets:
+            if first_byte == mqtt.CONNECT:
+                link.sendall(mqtt.packet(mqtt.CONNACK, bytes(3)))
+            elif first_byte == mqtt.PINGREQ and not is_silent:
+                link.sendall(mqtt.packet(mqtt.PINGRESP))
+            elif first_byte & 0xF0 == mqtt.PUBLISH:
+                message = read_publish(first_byte, body)
+                answer = self.judge(message)
+                is_silent = answer == FALL_SILENT
+                if answer == CLOSE:
+                    return
+                if answer >= 0:
+                    link.sendall(mqtt.packet(mqtt.PUBACK, message.packet_id + bytes([answer])))
+
+    def judge(self, message: Received) -> int:
+        payload = message.payload.decode()
+        self.attempts.append(payload)
+        answer = ACCEPT if message.topic.startswith('home/end/') else self.policy(payload, self.attempts.count(payload))
+        if answer == ACCEPT:
+            self.accepted.append(message)
+        self.log.add(f'{message.topic}: {payload} is {"accepted" if answer == ACCEPT else "not accepted"}')
+        return answer
+
+    def receive_until(self, topic: str) -> list[Received]:
+        self.log.await_line(f'{topic}: end is accepted')
+        messages, self.accepted = self.accepted, []
+        return messages
+
+
+def write_settings(path: Path, changes: dict[str, dict[str, object]]) -> None:
+    """Edit a copy of uplink.ini."""
+    settings = configparser.ConfigParser(interpolation=None)
+    settings.read(path)
+    settings.read_dict(changes)
+    with open(path, 'w') as file:
+        settings.write(file)
+
+
+class Uplink(Process):
+    """The example, with `constants` in place of its own. `settings` are for the cloud."""
+
+    def __init__(self, edge: Edge, cloud: PlainCloud | MockCloud, constants: dict[str, float] = SHORT_PAUSES,
+                 at_edge: dict[str, object] | None = None, **settings: object) -> None:
+        self.edge, self.cloud, self.constants, self.log = edge, cloud, constants, Log()
+        self.file = new_folder() / 'uplink.ini'
+        self.file.write_text((EXAMPLE / 'uplink.ini').read_text().replace('every:1m', 'every:1h'))
+        write_settings(self.file, {
+            'edge': {'port': edge.port, 'password': 'uplink #password%', **(at_edge or {})},
+            'cloud': {'host': '127.0.0.1', 'port': cloud.port, 'tls': False, 'username': 'edge-1', 'password': 'edge-1 #password%', **settings}})
+        to_close.append(lambda: self.stop(signal.SIGKILL))
+        self.start()
+
+    def start(self) -> None:
+        start = len(self.log.lines)
+        self.process = subprocess.Popen([PYTHON, '-c', f'import uplink; vars(uplink).update({self.constants}); uplink.main()', self.file],
+                                        cwd=EXAMPLE, stderr=subprocess.PIPE, text=True)
+        self.reader = self.log.follow(self.process.stderr or ())
+        self.log.await_line('the edge', start)
+
+    def messages(self) -> list[Received]:
+        """What reaches the cloud before a marker. Afterwards the edge has all acknowledgements."""
+        marker = f'home/end/{next(markers)}'
+        self.edge.publish('end', topic=marker)
+        messages = self.cloud.receive_until(marker)
+        sent = self.edge.log.await_line(f"'{marker}'", times=2)  # received, and sent on
+        packet_id = re.findall(r' m(\d+),', sent)[0]
+        self.edge.log.await_line(f'Received PUBACK from uplink (Mid: {packet_id},', self.edge.log.lines.index(sent))
+        return [message for message in messages if not message.topic.startswith('home/end/')]
+
+    def payloads(self) -> list[str]:
+        return [message.payload.decode() for message in self.messages()]
+
+
+def start(cloud_lines: str = '', edge: Edge | None = None, **settings: Any) -> tuple[Edge, Uplink, PlainCloud]:
+    edge, cloud = edge or Edge(), PlainCloud(cloud_lines)
+    cloud.start()
+    uplink = Uplink(edge, cloud, **settings)
+    uplink.log.await_line('connected to the cloud')
+    return edge, uplink, cloud
+
+
+def start_with_backlog(payloads: Sequence[str], policy: Policy, **settings: Any) -> tuple[Edge, Uplink, MockCloud]:
+    edge, cloud = Edge(), MockCloud(policy)
+    uplink = Uplink(edge, cloud, **settings)
+    uplink.stop()
+    edge.publish(*payloads)
+    uplink.start()
+    return edge, uplink, cloud

@@ -1,0 +1,135 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The uplink and a cloud that limits, refuses or ignores messages. It may drop only what the cloud refuses while it accepts others."""
+import os
+import signal
+
+from stage import (ACCEPT, CLOSE, FALL_SILENT, SHORT_PAUSES, IGNORE, Edge, PlainCloud, Uplink, check, expect, numbers, run, start,
+                   start_with_backlog)
+
+NOT_AUTHORIZED, QUOTA_EXCEEDED = 0x87, 0x97
+NO_RETRY = SHORT_PAUSES | {'REFUSED_PAUSE_S': 3600}
+
+
+def test_a_rate_limit() -> None:
+    _, uplink, _ = start_with_backlog(numbers(200), lambda payload, attempt: QUOTA_EXCEEDED if payload.endswith('00') and attempt < 9
+                                      or payload.endswith('5') and attempt == 1 else ACCEPT)
+    expect(uplink.payloads(), numbers(200))
+    uplink.log.await_line('the cloud says: Quota exceeded')
+
+
+def test_one_bad_message_and_five_in_a_row() -> None:
+    backlog = ['0', 'bad', '1', *(f'bad {n}' for n in range(5)), '2', '3']
+    for refusal in NOT_AUTHORIZED, CLOSE:
+        _, uplink, _ = start_with_backlog(backlog, lambda payload, _: refusal if 'bad' in payload else ACCEPT, constants=NO_RETRY)
+        expect(uplink.payloads(), numbers(4))
+        uplink.log.await_line('to the cloud 5 messages')
+        expect(len(uplink.log.having("dropped 'home/event'")), 6)
+
+
+def test_a_bad_message_waits_for_a_later_one() -> None:
+    edge, uplink, cloud = start_with_backlog(['bad'], lambda payload, _: NOT_AUTHORIZED if payload == 'bad' else ACCEPT, constants=NO_RETRY)
+    uplink.log.await_line('refuses every waiting message (1)')
+    edge.publish('alarm')
+    expect(uplink.payloads(), ['alarm'])
+    expect(cloud.attempts, ['bad', 'alarm', 'bad', 'end'])
+    acknowledged = [line.split('Mid: ')[1][0] for line in edge.log.having('Received PUBACK from uplink')]
+    expect(acknowledged, ['1', '2', '3'])
+
+
+def test_a_dropped_topic_is_escaped_and_cut() -> None:
+    edge, uplink, _ = start_with_backlog([], lambda *_: NOT_AUTHORIZED)
+    edge.publish('bad', topic='home/\u2028\u202e' + 'x' * 5000)
+    expect(uplink.payloads(), [])
+    line = uplink.log.await_line("dropped 'home/\\u2028\\u202exxx")
+    check(len(line) < 300 and line.endswith('(3 bytes), which the cloud refuses: Not authorized\n'), line)
+
+
+def test_messages_that_mosquitto_finds_too_large() -> None:
+    for limit, settings in ('message_size_limit', {}), ('max_packet_size', {}), ('max_packet_size', {'mqtt3': True}):
+        edge, uplink, _ = start(f'{limit} 1000\n', **settings)
+        edge.publish('0', 'x' * 2000, '1')
+        expect(uplink.payloads(), numbers(2))
+        uplink.log.await_line("dropped 'home/event' (2000 bytes)")
+
+
+def test_a_policy_that_is_corrected_later() -> None:
+    for refusal, n in (NOT_AUTHORIZED, 150), (CLOSE, 5):
+        _, uplink, cloud = start_with_backlog(numbers(n), lambda *_: refusal)
+        uplink.log.await_line(f'refuses every waiting message ({min(n, 100)})')
+        uplink.stop(signal.SIGKILL)
+        uplink.start()
+        corrected_at = cloud.attempts.count('0') + 5
+        cloud.policy = lambda *_: ACCEPT if cloud.attempts.count('0') >= corrected_at else refusal
+        cloud.log.await_line(': 0 is accepted')
+        expect(uplink.payloads(), numbers(n))
+        expect(uplink.log.having('dropped'), [])
+
+
+def test_a_policy_that_is_corrected_between_two_messages() -> None:
+    """The last value must come last, or the cloud would retain an older one."""
+    _, uplink, _ = start_with_backlog(['0', 'bad', '1', '2', '3'], constants=NO_RETRY,
+                                      policy=lambda payload, attempt: NOT_AUTHORIZED if payload == 'bad' or payload < '2' and attempt == 1 else ACCEPT)
+    expect(uplink.payloads(), ['2', *numbers(4)])
+
+
+def test_an_acl_of_mosquitto_that_is_corrected_later() -> None:
+    edge, uplink, cloud = start()
+    for access in 'read', 'readwrite':
+        cloud.write('acl', f'topic #\nuser edge-1\ntopic {access} #\n')
+        cloud.reload()
+        if access == 'read':
+            edge.publish(*numbers(120))
+            uplink.log.await_line('refuses every waiting message (100)')
+    check(uplink.payloads()[-120:] == numbers(120), 'messages are missing')
+
+
+def test_discarding_as_the_log_says() -> None:
+    _, uplink, cloud = start_with_backlog([*(f'bad {n}' for n in range(100)), 'good'],
+                                          lambda payload, _: NOT_AUTHORIZED if 'bad' in payload else ACCEPT, constants=NO_RETRY)
+    advice = uplink.log.await_line('refuses every waiting message (100)')
+    expect(len(cloud.attempts), 100)
+    expect(advice.split('run: ')[1], f'kill -USR1 {uplink.process.pid}\n')
+    os.kill(uplink.process.pid, signal.SIGUSR1)
+    expect(uplink.payloads(), ['good'])
+    uplink.log.await_line('dropped ', times=100)
+
+
+def test_a_link_that_keeps_breaking() -> None:
+    _, uplink, _ = start_with_backlog(numbers(20), lambda _, attempt: CLOSE if attempt <= 2 else ACCEPT)
+    expect(uplink.payloads(), numbers(20))
+
+
+def test_a_silent_link_is_not_the_fault_of_the_message() -> None:
+    _, uplink, _ = start_with_backlog(numbers(2), lambda payload, attempt: FALL_SILENT if (payload, attempt) == ('0', 1) else ACCEPT,
+                                      constants=SHORT_PAUSES | {'MAX_BREAKS': 1}, keepalive=1)
+    expect(list(dict.fromkeys(uplink.payloads())), numbers(2))
+
+
+def test_a_message_that_gets_no_answer() -> None:
+    _, uplink, _ = start_with_backlog(numbers(2), lambda payload, attempt: IGNORE if (payload, attempt) == ('0', 1) else ACCEPT, keepalive=1)
+    expect(list(dict.fromkeys(uplink.payloads())), numbers(2))
+
+
+def test_a_refused_login() -> None:
+    edge, cloud = Edge(), PlainCloud()
+    cloud.start()
+    for settings in {}, {'mqtt3': True}:
+        uplink = Uplink(edge, cloud, {}, None, password='new', **settings)
+        uplink.log.await_line('the cloud refuses the login: Not authorized. Check the settings in [cloud]. Next attempt in 300 s')
+        uplink.stop()
+    uplink = Uplink(edge, cloud, password='new')
+    edge.publish(*numbers(5))
+    uplink.log.await_line('refuses the login')
+    cloud.set_password('edge-1', 'new')
+    cloud.reload()
+    expect(uplink.payloads(), numbers(5))
+
+
+def test_the_edge_refuses_a_login_or_a_filter() -> None:
+    edge, cloud = Edge(), PlainCloud()
+    Uplink(edge, cloud, at_edge={'password': 'wrong'}).log.await_line('the edge refuses the login')
+    Uplink(edge, cloud, at_edge={'subscribe': 'home/a?every:often'}).log.await_line('the edge refuses subscribe = home/a?every:often')
+
+
+run(globals())

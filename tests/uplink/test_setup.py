@@ -1,0 +1,139 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""What a user does with examples/uplink: try it, make mistakes in the settings, and follow the README's advice."""
+import json
+import os
+import re
+import subprocess
+
+from stage import EXAMPLE, PYTHON, ROOT, Edge, PlainCloud, Uplink, check, expect, new_folder, new_port, numbers, readme_block, run, start
+
+OLD = ROOT / 'tests/data/uplink-1.5.0'
+
+
+def readme_command(part: str) -> str:
+    return next(command for command in re.findall('`(mosquitto_sub .*?)`', (EXAMPLE / 'README.md').read_text()) if part in command)
+
+
+def test_try() -> None:
+    ports = ' '.join(str(new_port()) for _ in range(3))
+    said = subprocess.check_output([EXAMPLE / 'try'], env=os.environ | {'PORTS': ports, 'PLUGIN': os.environ['TEST_PLUGIN']}, text=True)
+    check(re.search(r'^Saved: [1-9]', said, re.MULTILINE), said)  # on a busy machine the house is slower, and saves less
+
+
+def test_without_paho_2() -> None:
+    result = subprocess.run([EXAMPLE / 'try'], env=os.environ | {'PYTHON': 'false', 'PLUGIN': os.environ['TEST_PLUGIN']}, capture_output=True, text=True)
+    check(result.returncode == 1 and "pip install 'paho-mqtt" in result.stderr, result)
+    result = subprocess.run([PYTHON, '-S', EXAMPLE / 'uplink.py'], capture_output=True, text=True)
+    expect(result.stderr, 'this Python lacks Paho 2: see step 1 of README.md\n')
+
+
+def test_each_wrong_setting_gets_one_line() -> None:
+    file = new_folder() / 'uplink.ini'
+    good = re.sub(r'(?m)^port = \d+', f'port = {new_port()}', (EXAMPLE / 'uplink.ini').read_text()).replace('host =\n', 'host = 127.0.0.1\n')
+    for text, complaint in [
+        (None, 'No such file'),
+        ((EXAMPLE / 'uplink.ini').read_text(), '[cloud] host is missing'),
+        (good.replace('client_id = uplink', ''), '[edge] client_id is missing'),
+        (good.replace('\nsubscribe', '\n#'), '[edge] subscribe is missing'),
+        (good.replace('home/%23', 'home/#'), '[edge] subscribe has a misplaced wildcard'),
+        (good.replace('port = ', 'port = 9'), '[edge] port must be a number'),
+        (good.replace('tls = false', 'tls = maybe'), '[edge] tls must be true or false'),
+        (good.replace('[cloud]', '[Cloud]'), "but are ['edge', 'Cloud']"),
+        (good.replace('#rate', ' rate'), '[cloud] password has a second line'),
+        (good + 'rate = 0', '[cloud] rate must be a number above 0'),
+        (good + 'rate = 10/s', '[cloud] rate must be a number above 0'),
+        (good + 'keepalive = 1m', '[cloud] keepalive must be a number'),
+        (good + 'user = a', '[cloud] user is unknown'),
+        (good + 'port = 1', "option 'port' in section 'cloud' already exists"),
+        (good + 'cafile = missing', '[cloud] cafile cannot be read: No such file'),
+        (good + f'certfile = {file}', '[cloud] certfile or keyfile cannot be read'),
+        (good + 'password secret', 'must be "name = value"'),
+        ('password = secret\n' + good, 'line 1 must be'),
+    ]:
+        if text:
+            file.write_text(text)
+        result = subprocess.run([PYTHON, EXAMPLE / 'uplink.py', file], capture_output=True, text=True, timeout=120)
+        check(result.returncode == 1 and result.stderr.count('\n') == 1 and complaint in result.stderr and 'secret' not in result.stderr, result)
+
+
+def test_settings_from_another_editor() -> None:
+    edge, uplink, _ = start()
+    uplink.stop()
+    uplink.file.write_text(uplink.file.read_text().replace('host', 'Host'), encoding='utf-8-sig', newline='\r\n')
+    uplink.start()
+    edge.publish('on')
+    expect(uplink.payloads(), ['on'])
+
+
+def test_no_password_is_published() -> None:
+    expect([line for file in EXAMPLE.glob('*.*') if file.suffix in ('.ini', '.conf', '.service')
+            for line in file.read_text().splitlines() if re.match(r'#?\w*password', line)], ['password ='] * 2)
+
+
+def test_removing_a_topic() -> None:
+    edge, uplink, _ = start()
+    uplink.stop()
+    expect(edge.run_client(readme_command('-E')), 0)
+    uplink.file.write_text(uplink.file.read_text().replace('home/%23', 'home/end/%23'))
+    uplink.start()
+    edge.publish('removed')
+    expect(uplink.payloads(), [])
+
+
+def start_bridges(guard: bool) -> tuple[Edge, PlainCloud]:
+    """The example of 1.5.0, with another password. The test broker-uplink_bridges shows that it works as it did."""
+    edge, cloud = Edge(), PlainCloud()
+    cloud.start()
+    edge.stop()
+    bridges, config = (OLD / 'uplink.conf').read_text(), json.loads((OLD / 'uplink.json').read_text())
+    for old, new in [('127.0.0.1:1883', f'127.0.0.1:{edge.port}'), ('cloud.example.net:8883\nbridge_tls_use_os_certs true', f'127.0.0.1:{cloud.port}'),
+                     ('local-secret', 'uplink #password%'), ('cloud-secret', 'edge-1 #password%')]:
+        check(old in bridges, old)
+        bridges = bridges.replace(old, new)
+    if guard:
+        bridges = bridges.replace('connection self\n', 'connection self\nlocal_username uplink\n')
+        config |= json.loads('{' + readme_block('json') + '}')
+    edge.lines = edge.lines.replace((EXAMPLE / 'edge.conf').read_text(), bridges).replace('acl_file acl\n', '')
+    edge.write('config.json', json.dumps(config))
+    edge.start()
+    edge.log.await_line('Received SUBACK from local.uplink')
+    return edge, cloud
+
+
+def test_the_guard_for_the_old_bridges() -> None:
+    edge, cloud = start_bridges(guard=True)
+    edge.client.subscribe('$up/#', 0, 0)
+    for reload in lambda: None, edge.reload:
+        reload()
+        edge.publish('forged', topic='$up/home/lock')
+        edge.publish('real')
+        edge.publish('', topic='home/end')
+        expect([message.payload for message in cloud.receive_until('home/end')], [b'real'])
+    edge.client.ping()
+    expect(edge.client.inbox, [])
+
+
+def test_moving_from_the_old_bridges() -> None:
+    edge, cloud = start_bridges(guard=False)
+    edge.publish('on', topic='home/lamp', retain=True)
+    edge.publish('', topic='home/end')
+    cloud.receive_until('home/end')
+    edge.log.await_line('Received PUBACK from uplink', times=2)
+    edge.stop()
+    edge.lines = edge.lines[:edge.lines.index('# A filtered uplink')] + (EXAMPLE / 'edge.conf').read_text()
+    edge.write('config.json', '{}')
+    edge.start()
+    edge.publish(*numbers(10))
+    cloud.client.ping()
+    cloud.client.take(set())  # the bridge may have repeated the retained message
+    uplink = Uplink(edge, cloud)
+    edge.publish('{"power":1}', '{"power":2}')
+    expect(uplink.payloads(), [*numbers(10), '{"power":1}'])
+    expect(list(edge.retained('$up/#')), ['$up/home/lamp'])
+    edge.run_client(readme_command('--remove-retained'))
+    expect(edge.retained('$up/#'), {})
+    expect(cloud.retained('home/#'), {'home/lamp': b'on'})
+
+
+run(globals())
