@@ -44,6 +44,7 @@ if get_option('plugin')
     subdir('last_release')
     subdir('web')
     subdir('install')
+    subdir('uplink')
 endif
 if fs.exists('fuzz/meson.build')
     subdir('fuzz')

@@ -79,7 +79,6 @@ class Broker:
         client.on_message = lambda _client, _data, message: self.on_message(message)
         client.on_connect = client.on_subscribe = client.on_publish = lambda _client, _data, *answer: self.answers.append(answer)
         client.on_disconnect = lambda _client, _data, _flags, reason, _more: setattr(self, 'is_loss_temporary', reason.value in TEMPORARY)
-        client.on_socket_open = lambda _client, _data, link: link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         client.connect_timeout = 30
         if texts['username']:
             client.username_pw_set(texts['username'], texts['password'] or None)
@@ -90,6 +89,8 @@ class Broker:
         mqtt5: dict[str, Any] = {} if settings.mqtt3 else {'clean_start': False, 'properties': session}
         try:
             client.connect(texts['host'], settings.port, settings.keepalive, **mqtt5)
+            if isinstance(link := client.socket(), socket.socket):  # or acknowledgements would wait for each other
+                link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             flags, reason, offer = self.await_answer()
         except ssl.SSLCertVerificationError as error:
             raise Refused(f'the certificate of the {self.name} is not trusted: {error.verify_message}. Check host and cafile') from None

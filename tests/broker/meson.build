@@ -78,7 +78,7 @@ broker_tests = [
     'spelling',
     'state_file',
     'sys',
-    'uplink',
+    'uplink_bridges',
     'wills',
 ]
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 #
 # Each example adds to an installation of the Debian package, and takes nothing away. The paths are below the case's folder,
-# and listeners are sockets. Bridges are left to the tests broker-beside, broker-bridge, broker-cluster and broker-uplink.
+# and listeners are sockets. Bridges are left to the tests broker-beside, broker-bridge and broker-cluster.
 # shellcheck source=tests/install/cases.sh
 . "$(dirname "$0")/cases.sh"
 
@@ -74,11 +74,8 @@ test_hub() { check_example bridge/hub.conf; }
 
 test_uplink() {
     install_packages
-    cp "$root/examples/uplink/uplink.conf" etc/conf.d/
-    cp "$root/examples/uplink/uplink.json" etc/
+    cp "$root/examples/uplink/edge.conf" etc/conf.d/uplink.conf
     printf '%s\n' 'listener 1883' 'allow_anonymous true' > etc/conf.d/own.conf
-    add_settings uplink/uplink.conf
-    sed -i "s|/etc/mosquitto|$PWD/etc|" etc/00-subscription-filter.conf
     check_installation
 }
 

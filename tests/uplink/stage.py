@@ -28,6 +28,8 @@ from connection import PATIENCE_S, RETAIN_AS_PUBLISHED, Connection, Received, re
 PYTHON = next((python for python in (str(ROOT / '.deps/paho/bin/python'), '/usr/bin/python3', sys.executable)
                if shutil.which(python) and subprocess.run([python, '-c', 'import paho.mqtt.enums'], capture_output=True).returncode == 0), '')
 SHORT_PAUSES = {'FIRST_PAUSE_S': 0.01, 'MAX_PAUSE_S': 0.05, 'REFUSED_PAUSE_S': 0.2, 'FIRST_REPORT_S': 0, 'REPORT_S': 0}
+Settings = dict[str, Any]
+VERSIONS: list[Settings] = [{}, {'mqtt3': True}]
 markers = itertools.count()
 
 
@@ -90,14 +92,19 @@ class Log:
 
 
 class Process:
-    process: subprocess.Popen[str]
-    reader: threading.Thread
     log: Log
+
+    def start(self) -> None:
+        raise NotImplementedError
+
+    def watch(self, process: subprocess.Popen[str], output: Iterable[str]) -> None:
+        self.process, self.reader = process, self.log.follow(output)
+        to_close.extend([process.wait, process.kill])
 
     def stop(self, how: int = signal.SIGTERM) -> None:
         self.process.send_signal(how)
+        self.reader.join(PATIENCE_S)
         self.process.wait(PATIENCE_S)
-        self.reader.join()
 
 
 class Broker(Process):
@@ -109,7 +116,6 @@ class Broker(Process):
                       f'listener {self.port} 127.0.0.1\npersistence_location {self.folder}/\n{lines}')
         self.write('acl', f'topic #\n{acl}')
         self.set_password(user, f'{user} #password%')
-        to_close.append(lambda: hasattr(self, 'reader') and self.stop(signal.SIGKILL))
 
     def write(self, name: str, text: str) -> None:
         (self.folder / name).touch(0o600)
@@ -120,8 +126,8 @@ class Broker(Process):
         subprocess.run([os.environ['MOSQUITTO_BIN'] + '/mosquitto_passwd', '-b', self.folder / 'passwords', user, password], check=True, capture_output=True)
 
     def start(self) -> None:
-        self.process = broker = Mosquitto(self.folder, self.lines)
-        self.reader = self.log.follow(broker.stdout)
+        broker = Mosquitto(self.folder, self.lines)
+        self.watch(broker, broker.stdout)
         check(broker.has_started, broker.log)
         self.client = self.connect('test')
 
@@ -240,7 +246,7 @@ class MockCloud:
         return messages
 
 
-def write_settings(path: Path, changes: dict[str, dict[str, object]]) -> None:
+def write_settings(path: Path, changes: dict[str, Settings]) -> None:
     """Edit a copy of uplink.ini."""
     settings = configparser.ConfigParser(interpolation=None)
     settings.read(path)
@@ -253,21 +259,20 @@ class Uplink(Process):
     """The example, with `constants` in place of its own. `settings` are for the cloud."""
 
     def __init__(self, edge: Edge, cloud: PlainCloud | MockCloud, constants: dict[str, float] = SHORT_PAUSES,
-                 at_edge: dict[str, object] | None = None, **settings: object) -> None:
+                 at_edge: Settings | None = None, **settings: object) -> None:
         self.edge, self.cloud, self.constants, self.log = edge, cloud, constants, Log()
         self.file = new_folder() / 'uplink.ini'
         self.file.write_text((EXAMPLE / 'uplink.ini').read_text().replace('every:1m', 'every:1h'))
         write_settings(self.file, {
             'edge': {'port': edge.port, 'password': 'uplink #password%', **(at_edge or {})},
             'cloud': {'host': '127.0.0.1', 'port': cloud.port, 'tls': False, 'username': 'edge-1', 'password': 'edge-1 #password%', **settings}})
-        to_close.append(lambda: self.stop(signal.SIGKILL))
         self.start()
 
     def start(self) -> None:
         start = len(self.log.lines)
-        self.process = subprocess.Popen([PYTHON, '-c', f'import uplink; vars(uplink).update({self.constants}); uplink.main()', self.file],
-                                        cwd=EXAMPLE, stderr=subprocess.PIPE, text=True)
-        self.reader = self.log.follow(self.process.stderr or ())
+        process = subprocess.Popen([PYTHON, '-c', f'import uplink; vars(uplink).update({self.constants}); uplink.main()', self.file],
+                                   cwd=EXAMPLE, stderr=subprocess.PIPE, text=True)
+        self.watch(process, process.stderr or ())
         self.log.await_line('the edge', start)
 
     def messages(self) -> list[Received]:

@@ -7,7 +7,7 @@ import signal
 import subprocess
 import time
 
-from stage import ACCEPT, IGNORE, SHORT_PAUSES, Edge, PlainCloud, Uplink, check, expect, new_folder, numbers, run, start, start_with_backlog
+from stage import ACCEPT, IGNORE, SHORT_PAUSES, VERSIONS, Edge, PlainCloud, Settings, Uplink, check, expect, new_folder, numbers, run, start, start_with_backlog
 
 
 def begin_outage(uplink: Uplink, cloud: PlainCloud) -> None:
@@ -160,8 +160,8 @@ def test_retained_messages_and_their_deletion() -> None:
 
 
 def test_a_cloud_without_retained_messages() -> None:
-    for settings in {}, {'mqtt3': True, 'retain': False}:
-        edge, uplink, _ = start('retain_available false\n', **settings)
+    for mqtt3 in False, True:  # only MQTT 5 can announce it
+        edge, uplink, _ = start('retain_available false\n', mqtt3=mqtt3, retain=not mqtt3)
         edge.publish('on', retain=True, properties=[('a', 'b')])
         expect(uplink.payloads(), ['on'])
 
@@ -175,7 +175,7 @@ def test_rate() -> None:
 
 
 def test_commands_also_during_an_outage() -> None:
-    for settings in {}, {'mqtt3': True}:
+    for settings in VERSIONS:
         edge, uplink, cloud = start(subscribe='commands/#', **settings)
         edge.client.subscribe('commands/#', 1, 0)
         uplink.stop()
@@ -219,13 +219,13 @@ def test_tls_with_a_private_ca() -> None:
         subprocess.run(f'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN={name} -keyout {name}.key '
                        f'-out {name}.crt {signer}'.split(), cwd=folder, check=True, capture_output=True)
     lines = f'certfile {folder}/cloud.crt\nkeyfile {folder}/cloud.key\ncafile {folder}/ca.crt\nrequire_certificate true\n'
-    files = {'tls': '', 'cafile': folder / 'ca.crt', 'certfile': folder / 'edge.crt', 'keyfile': folder / 'edge.key'}
+    files: Settings = {'tls': '', 'cafile': folder / 'ca.crt', 'certfile': folder / 'edge.crt', 'keyfile': folder / 'edge.key'}
     edge, uplink, cloud = start(lines, **files)
     edge.publish(*numbers(150), 'x' * 100_000)
     expect(uplink.payloads(), [*numbers(150), 'x' * 100_000])
     uplink.stop()
     for wrong in {'cafile': ''}, {'host': 'localhost'}:
-        untrusting = Uplink(edge, cloud, {}, **files | wrong)
+        untrusting = Uplink(edge, cloud, {}, None, **files | wrong)
         check('Check host and cafile. Next attempt in 300 s' in untrusting.log.await_line('is not trusted'), untrusting.log.lines)
         untrusting.stop()
 

@@ -70,7 +70,7 @@ def test_the_steps_of_the_readme() -> None:
     unit = configparser.ConfigParser()
     unit.read('/etc/systemd/system/uplink.service')
     user = unit['Service']['User']
-    uplink = subprocess.Popen(unit['Service']['ExecStart'].split(), user=user, group=user, extra_groups=[], cwd='/', env={}, stderr=subprocess.PIPE, text=True)
+    uplink = subprocess.Popen(unit['Service']['ExecStart'].split(), user=user, group=user, extra_groups=[], cwd='/', env={'LANG': 'C'}, stderr=subprocess.PIPE, text=True)
     to_close.extend([uplink.wait, uplink.kill])
     log = Log()
     log.follow(uplink.stderr or ())

@@ -4,7 +4,7 @@
 import os
 import signal
 
-from stage import (ACCEPT, CLOSE, FALL_SILENT, SHORT_PAUSES, IGNORE, Edge, PlainCloud, Uplink, check, expect, numbers, run, start,
+from stage import (ACCEPT, CLOSE, FALL_SILENT, IGNORE, SHORT_PAUSES, VERSIONS, Edge, PlainCloud, Uplink, check, expect, numbers, run, start,
                    start_with_backlog)
 
 NOT_AUTHORIZED, QUOTA_EXCEEDED = 0x87, 0x97
@@ -46,8 +46,8 @@ def test_a_dropped_topic_is_escaped_and_cut() -> None:
 
 
 def test_messages_that_mosquitto_finds_too_large() -> None:
-    for limit, settings in ('message_size_limit', {}), ('max_packet_size', {}), ('max_packet_size', {'mqtt3': True}):
-        edge, uplink, _ = start(f'{limit} 1000\n', **settings)
+    for limit, mqtt3 in ('message_size_limit', False), ('max_packet_size', False), ('max_packet_size', True):
+        edge, uplink, _ = start(f'{limit} 1000\n', mqtt3=mqtt3)
         edge.publish('0', 'x' * 2000, '1')
         expect(uplink.payloads(), numbers(2))
         uplink.log.await_line("dropped 'home/event' (2000 bytes)")
@@ -114,7 +114,7 @@ def test_a_message_that_gets_no_answer() -> None:
 def test_a_refused_login() -> None:
     edge, cloud = Edge(), PlainCloud()
     cloud.start()
-    for settings in {}, {'mqtt3': True}:
+    for settings in VERSIONS:
         uplink = Uplink(edge, cloud, {}, None, password='new', **settings)
         uplink.log.await_line('the cloud refuses the login: Not authorized. Check the settings in [cloud]. Next attempt in 300 s')
         uplink.stop()

@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * examples/uplink: an edge with logins and an ACL sends filtered messages over TLS to a cloud without the plugin. The
- * edge's clocks are stopped. Also the recipe of docs/bridges.md that puts a value on a topic of its own.
+ * The uplink of 1.5.0, made of two bridges, keeps working for those who copied it. An edge with logins and an ACL sends
+ * filtered messages over TLS to a cloud without the plugin. The edge's clocks are stopped. Also the recipe of
+ * docs/bridges.md that puts a value on a topic of its own.
  */
 #include "tests/broker/admin.h"
-#include "tests/broker/program.h"
 #include "tests/broker/relay.h"
 #include "tests/broker/scenario.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-#define LOGINS "password_file @DIR@/passwords\n"
+#define OLD_EXAMPLE "../tests/data/uplink-1.5.0/"
+#define LOGINS      "password_file @DIR@/passwords\n"
 
 static struct broker *cloud;
 static struct broker *edge;
@@ -150,9 +151,9 @@ static void start(const char *more) {
                                  NULL};
     edge = broker_new("%splugin_opt_config_file @DIR@/uplink.json\n%s" LOGINS
                       "acl_file @DIR@/acl\nlistener @PORT@ 127.0.0.1\n%s",
-                      installed_settings(), more, example("uplink/uplink.conf", lines));
+                      installed_settings(), more, example(OLD_EXAMPLE "uplink.conf", lines));
     const char *const unchanged[] = {NULL};
-    broker_write_file(edge, "uplink.json", example("uplink/uplink.json", unchanged));
+    broker_write_file(edge, "uplink.json", example(OLD_EXAMPLE "uplink.json", unchanged));
     broker_write_file(edge, "acl",
                       "user uplink\ntopic read home/#\n"
                       "user home\ntopic #\ntopic $CONTROL/subscription-filter/#\n");
@@ -315,28 +316,6 @@ static void test_a_value_on_a_topic_of_its_own(void) {
     CHECK_ARRIVED(reader, device, "21.5");
 }
 
-static void test_try(void) {
-    if (TEST_BROKER_PRELOAD[0] != '\0') {
-        test_skip("the script cannot preload a sanitizer");
-        return;
-    }
-    const struct broker *ports = broker_new(" "); /* it does not run: the script uses its ports */
-    char text[64];
-    snprintf(text, sizeof text, "%d %d %d", broker_port(ports, 1), broker_port(ports, 2),
-             broker_port(ports, 3));
-    setenv("PORTS", text, 1);
-    setenv("PLUGIN", TEST_PLUGIN, 1);
-    char script[] = TEST_SOURCE_DIR "/examples/uplink/try";
-    struct program *program = program_start((char *[]){script, NULL});
-    const char *said;
-    do {
-        said = program_read_line(program);
-    } while (strncmp(said, "Saved: ", strlen("Saved: ")) != 0);
-    /* On a busy machine the house is slower, and saves less. */
-    CHECK(strtol(said + strlen("Saved: "), NULL, 10) > 0, "%s", said);
-    CHECK(program_end(program, 0) == 0, "status");
-}
-
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_measurements_wait_and_events_do_not),
@@ -349,7 +328,6 @@ int main(int argc, char **argv) {
         TEST(test_a_crash_before_the_first_save),
         TEST(test_the_console_on_the_edge),
         TEST(test_a_value_on_a_topic_of_its_own),
-        TEST(test_try),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
