@@ -30,6 +30,12 @@ def command(broker: rig.Mosquitto, texts: Sequence[str]) -> None:
     broker.publisher.sync()
 
 
+def turn(broker: rig.Mosquitto, n: int) -> None:
+    """Let the broker's loop turn."""
+    for _ in range(n):
+        broker.publisher.sync()
+
+
 def arrangement(number: int, n_levels: int) -> str:
     """A topic filter for t/t/…/t, with a wildcard for each bit of the number."""
     return "".join("+/" if number >> level & 1 else "t/" for level in range(n_levels)) + "t"
@@ -47,6 +53,40 @@ def mass_disconnect(start: Start, n: int) -> float:
     os.kill(pid, signal.SIGCONT)
     writer.sync()
     assert writer.received == 1
+    return broker.cpu_us() - before
+
+
+def every(interval: str) -> object:
+    """A config_file with this default filter."""
+    return {"subscriptions": [{"name": "slow", "topic": "t/#", "filter": f"every:{interval}"}]}
+
+
+def default_change(start: Start, n: int) -> float:
+    """A default filter has changed while clients were away, each with a deferred message. They return one by one."""
+    broker = start(config=every("1h"))
+    for i in range(n):
+        client = broker.connect(f"c{i}", [f"t/{i}/{k}" for k in range(100)], persistent=True)
+        broker.publish([rig.message(f"t/{i}/0", value) for value in (1, 2)])
+        client.close()
+    broker.reload(every("2h"))
+    before = broker.cpu_us()
+    for i in range(n):
+        client = broker.connect(f"c{i}", persistent=True)
+        client.receive(rig.PUBLISH)
+        turn(broker, 8)
+    return broker.cpu_us() - before
+
+
+def absent_client(start: Start, n: int) -> float:
+    """The same for the subscriptions of a client that stays away. They cost nothing meanwhile."""
+    broker = start(config=every("1h"))
+    client = broker.connect("c", [f"t/{i}" for i in range(n)], persistent=True)
+    broker.publish([rig.message(f"t/{i}", value) for i in range(n) for value in (1, 2)])
+    client.close()
+    broker.reload(every("2h"))
+    turn(broker, 20)
+    before = broker.cpu_us()
+    turn(broker, 3000)
     return broker.cpu_us() - before
 
 
@@ -94,10 +134,13 @@ class Case(NamedTuple):
     run: Callable[[Start, int], float]  # returns the instructions
     size: int
     counted: Sequence[str] = CALLBACKS
+    most_growth: float = MOST_GROWTH
 
 
 CASES = {case.run.__name__: case for case in (
     Case(mass_disconnect, 200),
+    Case(default_change, 5),
+    Case(absent_client, 200, ["defaults_tick"], most_growth=1.5),
     Case(stop, 100, ["on_disconnect"]),
     Case(role_change, 150),
     Case(kick_of_one, 500, CALLBACKS + BROKER_SEARCHES),  # those stay quadratic (docs/broker.md, F95)
@@ -113,7 +156,7 @@ def count(arguments: argparse.Namespace, case: Case, size: int) -> float:
             return rig.CountedMosquitto(stack, program, arguments.plugin, subscriptions, config, [*settings, *others])
 
         instructions = case.run(start, size)
-    assert instructions > 100 * size, f"{case.run.__name__}: callgrind has not seen the event"
+    assert instructions > 10 * size, f"{case.run.__name__}: callgrind has not seen the event"
     return instructions
 
 
@@ -124,7 +167,7 @@ def main() -> int:
     for name in arguments.names:
         case = CASES[name]
         small, large = (count(arguments, case, size) for size in (case.size, 4 * case.size))
-        is_too_much = large > MOST_GROWTH * small
+        is_too_much = large > case.most_growth * small
         has_failed |= is_too_much
         print(f"{name:16} {small:12,.0f} {large:12,.0f} instructions, {large / small:4.1f} times{'  too many' * is_too_much}", flush=True)
     return int(has_failed)

@@ -26,11 +26,18 @@ struct schedule_turn {
     uint32_t member;              /* of a share group: counts whose turn it is */
 };
 
+/* The place of a schedule among those whose default filter changes as soon as its deferred messages have left. */
+struct schedule_ending {
+    struct schedule *prev, *next; /* utlist: scheduler->ending; `prev` is NULL if it is not listed */
+    unsigned n_checks;            /* since it was listed */
+};
+
 struct schedule {
     struct calendar_entry calendar;        /* calendar.c; first, so that an entry is its schedule */
     struct pending_lists copies;           /* pending.c */
     struct schedule_turn turn;             /* turns.c */
     struct journal_entry *journal_entries; /* alarm_journal.c */
+    struct schedule_ending ending;         /* scheduler_list_ending; defaults.c counts the checks */
 
     /* scheduler.c writes the rest */
     struct scheduler *scheduler;

@@ -94,7 +94,6 @@ bool defaults_find(struct defaults *defaults, const struct mosquitto *client, co
 struct changes {
     size_t changed;
     size_t taken;
-    bool is_unfinished;
 };
 
 /* Update one subscription's default filter from the list, or free the subscription if the list no longer gives it one.
@@ -109,7 +108,7 @@ static void compare(struct defaults *defaults, struct subscription *subscription
     }
     bool is_default = has_list && find(defaults, client, subscription->section->text, &terms);
     if (is_held && scheduler_end_every(subscription, !is_default || terms.filter != subscription->terms.filter)) {
-        changes->is_unfinished = true;
+        scheduler_list_ending(subscription->schedule, true);
         sf_filter_unref(is_default ? terms.filter : NULL);
         return;
     }
@@ -122,37 +121,24 @@ static void compare(struct defaults *defaults, struct subscription *subscription
     store_change(defaults->store, subscription, terms);
 }
 
-/* Whether to compare this subscription with the list now. With `only_ending`, that is only one whose old filter had to
- * deliver its deferred messages first, and has done so. */
-static bool is_ready(struct subscription *subscription, bool only_ending, struct changes *changes) {
-    bool is_ending = subscription->schedule != NULL && subscription->schedule->is_ending;
-    bool is_due = only_ending && is_ending && scheduler_end_every(subscription, true);
-    changes->is_unfinished |= is_due;
-    return !only_ending || (is_ending && !is_due);
-}
-
-/* Compare the subscriptions that have default filters with the list. That is slow, so `only_ending` limits it to those
- * whose change had to wait for deferred messages. */
-static void compare_all(struct defaults *defaults, bool only_ending) {
-    struct changes changes = {0};
-    struct subscription *subscription = subscriptions_first(defaults->store->subscriptions.sessions);
-    while (subscription != NULL) {
-        struct subscription *next = subscription_after(subscription);
-        if (subscription->terms.default_number != 0 && is_ready(subscription, only_ending, &changes)) {
-            compare(defaults, subscription, &changes);
-        }
-        subscription = next;
-    }
-    defaults->is_unfinished = changes.is_unfinished;
-    if (changes.changed + changes.taken > 0) {
+static void log_changes(const struct changes *changes) {
+    if (changes->changed + changes->taken > 0) {
         log_notice("of the filters that \"subscriptions\" has given to clients, %zu were changed and %zu taken away.",
-                   changes.changed, changes.taken);
+                   changes->changed, changes->taken);
     }
 }
 
 void defaults_compare(struct defaults *defaults) {
-    defaults->n_ticks = 0;
-    compare_all(defaults, false);
+    struct changes changes = {0};
+    struct subscription *subscription = subscriptions_first(defaults->store->subscriptions.sessions);
+    while (subscription != NULL) {
+        struct subscription *next = subscription_after(subscription);
+        if (subscription->terms.default_number != 0) {
+            compare(defaults, subscription, &changes);
+        }
+        subscription = next;
+    }
+    log_changes(&changes);
 }
 
 void defaults_connected(struct defaults *defaults, const struct mosquitto *client) {
@@ -163,22 +149,56 @@ void defaults_connected(struct defaults *defaults, const struct mosquitto *clien
     }
     struct subscription *subscription, *next;
     LL_FOREACH_SAFE2(session->subscriptions, subscription, next, next_of_session) {
+        if (subscription->schedule != NULL && subscription->schedule->is_ending) {
+            scheduler_list_ending(subscription->schedule, true);
+        }
         uint16_t number = subscription->terms.default_number;
         if (number != 0 && number != number_of(defaults, find_entry(defaults, client, subscription->section->text))) {
             compare(defaults, subscription, &changes);
         }
     }
-    defaults->is_unfinished |= changes.is_unfinished;
-    defaults->n_ticks = 0;
+}
+
+/* ---- changes that wait for deferred messages ---- */
+
+/* Deferred copies usually leave within a few ticks, so a change is checked at each of the first ones. After that its
+ * client is slow, and it is checked every SLOW_MS. */
+enum { QUICK_CHECKS = 8, SLOW_MS = 100 };
+
+/* Whether deferred messages stay in the plugin until the client returns. The broker queues those with QoS 1 or 2. */
+static bool needs_client(const struct subscription *subscription) {
+    return subscription->session->is_offline && MQTT_SUB_OPT_GET_QOS(subscription->terms.options) == 0;
+}
+
+/* Complete the change of a filter if its deferred messages have left. This can free `schedule`. */
+static void check_ending(struct defaults *defaults, struct schedule *schedule, struct changes *changes) {
+    struct subscription *subscription = schedule->subscription;
+    bool is_default = subscription->terms.default_number != 0; /* the client may have written this filter meanwhile */
+    if (!scheduler_end_every(subscription, is_default && schedule->is_ending)) {
+        scheduler_list_ending(schedule, false);
+        if (schedule->is_ending) {
+            compare(defaults, subscription, changes);
+        }
+    } else if (++schedule->ending.n_checks >= QUICK_CHECKS && needs_client(subscription)) {
+        scheduler_list_ending(schedule, false); /* until defaults_connected */
+    }
 }
 
 void defaults_tick(struct defaults *defaults) {
-    /* Deferred copies usually leave within a few ticks, so check at each of the first ones. After that their client is
-     * slow or away: check every SLOW_MS. */
-    enum { QUICK_TICKS = 8, SLOW_MS = 100 };
-    if (defaults->is_unfinished &&
-        (defaults->n_ticks++ < QUICK_TICKS || clock_ms() >= defaults->compared_ms + SLOW_MS)) {
-        defaults->compared_ms = clock_ms();
-        compare_all(defaults, true);
+    struct schedule *schedule = defaults->delivery->scheduler.ending;
+    if (schedule == NULL) {
+        return;
     }
+    const int64_t now_ms = clock_ms();
+    const bool checks_all = now_ms >= defaults->checked_ms + SLOW_MS;
+    if (checks_all) {
+        defaults->checked_ms = now_ms;
+    }
+    struct changes changes = {0};
+    while (schedule != NULL && (checks_all || schedule->ending.n_checks < QUICK_CHECKS)) {
+        struct schedule *next = schedule->ending.next;
+        check_ending(defaults, schedule, &changes);
+        schedule = next;
+    }
+    log_changes(&changes);
 }

@@ -6,7 +6,8 @@
  *     SUBSCRIBE          requests_commit asks defaults_find
  *     SIGHUP, a restart  defaults_compare changes or removes filters to match the list. It adds none: clients expect
  *                        that a subscription stays as it was made
- *     TICK               defaults_tick does the same for filters that first had to deliver what every: had deferred
+ *     TICK               defaults_tick does the same for filters that first had to deliver what every: had deferred.
+ *                        It looks at no others, and not at those that wait for their client to return
  */
 #ifndef PLUGIN_DEFAULTS_H
 #define PLUGIN_DEFAULTS_H
@@ -24,10 +25,8 @@ struct defaults {
     struct store *store;
     struct delivery *delivery;
     struct sf_schema *schema;
-    uint64_t missing;   /* subscriptions that were made without their filter */
-    bool is_unfinished; /* some changes wait for deferred messages; defaults_tick completes them */
-    unsigned n_ticks;   /* TICKs since that wait began, or since a client came back */
-    int64_t compared_ms;
+    uint64_t missing;        /* subscriptions that were made without their filter */
+    int64_t checked_ms;      /* when defaults_tick last checked all changes that wait for deferred messages */
     bool has_logged_missing; /* since the last SIGHUP */
 };
 

@@ -292,6 +292,59 @@ static void test_what_waits_arrives_when_the_filter_ends(void) {
     }
 }
 
+/* Let the broker's loop turn. */
+static void ping_often(struct client *client) {
+    for (int i = 0; i < 20; i++) {
+        client_ping(client);
+    }
+}
+
+/* With QoS 0 the broker queues nothing, so the deferred message and the change of the filter wait for the client. */
+static void test_an_absent_client_gets_the_new_filter_when_it_returns(void) {
+    struct broker *broker = run_with(NO_STATE, FOR_ALL("every:30d"));
+    struct client *reader = keep(broker, "reader");
+    struct client *writer = client_open(broker, "writer");
+    subscribe(reader, "a", 0);
+    publish(writer, "a", "1", 1, NULL);
+    publish(writer, "a", "2", 1, NULL);
+    CHECK_ARRIVED(reader, writer, "1");
+    client_disconnect(reader);
+    reload(broker, FOR_ALL("$payload=9"));
+    ping_often(writer);
+    CHECK(broker_log_count(broker, "were changed") == 0, "it waits");
+    client_reconnect(reader);
+    REQUIRE(broker_await_log(broker, "1 were changed"), "the change");
+    publish(writer, "a", "3", 1, NULL);
+    publish(writer, "a", "9", 1, NULL);
+    CHECK_ARRIVED(reader, writer, "2 9");
+}
+
+/* The client writes the old default filter itself, before that has ended. */
+static void test_a_filter_that_the_client_takes_over_does_not_end(void) {
+    struct broker *broker = broker_new(PLUGIN FILE_LINE NO_STATE);
+    write_list(broker, FOR_ALL("every:30d"));
+    broker_stop_clocks(broker);
+    broker_run(broker);
+    struct raw *reader =
+        raw_connect(broker, &(struct raw_options){.id = "reader", .receive_maximum = 1});
+    struct client *writer = client_open(broker, "writer");
+    raw_subscribe_granted(reader, "+", 1);
+    publish_pairs(writer, "a b c");
+    const uint16_t first = raw_expect(reader, RAW_PUBLISH)->mid;
+    reload(broker, FOR_ALL("$payload=9"));
+    raw_subscribe_granted(reader, "%2B?every:30d", 1);
+    raw_ack(reader, RAW_PUBACK, first);
+    for (int i = 1; i < 6; i++) {
+        raw_ack(reader, RAW_PUBACK, raw_expect(reader, RAW_PUBLISH)->mid);
+    }
+    broker_pass_time(broker, 1000);
+    ping_often(writer);
+    publish(writer, "d", "1", 0, NULL);
+    publish(writer, "d", "2", 0, NULL);
+    ping_often(writer);
+    CHECK(raw_ping(reader, NULL, 0) == 1, "the first message, and not the second");
+}
+
 /* ---- restarts ---- */
 
 /* The first line of the state file, which older versions look at. */
@@ -413,6 +466,8 @@ int main(int argc, char **argv) {
         TEST(test_a_filter_that_cannot_be_set),
         TEST(test_changes_on_sighup),
         TEST(test_what_waits_arrives_when_the_filter_ends),
+        TEST(test_an_absent_client_gets_the_new_filter_when_it_returns),
+        TEST(test_a_filter_that_the_client_takes_over_does_not_end),
         TEST(test_restarts),
         TEST(test_what_waits_arrives_after_a_restart_without_the_filter),
         TEST(test_the_control_api_names_the_entry),
