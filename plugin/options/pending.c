@@ -67,24 +67,15 @@ bool pending_covers(const struct pending *newer, const struct pending *older) {
            (newer->ticket.is_mirrored || !older->ticket.is_mirrored);
 }
 
-static uint8_t at_least(uint8_t qos, const struct subscription *subscription) {
-    uint8_t max_qos = MQTT_SUB_OPT_GET_QOS(subscription->terms.options);
-    return qos > max_qos ? qos : max_qos;
-}
-
 uint8_t pending_publish_qos(const struct pending *pending) {
     const struct schedule *schedule = pending->schedule;
-    uint8_t qos = pending->message->qos;
+    const uint8_t qos = pending->message->qos;
     if (!schedule->has_alarms) {
         return qos;
     }
-    if (schedule->group == NULL) {
-        return at_least(qos, schedule->subscription);
-    }
-    for (const struct subscription *member = schedule->group->members; member != NULL; member = member->next) {
-        qos = at_least(qos, member);
-    }
-    return qos;
+    const uint8_t max_qos = schedule->group == NULL ? MQTT_SUB_OPT_GET_QOS(schedule->subscription->terms.options)
+                                                    : section_max_qos(schedule->group);
+    return qos > max_qos ? qos : max_qos;
 }
 
 bool pending_has_found_room(const struct pending *pending) {

@@ -23,7 +23,6 @@ struct pending_lists {
 struct schedule_turn {
     struct outbox *outbox;        /* NULL: the schedule has nothing that it can send */
     struct schedule *prev, *next; /* utlist: outbox->ready */
-    uint32_t member;              /* of a share group: counts whose turn it is */
 };
 
 /* The place of a schedule among those whose default filter changes as soon as its deferred messages have left. */

@@ -50,15 +50,17 @@ static enum fitness fitness_of(const struct schedule *schedule, const struct sub
     return waits ? UNFIT : OFFLINE;
 }
 
+/* NULL: the group has no members. */
+static struct subscription *member_in_turn(const struct section *group) {
+    return group->turn == NULL ? group->members : group->turn;
+}
+
 static struct subscription *find_fittest(const struct schedule *schedule) {
     const struct section *group = schedule->group;
     if (group == NULL) {
         return fitness_of(schedule, schedule->subscription) == UNFIT ? NULL : schedule->subscription;
     }
-    struct subscription *member = group->members, *fittest = NULL;
-    for (uint32_t i = member == NULL ? 0 : schedule->turn.member % group->n_members; i > 0; i--) {
-        member = member->next;
-    }
+    struct subscription *member = member_in_turn(group), *fittest = NULL;
     enum fitness best = UNFIT;
     for (uint32_t i = 0; member != NULL && i < group->n_members && best != READY; i++) {
         enum fitness fitness = fitness_of(schedule, member);
@@ -73,7 +75,9 @@ static struct subscription *find_fittest(const struct schedule *schedule) {
 
 struct subscription *turns_receiver(struct schedule *schedule) {
     struct subscription *receiver = find_fittest(schedule);
-    schedule->turn.member++;
+    if (receiver != NULL && schedule->group != NULL) {
+        schedule->group->turn = member_in_turn(schedule->group)->next;
+    }
     return receiver != NULL && is_open(receiver->session->outbox) ? receiver : NULL;
 }
 

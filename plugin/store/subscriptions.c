@@ -2,6 +2,7 @@
 #include "plugin/store/subscriptions.h"
 
 #include "filter/host.h"
+#include "plugin/broker/broker.h"
 #include "plugin/store/subscription_text.h"
 #include "util/text_hash.h"
 
@@ -382,13 +383,22 @@ static void count_value(struct subscriptions *subscriptions, const struct subscr
     subscription->session->n_values += subscription->has_value ? (uint32_t)change : 0;
 }
 
-static void count_held(struct subscriptions *subscriptions, const struct subscription *subscription, int change) {
+/* Count all that depends on the terms of a held subscription. */
+static void count_terms(struct subscriptions *subscriptions, const struct subscription *subscription, int change) {
+    count_own(subscriptions, subscription, change);
     count_value(subscriptions, subscription, change);
+    const uint8_t qos = MQTT_SUB_OPT_GET_QOS(subscription->terms.options);
+    if (qos > 0) {
+        subscription->section->n_with_qos[qos > 1] += (uint32_t)change;
+    }
+}
+
+static void count_held(struct subscriptions *subscriptions, const struct subscription *subscription, int change) {
     subscriptions->n_held += (size_t)change;
     subscription->section->n_members += (uint32_t)change;
     subscription->session->n_held += (uint32_t)change;
     subscription->session->held_bytes += (size_t)change * bytes_of(subscription);
-    count_own(subscriptions, subscription, change);
+    count_terms(subscriptions, subscription, change);
 }
 
 static void count_plain(const struct subscription *subscription, int change) {
@@ -424,6 +434,9 @@ static void delist(struct subscriptions *subscriptions, struct subscription *sub
     if (subscription->state == SUBSCRIPTION_HELD) {
         subscriptions->changes++;
         remove_recipient(subscription);
+        if (subscription->section->turn == subscription) {
+            subscription->section->turn = subscription->next;
+        }
         DL_DELETE(subscription->section->members, subscription);
         count_held(subscriptions, subscription, -1);
         forget(subscriptions, &subscription->schedule);
@@ -486,15 +499,13 @@ void subscription_set_terms(struct subscriptions *subscriptions, struct subscrip
     struct sf_filter *old = subscription->terms.filter;
     bool is_held = subscription->state == SUBSCRIPTION_HELD;
     if (is_held) {
-        count_own(subscriptions, subscription, -1);
-        count_value(subscriptions, subscription, -1);
+        count_terms(subscriptions, subscription, -1);
     }
     subscription->terms = terms;
     subscription->has_value = has_value(filter);
     subscription->has_value_note = false;
     if (is_held) {
-        count_own(subscriptions, subscription, 1);
-        count_value(subscriptions, subscription, 1);
+        count_terms(subscriptions, subscription, 1);
     }
     if (filter != old) {
         subscription_reset_counters(subscription);
