@@ -119,6 +119,15 @@ def kick_of_one(start: Start, n: int) -> float:
     return broker.cpu_us() - before
 
 
+def group_alarms(start: Start, n: int) -> float:
+    """A large share group gets one alarm for each member."""
+    broker = start([["$share/g/t/%2B?silent:1s"]] * n)
+    before = broker.cpu_us()
+    broker.publish([rig.message(f"t/{i}", 1) for i in range(n)])
+    broker.expect(n)
+    return broker.cpu_us() - before
+
+
 def nested_fields(start: Start, n: int) -> float:
     """One client has many filters on the same 30 nested objects, and all of these contain one long text."""
     paths = ",".join(".a" * depth for depth in range(1, 31))
@@ -144,6 +153,7 @@ CASES = {case.run.__name__: case for case in (
     Case(stop, 100, ["on_disconnect"]),
     Case(role_change, 150),
     Case(kick_of_one, 500, CALLBACKS + BROKER_SEARCHES),  # those stay quadratic (docs/broker.md, F95)
+    Case(group_alarms, 50, ["turns_enlist", "turns_receiver", "pending_publish_qos"]),
     Case(nested_fields, 4),
 )}
 

@@ -5,7 +5,11 @@
 #ifndef PLUGIN_STORE_INTERNAL_H
 #define PLUGIN_STORE_INTERNAL_H
 
-#include "plugin/store/store.h"
+#include "plugin/store/subscriptions.h"
+
+#include <stdbool.h>
+
+struct store;
 
 /* Free a subscription, and its session if this was the last one. */
 void store_forget(struct store *store, struct subscription *subscription);

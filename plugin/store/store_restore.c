@@ -3,6 +3,7 @@
  * The part of store.h that runs at the start: it joins the filters in the state file with the subscriptions that the
  * broker has restored.
  */
+#include "plugin/store/store.h"
 #include "plugin/broker/broker.h"
 #include "plugin/broker/log.h"
 #include "plugin/store/broker_tree.h"

@@ -8,6 +8,7 @@
 #include "plugin/broker/log.h"
 #include "plugin/store/broker_tree.h"
 #include "plugin/store/state_log.h"
+#include "plugin/store/store.h"
 #include "plugin/store/store_internal.h"
 #include "util/clock.h"
 
