@@ -11,8 +11,8 @@
 #include <string.h>
 
 enum {
-    NOTE_BYTES = 768,
-    WAY_BYTES = 660,     /* for the advice; if it would be longer, it leaves out the subscriptions */
+    NOTE_BYTES = 600,    /* so that it fits into a line of the log */
+    WAY_BYTES = 500,     /* for the advice; if it would be longer, it leaves out the subscriptions */
     MOST_OF_CLIENT = 20, /* notes between two TICKs */
 };
 
@@ -77,17 +77,34 @@ static void write_share_names(char way[WAY_BYTES], const char *text, const struc
     free(b);
 }
 
-static void add_note(struct replacements *replacements, const struct mosquitto *client, const char *text,
-                     const struct sf_filter *filter, const struct sf_filter *old) {
-    char way[WAY_BYTES] = "give each its own share name";
+static bool is_alarm(const struct sf_filter *filter) {
+    const struct sf_delivery *options = filter == NULL ? NULL : sf_filter_delivery(filter);
+    return options != NULL && sf_delivery_has_alarms(options);
+}
+
+/* Write how to have both filters. An alarm gets no share name, because a restart ends shared subscriptions. */
+static void write_way(char way[WAY_BYTES], const char *text, const struct sf_filter *filter,
+                      const struct sf_filter *old) {
+    const bool has_alarm = is_alarm(filter) || is_alarm(old);
+    const char *sentence = "give each its own share name";
     if (replacements_gets_differ(filter, old)) {
-        snprintf(way, sizeof way, "%s",
-                 count_gets(filter) > 0 && count_gets(old) > 0
-                     ? REPLACEMENTS_ONE_GET
-                     : "use a second connection, because get: holds for all that a client gets on these topics");
+        sentence = "use a second connection, because get: holds for all that a client gets on these topics";
+        if (!has_alarm && count_gets(filter) > 0 && count_gets(old) > 0) {
+            sentence = REPLACEMENTS_ONE_GET;
+        }
+    } else if (has_alarm) {
+        sentence = "use a second connection, or different topic filters that match the same topics: " SEVERAL_ALARMS;
     } else if (share_topic_offset(text) == 0) {
         write_share_names(way, text, old == NULL ? filter : old, old == NULL ? NULL : filter);
+        return;
     }
+    snprintf(way, WAY_BYTES, "%s", sentence);
+}
+
+static void add_note(struct replacements *replacements, const struct mosquitto *client, const char *text,
+                     const struct sf_filter *filter, const struct sf_filter *old) {
+    char way[WAY_BYTES];
+    write_way(way, text, filter, old);
     const char *gone = filter == NULL ? "filter" : "other filter";
     char note[NOTE_BYTES];
     snprintf(note, sizeof note, "it has replaced the client's %s for this topic filter. To have both, %s",

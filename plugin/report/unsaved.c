@@ -2,6 +2,7 @@
 #include "plugin/report/unsaved.h"
 
 #include "plugin/broker/broker.h"
+#include "plugin/report/replacements.h"
 
 #define LOSS "a restart of the broker ends this subscription, and alarms that it is waiting for never come. "
 #define PERSISTENT_SESSION                                                                                             \
@@ -32,7 +33,8 @@ const char *unsaved_note(const struct unsaved *unsaved, const struct mosquitto *
     }
     if (unsaved->store == SAVED_IN_DATABASE && is_shared) {
         return LOSS
-            "The broker does not save shared subscriptions. Leave out the share name, and connect " PERSISTENT_SESSION;
+            "The broker does not save shared subscriptions. Leave out the share name, and connect " PERSISTENT_SESSION
+            ". If share names keep your alarms apart, " SEVERAL_ALARMS;
     }
     if (!is_session_saved(unsaved, client)) {
         return LOSS "The broker does not save this session. Connect " PERSISTENT_SESSION;

@@ -650,6 +650,37 @@ static void test_with_and_without_a_filter_in_one_group(void) {
     CHECK_ARRIVED(reader, writer, "{\"v\":20} {\"v\":30} {\"v\":30}");
 }
 
+/* A restart ends shared subscriptions. */
+static void test_an_alarm_is_never_sent_to_a_share_name(void) {
+    static const char recipe[] = "Several alarms on one connection";
+    static const struct {
+        const char *first, *second, *way;
+    } rows[] = {
+        {"z/%2B?becomes&.battery<20", "z/%2B?becomes&.water_leak=true", recipe},
+        {"z/%2B?silent:2h", "z/%2B?.t>25", recipe},
+        {"z/%2B?changed", "z/%2B?becomes:1m&.t>25", recipe},
+        {"z/+", "z/%2B?becomes&.t>25", recipe},
+        {"$share/?becomes&.t>25/z/+", "z/+", recipe},
+        {"$share/g/z?becomes&.a=1", "$share/g/z?becomes&.b=1", recipe},
+        {"z?becomes&get:.a&.a=1", "z?becomes&get:.b&.b=1", "because get: holds for all"},
+    };
+    struct broker *broker = start_plugin("");
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct client *reader = open_with_notes(broker, "reader");
+        subscribe(reader, rows[i].first, 1);
+        subscribe(reader, rows[i].second, 1);
+        const char *note = NULL;
+        for (size_t n = 0; note == NULL; n++) {
+            REQUIRE(client_await(reader, n + 1), "%s gets no note", rows[i].second);
+            note = strstr(client_message(reader, n)->payload, "it has replaced");
+        }
+        CHECK(strstr(note, "use a second connection") && strstr(note, rows[i].way) &&
+                  !strstr(note, "share"),
+              "%s: %s", rows[i].second, note);
+        client_disconnect(reader);
+    }
+}
+
 /* Each pair is told to use a second connection. There both get what they ask for, the retained message too. */
 static void test_a_second_connection(void) {
     static const struct {
@@ -879,6 +910,7 @@ int main(int argc, char **argv) {
         TEST(test_a_second_filter_for_the_same_topic_filter),
         TEST(test_with_and_without_a_filter),
         TEST(test_with_and_without_a_filter_in_one_group),
+        TEST(test_an_alarm_is_never_sent_to_a_share_name),
         TEST(test_a_second_connection),
         TEST(test_a_second_connection_for_a_condition_after_unless),
         TEST(test_the_publisher_that_a_note_names),
