@@ -13,6 +13,7 @@
 #include "filter/compile/compile.h"
 #include "filter/eval/elements.h"
 #include "filter/eval/eval.h"
+#include "filter/eval/filter.h"
 
 enum { FIRST_BYTES = 4096 };
 
@@ -34,8 +35,8 @@ struct sf_comparison {
     const struct sf_program *program;
     uint16_t number;  /* of the bit in which the host remembers its last value */
     uint8_t kept_for; /* enum found: if it is unknown because of these, its bit stays as it was */
-    uint8_t
-        outweighs; /* enum found: if a list has these, find_in_fields ignores its other elements */
+    /* enum found: if a list has these, find_in_fields ignores its other elements */
+    uint8_t outweighs;
     bool is_negated;     /* `program` gives the opposite */
     bool compares_texts; /* it can be false, not unknown, for a word in place of a number */
     uint32_t n_slots;
@@ -406,35 +407,59 @@ bool sf_comparisons_hold(const struct sf_delivery *delivery, const uint64_t *val
     return value;
 }
 
-/* The first field of a comparison whose name begins with `start`. SF_NO_SLOT: it has none. */
-static uint32_t find_field(const struct sf_filter *filter, const struct sf_comparison *comparison,
-                           const char *start) {
-    for (uint32_t i = 0; i < comparison->n_slots; i++) {
-        bool is_property;
-        const struct sf_text name =
-            sf_filter_field_name(filter, comparison->slots[i], &is_property);
-        if (!is_property && sf_text_starts_with(name, start)) {
-            return comparison->slots[i];
-        }
+/* ---- notes ----------------------------------------------------------------------------------------------------- */
+
+/* The fields of a condition whose names begin in a certain way. */
+struct field_set {
+    struct sf_text first; /* the name of one; without data: there are none */
+    bool has_several;
+    bool are_joined; /* an AND has different ones on its sides */
+};
+
+static struct field_set unite(struct field_set a, struct field_set b, bool is_and) {
+    if (a.first.data == NULL || b.first.data == NULL) {
+        return a.first.data == NULL ? b : a;
     }
-    return SF_NO_SLOT;
+    a.has_several |= b.has_several || !sf_text_equal(a.first, b.first);
+    a.are_joined |= b.are_joined || (is_and && a.has_several);
+    return a;
 }
 
-/* Only an AND asks another comparison after a true one. */
-bool sf_comparisons_join_fields(const struct sf_filter *filter, const char *start) {
-    const struct sf_delivery *delivery = sf_filter_delivery(filter);
-    for (const struct sf_comparison *c = delivery->comparisons; c != NULL; c = c->next) {
-        const uint32_t own = find_field(filter, c, start);
-        uint32_t other = SF_NO_SLOT;
-        for (const struct sf_comparison *d = c->then[true];
-             own != SF_NO_SLOT && d != NULL && other == SF_NO_SLOT; d = d->then[true]) {
-            other = find_field(filter, d, start);
+static struct field_set collect_fields(const struct sf_node *node, struct place place,
+                                       const char *start) {
+    struct field_set set = {0};
+    if (node->type == SF_NODE_FIELD) {
+        const struct sf_field *field =
+            node->field.source == SF_SOURCE_FUNCTION ? node->field.argument : &node->field;
+        if (field->source != SF_SOURCE_PROPERTY && sf_text_starts_with(field->name, start)) {
+            set.first = field->name;
         }
-        if (other != SF_NO_SLOT && other != own) {
-            return true;
-        }
+        return set;
     }
-    return false;
+    const struct sf_node *condition = find_compared_condition(node, &place);
+    if (condition != NULL) {
+        return collect_fields(condition, place, start);
+    }
+    place.is_negated ^= node->type == SF_NODE_NOT;
+    const bool is_and = node->type == (place.is_negated ? SF_NODE_OR : SF_NODE_AND);
+    for (const struct sf_node *child = node->first; child != NULL; child = child->next) {
+        set = unite(set, collect_fields(child, place, start), is_and);
+    }
+    return set;
+}
+
+bool sf_comparisons_join_fields(const struct sf_filter *filter, const char *start) {
+    if (sf_filter_delivery(filter)->n_comparisons < 2) {
+        return false;
+    }
+    _Alignas(max_align_t) char first[FIRST_BYTES];
+    struct sf_arena arena;
+    sf_arena_init(&arena, first, sizeof first, SIZE_MAX);
+    const struct sf_node *root = sf_filter_parse(filter, &arena);
+    const bool are_joined =
+        root != NULL && collect_fields(root, (struct place){0}, start).are_joined;
+    sf_arena_deinit(&arena);
+    return are_joined;
 }
 
 static bool lacks_list(const struct sf_comparison *comparison, struct sf_message *message) {
