@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { MAX_NAME_CHARACTERS = 64, NOTE_BYTES = 512 };
+enum { MAX_NAME_CHARACTERS = 64, NOTE_BYTES = 600 /* a note on a filter, and what stands before it */ };
 
 bool entry_refuse(const struct entry_reader *reader, const char *format, ...) {
     int used = reader->name == NULL

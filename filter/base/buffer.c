@@ -40,14 +40,19 @@ void sf_buffer_grow_and_add(struct sf_buffer *buffer, const char *text, size_t b
 }
 
 void sf_buffer_print(struct sf_buffer *buffer, const char *format, ...) {
-    char text[128];
     va_list arguments;
     va_start(arguments, format);
-    int n = vsnprintf(text, sizeof text, format, arguments);
+    const int bytes = vsnprintf(NULL, 0, format, arguments);
     va_end(arguments);
-    if (n > 0) {
-        sf_buffer_add(buffer, text, (size_t)n < sizeof text ? (size_t)n : sizeof text - 1);
+    const size_t needed = buffer->bytes + (size_t)bytes + 1; /* vsnprintf adds a NUL */
+    if (bytes < 0 || buffer->failed || (needed > buffer->capacity && !grow(buffer, needed))) {
+        buffer->failed = true;
+        return;
     }
+    va_start(arguments, format);
+    vsnprintf(buffer->data + buffer->bytes, (size_t)bytes + 1, format, arguments);
+    va_end(arguments);
+    buffer->bytes += (size_t)bytes;
 }
 
 void sf_buffer_add_visible(struct sf_buffer *buffer, struct sf_text text) {

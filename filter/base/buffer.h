@@ -35,7 +35,7 @@ static inline void sf_buffer_add_char(struct sf_buffer *buffer, char c) {
     sf_buffer_add(buffer, &c, 1);
 }
 
-/* Adds text like printf, up to 127 bytes. */
+/* Adds text like printf. */
 void sf_buffer_print(struct sf_buffer *buffer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 

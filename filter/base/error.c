@@ -31,27 +31,40 @@ const char *sf_status_name(enum sf_status status) {
     return index < sizeof names / sizeof names[0] ? names[index] : "unknown";
 }
 
-const char *sf_quote(struct sf_quoted *quoted, struct sf_text text) {
-    static const char ellipsis[] = "\xE2\x80\xA6";
-    enum { LONGEST = 40 }; /* no character starts after this byte */
-    _Static_assert(LONGEST + sizeof((struct sf_glyph *)NULL)->shown + sizeof ellipsis <=
-                       sizeof quoted->text,
-                   "the last one and an ellipsis fit");
+static const char ellipsis[] = "\xE2\x80\xA6";
+
+/* Write `text` to `out`. No character starts after the byte `longest`. */
+static void shorten(char *out, size_t longest, struct sf_text text) {
     size_t n = 0;
-    while (text.bytes > 0 && n < LONGEST) {
+    while (text.bytes > 0 && n < longest) {
         struct sf_glyph glyph = sf_glyph_at(text.data, text.bytes);
         size_t bytes = strlen(glyph.shown);
-        memcpy(quoted->text + n, glyph.shown, bytes);
+        memcpy(out + n, glyph.shown, bytes);
         n += bytes;
         text.data += glyph.bytes;
         text.bytes -= glyph.bytes;
     }
     if (text.bytes > 0) {
-        memcpy(quoted->text + n, ellipsis, sizeof ellipsis - 1);
+        memcpy(out + n, ellipsis, sizeof ellipsis - 1);
         n += sizeof ellipsis - 1;
     }
-    quoted->text[n] = '\0';
+    out[n] = '\0';
+}
+
+/* What shorten needs beyond `longest`: the last character and an ellipsis. */
+enum { END_BYTES = sizeof((struct sf_glyph *)NULL)->shown + sizeof ellipsis };
+
+const char *sf_quote(struct sf_quoted *quoted, struct sf_text text) {
+    enum { LONGEST = 40 };
+    _Static_assert(LONGEST + END_BYTES <= sizeof quoted->text, "the end fits");
+    shorten(quoted->text, LONGEST, text);
     return quoted->text;
+}
+
+struct sf_shown sf_show(struct sf_text text) {
+    struct sf_shown shown;
+    shorten(shown.text, sizeof shown.text - END_BYTES, text);
+    return shown;
 }
 
 enum sf_status sf_error_vset(struct sf_error *error, enum sf_status code, size_t offset,

@@ -18,6 +18,12 @@ struct sf_quoted {
  * Returns quoted->text. */
 const char *sf_quote(struct sf_quoted *quoted, struct sf_text text);
 
+/* Like sf_quote, for a name in a note. People copy such a name, so it has more room. */
+struct sf_shown {
+    char text[136];
+};
+struct sf_shown sf_show(struct sf_text text);
+
 /* Fill in *error (may be NULL) and return `code`. A text that is too long is cut after a whole character. */
 enum sf_status sf_error_set(struct sf_error *error, enum sf_status code, size_t offset,
                             size_t length, const char *format, ...)

@@ -33,6 +33,10 @@ static inline const struct sf_program *sf_filter_program(const struct sf_filter 
 _Static_assert(sizeof(struct sf_filter) % _Alignof(struct sf_program) == 0,
                "the program follows the filter");
 
+static inline bool sf_filter_has_becomes(const struct sf_filter *filter) {
+    return filter->delivery != NULL && filter->delivery->has_becomes;
+}
+
 /* Parse a filter again. The tree lives as long as the arena. NULL: out of memory. */
 struct sf_node *sf_filter_parse(const struct sf_filter *filter, struct sf_arena *arena);
 

@@ -42,22 +42,40 @@ struct sf_node sf_advice_literal(const struct sf_field *field, struct sf_text va
     /* 007 and +49 are codes, not numbers, so they stay strings */
     const bool is_code = is_number && value.bytes > 1 &&
                          (value.data[0] == '+' || (value.data[0] == '0' && value.data[1] != '.'));
-    if (sf_field_kind(field) == SF_KIND_CONDITION) {
-        return (struct sf_node){.type = SF_NODE_TRUTH, .is_true = sf_text_is_word(value, "true")};
-    }
-    if (is_number && !is_code && sf_field_is_path(field)) {
-        return (struct sf_node){.type = SF_NODE_NUMBER, .text = value};
-    }
-    return (struct sf_node){.type = SF_NODE_STRING, .text = value};
+    const bool is_text = !is_number || is_code || !sf_field_is_path(field);
+    return (struct sf_node){.type = is_text ? SF_NODE_STRING : SF_NODE_NUMBER, .text = value};
 }
 
-/* Turn a tree of key-value into one of SQL. Mended clauses are SQL already. */
-static struct sf_node *translate(struct sf_node *root) {
+/* Give a clause of key-value its literal of SQL. False: SQL would mean something else. There, <> with a number or TRUE
+ * holds for no word, only the last of several User Properties counts, and null or nan ends an alarm on a string. */
+static bool translate_clause(struct sf_node *clause, bool is_alarm) {
+    const struct sf_field *field = &clause->first->field;
+    struct sf_node *value = clause->first->next;
+    const bool is_name = sf_field_kind(field) == SF_KIND_NAME;
+    if (field->source == SF_SOURCE_PROPERTY || value->type != SF_NODE_STRING) {
+        return field->source != SF_SOURCE_PROPERTY;
+    }
+    *value = sf_advice_literal(field, value->text);
+    value->is_true = sf_text_is_word(value->text, "true");
+    if ((is_alarm || !is_name) && (value->is_true || sf_text_is_word(value->text, "false"))) {
+        value->type = SF_NODE_TRUTH;
+    }
+    if (value->type != SF_NODE_STRING) {
+        return clause->relation == SF_EQUAL || !is_name;
+    }
+    const bool is_word = sf_number_parse(value->text).kind == SF_NUMBER_NONE;
+    return is_word || !(is_alarm || sf_field_is_path(field));
+}
+
+/* Turn a tree of key-value into one of SQL. Mended clauses without `any` are SQL already. */
+static struct sf_node *translate(struct sf_advice *advice, struct sf_node *root) {
     root->op = find_operator("AND");
     for (struct sf_node *clause = root->first; clause != NULL; clause = clause->next) {
-        struct sf_node *value = clause->first->next;
-        if (clause->op == NULL && value->type == SF_NODE_STRING) {
-            *value = sf_advice_literal(&clause->first->field, value->text);
+        if (clause->any && !translate_clause(clause, sf_filter_has_becomes(advice->filter))) {
+            sf_advice_add_reason(
+                advice,
+                "this needs sql:, which cannot say exactly what the rest of the filter says");
+            advice->is_incomplete = true;
         }
         if (clause->op == NULL) {
             clause->op = find_operator(sf_relation_name(clause->relation));
@@ -66,8 +84,7 @@ static struct sf_node *translate(struct sf_node *root) {
     return root->first->next == NULL ? root->first : root;
 }
 
-static void write_filter(struct sf_buffer *out, const struct sf_advice *advice,
-                         struct sf_node *root) {
+static void write_filter(struct sf_buffer *out, struct sf_advice *advice, struct sf_node *root) {
     struct sf_text old;
     old.data = sf_filter_text(advice->filter, &old.bytes);
     sf_buffer_add(out, old.data, advice->filter->delivery == NULL ? 0 : sf_options_bytes(old));
@@ -75,14 +92,9 @@ static void write_filter(struct sf_buffer *out, const struct sf_advice *advice,
     if (advice->is_rule) {
         sf_canonical_write_plain(out, SF_DIALECT_SQL, root);
     } else if (!is_kv || advice->needs_sql) {
-        sf_canonical_write(out, SF_DIALECT_SQL, is_kv ? translate(root) : root);
+        sf_canonical_write(out, SF_DIALECT_SQL, is_kv ? translate(advice, root) : root);
     } else {
-        struct sf_buffer kv = {.arena = out->arena};
-        sf_canonical_write(&kv, SF_DIALECT_KV, root);
-        out->failed |= kv.failed;
-        if (!kv.failed) {
-            sf_buffer_add(out, kv.data + strlen("kv:"), kv.bytes - strlen("kv:"));
-        }
+        sf_canonical_write_clauses(out, root);
     }
 }
 
@@ -112,11 +124,9 @@ void sf_advice_write(struct sf_advice *advice, struct sf_node *root, const struc
         return;
     }
     write_filter(&better, advice, root);
-    if (advice->is_incomplete || better.failed ||
-        why->bytes + sizeof joint + better.bytes > SF_NOTE_BYTES ||
-        !can_be_copied(advice, sf_buffer_text(&better))) {
-        sf_note(notes, "%.*s", (int)why->bytes, why->data);
-        return;
-    }
-    sf_note(notes, "%.*s%s%.*s", (int)why->bytes, why->data, joint, (int)better.bytes, better.data);
+    const bool is_offered = !advice->is_incomplete && !better.failed &&
+                            why->bytes + sizeof joint + better.bytes <= SF_NOTE_BYTES &&
+                            can_be_copied(advice, sf_buffer_text(&better));
+    sf_note(notes, is_offered ? "%.*s%s%.*s" : "%.*s", (int)why->bytes, why->data, joint,
+            (int)better.bytes, better.data);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Advice that is a whole filter. Mistakes are mended in the tree, so the advice keeps the delivery options and all other
- * conditions. It is compiled before it is given. */
+ * conditions. If SQL cannot say exactly what one of these says, the note has no filter. */
 #ifndef SUBFILTER_ADVICE_H
 #define SUBFILTER_ADVICE_H
 
@@ -27,14 +27,13 @@ struct sf_node *sf_advice_copy(struct sf_advice *advice, const struct sf_node *n
 struct sf_node *sf_advice_operator(struct sf_advice *advice, const char *word,
                                    struct sf_node *first);
 
-/* The literal of SQL that means the same as `value` does in a key-value clause about `field`. */
+/* The string or number of SQL that stands for `value` in a key-value clause about `field`. */
 struct sf_node sf_advice_literal(const struct sf_field *field, struct sf_text value);
 
 /* If there are reasons, write them and the filter that has the tree `root` as one note. This changes the tree. */
 void sf_advice_write(struct sf_advice *advice, struct sf_node *root, const struct sf_notes *notes);
 
-/* Mend the literals below `node` that mean something else than they say (literal_notes.c). `written` is the filter as
- * its author wrote it. */
+/* Mend the literals below `node` that mean something else (literal_notes.c). `written` is the filter as it was sent. */
 void sf_advice_mend_literals(struct sf_advice *advice, struct sf_text written,
                              struct sf_node *node);
 

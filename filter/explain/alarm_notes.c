@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * The note about an alarm that does not end, because its device sends a list only during a fault. */
-#include <stddef.h>
-
 #include "filter/eval/filter.h"
 #include "filter/explain/advice.h"
-
-enum { FIRST_BYTES = 4096 };
 
 /* The list in which `condition` looks for an element, if the message lacks that list. Otherwise NULL. */
 static const struct sf_field *find_missing_list(const struct sf_filter *filter,
@@ -54,9 +50,9 @@ static void mend(struct sf_advice *advice, struct sf_message *message, struct sf
         }
         if (advice->why.bytes == 0) {
             sf_buffer_print(&advice->why,
-                            "the alarm goes on only because %.*s is missing. If the device sends "
+                            "the alarm goes on only because %s is missing. If the device sends "
                             "that list only during a fault, test that it is there",
-                            (int)list->name.bytes, list->name.data);
+                            sf_show(list->name).text);
         }
         node = require_list(advice, list, node, is_in_and);
     }
@@ -64,7 +60,7 @@ static void mend(struct sf_advice *advice, struct sf_message *message, struct sf
 
 void sf_filter_write_list_note(const struct sf_filter *filter, struct sf_message *message,
                                sf_write_fn *write, void *user) {
-    _Alignas(max_align_t) char first[FIRST_BYTES];
+    _Alignas(max_align_t) char first[SF_NOTE_ARENA_BYTES];
     struct sf_arena arena;
     sf_arena_init(&arena, first, sizeof first, SIZE_MAX);
     struct sf_advice advice = {.filter = filter, .needs_sql = true, .why.arena = &arena};

@@ -34,6 +34,7 @@ static void add_literal(struct choice *choice, const struct sf_node *literal) {
 static void add_other(struct choice *choice, struct sf_node *condition) {
     *choice->others_end = condition;
     choice->others_end = &condition->next;
+    choice->advice->needs_sql |= !condition->any;
 }
 
 /* A new condition that applies the operator `word` to the field of `choice`. */
@@ -149,28 +150,45 @@ static bool add_pattern(struct choice *choice, struct sf_text text) {
 
 /* ---- values ---- */
 
+/* Add = or <> with `literal` as a condition of its own. A string makes it a clause of key-value. */
+static void add_comparison(struct choice *choice, const struct sf_node *literal) {
+    struct sf_node *test =
+        new_condition(choice, choice->is_negated ? "<>" : "=", literal->text, false);
+    test->any = literal->type == SF_NODE_STRING;
+    test->first->next = sf_advice_copy(choice->advice, literal);
+    add_other(choice, test);
+}
+
+/* .s!=1|2 becomes .s!=1&.s!=2, because NOT IN (1, 2) would hold back every word. */
+static void add_text(struct choice *choice, struct sf_text value) {
+    const struct sf_node string = {.type = SF_NODE_STRING, .text = value};
+    const struct sf_node typed = sf_advice_literal(&choice->node->first->field, value);
+    if (is_kv(choice) && choice->is_negated && value.bytes > 0) {
+        add_comparison(choice, &string);
+    } else {
+        add_literal(choice, is_kv(choice) ? &typed : &string);
+    }
+}
+
 static void add_value(struct choice *choice, struct sf_text value) {
-    const struct sf_field *field = &choice->node->first->field;
-    const bool is_json = sf_field_is_path(field);
-    const bool is_true = sf_text_is_word(value, "true");
+    const bool is_json = sf_field_is_path(&choice->node->first->field);
+    const char *truth = sf_text_is_word(value, "true") ? "true" : "false";
     if (is_json && sf_text_is_word(value, "null") && !choice->is_negated) {
         blame(choice, "a field that is null counts as missing");
         add_other(choice, new_condition(choice, "IS", value, false));
-    } else if (is_json && (is_true || sf_text_is_word(value, "false")) &&
-               !sf_text_starts_with(value, is_true ? "true" : "false")) {
-        blame(choice, "JSON has true and false in lower case, and TRUE of SQL takes any case");
-        const struct sf_node truth = {.type = SF_NODE_TRUTH, .is_true = is_true};
-        struct sf_node *test = new_condition(choice, choice->is_negated ? "<>" : "=", value, false);
-        test->first->next = sf_advice_copy(choice->advice, &truth);
-        add_other(choice, test);
+    } else if (is_json && sf_text_is_word(value, truth) && !sf_text_starts_with(value, truth)) {
+        blame(choice, "JSON has true and false in lower case");
+        if (is_kv(choice) && !choice->is_negated) { /* below <> or NOT, TRUE holds for no word */
+            add_comparison(choice, &(struct sf_node){SF_NODE_TRUTH, .is_true = truth[0] == 't'});
+        } else {
+            add_text(choice, (struct sf_text){truth, value.bytes});
+        }
     } else if ((sf_text_starts_with(value, "^") || sf_text_starts_with(value, "~/")) &&
                sf_text_has(choice->written, value.data[0])) {
         blame(choice, "there are no regular expressions");
         choice->is_unclear = true;
     } else if (!add_pattern(choice, value)) {
-        const struct sf_node string = {.type = SF_NODE_STRING, .text = value};
-        const struct sf_node literal = is_kv(choice) ? sf_advice_literal(field, value) : string;
-        add_literal(choice, &literal);
+        add_text(choice, value);
     }
 }
 
@@ -228,7 +246,7 @@ static void add_alternatives(struct choice *choice, struct sf_text value) {
 
 /* ---- conditions ---- */
 
-/* The condition that the choice has become. */
+/* The condition that the choice has become. In key-value, a negated one becomes a row of clauses. */
 static struct sf_node *join(struct choice *choice) {
     struct sf_node *first = choice->others;
     if (choice->literals != NULL) {
@@ -238,8 +256,9 @@ static struct sf_node *join(struct choice *choice) {
                               is_list && choice->is_negated);
         first->first->next = choice->literals;
         first->next = choice->others;
+        choice->advice->needs_sql |= is_list || choice->literals->text.bytes == 0;
     }
-    if (first->next == NULL) {
+    if (first->next == NULL || (is_kv(choice) && choice->is_negated)) {
         return first;
     }
     return sf_advice_operator(choice->advice, choice->is_negated ? "AND" : "OR", first);
@@ -272,9 +291,10 @@ static void mend_condition(struct sf_advice *advice, struct sf_text written, str
     }
     struct sf_node *next = node->next;
     *node = *join(&choice);
+    while (node->next != NULL && !advice->why.failed) {
+        node = node->next;
+    }
     node->next = next;
-    advice->needs_sql |=
-        choice.others != NULL || node->type == SF_NODE_IN || choice.literals->text.bytes == 0;
 }
 
 void sf_advice_mend_literals(struct sf_advice *advice, struct sf_text written,
@@ -285,7 +305,8 @@ void sf_advice_mend_literals(struct sf_advice *advice, struct sf_text written,
         mend_condition(advice, written, node);
         return;
     }
-    for (struct sf_node *child = node->first; child != NULL; child = child->next) {
+    for (struct sf_node *child = node->first, *next; child != NULL; child = next) {
+        next = child->next; /* not the clauses that are put in between */
         sf_advice_mend_literals(advice, written, child);
     }
 }

@@ -55,23 +55,22 @@ void sf_notes_on_property(struct sf_text name, const struct sf_notes *notes) {
     snprintf(attribute, sizeof attribute, "$%.*s", (int)own.bytes, own.data);
     if (strcmp(attribute, SF_PAYLOAD) == 0 ||
         sf_field_find_attribute((struct sf_text){attribute, strlen(attribute)}, false, &field)) {
-        sf_note(notes, "%.*s is a User Property; the %s of the message itself is %s",
-                (int)name.bytes, name.data, attribute + 1, attribute);
+        sf_note(notes, "%s is a User Property; the %s of the message itself is %s",
+                sf_show(name).text, attribute + 1, attribute);
     } else if (sf_foreign_is_client(name)) {
         sf_note(notes,
-                "%.*s is a User Property; with plugin_opt_publisher true, that of the sender is %s",
-                (int)name.bytes, name.data, name.data[0] == 'c' ? "publisher" : "publisher_user");
+                "%s is a User Property; with plugin_opt_publisher true, that of the sender is %s",
+                sf_show(name).text, name.data[0] == 'c' ? "publisher" : "publisher_user");
     } else if (sf_lexer_is_plain_name(path) &&
                (path.bytes < name.bytes || !sf_text_has(path, '.'))) {
-        sf_note(notes,
-                "%.*s is a User Property; if you mean a field of a JSON payload, write .%.*s%s",
-                (int)name.bytes, name.data, (int)path.bytes, path.data,
+        sf_note(notes, "%s is a User Property; if you mean a field of a JSON payload, write .%s%s",
+                sf_show(name).text, sf_show(path).text,
                 sf_text_is_word(name, "value") ? "; a plain payload is $payload" : "");
     } else {
         sf_note(notes,
-                "%.*s is a User Property; a field of a JSON payload begins with a dot: the 5 in "
+                "%s is a User Property; a field of a JSON payload begins with a dot: the 5 in "
                 "{\"a\":{\"b\":[5]}} is .a.b[0]",
-                (int)name.bytes, name.data);
+                sf_show(name).text);
     }
 }
 
@@ -92,7 +91,7 @@ static struct doubt doubt_key(struct sf_text key) {
     if (sf_foreign_is_query(key)) {
         return (struct doubt){"; ", SF_NO_QUERY SF_WITH_GET};
     }
-    const char *about_function = sf_foreign_function(function, false);
+    const char *about_function = sf_foreign_function(function, without(key, function.bytes), false);
     if (about_function != NULL) {
         return (struct doubt){"; ", about_function};
     }
@@ -185,7 +184,7 @@ static bool note_name(const struct name *name, bool is_rule, const struct sf_not
     }
     const struct doubt doubt = doubt_name(name, is_rule);
     if (doubt.why != NULL) {
-        sf_note(notes, "%.*s is read as a User Property%s%s", (int)text.bytes, text.data, doubt.why,
+        sf_note(notes, "%s is read as a User Property%s%s", sf_show(text).text, doubt.why,
                 doubt.more == NULL ? "" : doubt.more);
     }
     return doubt.why != NULL;

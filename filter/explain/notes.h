@@ -4,24 +4,27 @@
 #ifndef SUBFILTER_NOTES_H
 #define SUBFILTER_NOTES_H
 
+#include <stddef.h>
+
 #include "filter/base/buffer.h"
+#include "filter/base/error.h"
 #include "filter/model/ast.h"
 #include "filter/subfilter.h"
 
-enum { SF_NOTE_BYTES = 512 };
+enum { SF_NOTE_BYTES = 512, SF_NOTE_ARENA_BYTES = 4096 /* on the stack */ };
 
 struct sf_notes {
     sf_write_fn *write;
     void *user;
 };
 
-/* Write one note. Characters that cannot be seen are written by name; a very long note is cut. */
+/* Write one note. Pass each text of a user through sf_show: three such texts and a sentence fit. */
 void sf_note(const struct sf_notes *notes, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Write a field as it should be written in this dialect. In a delivery option, spaces and commas are escaped too. */
-void sf_notes_write_field(struct sf_buffer *text, enum sf_dialect dialect, bool is_for_option,
-                          const struct sf_field *field);
+/* A field as it should be written in this dialect. In a delivery option, spaces and commas are escaped too. */
+struct sf_shown sf_notes_show_field(struct sf_arena *arena, enum sf_dialect dialect,
+                                    bool is_for_option, const struct sf_field *field);
 
 /* ---- name_notes.c ---- */
 

@@ -3,18 +3,15 @@
  * Notes about fields that a message lacks, although its payload has one that was probably meant: the dot is forgotten, a
  * letter is wrong, a name contains dots, or the field is in a list or an object. One walk through the payload finds the path
  * that differs least. It is tried before it is advised: the payload has a value there. */
-#include <stddef.h>
 #include <string.h>
 
 #include "filter/eval/elements.h"
 #include "filter/eval/filter.h"
 #include "filter/explain/notes.h"
 #include "filter/json/json_walk.h"
-#include "filter/parse/canonical.h"
 #include "filter/parse/options.h"
 
 enum {
-    FIRST_BYTES = 4096,
     MAX_PATH_BYTES = 200,
     MAX_SEARCHES = 8, /* for one message; each reads the payload three times */
     MAX_SEARCHED_BYTES = 2 * SF_MAX_PAYLOAD_BYTES,
@@ -204,7 +201,7 @@ static bool open_probe(const struct search *search, struct sf_buffer *path, stru
 }
 
 /* Write the field of the payload that `written` probably means. False: there is none. */
-static bool write_meant(struct search *search, enum sf_dialect dialect, struct sf_buffer *out) {
+static bool write_meant(struct search *search, enum sf_dialect dialect, struct sf_shown *out) {
     struct sf_buffer any = {.arena = &search->arena};
     struct sf_buffer path = {.arena = &search->arena};
     struct probe document = {0};
@@ -224,11 +221,12 @@ static bool write_meant(struct search *search, enum sf_dialect dialect, struct s
     const struct sf_node *root = has_value ? sf_filter_parse(probe.filter, &search->arena) : NULL;
     const bool found = root != NULL && root->first->type == SF_NODE_FIELD;
     if (found) {
-        sf_notes_write_field(out, dialect, search->is_for_option, &root->first->field);
+        *out = sf_notes_show_field(&search->arena, dialect, search->is_for_option,
+                                   &root->first->field);
     }
     close_probe(&probe);
     close_probe(&document);
-    return found && !out->failed;
+    return found;
 }
 
 /* ---- notes ------------------------------------------------------------------------------------------------------ */
@@ -248,9 +246,9 @@ static void note_field(struct search *search, enum sf_dialect dialect, const str
     const bool is_property = field->source == SF_SOURCE_PROPERTY;
     if (search->all && means_plain_number(search, field)) {
         sf_note(notes,
-                "the message has no User Property %.*s; its payload is a plain number, "
+                "the message has no User Property %s; its payload is a plain number, "
                 "which is read with $payload",
-                (int)field->name.bytes, field->name.data);
+                sf_show(field->name).text);
         return;
     }
     char written[MAX_PATH_BYTES + sizeof "."] = ".";
@@ -259,15 +257,12 @@ static void note_field(struct search *search, enum sf_dialect dialect, const str
         written[search->written.bytes] = field->name.data[i];
         search->written.bytes += field->name.data[i] != '"';
     }
-    struct sf_buffer shown = {.arena = &search->arena};
-    struct sf_buffer meant = {.arena = &search->arena};
-    sf_canonical_write_plain(&shown, dialect,
-                             &(struct sf_node){.type = SF_NODE_FIELD, .field = *field});
-    if (!shown.failed && write_meant(search, dialect, &meant)) {
+    struct sf_shown meant;
+    if (write_meant(search, dialect, &meant)) {
         sf_note(notes,
-                is_property ? "the message has no User Property %.*s; its payload has %.*s"
-                            : "the payload has no %.*s; it has %.*s",
-                (int)shown.bytes, shown.data, (int)meant.bytes, meant.data);
+                is_property ? "the message has no User Property %s; its payload has %s"
+                            : "the payload has no %s; it has %s",
+                sf_notes_show_field(&search->arena, dialect, false, field).text, meant.text);
     } else if (!is_property && sf_text_is_word(search->written, ".topic")) {
         sf_note(notes, "the payload has no .topic; the topic of the message itself is $topic");
     } else if (!is_property && !search->is_for_option &&
@@ -276,9 +271,9 @@ static void note_field(struct search *search, enum sf_dialect dialect, const str
         search->written.bytes = strlen(written);
         if (write_meant(search, SF_DIALECT_SQL, &meant)) {
             sf_note(notes,
-                    "filters cannot count elements; in SQL, a list that is not empty has %.*s IS "
+                    "filters cannot count elements; in SQL, a list that is not empty has %s IS "
                     "NOT NULL",
-                    (int)meant.bytes, meant.data);
+                    meant.text);
         }
     }
 }
@@ -315,9 +310,9 @@ static bool note_string(struct search *search, const struct sf_message *message,
                                       : (struct sf_text){0};
     if (string.bytes > 0 && !search->has_string_note) {
         sf_note(notes,
-                "%.*s is a string, and filters do not read the JSON inside it; let the publisher "
-                "send it without quotes, or search its text, as in sql:%.*s CONTAINS 'word'",
-                (int)string.bytes, string.data, (int)string.bytes, string.data);
+                "%s is a string, and filters do not read the JSON inside it; let the publisher "
+                "send it without quotes, or search its text, as in sql:%s CONTAINS 'word'",
+                sf_show(string).text, sf_show(string).text);
         search->has_string_note = true;
     }
     return string.bytes > 0;
@@ -335,7 +330,7 @@ static void note_slot(struct search *search, enum sf_dialect dialect, struct sf_
     if (can_be_meant && field.name.bytes <= MAX_PATH_BYTES &&
         sf_read_text(message, slot, &text, &bytes) == SF_CONTENT_MISSING) {
         search->searches_left--;
-        _Alignas(max_align_t) char first[FIRST_BYTES];
+        _Alignas(max_align_t) char first[SF_NOTE_ARENA_BYTES];
         sf_arena_init(&search->arena, first, sizeof first, SIZE_MAX);
         if (!note_string(search, message, &field, notes)) {
             note_field(search, dialect, &field, notes);

@@ -2,12 +2,8 @@
  *
  * Notes about values that equal no literal, because of their form: a list, a payload in quotes, or a number in other
  * digits. So = holds back every message, and != lets every message through. A list also defeats by:. */
-#include <stddef.h>
-
 #include "filter/eval/filter.h"
 #include "filter/explain/advice.h"
-
-enum { FIRST_BYTES = 4096 };
 
 enum form { ORDINARY, LIST, QUOTED, NUMBER_AS_TEXT };
 
@@ -77,14 +73,13 @@ struct search {
 };
 
 static void note_list(struct search *search, const struct sf_field *field) {
-    struct sf_buffer name = {.arena = search->advice.why.arena};
-    sf_notes_write_field(&name, sf_filter_dialect(search->advice.filter), false, field);
-    if (!name.failed) {
-        sf_note(&search->notes,
-                "%.*s is a list, and is compared as one text; %.*s[*] stands for its elements, "
-                "which filters cannot count",
-                (int)name.bytes, name.data, (int)name.bytes, name.data);
-    }
+    const enum sf_dialect dialect = sf_filter_dialect(search->advice.filter);
+    const struct sf_shown list =
+        sf_notes_show_field(search->advice.why.arena, dialect, false, field);
+    sf_note(&search->notes,
+            "%s is a list, and is compared as one text; %s[*] stands for its elements, "
+            "which filters cannot count",
+            list.text, list.text);
     search->is_noted = true;
 }
 
@@ -95,46 +90,47 @@ static void note_by(struct search *search) {
         return;
     }
     const struct sf_field field = sf_fields_at(&filter->schema->fields, slot);
-    struct sf_buffer name = {.arena = search->advice.why.arena};
-    sf_notes_write_field(&name, SF_DIALECT_KV, true, &field);
-    const int path_bytes = sf_field_is_path(&field) ? (int)name.bytes : 0;
-    if (!name.failed) {
-        sf_note(&search->notes,
-                "%.*s is a list, so by: has no effect on it; name its elements, as in "
-                "changed:%.*s[0],%.*s[1]",
-                (int)name.bytes, name.data, path_bytes, name.data, path_bytes, name.data);
-    }
+    const struct sf_shown list =
+        sf_notes_show_field(search->advice.why.arena, SF_DIALECT_KV, true, &field);
+    const char *path = sf_field_is_path(&field) ? list.text : "";
+    sf_note(
+        &search->notes,
+        "%s is a list, so by: has no effect on it; name its elements, as in changed:%s[0],%s[1]",
+        list.text, path, path);
 }
 
-static void note_quoted(struct search *search, const struct sf_node *literal) {
-    const bool is_kv = sf_filter_dialect(search->advice.filter) == SF_DIALECT_KV;
-    if (literal->type != SF_NODE_STRING) {
+static void note_quoted(struct search *search, const struct sf_node *comparison) {
+    if (comparison->first->next->type != SF_NODE_STRING) {
         sf_note(&search->notes, "the payload is in quotes, so it is not a number");
     } else {
         sf_note(&search->notes, "the payload is in quotes, which are part of its text, as in %s",
-                is_kv ? "$payload=%22ON%22" : "$payload = '\"ON\"'");
+                comparison->any ? "$payload=%22ON%22" : "$payload = '\"ON\"'");
     }
     search->is_noted = true;
 }
 
-/* Advise SQL where key-value compares a number as text. A filter in SQL gets no advice: its author has chosen text by
- * writing quotes. */
-static void mend_number(struct search *search, struct sf_node *literal) {
-    if (sf_filter_dialect(search->advice.filter) == SF_DIALECT_KV) {
-        sf_advice_add_reason(&search->advice,
-                             "this value is compared as text, so 5 differs from 5.0; SQL compares "
-                             "numbers");
-        search->advice.needs_sql = true;
-        literal->type = SF_NODE_NUMBER;
+/* Advise SQL for a clause of key-value that compares a number as text. In SQL, the author has chosen text by quotes. */
+static void mend_number(struct sf_advice *advice, struct sf_node *clause) {
+    sf_advice_add_reason(
+        advice, "this value is compared as text, so 5 differs from 5.0; SQL compares numbers");
+    if (clause->relation != SF_EQUAL) {
+        sf_advice_add_reason(advice, "its <> also holds back every word");
+        advice->is_incomplete |= sf_filter_has_becomes(advice->filter);
     }
+    advice->needs_sql = true;
+    clause->any = false;
+    clause->first->next->type = SF_NODE_NUMBER;
 }
 
-static void examine(struct search *search, const struct sf_field *field, struct sf_node *literal) {
+static void examine(struct search *search, struct sf_node *comparison) {
+    const struct sf_field *field = &comparison->first->field;
+    const struct sf_node *literal = comparison->first->next;
     const bool is_text = literal->type == SF_NODE_STRING;
-    const struct sf_number number = is_text ? sf_number_parse(literal->text) : sf_number_none();
+    const struct sf_number number =
+        is_text && comparison->any ? sf_number_parse(literal->text) : sf_number_none();
     if (search->message == NULL) {
         if (number.kind != SF_NUMBER_NONE && sf_text_is_word(field->name, SF_PAYLOAD)) {
-            mend_number(search, literal);
+            mend_number(&search->advice, comparison);
         }
         return;
     }
@@ -149,11 +145,11 @@ static void examine(struct search *search, const struct sf_field *field, struct 
         !sf_text_starts_with(literal->text, "[")) {
         note_list(search, field);
     } else if (form == QUOTED && !sf_text_starts_with(literal->text, "\"")) {
-        note_quoted(search, literal);
+        note_quoted(search, comparison);
     } else if (form == NUMBER_AS_TEXT && number.kind != SF_NUMBER_NONE &&
                sf_number_compare(number, sf_number_parse(value)) == SF_EQUAL &&
                !sf_text_equal(literal->text, value)) {
-        mend_number(search, literal);
+        mend_number(&search->advice, comparison);
     }
 }
 
@@ -164,7 +160,7 @@ static void examine_tree(struct search *search, struct sf_node *node) {
     if (compares && left->type == SF_NODE_FIELD &&
         (left->field.source == SF_SOURCE_PAYLOAD || left->field.source == SF_SOURCE_PROPERTY) &&
         (left->next->type == SF_NODE_STRING || left->next->is_constant)) {
-        examine(search, &left->field, left->next);
+        examine(search, node);
         return;
     }
     for (struct sf_node *child = left; child != NULL && !search->is_noted; child = child->next) {
@@ -174,7 +170,7 @@ static void examine_tree(struct search *search, struct sf_node *node) {
 
 void sf_filter_write_value_note(const struct sf_filter *filter, struct sf_message *message,
                                 sf_write_fn *write, void *user) {
-    _Alignas(max_align_t) char first[FIRST_BYTES];
+    _Alignas(max_align_t) char first[SF_NOTE_ARENA_BYTES];
     struct sf_arena arena;
     sf_arena_init(&arena, first, sizeof first, SIZE_MAX);
     struct search search = {{.filter = filter, .why.arena = &arena}, message, {write, user}};

@@ -120,7 +120,7 @@ static void write_clause(struct sf_buffer *buffer, const struct sf_node *node, c
     write_part(buffer, node->first->next->text, syntax);
 }
 
-static void write_kv(struct sf_buffer *buffer, const struct sf_node *root) {
+void sf_canonical_write_clauses(struct sf_buffer *buffer, const struct sf_node *root) {
     for (const struct sf_node *clause = root->first; clause != NULL; clause = clause->next) {
         write_clause(buffer, clause, canonical_syntax);
         sf_buffer_add(buffer, "&", clause->next == NULL ? 0 : 1);
@@ -315,7 +315,7 @@ void sf_canonical_write(struct sf_buffer *buffer, enum sf_dialect dialect,
     sf_buffer_add_string(buffer, sf_dialect_name(dialect));
     sf_buffer_add_char(buffer, ':');
     if (dialect == SF_DIALECT_KV) {
-        write_kv(buffer, root);
+        sf_canonical_write_clauses(buffer, root);
     } else if (dialect == SF_DIALECT_TAG) {
         write_tag(buffer, root, canonical_syntax);
     } else {

@@ -26,4 +26,7 @@ void sf_canonical_write_field(struct sf_buffer *buffer, const struct sf_field *f
 /* Write SQL as a subscription string needs it: every # and + is escaped, and a % only if it would start an escape. */
 void sf_canonical_escape(struct sf_buffer *buffer, struct sf_text text);
 
+/* Write a key-value expression in canonical form, without kv: in front. */
+void sf_canonical_write_clauses(struct sf_buffer *buffer, const struct sf_node *root);
+
 #endif

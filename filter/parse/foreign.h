@@ -10,9 +10,9 @@
  * NULL: the word is not known. */
 const char *sf_foreign_option(struct sf_text word);
 
-/* The same for a word that is not a function or an attribute, such as avg or timestamp. A rule has no options, and
- * gets no advice on them. */
-const char *sf_foreign_function(struct sf_text word, bool is_rule);
+/* The same for a word that is not a function or an attribute, such as avg or timestamp. `rest` follows the word.
+ * A rule has no options, and gets no advice on them. */
+const char *sf_foreign_function(struct sf_text word, struct sf_text rest, bool is_rule);
 
 /* Whether a name is the present time in other languages. */
 bool sf_foreign_is_clock(struct sf_text word);

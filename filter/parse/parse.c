@@ -51,8 +51,8 @@ void sf_parse_refuse_attribute(struct sf_parse *parse, size_t start, struct sf_t
                         field.attribute == SF_ATTRIBUTE_CLIENTID ? "publisher" : "publisher_user");
         return;
     }
-    const char *why =
-        sf_foreign_function((struct sf_text){name.data + 1, name.bytes - 1}, parse->has_client);
+    const char *why = sf_foreign_function((struct sf_text){name.data + 1, name.bytes - 1},
+                                          (struct sf_text){0}, parse->has_client);
     if (why != NULL) {
         sf_parse_refuse(parse, SF_E_NAME, start, name.bytes, "%s is not a system attribute; %s",
                         quoted.text, why);

@@ -22,6 +22,7 @@ struct sf_parse {
     bool is_plain;            /* sql: there are no escapes in it */
     bool has_client;          /* $username and $clientid can be read */
     bool has_options;         /* there may be delivery options; sf_options_read has read them */
+    bool has_becomes;         /* one of them is becomes */
     size_t n_operators;
     size_t n_searches;
 };

@@ -31,18 +31,23 @@ static size_t find_operator(struct sf_text body, size_t at, size_t end) {
 }
 
 /* A hint for a clause that has words of SQL, or else `other`. The example has parentheses: OR binds less tightly than &. */
-static const char *sql_hint(struct sf_text clause, const char *other) {
-    if (sf_lexer_has_keyword(clause) || sf_contains(clause, (struct sf_text){"||", 2})) {
-        return "; for SQL, write sql: before the conditions, as in "
-               "sql:.a = 'x' AND (.b > 5 OR .c = TRUE)";
+static const char *sql_hint(const struct sf_parse *parse, struct sf_text clause,
+                            const char *other) {
+    if (!sf_lexer_has_keyword(clause) && !sf_contains(clause, (struct sf_text){"||", 2})) {
+        return other;
     }
-    return other;
+    if (parse->has_becomes) {
+        return "; give each alarm a subscription of its own, or one hides the other. For SQL, "
+               "write sql: before the conditions, as in becomes&sql:.a IN ('x', 'y')";
+    }
+    return "; for SQL, write sql: before the conditions, as in "
+           "sql:.a = 'x' AND (.b > 5 OR .c = TRUE)";
 }
 
 static void refuse_no_operator(struct sf_parse *parse, struct sf_text text, size_t start) {
     struct sf_quoted quoted;
     const struct sf_text name = sf_option_name(text);
-    const char *advice = sql_hint(text, "");
+    const char *advice = sql_hint(parse, text, "");
     if (sf_option_is_clause(text)) { /* nobody has read the options */
         advice = "; delivery options need sf_compile_delivery";
     } else if (sf_lexer_is_plain_name(text)) {
@@ -88,7 +93,7 @@ static bool find_relation(struct sf_parse *parse, struct sf_text body, struct cl
     if (second == end) {
         return true;
     }
-    const char *use_sql = sql_hint(text, NULL);
+    const char *use_sql = sql_hint(parse, text, NULL);
     if (sf_operator_is_in_brackets(text)) {
         sf_parse_refuse(parse, SF_E_OPERATOR, at, 1, "an operator between brackets; write %s",
                         SF_SELECTOR_HINT);
@@ -120,8 +125,9 @@ static bool add_name(struct sf_parse *parse, struct sf_text raw, size_t start,
     }
     if (raw.data[0] == '"' || sf_text_trim(raw).bytes < raw.bytes || sf_text_has(raw, ']')) {
         sf_parse_refuse(parse, SF_E_NAME, start, raw.bytes, "this is not the name of a field%s",
-                        sql_hint(raw, ", which has no quotes, no ] and no blanks at its ends; "
-                                      "a dot within it is %2E"));
+                        sql_hint(parse, raw,
+                                 ", which has no quotes, no ] and no blanks at its ends; "
+                                 "a dot within it is %2E"));
         return false;
     }
     if (!sf_parse_decode(parse, raw, start, &name)) {
@@ -273,7 +279,7 @@ static bool read_truth(struct sf_parse *parse, struct sf_node *value, enum sf_re
 }
 
 /* A hint for a value that is not a number. */
-static const char *number_hint(struct sf_text value) {
+static const char *number_hint(const struct sf_parse *parse, struct sf_text value) {
     const size_t start = value.data[0] == '$' ? 1 : 0;
     size_t end = start;
     while (end < value.bytes && (sf_is_letter(value.data[end]) || strchr("_.", value.data[end]))) {
@@ -285,7 +291,7 @@ static const char *number_hint(struct sf_text value) {
     if (value.data[0] == '.' && end > 1) {
         return "; only sql: reads a field after the operator";
     }
-    return sql_hint(value, "");
+    return sql_hint(parse, value, "");
 }
 
 /* Convert the value to a number, for < <= > >= and for attributes that are numbers. */
@@ -296,7 +302,7 @@ static bool read_number(struct sf_parse *parse, struct sf_node *value, enum sf_r
         sf_parse_refuse(parse, SF_E_NUMBER, value->start, value->bytes,
                         "\"%s\" is not a number; %s compares numbers only%s",
                         sf_quote(&quoted, value->text), sf_kv_operator(relation),
-                        number_hint(value->text));
+                        number_hint(parse, value->text));
         return false;
     }
     value->type = SF_NODE_NUMBER;

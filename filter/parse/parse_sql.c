@@ -55,8 +55,10 @@ static const char *hint(const struct parser *parser) {
     }
     const bool is_call =
         is_next(parser, SF_TOKEN_OPEN) && parser->lexer.name_end == parser->token.start;
+    const struct sf_text all = parser->lexer.text;
+    const struct sf_text rest = {all.data + parser->token.start, all.bytes - parser->token.start};
     const char *foreign =
-        is_call ? sf_foreign_function(parser->previous, parser->parse->has_client) : NULL;
+        is_call ? sf_foreign_function(parser->previous, rest, parser->parse->has_client) : NULL;
     if (foreign != NULL) {
         return foreign;
     }

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Follows the advice of mosquitto_filter where the mistake was, and checks on messages that it does what was meant.
 
-Whoever adds advice adds a case that takes the spelling from the real message. These are all places that advise, and who follows them:
+Whoever adds advice adds a case that takes the spelling from the real message. compare_advice.py checks that a whole
+filter changes nothing else. These are all places that advise, and who follows them:
 
     filter/explain/advice.c, literal_notes.c   whole filters                         KEY_VALUE, SQL: crossed with options, default filters, rules
     filter/explain/value_notes.c               examine, note_by                      BY_MESSAGE, test_lists, test_a_payload_in_quotes, test_a_dead_band_*
@@ -493,6 +494,90 @@ def test_a_list_that_exists_only_during_a_fault() -> None:
         assert 'line 2: the alarm goes on only because .errors is missing' in result.stderr, f'{mistake}: {result.stderr}'
         advice = advice_in(result)
         assert grep(advice, faults)[0] == [0, 2, 4], f'{mistake}: {advice}'
+
+
+def test_the_rest_of_an_alarm_keeps_its_meaning() -> None:
+    def note(text: str, payloads: list[str]) -> Result:
+        return run('grep', text, text=''.join(f't {payload}\n' for payload in payloads))
+
+    jam = '{"errors":["jam"],"mode":"auto","on":true}'
+    said = note('becomes&.errors[*]=jam&.mode!=0', [jam, '{"mode":"auto"}']).stderr
+    assert '.errors is missing' in said and '; write' not in said, said
+    advice = advice_in(note('becomes&.errors[*]=jam&.on=true', [jam, '{"on":true}']))
+    assert grep(advice, [jam, jam.replace('true', 'null'), jam, '{}', jam])[0] == [0, 4], advice
+    said = note('becomes&$payload!=0', ['0.0']).stderr
+    assert 'holds back every word' in said and '; write' not in said, said
+    assert 'holds back every word; write' in note('$payload!=0', ['0.0']).stderr
+
+
+def test_long_names_leave_each_sentence_whole() -> None:
+    """A name is shortened if need be. NAME stands for it."""
+    cases = [('becomes&.NAME[*]=jam', ['{"NAME":["jam"]}', '{}'], 'test that it is there'),
+             ('.NAME=a', ['{"NAME":["a"]}'], 'which filters cannot count'),
+             ('changed:.NAME&by:1', ['{"NAME":[1]}'], '[1]'),
+             ('.NAME=a&.NAME=b', [], "IN ('x', 'y')"),
+             ('NAME%20x=1', [], 'with its blanks'),
+             ('payload.NAME=1', [], 'write .n'),
+             ('sql:a = NAME', [], "a text is written 'n"),
+             ('sql:MAX(.NAME[*]) > 1', [], '> 3.6'),
+             ('becomes&.NAME IN (1)', [], "IN ('x', 'y')"),
+             ('becomes&.a>NAME||1', [], "IN ('x', 'y')"),
+             ('.a>now(NAME)', [], 'reports a quiet topic'),
+             ("sql:.NAME.includes('x')", [], 'searches a list')]
+    for name in 'n' * 12, 'n' * 110, 'n' * 190, 'n' + 'ä' * 400:
+        for text, payloads, end in cases:
+            said = run('grep', text.replace('NAME', name), text=''.join(f't {payload}\n'.replace('NAME', name) for payload in payloads)).stderr
+            assert re.search(re.escape(end) + r"([nä]*['…]?$|; write )", said, re.MULTILINE), f'{text}: {said}'
+    name = 'n' * 110
+    advice = advice_in(run('grep', f'becomes&.{name}[*]=jam', text=f't {{"{name}":["jam"]}}\nt {{}}\n'))
+    assert grep(advice, [f'{{"{name}":["jam"]}}', '{}'] * 2)[0] == [0, 2], advice
+
+
+def test_sparkplug_metrics_in_an_and() -> None:
+    hot, hotter, runs = '.metrics.Temp > 80', '.metrics.Temp > 95', '.metrics.Running = TRUE'
+
+    def is_noted(text: str) -> bool:
+        return 'becomes&partial' in run('check', f'spBv1.0/g/DDATA/n/d?becomes&sql:{text}').stderr
+
+    for text in (f'{hot} AND ({hotter} OR {runs})', f'{hot} AND ({runs} OR {hotter})', f'({runs} OR {hotter}) AND {hot}',
+                 f'NOT ({hot} OR {runs})', f'({hot} OR {runs}) = FALSE', f"{hot} AND LOWER(.metrics.Mode) = 'run'", f'.seq = 1 OR {hot} AND {runs}'):
+        assert is_noted(text), text
+    for text in f'{hot} AND {hotter} OR {runs}', f'{runs} OR {hot} AND {hotter}', f'NOT ({hot} AND {runs})', f'({hot} OR {runs}) AND .seq > 0':
+        assert not is_noted(text), text
+
+
+def test_an_alarm_on_a_mean() -> None:
+    peak, load = ([json.dumps({'power': power}) for power in powers] for powers in ([400, 5200] + [400] * 9, [400] + [5200] * 9))
+    for mistake in ('every:1m&mean:.power&.power>3000', 'every:1m&mean:.t,.power&sql:.on AND 3000 <= .power',
+                    'every:1m&mean:$payload&$payload>=1', 'becomes&mean:.power&.power>3000'):
+        advice = find('tests each message.* as in (.*)', run('check', mistake))
+        assert (grep(advice, peak, step_s=10)[0], len(grep(advice, load, step_s=10)[0])) == ([], 1), f'{mistake}: {advice}'
+    for condition in '.power<10000', '.power>0', '.power>=-40', '.power>100&.power<300', 'sql:.power BETWEEN 1 AND 9', '.volt>100', '.power!=5':
+        assert run('check', f'every:1m&mean:.power&{condition}').stderr == '', condition
+    assert run('check', 'every:1m&max:.power&.power>3000').stderr == ''
+
+
+def test_refusals_of_by() -> None:
+    advice = find(r'\[\*\] stands for several.* as in (.*)', run('check', 'becomes&by:0.1&.cells[*]<3.0'))
+    assert grep(advice, [json.dumps({'cells': [cell]}) for cell in (2.9, 3.05, 2.9, 3.2, 2.9)])[0] == [0, 4], advice
+    advice = find('by: and a time exclude each other.* as in (.*)', run('check', 'becomes:3m&by:100&.power<5'))
+    powers = [1900] + [2, 2, 2, 2, 2, 60] * 3
+    assert len(grep(advice, [json.dumps({'power': power}) for power in powers], step_s=60)[0]) == 1, advice
+
+
+def test_a_function_of_a_list() -> None:
+    for mistake in 'sql:MAX(.cells[*]) - MIN(.cells[*]) > 0.05', 'sql:avg(.a[*].v) > 1', 'MAX(.cells[*])>3.6':
+        result = run('check', mistake)
+        advice = find('cannot calculate over a list.* as in (.*)', result)
+        assert 'every:' not in result.stderr and grep(advice, ['{"cells":[3,3.7]}', '{"cells":[3]}'])[0] == [0], result
+    assert 'every:1m&max:' in run('check', 'sql:MAX(.t) > 1 AND .cells[*] > 1').stderr
+
+
+def test_alarms_get_no_advice_to_use_or() -> None:
+    for mistake in 'becomes&.leak=true||.battery<20', 'becomes&.leak=true or .battery<20', '.t>1 or .b&becomes':
+        result = run('check', mistake)
+        assert 'OR' not in find('(.*a subscription of its own.*)', result), result
+        assert grep(find('as in (.*)', result), ['{"a":"x"}', '{"a":"z"}', '{"a":"y"}'])[0] == [0, 2]
 
 
 def test_a_missing_list_that_keeps_no_alarm_raised() -> None:
