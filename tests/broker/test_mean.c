@@ -165,6 +165,29 @@ static void test_groups_that_new_rules_join_forget_their_numbers(void) {
     }
 }
 
+/* ---- time ---- */
+
+static void pass_at_once(int ms) {
+    broker_pass_time(broker, ms);
+    turns();
+}
+
+static void test_a_late_timer_does_not_move_the_next_interval(void) {
+    static const struct {
+        int late_ms;
+        const char *expected;
+    } rows[] = {{3000, "1 9 5"}, {6000, "1 9"}}; /* after a long delay, it begins anew */
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(NO_STATE);
+        struct client *reader = reader_of("reader", "t?every:10s&max:$payload", 1);
+        play("t", "1 9 5", 1);
+        pass_at_once(10000 + rows[i].late_ms);
+        pass_at_once(10100 - rows[i].late_ms);
+        CHECK(strcmp(arrived(reader, writer), rows[i].expected) == 0, "row %zu: '%s'", i,
+              arrived_last());
+    }
+}
+
 /* ---- subscribing again ---- */
 
 #define MEAN         "every:4s&mean:$payload"
@@ -190,6 +213,15 @@ static void test_a_reconnect_keeps_the_number_that_holds(void) {
         CHECK(strcmp(arrived(reader, writer), rows[i].expected) == 0, "row %zu: '%s'", i,
               arrived_last());
     }
+}
+
+static void test_only_delivers_the_first_message_after_a_subscribe_at_once(void) {
+    begin(NO_STATE);
+    struct client *reader = reader_of("reader", "t?" PEAK_OF_P "&only:.p&get:.p", 1);
+    report("t", "{\"p\":1,\"state\":1}");
+    subscribe(reader, "t?" PEAK_OF_P "&only:.p&get:.p", 1);
+    report("t", "{\"p\":2,\"state\":1}");
+    CHECK_ARRIVED(reader, writer, "1 2");
 }
 
 static void test_another_user_of_the_session_begins_with_a_first_message(void) {
@@ -287,6 +319,28 @@ static void test_a_mirror_retains_the_newest_retained_message(void) {
     struct raw *mirror = slow_reader_of("t?" PEAK_OF_P, MIRROR);
     play("t", "{\"p\":9}(r) {\"p\":1}(r) on(r) x . .", 1);
     CHECK_DRAINED(mirror, "{\"p\":9}(r) {\"p\":9}(r) {\"p\":1}(r) on(r) x");
+}
+
+static void test_a_restart_sends_a_mirror_no_older_message_after_a_result(void) {
+    begin(stores[0]);
+    raw_disconnect(slow_reader_of("t?" PEAK, MIRROR));
+    play("t", "1 9(r) 5", 1);
+    stop_and_start();
+    pass(4);
+    CHECK_DRAINED(slow_connect(), "1 9(r) 9 5");
+}
+
+/* The message without a number is too long to be copied, so it cannot arrive again. */
+static void test_the_newest_message_is_the_last_even_if_memory_is_short(void) {
+    char status[1501] = "";
+    memset(status, 'x', sizeof status - 1);
+    begin(NO_STATE "plugin_opt_max_waiting_bytes 2500\n");
+    struct client *reader = reader_of("reader", "t?" PEAK_OF_P, 1);
+    play("t", "{\"p\":9} {\"p\":1}", 1);
+    report("t", status);
+    pass(4);
+    REQUIRE(client_fence(reader, writer) == 3, "the first message, the result, and the status");
+    CHECK(strcmp(client_message(reader, 2)->payload, status) == 0, "the last message");
 }
 
 static void test_a_restart_keeps_the_results_of_an_older_message(void) {
@@ -541,7 +595,9 @@ int main(int argc, char **argv) {
         TEST(test_a_replay_is_not_counted_and_ends_no_interval),
         TEST(test_a_share_group_has_one_result),
         TEST(test_groups_that_new_rules_join_forget_their_numbers),
+        TEST(test_a_late_timer_does_not_move_the_next_interval),
         TEST(test_a_reconnect_keeps_the_number_that_holds),
+        TEST(test_only_delivers_the_first_message_after_a_subscribe_at_once),
         TEST(test_another_user_of_the_session_begins_with_a_first_message),
         TEST(test_a_retained_message_gives_the_first_number_of_a_mean),
         TEST(test_a_retained_message_replaces_no_newer_number),
@@ -550,6 +606,8 @@ int main(int argc, char **argv) {
         TEST(test_a_share_group_gets_the_results_of_older_messages),
         TEST(test_groups_that_new_rules_divide_keep_their_older_messages),
         TEST(test_a_mirror_retains_the_newest_retained_message),
+        TEST(test_a_restart_sends_a_mirror_no_older_message_after_a_result),
+        TEST(test_the_newest_message_is_the_last_even_if_memory_is_short),
         TEST(test_a_restart_keeps_the_results_of_an_older_message),
         TEST(test_a_restart_keeps_the_order_of_unsent_results),
         TEST(test_a_full_queue_loses_no_result),
