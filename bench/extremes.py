@@ -97,6 +97,22 @@ def large_mean(arguments: argparse.Namespace) -> list[str]:
     return ["large-mean"] * (max(waits) > 60000)
 
 
+def new_rule(arguments: argparse.Namespace) -> list[str]:
+    """A rule divides a share group of 160 users, which watches 10,000 topics. All alarms must arrive."""
+    n_users, n_topics, silent = (4, 20, "1s") if arguments.smoke else (160, 10000, "10s")
+    with ExitStack() as stack:
+        broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, [[f"$share/g/t/%2B?silent:{silent}"]] * n_users, config={})
+        broker.publish([message(f"t/{i}", {"tenant": f"c{i % n_users}"}) for i in range(n_topics)])
+        start, peak = broker.cpu_us(), peak_mb(broker)
+        broker.reload({"rules": [{"name": "tenant", "topic": "t/#", "read": ".tenant = $username"}]})
+        pause_ms, n_alarms, end = (broker.cpu_us() - start) / 1000, 0, time.monotonic() + 60
+        while n_alarms < n_topics and time.monotonic() < end:
+            time.sleep(0.2)
+            n_alarms += broker.delivered()
+        print(f"{pause_ms:7.1f}  {peak_mb(broker) - peak:.0f} MB more: a new rule for {n_users} users; {n_alarms} of {n_topics} alarms", flush=True)
+    return ["new-rule"] * (n_alarms != n_topics)
+
+
 LONG_ID = "g" * 65535
 TENANT_RULES = {"rules": [{"name": "own", "topic": "sensors/#", "read": "tenant = $username"}],
                 "subscriptions": [{"name": "slow", "topic": "d/#", "filter": "every:1s"}]}
@@ -273,4 +289,5 @@ def many_rules(arguments: argparse.Namespace) -> list[str]:
     return failed
 
 
-EXTREMES = {"costly-filters": costly_filters, "retained": retained, "large-mean": large_mean, "greedy-user": greedy_user, "many-rules": many_rules}
+EXTREMES = {"costly-filters": costly_filters, "retained": retained, "large-mean": large_mean, "new-rule": new_rule,
+            "greedy-user": greedy_user, "many-rules": many_rules}

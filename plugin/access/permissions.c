@@ -174,28 +174,42 @@ static inline void count_denied(struct permissions *permissions, struct rule_den
     }
 }
 
-static bool is_allowed(struct permissions *permissions, const struct mosquitto_evt_acl_check *check,
-                       const struct conditions *conditions) {
+/* The counters of the first rule that denies the message. NULL: it is allowed. */
+static inline struct rule_denials *find_denial(struct permissions *permissions,
+                                               const struct mosquitto_evt_acl_check *check,
+                                               const struct conditions *conditions) {
     if (!text_buffer_is(&permissions->topic, check->topic)) {
         find_conditions(permissions, check->topic);
     }
     if (conditions->n == 0) {
-        return true;
+        return NULL;
+    }
+    if (!prepare(permissions, check, conditions->need_payload)) {
+        return conditions->list[0].denials;
     }
     bool is_write = conditions == &permissions->write;
-    if (!prepare(permissions, check, conditions->need_payload)) {
-        count_denied(permissions, conditions->list[0].denials, is_write, check);
-        return false;
-    }
     const struct condition *end = conditions->list + conditions->n;
     for (const struct condition *condition = conditions->list; condition != end; condition++) {
         condition->denials->has_judged = true;
         if (!rule_part_allows(condition->filter, permissions->message.bound, is_write)) {
-            count_denied(permissions, condition->denials, is_write, check);
-            return false;
+            return condition->denials;
         }
     }
-    return true;
+    return NULL;
+}
+
+static bool is_allowed(struct permissions *permissions, const struct mosquitto_evt_acl_check *check,
+                       const struct conditions *conditions) {
+    struct rule_denials *rule = find_denial(permissions, check, conditions);
+    if (rule != NULL) {
+        count_denied(permissions, rule, conditions == &permissions->write, check);
+    }
+    return rule == NULL;
+}
+
+bool permissions_would_allow(struct permissions *permissions, const struct mosquitto_evt_acl_check *check) {
+    return !permissions->has_read || (permissions->is_in_cluster && cluster_may_read_all(check->client)) ||
+           find_denial(permissions, check, &permissions->read) == NULL;
 }
 
 /* For a client that is connecting, the broker checks the queue of its session. What it logs meanwhile is not from the queue: with

@@ -111,6 +111,9 @@ static inline bool permissions_may_read(struct permissions *permissions, const s
     return !permissions->has_read || rules_may_read(permissions, check);
 }
 
+/* The same answer when nothing is delivered: no denial is counted or logged. */
+bool permissions_would_allow(struct permissions *permissions, const struct mosquitto_evt_acl_check *check);
+
 /* For ACL_CHECK(WRITE): whether the rules allow that the client publishes this message. */
 static inline bool permissions_may_write(struct permissions *permissions, const struct mosquitto_evt_acl_check *check) {
     return !permissions->has_write || rules_may_write(permissions, check);

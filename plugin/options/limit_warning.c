@@ -16,9 +16,8 @@ static void note(struct limit_warning *warning, const char *client, const char *
     }
 }
 
-void limit_warning_not_remembered(struct limit_warnings *warnings, const char *client,
-                                  const struct throttle_budget *own, const struct throttle_budget *all, size_t bytes) {
-    struct limit_warning *warning = &warnings->of[LIMIT_NOT_REMEMBERED];
+static void note_no_room(struct limit_warning *warning, const char *client, const struct throttle_budget *own,
+                         const struct throttle_budget *all, size_t bytes) {
     if (own->n_topics >= own->max_topics) {
         note(warning, client, "max_topics_per_client", own->max_topics);
     } else if (all->n_topics >= all->max_topics) {
@@ -32,19 +31,42 @@ void limit_warning_not_remembered(struct limit_warnings *warnings, const char *c
     }
 }
 
+void limit_warning_not_remembered(struct limit_warnings *warnings, const char *client,
+                                  const struct throttle_budget *own, const struct throttle_budget *all, size_t bytes) {
+    note_no_room(&warnings->of[LIMIT_NOT_REMEMBERED], client, own, all, bytes);
+}
+
 /* How many more bytes pending copies may use. Negative: they are above their share. */
 static double room_in(const struct throttle_budget *budget) {
     return 0.75 * (double)budget->max_waiting_bytes - (double)budget->waiting_bytes;
 }
 
-void limit_warning_alarm_dropped(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
-                                 const struct throttle_budget *all) {
-    struct limit_warning *warning = &warnings->of[LIMIT_ALARM_DROPPED];
+static void note_fuller_bytes(struct limit_warning *warning, const char *client, const struct throttle_budget *own,
+                              const struct throttle_budget *all) {
     if (room_in(own) <= room_in(all)) {
         note(warning, client, "max_waiting_bytes_per_client", own->max_waiting_bytes);
     } else {
         note(warning, client, "max_waiting_bytes", all->max_waiting_bytes);
     }
+}
+
+void limit_warning_not_merged(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
+                              const struct throttle_budget *all, uint64_t n) {
+    struct limit_warning *warning = &warnings->of[LIMIT_NOT_MERGED];
+    if (n == 0) {
+        return;
+    }
+    if (own->n_topics >= own->max_topics || all->n_topics >= all->max_topics) {
+        note_no_room(warning, client, own, all, 0);
+    } else {
+        note_fuller_bytes(warning, client, own, all);
+    }
+    warning->n += n - 1;
+}
+
+void limit_warning_alarm_dropped(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
+                                 const struct throttle_budget *all) {
+    note_fuller_bytes(&warnings->of[LIMIT_ALARM_DROPPED], client, own, all);
 }
 
 void limit_warning_no_results(struct limit_warnings *warnings, const char *client, const char *reason) {
@@ -59,6 +81,14 @@ static void log_loss(enum limit_loss loss, const struct limit_warning *warning) 
     char reason[96] = "the broker is out of memory";
     if (warning->setting != NULL) {
         snprintf(reason, sizeof reason, "plugin_opt_%s allows %zu", warning->setting, warning->value);
+    }
+    if (loss == LIMIT_NOT_MERGED) {
+        log_warning(
+            "members of shared subscriptions have moved to other groups, such as that of client %s. These could not "
+            "take over %" PRIu64
+            " of their watchdogs and remembered topics, because %s. Raise the limit, or alarms can be missed.",
+            warning->client, warning->n, reason);
+        return;
     }
     if (loss == LIMIT_ALARM_DROPPED) {
         log_warning("dropped %" PRIu64

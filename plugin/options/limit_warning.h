@@ -9,7 +9,7 @@
 #include "plugin/broker/log.h"
 #include "throttle/throttle.h"
 
-enum limit_loss { LIMIT_NOT_REMEMBERED, LIMIT_ALARM_DROPPED, LIMIT_NO_RESULTS, N_LIMIT_LOSSES };
+enum limit_loss { LIMIT_NOT_REMEMBERED, LIMIT_ALARM_DROPPED, LIMIT_NO_RESULTS, LIMIT_NOT_MERGED, N_LIMIT_LOSSES };
 
 struct limit_warning {
     uint64_t n;                  /* losses since the last line */
@@ -26,6 +26,10 @@ struct limit_warnings {
 /* A message of `bytes` was beyond a limit of the client (`own`) or of `all` clients. */
 void limit_warning_not_remembered(struct limit_warnings *warnings, const char *client,
                                   const struct throttle_budget *own, const struct throttle_budget *all, size_t bytes);
+
+/* A share group had no room for `n` keys, perhaps 0, of the group that a member came from. */
+void limit_warning_not_merged(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
+                              const struct throttle_budget *all, uint64_t n);
 
 /* An alarm was dropped, because pending copies have used up their share of memory (pending_may_use). */
 void limit_warning_alarm_dropped(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,

@@ -31,6 +31,12 @@ struct schedule_ending {
     unsigned n_checks;            /* since it was listed */
 };
 
+/* A share group that may get watchdogs from a schedule (group_split.h). */
+struct heir {
+    struct section *group;
+    struct heir *next;
+};
+
 struct schedule {
     struct calendar_entry calendar;        /* calendar.c; first, so that an entry is its schedule */
     struct pending_lists copies;           /* pending.c */
@@ -38,7 +44,9 @@ struct schedule {
     struct journal_entry *journal_entries; /* alarm_journal.c */
     struct schedule_ending ending;         /* scheduler_list_ending; defaults.c counts the checks */
 
-    /* scheduler.c writes the rest */
+    /* scheduler.c writes the rest, and group_split.c the first two */
+    struct heir *heirs;  /* only during a reload */
+    bool has_unreadable; /* it keeps watchdogs that no group may read */
     struct scheduler *scheduler;
     struct outboxes *outboxes;
     struct throttle *throttle;

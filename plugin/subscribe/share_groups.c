@@ -4,6 +4,7 @@
 #include "config/rule_readers.h"
 #include "plugin/broker/broker.h"
 #include "plugin/broker/log.h"
+#include "plugin/options/group_split.h"
 #include "plugin/options/scheduler.h"
 #include "plugin/store/broker_tree.h"
 #include "plugin/store/subscription_text.h"
@@ -38,14 +39,14 @@ static struct subscription *find_membership(struct subscription *s) {
 
 /* Move a member to the group for its filter and rules. */
 static void move(struct store *store, const struct permissions *permissions, const struct mosquitto *client,
-                 struct subscription *member, bool is_new_user) {
+                 struct subscription *member, enum move_cause cause) {
     char *group_filter = share_groups_describe_member(permissions, client, member->section->text,
                                                       sf_filter_text(member->terms.filter, NULL), NULL);
     if (group_filter != NULL) {
         const uintptr_t old_group = (uintptr_t)member->section; /* it may be freed */
         struct schedule *schedule = scheduler_leave_group(member);
         struct section *group = store_regroup(store, member, group_filter);
-        scheduler_join_group(schedule, group, is_new_user);
+        scheduler_join_group(schedule, group, cause);
         if ((uintptr_t)group != old_group && group->schedule != NULL) {
             throttle_forget_numbers(group->schedule->throttle); /* rules may have hidden them from some members */
         }
@@ -55,24 +56,29 @@ static void move(struct store *store, const struct permissions *permissions, con
 
 /* Move a held member to the group that it belongs to now. */
 static void regroup(struct store *store, const struct permissions *permissions, const struct mosquitto *client,
-                    struct subscription *member, bool is_new_user) {
+                    struct subscription *member, enum move_cause cause) {
     if (member->takes_all && share_groups_find_rule(permissions, member->section->text) == NULL &&
         store_may_release(store, member)) {
         store_release(store, member);
     } else {
-        move(store, permissions, client, member, is_new_user);
+        move(store, permissions, client, member, cause);
+    }
+}
+
+static void regroup_session(struct store *store, const struct permissions *permissions, const struct session *session,
+                            enum move_cause cause) {
+    const struct mosquitto *client = mosquitto_client(session->id);
+    struct subscription *member = client == NULL ? NULL : find_membership(session->subscriptions);
+    while (member != NULL) {
+        struct subscription *next = find_membership(member->next_of_session); /* `member` may be freed */
+        regroup(store, permissions, client, member, cause);
+        member = next;
     }
 }
 
 void share_groups_regroup(struct store *store, const struct permissions *permissions, const struct session *session,
                           bool is_new_user) {
-    const struct mosquitto *client = mosquitto_client(session->id);
-    struct subscription *member = client == NULL ? NULL : find_membership(session->subscriptions);
-    while (member != NULL) {
-        struct subscription *next = find_membership(member->next_of_session); /* `member` may be freed */
-        regroup(store, permissions, client, member, is_new_user);
-        member = next;
-    }
+    regroup_session(store, permissions, session, is_new_user ? MOVE_NEW_USER : MOVE_RECONNECT);
 }
 
 /* ---- plain members ---- */
@@ -129,7 +135,7 @@ static void hold_plain(const struct regrouping *regrouping, const struct session
             continue;
         }
         if (broker_tree_has(member)) {
-            move(regrouping->store, regrouping->permissions, client, member, false);
+            move(regrouping->store, regrouping->permissions, client, member, MOVE_NEW_RULES);
         } else { /* another plugin has removed it */
             store_lost(regrouping->store, member);
         }
@@ -183,8 +189,8 @@ static void for_plain_members(const struct regrouping *regrouping,
     }
 }
 
-void share_groups_regroup_all(struct store *store, const struct permissions *permissions,
-                              const struct settings *settings, bool is_start) {
+void share_groups_regroup_all(struct store *store, struct permissions *permissions, const struct settings *settings,
+                              bool is_start) {
     const struct regrouping regrouping = {store, permissions, settings, is_start};
     /* The limits count only the arrangements of wildcards that a client is the first to use. So a member that was beyond
      * a limit in the first pass fits in the second, if a later session has added its arrangement. The second pass adds
@@ -194,6 +200,7 @@ void share_groups_regroup_all(struct store *store, const struct permissions *per
     for_plain_members(&regrouping, remove_plain);
     struct session *session, *next;
     HASH_ITER(hh, store->subscriptions.sessions, session, next) {
-        share_groups_regroup(store, permissions, session, false);
+        regroup_session(store, permissions, session, MOVE_NEW_RULES);
     }
+    group_split_finish(&store->sections, permissions);
 }

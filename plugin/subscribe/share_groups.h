@@ -36,8 +36,8 @@ void share_groups_regroup(struct store *store, const struct permissions *permiss
 
 /* The same for all clients, when the rules may have changed. This can disconnect clients. `is_start`: the members were
  * restored, so they get the groups that rules need even beyond the limits for arrangements. */
-void share_groups_regroup_all(struct store *store, const struct permissions *permissions,
-                              const struct settings *settings, bool is_start);
+void share_groups_regroup_all(struct store *store, struct permissions *permissions, const struct settings *settings,
+                              bool is_start);
 
 /* A client has subscribed to `plain` without a filter. If it is a plain member, make the held ones without a filter plain too. */
 void share_groups_follow_plain(struct store *store, const char *plain);

@@ -45,6 +45,7 @@ broker_tests = [
     'options_faults',
     'options_fields',
     'options_groups',
+    'options_split',
     'options_losses',
     'options_memory',
     'options_queues',
