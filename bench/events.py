@@ -132,6 +132,7 @@ def start(fleet: Fleet) -> None:
     fleet.populate(FOREVER)
     total = fleet.restart() / 1000
     fleet.cost = Cost(total, total)
+    assert b"restart has ended" not in (fleet.folder / "0.log").read_bytes(), "the broker has not restored the subscriptions"
 
 
 @dataclass(frozen=True)
@@ -139,6 +140,7 @@ class Event:
     run: Callable[[Fleet], None]
     has_defaults: bool = False
     has_roles: bool = False
+    saves_groups: bool = False
 
 
 EVENTS = {
@@ -154,7 +156,7 @@ EVENTS = {
     "after-reload": Event(after_reload, has_defaults=True),
     "autosave": Event(autosave),
     "stop": Event(stop),
-    "start": Event(start),
+    "start": Event(start, saves_groups=True),
 }
 KINDS = ["filters", "options"]
 
@@ -172,7 +174,7 @@ BROKER_FACTS = {
 
 def run_once(arguments: argparse.Namespace, event: Event, setup: Setup) -> Cost:
     with ExitStack() as stack:
-        fleet = Fleet(stack, arguments, setup, event.has_defaults, event.has_roles)
+        fleet = Fleet(stack, arguments, setup, event.has_defaults, event.has_roles, event.saves_groups)
         event.run(fleet)
     return fleet.cost
 

@@ -99,10 +99,13 @@ def dynamic_security(users: set[str]) -> object:
 class Fleet(Mosquitto):
     """Without the plugin, the subscriptions have no filters. With `has_defaults`, those that are not shared get a default filter."""
 
-    def __init__(self, stack: ExitStack, arguments: argparse.Namespace, setup: Setup, has_defaults: bool, has_roles: bool) -> None:
+    def __init__(self, stack: ExitStack, arguments: argparse.Namespace, setup: Setup, has_defaults: bool, has_roles: bool,
+                 saves_groups: bool) -> None:
         self.setup, self.shape, self.has_defaults = setup, SHAPES[setup.shape], has_defaults
         self.settle_s = 0 if arguments.smoke else SWEEP_S
-        self.roles_module = Path(arguments.mosquitto).parent.parent / "lib" / "mosquitto_dynamic_security.so" if has_roles else None
+        self.modules = Path(arguments.mosquitto).parent.parent / "lib"
+        self.has_roles = has_roles
+        self.has_sqlite = saves_groups and self.shape.topic(0).startswith("$share/")  # mosquitto.db lacks them
         self.devices: dict[int, Device] = {}
         self.topics: dict[int, list[str]] = {}  # by client
         for i in range(setup.n):
@@ -111,13 +114,17 @@ class Fleet(Mosquitto):
         self.cost = Cost(0, 0)
         limits = ["plugin_opt_max_filters_per_client 0", "plugin_opt_max_operators_per_client 0"] if setup.has_plugin else []
         super().__init__(stack, [arguments.mosquitto], arguments.plugin if setup.has_plugin else None,
-                         config=self.config(0) if setup.has_plugin else None, settings=[*limits, "persistence true"])
+                         config=self.config(0) if setup.has_plugin else None, settings=limits)
         stack.callback(self.close_devices)
 
     def write_config(self, lines: Sequence[str]) -> Path:
-        if self.roles_module:
+        if self.has_sqlite:
+            lines = [*lines, f"global_plugin {self.modules}/mosquitto_persist_sqlite.so", "plugin_opt_sync off"]
+        else:
+            lines = [*lines, "persistence true"]
+        if self.has_roles:
             (self.folder / "roles.json").write_bytes(compact(dynamic_security(set(map(self.shape.user, self.topics)))))
-            lines = [*lines, f"global_plugin {self.roles_module}", f"plugin_opt_config_file {self.folder}/roles.json"]
+            lines = [*lines, f"global_plugin {self.modules}/mosquitto_dynamic_security.so", f"plugin_opt_config_file {self.folder}/roles.json"]
         return super().write_config(lines)
 
     def expression(self, threshold: int) -> str:
