@@ -310,6 +310,32 @@ static void test_1_2_0_raises_no_alarm_for_the_birth_of_a_healthy_device(void) {
     }
 }
 
+/* This fails if keys are hashed in another way, or comparisons are numbered in another order. */
+static void test_1_6_0_with_what_alarms_have_learnt(void) {
+    static const char *const rows_of_memory[][3] = {
+        {"washer", "{\"power\":2}", "{\"power\":2}"},
+        {"motors", "{\"id\":2,\"t\":91} {\"id\":1,\"t\":92}", "{\"id\":1,\"t\":92}"},
+        {"door", "{\"b\":0,\"c\":0}", "{\"b\":1}"},
+        {"tank", "{\"depth\":1,\"n\":2}", "{\"depth\":1}"},
+    };
+    struct broker *broker = broker_new(PLUGIN PERSISTENT);
+    copy_store(broker, "1.6.0", "memory");
+    broker_stop_clocks(broker);
+    broker_run(broker);
+    struct client *writer = client_open(broker, "writer");
+    for (size_t i = 0; i < N_ROWS(rows_of_memory); i++) {
+        char payload[64];
+        const char *rest = rows_of_memory[i][1];
+        for (int n; sscanf(rest, "%63s%n", payload, &n) == 1; rest += n) {
+            publish(writer, rows_of_memory[i][0], payload, 1, NULL);
+        }
+    }
+    broker_pass_time(broker, 61000);
+    for (size_t i = 0; i < N_ROWS(rows_of_memory); i++) {
+        CHECK_ARRIVED(client_with(broker, rows_of_memory[i][0], 1), writer, rows_of_memory[i][2]);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_1_0_0_with_mosquitto_db),
@@ -322,6 +348,7 @@ int main(int argc, char **argv) {
         TEST(test_1_2_0_with_sparkplug_and_watchdogs),
         TEST(test_1_2_0_after_a_crash),
         TEST(test_1_2_0_raises_no_alarm_for_the_birth_of_a_healthy_device),
+        TEST(test_1_6_0_with_what_alarms_have_learnt),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
