@@ -7,6 +7,7 @@ from itertools import product
 from random import Random
 
 import jobs
+import recommended
 from builds import Build
 from connection import NO_LOCAL, RETAIN_AS_PUBLISHED
 from difference import Difference
@@ -15,7 +16,9 @@ from on_brokers import History, Setting, Step
 
 USUAL = 'plugin_opt_mqtt3 filter\nplugin_opt_retained filter\n'  # as in mosquitto.conf.example
 PLAIN = Setting('persistence', USUAL)
-UPGRADE = Setting('upgrade_outgoing_qos', USUAL, 'persistence true\nautosave_interval 10\nupgrade_outgoing_qos true', store=None)  # docs/guarantees.md
+UPGRADE = Setting('upgrade_outgoing_qos', USUAL, 'persistence true\nautosave_interval 10\nupgrade_outgoing_qos true', store=None)
+RECOMMENDED = Setting('recommended', USUAL, recommended.BROKER_LINES, store=None)
+SMALL_QUEUE = UPGRADE._replace(name='upgrade_outgoing_qos and a small queue', above=UPGRADE.above + '\nmax_queued_messages 20')
 EMPTY_FILE = Setting('empty config_file', USUAL, config_file={})
 RULE = Setting('read rule', USUAL, config_file={'rules': [{'name': 'r', 'topic': '#', 'read': "n NOT LIKE '%7' OR $username = 'admin'"}]})
 OTHER_RULES = Setting('rules that do not overlap', USUAL, config_file={'rules': [{'name': 'r', 'topic': 'other/#', 'read': 'n = $username'},
@@ -25,7 +28,7 @@ SETTINGS = [
     Setting('only the plugin', store=None),
     PLAIN,
     Setting('persist-sqlite', USUAL, store='sqlite'),
-    Setting('max_queued_messages', USUAL, 'max_queued_messages 20000'),
+    RECOMMENDED,
     UPGRADE,
     Setting('queue_qos0_messages', USUAL, 'queue_qos0_messages true'),
     Setting('packet_buffer_size and bridge_retained', USUAL + 'plugin_opt_bridge_retained once', 'packet_buffer_size 1'),
@@ -88,8 +91,23 @@ TWO_RESTARTS = History(UPGRADE, [('subscribe', 'c', ['t?becomes&$payload>0']), (
                                  ('publish', 't', b'1', 0), ('restart',), ('connect', 'c')])
 
 
+def long_absence() -> Iterator[Step]:
+    """Devices with QoS 0 send more than a queue holds, and then a message comes that the clients must not miss. They are away all the time."""
+    texts = [share + 'd/%2B?' + text for text in ['every:10s', 'changed', 'becomes&$payload<1'] for share in ('', '$share/g/')]
+    for text in texts:
+        yield 'subscribe', text, [text, 'door']
+        yield 'leave', text
+    for turn in range(60):
+        yield 'publish', 'd/0', b'%d' % (turn % 2 * turn), 0
+        yield 'wait', 10_500
+    yield 'publish', 'door', b'open'
+    yield from (('connect', text) for text in texts)
+    yield 'wait', 70_500
+
+
 def settings(old: Build, new: Build, random: Random) -> Iterator[Difference]:
     yield from TWO_RESTARTS.differences(old, new)
+    yield from History(SMALL_QUEUE, list(long_absence())).differences(old, new)
     for setting in SETTINGS * 2 + [UPGRADE] * 6:  # it changes only what absent clients get
         yield from History(setting, list(choose_steps(random))).differences(old, new)
 

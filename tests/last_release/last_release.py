@@ -16,6 +16,7 @@ from pathlib import Path
 sys.path += [str(Path(__file__).resolve().parent.parent / folder) for folder in ('promises', 'support', 'throttle')]
 import broker_histories  # noqa: E402
 import builds  # noqa: E402
+import going_back  # noqa: E402
 import through_grep  # noqa: E402
 from builds import Build  # noqa: E402
 from difference import REFUSED, Difference, Intended, Key  # noqa: E402
@@ -61,6 +62,8 @@ def cases(old: Build, new: Build, intended: list[Intended], arguments: argparse.
             if not covering:
                 unlisted.append(difference)
         yield name, list(describe(unlisted))
+    if not arguments.old:
+        yield 'going back', list(going_back.faults(new))
     for entry in intended:
         unused = [f'no difference has this key: {key}' for key in entry.keys if key not in used and not arguments.parts]
         yield f'{entry.kind}: {entry.reason}', [*check_example(entry, old, new), *unused]

@@ -17,6 +17,8 @@ from process import STORES, Broker
 
 Step = tuple[Any, ...]  # a method of Player, and its arguments
 GRANTED = 'granted'
+AS_WITHOUT_RESTART = 'after a restart, as the last release without it'  # situations
+AGAIN_AFTER_RESTART = 'after a restart, on a topic that has had a message'
 CONFIGURATION = '''{above}
 log_dest stdout
 log_dest file {folder}/log
@@ -66,6 +68,7 @@ def event_of(received: Received) -> Event:
 
 class Player:
     def __init__(self, setting: Setting, build: Build):
+        self.setting = setting
         self.broker = Broker('', setting.store or 'mosquitto.db')
         self.broker.configuration = setting.configuration(str(self.broker.folder), build.plugin)
         self.broker.write('config.json', json.dumps(setting.config_file))
@@ -145,9 +148,14 @@ class Player:
     def reload(self) -> None:
         self.broker.process.send_signal(signal.SIGHUP)
 
-    def restart(self) -> None:
+    def leave_all(self) -> None:
         for client in list(self.connections):
             self.leave(client)
+
+    def restart(self, other_plugin: str = '') -> None:
+        self.leave_all()
+        if other_plugin:
+            self.broker.configuration = self.setting.configuration(str(self.broker.folder), other_plugin)
         self.broker.process.terminate()
         self.publisher.socket.close()  # wakes a broker that was about to sleep
         self.broker.await_exit()
@@ -197,6 +205,19 @@ class History(NamedTuple):
         steps = [step for step in self.steps[:last + 1] if step[0] not in ('connect', 'leave', 'subscribe') or step[1] == client]
         return [f'{" ".join(map(str, step)):.150}' for step in steps[-12:]]
 
+    def situation(self, old: Build, client: str, last: int, before: set[Event], after: set[Event]) -> str:
+        """After a restart, this says what the old build delivers if it is never restarted."""
+        steps = self.steps[:last + 1]
+        if ('restart',) in steps and before != after:
+            played = Player(self.setting, old).play([('leave_all',) if step == ('restart',) else step for step in steps])
+            undisturbed = {event for events in played for event in events[client]}
+            loses_nothing = not (before - after) & undisturbed
+            if loses_nothing and after - before <= undisturbed:
+                return AS_WITHOUT_RESTART
+            if loses_nothing and {event.topic for event in after - before} <= {event.topic for event in undisturbed}:
+                return AGAIN_AFTER_RESTART
+        return self.name or str(steps[-1][0])
+
     def differences(self, old: Build, new: Build) -> Iterator[Difference]:
         """The first of each client. What follows may be its consequence."""
         done: set[str] = set()
@@ -205,5 +226,5 @@ class History(NamedTuple):
                 if before[client] != after[client]:
                     done.add(client)
                     details = self.describe(client, i) + describe_results(before[client], after[client])
-                    yield Difference(self.setting.name, self.first_subscription(client), self.name or self.steps[i][0],
-                                     effect_of(before[client], after[client]), details)
+                    situation = self.situation(old, client, i, set(before[client]), set(after[client]))
+                    yield Difference(self.setting.name, self.first_subscription(client), situation, effect_of(before[client], after[client]), details)

@@ -176,7 +176,7 @@ def random_history(mix: str, seed: int, store: str, upgrades: bool, left_out: li
     steps = list(random_steps(random, weights, [name for s in subscribers for name in s.clients()], Devices(random, largest_burst)))
     per_topic = has_secrets and any('per:.id' in job.filter or 'per:$topic[' in job.filter for s in subscribers for job in s.jobs)
     if mix == 'recommended':
-        return History('mosquitto.db', subscribers, steps, per_topic=True, upgrades=recommended.UPGRADES, is_recommended=True)
+        return History('mosquitto.db', subscribers, steps, recommended.QUEUE, per_topic=True, upgrades=recommended.UPGRADES, is_recommended=True)
     return History(store, subscribers, steps, SMALL_QUEUE if 'noise' in weights else 1000, per_topic, upgrades, is_busy=mix == 'busy')
 
 

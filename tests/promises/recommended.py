@@ -8,6 +8,7 @@ from pathlib import Path
 PAGE = (Path(__file__).resolve().parents[2] / 'docs/guarantees.md').read_text(encoding='utf-8')
 
 BROKER_LINES, = re.findall(r'^```conf\n(.*?)^```', PAGE, re.MULTILINE | re.DOTALL)
+QUEUE, = map(int, re.findall(r'^max_queued_messages (\d+)$', BROKER_LINES, re.MULTILINE))
 UPGRADES = 'upgrade_outgoing_qos true' in BROKER_LINES.splitlines()
 
 COMMAND, = re.findall(r'^    mosquitto_sub (.*)', PAGE, re.MULTILINE)

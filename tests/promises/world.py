@@ -54,7 +54,7 @@ class World:
             troubles: list[Trouble] = []
             subscriptions: list[Subscription] = []
             self.clients |= {name: Client(name, subscriber, troubles, subscriptions) for name in subscriber.clients()}
-        lines = f'max_queued_messages {history.queue}\n' + 'upgrade_outgoing_qos true\n' * (history.upgrades and not history.is_recommended)
+        lines = '' if history.is_recommended else f'max_queued_messages {history.queue}\n' + 'upgrade_outgoing_qos true\n' * history.upgrades
         if plugin:
             lines += f'global_plugin {plugin}\nplugin_opt_retained filter\nplugin_opt_max_payload_bytes {MAX_PAYLOAD_BYTES}\n'
             lines += 'plugin_opt_per_topic true\n' * history.per_topic + self.PLUGIN_LINES
