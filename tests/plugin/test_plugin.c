@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * The plugin's entry points, and what depends on who asks READ, and when. */
+#include "plugin/modules.h"
 #include "tests/plugin/delivery_world.h"
+#include "tests/support/broker_tree.h"
 #include "tests/support/runner.h"
 
 #include <pthread.h>
@@ -104,6 +106,42 @@ static void test_queued_messages(void) {
     CHECK(n_delivered == 1, "its filter may have changed since");
 }
 
+/* The broker asks about a client that has gone, until it has removed its subscriptions (F16, F41). */
+static void test_a_departed_client_keeps_its_filter(void) {
+    world_load(NULL, NULL);
+    world_connect(0, CLEAN_START);
+    world_subscribe(0, A, 1, 0);
+    broker_disconnect(world_client(0));
+    broker.after_read = count_delivered;
+    for (int k = 1; k <= 2; k++) {
+        n_delivered = 0;
+        struct mosquitto_evt_acl_check message = world_new_message(A, k);
+        broker_publish(NULL, &message);
+        message_free(&message);
+        CHECK(n_delivered == (k == 1), "k=%d", k);
+    }
+}
+
+/* Without its end marker, the filter of "a" would seem to apply to the client's next subscription too. */
+static void test_a_message_directly_after_a_hidden_session_has_ended(void) {
+    world_load(NULL, NULL);
+    struct mosquitto *client = broker_connect("c", 5, CLEAN_START);
+    REQUIRE(broker_subscribe(client, "a?k=1", 0, 0) == 0 &&
+                broker_subscribe(client, "#", 0, 0) == 0,
+            "subscribe");
+    broker.after_read = count_delivered;
+    world_tick();
+    struct mosquitto *hidden = mosquitto_client("\001e1:");
+    REQUIRE(mosquitto_client_sub_count(hidden) == 1, "the session of the end marker");
+    tree_remove_all(hidden);
+    (void)mosquitto_persist_client_delete(mosquitto_client_id(hidden));
+    n_delivered = 0;
+    struct mosquitto_evt_acl_check message = world_new_message(A, 2);
+    broker_publish(NULL, &message);
+    message_free(&message);
+    CHECK(n_delivered >= 1, "the copy for # is lost");
+}
+
 static void *read_elsewhere(void *user) {
     struct mosquitto client = {.id = (char[]){"c0"}}; /* as the HTTP API makes one up (F14) */
     struct mosquitto_evt_acl_check check = {
@@ -133,6 +171,56 @@ static void test_other_threads(void) {
     world_publish(0, A, 2);
 }
 
+/* ---- kicks: the plugin forgets the filters that are gone, so that they count for no limit ---- */
+
+static struct mosquitto *connect_with_three_filters(void) {
+    struct mosquitto *client = broker_connect("c", 5, CLEAN_START | KEEP_SESSION);
+    REQUIRE(broker_subscribe(client, "a?k=1", 0, 0) == 0 &&
+                broker_subscribe(client, "$share/g/a?k=1", 0, 0) == 0 &&
+                broker_subscribe(client, "b?k=1", 0, 0) == 0,
+            "subscribe");
+    return client;
+}
+
+static void test_a_kick_ends_the_denied_filter(void) {
+    static const char *const denied[] = {"a", "$share/g/a", "b"};
+    world_load(NULL, NULL);
+    for (size_t i = 0; i < 2 * N_ROWS(denied); i++) {
+        struct mosquitto *client = connect_with_three_filters();
+        if (i % 2 == 1) {
+            broker_disconnect(client);
+        }
+        world.denied = denied[i / 2];
+        broker_kick(client, true);
+        world.denied = NULL;
+        world_tick();
+        CHECK(plugin.store.subscriptions.n_held == 2, "row %zu", i);
+    }
+}
+
+static void test_a_clean_start_directly_after_a_kick(void) {
+    world_load(NULL, NULL);
+    struct mosquitto *client = connect_with_three_filters();
+    broker_kick(client, true);
+    tree_remove_all(client); /* the new connection breaks before its CONNECT event (F17) */
+    world_tick();
+    CHECK(plugin.store.subscriptions.n_held == 0, "filters are left");
+}
+
+static void test_a_subscription_that_is_removed_after_a_kick(void) {
+    world_load(NULL, NULL);
+    struct mosquitto *client = connect_with_three_filters();
+    broker_kick(client, true);
+    world_tick();
+    tree_remove_leaf(client, "a");
+    broker.after_read = NULL;
+    struct mosquitto_evt_acl_check message = world_new_message(A, 1);
+    broker_publish(NULL, &message);
+    message_free(&message);
+    world_tick();
+    CHECK(plugin.store.subscriptions.n_held == 2, "the other two are left");
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_version),
@@ -141,7 +229,12 @@ int main(int argc, char **argv) {
         TEST(test_retained_messages),
         TEST(test_retained_messages_filtered),
         TEST(test_queued_messages),
+        TEST(test_a_departed_client_keeps_its_filter),
+        TEST(test_a_message_directly_after_a_hidden_session_has_ended),
         TEST(test_other_threads),
+        TEST(test_a_kick_ends_the_denied_filter),
+        TEST(test_a_clean_start_directly_after_a_kick),
+        TEST(test_a_subscription_that_is_removed_after_a_kick),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
