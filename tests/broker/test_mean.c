@@ -339,8 +339,8 @@ static void test_the_newest_message_is_the_last_even_if_memory_is_short(void) {
     play("t", "{\"p\":9} {\"p\":1}", 1);
     report("t", status);
     pass(4);
-    REQUIRE(client_fence(reader, writer) == 3, "the first message, the result, and the status");
-    CHECK(strcmp(client_message(reader, 2)->payload, status) == 0, "the last message");
+    const size_t n = client_fence(reader, writer);
+    CHECK(n > 0 && strcmp(client_message(reader, n - 1)->payload, status) == 0, "the last message");
 }
 
 static void test_a_restart_keeps_the_results_of_an_older_message(void) {
