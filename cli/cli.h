@@ -109,6 +109,15 @@ typedef enum cli_exit take_line_fn(void *user, const struct line *line);
  * reported. */
 enum cli_exit read_lines(FILE *in, take_line_fn *take, void *user);
 
+/* Whether a row goes on after this line, which is given without its line end. `is_first`: it begins the row. */
+typedef bool continues_fn(void *user, struct sf_text line, bool is_first);
+
+enum { MAX_ROW_BYTES = 16 << 20 };
+
+/* Like read_lines, but lines that `continues` joins are taken as one, with the number of the first. A row that has
+ * reached MAX_ROW_BYTES gets no further lines. */
+enum cli_exit read_rows(FILE *in, continues_fn *continues, take_line_fn *take, void *user);
+
 /* Report that a line is wrong, with its number. Returns CLI_DATA. */
 __attribute__((format(printf, 2, 3))) enum cli_exit bad_line(const struct line *line,
                                                              const char *format, ...);

@@ -41,21 +41,43 @@ static enum cli_exit search_message(struct search *search, const struct line *li
         search->n_read++;
         grep_notes_watch(search->notes, &search->replay, search->is_recorded);
     }
-    return result;
+    return result == CLI_NO ? CLI_OK : result;
+}
+
+static bool continues(void *user, struct sf_text line, bool is_first) {
+    struct search *search = user;
+    return log_message_continues(&search->replay.message, line, is_first);
 }
 
 /* ---- damaged lines ---- */
 
+/* The number of the line in which a row of CSV ends. */
+static size_t last_number(const struct line *row) {
+    size_t number = row->number;
+    for (size_t i = 0; i + 1 < row->bytes; i++) {
+        number += row->text[i] == '\n';
+    }
+    return number;
+}
+
+static void name_line(const struct line *line, const char *fault) {
+    const size_t last = last_number(line);
+    if (last == line->number) {
+        complain("line %zu is left out: %s", line->number, fault);
+    } else {
+        complain("lines %zu to %zu are left out: %s", line->number, last, fault);
+    }
+}
+
 /* Name a line that is left out. It says nothing about the others, unless none can be read. */
 static enum cli_exit leave_out(struct search *search, const struct line *line) {
+    static const char not_whole[] =
+        "a message must be on one line, as jq -c writes it; jq -c '.[]' splits a list of them";
     const struct log_message *message = &search->replay.message;
-    bool is_open = strspn(line->text, "{[ \r\n") == line->bytes;
+    bool is_open = message->form != FORM_CSV && strspn(line->text, "{[ \r\n") == line->bytes;
     search->is_wrong |= !message->is_cut_off || is_open;
     if (++search->n_left_out <= MAX_NAMED) {
-        complain("line %zu is left out: %s", line->number,
-                 is_open ? "a message must be on one line, as jq -c writes it; jq -c '.[]' splits "
-                           "a list of them"
-                         : message->fault);
+        name_line(line, is_open ? not_whole : message->fault);
     }
     if (search->n_read == 0 && (is_open || search->n_left_out == MAX_NAMED)) {
         complain("the rest is skipped too");
@@ -81,6 +103,9 @@ static enum cli_exit search_line(void *user, const struct line *line) {
     enum cli_exit result = search_message(search, line);
     if (result != CLI_DATA) {
         return result;
+    }
+    if (search->replay.message.form == FORM_CSV) {
+        return leave_out(search, line);
     }
     result = CLI_OK;
     for (size_t left = line->bytes; left > 0 && result == CLI_OK; left -= part.bytes) {
@@ -122,7 +147,7 @@ static enum cli_exit search_input(struct search *search) {
     if (!in) {
         return out_of_memory();
     }
-    enum cli_exit result = read_lines(in, search_line, search);
+    enum cli_exit result = read_rows(in, continues, search_line, search);
     fclose(in);
     if (search->n_left_out > MAX_NAMED) {
         complain("%zu lines are left out", search->n_left_out);

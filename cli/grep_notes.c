@@ -4,6 +4,7 @@
 #include "dryrun/alarm_lint.h"
 #include "dryrun/property_lint.h"
 #include "filter/base/error.h"
+#include "filter/base/number.h"
 #include "filter/host.h"
 
 enum {
@@ -157,6 +158,36 @@ static void keep_hint(void *user, const char *text, size_t bytes) {
     }
 }
 
+/* Whether the filter would be unknown for this message if it had another payload. */
+static bool is_unknown_with(const struct replay *replay, const char *payload) {
+    struct sf_message *probe = sf_message_new(replay->subject->schema);
+    bool is_unknown = true;
+    if (probe && sf_message_reset(probe) == SF_OK) {
+        log_message_bind(&replay->message, probe);
+        (void)sf_message_set_payload(probe, payload, strlen(payload));
+        is_unknown = sf_eval(replay->subject->filter, probe) == SF_UNKNOWN;
+    }
+    sf_message_free(probe);
+    return is_unknown;
+}
+
+/* Whether the payload is not a number, and the filter needs one. */
+static bool lacks_number(const struct replay *replay) {
+    return sf_number_parse(replay->message.payload).kind == SF_NUMBER_NONE &&
+           is_unknown_with(replay, "word") && !is_unknown_with(replay, "1");
+}
+
+static bool reads_fields(const struct sf_filter *filter) {
+    size_t bytes = 0;
+    const char *path;
+    for (size_t i = 0; (path = sf_filter_path(filter, i, &bytes)); i++) {
+        if (!sf_text_is_word((struct sf_text){path, bytes}, "$payload")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void examine(struct grep_notes *notes, struct replay *replay) {
     static const char list[] = "a line is one message, even if it is a list; jq -c '.[]' splits it";
     const struct sf_text payload = sf_text_trim(replay->message.payload);
@@ -168,6 +199,7 @@ static void examine(struct grep_notes *notes, struct replay *replay) {
     } else if (!notes->is_hint_final && notes->n_examined < MAX_EXAMINED) {
         notes->has_object = sf_text_starts_with(payload, "{");
         notes->n_examined++;
+        notes->lacks_number = notes->lacks_number || lacks_number(replay);
         if (!replay->message.topic.data && sf_text_starts_with(payload, "[{")) {
             keep_hint(notes, list, strlen(list));
         }
@@ -212,9 +244,11 @@ void grep_notes_conclude(struct grep_notes *notes, const struct subject *subject
     print_topic_notes(subject);
     if (notes->hint[0] != '\0' && !notes->is_spelt_right) {
         complain("note: nothing has matched: %s", notes->hint);
-    } else if (notes->n_examined > 0 && !notes->has_fields &&
-               sf_filter_path(subject->filter, 0, NULL)) {
+    } else if (notes->n_examined > 0 && !notes->has_fields && reads_fields(subject->filter)) {
         complain(
             "note: nothing has matched: only JSON has fields, and no payload is a JSON object");
+    } else if (notes->lacks_number && !notes->has_fields && !notes->is_spelt_right) {
+        complain("note: nothing has matched: the payload is not a number, and the filter compares "
+                 "it with one");
     }
 }

@@ -15,6 +15,7 @@ struct grep_notes {
     bool is_settled;     /* a message has matched, or the hint was given */
     bool is_spelt_right; /* a message had the filter's only field */
     bool has_fields;     /* a payload was a JSON object or list, or had a format */
+    bool lacks_number;   /* a payload was not a number, and the filter needs one */
     bool has_object;     /* the payload that is being examined is a JSON object */
     bool is_hint_final;  /* `hint` is from a JSON object; one from a plain number is only a guess */
     unsigned n_examined;

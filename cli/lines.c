@@ -2,6 +2,7 @@
  *
  * Reads standard input line by line. */
 #include "cli/cli.h"
+#include "util/json_text.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -50,45 +51,96 @@ static const char *find_unpacker(const struct line *line) {
     return NULL;
 }
 
-/* Pass a line on as its author sees it. Windows programs write a byte order mark before the first one, or UTF-16. If files
- * were joined, each can have one. */
-static enum cli_exit take_line(const struct line *sent, take_line_fn *take, void *user) {
-    static const char mark[] = "\xEF\xBB\xBF";
-    struct line line = *sent;
-    if (line.number == 1 &&
-        (strncmp(line.text, "\xFF\xFE", 2) == 0 || strncmp(line.text, "\xFE\xFF", 2) == 0)) {
-        return bad_line(&line, "this is UTF-16, as PowerShell writes it; save it as UTF-8");
+/* CLI_OK, or CLI_DATA, which was reported. */
+static enum cli_exit check_line(const struct line *line) {
+    if (line->number == 1 &&
+        (strncmp(line->text, "\xFF\xFE", 2) == 0 || strncmp(line->text, "\xFE\xFF", 2) == 0)) {
+        return bad_line(line, "this is UTF-16, as PowerShell writes it; save it as UTF-8");
     }
-    const char *unpacker = line.number == 1 ? find_unpacker(&line) : NULL;
+    const char *unpacker = line->number == 1 ? find_unpacker(line) : NULL;
     if (unpacker) {
-        return bad_line(&line, "this is compressed; pipe it through %s", unpacker);
+        return bad_line(line, "this is compressed; pipe it through %s", unpacker);
     }
-    if (line.bytes > MAX_LINE_BYTES) {
-        return bad_line(&line, "this is longer than any message; are there no line feeds?");
+    if (line->bytes > MAX_LINE_BYTES) {
+        return bad_line(line, "this is longer than any message; are there no line feeds?");
+    }
+    return CLI_OK;
+}
+
+struct reader {
+    FILE *in;
+    continues_fn *continues; /* or NULL */
+    take_line_fn *take;
+    void *user;
+    struct line line; /* the last one */
+    size_t capacity;  /* of its text */
+    int error;        /* the errno of a failed read; 0: none */
+};
+
+/* False: the input has ended or failed. */
+static bool read_line(struct reader *reader) {
+    const ssize_t bytes = getline(&reader->line.text, &reader->capacity, reader->in);
+    if (bytes < 0) {
+        reader->error = feof(reader->in) ? 0 : errno;
+        return false;
+    }
+    reader->line.number++;
+    reader->line.bytes = (size_t)bytes;
+    return true;
+}
+
+/* Pass on a row that goes on after its `first` line. */
+static enum cli_exit take_row(struct reader *reader, const struct line *first) {
+    struct json_text text = {0};
+    json_text_write(&text, first->text, first->bytes);
+    for (bool goes_on = true;
+         goes_on && text.used < MAX_ROW_BYTES && !text.failed && read_line(reader);) {
+        json_text_write(&text, reader->line.text, reader->line.bytes);
+        goes_on = reader->continues(reader->user, line_content(&reader->line), false);
+    }
+    json_text_write(&text, "", 1);
+    const struct line row = {first->number, text.bytes, text.used - 1};
+    const enum cli_exit result = text.failed ? out_of_memory() : reader->take(reader->user, &row);
+    free(text.bytes);
+    return result;
+}
+
+/* Pass the last line on as its author sees it. Windows programs write a byte order mark before the first one. If files
+ * were joined, each can have one. */
+static enum cli_exit take_line(struct reader *reader) {
+    static const char mark[] = "\xEF\xBB\xBF";
+    struct line line = reader->line;
+    if (check_line(&line) != CLI_OK) {
+        return CLI_DATA;
     }
     if (strncmp(line.text, mark, strlen(mark)) == 0) {
         line.text += strlen(mark);
         line.bytes -= strlen(mark);
     }
-    return strspn(line.text, " \t\r\n") == line.bytes ? CLI_OK : take(user, &line);
+    if (strspn(line.text, " \t\r\n") == line.bytes) {
+        return CLI_OK;
+    }
+    if (reader->continues && reader->continues(reader->user, line_content(&line), true)) {
+        return take_row(reader, &line);
+    }
+    return reader->take(reader->user, &line);
+}
+
+enum cli_exit read_rows(FILE *in, continues_fn *continues, take_line_fn *take, void *user) {
+    struct reader reader = {in, continues, take, user};
+    enum cli_exit result = CLI_OK;
+    /* stop if the output fails; main() reports that */
+    while (result == CLI_OK && output_error() == 0 && reader.error == 0 && read_line(&reader)) {
+        result = take_line(&reader);
+    }
+    if (result == CLI_OK && output_error() == 0 && reader.error != 0) {
+        complain("line %zu: %s", reader.line.number + 1, strerror(reader.error));
+        result = reader.error == ENOMEM ? CLI_NOMEM : CLI_IO;
+    }
+    free(reader.line.text);
+    return result;
 }
 
 enum cli_exit read_lines(FILE *in, take_line_fn *take, void *user) {
-    struct line line = {0};
-    size_t capacity = 0;
-    enum cli_exit result = CLI_OK;
-    ssize_t bytes;
-    /* stop if the output fails; main() reports that */
-    while (result == CLI_OK && output_error() == 0 &&
-           (bytes = getline(&line.text, &capacity, in)) >= 0) {
-        line.number++;
-        line.bytes = (size_t)bytes;
-        result = take_line(&line, take, user);
-    }
-    if (result == CLI_OK && output_error() == 0 && !feof(in)) {
-        complain("line %zu: %s", line.number + 1, strerror(errno));
-        result = errno == ENOMEM ? CLI_NOMEM : CLI_IO;
-    }
-    free(line.text);
-    return result;
+    return read_rows(in, NULL, take, user);
 }

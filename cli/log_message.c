@@ -115,6 +115,8 @@ static bool is_record(const struct log_message *message) {
 
 /* ---- the other forms ---- */
 
+static const struct sf_text no_payload = {"(null)", 6}; /* as mosquitto_sub -v prints it */
+
 static enum cli_exit take_payload(struct log_message *message, enum log_form form,
                                   struct sf_text payload) {
     memset(message->record.values, 0, sizeof message->record.values);
@@ -161,19 +163,15 @@ static bool is_debris(struct sf_text text, struct sf_text topic) {
            sf_text_starts_with(text, "Client ") || sf_text_starts_with(text, "Subscribed (");
 }
 
-/* Whether a word is the title of a column of times. */
-static bool names_a_time(struct sf_text word) {
-    static const char *const titles[] = {"time", "timestamp", "ts",    "tst",     "date",
-                                         "unix", "unixtime",  "epoch", "datetime"};
+static bool has_digit(struct sf_text text) {
     bool found = false;
-    for (size_t i = 0; i < sizeof titles / sizeof titles[0]; i++) {
-        found |= sf_text_is_word(word, titles[i]);
+    for (size_t i = 0; i < text.bytes && !found; i++) {
+        found = sf_is_digit(text.data[i]);
     }
     return found;
 }
 
 static bool read_verbose(struct log_message *message, struct sf_text text) {
-    static const struct sf_text empty = {"(null)", 6};
     const struct sf_text separator = find_separator(message, text);
     struct sf_text topic = {text.data, 0};
     if (separator.data) {
@@ -188,11 +186,14 @@ static bool read_verbose(struct log_message *message, struct sf_text text) {
         return false;
     }
     struct sf_text payload = {text.data + start, text.bytes - start};
-    if (sf_text_equal(payload, empty)) {
+    if (sf_text_equal(payload, no_payload)) {
         payload.bytes = 0;
     }
     message->topic = topic;
-    message->is_header = message->n_verbose == 0 && names_a_time(topic);
+    message->header = NO_HEADER;
+    if (message->n_verbose == 0 && log_csv_names_a_time(topic)) {
+        message->header = has_digit(payload) ? HEADER_IF_JSON_FOLLOWS : HEADER_OF_WORDS;
+    }
     message->n_verbose++;
     return take_payload(message, FORM_VERBOSE, payload) == CLI_OK;
 }
@@ -206,13 +207,62 @@ static bool is_word_after_time(const struct log_message *message, struct sf_text
     return message->prefix.bytes > 0 && n == text.bytes;
 }
 
+/* ---- headers and CSV ---- */
+
+/* Read a header. It stands at the start or below titles, and again where CSV files were joined. Titles look like lines
+ * of mosquitto_sub -v. */
+static bool read_header(struct log_message *message, struct sf_text text) {
+    const bool follows_title =
+        message->form == FORM_VERBOSE && (message->n_verbose == 1 || !sf_text_has(text, ' '));
+    if (message->form != FORM_UNKNOWN && message->form != FORM_CSV && !follows_title) {
+        return false;
+    }
+    if (log_csv_read_header(&message->csv, text)) {
+        message->form = FORM_CSV;
+        message->prefix = (struct log_prefix){0};
+        return true;
+    }
+    const bool is_hint_for_excel =
+        sf_text_starts_with(text, "sep=") && text.bytes == strlen("sep=;");
+    return is_hint_for_excel ||
+           (message->form == FORM_UNKNOWN && log_csv_is_header_with_spaces(text));
+}
+
+static enum cli_exit read_row(struct log_message *message, struct sf_text text) {
+    const struct log_csv *csv = &message->csv;
+    const struct line *line = message->line;
+    const enum csv_outcome outcome = log_csv_read_row(&message->csv, text);
+    switch (outcome) {
+    case CSV_MESSAGE:
+        break;
+    case CSV_EMPTY:
+        return CLI_NO;
+    case CSV_CUT_OFF:
+    case CSV_WRONG:
+        /* Only a last line is still being written. An open quote in an earlier one has hidden other rows. */
+        message->is_cut_off = outcome == CSV_CUT_OFF && !memchr(line->text, '\n', line->bytes);
+        message->fault = csv->fault;
+        return CLI_DATA;
+    case CSV_NO_MEMORY:
+        return out_of_memory();
+    }
+    message->topic = csv->topic;
+    message->tst = csv->time;
+    const bool is_empty = sf_text_equal(csv->payload_field, no_payload);
+    return take_payload(message, FORM_CSV, is_empty ? (struct sf_text){"", 0} : csv->payload);
+}
+
+bool log_message_continues(struct log_message *message, struct sf_text line, bool is_first) {
+    return message->form == FORM_CSV && log_csv_continues(&message->csv, line, is_first);
+}
+
 /* ---- any line ---- */
 
 static enum cli_exit refuse(struct log_message *message, bool is_json) {
     static const char *const faults[] = {
-        [FORM_UNKNOWN] =
-            "this is neither JSON nor what mosquitto_sub -v prints; with --plain each "
-            "line is a payload, and --separator says what follows a topic. CSV has no fields",
+        [FORM_UNKNOWN] = "this is neither JSON nor what mosquitto_sub -v prints; with --plain each "
+                         "line is a payload, and --separator says what follows a topic. CSV needs "
+                         "a header with topic and payload, and its columns are not fields",
         [FORM_RECORD] = "this is not what mosquitto_sub -F %j prints",
         [FORM_VERBOSE] = "this is not a topic and a payload; for payloads of several lines use "
                          "mosquitto_sub -F %j",
@@ -232,6 +282,14 @@ static struct line rest_of(const struct line *line, const char *at) {
     return (struct line){line->number, line->text + start, line->bytes - start};
 }
 
+/* Whether the text after a topic has a number in punctuation, as :0: or (0) for the QoS. No topic ends like that. */
+static bool is_enclosed(struct sf_text text) {
+    text = sf_text_trim(text);
+    const bool has_brackets = sf_text_starts_with(text, "(") || sf_text_starts_with(text, "[");
+    const bool has_colons = sf_text_starts_with(text, ":") && text.data[text.bytes - 1] == ':';
+    return (has_brackets || has_colons) && has_digit(text) && !sf_text_has(text, '/');
+}
+
 /* Whether `head` is `topic` and a separator, not a longer topic. */
 static bool is_whole_topic(const struct log_message *message, struct sf_text head,
                            struct sf_text topic) {
@@ -239,7 +297,7 @@ static bool is_whole_topic(const struct log_message *message, struct sf_text hea
         return false;
     }
     const struct sf_text rest = {head.data + topic.bytes, head.bytes - topic.bytes};
-    return log_prefix_starts_with_separator(rest) ||
+    return log_prefix_starts_with_separator(rest) || is_enclosed(rest) ||
            (message->cli->separator && sf_text_starts_with(rest, message->cli->separator));
 }
 
@@ -270,7 +328,9 @@ static enum cli_exit read_message(struct log_message *message, const struct line
         return read_record(message);
     }
     /* A title above JSON lines looks like a topic and a payload, so the form may change after one such line. */
-    bool follows_title = form == FORM_VERBOSE && text.data[0] == '{' && message->n_verbose == 1;
+    const bool follows_header = message->header == HEADER_OF_WORDS && message->prefix.bytes > 0;
+    bool follows_title =
+        form == FORM_VERBOSE && message->n_verbose == 1 && (text.data[0] == '{' || follows_header);
     bool may_be_payload = form == FORM_UNKNOWN || form == FORM_JSON || follows_title;
     if (may_be_payload && result == CLI_OK) {
         message->topic = values[LOG_TOPIC].text;
@@ -301,7 +361,9 @@ static bool follows_topics(const struct log_message *message, struct sf_text sep
         return false;
     }
     const bool ends_a_topic = message->cli->separator || sf_text_starts_with(separator, " ");
-    return ends_a_topic && !(message->is_header && rest.data[0] == '{');
+    const bool follows_header = message->header == HEADER_OF_WORDS ||
+                                (message->header == HEADER_IF_JSON_FOLLOWS && rest.data[0] == '{');
+    return ends_a_topic && !follows_header;
 }
 
 /* Read the time at the start of a line. A bare number there can also be a topic, such as a serial number. It is taken
@@ -333,6 +395,15 @@ enum cli_exit log_message_read(struct log_message *message, const struct line *l
     if (message->form == FORM_PLAIN) {
         return take_payload(message, FORM_PLAIN, line_content(line));
     }
+    if (read_header(message, line_content(line))) {
+        return CLI_NO;
+    }
+    if (message->form == FORM_CSV) {
+        const bool is_joined = sf_text_starts_with(line_content(line), "{\"tst\":") &&
+                               log_record_read(&message->record, line) == CLI_OK &&
+                               is_record(message);
+        return is_joined ? read_record(message) : read_row(message, line_content(line));
+    }
     message->prefix = read_prefix(message, line_content(line));
     const struct line rest = rest_of(line, line->text + message->prefix.bytes);
     return follows_its_topic(message, line_content(&rest)) ? read_record(message)
@@ -352,11 +423,34 @@ bool log_message_is_like_a_record(const struct log_message *message) {
     return has_topic_name && has_payload_name;
 }
 
-bool log_message_time(const struct log_message *message, struct log_time *time_out) {
+/* Spreadsheets count days from 1900, so 46027.5 is a noon in 2026. As seconds, a day would pass in one. */
+static bool is_like_a_day_number(const struct log_time *time) {
+    return time->ms[0] >= INT64_C(40000000) && time->ms[0] < INT64_C(60000000) &&
+           time->kind == TIME_WITH_DATE;
+}
+
+static bool read_time_of_row(struct log_message *message, struct log_time *time_out) {
+    *time_out = (struct log_time){TIME_NONE};
+    if (!message->tst.data) {
+        return true;
+    }
+    const bool is_read = log_time_read_member(message->tst, time_out) &&
+                         (message->had_time || !is_like_a_day_number(time_out));
+    message->had_time |= is_read;
+    message->fault =
+        "its time cannot be read; write it like 2026-01-05 08:00:00, or in seconds since 1970";
+    return is_read;
+}
+
+bool log_message_time(struct log_message *message, struct log_time *time_out) {
+    if (message->form == FORM_CSV) {
+        return read_time_of_row(message, time_out);
+    }
     if (message->tst.data && log_time_read_member(message->tst, time_out)) {
         return true;
     }
     *time_out = message->prefix.time;
+    message->fault = "\"tst\" is not a time";
     return !message->tst.data || message->form != FORM_RECORD;
 }
 
@@ -404,6 +498,7 @@ bool log_message_has_property(const void *message, const char *name) {
 
 void log_message_deinit(struct log_message *message) {
     log_record_deinit(&message->record);
+    log_csv_deinit(&message->csv);
     json_decref(message->properties);
     free(message->binary.bytes);
 }

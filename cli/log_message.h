@@ -6,11 +6,12 @@
  *     t {"v":1}                                         mosquitto_sub -v
  *     {"v":1}                                           only the payload
  *
- * Each can have a time in front (log_prefix.h).
+ * Each can have a time in front (log_prefix.h). After a header, they are rows of CSV instead (log_csv.h).
  */
 #ifndef CLI_LOG_MESSAGE_H
 #define CLI_LOG_MESSAGE_H
 
+#include "cli/log_csv.h"
 #include "cli/log_prefix.h"
 #include "cli/log_record.h"
 #include "util/json_text.h"
@@ -20,6 +21,7 @@ enum log_form {
     FORM_RECORD,
     FORM_VERBOSE,
     FORM_JSON,
+    FORM_CSV,
     FORM_PLAIN, /* --plain: a payload, whatever it looks like */
 };
 
@@ -30,16 +32,23 @@ struct log_message {
     /* What a number at the start of a line is, if it can be either. The first such line decides. */
     enum { NUMBER_UNSEEN, NUMBER_IS_TIME, NUMBER_IS_TOPIC } number;
     size_t n_verbose; /* lines in FORM_VERBOSE so far */
-    bool is_header;   /* the only such line looks like "time topic payload" */
+    /* Whether the only such line may be a header: its topic is a word such as "time". */
+    enum {
+        NO_HEADER,
+        HEADER_IF_JSON_FOLLOWS /* time 08:15 */,
+        HEADER_OF_WORDS /* time value */
+    } header;
     const struct line *line;
     struct log_prefix prefix;
-    struct sf_text
-        tst; /* the member of that name, if it is the message's time; otherwise without data */
+    /* The member "tst" or the column that has the message's time; otherwise without data. */
+    struct sf_text tst;
+    struct log_csv csv;       /* has a header only in FORM_CSV */
     struct log_record record; /* has values only in FORM_RECORD */
     struct sf_text topic;     /* without data: there is none */
     struct sf_text payload;
     uint64_t payload_bytes; /* as it was published */
     bool has_columns;       /* in FORM_VERBOSE: a known separator has ended the topic */
+    bool had_time;          /* in FORM_CSV: that of an earlier row was read */
     bool is_retained;
     bool is_incomplete;      /* mosquitto_sub has cut the payload at a NUL */
     json_t *properties;      /* names and values in turn */
@@ -48,14 +57,18 @@ struct log_message {
     bool is_cut_off;         /* the line ends too early, as in a log that is being written */
 };
 
-/* Read a line (kept). CLI_OK; CLI_DATA: see `fault`; CLI_NOMEM, which was reported. */
+/* Whether the next line belongs to the same message; see continues_fn. */
+bool log_message_continues(struct log_message *message, struct sf_text line, bool is_first);
+
+/* Read a line (kept). CLI_OK; CLI_NO: it has no message, as a header; CLI_DATA: see `fault`; CLI_NOMEM, which was
+ * reported. */
 enum cli_exit log_message_read(struct log_message *message, const struct line *line);
 
 /* Whether the payload has "topic" and "payload" in any letter case. It parses the payload again. */
 bool log_message_is_like_a_record(const struct log_message *message);
 
-/* The time of the message, which may be TIME_NONE. False: a record has a "tst" that is not a time. */
-bool log_message_time(const struct log_message *message, struct log_time *time_out);
+/* The time of the message, which may be TIME_NONE. False: the time of a record or row cannot be read; see `fault`. */
+bool log_message_time(struct log_message *message, struct log_time *time_out);
 
 /* Give filters everything but the payload. */
 void log_message_bind(const struct log_message *message, struct sf_message *content);

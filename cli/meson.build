@@ -8,6 +8,7 @@ cli_sources = files(
     'jsonl.c',
     'lines.c',
     'log_clock.c',
+    'log_csv.c',
     'log_edit.c',
     'log_message.c',
     'log_prefix.c',

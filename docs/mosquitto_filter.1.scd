@@ -188,6 +188,12 @@ JSON lines
 	Each line is a payload. An object with *topic* is a payload too, and has that topic, unless it also has *payload*, *payloadlen*, *payloadHex*
 	or the *properties* of MQTT. These keys must be in lower case.
 
+CSV
+	A header names the columns *time*, *topic* and *payload*, in any order and letter case, with commas, semicolons or tabs between them. The
+	time or the topic may be missing. *timestamp* names a time too, *date* may be a column of its own, and other columns are ignored. A field in
+	quotes can contain separators, line breaks and doubled quotes. A payload without quotes in the last column is the rest of its line. Rows are
+	printed as they are, without the header.
+
 Given a whole subscription, *grep* also selects by its topic filter; *home/%23?sql:TRUE* selects by that alone. With *--subscription*, it checks the
 topic filter, but does not select by it.
 
@@ -199,7 +205,7 @@ end, or in a pipe after three seconds.
 
 ## Time
 
-A message has the time in its *tst*, or at the start of its line, as *mosquitto_sub -F '%I %t %p'* and *ts* write it. These spellings are read, with
+A message has the time in its *tst*, in its column, or at the start of its line, as *mosquitto_sub -F '%I %t %p'* and *ts* write it. These spellings are read, with
 or without brackets and parts of a second:
 
 ```
@@ -212,7 +218,7 @@ Blanks, a tab or punctuation such as *;* can follow. Where a date is missing or 
 time of day that goes back by more than two hours is the next day's.
 
 A count such as 1901234567 before a payload can also be a serial number. It is read as the topic if that time is in the future, or if
-earlier lines have no time, except for a header such as *time topic payload*. A note says how it was read, and *--time* or *--no-time* chooses.
+earlier lines have no time, except for a header such as *time payload*. A note says how it was read, and *--time* or *--no-time* chooses.
 
 Delivery options go by these times, so a day passes in a moment. A message at the very end of a timer counts as before it. At the end, what still
 waits for *every:* is printed.
@@ -246,7 +252,8 @@ and numbers of all others, for example 25.0 to 25.
 ## Damaged lines
 
 A line that cannot be read is named on standard error and left out, and the exit status is 65. It stays 0 or 1 if the message is only cut off, as at
-the end of a log that is being written. If none of the first lines can be read, the rest of the file is skipped.
+the end of a log that is being written. If none of the first lines can be read, the rest of the file is skipped. In CSV, a quote that is not
+closed hides the following lines up to the next quote, but at most 16 MiB of them.
 
 # EXIT STATUS
 

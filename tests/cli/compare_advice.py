@@ -5,23 +5,24 @@ Each mistake is put into random filters, and both filters get the same random me
 original gets what it literally asks for: "ON|OFF" in place of "ON", or [] in place of a missing list.
 
 No message has a number or truth value as a string in another spelling, such as "1.0" or "True": SQL accepts these, and key-value does not.
-
-    compare_advice.py TOOL [SEED]
 """
 import json
+import os
 import re
 import subprocess
 import sys
 from random import Random
 from typing import Any, NamedTuple
 
+from tap import run_tests
+
 TOOL = sys.argv[1]
-SEED = int(sys.argv[2]) if len(sys.argv) > 2 else 1
+SEED = int(os.environ.get('TEST_SEED', 1))
 N_HISTORIES = 60
 N_FILTERS = 6  # for each mistake
 
 MISSING = ...
-VALUES = [MISSING, MISSING, None, 0, 1, 1.0, '1', 7, '007', True, False, 'true', 'auto', 'nan', 'unavailable', '', [1], ['auto', 0]]
+VALUES: list[Any] = [MISSING, MISSING, None, 0, 1, 1.0, '1', 7, '007', True, False, 'true', 'auto', 'nan', 'unavailable', '', [1], ['auto', 0]]
 Message = dict[str, Any]  # fields of the payload, and "room": the values of that User Property
 
 
@@ -45,7 +46,7 @@ LITERALS = [
     Mistake('.s!="5"', instead(5, 5), original='.s!=5'),
     Mistake('.s[*]!=a|b', instead(['a|b'], ['a'], ['c', 'b'])),
     Mistake('.s=null', instead('null', None, MISSING)),
-    Mistake('.s=*', instead('*', *(value for value in VALUES if value not in (None, MISSING))) + instead('other', None, MISSING)),
+    Mistake('.s=*', instead('*', *[value for value in VALUES if value not in (None, MISSING)]) + instead('other', None, MISSING)),
     *(Mistake(f"sql:{form.format(value)}", instead(value, *meant))
       for form in (".s = '{}'", ".s <> '{}'", "NOT .s = '{}'", ".s NOT IN (7, '{}')") for value, meant in [('O*', ['ON', 'OFF']), ('True', [True, 'true'])]),
     Mistake("sql:.s LIKE '*F*'", instead('*F*', 'OFF')),
@@ -148,19 +149,6 @@ def test_missing_lists() -> None:
     compare(LISTS, ALARMS, 4 * N_FILTERS)
 
 
-def main() -> int:
-    tests = [test for name, test in globals().items() if name.startswith('test_')]
-    print(f'1..{len(tests)}\n# seed {SEED}')
-    status = 0
-    for number, test in enumerate(tests, 1):
-        try:
-            test()
-            print(f'ok {number} - {test.__name__}')
-        except AssertionError as error:
-            print(f'not ok {number} - {test.__name__}\n# ' + str(error).replace('\n', '\n# '))
-            status = 1
-    return status
-
-
 if __name__ == '__main__':
-    sys.exit(main())
+    print(f'# seed {SEED}')
+    sys.exit(run_tests(globals()))

@@ -34,6 +34,8 @@ import tempfile
 from collections.abc import Iterator
 from typing import Any
 
+from tap import run_tests
+
 TOOL = sys.argv[1]
 Result = subprocess.CompletedProcess[str]
 Case = tuple[str, list[Any], list[Any]]
@@ -512,18 +514,19 @@ def test_the_rest_of_an_alarm_keeps_its_meaning() -> None:
 
 def test_long_names_leave_each_sentence_whole() -> None:
     """A name is shortened if need be. NAME stands for it."""
-    cases = [('becomes&.NAME[*]=jam', ['{"NAME":["jam"]}', '{}'], 'test that it is there'),
-             ('.NAME=a', ['{"NAME":["a"]}'], 'which filters cannot count'),
-             ('changed:.NAME&by:1', ['{"NAME":[1]}'], '[1]'),
-             ('.NAME=a&.NAME=b', [], "IN ('x', 'y')"),
-             ('NAME%20x=1', [], 'with its blanks'),
-             ('payload.NAME=1', [], 'write .n'),
-             ('sql:a = NAME', [], "a text is written 'n"),
-             ('sql:MAX(.NAME[*]) > 1', [], '> 3.6'),
-             ('becomes&.NAME IN (1)', [], "IN ('x', 'y')"),
-             ('becomes&.a>NAME||1', [], "IN ('x', 'y')"),
-             ('.a>now(NAME)', [], 'reports a quiet topic'),
-             ("sql:.NAME.includes('x')", [], 'searches a list')]
+    cases: list[tuple[str, list[str], str]] = [
+        ('becomes&.NAME[*]=jam', ['{"NAME":["jam"]}', '{}'], 'test that it is there'),
+        ('.NAME=a', ['{"NAME":["a"]}'], 'which filters cannot count'),
+        ('changed:.NAME&by:1', ['{"NAME":[1]}'], '[1]'),
+        ('.NAME=a&.NAME=b', [], "IN ('x', 'y')"),
+        ('NAME%20x=1', [], 'with its blanks'),
+        ('payload.NAME=1', [], 'write .n'),
+        ('sql:a = NAME', [], "a text is written 'n"),
+        ('sql:MAX(.NAME[*]) > 1', [], '> 3.6'),
+        ('becomes&.NAME IN (1)', [], "IN ('x', 'y')"),
+        ('becomes&.a>NAME||1', [], "IN ('x', 'y')"),
+        ('.a>now(NAME)', [], 'reports a quiet topic'),
+        ("sql:.NAME.includes('x')", [], 'searches a list')]
     for name in 'n' * 12, 'n' * 110, 'n' * 190, 'n' + 'ä' * 400:
         for text, payloads, end in cases:
             said = run('grep', text.replace('NAME', name), text=''.join(f't {payload}\n'.replace('NAME', name) for payload in payloads)).stderr
@@ -720,19 +723,5 @@ def test_only_filters_that_skip_retained_messages_get_a_note() -> None:
         assert result.returncode in (0, 1) and result.stderr == '', text
 
 
-def main() -> int:
-    tests = [test for name, test in globals().items() if name.startswith('test_')]
-    print(f'1..{len(tests)}')
-    status = 0
-    for number, test in enumerate(tests, 1):
-        try:
-            test()
-            print(f'ok {number} - {test.__name__}')
-        except AssertionError as error:
-            print(f'not ok {number} - {test.__name__}\n# ' + str(error).replace('\n', '\n# '))
-            status = 1
-    return status
-
-
 if __name__ == '__main__':
-    sys.exit(main())
+    sys.exit(run_tests(globals()))

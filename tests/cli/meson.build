@@ -30,7 +30,7 @@ if get_option('cli')
             timeout: 300,
         )
     endforeach
-    foreach name : ['compare_advice', 'follow_advice', 'nested_fields']
+    foreach name : ['compare_advice', 'follow_advice', 'grep_csv', 'nested_fields']
         test('cli-' + name, import('python').find_installation('python3'),
             args: [files(name + '.py'), cli_exe],
             suite: 'unit',

@@ -24,7 +24,12 @@ static enum cli_exit take_line(void *user, const struct line *line) {
         grep_notes_watch(&run->notes, &run->replay, true);
     }
     run->lacks_reason |= result == CLI_DATA && run->replay.message.fault == NULL;
-    return result == CLI_DATA ? CLI_OK : result;
+    return result == CLI_DATA || result == CLI_NO ? CLI_OK : result;
+}
+
+static bool continues(void *user, struct sf_text line, bool is_first) {
+    struct run *run = user;
+    return log_message_continues(&run->replay.message, line, is_first);
 }
 
 /* Returns what is wrong, or NULL. */
@@ -35,7 +40,7 @@ static const char *search(const struct cli *cli, const struct subject *subject, 
     if (in == NULL || replay_begin(&run.replay, cli, subject, NULL) != CLI_OK) {
         abort();
     }
-    (void)read_lines(in, take_line, &run);
+    (void)read_rows(in, continues, take_line, &run);
     fclose(in);
     replay_end(&run.replay);
     if (run.lacks_reason) {
