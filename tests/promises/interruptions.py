@@ -51,7 +51,8 @@ def find_states(plugin: str, lives: list[Life], moments: list[Moment]) -> dict[M
     for device, slot, n_reports in moments:
         life = lives[device]
         probe = [] if life.filter.has('silent:') else [life.true_report(slot)]
-        shortened += [life._replace(reports=life.reports[:n_reports] + more) for more in ([], probe)]
+        reports = life.reports[:n_reports]
+        shortened += [life._replace(reports=reports), life._replace(reports=reports + probe)]
     alarms = Playback(plugin, shortened, has_reminders=False).play(N_SLOTS + WAIT)
 
     def state(moment: Moment, plain: list[Alarm], probed: list[Alarm]) -> State:
@@ -100,7 +101,7 @@ class Run:
         return not its_filter.has('skip:first')
 
     def limit(self, difference: Difference, states: dict[Moment, State]) -> str | None:
-        """The three limits that docs/edge-cases.md names."""
+        """The three limits that the manual names."""
         life, (kind, slot) = self.lives[difference.device], self.interruption
         before = states[self.interrupted(difference.device)]
         if kind == 'crash' and life.filter.has('partial', 'skip:first') and before is not State.WAITING:
