@@ -10,8 +10,8 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from rig import (CONNACK, CONNECT, SUBACK, SUBSCRIBE, Client, Connection, Mosquitto, compact, connection, message, packet, session_expiry,
-                 subscription, text)
+from rig import (CONNACK, CONNECT, SUBACK, SUBSCRIBE, Client, Connection, Mosquitto, broker_module, compact, connection, message, packet,
+                 session_expiry, subscription, text)
 
 CLEAN, FOREVER = 0, 0xFFFFFFFF  # session expiry intervals
 PASSWORD = "secret"
@@ -103,7 +103,6 @@ class Fleet(Mosquitto):
                  saves_groups: bool) -> None:
         self.setup, self.shape, self.has_defaults = setup, SHAPES[setup.shape], has_defaults
         self.settle_s = 0 if arguments.smoke else SWEEP_S
-        self.modules = Path(arguments.mosquitto).parent.parent / "lib"
         self.has_roles = has_roles
         self.has_sqlite = saves_groups and self.shape.topic(0).startswith("$share/")  # mosquitto.db lacks them
         self.devices: dict[int, Device] = {}
@@ -119,12 +118,12 @@ class Fleet(Mosquitto):
 
     def write_config(self, lines: Sequence[str]) -> Path:
         if self.has_sqlite:
-            lines = [*lines, f"global_plugin {self.modules}/mosquitto_persist_sqlite.so", "plugin_opt_sync off"]
+            lines = [*lines, f"global_plugin {broker_module('persist_sqlite')}", "plugin_opt_sync off"]
         else:
             lines = [*lines, "persistence true"]
         if self.has_roles:
             (self.folder / "roles.json").write_bytes(compact(dynamic_security(set(map(self.shape.user, self.topics)))))
-            lines = [*lines, f"global_plugin {self.modules}/mosquitto_dynamic_security.so", f"plugin_opt_config_file {self.folder}/roles.json"]
+            lines = [*lines, f"global_plugin {broker_module('dynamic_security')}", f"plugin_opt_config_file {self.folder}/roles.json"]
         return super().write_config(lines)
 
     def expression(self, threshold: int) -> str:

@@ -100,6 +100,16 @@ def stop(start: Start, n: int) -> float:
     return rig.instructions(broker.reports / str(pid))
 
 
+def tenants_start(start: Start, n: int) -> float:
+    """The broker starts with a share group for each user on one topic filter, and each has watchdogs."""
+    sqlite = [f"global_plugin {rig.broker_module('persist_sqlite')}", "plugin_opt_sync off"]
+    broker = start(config={"rules": [{"name": "own", "topic": "t/#", "read": ".user = $username"}]}, settings=sqlite)
+    for i in range(n):
+        broker.connect(f"c{i}", ["$share/g/t/%2B?silent:1h"], persistent=True)
+    broker.publish([rig.message(f"t/{i}", {"user": f"c{i}"}) for i in range(n)])
+    return broker.restart()
+
+
 def role_change(start: Start, n: int) -> float:
     """All clients on one topic are kicked, and each loses another subscription."""
     broker = start()
@@ -151,6 +161,7 @@ CASES = {case.run.__name__: case for case in (
     Case(default_change, 5),
     Case(absent_client, 200, ["defaults_tick"], most_growth=1.5),
     Case(stop, 100, ["on_disconnect"]),
+    Case(tenants_start, 60, ["deferred_state_restore"]),
     Case(role_change, 150),
     Case(kick_of_one, 500, CALLBACKS + BROKER_SEARCHES),  # those stay quadratic (docs/broker.md, F95)
     Case(group_alarms, 50, ["turns_enlist", "turns_receiver", "pending_publish_qos"]),

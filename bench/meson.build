@@ -36,6 +36,7 @@ if get_option('plugin')
         c_args: ['-Wno-missing-prototypes'],
     )
     bench_broker = '@0@/sbin/mosquitto'.format(broker_prefix == '' ? '/usr' : broker_prefix)
+    modules = is_variable('broker_plugin_dir') ? {'BROKER_PLUGIN_DIR': broker_plugin_dir} : {}
     foreach name, some : {
         'alternatives': ['select_100'],
         'crowd': [],
@@ -43,9 +44,9 @@ if get_option('plugin')
         'shapes': ['backlog'],
     }
         command = [files(name + '.py'), '--mosquitto', bench_broker, '--plugin', plugin_module, '--floor', empty_plugin]
-        benchmark(name, import('python').find_installation('python3'), args: command, timeout: 1200)
+        benchmark(name, import('python').find_installation('python3'), args: command, env: modules, timeout: 1200)
         test('bench-' + name + '-smoke', import('python').find_installation('python3'), args: command + ['--smoke'] + some,
-            suite: 'bench', timeout: 300)
+            env: modules, suite: 'bench', timeout: 300)
     endforeach
 
     benchmark('sparkplug', import('python').find_installation('python3'), timeout: 1200,
@@ -101,7 +102,7 @@ if get_option('plugin')
         if is_variable('test_plugins')
             test('bench-growth', import('python').find_installation('python3'), suite: 'bench', timeout: 600, priority: 1,
                 args: [files('growth.py'), '--mosquitto', bench_broker, '--plugin', plugin_module], depends: test_plugins,
-                env: {'COMMAND_PLUGIN': meson.project_build_root() / 'tests/broker/plugins/test_command.so'})
+                env: modules + {'COMMAND_PLUGIN': meson.project_build_root() / 'tests/broker/plugins/test_command.so'})
         endif
     endif
     benchmark('instructions', import('python').find_installation('python3'), args: count_instructions, timeout: 300)

@@ -49,6 +49,11 @@ def prepare(description: str, names: Sequence[str], numbers: Mapping[str, str] |
     return arguments
 
 
+def broker_module(name: str) -> Path:
+    """A plugin that comes with the broker."""
+    return Path(os.environ.get("BROKER_PLUGIN_DIR", ROOT / ".deps/mosquitto/lib")) / f"mosquitto_{name}.so"
+
+
 def compact(value: object) -> bytes:
     return json.dumps(value, separators=(",", ":")).encode()
 
