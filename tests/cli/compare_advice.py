@@ -47,8 +47,8 @@ LITERALS = [
     Mistake('.s[*]!=a|b', instead(['a|b'], ['a'], ['c', 'b'])),
     Mistake('.s=null', instead('null', None, MISSING)),
     Mistake('.s=*', instead('*', *[value for value in VALUES if value not in (None, MISSING)]) + instead('other', None, MISSING)),
-    *(Mistake(f"sql:{form.format(value)}", instead(value, *meant))
-      for form in (".s = '{}'", ".s <> '{}'", "NOT .s = '{}'", ".s NOT IN (7, '{}')") for value, meant in [('O*', ['ON', 'OFF']), ('True', [True, 'true'])]),
+    *(Mistake('sql:' + form.format(value), stand_ins) for form in (".s = '{}'", ".s <> '{}'", "NOT .s = '{}'", ".s NOT IN (7, '{}')")
+      for value, stand_ins in [('O*', instead('O*', 'ON', 'OFF')), ('True', instead('True', True, 'true'))]),
     Mistake("sql:.s LIKE '*F*'", instead('*F*', 'OFF')),
 ]
 NUMBERS = [Mistake('.s=5', instead(5, '5.0', '5.00'), shown_by=('5.0',)), Mistake('$payload=5', instead(5, 5.0), shown_by=(5.0,))]

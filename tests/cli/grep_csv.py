@@ -82,7 +82,7 @@ def test_random_files_give_what_records_give() -> None:
 
 def test_a_last_payload_needs_no_quotes() -> None:
     row = '1767600000,a/b,{"t":31,"s":"a,\\"b"}\n'
-    for flags in [], ['--separator', ',']:
+    for flags in (['-h'], ['--separator', ',']):
         check(HEADER + row + '1767600010,a/b,{"t":21,"s":""}\n', [*flags, 'a/b?.t>25'], 0, row)
         check(HEADER + row, [*flags, '-c', 'changed'], 0, '1\n')
     check(HEADER + '1,a,{"v":"x,y"}\n2,a,{"v":"\\"x"}\n', ['get:.v'], 0, '1,a,x,y\n2,a,"""x"\n')
