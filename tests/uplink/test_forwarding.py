@@ -186,6 +186,13 @@ def test_commands_also_during_an_outage() -> None:
         expect([message.payload for message in edge.receive_until('commands/end')], [b'while away', b'later'])
 
 
+def test_messages_do_not_come_back() -> None:
+    _, uplink, cloud = start(subscribe='home/#')
+    expect(uplink.payloads(), [])
+    cloud.log.await_line('Sending PUBACK to edge-1')
+    expect(cloud.log.having('Sending PUBLISH to edge-1'), [])
+
+
 def test_rules_and_the_acl_hold_in_both_directions() -> None:
     rules = [{'name': 'lock', 'topic': 'home/lock', 'read': "$username <> 'uplink'"}, {'name': 'heat', 'topic': 'commands/heat', 'write': '.to < 30'}]
     edge, uplink, cloud = start(edge=Edge(config=json.dumps({'rules': rules})), subscribe='commands/#\nadmin/#', at_edge={'subscribe': '#'})

@@ -68,7 +68,7 @@ def test_a_policy_that_is_corrected_later() -> None:
 
 def test_a_policy_that_is_corrected_between_two_messages() -> None:
     """The last value must come last, or the cloud would retain an older one."""
-    _, uplink, _ = start_with_backlog(['0', 'bad', '1', '2', '3'], constants=NO_RETRY,
+    _, uplink, _ = start_with_backlog(['0', '1', 'bad', '2', '3'], constants=NO_RETRY,
                                       policy=lambda payload, attempt: NOT_AUTHORIZED if payload == 'bad' or payload < '2' and attempt == 1 else ACCEPT)
     expect(uplink.payloads(), ['2', *numbers(4)])
 
