@@ -41,7 +41,7 @@ static bool survives(const struct throttle *throttle, const struct record *recor
     return record->deferral != NULL && !remembers_healthy(throttle);
 }
 
-/* Returns whether a wait has changed or ended. */
+/* Returns whether a wait has ended. */
 static bool forget_record(struct throttle *throttle, struct record *record, uint64_t now_ms) {
     if (!survives(throttle, record)) {
         const bool was_waiting = record->deferral != NULL;
@@ -49,9 +49,10 @@ static bool forget_record(struct throttle *throttle, struct record *record, uint
         return was_waiting;
     }
     if (throttle->delivery->has_becomes) {
-        return becomes_begin_again(throttle, record, now_ms);
+        becomes_begin_again(throttle, record, now_ms);
+    } else {
+        forget_values(throttle, record);
     }
-    forget_values(throttle, record);
     return false;
 }
 

@@ -56,7 +56,7 @@ SF_MUST_CHECK enum throttle_outcome alarm_memory_restore(struct throttle *thrott
 
 /* Forget what was learnt, because the new user may not be allowed to read those messages. Watchdogs stay armed. A wait
  * that needs only its own message begins again; the host authorizes that message when it is sent. `report` gets the key
- * of each wait that has changed or ended. */
+ * of each wait that has ended. */
 void alarm_memory_forget(struct throttle *throttle, uint64_t now_ms,
                          void (*report)(void *user, uint64_t key), void *user);
 
