@@ -163,7 +163,7 @@ CASES = {case.run.__name__: case for case in (
     Case(stop, 100, ["on_disconnect"]),
     Case(tenants_start, 60, ["deferred_state_restore"]),
     Case(role_change, 150),
-    Case(kick_of_one, 500, CALLBACKS + BROKER_SEARCHES),  # those stay quadratic (docs/broker.md, F95)
+    Case(kick_of_one, 500, CALLBACKS + BROKER_SEARCHES),  # those stay quadratic (docs/broker.md, F97)
     Case(group_alarms, 50, ["turns_enlist", "turns_receiver", "pending_publish_qos"]),
     Case(nested_fields, 4),
 )}
