@@ -7,6 +7,7 @@ changelog announces it. The test runs each example with both builds. Keep the ke
 from broker_histories import RECOMMENDED, RULE
 from difference import Intended, Key
 from on_brokers import AGAIN_AFTER_RESTART, AS_WITHOUT_RESTART, History, Step
+from through_grep import HELD_BACK_GAP, NO_NUMBER, Grep
 
 
 def across_restart(text: str, before: list[bytes], after: list[bytes | None]) -> History:
@@ -41,4 +42,17 @@ INTENDED: list[Intended] = [
              History(RULE, [('connect', 'c', 'admin'), ('subscribe', 'c', ['t?becomes&partial&.t>80&.mode=run']), *[('publish', 'other', b'')] * 6,
                             ('publish', 't', b'{"t":90}'), ('leave', 'c'), ('connect', 'c'), ('publish', 't', b'{"mode":"run"}')]),
              'granted 1 | {"mode":"run"}', 'granted 1', []),
+    Intended('corrected', 'If the newest message had no number in a field, that result arrived with a later interval, or never.',
+             Grep('every:1m&max:$payload', ['08:00:00 t 0', '08:00:10 t 2000', '08:00:20 t unavailable', '20:00:00 t 0']),
+             '08:00:00 t 0 | 08:00:20 t unavailable | 20:00:00 t 2000 | 20:00:00 t 0',
+             '08:00:00 t 0 | 08:00:10 t 2000 | 08:00:20 t unavailable | 20:00:00 t 0',
+             [Key('grep', 'every:[0-9]+s&(mean|min|max):.*', NO_NUMBER, {'more', 'fewer', 'other'})]),
+    Intended('corrected', 'A gap that get: or a comparison held back was no gap, so the number before it held through the outage.',
+             Grep('every:1m&mean:$payload&$payload<9000', ['08:00:00 t 0', '08:00:10 t 2000', '08:00:16 t null', '08:00:50 t 0']),
+             '08:00:00 t 0 | 08:00:50 t 1333.33 | 08:00:50 t 0', '08:00:00 t 0 | 08:00:50 t 461.54 | 08:00:50 t 0',
+             [Key('grep', r'every:[0-9]+s&(mean|min|max):.*&(get:\.p|\.p<9000)', HELD_BACK_GAP, {'more', 'fewer', 'other'})]),
+    Intended('corrected', 'After a repeated SUBSCRIBE, the next peak arrived at full height, and counted for a whole interval.',
+             History(RECOMMENDED, [('subscribe', 'c', ['t?every:10s&mean:$payload']), ('publish', 't', b'0'), ('wait', 11_000),
+                                   ('subscribe', 'c', ['t?every:10s&mean:$payload']), ('publish', 't', b'2000'), ('publish', 't', b'0'), ('wait', 11_000)]),
+             'granted 1 | 0 | granted 1 | 2000 | 0.18', 'granted 1 | 0 | granted 1 | 0.18', []),
 ]

@@ -23,7 +23,7 @@ from difference import REFUSED, Difference, Intended, Key  # noqa: E402
 from intended import INTENDED  # noqa: E402
 
 PARTS = {part.__name__: part for part in [broker_histories.settings, broker_histories.limits, through_grep.odd_values, through_grep.words,
-                                          through_grep.logs]}
+                                          through_grep.means, through_grep.logs]}
 SHOWN_WHOLE = 3  # kinds of difference in each part
 
 Case = tuple[str, list[str]]  # its name, and what is wrong
