@@ -43,6 +43,9 @@ if get_option('b_sanitize') == 'none'
         priority: 2,
         timeout: 300,
     )
+    if node.found()
+        test('web-choices', node, args: [files('test_choices.js'), cli_exe], suite: 'unit', protocol: 'tap', timeout: 120)
+    endif
     test('web-manual',
         import('python').find_installation('python3'),
         args: files('test_manual.py'),

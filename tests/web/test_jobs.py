@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Five jobs of a household, done in the web console with clicks and typed numbers alone. Prints TAP.
+"""Ten jobs of a household, done in the web console with clicks and typed numbers alone. Prints TAP.
 
 A real client then subscribes to what was copied, on a broker whose clocks the test moves.
 """
@@ -8,11 +8,12 @@ from collections.abc import Callable
 
 from broker import Client
 from cases import check
-from page import (IS_LONG, await_counts, browser, check_accessibility, click_row, copy, has_value, main, open_page, pasted, says, start, texts,
-                  try_filter)
-from webdriver import DOWN, ENTER, ESCAPE, HOME, RIGHT, TAB, UP
+from page import (await_counts, browser, check_accessibility, click_row, copy, has_value, main, open_page, open_snippets, pasted, says, snippet, start,
+                  texts, try_filter)
+from webdriver import DOWN, ENTER, ESCAPE, HOME, RIGHT, TAB
 
 Message = tuple[str, str]
+Step = tuple[list[Message], int, list[Message]]  # what is published, the seconds that then pass, and what must arrive
 
 
 def door(battery: int = 14, contact: bool = True, linkquality: int = 90, name: str = 'door') -> Message:
@@ -23,8 +24,25 @@ def plug(power: int, name: str = 'washer') -> Message:
     return f'tele/{name}/SENSOR', '{"ENERGY":{"Total":12.5,"Power":%s}}' % power
 
 
-HOUSE = [door(), door(80, name='window'), plug(1840), plug(88, 'fridge'), ('tele/washer/LWT', 'Online'), ('tele/washer/STATE', '{"POWER":"ON"}'),
-         ('stat/tv/POWER', 'OFF'), ('zigbee2mqtt/cellar/leak', '{"water_leak":false}')]
+def leak(is_wet: bool | None, name: str = 'cellar/leak') -> Message:
+    return f'zigbee2mqtt/{name}', json.dumps({'battery': 100, 'water_leak': is_wet})
+
+
+def climate(temperature: float, name: str = 'freezer') -> Message:
+    return f'zigbee2mqtt/{name}', json.dumps({'battery': 70, 'temperature': temperature})
+
+
+def esphome(state: object, name: str = 'temperature') -> Message:
+    return f'attic/sensor/{name}/state', str(state)
+
+
+def radio(number: int, temperature: float) -> Message:
+    return 'rtl_433/events', json.dumps({'id': number, 'temperature_C': temperature})
+
+
+HOUSE = [door(), door(80, name='window'), plug(1840), plug(88, 'fridge'), ('tele/washer/LWT', 'Online'), ('stat/tv/POWER', 'OFF'),
+         leak(False), leak(None), climate(-19.5), climate(21, 'kitchen'), esphome(18.2), esphome(18.4), esphome('unavailable'), esphome(-59, 'wifi'),
+         radio(77, 11.5), radio(12, 3), radio(12, 3.5), radio(77, 11.6)]
 
 
 def open_house() -> None:
@@ -33,7 +51,15 @@ def open_house() -> None:
     open_page(broker.address, as_tree=True)
     await_counts()
     Client(broker).publish(HOUSE)
-    browser.wait(f'replay.live.all == {len(HOUSE)} && document.querySelector("#messages").textContent.includes("water_leak")')
+    browser.wait(f'replay.live.all == {len(HOUSE)}')
+    settle()
+
+
+def settle() -> None:
+    """The page has caught up with its address, so that nothing moves under the pointer."""
+    browser.wait('''(given => (given.get("topic") ?? "#") == feed.topic && offered?.filter == (given.get("filter") ?? "") && offered.topic == feed.topic)
+        (new URLSearchParams(location.hash.slice(1))) && replay?.feed == feed && !replay.isCounting''')
+    browser.run('showMessages()')
 
 
 class Mouse:
@@ -45,18 +71,29 @@ class Mouse:
     def click(self, selector: str) -> None:
         browser.click(selector)
 
-    def number(self, selector: str, text: str) -> None:
+    def type(self, selector: str, text: str) -> None:
         browser.type(selector, text)
 
-    def only_this_topic(self) -> None:
-        browser.click('#scope option:first-child')
+    def topic(self, text: str) -> None:
+        self.row('#messages', text)
+        browser.wait('verdict')
 
-    def choose(self, name: str) -> None:
+    def value(self, topic: str, text: str) -> None:
+        self.topic(topic)
+        self.row('#payload', text)
+
+    def choose(self, name: str, answer: str = '') -> None:
         self.click(f'[data-choice={name}] button')
+        if answer:
+            self.click(f'.has-question [data-answer={answer}]')
         browser.wait('!document.querySelector("#menu").open')
+        settle()
+
+    def new_filter(self) -> None:
+        self.click('#new-filter')
+        settle()
 
     def copy(self) -> str:
-        await_subscription()
         return copy('Subscription')
 
 
@@ -83,140 +120,172 @@ class Keyboard(Mouse):
         self.reach(selector)
         browser.press(ENTER)
 
-    def number(self, selector: str, text: str) -> None:
+    def type(self, selector: str, text: str) -> None:
         self.reach(selector)  # which selects what is there
         browser.press(text)
 
-    def only_this_topic(self) -> None:
-        self.reach('#scope')
-        browser.press(HOME)
-
     def copy(self) -> str:
-        await_subscription()
         self.click('#result button')
         return pasted()
 
 
-def await_subscription() -> None:
-    """The page has caught up with its address."""
-    browser.wait('''(given => document.querySelector("#result pre").textContent == subscriptionOf(given.get("topic"), given.get("filter")).text)
-        (new URLSearchParams(location.hash.slice(1)))''')
+# ---- what the user does, and what a client then gets ----
+
+def low_battery(user: Mouse) -> list[Step]:
+    user.value('battery=14', 'battery: 14')
+    user.type('#threshold', '20')
+    user.type('[data-choice=ends] input', '25')
+    user.choose('ends')
+    says('#parts', 'warn once × ends only at 25 × .battery is below 20')
+    return [([door(21), door(20), plug(3)], 1, []),
+            ([door(19), door(20), door(18), door(5, name='cellar/door'), door(17)], 1, [door(19), door(5, name='cellar/door')]),
+            ([door(25), door(19)], 1, [door(19)])]
 
 
-# ---- what the user does ----
-
-def low_battery(user: Mouse) -> str:
-    user.row('#messages', 'battery=14')
-    user.row('#payload', 'battery: 14')
-    user.number('#threshold', '20')
-    user.choose('once')
-    return user.copy()
-
-
-def only_changes(user: Mouse) -> str:
-    user.row('#messages', 'battery=14')
-    user.click('#topic-menu')
-    user.choose('like')
-    user.row('#payload', 'linkquality')
-    user.choose('ignore')
-    return user.copy()
+def leak_with_reminder(user: Mouse) -> list[Step]:
+    """The battery alarm is still in the editor, and the sensor reports null just now."""
+    user.value('cellar/leak', 'water_leak: null')
+    user.choose('remind', answer='new')
+    says('#replaces', 'would replace %23?becomes&by:5&.battery<20, which you copied before')
+    return [([leak(False), leak(None), door()], 1, []),
+            ([leak(True), leak(True), leak(True, 'sink')], 3599, [leak(True), leak(True, 'sink')]),
+            ([leak(True)], 2, []),
+            ([leak(True)], 1, [leak(True)])]
 
 
-def washer_finished(user: Mouse) -> str:
-    user.row('#messages', 'Power=1840')
-    user.row('#payload', 'Power: 1840')
-    user.number('#threshold', '5')
-    user.only_this_topic()
+def only_changes(user: Mouse) -> list[Step]:
+    user.value('battery=14', 'linkquality')
+    user.click('[name=scope][value="zigbee2mqtt/+"]')
+    user.choose('ignore', answer='new')
+    check(browser.text('#replaces') == '', 'it has other topics')
+    return [([door(), door(name='window'), plug(3)], 1, [door(), door(name='window')]),
+            ([door(linkquality=84), door(linkquality=87)], 1, []),
+            ([door(contact=False), door(13, contact=False)], 1, [door(contact=False), door(13, contact=False)])]
+
+
+def washer_finished(user: Mouse) -> list[Step]:
+    user.new_filter()
+    user.value('Power=1840', 'Power: 1840')
+    user.type('#threshold', '5')
     user.choose('finished')
-    return user.copy()
+    return [([plug(0)], 600, []),  # it is idle
+            ([plug(1840), plug(2), plug(88, 'fridge'), plug(0, 'fridge')], 120, []),  # a pause
+            ([plug(400), plug(1)], 179, []),
+            ([], 2, [plug(1)]),
+            ([plug(0)], 600, [])]
 
 
-def plug_quiet(user: Mouse) -> str:
-    user.row('#messages', 'Power=88')
+def plug_quiet(user: Mouse) -> list[Step]:
+    user.new_filter()
+    user.topic('Power=88')
     user.click('#topic-menu')
-    user.number('[data-choice=quiet] input', '10')
+    user.type('[data-choice=quiet] input', '10')
     user.choose('quiet')
-    return user.copy()
+    return [([plug(88, 'fridge'), plug(0)], 599, []),
+            ([plug(89, 'fridge')], 599, []),
+            ([], 2, [plug(89, 'fridge')]),
+            ([], 3600, [])]
 
 
-def mean_power(user: Mouse) -> str:
-    user.row('#messages', 'Power=88')
-    user.click('#topic-menu')
-    user.choose('like')
-    user.row('#payload', 'Power: 88')
+def mean_power(user: Mouse) -> list[Step]:
+    user.new_filter()
+    user.value('Power=88', 'Power: 88')
+    says('#scopes', 'All like it 2')
+    user.click('[name=scope][value="tele/+/SENSOR"]')
     user.choose('mean')
-    return user.copy()
+    return [([plug(0), plug(88, 'fridge'), door()], 1000, [plug(0), plug(88, 'fridge')]),
+            ([plug(2000)], 6, []),
+            ([plug(0)], 54, [plug(200)])]
 
 
-SUBSCRIPTIONS: dict[Callable[[Mouse], str], str] = {
-    low_battery: '%23?becomes&.battery<20',
+def door_left_open(user: Mouse) -> list[Step]:
+    user.new_filter()
+    user.value('battery=14', 'contact')
+    user.click('[name=relation][value="!="]')
+    user.choose('lasted')
+    user.value('battery=14', 'contact')  # ten minutes are too long
+    check(texts('#menu [aria-current]') == ['Use this in the present alarm', 'Warn when it has lasted'], texts('#menu [aria-current]'))
+    user.type('[data-choice=lasted] input', '5')
+    user.choose('lasted')
+    return [([door(), door(contact=False, name='window')], 600, []),
+            ([door(contact=False)], 299, []),
+            ([], 2, [door(contact=False)])]
+
+
+def dead_band(user: Mouse) -> list[Step]:
+    user.new_filter()
+    user.value('unavailable', 'unavailable')
+    browser.wait('document.querySelectorAll("#plot-card:not([hidden]) circle").length == 2')
+    user.type('[data-choice=changed] input', '0,5')
+    user.choose('changed')
+    return [([esphome(18.2), esphome(18.6), esphome(-60, 'wifi'), door(), esphome(18.8)], 1, [esphome(18.2), esphome(18.8)])]
+
+
+def one_radio_sensor(user: Mouse) -> list[Step]:
+    user.new_filter()
+    user.value('rtl_433', 'id: 77')
+    user.choose('condition')
+    line = browser.wait('document.querySelectorAll("#plot circle").length == 4 && document.querySelector("#plot .raw").getAttribute("d")')
+    check(line.count('M') == 2, 'each sensor has its own line')
+    user.click('#topic-menu')
+    says('#each-row', 'For each .id')
+    user.choose('every')
+    return [([radio(12, 3), radio(77, 11), radio(77, 11.5), radio(77, 12), radio(12, 4)], 59, [radio(77, 11)]),
+            ([], 2, [radio(77, 12)])]
+
+
+def warm_freezer(user: Mouse) -> list[Step]:
+    user.new_filter()
+    user.value('freezer', 'temperature')
+    user.click('[name=relation][value=">"]')
+    user.type('#threshold', '-15,5')
+    user.choose('once')
+    return [([climate(-19), climate(21, 'kitchen'), climate(-16)], 1, []),
+            ([climate(-15), climate(-9)], 1, [climate(-15)])]
+
+
+JOBS: dict[Callable[[Mouse], list[Step]], str] = {
+    low_battery: '%23?becomes&by:5&.battery<20',
+    leak_with_reminder: '%23?becomes&refresh:1h&.water_leak=true',
     only_changes: 'zigbee2mqtt/%2B?changed&except:.linkquality',
     washer_finished: 'tele/washer/SENSOR?becomes:3m&skip:first&.ENERGY.Power<5',
     plug_quiet: 'tele/fridge/SENSOR?silent:10m',
     mean_power: 'tele/+/SENSOR?every:1m&mean:.ENERGY.Power',
+    door_left_open: 'zigbee2mqtt/door?becomes:5m&.contact!=true',
+    dead_band: 'attic/sensor/temperature/state?changed:$payload&by:0.5',
+    one_radio_sensor: 'rtl_433/events?every:1m&per:.id&.id=77',
+    warm_freezer: 'zigbee2mqtt/freezer?becomes&.temperature>-15.5',
 }
 
 
-# ---- what a client gets ----
-
-def check_job(job: Callable[[Mouse], str], *steps: tuple[list[Message], int, list[Message]]) -> None:
-    """Each step has the messages that are published, the seconds that then pass, and the messages that must arrive."""
+def test_ten_jobs_in_one_visit() -> None:
     open_house()
-    subscription = job(Mouse())
-    check(subscription == SUBSCRIPTIONS[job], subscription)
-    broker = start(stops_clocks=True)
-    client, devices = Client(broker), Client(broker)
-    client.subscribe(subscription)
-    for number, (published, seconds, wanted) in enumerate(steps):
-        devices.publish(published)
-        client.wait(seconds)
-        got = client.received()
-        check(got == wanted, (number, got))
-
-
-def test_one_warning_for_any_low_battery() -> None:
-    check_job(low_battery,
-              ([door(21), door(20), plug(3)], 1, []),
-              ([door(19), door(18), door(5, name='cellar/leak'), door(17)], 1, [door(19), door(5, name='cellar/leak')]),
-              ([door(100), door(19)], 1, [door(19)]))
-
-
-def test_only_changes_without_the_link_quality() -> None:
-    check_job(only_changes,
-              ([door(), door(name='window'), plug(3)], 1, [door(), door(name='window')]),
-              ([door(linkquality=84), door(linkquality=87)], 1, []),
-              ([door(contact=False), door(13, contact=False)], 1, [door(contact=False), door(13, contact=False)]))
-
-
-def test_washing_machine_has_finished() -> None:
-    check_job(washer_finished,
-              ([plug(0)], 600, []),  # it is idle
-              ([plug(1840), plug(2), plug(88, 'fridge'), plug(0, 'fridge')], 120, []),  # a pause
-              ([plug(400), plug(1)], 179, []),
-              ([], 2, [plug(1)]),
-              ([plug(0)], 600, []))
-
-
-def test_plug_has_gone_quiet() -> None:
-    check_job(plug_quiet,
-              ([plug(88, 'fridge'), plug(0)], 599, []),
-              ([plug(89, 'fridge')], 599, []),
-              ([], 2, [plug(89, 'fridge')]),
-              ([], 3600, []))
-
-
-def test_mean_power_of_each_minute() -> None:
-    check_job(mean_power,
-              ([plug(0), plug(88, 'fridge'), door()], 1000, [plug(0), plug(88, 'fridge')]),
-              ([plug(2000)], 6, []),
-              ([plug(0)], 54, [plug(200)]))
+    user, broker = Mouse(), start(stops_clocks=True)
+    devices = Client(broker)
+    for job, expected in JOBS.items():
+        steps = job(user)
+        subscription = user.copy()
+        check(subscription == expected, subscription)
+        client = Client(broker)
+        client.subscribe(subscription)
+        for number, (published, seconds, wanted) in enumerate(steps):
+            devices.publish(published)
+            client.wait(seconds)
+            got = client.received()
+            check(got == wanted, (job.__name__, number, got))
+    open_snippets()
+    says('[data-name="Default filter"]', '1 has not arrived so far: zigbee2mqtt/freezer')
+    says('[data-name="Node-RED"]', 'switch off "Automatically unsubscribe when disconnecting"')
+    check(snippet('Node-RED') == '$share/?becomes&.temperature>-15.5/zigbee2mqtt/freezer', 'a restart would end an alarm with a share name')
 
 
 def test_jobs_by_keyboard() -> None:
-    for job in SUBSCRIPTIONS if IS_LONG else (washer_finished, plug_quiet):  # each menu once
-        open_house()
-        subscription = job(Keyboard())
-        check(subscription == SUBSCRIPTIONS[job], subscription)
+    open_house()
+    user = Keyboard()
+    for job in (washer_finished, plug_quiet):  # each menu once
+        job(user)
+        subscription = user.copy()
+        check(subscription == JOBS[job], subscription)
 
 
 # ---- the menu ----
@@ -227,103 +296,60 @@ def choices() -> list[str]:
 
 def test_menu_offers_what_fits() -> None:
     open_house()
-    for row, value, wanted in (('battery=14', 'battery', 'condition once lasted finished changed ignore mean get'),
-                               ('battery=14', 'contact', 'condition once lasted finished changed ignore get'),
-                               ('water_leak', 'water_leak', 'condition once lasted changed ignore get'),
-                               ('$payload=OFF', 'OFF', 'condition once lasted finished changed')):
-        click_row('#messages', row)
-        click_row('#payload', value)
+    user = Mouse()
+    for row, value, wanted in (('battery=14', 'battery', 'condition once ends remind lasted finished changed ignore every mean get'),
+                               ('battery=14', 'contact', 'condition once remind lasted finished changed ignore every get'),
+                               ('water_leak', 'water_leak', 'condition once remind lasted changed ignore every get'),
+                               ('$payload=OFF', 'OFF', 'condition once remind lasted finished changed every')):
+        user.value(row, value)
         check(choices() == wanted.split(), choices())
-        if value == 'battery':
-            check_accessibility()
         browser.press(ESCAPE)
         check(value in browser.run('return document.activeElement.textContent'), 'the focus returns to the value')
+    user.value('rtl_433', 'temperature_C')
+    check_accessibility()
+    user.click('[name=scope][value="#"]')
+    user.click('[data-choice=mean] input')
+    says('#menu-preview', 'It also delivers 11 topics without .temperature_C. %23?every:1m&mean:.temperature_C&per:.id 12 topics, 1 with this field')
+    user.click('[name=scope][value="rtl_433/events"]')
+    user.click('#each')
+    user.click('[data-choice=mean] input')
+    says('#menu-preview', 'It mixes the 2 sensors of this topic.')
+    user.type('[data-choice=mean] input', '0,5' + ENTER)
+    says('#menu-hint .bad', 'Type a whole number')
+    browser.press(ESCAPE)
+    user.topic('$payload=OFF')
     browser.look(375, 740, 'dark')
-    browser.click('#topic-menu')
+    browser.run('document.querySelector("#topic-menu").click()')
     check(texts('#choices .code') == ['stat/tv/POWER', 'stat/+/POWER', 'stat/#', '#'], texts('#choices .code'))
     check_accessibility()
 
 
-def test_choice_asks_before_it_replaces() -> None:
+def test_choice_asks_before_it_joins_or_replaces() -> None:
     open_house()
     user = Mouse()
-    try_filter('#', 'every:5m')
-    says('#parts', 'one message in 5 minutes')
-    click_row('#messages', 'battery=14')
-    for button, filter in (('#keep', 'every:5m'), ('#replace', 'becomes&.battery<14')):
-        click_row('#payload', 'battery')
-        browser.click('[data-choice=once] button')
-        says('.has-conflict #conflict', 'For both, subscribe twice. This choice can replace every:5m.')
-        if button == '#keep':
-            check_accessibility()
-        browser.click(button)
-        browser.press(ESCAPE)
-        has_value('#filter', filter)
-
-    click_row('#payload', 'battery')  # the threshold is edited
-    browser.press(UP + ENTER + DOWN + DOWN + TAB + '2' + TAB + DOWN)
-    says('#menu-result', '%23?becomes:2h&.battery<15')
-    user.choose('lasted')
-    says('#parts', 'warn when it has lasted 2 hours × .battery is below 15')
-    browser.click('#parts li:last-child button')
-    has_value('#filter', '')
-    browser.send('POST', '/back')
-    has_value('#filter', 'becomes:2h&.battery<15')
-
-    try_filter('#', 'becomes&by:2&.battery<20')  # only the plugin knows this conflict
-    says('#parts', 'by at least 2')
-    click_row('#payload', 'contact')
-    user = Keyboard()
-    user.reach('[name=relation]')
-    browser.press(RIGHT)
+    try_filter('#', 'becomes&.battery<20')
+    settle()
+    user.value('battery=14', 'contact')
     user.click('[data-choice=once] button')
-    says('.has-conflict #conflict', 'The broker would refuse both together: becomes with by: needs one field')
-    says('#menu-result', '%23?becomes&.contact!=true')
+    says('.has-question #question', 'Is this a new alarm, or must both be true at once?')
+    check_accessibility()
+    user.click('#keep')
+    has_value('#filter', 'becomes&.battery<20')
+    browser.run('document.querySelector("[name=relation]").focus()')
+    browser.press(RIGHT)
+    user.choose('once', answer='both')
+    says('#parts', 'warn once × .battery is below 20 × and .contact is not true')
+    user.click('#parts li:last-child button')
+    has_value('#filter', 'becomes&.battery<20')
+    browser.send('POST', '/back')
+    has_value('#filter', 'becomes&.battery<20&.contact!=true')
 
-
-# The filter, the options and the condition of a choice, the new filter, and what it replaces.
-COMBINATIONS = [
-    ('every:1m&changed:', 'changed:.t', '', 'every:1m&changed:.t', ''),
-    ('changed:.h&by:5%', 'changed:.t by:0.5', '', 'changed:.h,.t&by:5%&by:0.5', ''),
-    ('changed&except:', 'changed except:.t', '', 'changed&except:.t', ''),
-    ('changed&except:.rssi', 'changed except:.rssi', '', 'changed&except:.rssi', ''),
-    ('get:.h', 'get:.t', '', 'get:.h,.t', ''),
-    ('becomes', '', '< 5', 'becomes&.t<5', ''),
-    ('room=a&.t', '', '< 5', 'room=a&.t<5', ''),
-    ('skip:first=1', 'becomes', '< 5', 'becomes&skip:first=1&.t<5', ''),
-    ('.t>1', '', '< 5', '.t>1&.t<5', ''),
-    ('.t<9&.h=1', '', '< 5', '.h=1&.t<5', ''),
-    ('.t>9', '', '< 5', '.t<5', '.t>9'),
-    ('.t=ON', '', '= OFF', '.t=OFF', '.t=ON'),
-    ('.t!=ON', '', '!= OFF', '.t!=ON&.t!=OFF', ''),
-    ("sql:.t < 9 AND .s = 'a AND b'", '', '< 5', "sql:.s = 'a AND b' AND .t < 5", ''),
-    ('every:1m&sql:.t < 9 OR .h > 1', '', '= ON', "every:1m&sql:(.t < 9 OR .h > 1) AND .t = 'ON'", ''),
-    ('sql:.t BETWEEN 1 AND 9', '', '> 5', 'sql:.t BETWEEN 1 AND 9 AND .t > 5', ''),
-    ('tag:a', 'every:1m mean:.t', '', 'every:1m&mean:.t&tag:a', ''),
-    ('tag:a', '', '< 5', '.t<5', 'a'),
-    ('every:5m&max:.h&.h>0', 'every:1m mean:.t', '', 'every:1m&max:.h&mean:.t&.h>0', ''),
-    ('becomes&refresh:1h&.t<5', 'becomes:3m skip:first', '< 5', 'becomes:3m&refresh:1h&skip:first&.t<5', ''),
-    ('becomes:3m&skip:first&per:.id&.t<5', 'becomes', '< 5', 'per:.id&becomes&.t<5', 'becomes:3m skip:first'),
-    ('becomes:3m&skip:first&.t<5', 'becomes:9m', '< 5', 'becomes:9m&.t<5', 'skip:first'),
-    ('becomes:3m&skip:first&get:.t&.t<5', 'silent:1m', '', 'get:.t&silent:1m', 'becomes:3m skip:first .t<5'),
-    ('changed:.t&by:1&.h>0', 'becomes', '< 5', 'becomes&.h>0&.t<5', 'changed:.t by:1'),
-    ('changed:.t&by:1&refresh:1h', 'changed except:.h', '', 'refresh:1h&changed&except:.h', 'changed:.t by:1'),
-    ('changed&except:.h&unless:.a', 'changed:.t', '', 'unless:.a&changed:.t', 'changed except:.h'),
-    ('changed&except:.h', 'get:.t', '', 'changed&get:.t', 'except:.h'),
-    ('every:1m&changed:.t', 'every:1m mean:.t', '', 'every:1m&mean:.t', 'changed:.t'),
-]
-
-
-def test_choices_add_to_the_filter() -> None:
-    open_page(start().address)
-    outcomes = browser.run('''return Promise.all(arguments[0].map(async ([filter, options, comparison]) => {
-            const [relation, value] = comparison.split(' ');
-            const condition = value && {field: {name: 't', path: '.t', sql: '.t', value, json: value}, relation};
-            const outcome = withChoice(filter, {options: options.split(' ').filter(Boolean), condition});
-            return [outcome.filter, outcome.replaced.join(' '), await faultOf(outcome.filter) ?? ''];
-        }))''', COMBINATIONS)
-    wrong = [(row[:3], outcome) for row, outcome in zip(COMBINATIONS, outcomes) if outcome != [*row[3:], '']]
-    check(not wrong, wrong)
+    try_filter('#', 'every:1m&max:.battery')  # only the plugin knows this conflict
+    settle()
+    user.value('battery=14', 'battery')
+    user.click('[data-choice=mean] button')
+    says('.has-question #question', 'The broker would refuse both together')
+    check(texts('#answers code') == ['zigbee2mqtt/door?every:1m&mean:.battery'], texts('#answers code'))
 
 
 if __name__ == '__main__':

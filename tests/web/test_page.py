@@ -123,6 +123,7 @@ def offered_filters():
     return browser.run('''return [...document.querySelectorAll("#viewer [aria-haspopup]")].flatMap(row => {
         row.click();
         document.querySelector('[name=relation][value="="]').click();
+        if (row.textContent.endsWith(': null')) document.querySelector('#threshold').value = 'null'; // the box is empty
         const choice = document.querySelector('[data-choice=condition]');
         choice?.dispatchEvent(new Event('pointerenter'));
         document.querySelector('#menu').close();

@@ -81,6 +81,7 @@ def test_whole_message_is_in_view_and_builds_the_filter() -> None:
     check(len(texts('#payload button')) == 17, texts('#payload button'))
     check(browser.run('return document.querySelector("#payload").getBoundingClientRect().bottom <= innerHeight'), 'all of it is in view')
     click_row('#payload', 'Power: 45')
+    browser.click('[name=scope][value="#"]')
     add_condition('=')
     has_value('#filter', '.ENERGY.Power=45')
     says('#reason', 'is true')
@@ -95,9 +96,9 @@ def test_whole_message_is_in_view_and_builds_the_filter() -> None:
     says('#reason', 'is false')
     says('#payload', '{11 fields}')
     click_row('#payload', 'TempUnit')
+    browser.type('#threshold', 'C')
     add_condition('=')
-    browser.wait('document.querySelector("#menu.has-conflict")')
-    browser.click('#replace')
+    browser.click('.has-question [data-answer=replace]')
     has_value('#filter', 'every:1m&.TempUnit=C')
     click_row('#payload', 'ENERGY')
     browser.press(LEFT + RIGHT)
@@ -112,7 +113,9 @@ def test_whole_message_is_in_view_and_builds_the_filter() -> None:
     says('#properties', 'room: bath Content Type: application/json Response Topic: reply Correlation Data: 0x6162')
     click_row('#properties', 'Content Type')
     add_condition('=')
-    has_value('#filter', 'every:1m&.TempUnit=C&$content_type=application/json')
+    says('.has-question #question', 'The present filter needs .TempUnit, which this topic has not had')
+    browser.click('[data-answer=new]')
+    has_value('#filter', '$content_type=application/json')
 
 
 def test_only_whole_names_are_marked() -> None:
@@ -247,7 +250,9 @@ def test_finding_among_many_topics() -> None:
     enter('#topic-search', 'ice2499')
     says('#messages', 'device2499/config')
     enter('#topic-search', 'cellar')
-    says('#no-messages', 'No topic contains this.')
+    says('#no-messages', 'No topic or payload contains this.')
+    enter('#topic-search', 'washer onLINE')
+    check(texts('#messages .name') == ['tele/washer/LWT'], texts('#messages .name'))
     enter('#topic-search', ' ')
     browser.click('#as-list')
 
@@ -314,6 +319,21 @@ def test_another_topic_filter_keeps_the_messages() -> None:
     browser.wait('document.querySelectorAll("#messages button").length == 1 && document.querySelector("#gaps").hidden')
 
 
+def test_deleted_retained_topics_leave() -> None:
+    _, client = open_home(n_retained=3, as_tree=True)
+    try_filter('#', '.qos<9')
+    says('#delivered', 'Of 4 retained messages, 3 would be delivered')
+    enter('#topic-search', 'device')
+    client.publish([('homeassistant/sensor/device0/config', '')], retain=True)
+    says('#delivered', 'Of 3 retained messages, 2 would be delivered')
+    try_filter('other', '.qos<9')
+    browser.wait('feed.topic == "other" && feed.loaded < Infinity')
+    client.publish([('homeassistant/sensor/device1/config', '')], retain=True)  # while the console does not listen
+    try_filter('#', '.qos<9')
+    says('#delivered', 'Of 2 retained messages, 1 would be delivered')
+    check(len(texts('#messages .name')) == 1 and 'device2' in texts('#messages .name')[0], texts('#messages .name'))
+
+
 # ---- why ----
 
 def test_says_why() -> None:
@@ -322,9 +342,13 @@ def test_says_why() -> None:
                          ('changed&except:.linkQuality,.lastseen', 'no message has .lastseen; some have .last_seen')):
         try_filter('#', filter)
         says('#summary', hint)
+    try_filter('#', '.Power<5&.battery<20')
+    says('#summary', 'it has .ENERGY.Power')
+    client.publish([('heater', '{"Power":7}')])  # so .Power is not misspelt
+    browser.wait('replay.hint && !document.querySelector("#summary").textContent.includes("ENERGY")')
     client.publish([('zigbee2mqtt/kitchen', zigbee(22.9))])
     says('#messages li', 'kitchen')
-    browser.wait('listed.length == 7')
+    browser.wait('listed.length == 8')
     browser.click('#messages button')
     for filter, reason in (('changed:.temperature&by:0.2', '22.9 differs by 0.08 from 22.82, the last value delivered'),
                            ('becomes&.battery<90', 'the alarm is already raised'), ('every:1h', 'it waits for the end of the interval')):

@@ -11,24 +11,27 @@
  * @property {Relation} relation
  * @property {boolean} [needsSql] key-value filters compare 21 and 21.0 as different texts
  */
-/** @typedef {{options: string[], condition?: Condition}} Choice */
 /**
- * @typedef {object} Outcome
- * @property {string} filter with the choice
- * @property {string[]} replaced the parts that had to go. Then the user must agree
- * @property {string} why they had to go
+ * @typedef {object} Choice
+ * @property {string[]} options
+ * @property {Condition} [condition]
+ * @property {[present: RegExp, otherwise: string]} [needs] an option that it refines
+ * @property {string} [band] with changed:, what follows by:, or '' for any change. Missing: the field is not a number
  */
+/** @typedef {{name: 'new' | 'add' | 'both' | 'replace' | 'band', label: string, filter: string}} Answer */
+/** @typedef {{why: string, answers: Answer[]}} Question the likely answer first. If `why` is '', nobody is asked */
 
-const ONE_KIND = 'A subscription is either an alarm, a watchdog or a stream of values. For both, subscribe twice.';
+const ONE_KIND = 'A subscription is either an alarm, a watchdog or a stream of values.';
+const SKIPS_FIRST = 'An alarm for "it has finished" does not come if it applies from the start. Never use it for leaks or smoke.';
 
 /** @type {[chosen: RegExp, present: RegExp, why: string][]} `chosen` is tried on all options of a choice, joined by & */
 const CONFLICTS = [
     [/^becomes/, /^(every|changed|silent)/, ONE_KIND],
     [/^silent/, /^(every|changed|becomes)/, ONE_KIND],
     [/^(every|changed)/, /^(becomes|silent)/, ONE_KIND],
-    [/^becomes$/, /^becomes:/, 'The alarm either comes at once, or waits.'],
-    [/^becomes[^&]*$/, /^skip:/, 'This warning must also come if it applies from the start.'],
-    [/^becomes:/, /^by:/, 'An alarm has either a time or a distance.'],
+    [/^becomes(&|$)/, /^becomes:/, 'The alarm either comes at once, or waits.'],
+    [/^becomes(?!.*&skip:)/, /^skip:/, 'This warning must also come if it applies from the start.'],
+    [/^becomes:/, /^by:/, 'An alarm that waits cannot end at another value.'],
     [/^changed&/, /^(changed:|by:)/, 'Either the named fields count, or all but the ignored ones.'],
     [/^changed:/, /^(changed$|except:)/, 'Either all fields count, or only the named ones.'],
     [/&except:/, /^get:/, 'Fields can only be ignored if the whole payload arrives.'],
@@ -38,13 +41,15 @@ const CONFLICTS = [
     [/^changed/, /^(mean|min|max):/, 'A mean needs every message, and arrives for every interval.'],
 ];
 
+const REMEMBERS = /^(every|changed|becomes|silent)/;
+
 /** @type {[option: RegExp, refined: RegExp][]} an option that refines others goes with the last of them */
 const REFINEMENTS = [
     [/^(by|refresh):/, /^(changed|becomes)/],
     [/^except:/, /^changed/],
     [/^(max|mean|min|only):/, /^every/],
     [/^partial/, /^(every|becomes)/],
-    [/^per:/, /^(every|changed|becomes|silent)/],
+    [/^per:/, REMEMBERS],
     [/^skip:/, /^becomes/],
     [/^unless:/, /^(every|changed)/],
 ];
@@ -73,14 +78,19 @@ function withoutPart(filter, part) {
 
 /* ---- options ---- */
 
-/** The options that cannot stay beside a choice. @param {Parts} parts @param {Choice} choice */
-function optionConflicts({options, conditions}, choice) {
-    const chosen = choice.options.join('&');
-    const found = CONFLICTS.filter(([pattern, present]) => pattern.test(chosen) && options.some(option => present.test(option)));
+/** Options with one stem replace each other. by:5 and by:5% do not. @param {string} option */
+const stemOf = option => option.replace(/^(unless:changed|[a-z]+).*?(%?)$/s, '$1$2');
+
+/** The parts that cannot stay beside some options. @param {Parts} parts @param {string[]} added */
+function optionConflicts({options, conditions}, added) {
+    const chosen = added.join('&');
+    const isSameKind = options.some(option => stemOf(option) == stemOf(chosen)); /* as in silent:1h&changed */
+    const applies = (/** @type {typeof CONFLICTS[0]} */ [pattern, present, why]) =>
+        pattern.test(chosen) && options.some(option => present.test(option)) && !(isSameKind && why == ONE_KIND);
+    const found = CONFLICTS.filter(applies);
     const removed = options.filter(option => found.some(([, present]) => present.test(option)));
     const endsAlarm = !chosen.startsWith('becomes') && removed.some(option => option.startsWith('becomes'));
-    const isOtherKind = (/** @type {string} */ option) => !chosen.includes(kindOf(option).replace(':', ''));
-    const lost = withRefinements(options, removed.filter(isOtherKind));
+    const lost = withRefinements(options, removed.filter(option => stemOf(option) != stemOf(chosen)));
     const replaced = options.filter(option => removed.includes(option) || lost.includes(option));
     /* Without its alarm, the condition would silently narrow the mean or the watchdog. */
     return {replaced: endsAlarm ? [...replaced, ...conditions] : replaced, why: found[0]?.[2] ?? ''};
@@ -88,11 +98,32 @@ function optionConflicts({options, conditions}, choice) {
 
 /** Fields join those of the same option, and a time or a number replaces the earlier one. @param {string[]} options @param {string} added */
 function withOption(options, added) {
-    const stem = (/** @type {string} */ option) => option.replace(/^(unless:changed|[a-z]+).*?(%?)$/s, '$1$2'); /* by:5 and by:5% differ */
-    const present = options.find(option => stem(option) == stem(added));
+    const present = options.find(option => stemOf(option) == stemOf(added));
     if (present === undefined) return [...options, added];
-    const fields = new Set([...argumentOf(present).split(','), argumentOf(added)].filter(Boolean));
-    return options.map(option => (option != present ? option : TAKES_FIELDS.test(added) ? kindOf(added) + [...fields].join(',') : added));
+    const isSameTime = timeIn(added) && String(timeIn(added)) == String(timeIn(present));
+    if (isSameTime || namesIn(present).some(name => isNameOf(name, {path: argumentOf(added)}))) return options;
+    const joined = TAKES_FIELDS.test(added) ? kindOf(added) + [...namesIn(present), argumentOf(added)].join(',') : added;
+    return options.map(option => (option == present ? joined : option));
+}
+
+/** The dead band that the menu shows: 5 or 10%. Of both, the number. @param {string[]} options */
+function bandIn(options) {
+    const bands = options.filter(option => option.startsWith('by:')).map(argumentOf);
+    return bands.find(band => !band.endsWith('%')) ?? bands.at(0) ?? '';
+}
+
+/** @param {string[]} options @param {string} band '': none */
+function withBand(options, band) {
+    const [old, added] = ['by:' + bandIn(options), 'by:' + band];
+    const kept = options.filter(option => option != old || (band && stemOf(old) == stemOf(added)));
+    return band ? withOption(kept, added) : kept;
+}
+
+/** A filter that keeps its state for each value of some fields. @param {string} filter @param {string} names '': for each topic */
+function withPer(filter, names) {
+    const parts = partsOf(filter);
+    if (!optionIn(filter, REMEMBERS) || argumentOf(optionIn(filter, /^per:/) ?? '') == names) return filter;
+    return filterOf({...parts, options: [...parts.options.filter(option => !option.startsWith('per:')), ...(names ? ['per:' + names] : [])]});
 }
 
 /* ---- conditions ---- */
@@ -104,59 +135,126 @@ function spellingOf({field, relation, needsSql}, {conditions, dialect}) {
     return comparison && (prefersSql || !clause) ? {text: comparison, dialect: 'sql'} : {text: clause, dialect: ''};
 }
 
+/** Whether a value can satisfy a new condition and an old comparison of its field. @param {Condition} condition @param {Comparison} old */
+function goesWith({field, relation}, old) {
+    if (old.relation == '!=' || relation == '!=') return old.relation != '=' && relation != '=';
+    const [low, high] = relation[0] == '<' ? [old.value, field.value] : [field.value, old.value];
+    return isThreshold(relation) && isThreshold(old.relation) && (relation[0] == old.relation[0] || Number(low) < Number(high));
+}
+
 /**
- * What a new condition does to a comparison of the same field.
- * @param {Condition} condition @param {{relation: string, value: string}} old
- * @returns {'edits' | 'joins' | 'conflicts'}
+ * @param {Parts} parts @param {Condition} condition @param {Comparison} [old] whose place it takes
+ * @returns {{parts: Parts, why: string}} `why` other conditions had to go
  */
-function meeting({field, relation}, old) {
-    if (old.value == '' || (old.relation == relation && /[<>]/.test(relation))) return 'edits';
-    if (old.relation == '!=' || relation == '!=') return old.relation == '=' || relation == '=' ? 'conflicts' : 'joins';
-    const [low, high] = relation == '<' ? [old.value, field.value] : [field.value, old.value];
-    const isRange = /^(<>|><)/.test(relation + old.relation) && Number(low) < Number(high);
-    return isRange ? 'joins' : 'conflicts';
+function withCondition(parts, condition, old) {
+    const isWhole = (/** @type {Comparison} */ {before, after}) => before + after == '';
+    const clashes = comparisonsOf(parts, condition.field)
+        .filter(other => isWhole(other) && other.condition != old?.condition && !goesWith(condition, other))
+        .map(other => other.condition);
+    const kept = partsWithout(parts, clashes);
+    const others = old && isWhole(old) ? partsWithout(kept, [old.condition]).conditions : kept.conditions;
+    const {text, dialect} = spellingOf(condition, {...kept, conditions: others});
+    if (others.length && dialect != kept.dialect)
+        return {parts: {...parts, conditions: [text], dialect}, why: 'This condition needs another filter language than the present one.'};
+    const edited = kept.conditions.map(present => (present == old?.condition ? old.before + text + old.after : present));
+    const why = clashes.length ? `This condition and ${clashes.join(', ')} cannot both be true.` : '';
+    return {parts: {...parts, conditions: old ? edited : [...edited, text], dialect}, why};
 }
 
-/** @param {Parts} parts @param {Condition} condition @returns {{parts: Parts, replaced: string[], why: string}} */
-function withCondition(parts, condition) {
-    const {text, dialect} = spellingOf(condition, parts);
-    if (parts.conditions.includes(text)) return {parts, replaced: [], why: ''};
-    const effects = parts.conditions.map(present => {
-        const old = comparisonIn(present, parts.dialect);
-        const effect = old && isNameOf(old.name, condition.field) ? meeting(condition, old) : 'joins';
-        return effect == 'joins' && dialect != parts.dialect ? 'differs' : effect;
-    });
-    const conditions = [...parts.conditions.filter((_, i) => effects[i] == 'joins'), text];
-    const replaced = parts.conditions.filter((_, i) => effects[i] == 'conflicts' || effects[i] == 'differs');
-    const why = effects.includes('differs')
-        ? 'This condition needs another filter language than the present one.'
-        : 'The filter has another condition on this field, and both would have to be true.';
-    return {parts: {options: parts.options, conditions, dialect}, replaced, why};
+/** @typedef {{why: string, ways: {name: Answer['name'], label?: string, parts: Parts}[]}} Ways a Question, before it is written */
+
+/** A new threshold is an edit. Any other change of a field's comparison is a question. @param {Parts} parts @param {Condition} condition @returns {Ways} */
+function waysForCondition(parts, condition) {
+    const {field, relation} = condition;
+    const own = comparisonsOf(parts, field);
+    const isPresent = own.some(old => old.relation == relation && old.value == field.value) || parts.conditions.includes(spellingOf(condition, parts).text);
+    if (isPresent) return {why: '', ways: [{name: 'add', parts}]};
+    const edited = own.filter(old => old.relation == '' || (isThreshold(relation) && old.relation[0] == relation[0])).at(-1);
+    const old = edited ?? own.at(-1);
+    const replaced = withCondition(parts, condition, old);
+    if (!old || edited) return {why: replaced.why, ways: [{name: replaced.why ? 'replace' : 'add', parts: replaced.parts}]};
+    const joined = withCondition(parts, condition);
+    /** @type {Ways['ways']} */
+    const ways = [{name: 'replace', parts: replaced.parts}];
+    if (!joined.why) ways.push({name: 'both', parts: joined.parts});
+    return {why: `The filter has another condition on this field: ${inWords(old.condition, parts)}.`, ways};
 }
 
-/** @param {string} filter it may be unfinished @param {Choice} choice @returns {Outcome} */
-function withChoice(filter, choice) {
+/** by: applies to all fields of changed:. @param {Parts} parts with the new field @param {string} band @returns {Ways} */
+function waysForBand(parts, band) {
+    const present = bandIn(parts.options);
+    const names = namesIn(parts.options.find(option => option.startsWith('changed:')));
+    const changed = {...parts, options: withBand(parts.options, band)};
+    if (band == present || names.length == 1) return {why: '', ways: [{name: 'add', parts: changed}]};
+    const labelOf = (/** @type {string} */ amount) => (amount ? `By ${amount} for all` : 'Any change for all');
+    return {
+        why: `A filter has one dead band for all of its fields: ${someOf(names)}.`,
+        ways: [{name: 'replace', label: labelOf(band), parts: changed}, {name: 'band', label: labelOf(present), parts}],
+    };
+}
+
+/** An alarm with by: has one threshold. Either by: goes, or the way that needs it. @param {Ways} found @param {string[]} added @returns {Ways} */
+function withValidEnd({why, ways}, added) {
+    const endIn = (/** @type {string[]} */ options) => options.filter(option => option.startsWith('by:'));
+    const isValid = (/** @type {Ways['ways'][0]} */ {parts}) =>
+        !parts.options.includes('becomes') || endIn(parts.options).length == 0 || (parts.conditions.length == 1 && endOfAlarm(parts) != '');
+    if (ways.every(isValid)) return {why, ways};
+    const repaired = ways.map(way => (isValid(way) ? way : {...way, parts: partsWithout(way.parts, endIn(way.parts.options))}));
+    return {why: `${why} Only an alarm with a single threshold can end at another value.`.trim(), ways: endIn(added).length ? ways.filter(isValid) : repaired};
+}
+
+/* ---- a whole choice ---- */
+
+/** @param {Parts} before @param {Choice} choice @returns {Ways} */
+function waysFor(before, {options, condition, needs, band}) {
+    const added = needs && !before.options.some(option => needs[0].test(option)) ? [needs[1], ...options] : options;
+    const conflicts = optionConflicts(before, added);
+    const kept = partsWithout(before, conflicts.replaced);
+    const parts = {...kept, options: added.reduce(withOption, kept.options)};
+    /** @type {Ways} */
+    let found = {why: '', ways: [{name: 'add', parts}]};
+    if (condition) found = withValidEnd(waysForCondition(parts, condition), added);
+    else if (band !== undefined) found = waysForBand(parts, band);
+    if (!conflicts.why) return found;
+    return {why: `${conflicts.why} ${found.why}`.trim(), ways: found.ways.map(way => (way.name == 'add' ? {...way, name: 'replace'} : way))};
+}
+
+/** Whether a choice puts a condition into an alarm that was made for something else. @param {Parts} before @param {Parts} after @param {Choice} choice */
+function joinsAlarm(before, after, {condition}) {
+    const has = (/** @type {Parts} */ {options}, /** @type {RegExp} */ pattern) => options.some(option => pattern.test(option));
+    const gets = (/** @type {RegExp} */ pattern) => has(after, pattern) && !has(before, pattern);
+    const own = condition ? comparisonsOf(before, condition.field).filter(({before, after}) => before + after == '') : [];
+    const others = before.conditions.filter(text => after.conditions.includes(text) && !own.some(old => old.condition == text));
+    const isAdded = after.conditions.length > before.conditions.length;
+    if (isAdded && (has(before, ALARM) || others.length > 0)) return has(after, ALARM);
+    return others.length > 0 && (gets(/^becomes/) || gets(/^silent/) || gets(/^skip:/));
+}
+
+/** A filter that has only this choice. @param {Choice} choice @returns {Answer} */
+function newFilterFor(choice) {
+    const filter = filterOf(waysFor(partsOf(''), choice).ways[0].parts);
+    return {name: 'new', label: ALARM.test(filter) ? 'New alarm' : 'New filter', filter};
+}
+
+/** What a choice can make of a filter. @param {string} filter it may be unfinished @param {Choice} choice @returns {Question} */
+function questionFor(filter, choice) {
+    const fresh = newFilterFor(choice);
+    if (filter.trim() == '') return {why: '', answers: [fresh]};
     const before = partsOf(filter);
-    const {replaced, why} = optionConflicts(before, choice);
-    const kept = partsWithout(before, replaced);
-    const added = choice.condition ? withCondition(kept, choice.condition) : {parts: kept, replaced: [], why};
-    const options = choice.options.reduce(withOption, kept.options);
-    return {filter: filterOf({...added.parts, options}), replaced: [...replaced, ...added.replaced], why: why || added.why};
+    const {why, ways} = waysFor(before, choice);
+    const isJoined = ways.length > 0 && joinsAlarm(before, ways[0].parts, choice);
+    /** @type {Answer[]} */
+    const answers = ways.map(({name, label, parts}) => {
+        const isBoth = name == 'both' || joinsAlarm(before, parts, choice);
+        const text = filterOf(parts) == filterOf(before) ? filter : filterOf(parts);
+        return {name: isBoth ? 'both' : name, label: label ?? (isBoth ? 'Both at once' : 'Replace it'), filter: text};
+    });
+    if (!why && !isJoined) return {why, answers};
+    const reasons = [
+        why,
+        isJoined && `Is this a ${fresh.label.toLowerCase()}, or must both be true at once?`,
+        choice.condition && answers.some(answer => optionIn(answer.filter, /^skip:/)) && SKIPS_FIRST,
+    ];
+    const isOtherJob = isJoined || why.startsWith(ONE_KIND);
+    return {why: reasons.filter(Boolean).join(' '), answers: isOtherJob ? [fresh, ...answers] : [...answers, fresh]};
 }
-
-/* ---- topics ---- */
-
-/**
- * A topic filter for the devices that are like one: + replaces the level in which most similar topics differ from it.
- * @param {string} topic @param {string[]} topics all that are known @param {(topic: string) => boolean} isSimilar
- */
-function patternFor(topic, topics, isSimilar) {
-    const levels = topic.split('/');
-    const patterns = levels.map((_, i) => levels.map((level, k) => (k == i ? '+' : level)).join('/')).slice(0, 16);
-    const sizes = patterns.map(pattern => topics.filter(other => other != topic && isFor(pattern, other)).slice(0, 20).filter(isSimilar).length);
-    const usual = Math.min(1, levels.length - 1); /* as in zigbee2mqtt/door and tele/plug/SENSOR */
-    return patterns[sizes[usual] == Math.max(...sizes) ? usual : sizes.indexOf(Math.max(...sizes))];
-}
-
-/** Another topic filter, in the same share group. @param {string} present @param {string} topicFilter */
-const withTopic = (present, topicFilter) => present.slice(0, present.length - withoutGroup(present).length) + topicFilter;

@@ -4,7 +4,7 @@
  */
 'use strict';
 
-/** @typedef {'<' | '>' | '=' | '!='} Relation */
+/** @typedef {string} Relation a key of RELATIONS */
 /** @typedef {{options: string[], conditions: string[], dialect: string}} Parts `dialect` is '' for key-value */
 
 const MAX_COMPARED_LENGTH = 100; /* of a longer text, a condition has only the beginning */
@@ -34,6 +34,7 @@ const OPTIONS = {
     'unless:': ['at once if one of these fields is set', 'always deliver …'],
 };
 const TAKES_FIELDS = /^(changed|except|get|max|mean|min|only|per|unless):/;
+const ALARM = /^(becomes|silent)/;
 const TIMED_ALARM = /^(becomes|silent):/;
 
 /** @type {Record<string, string>} */
@@ -96,6 +97,12 @@ function timeIn(option) {
     return unit ? [Number(amount), unit] : undefined;
 }
 
+/** @param {Relation} relation */
+const isThreshold = relation => /^[<>]/.test(relation);
+
+/** A sum without the error of binary fractions. @param {number} number */
+const rounded = number => String(Number(number.toFixed(9)));
+
 /** A condition that compares one field with a constant. While it is typed, its end is ''. @param {string} condition @param {string} dialect */
 function comparisonIn(condition, dialect) {
     const [, name, sign = '', value = ''] = /^\s*([^=<>!]*[^=<>!\s])\s*(?:(<>|[<>!=]=?)\s*(.*?))?\s*$/s.exec(condition) ?? [];
@@ -103,12 +110,22 @@ function comparisonIn(condition, dialect) {
     return name && isSimple ? {name, relation: sign.replace('<>', '!=').replace('==', '='), value} : undefined;
 }
 
+/** The value at which an alarm with by: ends; '' for other filters. @param {Parts} parts */
+function endOfAlarm({options, conditions, dialect}) {
+    const distance = Number(argumentOf(options.find(option => option.startsWith('by:')) ?? '') || NaN);
+    const {relation = '', value} = comparisonIn(conditions[0] ?? '', dialect) ?? {};
+    const end = Number(value) + (relation[0] == '<' ? distance : -distance);
+    return options.includes('becomes') && isThreshold(relation) && isFinite(end) ? rounded(end) : '';
+}
+
 /** An option or a condition in plain words. @param {string} part @param {Parts} parts of its filter */
-function inWords(part, {options, dialect}) {
+function inWords(part, parts) {
+    const {options, dialect} = parts;
     if (!options.includes(part)) {
         const {name, relation = '', value} = comparisonIn(part, dialect) ?? {};
         return RELATIONS[relation] ? `${name} ${RELATIONS[relation]} ${value}` : part;
     }
+    if (kindOf(part) == 'by:' && endOfAlarm(parts)) return `ends only at ${endOfAlarm(parts)}`;
     const time = timeIn(part);
     let [, words] = OPTIONS[kindOf(part)];
     if (kindOf(part) == 'silent:' && options.some(option => option.startsWith('changed'))) words = 'warn when unchanged for …';
@@ -129,7 +146,7 @@ const isNameOf = (name, {path}) => looseSpelling(name) == looseSpelling(path);
  */
 function readingOf(filter) {
     const except = optionIn(filter, /^except:/) ?? '';
-    const ignored = argumentOf(except).split(',').filter(Boolean).map(looseSpelling);
+    const ignored = namesIn(except).map(looseSpelling);
     const text = looseSpelling(filter.replace(except, ''));
     const inName = String.raw`\p{L}\p{M}\p{N}_` + (partsOf(filter).dialect == 'sql' ? '' : '\\-'); /* in SQL, - subtracts */
     const joinsBefore = new RegExp(`[${inName}.\\]=]$`, 'u');
@@ -144,14 +161,45 @@ function readingOf(filter) {
     };
 }
 
-/** The numbers with which a filter compares a field, also inside an OR. @param {string} filter @param {{path: string}} field */
-function thresholdsOf(filter, field) {
-    const {conditions, dialect} = partsOf(filter);
-    return conditions
-        .flatMap(condition => (dialect ? condition.split(/\s(?:AND|OR)\s|[()]/i) : condition))
-        .flatMap(condition => comparisonIn(condition, dialect) ?? [])
-        .filter(({name, relation, value}) => isNameOf(name, field) && /^[<>]/.test(relation) && value != '' && isFinite(Number(value)));
+/** The fields after an option such as changed:. @param {string | undefined} option */
+const namesIn = option => argumentOf(option ?? '').split(',').filter(Boolean);
+
+/**
+ * @typedef {object} Comparison of a field with a constant
+ * @property {Relation} relation '' while it is typed
+ * @property {string} value without quotes and escapes
+ * @property {string} condition that has it
+ * @property {string} before the condition's text around it
+ * @property {string} after
+ */
+
+/** A constant as people read it. Undefined: it is none. @param {string} text @param {string} dialect */
+function constantIn(text, dialect) {
+    const decoded = (/** @type {string} */ escapes) => new TextDecoder().decode(Uint8Array.from(escapes.slice(1).split('%'), hex => parseInt(hex, 16)));
+    if (!dialect) return text.replace(/(%[\da-f]{2})+/gi, decoded);
+    if (/^'.*'$/s.test(text)) return text.slice(1, -1).replaceAll("''", "'");
+    return /^(true|false|null)$/i.test(text) || isFinite(Number(text)) ? text.toLowerCase() : undefined;
 }
+
+/** The comparisons of a field, also inside an OR. @param {Parts} parts @param {{path: string}} field @returns {Comparison[]} */
+function comparisonsOf({conditions, dialect}, field) {
+    return conditions.flatMap(condition => {
+        const bare = withoutStrings(condition);
+        const isSplit = dialect == 'sql' && !/\bNOT\s*\(/i.test(bare);
+        const pieces = (isSplit ? bare.replace(/\s(AND|OR)\s|[()]/gi, joint => '\0'.repeat(joint.length)) : bare).matchAll(/[^\0\s]([^\0]*[^\0\s])?/g);
+        return [...pieces].flatMap(({0: {length}, index = 0}) => {
+            const [before, text, after] = [condition.slice(0, index), condition.slice(index, index + length), condition.slice(index + length)];
+            const found = comparisonIn(isSplit ? text.replace(/\sIS\s+(NOT\s+)?NULL$/i, (_, not) => (not ? '<>null' : '=null')) : text, dialect);
+            const value = found && isNameOf(found.name, field) ? constantIn(found.value, dialect) : undefined;
+            const isUnfinished = found?.value == '';
+            if (!found || value === undefined || (isUnfinished && text != condition)) return [];
+            return {relation: isUnfinished ? '' : found.relation, value, condition, before, after};
+        });
+    });
+}
+
+/** The numbers with which a filter compares a field. @param {string} filter @param {{path: string}} field */
+const thresholdsOf = (filter, field) => comparisonsOf(partsOf(filter), field).filter(({relation, value}) => isThreshold(relation) && isFinite(Number(value)));
 
 /* ---- writing a condition ---- */
 
@@ -174,7 +222,7 @@ function comparisonFor(field, relation) {
     if (json == 'null') return `${sql} IS ${not}NULL`;
     if (/^(true|false)$/.test(String(json)) && /^(true|false)$/.test(value)) return `${sql} ${sign} ${value.toUpperCase()}`;
     if (Math.abs(numberIn(field)) <= Number.MAX_SAFE_INTEGER) return `${sql} ${sign} ${value.trim()}`;
-    if (/[<>]/.test(relation)) return '';
+    if (isThreshold(relation)) return '';
     if (value.length <= MAX_COMPARED_LENGTH && !/\p{C}|%2[3b5]/iu.test(value)) return `${sql} ${sign} ${inSql(value)}`;
     return beginning && `${not}${sql} STARTSWITH ${inSql(beginning)}`;
 }

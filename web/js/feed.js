@@ -117,6 +117,8 @@ class Feed {
     end = 0;
     /** @type {Recent<string>} the last message of each topic */
     latest = new Recent(BURST, 32 * MEGABYTE);
+    /** @type {Recent<string>} by topic: messages that were retained at the start, and have been deleted since */
+    deleted = new Recent(BURST, 32 * MEGABYTE);
     loaded = Infinity; /* the retained messages have numbers below this; Infinity: more may come */
     hasGaps = false; /* it began with earlier messages, and has missed others of that time */
     hasPaused = false;
@@ -128,6 +130,8 @@ class Feed {
     #subscription = '';
     /** @type {Map<string, Message>} by topic: retained messages that were seen before, and that the broker will send again */
     #expected = new Map();
+    /** @type {Recent<string>} by topic: the messages that were retained at the start */
+    #stored = new Recent(BURST, 32 * MEGABYTE);
     #tokens = BURST;
     #filledAt = performance.now();
     #pause = 0;
@@ -184,7 +188,26 @@ class Feed {
         mqtt?.subscribe(this.#subscription, QOS_2, this.#id).then(code => (this.isRefused = code >= 128));
         this.#resume();
         const endLoading = () => (this.loaded = this.end);
-        ask('getStats').then(endLoading, endLoading); /* the answer follows the retained messages */
+        ask('getStats').then(() => this.#forgetMissing()).then(endLoading, endLoading); /* the answer follows the retained messages */
+    }
+
+    /** Retained messages that the broker has not sent again were deleted while the console did not listen. */
+    #forgetMissing() {
+        if (this.#isClosed || this.hasPaused || this.isRefused || this.brokerHasDropped) return;
+        for (const message of this.#expected.values()) this.#forget(message);
+        this.#expected.clear();
+    }
+
+    /** A topic has no retained message any more. It leaves the tree, unless it has had a later message. @param {Message} last */
+    #forget(last) {
+        const stored = this.#stored.get(last.topic);
+        if (stored) this.deleted.set(last.topic, stored);
+        for (const latest of [this.latest, seen.latest]) if (latest.get(last.topic) == last) latest.delete(last.topic);
+    }
+
+    /** Whether the topic of an earlier message has been deleted. @param {Message} message */
+    isGone({topic}) {
+        return !this.latest.has(topic) && !this.latest.hasForgotten;
     }
 
     close() {
@@ -214,8 +237,8 @@ class Feed {
         const message = messageOf(publish, id == this.#id && publish.retain && !expected);
         this.#expected.delete(message.topic);
         if (expected && expected.payload === message.payload && expected.payloadHex === message.payloadHex) return;
-        this.#add(message);
         seen.add(message);
+        this.#add(message);
         this.#pay(Math.max(1, message.bytes / TOKEN_BYTES));
     }
 
@@ -224,6 +247,8 @@ class Feed {
         message.number = this.end++;
         this.log.set(message.number, message);
         this.latest.set(message.topic, message);
+        if (message.isStored) this.#stored.set(message.topic, message);
+        if (message.attributes.$retain && message.bytes == 0) this.#forget(message);
     }
 
     /** Whether Sparkplug data was followed by a birth, after which its aliases may mean other metrics. @param {Message} message */
@@ -252,7 +277,8 @@ class Feed {
     #age(message) {
         this.since = message.time;
         if (!message.attributes.$retain) return;
-        if (message.bytes == 0) this.retained.delete(message.topic);
+        const isDeleted = message.bytes == 0 || this.deleted.get(message.topic) == message;
+        if (isDeleted) this.retained.delete(message.topic);
         else this.retained.set(message.topic, message);
     }
 }

@@ -157,8 +157,14 @@ function fieldsOf(message) {
     return fields.concat(propertyFields(message));
 }
 
-/** NaN if the field is not a number. @param {Field} field */
+/** NaN if the field is not a number. @param {{value: string}} field */
 const numberIn = ({value}) => (value.length < 40 && /^-?\d+(\.\d+)?(e[+-]?\d\d?)?$/i.test(trimmed(value)) ? Number(value) : NaN);
+
+/** Whether a device says that it has no value just now. @param {{value: string}} field */
+const isUnknown = ({value}) => /^(null|nan|none|unavailable|unknown|)$/i.test(value);
+
+/** Whether a field names a device, as in the messages of rtl_433 and of gateways. @param {{name: string}} field */
+const isIdentifier = ({name}) => /^(id|device|sensor|node|mac|addr|address|channel|serial|dev_?eui|(device|sensor|node)_?(id|name))$/i.test(name);
 
 /** A date, or seconds or milliseconds since 1970 under a name that says so. @param {Field} field */
 const isTimestamp = ({name, value}) =>

@@ -46,14 +46,14 @@ function showList(mayMove) {
 function whyEmpty() {
     if (replay?.isCounting) return ['Loading …'];
     if (feed.end == 0) return ['No message has arrived yet.', 'Wait for your devices, or publish an example.'];
-    if (matchingSearch([...feed.latest.values()]).length == 0) return ['No topic contains this.'];
+    if (matchingSearch([...feed.latest.values()]).length == 0) return ['No topic or payload contains this.'];
     return ['No message would be delivered.'];
 }
 
-/** The messages whose topic contains each word of the search. @param {Message[]} messages */
+/** The messages that have each word of the search in their topic or payload. @param {Message[]} messages */
 function matchingSearch(messages) {
-    const words = input('topic-search').value.toLowerCase().split(' ').filter(Boolean);
-    return words.length ? messages.filter(({topic}) => words.every(word => topic.toLowerCase().includes(word))) : messages;
+    const words = input('topic-search').value.split(' ').filter(Boolean).map(word => new RegExp(word.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'i'));
+    return words.length ? messages.filter(message => words.every(word => word.test(message.topic) || word.test(textIn(message)))) : messages;
 }
 
 /** The oldest first. */
@@ -95,7 +95,7 @@ function lastOf(topic) {
 
 function treeRows() {
     if (input('delivered-only').checked)
-        return branchOf([...new Map(candidates().map(message => [message.topic, message])).values()], '', 0);
+        return branchOf([...new Map(candidates().filter(message => !feed.isGone(message)).map(message => [message.topic, message])).values()], '', 0);
     return branchOf(matchingSearch([...feed.latest.values()]).map(lastAnswered), '', 0);
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * What the menus of a value and of a topic offer, in plain words.
+ * What the menus of a value and of a topic offer, and what their boxes hold when they open. They are only data:
+ * answers.js says what a click makes of them, and menu.js shows them.
  */
 'use strict';
 
@@ -9,113 +10,162 @@
  * @property {string} name
  * @property {string} label
  * @property {string} hint
- * @property {Element[]} [controls]
- * @property {string} [topic] the topic filter that it sets. Missing: the one that is chosen under "On"
- * @property {(amount: string) => Choice} [choice] gets the time or number of its controls
+ * @property {{kind: 'time' | 'band' | 'end', text: string}} [box] a time has its unit, as in 10m
+ * @property {boolean} [compares] its choice gets the menu's comparison
+ * @property {boolean} [passesOthers] it also delivers topics without the field
+ * @property {string} [topic] the topic filter that it sets, in place of a choice
+ * @property {(amount: string) => Choice} [choice] gets the time or number of its box
+ */
+/**
+ * @typedef {object} Menu
+ * @property {string} topic of the present subscription
+ * @property {string} filter
+ * @property {Message} message
+ * @property {Field} [field] with a value of its usual type
+ * @property {{relations: Relation[], relation: Relation, value: string, isFixed: boolean}} [comparison] `isFixed`: a box would change the value
+ * @property {Identifier} [identifier]
+ * @property {Scope[]} scopes
+ * @property {[Item[], Item[]]} groups
  */
 
 const DANGER = /leak|flood|smoke|fire|gas(?!\w)|monoxide/i; /* such an alarm must also come at the start */
 
-/** Begins with the time that the filter has for this option. @param {string} usual such as 'every:1m' */
-function timeControls(usual) {
-    const [amount, unit] = timeIn(optionIn(input('filter').value, new RegExp('^' + kindOf(usual))) ?? '') ?? timeIn(usual) ?? [];
-    const units = Object.entries(UNITS).map(([value, name]) => make('option', {value}, value == unit ? {selected: ''} : {}, name + 's'));
-    return [make('input', {type: 'number', min: 1, required: '', value: String(amount), 'aria-label': 'Time'}), make('select', {'aria-label': 'Unit'}, ...units)];
-}
-
 /** Whether a click on a value has anything to offer. @param {Field} field */
 const hasMenu = field => typeof field.json != 'object' && field.path != '' && Boolean(hasKey(field) || comparisonFor(field, '='));
 
-/** @param {Field} field @param {Message} message @returns {(Item | false)[]} */
-function conditionItems(field, message) {
-    const withOptions = (/** @type {string[]} */ ...options) => ({options, condition: conditionOn(field)});
-    const [label, hint] = optionIn(input('filter').value, /^becomes/)
-        ? ['Use this in the present alarm', 'Only the condition changes.']
-        : ['Only such messages', 'All other messages are held back.'];
+/** @param {Field} field */
+const isBoolean = ({json}) => json == 'true' || json == 'false';
+
+/** Begins with the time that a filter has for this option. @param {string} filter @param {string} usual such as 'every:1m' @returns {Item['box']} */
+const timeBox = (filter, usual) => ({kind: 'time', text: timeIn(optionIn(filter, new RegExp('^' + kindOf(usual))) ?? usual)?.join('') ?? argumentOf(usual)});
+
+/** The row "below, above, equals". It begins with the comparison that the filter has. @param {string} filter @param {Field} field @returns {Menu['comparison']} */
+function comparisonRow(filter, field) {
+    if (!clauseFor(field, '=') && !comparisonFor(field, '=')) return undefined;
+    const isNumber = !isNaN(numberIn(field));
+    const first = {relation: isNumber && !isIdentifier(field) ? '<' : '=', value: isNumber ? trimmed(field.value) : field.value};
+    if (field.json == 'null') first.value = '';
+    if (isBoolean(field) && DANGER.test(field.name)) first.value = 'true';
+    const {relation, value} = comparisonsOf(partsOf(filter), field).filter(old => old.relation).at(-1) ?? first;
+    const relations = new Set([...(isNumber || isUnknown(field) ? ['<', '>'] : []), '=', ...(isNumber ? [] : ['!=']), relation]);
+    return {relations: [...relations], relation, value, isFixed: value.length > MAX_COMPARED_LENGTH || /\p{C}/u.test(value)};
+}
+
+/** @param {string} filter @param {Field} field @param {Message} message @returns {(Item | false)[]} */
+function conditionItems(filter, field, message) {
+    const isOwnAlarm = optionIn(filter, /^becomes/) && comparisonsOf(partsOf(filter), field).length > 0;
+    const own = isOwnAlarm ? filter : '';
     return [
-        {name: 'condition', label, hint, choice: () => withOptions()},
-        {name: 'once', label: 'Warn once', hint: 'One message for each topic when this begins. The next comes only after it has ended.', choice: () => withOptions('becomes')},
+        isOwnAlarm
+            ? {name: 'condition', label: 'Use this in the present alarm', hint: 'Only the condition changes.', choice: () => ({options: [], needs: [/^becomes/, 'becomes']})}
+            : {name: 'condition', label: 'Only such messages', hint: 'All other messages are held back.', choice: () => ({options: []})},
+        {name: 'once', label: 'Warn once', hint: 'One message for each topic when this begins. The next comes only after it has ended.', choice: () => ({options: ['becomes']})},
+        !isNaN(numberIn(field)) && {
+            name: 'ends',
+            label: 'Warn once, and end the alarm only at',
+            hint: 'For a value that wobbles: with "below 20" and 25 here, the next warning comes only after it was back at 25.',
+            box: {kind: 'end', text: endOfAlarm(partsOf(own))},
+            choice: distance => ({options: ['becomes', 'by:' + distance]}),
+        },
+        {
+            name: 'remind',
+            label: 'Warn, and remind me every',
+            hint: 'While the alarm stands, another message arrives after this time. The device must keep reporting.',
+            box: timeBox(own, 'refresh:1h'),
+            choice: time => ({options: ['refresh:' + time], needs: [/^becomes/, 'becomes']}),
+        },
         {
             name: 'lasted',
             label: 'Warn when it has lasted',
             hint: 'One message when this has been true for so long, as for a door that was left open.',
-            controls: timeControls('becomes:10m'),
-            choice: time => withOptions('becomes:' + time),
+            box: timeBox(own, 'becomes:10m'),
+            choice: time => ({options: ['becomes:' + time]}),
         },
         !DANGER.test(`${message.topic} ${field.path}`) && {
             name: 'finished',
             label: 'Tell me when it has finished, after',
             hint: 'As for a washing machine: it must have been running first. Never use this for leaks or smoke.',
-            controls: timeControls('becomes:3m'),
-            choice: time => withOptions('becomes:' + time, 'skip:first'),
+            box: timeBox(own, 'becomes:3m'),
+            choice: time => ({options: ['becomes:' + time, 'skip:first']}),
         },
     ];
 }
 
-/** @param {Field} field @param {Message} message @returns {(Item | false)[]} */
-function optionItems(field, message) {
+/** @param {string} filter @returns {Item} */
+const everyItem = filter => ({
+    name: 'every',
+    label: 'At most one message in',
+    hint: 'The first message arrives at once, and then the newest of each interval.',
+    box: timeBox(filter, 'every:1m'),
+    passesOthers: true,
+    choice: time => ({options: ['every:' + time]}),
+});
+
+/** @param {string} filter @param {Field} field @param {Message} message @returns {(Item | false)[]} */
+function optionItems(filter, field, message) {
     const {path, isProperty, json} = field;
-    const filter = input('filter').value;
     const isNumber = !isNaN(numberIn(field));
-    const by = {type: 'number', min: 1e-6, max: 1e15, step: 'any', placeholder: 'any', value: argumentOf(optionIn(filter, /^by:[\d.]+$/) ?? '')};
+    const hasBand = namesIn(optionIn(filter, /^changed:/)).some(name => isNameOf(name, field));
     return [
-        {
-            name: 'changed',
-            label: isNumber ? 'Only when it changes, by' : 'Only when it changes',
-            hint: 'Messages without this field are held back too.',
-            controls: isNumber ? [make('input', by, {'aria-label': 'Smallest change'})] : [],
-            choice: amount => ({options: ['changed:' + path, ...(amount ? ['by:' + amount] : [])]}),
-        },
+        isNumber
+            ? {
+                name: 'changed',
+                label: 'Only when it changes, by',
+                hint: 'Such as 0.5 or 10%. A word such as "unavailable" is always a change, and so is the next number.',
+                box: {kind: 'band', text: hasBand ? bandIn(partsOf(filter).options) : ''},
+                choice: band => ({options: ['changed:' + path], band}),
+            }
+            : {name: 'changed', label: 'Only when it changes', hint: 'Messages without this field are held back too.', choice: () => ({options: ['changed:' + path]})},
         json !== undefined && {
             name: 'ignore',
             label: 'Only changes, but ignore this field',
             hint: 'A message arrives if any other field has changed. Ignore times and the link quality, for example.',
+            passesOthers: true,
             choice: () => ({options: ['changed', 'except:' + path]}),
         },
-        !isNumber && optionIn(filter, /^(every|changed)/) !== undefined && {
+        !isNumber && optionIn(filter, /^(every|changed)/) !== undefined && !optionIn(filter, ALARM) && {
             name: 'unless',
             label: 'Always deliver it when it is set',
             hint: 'For buttons: a second, equal press is no change, but should arrive.',
-            choice: () => ({options: ['unless:' + path]}),
+            choice: () => ({options: ['unless:' + path], needs: [/^(every|changed)/, 'changed']}),
         },
+        everyItem(filter),
         isNumber && !isProperty && message.decoded === undefined && {
             name: 'mean',
             label: 'The mean over',
             hint: 'One message for each interval, with the mean in this field.',
-            controls: timeControls('every:1m'),
+            box: timeBox(filter, 'every:1m'),
+            passesOthers: true,
             choice: time => ({options: ['every:' + time, 'mean:' + path]}),
         },
         path != '$payload' && {name: 'get', label: 'Only this value', hint: 'The value arrives without the message around it.', choice: () => ({options: ['get:' + path]})},
     ];
 }
 
-/** Whether two messages have mostly the same fields. @param {Message} message @param {Message | undefined} other */
-function isLike(message, other) {
-    const [own, others] = [valuesOf(message), other && valuesOf(other)];
-    return [...own.keys()].filter(path => others?.has(path)).length >= own.size / 2;
+/** @param {Editor} editor @param {Message} message @param {Field} clicked @returns {Menu} */
+function valueMenu(editor, message, clicked) {
+    const {topic, filter} = editor;
+    const field = withUsualValue(clicked, message);
+    const comparison = comparisonRow(filter, field);
+    const hasOptions = hasKey(field) && !/^\$(?!payload$)/.test(field.path);
+    const conditions = comparison ? conditionItems(filter, field, message).flatMap(item => (item ? {...item, compares: true} : [])) : [];
+    const options = hasOptions ? optionItems(filter, field, message).flatMap(item => item || []) : [];
+    const scopes = scopesOf(editor, message, field);
+    return {topic, filter, message, field, comparison, identifier: identifierOf(message), scopes, groups: [conditions, options]};
 }
 
-/** The topic filters for a message, the narrowest first. @param {Message} message @returns {Item[]} */
-function scopeItems(message) {
-    const {topic} = message;
-    if (!isTopicFilter(topic)) return [];
-    const like = patternFor(topic, [...seen.latest.keys()], other => isLike(message, seen.latest.get(other)));
-    const [first] = topic.split('/');
-    const items = [
-        {name: 'only', label: 'Only this topic', topic},
-        {name: 'like', label: 'All like it', topic: like},
-        {name: 'below', label: 'All below', topic: first + '/#'},
-        {name: 'all', label: 'All topics', topic: '#'},
-    ];
-    const hintFor = (/** @type {string} */ filter) => `The console has seen ${counted([...seen.latest.keys()].filter(other => isFor(filter, other)).length, 'such topic')}.`;
-    return items.filter(item => isFor(item.topic, topic)).map(item => ({...item, hint: hintFor(item.topic)}));
+/** @param {Editor} editor @param {Message} message @returns {Menu} */
+function topicMenu(editor, message) {
+    const {topic, filter} = editor;
+    const scopes = scopesOf(editor, message);
+    const items = scopes.filter(({name}) => name != 'now').map(({name, label, topic}) => ({name, label, topic, hint: 'Only the topics change.'}));
+    /** @type {Item} */
+    const quiet = {
+        name: 'quiet',
+        label: 'Warn when it goes quiet for',
+        hint: 'The last message arrives again, once, if no other has followed in this time.',
+        box: timeBox(filter, 'silent:15m'),
+        choice: time => ({options: ['silent:' + time]}),
+    };
+    return {topic, filter, message, identifier: identifierOf(message), scopes, groups: [items, [quiet, everyItem(filter)]]};
 }
-
-/** @returns {Item} */
-const quietItem = () => ({
-    name: 'quiet',
-    label: 'Warn when it goes quiet for',
-    hint: 'The last message arrives again, once, if no other has followed in this time.',
-    controls: timeControls('silent:15m'),
-    choice: time => ({options: ['silent:' + time]}),
-});

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The menu of a value and of a topic. menu-items.js says what it offers, and choices.js writes the filter.
+ * The menu of a value and of a topic. menu-items.js says what it offers, and answers.js what a click makes.
  */
 'use strict';
 
@@ -8,74 +8,72 @@ const MENU_GAP = 8; /* pixels */
 
 const menuDialog = /** @type {HTMLDialogElement} */ ($('menu'));
 
+/** @type {Menu} the one that is open */
+let menu;
+/** @type {Pick<Boxes, 'scope' | 'isForEach'>} until the user sets them, these two show what the pointed item would do */
+let touched = {};
+
 /* ---- the controls above the items ---- */
 
-/** The row "below, above, equals". It begins with the threshold that the filter has. @param {Field} field */
-function showComparison(field) {
-    const isNumber = !isNaN(numberIn(field));
-    const thresholds = isNumber ? thresholdsOf(input('filter').value, field) : [];
-    const {relation = isNumber ? '<' : '=', value = field.value} = thresholds.at(-1) ?? {};
-    const relations = isNumber ? {'<': 'below', '>': 'above', '=': 'equals'} : {'=': 'equals', '!=': 'is not'};
-    const radio = (/** @type {string} */ sign) => make('input', {type: 'radio', name: 'relation', value: sign}, sign == relation[0] ? {checked: ''} : {});
-    $('relations').replaceChildren(...Object.entries(relations).map(([sign, words]) => make('label', radio(sign), words)));
-    const readOnly = !isNumber && (!clauseFor(field, '=') || /\p{C}/u.test(value)); /* a text field would change it */
-    Object.assign(input('threshold'), {type: isNumber ? 'number' : 'text', readOnly, value: isNumber ? value.trim() : value.slice(0, MAX_COMPARED_LENGTH)});
-    /* The threshold of "above" is not the one of "below". A number that the user has typed stays. */
+/** One button of a switch. @param {string} name @param {string} value @param {Child[]} words */
+const radio = (name, value, ...words) => make('label', make('input', {type: 'radio', name, value}), ...words);
+
+/** @param {string} name of a switch */
+const radiosOf = name => /** @type {HTMLInputElement[]} */ (all(`#menu [name=${name}]`));
+
+/** @param {string} name of a switch @param {string} value */
+const setSwitch = (name, value) => radiosOf(name).forEach(button => (button.checked = button.value == value));
+
+function showComparison() {
+    const {filter, field, comparison} = menu;
+    $('comparison').hidden = !comparison;
+    if (!field || !comparison) return;
+    const wordsOf = (/** @type {Relation} */ sign) => ({'=': 'equals', '!=': 'is not'})[sign] ?? RELATIONS[sign].slice('is '.length);
+    $('relations').replaceChildren(...comparison.relations.map(sign => radio('relation', sign, wordsOf(sign))));
+    setSwitch('relation', comparison.relation);
+    Object.assign(input('threshold'), {readOnly: comparison.isFixed, value: comparison.value.slice(0, MAX_COMPARED_LENGTH)});
+    /* In a range, "above" and "below" each have their threshold. A number that the user has typed stays. */
     $('relations').oninput = ({target}) => {
         const sign = /** @type {HTMLInputElement} */ (target).value;
-        if (isNumber) input('threshold').value = (thresholds.find(({relation}) => relation[0] == sign) ?? field).value.trim();
+        const own = comparisonsOf(partsOf(filter), field).find(({relation}) => relation == sign);
+        if (!isNaN(numberIn(field))) input('threshold').value = own?.value ?? (isThreshold(sign) ? comparison.value : trimmed(field.value));
     };
     $('threshold').oninput = () => ($('relations').oninput = null);
 }
 
-/** @param {Field} field @returns {Condition} */
-function conditionOn(field) {
-    const relation = /** @type {Relation} */ (/** @type {HTMLInputElement} */ (menuDialog.querySelector('[name=relation]:checked')).value);
-    const {readOnly, type, value} = input('threshold');
-    const needsSql = type == 'number' && relation == '=' && value != field.value && /\D/.test(value + field.value);
-    return {field: readOnly ? field : {...field, value}, relation, needsSql};
-}
-
-/** The list "On". @param {Message} message @param {string} selected a topic filter */
-function showScopes(message, selected) {
-    const labels = new Map([[withoutGroup(input('topic').value), 'As now']]);
-    for (const {topic = '', label} of scopeItems(message).reverse()) labels.set(topic, label);
-    $('scope').replaceChildren(...[...labels].reverse().map(([value, label]) => make('option', {value}, `${label}: ${value}`)));
-    input('scope').value = selected;
+/** The rows "On" and "For each". */
+function showScopes() {
+    const {field, scopes, identifier} = menu;
+    const buttons = scopes.map(({name, label, topic, nTopics, nWithField}) => {
+        const size = make('span.size', count(name == 'all' ? nWithField : nTopics), make('span.only-heard', ' topics'));
+        const button = radio('scope', topic, label, ...(name == 'only' ? [] : [' ', size]));
+        return Object.assign(button, {title: topic});
+    });
+    $('scopes').replaceChildren(...buttons);
+    const names = perNamesOf(menu);
+    $('each-row').hidden = names == '';
+    show($('each-words'), 'For each ', make('code', names), identifier?.path == names ? ` separately: this topic has had ${identifier.nValues}` : ' separately');
+    for (const id of ['scope-row', 'each-row']) menuDialog.insertBefore($(id), $(field ? 'comparison' : 'more-choices'));
 }
 
 /* ---- opening ---- */
 
 /** @param {Field} field @param {Message} message @param {Element} anchor */
-function openValueMenu(field, message, anchor) {
-    const compares = Boolean(clauseFor(field, '=') || comparisonFor(field, '='));
-    const hasOptions = hasKey(field) && !/^\$(?!payload$)/.test(field.path);
-    if (compares) showComparison(field);
-    $('comparison').hidden = !compares;
-    showScopes(message, withoutGroup(input('topic').value));
-    menuDialog.insertBefore($('scope-row'), $('comparison'));
-    openMenu(field.path, anchor, compares ? conditionItems(field, message) : [], hasOptions ? optionItems(field, message) : []);
-}
+const openValueMenu = (field, message, anchor) => openMenu(valueMenu(editorNow(), message, field), anchor);
 
-/** @param {Message} message @param {Element} anchor */
-function openTopicMenu(message, anchor) {
-    const present = withoutGroup(input('topic').value);
-    $('comparison').hidden = true;
-    showScopes(message, present.endsWith('#') ? message.topic : present); /* few houses want a watchdog on everything */
-    menuDialog.insertBefore($('scope-row'), $('more-choices'));
-    openMenu(message.topic, anchor, scopeItems(message), [quietItem()]);
-}
-
-/** @param {string} title @param {Element} anchor @param {(Item | false)[]} first @param {(Item | false)[]} second */
-function openMenu(title, anchor, first, second) {
-    show($('menu-title'), title);
-    $('choices').replaceChildren(...first.flatMap(item => (item ? menuRow(item) : [])));
-    $('more-choices').replaceChildren(...second.flatMap(item => (item ? menuRow(item) : [])));
-    menuDialog.classList.remove('has-conflict');
+/** @param {Menu} opened @param {Element} anchor */
+function openMenu(opened, anchor) {
+    [menu, touched] = [opened, {}];
+    show($('menu-title'), menu.field?.path ?? menu.message.topic);
+    showComparison();
+    showScopes();
+    $('choices').replaceChildren(...menu.groups[0].map(menuRow));
+    $('more-choices').replaceChildren(...menu.groups[1].map(menuRow));
+    menuDialog.classList.remove('has-question');
     menuDialog.showModal();
+    all('#menu form button')[0].focus();
     placeMenu(anchor.getBoundingClientRect());
-    itemsOf($('choices')).concat(itemsOf($('more-choices')))[0].focus();
-    if (input('threshold').type == 'number' && !$('comparison').hidden && !matchMedia('(pointer: coarse)').matches) {
+    if (menu.comparison?.relations.includes('<') && !matchMedia('(pointer: coarse)').matches) {
         $('threshold').focus();
         input('threshold').select();
     }
@@ -90,11 +88,24 @@ function placeMenu(anchor) {
     menuDialog.style.setProperty('--top', within(top, innerHeight - menuDialog.offsetHeight));
 }
 
+/** A box of the type "number" would drop the comma of 0,5. @param {Item} item */
+function controlsOf({box}) {
+    if (!box) return [];
+    const plain = {autocomplete: 'off', spellcheck: false};
+    if (box.kind == 'band') return [make('input', plain, {value: box.text, placeholder: 'any', 'aria-label': 'Smallest change'})];
+    if (box.kind == 'end') return [make('input', plain, {value: box.text, 'aria-label': 'Value that ends the alarm'})];
+    const units = Object.entries(UNITS).map(([value, name]) => make('option', {value}, box.text.endsWith(value) ? {selected: ''} : {}, name + 's'));
+    return [make('input', plain, {value: box.text.slice(0, -1), inputmode: 'numeric', 'aria-label': 'Time'}), make('select', {'aria-label': 'Unit'}, ...units)];
+}
+
 /** @param {Item} item */
 function menuRow(item) {
     const detail = item.topic === undefined ? [] : [' ', make('span.code.soft', item.topic)];
     const button = make('button', {'aria-describedby': 'menu-hint'}, item.label, ...detail);
-    const row = /** @type {HTMLFormElement} */ (make('form', {'data-choice': item.name}, button, ...(item.controls ?? [])));
+    const row = /** @type {HTMLFormElement} */ (make('form', {'data-choice': item.name}, button, ...controlsOf(item)));
+    const outcome = outcomeOf(item, row);
+    const isPresent = !(outcome instanceof BadBox || outcome.why) && outcome.proposals[0].topic == menu.topic && outcome.proposals[0].filter == menu.filter;
+    if (isPresent) button.ariaCurrent = 'true';
     const point = () => showPreview(item, row);
     for (const event of ['focusin', 'pointerenter']) row.addEventListener(event, point);
     row.onsubmit = event => {
@@ -106,32 +117,46 @@ function menuRow(item) {
 
 /* ---- choosing ---- */
 
-/** @param {Element} row */
-const amountIn = row =>
-    [.../** @type {NodeListOf<HTMLInputElement>} */ (row.querySelectorAll('input, select'))]
-        .map(({type, value}) => (type == 'number' && value ? Number(value) : value))
-        .join('');
-
-/** The subscription that an item would make. @param {Item} item @param {Element} row */
+/** What an item would make with the boxes as they are. @param {Item} item @param {Element} row */
 function outcomeOf(item, row) {
-    const filter = input('filter').value;
-    const choice = item.choice?.(amountIn(row));
-    const outcome = choice ? withChoice(filter, choice) : {filter, replaced: [], why: ''};
-    return {...outcome, choice, topic: withTopic(input('topic').value, item.topic ?? input('scope').value)};
+    const relation = radiosOf('relation').find(({checked}) => checked)?.value ?? '';
+    const value = menu.comparison?.isFixed ? menu.comparison.value : input('threshold').value;
+    const amount = [.../** @type {NodeListOf<HTMLInputElement>} */ (row.querySelectorAll('input, select'))].map(box => box.value).join('');
+    try {
+        return proposalsFor(menu, item, {relation, value, amount, ...touched});
+    } catch (error) {
+        if (error instanceof BadBox) return error;
+        throw error;
+    }
 }
 
-/** @param {{topic: string, filter: string}} subscription */
-const showOutcome = ({topic, filter}) => show($('menu-result'), filter.trim() ? subscriptionOf(topic, filter).text : topic);
+/** @param {Proposal} proposal */
+const proposalText = ({topic, filter}) => (filter.trim() ? subscriptionOf(topic, filter).text : topic);
 
 /** @param {Item} item @param {Element} row */
 function showPreview(item, row) {
-    const outcome = outcomeOf(item, row);
-    const isJoined = outcome.choice?.condition && partsOf(outcome.filter).conditions.length > 1;
     for (const other of all('#menu form')) other.classList.toggle('pointed', other == row);
-    show($('menu-hint'), item.hint, isJoined ? make('b', ' All conditions must be true together.') : '');
-    showOutcome(outcome);
     menuDialog.oninput = () => showPreview(item, row);
+    const outcome = outcomeOf(item, row);
+    if (outcome instanceof BadBox) {
+        setSwitch('scope', touched.scope ?? (menu.filter.trim() ? withoutGroup(menu.topic) : proposedScope(menu, item)));
+        show($('menu-hint'), item.hint, ' ', make('b.no', outcome.message));
+        show($('menu-size'));
+        return show($('menu-result'));
+    }
+    const [proposal] = outcome.proposals;
+    const scope = menu.scopes.find(({topic}) => topic == withoutGroup(proposal.topic));
+    if (item.choice || touched.scope === undefined) setSwitch('scope', scope?.topic ?? '');
+    const hasState = optionIn(proposal.filter, REMEMBERS);
+    input('each').checked = touched.isForEach ?? Boolean(hasState ? optionIn(proposal.filter, /^per:/) : menu.identifier?.recurs);
+    const isJoined = item.compares && partsOf(proposal.filter).conditions.length > 1;
+    show($('menu-hint'), item.hint, make('b', isJoined ? ' All conditions must be true together.' : ''), ' ', make('b.no', cautionFor(menu, item, proposal)));
+    show($('menu-result'), proposalText(proposal));
+    show($('menu-size'), scope && scope.name != 'only' ? sizeInWords(scope) : '');
 }
+
+/** @param {Scope} scope */
+const sizeInWords = ({nTopics, nWithField}) => counted(nTopics, 'topic') + (nWithField < nTopics ? `, ${count(nWithField)} with this field` : '');
 
 /** Why the plugin refuses a filter; undefined: it does not. @param {string} filter */
 async function faultOf(filter) {
@@ -141,37 +166,47 @@ async function faultOf(filter) {
 
 /** @param {Item} item @param {Element} row */
 async function takeItem(item, row) {
-    const present = input('filter').value;
-    const outcome = outcomeOf(item, row);
-    if (outcome.choice?.condition && !input('threshold').reportValidity()) return;
-    if (outcome.choice && present.trim()) {
-        const [before, after] = await Promise.all([present, outcome.filter].map(faultOf));
-        if (after && !before) Object.assign(outcome, withChoice('', outcome.choice), {replaced: [present], why: `The broker would refuse both together: ${after}`});
+    const [opened, outcome] = [menu, outcomeOf(item, row)];
+    if (outcome instanceof BadBox) {
+        (outcome.box == 'value' ? $('threshold') : row.querySelector('input'))?.focus();
+        throw outcome;
     }
-    if (!menuDialog.open) return;
-    if (outcome.replaced.length) return showConflict(outcome, row);
-    takeOutcome(outcome);
+    const {why, proposals, fresh} = outcome;
+    if (!fresh || menu.filter.trim() == '') return takeProposal(proposals[0]);
+    const [before, ...faults] = await Promise.all([menu, ...proposals].map(({filter}) => faultOf(filter)));
+    if (!menuDialog.open || menu != opened) return;
+    const valid = proposals.filter((_, i) => before || !faults[i]);
+    if (valid.length == proposals.length) return why ? showQuestion(why, valid, row) : takeProposal(valid[0]);
+    showQuestion(`The broker would refuse both together: ${faults.find(Boolean)}`, valid.length ? valid : [fresh], row);
 }
 
-/** @param {{topic: string, filter: string}} subscription */
-function takeOutcome({topic, filter}) {
+/** @param {Proposal} proposal */
+function takeProposal({topic, filter}) {
     menuDialog.close();
     goTo(topic, filter);
 }
 
-/** @param {Outcome & {topic: string}} outcome @param {Element} row */
-function showConflict(outcome, row) {
-    show($('conflict-why'), outcome.why);
-    show($('conflict-parts'), outcome.replaced.join('&'));
-    showOutcome(outcome);
-    menuDialog.classList.add('has-conflict');
-    $('replace').onclick = () => takeOutcome(outcome);
+/** @param {string} why @param {Proposal[]} proposals @param {Element} row */
+function showQuestion(why, proposals, row) {
+    const buttonFor = (/** @type {Proposal} */ proposal) => {
+        const attributes = {type: 'button', 'data-answer': proposal.name, 'aria-describedby': 'question-text'};
+        return clickable(() => takeProposal(proposal), make('button', attributes, make('b', proposal.label), ' ', make('code', proposalText(proposal))));
+    };
+    show($('question-text'), why);
+    $('answers').replaceChildren(...proposals.map(buttonFor));
+    menuDialog.classList.add('has-question');
     $('keep').onclick = () => {
-        menuDialog.classList.remove('has-conflict');
+        menuDialog.classList.remove('has-question');
         itemsOf(row)[0].focus();
     };
     $('keep').focus();
 }
+
+/* A click also counts on the scope that is already shown. It comes before the event "input". */
+$('scopes').onclick = ({target}) => {
+    if (target instanceof HTMLInputElement) touched.scope = target.value;
+};
+$('each').onclick = () => void (touched.isForEach = input('each').checked);
 
 /** @param {KeyboardEvent} event */
 menuDialog.onkeydown = event => {
@@ -190,4 +225,4 @@ menuDialog.onpointerdown = ({target, clientX, clientY}) => {
     menuDialog.onclick = isBeside ? () => menuDialog.close() : null;
 };
 $('menu-close').onclick = () => menuDialog.close();
-$('topic-menu').onclick = () => openTopicMenu(chosen, $('topic-menu'));
+$('topic-menu').onclick = () => openMenu(topicMenu(editorNow(), chosen), $('topic-menu'));

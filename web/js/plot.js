@@ -46,12 +46,12 @@ function resultsOf(points, field) {
 
 function showPlot() {
     const filter = input('filter').value;
-    const fields = fieldsFor(chosen, filter).filter(field => !isNaN(numberIn(field)));
+    const fields = fieldsFor(chosen, filter).filter(field => !isNaN(numberIn(field)) || (isUnknown(field) && isNumeric(field, chosen)));
     const field = fields.find(({path}) => path == wantedPath) ?? fields.at(0);
     const points = field ? pointsOf(field) : [];
     $('plot-card').hidden = points.length < 2;
     if (!field || points.length < 2) return;
-    const statistic = partsOf(filter).options.find(option => /^(mean|min|max):/.test(option) && argumentOf(option).split(',').some(name => isNameOf(name, field)));
+    const statistic = partsOf(filter).options.find(option => /^(mean|min|max):/.test(option) && namesIn(option).some(name => isNameOf(name, field)));
     show($('plot-field'), ...fields.map(({path}) => make('option', {value: path}, path)));
     if (input('plot-field').value != field.path) input('plot-field').value = field.path;
     show($('plot-result'), statistic ? `◆ ${kindOf(statistic).slice(0, -1)}` : '');
@@ -74,11 +74,14 @@ function ticksFor(numbers, n) {
     return Array.from({length: Math.ceil(max / step) - first + 1}, (_, i) => (first + i) * step);
 }
 
-/** The line through some points. It breaks where the console has not listened. @param {Point[]} points @param {(point: Point) => string} place */
+/** The line through some points, one for each sensor. It breaks where the console has not listened. @param {Point[]} points @param {(point: Point) => string} place */
 function lineThrough(points, place) {
     const gaps = seen.gapEnds(chosen.topic);
-    const isJoined = (/** @type {number} */ i) => i > 0 && !gaps.some(end => points[i - 1].time < end && end <= points[i].time);
-    return {d: points.map((point, i) => (isJoined(i) ? 'L' : 'M') + place(point)).join('')};
+    const identifier = identifierOf(chosen);
+    const sensorOf = (/** @type {Point} */ {message}) => identifier?.recurs && valuesOf(message).get(identifier.path);
+    const lines = [...new Set(points.map(sensorOf))].map(sensor => points.filter(point => sensorOf(point) == sensor));
+    const isJoined = (/** @type {Point[]} */ line, /** @type {number} */ i) => i > 0 && !gaps.some(end => line[i - 1].time < end && end <= line[i].time);
+    return {d: lines.flatMap(line => line.map((point, i) => (isJoined(line, i) ? 'L' : 'M') + place(point))).join('')};
 }
 
 /** @param {Point[]} points @param {Point[]} results @param {{relation: string, value: string}[]} thresholds */

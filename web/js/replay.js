@@ -80,6 +80,17 @@ class Replay {
         return this.timer ? Math.max(this.since, ...seen.gapEnds(this.feed.topic)) : this.since;
     }
 
+    /** The counts of retained messages, without those that have been deleted since. */
+    get stillStored() {
+        const tally = {...this.stored, nUnfiltered: this.nUnfiltered};
+        for (const {state, isUnfiltered} of [...this.feed.deleted.values()].flatMap(message => this.fates.get(message) ?? [])) {
+            tally.all--;
+            tally[state]--;
+            if (isUnfiltered) tally.nUnfiltered--;
+        }
+        return tally;
+    }
+
     /** Whether the counts still lack retained or earlier messages. */
     get isCounting() {
         return this.end < Math.max(this.#endOfEarlier, this.feed.loaded) || this.backlog > TOKENS_A_SECOND;

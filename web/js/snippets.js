@@ -80,17 +80,18 @@ function nameFor(prefix, {text}) {
     return `${prefix}-${named.suffix}`;
 }
 
-/** Node-RED compares topics with its subscription, so the filter must be in the share name. @param {Subscription} subscription */
+/** Node-RED compares topics with its subscription, so the filter must come first. An alarm gets no share name: a restart would end it. @param {Subscription} subscription */
 function nodeRedSnippet(subscription) {
     const {topic, filter, isPlain} = subscription;
-    return isPlain ? topic : withFilterInFront(subscription, optionIn(filter, TIMED_ALARM) ? '' : nameFor('node', subscription));
+    return isPlain ? topic : withFilterInFront(subscription, optionIn(filter, ALARM) ? '' : nameFor('node', subscription));
 }
 
 /** @param {Subscription} subscription */
 const nodeRedHelp = ({expression}) => [
     'For the Topic of an "mqtt in" node, with the protocol MQTT V5. ',
-    optionIn(expression, TIMED_ALARM)
-        ? 'So that a restart loses no alarm, give the node QoS 1 and its own broker node, with a Client ID, no clean start and a Session Expiry. '
+    optionIn(expression, ALARM)
+        ? 'So that a restart loses no alarm, give the node QoS 1 and its own broker node, with a Client ID, no clean start and a Session Expiry. ' +
+          'There, switch off "Automatically unsubscribe when disconnecting". '
         : 'Give each node its own name after $share/. A shared subscription gets no retained messages. ',
     /(^|&)\s*get:/i.test(expression) ? make('span.no', 'Give this node its own broker node: get: also affects the other nodes on these topics. ') : '',
     manualLink('clients.md#node-red'),
@@ -107,12 +108,13 @@ const DISCOVERY = "These topics include Home Assistant's discovery, so it would 
 /** A default filter applies to all of a user's subscriptions, so say which devices it would cut off. @param {Subscription} subscription */
 function entryWarning({topic, filter, expression}) {
     const warnings = [coversDiscovery(topic) && DISCOVERY];
-    const topics = replay?.expression == expression && replay.feed.topic == topic && !replay.isCounting ? [...replay.latest.values()] : [];
+    const topics = replay?.expression == expression && replay.feed.topic == topic && !replay.isCounting ? [...replay.latest.values()].filter(message => !feed.isGone(message)) : [];
     const lost = topics.filter(message => !replay?.hasArrived(message)).sort((a, b) => Number(isDiscovery(a)) - Number(isDiscovery(b)));
-    if (lost.length)
-        warnings.push(`Of the ${counted(topics.length, 'topic')} seen so far, ${count(lost.length)} would never arrive: ${someOf(lost.map(({topic}) => topic))}.`);
-    if (topics.length == 0) warnings.push('The console cannot tell yet which topics would never arrive.');
-    if (optionIn(filter, /^(becomes|silent)/)) warnings.push('With an alarm, this user gets nothing else on these topics.');
+    const isAlarm = optionIn(filter, ALARM);
+    const fate = isAlarm ? `${lost.length == 1 ? 'has' : 'have'} not arrived so far` : 'would never arrive';
+    if (lost.length) warnings.push(`Of the ${counted(topics.length, 'topic')} seen${isAlarm ? '' : ' so far'}, ${count(lost.length)} ${fate}: ${someOf(lost.map(({topic}) => topic))}.`);
+    if (topics.length == 0 && !isAlarm) warnings.push('The console cannot tell yet which topics would never arrive.');
+    if (isAlarm) warnings.push('With an alarm, this user gets nothing else on these topics.');
     return joinPresent(' ', warnings);
 }
 
@@ -132,6 +134,7 @@ function showSnippets(subscription) {
     const host = hostname.replace(/[[\]]/g, '');
     const session = optionIn(filter, TIMED_ALARM) ? nameFor('alarm', subscription) : '';
     const target = {host, port: Number(port), tls, user, session, subscription: isPlain && !topic.includes('?') ? topic : text};
+    offered = subscription;
     show($('result'), snippetRow('Subscription', target.subscription));
     const rows = [];
     /* Node-RED would not recognize a topic that has escapes. */
@@ -151,6 +154,20 @@ function showSnippets(subscription) {
 const manualLink = page => make('a', {href: 'manual.html#' + page, target: 'manual'}, 'Manual');
 
 let copied = '';
+/** @type {Subscription | undefined} the one that the snippets have */
+let offered;
+/** @type {Subscription[]} those that were copied in this visit, in any form */
+const copiedBefore = [];
+
+/** A client has one subscription for each topic filter. @param {Subscription | undefined} subscription undefined: it is not valid */
+function showReplaced(subscription) {
+    const isReplaced = (/** @type {Subscription} */ {topic, text}) => subscription?.isPlain == false && topic == subscription.topic && text != subscription.text;
+    const earlier = copiedBefore.filter(isReplaced).at(-1);
+    $('replaces').hidden = !earlier;
+    if (!earlier) return;
+    const link = make('a', {href: 'manual.html#recipes.md#several-alarms-on-one-connection', target: 'manual'}, 'How to have both');
+    show($('replaces'), 'On one connection, this would replace ', make('code', earlier.isPlain ? earlier.topic : earlier.text), ', which you copied before. ', link);
+}
 
 /** @param {string} name @param {string} text @param {Child[]} [help] */
 function snippetRow(name, text, help = [], warning = '') {
@@ -163,5 +180,6 @@ $('result').onclick = $('uses').onclick = ({target}) => {
     if (!(target instanceof HTMLButtonElement && target.previousSibling)) return;
     copied = target.previousSibling.textContent ?? '';
     copy(target, copied);
+    if (offered) copiedBefore.push(offered);
     refresh();
 };

@@ -11,6 +11,7 @@ const MAX_HIDING_RULES = 3; /* that are named */
 let feed = new Feed('');
 /** @type {Replay | undefined} undefined: the filter is not valid */
 let replay;
+let browsed = '#'; /* the topics in which the user looks for devices. "New filter" returns to them */
 let topicTypedAt = -Infinity;
 let drawAgainAt = 0;
 
@@ -116,7 +117,7 @@ function topicNotes(topic) {
 
 /** A misspelt field after except: ignores nothing. @param {string} filter */
 function exceptNotes(filter) {
-    const names = argumentOf(optionIn(filter, /^except:/) ?? '').split(',').filter(Boolean);
+    const names = namesIn(optionIn(filter, /^except:/));
     const fields = names.length ? knownFields() : [];
     const plain = (/** @type {string} */ name) => looseSpelling(name).toLowerCase().replace(/[_-]/g, '');
     return names.flatMap(name => {
@@ -124,6 +125,9 @@ function exceptNotes(filter) {
         return meant ? `no message has ${name}; some have ${meant.path}` : [];
     });
 }
+
+/** The plugin suggests a field for one that a message lacks. If other devices have that one, it is not misspelt. @param {string} note */
+const isOfOtherDevice = note => note.includes(' has no ') && knownFields().some(({path, sql}) => [path, sql].some(name => note.includes(` has no ${name};`)));
 
 /** @param {Answers['testFilter']} answer @param {Subscription} subscription */
 function showValidity(answer, subscription) {
@@ -134,9 +138,11 @@ function showValidity(answer, subscription) {
     $('result').hidden = $('uses-details').hidden = !answer.valid || !isMqttString(subscription.text);
     show($('underlined'), ...(from >= 0 ? underline([...filter], [from, to]) : [filter]), '\n');
     showParts(answer.valid ? filter : '');
+    showReplaced(answer.valid ? subscription : undefined);
     if (!answer.valid) return show($('summary'), make('span.bad', answer.text));
-    const hint = replay?.hint && `Nothing has matched: ${replay.hint}`;
-    const notes = joinPresent(' · ', [...topicNotes(topic), ...exceptNotes(filter), ...(answer.notes ?? []).filter(note => note != replay?.hint), hint ?? '', replay?.note ?? '']);
+    const hint = replay?.hint && !isOfOtherDevice(replay.hint) ? `Nothing has matched: ${replay.hint}` : '';
+    const ofMessage = (answer.notes ?? []).filter(note => note != replay?.hint && !isOfOtherDevice(note));
+    const notes = joinPresent(' · ', [...topicNotes(topic), ...exceptNotes(filter), ...ofMessage, hint, replay?.note ?? '']);
     if (isPlain && !notes) show($('summary'), 'Without a filter everything is delivered. ', make('b', 'Choose a topic, then click one of its values.'));
     else show($('summary'), make('span.only-heard', 'This filter is valid. '), make('span.no', notes), ...buttonAdvice(filter));
     showSnippets(subscription);
@@ -145,13 +151,14 @@ function showValidity(answer, subscription) {
 /** The filter in words. A click takes a part out. @param {string} filter a valid one */
 function showParts(filter) {
     const parts = partsOf(filter);
-    const chips = [...parts.options, ...parts.conditions].map(part => {
+    const chips = [...parts.options, ...parts.conditions].flatMap((part, i) => {
         const remove = () => {
             goTo(input('topic').value, withoutPart(filter, part));
             if (parts.options.length + parts.conditions.length == 1 || $('parts').lastChild?.contains(document.activeElement)) $('filter').focus();
         };
         const words = inWords(part, parts);
-        return make('li', {title: part}, make('span', words), clickable(remove, make('button', {type: 'button', 'aria-label': `Remove: ${words}`}, '×')));
+        const chip = make('li', {title: part}, make('span', words), clickable(remove, make('button', {type: 'button', 'aria-label': `Remove: ${words}`}, '×')));
+        return i > parts.options.length ? [make('li.and', 'and'), chip] : [chip];
     });
     show($('parts'), ...chips);
 }
@@ -160,7 +167,7 @@ function showParts(filter) {
 function buttonAdvice(filter) {
     if (!optionIn(filter, /^(changed|every)/) || optionIn(filter, /^(unless|silent|get):/)) return [];
     if (![...feed.latest.values()].some(({payload}) => /"action":\s*"[^"]/.test(payload?.slice(0, 2000) ?? ''))) return [];
-    const href = addressOf(input('topic').value, withChoice(filter, {options: ['unless:.action']}).filter);
+    const href = addressOf(input('topic').value, questionFor(filter, {options: ['unless:.action']}).answers[0].filter);
     return [make('span.no', ' Presses of a button can get lost. '), make('a', {href}, 'Always deliver .action')];
 }
 
@@ -190,7 +197,8 @@ function countLine(what, {all, delivered, waits}, isCounting) {
 function showCounts() {
     $('counts').hidden = !replay;
     if (!replay) return;
-    const {stored, live, since, timersSince, isCounting, nUnfiltered, nTooLarge, nOutdated, hasSkipped} = replay;
+    const {stillStored: stored, live, since, timersSince, isCounting, nTooLarge, nOutdated, hasSkipped} = replay;
+    const {nUnfiltered} = stored;
     const isPlain = input('filter').value.trim() == '';
     const lines = [];
     if (stored.all) lines.push(countLine(counted(stored.all, 'retained message'), stored, isCounting));
@@ -221,6 +229,9 @@ const splitTyped = (text, event) => splitSubscription(isPasted(event) ? withFilt
 /** @param {Event} event */
 const isPasted = event => event instanceof InputEvent && event.inputType == 'insertFromPaste';
 
+/** @returns {Editor} */
+const editorNow = () => ({topic: input('topic').value, filter: input('filter').value, browsed});
+
 const tryAddress = () => addressOf(input('topic').value, input('filter').value, input('client').value);
 
 /** Try another subscription. The browser's Back button returns to the present one. @param {string} topic @param {string} filter */
@@ -245,6 +256,7 @@ $('topic').oninput = event => {
         [input('topic').value, input('filter').value] = parts;
         $('filter').focus();
     }
+    if (input('filter').value == '' && isTopicFilter(input('topic').value) && input('topic').value.endsWith('#')) browsed = input('topic').value;
     topicTypedAt = performance.now();
     setTimeout(refreshSoon, TYPING_MS);
     changeSubscription();
@@ -267,6 +279,7 @@ for (const drawer of /** @type {HTMLDetailsElement[]} */ (all('.more details')))
     drawer.onkeydown = ({key}) => void (key == 'Escape' && close());
 }
 
+$('new-filter').onclick = () => goTo(browsed, '');
 $('anew').onclick = startAnew;
 $('client').oninput = $('uses-details').oninput = changeSubscription;
 $('examples').onclick = ({target}) => {
