@@ -12,15 +12,15 @@ const fs = require('fs');
 const path = require('path');
 const vm = require('vm');
 
-const [tool, firstSeed = '1', nClicks = '1500'] = process.argv.slice(2);
+const [tool, firstSeed = '1', nClicks = '3000'] = process.argv.slice(2);
 const N_CHECKED = 150; /* filters that the tool is asked about */
 
-const page = vm.createContext({TextDecoder, TextEncoder, setInterval() {}});
+const page = Object.assign(globalThis, {setInterval() {}}); /* a context of its own would be much slower */
 for (const name of 'dom mqtt subscription fields conditions choices changes message feed history scopes menu-items answers'.split(' ')) {
     const filename = path.join(path.dirname(module.filename), `../../web/js/${name}.js`);
-    vm.runInContext(fs.readFileSync(filename, 'utf8'), page, {filename});
+    vm.runInThisContext(fs.readFileSync(filename, 'utf8'), {filename});
 }
-const {seen, BadBox} = vm.runInContext('({seen, BadBox})', page);
+const {seen, BadBox} = vm.runInThisContext('({seen, BadBox})');
 
 /* The last message of each topic is the one that is clicked. */
 const HOUSE = {
@@ -62,7 +62,7 @@ const subscriptionIn = text => ({topic: text.split('?')[0], filter: text.split('
 function outcomeOf(present, place, name, changes) {
     try {
         const {why, proposals} = click(subscriptionIn(present), place, name, changes);
-        return why ? [...proposals].map(proposal => `${proposal.label}: ${textOf(proposal)}`) : textOf(proposals[0]);
+        return why ? proposals.map(proposal => `${proposal.label}: ${textOf(proposal)}`) : textOf(proposals[0]);
     } catch (error) {
         if (error instanceof BadBox) return error.message;
         throw error;
@@ -87,6 +87,8 @@ const cases = {
             ['New filter: #?.water_leak=true', 'Both at once: #?becomes:3m&skip:first&.battery<5&.water_leak=true']],
         ['#?becomes&.battery<20', T, 'once', {}, ['New alarm: z/climate?becomes&.t<21.5', 'Both at once: #?becomes&.battery<20&.t<21.5']],
         ['z/oven?becomes&.t>80', 'z/oven .mode', 'once', {}, ['New alarm: z/oven?becomes&.mode=run', 'Both at once: z/oven?becomes&partial&.t>80&.mode=run']],
+        ['z/climate?becomes&.h>90&.t<5', T, 'finished', {},
+            ['New alarm: z/climate?becomes:3m&skip:first&.t<5', 'Both at once: z/climate?becomes:3m&skip:first&.h>90&.t<5']],
         ['#?.battery<20', POWER, 'condition', {}, ['New filter: tele/washer/SENSOR?.ENERGY.Power<1840']],
         ['#?.battery<20', POWER, 'mean', {}, ['New filter: tele/washer/SENSOR?every:1m&mean:.ENERGY.Power']],
         ['#?every:5m', T, 'once', {}, ['New alarm: z/climate?becomes&.t<21.5', 'Replace it: #?becomes&.t<21.5']],
@@ -252,12 +254,14 @@ function clickAtRandom() {
     console.log(`# seed ${firstSeed}`);
     const placesOf = topic => [topic, ...page.fieldsOf(seen.latest.get(topic)).map(field => `${topic} ${field.path}`)];
     const made = new Set();
-    let [present, topic] = [subscriptionIn('#?'), 'z/door'];
+    let [present, topic, last] = [subscriptionIn('#?'), 'z/door', ''];
     for (let i = 0; i < Number(nClicks); i++) {
         topic = pick([topic, topic, topic, pick(Object.keys(HOUSE))]);
         const place = pick(placesOf(topic));
         const menu = menuAt(present, place);
-        const item = pick(menu.groups.flat());
+        const items = menu.groups.flat();
+        const item = pick([pick(items), items.find(({name}) => name == last) ?? pick(items)]); /* the second use matters most */
+        last = item.name;
         const changes = randomChanges(menu, item);
         let next;
         try {

@@ -251,8 +251,8 @@ function questionFor(filter, choice) {
     });
     if (!why && !isJoined) return {why, answers};
     const reasons = [
-        why,
         isJoined && `Is this a ${fresh.label.toLowerCase()}, or must both be true at once?`,
+        why,
         choice.condition && answers.some(answer => optionIn(answer.filter, /^skip:/)) && SKIPS_FIRST,
     ];
     const isOtherJob = isJoined || why.startsWith(ONE_KIND);

@@ -124,7 +124,7 @@ function showChosen() {
     showSentences('reason', [
         ...reasonsFor(fate),
         fate?.isUnfiltered && 'It arrives because it is retained.',
-        fate?.repeats && `No message has followed, so it arrives again at ${clockOf(1000 * fate.repeats)}, unchanged.`,
+        fate?.repeats && `It arrives again at ${clockOf(1000 * fate.repeats)}, ${fate.computedLater ? 'with later results' : 'unchanged'}.`,
         fate?.note && `Note: ${fate.note}`,
     ]);
     $('value').hidden = fate?.payload === undefined || fate.state == 'held back';

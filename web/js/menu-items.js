@@ -62,7 +62,7 @@ function conditionItems(filter, field, message) {
         {name: 'once', label: 'Warn once', hint: 'One message for each topic when this begins. The next comes only after it has ended.', choice: () => ({options: ['becomes']})},
         !isNaN(numberIn(field)) && {
             name: 'ends',
-            label: 'Warn once, and end the alarm only at',
+            label: 'Warn, and end the alarm only at',
             hint: 'For a value that wobbles: with "below 20" and 25 here, the next warning comes only after it was back at 25.',
             box: {kind: 'end', text: endOfAlarm(partsOf(own))},
             choice: distance => ({options: ['becomes', 'by:' + distance]}),
@@ -94,7 +94,7 @@ function conditionItems(filter, field, message) {
 /** @param {string} filter @returns {Item} */
 const everyItem = filter => ({
     name: 'every',
-    label: 'At most one message in',
+    label: 'At most once in',
     hint: 'The first message arrives at once, and then the newest of each interval.',
     box: timeBox(filter, 'every:1m'),
     passesOthers: true,

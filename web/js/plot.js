@@ -38,16 +38,17 @@ function pointsOf({path}) {
 /** What mean:, min: or max: delivers for a field, at the time of its arrival. @param {Point[]} points @param {Field} field @returns {Point[]} */
 function resultsOf(points, field) {
     return points.flatMap(({message, value}) => {
-        const {state, arrives = 0, computed = {}, repeats = 0} = replay?.fates.get(message) ?? {};
-        const result = {message, time: 1000 * arrives, value: Object.entries(computed).find(([name]) => isNameOf(name, field))?.[1] ?? value};
-        return state == 'delivered' ? [result, {message, time: 1000 * repeats, value}].filter(point => point.time) : [];
+        const {state, arrives = 0, computed = {}, repeats = 0, computedLater = {}} = replay?.fates.get(message) ?? {};
+        const pointAt = (/** @type {number} */ seconds, /** @type {Record<string, number>} */ results) =>
+            ({message, time: 1000 * seconds, value: Object.entries(results).find(([name]) => isNameOf(name, field))?.[1] ?? value});
+        return state == 'delivered' ? [pointAt(arrives, computed), pointAt(repeats, computedLater)].filter(point => point.time) : [];
     });
 }
 
 function showPlot() {
     const filter = input('filter').value;
     const fields = fieldsFor(chosen, filter).filter(field => !isNaN(numberIn(field)) || (isUnknown(field) && isNumeric(field, chosen)));
-    const field = fields.find(({path}) => path == wantedPath) ?? fields.at(0);
+    const field = fields.find(({path}) => path == wantedPath) ?? fields.find(field => !isIdentifier(field)) ?? fields.at(0);
     const points = field ? pointsOf(field) : [];
     $('plot-card').hidden = points.length < 2;
     if (!field || points.length < 2) return;

@@ -9,7 +9,8 @@
  * @typedef {object} Fate
  * @property {ReplayResult['state']} state
  * @property {number} [arrives] in seconds since 1970
- * @property {number} [repeats] when it arrives once more, unchanged, after its mean
+ * @property {number} [repeats] when it arrives once more, after its mean
+ * @property {Record<string, number>} [computedLater] the results that it has then. Missing: it is unchanged
  * @property {string} [payload] what arrives in its place, with get: or mean:
  * @property {Record<string, number>} [computed] the results of mean:, min: and max:, by field
  * @property {string} [optionsReason] why delivery options hold it back, or let it wait
@@ -206,10 +207,10 @@ class Replay {
     }
 
     /** There is news of a message that has arrived with a mean. @param {ReplayResult} result */
-    #repeat({index, state, arrives}) {
+    #repeat({index, state, arrives, computed}) {
         const message = this.delivered.get(index);
         const fate = message && this.fates.get(message);
-        if (fate && state == 'delivered') fate.repeats = arrives;
+        if (fate && state == 'delivered') Object.assign(fate, {repeats: arrives, computedLater: computed});
     }
 
     /** @param {ReplayResult & Fate} result @param {Message | undefined} message @param {boolean} isStored */

@@ -180,6 +180,6 @@ $('result').onclick = $('uses').onclick = ({target}) => {
     if (!(target instanceof HTMLButtonElement && target.previousSibling)) return;
     copied = target.previousSibling.textContent ?? '';
     copy(target, copied);
-    if (offered) copiedBefore.push(offered);
+    if (offered && !copied.startsWith('$share/node-')) copiedBefore.push(offered); /* a name of its own replaces nothing */
     refresh();
 };
