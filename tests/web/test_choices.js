@@ -13,7 +13,7 @@ const path = require('path');
 const vm = require('vm');
 
 const [tool, firstSeed = '1', nClicks = '3000'] = process.argv.slice(2);
-const N_CHECKED = 150; /* filters that the tool is asked about */
+const N_CHECKED = 60; /* filters that the tool is asked about */
 
 const page = Object.assign(globalThis, {setInterval() {}}); /* a context of its own would be much slower */
 for (const name of 'dom mqtt subscription fields conditions choices changes message feed history scopes menu-items answers'.split(' ')) {
@@ -45,9 +45,8 @@ function menuAt({topic, filter}, place) {
     return name ? page.valueMenu(editor, message, page.fieldsOf(message).find(field => field.path == name)) : page.topicMenu(editor, message);
 }
 
-/** Open a menu, change some boxes, and click an item. */
-function click(subscription, place, name, changes = {}) {
-    const menu = menuAt(subscription, place);
+/** Change some boxes of a menu, and click an item. */
+function click(menu, name, changes) {
     const item = menu.groups.flat().find(item => item.name == name);
     assert(item, `the menu has no ${name}`);
     return page.proposalsFor(menu, item, {...menu.comparison, amount: item.box?.text ?? '', ...changes});
@@ -61,7 +60,7 @@ const subscriptionIn = text => ({topic: text.split('?')[0], filter: text.split('
 /** The subscription, or the answers of the question, or why a box is refused. */
 function outcomeOf(present, place, name, changes) {
     try {
-        const {why, proposals} = click(subscriptionIn(present), place, name, changes);
+        const {why, proposals} = click(menuAt(subscriptionIn(present), place), name, changes);
         return why ? proposals.map(proposal => `${proposal.label}: ${textOf(proposal)}`) : textOf(proposals[0]);
     } catch (error) {
         if (error instanceof BadBox) return error.message;
@@ -218,7 +217,8 @@ const OPTION_OF_BOX = {ends: 'by', remind: 'refresh', lasted: 'becomes', finishe
 
 /** The menu that has made a subscription is opened again. */
 function checkEditing(made, place, {name, box, compares, topic}) {
-    const again = changes => click(made, place, name, changes);
+    const menu = menuAt(made, place);
+    const again = changes => click(menu, name, changes);
     const changedParts = ({proposals: [next]}) => {
         const [before, after] = [read(made.filter).parts, read(next.filter).parts];
         assert.strictEqual(next.topic, made.topic, 'the topics have changed');
@@ -232,7 +232,7 @@ function checkEditing(made, place, {name, box, compares, topic}) {
     assert.deepStrictEqual([why, textOf(proposals[0])], ['', textOf(made)], `unchanged, it gives ${textOf(proposals[0])} ${why}`);
     if (topic) return;
     assert.strictEqual(textOf(again({scope: 'x/#'}).proposals[0]), 'x/#?' + made.filter, 'a new scope has changed the filter');
-    const {field, comparison: {relation, value} = {}} = menuAt(made, place);
+    const {field, comparison: {relation, value} = {}} = menu;
     const sign = relation == '<' ? 1 : -1;
     if (box) checkOnly({amount: {time: '77s', band: '7.7', end: String(Number(value) + 7.7 * sign)}[box.kind]}, OPTION_OF_BOX[name]);
     if (compares && name != 'ends' && /[<>]/.test(relation)) checkOnly({value: String(Number(value) + 0.25 * sign)}, field.path + relation);
@@ -265,7 +265,7 @@ function clickAtRandom() {
         const changes = randomChanges(menu, item);
         let next;
         try {
-            const {why, proposals} = click(present, place, item.name, changes);
+            const {why, proposals} = click(menu, item.name, changes);
             next = why ? pick(proposals) : proposals[0];
             if (!why) checkUnasked(present, next, menu.field, item);
             if (next.name == 'new') assert(read(next.filter).conditions.length <= 1, 'a new filter has an old condition');

@@ -118,10 +118,10 @@ function proposalOf(menu, item, {scope, isForEach}, answer) {
 
 /* ---- what could never be true ---- */
 
-/** The fields of a filter's simple conditions. @param {string} filter */
+/** The fields of a filter's simple conditions, but no elements of lists: these have several names. @param {string} filter */
 function comparedNames(filter) {
     const {conditions, dialect} = partsOf(filter);
-    return conditions.flatMap(condition => comparisonIn(condition, dialect)?.name ?? []).filter(name => /^([.[]|\$payload$)/.test(name) && !name.includes('*'));
+    return conditions.flatMap(condition => comparisonIn(condition, dialect)?.name ?? []).filter(name => /^([.[]|\$payload$)/.test(name) && !/\[[*\d]/.test(name));
 }
 
 /** An alarm on fields that come in separate messages needs partial. @param {Answer} answer @param {Message} message */

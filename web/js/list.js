@@ -45,7 +45,7 @@ function showList(mayMove) {
 
 function whyEmpty() {
     if (replay?.isCounting) return ['Loading …'];
-    if (feed.end == 0) return ['No message has arrived yet.', 'Wait for your devices, or publish an example.'];
+    if (feed.latest.size == 0) return ['No message has arrived yet.', 'Wait for your devices, or publish an example.'];
     if (matchingSearch([...feed.latest.values()]).length == 0) return ['No topic or payload contains this.'];
     return ['No message would be delivered.'];
 }

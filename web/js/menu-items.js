@@ -45,7 +45,7 @@ function comparisonRow(filter, field) {
     const isNumber = !isNaN(numberIn(field));
     const first = {relation: isNumber && !isIdentifier(field) ? '<' : '=', value: isNumber ? trimmed(field.value) : field.value};
     if (field.json == 'null') first.value = '';
-    if (isBoolean(field) && DANGER.test(field.name)) first.value = 'true';
+    if (isBoolean(field) && (DANGER.test(field.name) || /battery_?low/i.test(field.name))) first.value = 'true';
     const {relation, value} = comparisonsOf(partsOf(filter), field).filter(old => old.relation).at(-1) ?? first;
     const relations = new Set([...(isNumber || isUnknown(field) ? ['<', '>'] : []), '=', ...(isNumber ? [] : ['!=']), relation]);
     return {relations: [...relations], relation, value, isFixed: value.length > MAX_COMPARED_LENGTH || /\p{C}/u.test(value)};
