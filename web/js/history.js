@@ -33,11 +33,16 @@ function usualAmong(messages, {path}) {
 /** Whether a field is a number, now or usually. @param {Field} field @param {Message} message */
 const isNumeric = (field, message) => !isNaN(numberIn(field)) || !isNaN(numberIn(usualAmong(historyOf(message), field) ?? field));
 
-/** A field with its last usual value, in place of null or "unavailable". A new device is like others. @param {Field} field @param {Message} message */
+/** For a new device: a number, true or false that others have in this field. Their texts say nothing about it. @param {Field} field */
+function usualElsewhere(field) {
+    const usual = field.path == '$payload' ? undefined : usualAmong(messagesWith(field).slice(-MAX_OTHER_TOPICS).flatMap(historyOf), field);
+    return usual && (!isNaN(numberIn(usual)) || /^(true|false)$/.test(usual.value)) ? usual : undefined;
+}
+
+/** A field with its last usual value, in place of null or "unavailable". @param {Field} field @param {Message} message */
 function withUsualValue(field, message) {
     if (!isNaN(numberIn(field))) return field;
-    let usual = usualAmong(historyOf(message), field);
-    if (!usual && field.path != '$payload') usual = usualAmong(messagesWith(field).slice(-MAX_OTHER_TOPICS).flatMap(historyOf), field);
+    const usual = usualAmong(historyOf(message), field) ?? usualElsewhere(field);
     if (!usual || usual.message == message) return field;
     return fieldsOf(usual.message).find(({path}) => path == field.path) ?? field;
 }

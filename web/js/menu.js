@@ -152,7 +152,7 @@ function showPreview(item, row) {
     const isJoined = item.compares && partsOf(proposal.filter).conditions.length > 1;
     show($('menu-hint'), item.hint, make('b', isJoined ? ' All conditions must be true together.' : ''), ' ', make('b.no', cautionFor(menu, item, proposal)));
     show($('menu-result'), proposalText(proposal));
-    show($('menu-size'), scope && scope.name != 'only' ? sizeInWords(scope) : '');
+    show($('menu-size'), scope && scope.name != 'only' ? `(${sizeInWords(scope)})` : '');
 }
 
 /** @param {Scope} scope */
