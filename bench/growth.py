@@ -94,6 +94,7 @@ def stop(start: Start, n: int) -> float:
     """The broker stops. Each topic filter has wildcards in other places, so that a few of them need many hidden sessions."""
     filters = [f"{arrangement(i, 10)}?.a=1" for i in range(n)]
     broker = start([filters[i:i + 10] for i in range(0, n, 10)])
+    broker.publish([rig.message(arrangement(0, 10), {})])  # places all end markers
     broker.cpu_us()
     pid = broker.processes[0].pid
     broker.stop()
