@@ -40,8 +40,8 @@ struct sf_node sf_advice_literal(const struct sf_field *field, struct sf_text va
     const enum sf_number_kind kind = sf_number_parse(value).kind;
     const bool is_number = kind == SF_NUMBER_INTEGER || kind == SF_NUMBER_REAL;
     /* 007 and +49 are codes, not numbers, so they stay strings */
-    const bool is_code = is_number && value.bytes > 1 &&
-                         (value.data[0] == '+' || (value.data[0] == '0' && value.data[1] != '.'));
+    const bool is_code =
+        value.bytes > 1 && (value.data[0] == '+' || (value.data[0] == '0' && value.data[1] != '.'));
     const bool is_text = !is_number || is_code || !sf_field_is_path(field);
     return (struct sf_node){.type = is_text ? SF_NODE_STRING : SF_NODE_NUMBER, .text = value};
 }
@@ -72,9 +72,9 @@ static struct sf_node *translate(struct sf_advice *advice, struct sf_node *root)
     root->op = find_operator("AND");
     for (struct sf_node *clause = root->first; clause != NULL; clause = clause->next) {
         if (clause->any && !translate_clause(clause, sf_filter_has_becomes(advice->filter))) {
-            sf_advice_add_reason(
-                advice,
-                "this needs sql:, which cannot say exactly what the rest of the filter says");
+            sf_advice_add_reason(advice,
+                                 "this needs sql:, where the other conditions differ: <> 0, "
+                                 "for example, holds for no word (docs/language.md)");
             advice->is_incomplete = true;
         }
         if (clause->op == NULL) {

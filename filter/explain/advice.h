@@ -20,10 +20,8 @@ struct sf_advice {
 /* Add a reason, unless it is there already. */
 void sf_advice_add_reason(struct sf_advice *advice, const char *why);
 
-/* A copy of a node that has no sibling. Never NULL. */
+/* A copy of a node without its sibling, and a new node for the operator `word` of SQL. Never NULL. */
 struct sf_node *sf_advice_copy(struct sf_advice *advice, const struct sf_node *node);
-
-/* A node for the operator `word` of SQL. Never NULL. */
 struct sf_node *sf_advice_operator(struct sf_advice *advice, const char *word,
                                    struct sf_node *first);
 

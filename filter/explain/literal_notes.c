@@ -261,6 +261,9 @@ static struct sf_node *join(struct choice *choice) {
     if (first->next == NULL || (is_kv(choice) && choice->is_negated)) {
         return first;
     }
+    /* For skip:first, one false side of an OR can make a message look healthy. */
+    const struct sf_delivery *options = sf_filter_delivery(choice->advice->filter);
+    choice->advice->is_incomplete |= options != NULL && options->skips_first && !choice->is_negated;
     return sf_advice_operator(choice->advice, choice->is_negated ? "AND" : "OR", first);
 }
 

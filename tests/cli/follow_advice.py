@@ -509,6 +509,7 @@ def test_the_rest_of_an_alarm_keeps_its_meaning() -> None:
     assert grep(advice, [jam, jam.replace('true', 'null'), jam, '{}', jam])[0] == [0, 4], advice
     said = note('becomes&$payload!=0', ['0.0']).stderr
     assert 'holds back every word' in said and '; write' not in said, said
+    assert '; write' not in run('check', 'becomes&skip:first&.s=ON|*FF&.a=x').stderr
     assert 'holds back every word; write' in note('$payload!=0', ['0.0']).stderr
 
 
@@ -573,6 +574,7 @@ def test_a_function_of_a_list() -> None:
         result = run('check', mistake)
         advice = find('cannot calculate over a list.* as in (.*)', result)
         assert 'every:' not in result.stderr and grep(advice, ['{"cells":[3,3.7]}', '{"cells":[3]}'])[0] == [0], result
+    assert 'cannot calculate over a list' in run('check', 'sql:MAX(.cells) > 1').stderr
     assert 'every:1m&max:' in run('check', 'sql:MAX(.t) > 1 AND .cells[*] > 1').stderr
 
 
