@@ -40,19 +40,20 @@ void sf_buffer_grow_and_add(struct sf_buffer *buffer, const char *text, size_t b
 }
 
 void sf_buffer_print(struct sf_buffer *buffer, const char *format, ...) {
-    va_list arguments;
-    va_start(arguments, format);
-    const int bytes = vsnprintf(NULL, 0, format, arguments);
-    va_end(arguments);
-    const size_t needed = buffer->bytes + (size_t)bytes + 1; /* vsnprintf adds a NUL */
-    if (bytes < 0 || buffer->failed || (needed > buffer->capacity && !grow(buffer, needed))) {
-        buffer->failed = true;
-        return;
+    while (!buffer->failed) {
+        const size_t room = buffer->capacity - buffer->bytes;
+        va_list arguments;
+        va_start(arguments, format);
+        const int bytes =
+            vsnprintf(room == 0 ? NULL : buffer->data + buffer->bytes, room, format, arguments);
+        va_end(arguments);
+        if (bytes >= 0 && (size_t)bytes < room) {
+            buffer->bytes += (size_t)bytes;
+            return;
+        }
+        buffer->failed =
+            bytes < 0 || !grow(buffer, buffer->bytes + (size_t)bytes + 1); /* with the NUL */
     }
-    va_start(arguments, format);
-    vsnprintf(buffer->data + buffer->bytes, (size_t)bytes + 1, format, arguments);
-    va_end(arguments);
-    buffer->bytes += (size_t)bytes;
 }
 
 void sf_buffer_add_visible(struct sf_buffer *buffer, struct sf_text text) {
