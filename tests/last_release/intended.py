@@ -55,4 +55,13 @@ INTENDED: list[Intended] = [
              History(RECOMMENDED, [('subscribe', 'c', ['t?every:10s&mean:$payload']), ('publish', 't', b'0'), ('wait', 11_000),
                                    ('subscribe', 'c', ['t?every:10s&mean:$payload']), ('publish', 't', b'2000'), ('publish', 't', b'0'), ('wait', 11_000)]),
              'granted 1 | 0 | granted 1 | 2000 | 0.18', 'granted 1 | 0 | granted 1 | 0.18', []),
+    Intended('corrected', 'The header of a CSV file was left out as a damaged line, and quotes were read as part of the payload.',
+             Grep('.t=5', ['time,topic,payload', '08:00:00,a/b,"{""t"":5}"']), 'exit 65', '08:00:00,a/b,"{""t"":5}"',
+             [Key('grep', '.*', 'CSV, .*', {'other'})]),
+    Intended('corrected', 'A header was read as a message. Below it, a time before a number was read as a topic, or the line was left out.',
+             Grep('changed', ['time payload', '1700000000 5', '1700000010 5']), 'time payload | 1700000000 5 | 1700000010 5', '1700000000 5',
+             [Key('grep', '.*', 'a header without a topic, .*, a number, .*', {'more', 'other'})]),
+    Intended('corrected', 'The QoS after a topic was read as part of that topic, and the record as its payload. 1.4.0 read the record.',
+             Grep('.t>1', ['a/b(0) {"tst":1,"topic":"a/b","payload":{"t":3}}']), 'exit 1', 'a/b(0) {"tst":1,"topic":"a/b","payload":{"t":3}}',
+             [Key('grep', '.*', '.*, a record after its topic and QoS, .*', {'more', 'other'})]),
 ]

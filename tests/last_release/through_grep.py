@@ -246,6 +246,7 @@ def log_forms() -> Iterator[tuple[str, list[str]]]:
     messages = {'topic and JSON': 'a/b_{"t":%d}', 'topic and number': 'a/b_%d', 'JSON': '{"t":%d}', 'a number': '%d',
                 'a numeric topic': '1234567890_{"t":%d}', 'a record': '{"tst":"@","topic":"a/b","payload":{"t":%d}}',
                 'a record after its topic': 'a/b_{"tst":"@","topic":"a/b","payload":{"t":%d}}',
+                'a record after its topic and QoS': 'a/b(0)_{"tst":"@","topic":"a/b","payload":{"t":%d}}',
                 'a record that was forwarded to a longer topic': 'a/b/log_{"tst":"@","topic":"a/b","payload":{"t":%d}}',
                 'a record with capitals': '{"Topic":"a/b","Payload":{"t":%d}}'}
     for time, message, (separator, blank) in product(times, messages, [('spaces', ' '), ('tabs', '\t')]):
@@ -254,6 +255,11 @@ def log_forms() -> Iterator[tuple[str, list[str]]]:
         yield f'{time}, {message}, {separator}', lines
         if times[time] and message.startswith('topic'):
             yield f'a header, {time}, {message}, {separator}', ['time topic payload', *lines]
+        if times[time] and message in ('JSON', 'a number'):
+            yield f'a header without a topic, {time}, {message}, {separator}', ['time payload', *lines]
+        if times[time] and message.startswith('topic') and blank == '\t':
+            for name, mark in ('commas', ','), ('tabs', '\t'):
+                yield f'CSV, {time}, {message}, {name}', [line.replace('\t', mark) for line in ['time\ttopic\tpayload', *lines]]
 
 
 def logs(old: Build, new: Build, _: Random) -> Iterator[Difference]:
