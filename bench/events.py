@@ -32,10 +32,10 @@ def connect(fleet: Fleet) -> None:
 
 
 def disconnect(fleet: Fleet, expiry_s: int = CLEAN) -> None:
-    """Half the clients lose their connections, in six turns of the broker. Each turn ends with 20 messages that no filter wants."""
+    """Half the clients lose their connections, in six turns of the broker. Each turn ends with five messages that no filter wants."""
     monitor = fleet.connect("monitor", ["status/%2B?.state=lost" if fleet.setup.has_plugin else "status/+"])
-    publishers = [fleet.connect(f"p{i}") for i in range(20)]
-    report = fleet.reports(1, level=-1)[0] if fleet.setup.has_plugin else message("nobody", 0)
+    publishers = [fleet.connect(f"p{i}") for i in range(5)]
+    report = fleet.readings(1, level=-1)[0] if fleet.setup.has_plugin else message("nobody", 0)
     fleet.populate(expiry_s, has_wills=True)
     leaving = list(fleet.devices)[::2]
     with fleet.measured():

@@ -3,6 +3,7 @@
 import argparse
 import base64
 import hashlib
+import os
 import signal
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -167,10 +168,10 @@ class Fleet(Mosquitto):
         """Connect all clients. Then each filter gets a message, and one with options has a deferred message or a watchdog."""
         self.join(list(self.topics), expiry_s, has_wills=has_wills)
         if self.setup.has_plugin:
-            self.publish(self.reports(self.setup.n, level=10**9) * (1 + self.setup.has_options))
+            self.publish(self.readings(self.setup.n, level=10**9) * (1 + self.setup.has_options))
         self.ping()
 
-    def reports(self, n: int, level: int) -> list[bytes]:
+    def readings(self, n: int, level: int) -> list[bytes]:
         """A message for each topic of the first `n` subscriptions."""
         users = {self.shape.topic(i).removeprefix("$share/g/").replace("+", str(i)): self.shape.user(self.shape.client(i)) for i in range(n)}
         return [message(topic, {"level": level, "tenant": user, "user": user}) for topic, user in users.items()]
@@ -197,7 +198,9 @@ class Fleet(Mosquitto):
     @contextmanager
     def one_turn(self) -> Iterator[None]:
         """The broker finds all that happens meanwhile in one turn of its loop, as it does when it is busy."""
+        self.ping()  # so that no socket is left in the broker's list of ready ones
         self.processes[0].send_signal(signal.SIGSTOP)
+        os.waitpid(self.processes[0].pid, os.WUNTRACED)
         yield
         self.processes[0].send_signal(signal.SIGCONT)
         self.ping()
