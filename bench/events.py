@@ -18,6 +18,7 @@ from concurrent.futures import Future, ProcessPoolExecutor
 from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from functools import partial
+from itertools import product
 
 from extremes import EXTREMES
 from fleet import CLEAN, FOREVER, SHAPES, Cost, Fleet, Setup, hundreds
@@ -31,10 +32,10 @@ def connect(fleet: Fleet) -> None:
         fleet.join(list(fleet.topics), CLEAN)
 
 
-def disconnect(fleet: Fleet, expiry_s: int = CLEAN) -> None:
-    """Half the clients lose their connections, in six turns of the broker. Each turn ends with five messages that no filter wants."""
+def disconnect(fleet: Fleet, expiry_s: int = CLEAN, n_messages: int = 2) -> None:
+    """Half the clients lose their connections, in six turns of the broker. Each turn ends with messages that no filter wants."""
     monitor = fleet.connect("monitor", ["status/%2B?.state=lost" if fleet.setup.has_plugin else "status/+"])
-    publishers = [fleet.connect(f"p{i}") for i in range(5)]
+    publishers = [fleet.connect(f"p{i}") for i in range(n_messages)]
     report = fleet.readings(1, level=-1)[0] if fleet.setup.has_plugin else message("nobody", 0)
     fleet.populate(expiry_s, has_wills=True)
     leaving = list(fleet.devices)[::2]
@@ -162,13 +163,9 @@ KINDS = ["filters", "options"]
 
 # The rows in which the broker's own search dominates, by event and shape.
 BROKER_FACTS = {
-    ("connect", "one-topic"): "F76",
-    ("connect", "one-group"): "F76",
-    ("takeover", "one-topic"): "F76",
-    ("takeover", "one-group"): "F76",
-    ("start", "one-topic"): "F76",
-    ("start", "one-group"): "F76",
+    **dict.fromkeys(product(["connect", "takeover", "start"], ["one-topic", "one-group"]), "F76"),
     ("reload", "one-group"): "F76",
+    **dict.fromkeys(product(["role", "revoke", "reload"], ["one-member"]), "F97"),
 }
 
 
@@ -251,8 +248,8 @@ class Target:
 
 CROWD, MANY = Setup("one-topic", 10000), Setup("own-topics", 100000)
 TARGETS = {
-    "large-disconnect": Target("5,000 of 10,000 clients on one topic disconnect; with persistent sessions", EVENTS["disconnect"], CROWD,
-                               Event(partial(disconnect, expiry_s=FOREVER)), CROWD),
+    "large-disconnect": Target("5,000 of 10,000 clients on one topic disconnect; with persistent sessions",
+                               Event(partial(disconnect, n_messages=20)), CROWD, Event(partial(disconnect, expiry_s=FOREVER, n_messages=20)), CROWD),
     "large-after-reload": Target("100 reconnects beside 100,000 changed default filters; without an absent client", EVENTS["after-reload"], MANY,
                                  Event(partial(after_reload, is_one_absent=False), has_defaults=True), MANY),
     "large-role": Target("a role change for 10,000 clients on one topic; a plain broker", EVENTS["role"], CROWD,

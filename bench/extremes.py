@@ -73,6 +73,22 @@ def retained(arguments: argparse.Namespace) -> list[str]:
     return []
 
 
+def filter_changes(arguments: argparse.Namespace) -> list[str]:
+    """Ten clients with 1,000 subscriptions change each of them seven times. Without the plugin, they repeat them."""
+    n = 10 if arguments.smoke else 1000
+    for plugin in None, arguments.plugin:
+        rounds = [[[f"{client}/{i}" + f"?r={value}" * bool(plugin) for i in range(n)] for client in range(10)] for value in range(8)]
+        with ExitStack() as stack:
+            broker = Mosquitto(stack, [arguments.mosquitto], plugin)
+            clients = [broker.connect(f"c{i}", topics) for i, topics in enumerate(rounds[0])]
+            start = broker.cpu_us()
+            for changed in rounds[1:]:
+                for client, topics in zip(clients, changed):
+                    client.subscribe(topics)
+            print(f"{(broker.cpu_us() - start) / (70 * n):7.1f}  µs to {'change a filter' if plugin else 'repeat a plain subscription'}", flush=True)
+    return []
+
+
 def peak_mb(broker: Mosquitto) -> float:
     status = Path(f"/proc/{broker.processes[0].pid}/status").read_text()
     return int(status.split("VmHWM:")[1].split()[0]) / 1024
@@ -289,5 +305,5 @@ def many_rules(arguments: argparse.Namespace) -> list[str]:
     return failed
 
 
-EXTREMES = {"costly-filters": costly_filters, "retained": retained, "large-mean": large_mean, "new-rule": new_rule,
-            "greedy-user": greedy_user, "many-rules": many_rules}
+EXTREMES = {"costly-filters": costly_filters, "retained": retained, "filter-changes": filter_changes,
+            "large-mean": large_mean, "new-rule": new_rule, "greedy-user": greedy_user, "many-rules": many_rules}
