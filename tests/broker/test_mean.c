@@ -215,13 +215,15 @@ static void test_a_reconnect_keeps_the_number_that_holds(void) {
     }
 }
 
-static void test_only_delivers_the_first_message_after_a_subscribe_at_once(void) {
+static void test_a_subscribe_makes_the_next_state_a_change(void) {
+    static const char subscription[] = "t?" PEAK_OF_P "&unless:changed:.state&get:.p";
     begin(NO_STATE);
-    struct client *reader = reader_of("reader", "t?" PEAK_OF_P "&only:.p&get:.p", 1);
+    struct client *reader = reader_of("reader", subscription, 1);
     report("t", "{\"p\":1,\"state\":1}");
-    subscribe(reader, "t?" PEAK_OF_P "&only:.p&get:.p", 1);
-    report("t", "{\"p\":2,\"state\":1}");
-    CHECK_ARRIVED(reader, writer, "1 2");
+    subscribe(reader, subscription, 1);
+    report("t", "{\"p\":2}");
+    report("t", "{\"p\":3,\"state\":1}");
+    CHECK_ARRIVED(reader, writer, "1 2 3");
 }
 
 static void test_another_user_of_the_session_begins_with_a_first_message(void) {
@@ -597,7 +599,7 @@ int main(int argc, char **argv) {
         TEST(test_groups_that_new_rules_join_forget_their_numbers),
         TEST(test_a_late_timer_does_not_move_the_next_interval),
         TEST(test_a_reconnect_keeps_the_number_that_holds),
-        TEST(test_only_delivers_the_first_message_after_a_subscribe_at_once),
+        TEST(test_a_subscribe_makes_the_next_state_a_change),
         TEST(test_another_user_of_the_session_begins_with_a_first_message),
         TEST(test_a_retained_message_gives_the_first_number_of_a_mean),
         TEST(test_a_retained_message_replaces_no_newer_number),
