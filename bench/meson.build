@@ -40,7 +40,7 @@ if get_option('plugin')
     foreach name, some : {
         'alternatives': ['select_100'],
         'crowd': [],
-        'events': ['groups', 'options', 'costly-filters', 'greedy-user', 'many-rules'],
+        'events': ['groups', 'options', 'costly-filters', 'greedy-user', 'large-mean', 'many-rules'],
         'shapes': ['backlog'],
     }
         command = [files(name + '.py'), '--mosquitto', bench_broker, '--plugin', plugin_module, '--floor', empty_plugin]
