@@ -32,17 +32,18 @@ def connect(fleet: Fleet) -> None:
         fleet.join(list(fleet.topics), CLEAN)
 
 
-def disconnect(fleet: Fleet, expiry_s: int = CLEAN, n_messages: int = 2) -> None:
-    """Half the clients lose their connections, in six turns of the broker. Each turn ends with messages that no filter wants."""
+def disconnect(fleet: Fleet, expiry_s: int = CLEAN, n_messages: int = 2, step: int = 1) -> None:
+    """Half the clients lose their connections, in six turns of the broker. Each turn ends with messages that no filter wants.
+    With `step` 1 the oldest leave, which the broker finds at once (F76). With 2, every second client leaves."""
     monitor = fleet.connect("monitor", ["status/%2B?.state=lost" if fleet.setup.has_plugin else "status/+"])
     publishers = [fleet.connect(f"p{i}") for i in range(n_messages)]
     report = fleet.readings(1, level=-1)[0] if fleet.setup.has_plugin else message("nobody", 0)
     fleet.populate(expiry_s, has_wills=True)
-    leaving = list(fleet.devices)[::2]
+    leaving = list(fleet.devices)[::step][:(len(fleet.devices) + 1) // 2]
     with fleet.measured():
         for turn in range(6):
             with fleet.one_turn():
-                for i in leaving[turn::6]:
+                for i in leaving[turn * len(leaving) // 6:(turn + 1) * len(leaving) // 6]:
                     fleet.devices.pop(i).close()
                 for publisher in publishers:
                     publisher.socket.sendall(report)
@@ -165,7 +166,8 @@ KINDS = ["filters", "options"]
 BROKER_FACTS = {
     **dict.fromkeys(product(["connect", "takeover", "start"], ["one-topic", "one-group"]), "F76"),
     ("reload", "one-group"): "F76",
-    **dict.fromkeys(product(["role", "revoke", "reload"], ["one-member"]), "F97"),
+    **dict.fromkeys(product(["role", "revoke", "reload", "start"], ["one-member"]), "F97"),
+    ("start", "one-client"): "F97",
 }
 
 
@@ -247,9 +249,10 @@ class Target:
 
 
 CROWD, MANY = Setup("one-topic", 10000), Setup("own-topics", 100000)
+BUSY_DISCONNECT = partial(disconnect, n_messages=20, step=2)
 TARGETS = {
     "large-disconnect": Target("5,000 of 10,000 clients on one topic disconnect; with persistent sessions",
-                               Event(partial(disconnect, n_messages=20)), CROWD, Event(partial(disconnect, expiry_s=FOREVER, n_messages=20)), CROWD),
+                               Event(BUSY_DISCONNECT), CROWD, Event(partial(BUSY_DISCONNECT, expiry_s=FOREVER)), CROWD),
     "large-after-reload": Target("100 reconnects beside 100,000 changed default filters; without an absent client", EVENTS["after-reload"], MANY,
                                  Event(partial(after_reload, is_one_absent=False), has_defaults=True), MANY),
     "large-role": Target("a role change for 10,000 clients on one topic; a plain broker", EVENTS["role"], CROWD,
