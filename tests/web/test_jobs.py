@@ -309,7 +309,7 @@ def test_menu_offers_what_fits() -> None:
     check_accessibility()
     user.click('[name=scope][value="#"]')
     user.click('[data-choice=mean] input')
-    says('#menu-preview', 'It also delivers 11 topics without .temperature_C. %23?every:1m&mean:.temperature_C&per:.id 12 topics, 1 with this field')
+    says('#menu-preview', 'It also delivers 11 topics without .temperature_C. %23?every:1m&mean:.temperature_C&per:.id (12 topics, 1 with this field)')
     user.click('[name=scope][value="rtl_433/events"]')
     user.click('#each')
     user.click('[data-choice=mean] input')

@@ -45,7 +45,8 @@ function showComparison() {
 function showScopes() {
     const {field, scopes, identifier} = menu;
     const buttons = scopes.map(({name, label, topic, nTopics, nWithField}) => {
-        const size = make('span.size', count(name == 'all' ? nWithField : nTopics), make('span.only-heard', ' topics'));
+        const n = name == 'all' ? nWithField : nTopics;
+        const size = make('span.size', count(n), make('span.only-heard', n == 1 ? ' topic' : ' topics'));
         const button = radio('scope', topic, label, ...(name == 'only' ? [] : [' ', size]));
         return Object.assign(button, {title: topic});
     });
