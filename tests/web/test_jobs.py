@@ -260,9 +260,10 @@ JOBS: dict[Callable[[Mouse], list[Step]], str] = {
 
 def test_ten_jobs_in_one_visit() -> None:
     open_house()
-    user, broker = Mouse(), start(stops_clocks=True)
+    broker = start(stops_clocks=True)
     devices = Client(broker)
     for job, expected in JOBS.items():
+        user = Keyboard() if job in (washer_finished, plug_quiet) else Mouse()  # each menu once by keyboard
         steps = job(user)
         subscription = user.copy()
         check(subscription == expected, subscription)
@@ -277,15 +278,6 @@ def test_ten_jobs_in_one_visit() -> None:
     says('[data-name="Default filter"]', '1 has not arrived so far: zigbee2mqtt/freezer')
     says('[data-name="Node-RED"]', 'switch off "Automatically unsubscribe when disconnecting"')
     check(snippet('Node-RED') == '$share/?becomes&.temperature>-15.5/zigbee2mqtt/freezer', 'a restart would end an alarm with a share name')
-
-
-def test_jobs_by_keyboard() -> None:
-    open_house()
-    user = Keyboard()
-    for job in (washer_finished, plug_quiet):  # each menu once
-        job(user)
-        subscription = user.copy()
-        check(subscription == JOBS[job], subscription)
 
 
 # ---- the menu ----
