@@ -61,3 +61,13 @@ uint32_t config_fingerprint(const struct settings *settings, const struct rules 
     }
     return version;
 }
+
+uint32_t config_read_fingerprint(const struct rules *rules) {
+    uint32_t hash = TEXT_HASH_START;
+    for (size_t i = 0; rules != NULL && i < rules->n; i++) {
+        if (rules->list[i].read != NULL) {
+            hash = add_part(text_hash(hash, rules->list[i].topic), rules->list[i].read);
+        }
+    }
+    return hash;
+}

@@ -15,4 +15,8 @@
 uint32_t config_fingerprint(const struct settings *settings, const struct rules *rules,
                             const struct default_filters *default_filters);
 
+/* Equal if the `read` rules (NULL: none) are equal, and in the same order. They then make the same share groups. State files
+ * have this number. */
+uint32_t config_read_fingerprint(const struct rules *rules);
+
 #endif

@@ -158,9 +158,11 @@ struct record *alarm_memory_read(const struct throttle *throttle, struct record 
 enum throttle_outcome alarm_memory_restore(struct throttle *throttle,
                                            const struct alarm_memory *memory) {
     struct records *records = &throttle->records;
-    if (!remembers_healthy(throttle) || !fits(throttle, memory) ||
-        records_find(records, memory->key) != NULL) {
+    if (!remembers_healthy(throttle) || !fits(throttle, memory)) {
         return THROTTLE_NOT_DEFERRABLE;
+    }
+    if (records_find(records, memory->key) != NULL) {
+        return THROTTLE_OK; /* other rules have united two share groups that both knew it */
     }
     if (!records_have_room(records)) {
         return THROTTLE_BEYOND_LIMIT;

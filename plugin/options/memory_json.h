@@ -8,7 +8,7 @@
  *
  *     seed      the key of all hashes, and a check. This line comes before all deferred messages
  *     memory    for each key: its hash, that of its topic, its flags and its results. These lines come last, so that at
- *               a limit the watchdogs get the room. They have "filter", "group", "members" and "user" too
+ *               a limit the watchdogs get the room. They name filter, group and user as a message does
  *
  * Each start rewrites the file without these lines, so they cannot come back after a later crash.
  */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/subscribe/restore.h"
 
+#include "config/fingerprint.h"
 #include "plugin/broker/log.h"
 #include "plugin/options/deferred_state.h"
 #include "plugin/store/persist_hooks.h"
@@ -103,6 +104,7 @@ static void warn_if_missing(const char *path) {
 
 static void regroup(const struct requests *requests) {
     share_groups_regroup_all(requests->store, requests->permissions, requests->settings, true);
+    requests->delivery->scheduler.read_rules = config_read_fingerprint(requests->permissions->rules);
 }
 
 static void restore_now(struct restore *restore) {

@@ -20,6 +20,21 @@ static void begin(const char *store) {
     writer = client_open(broker, "writer");
 }
 
+static void write_rule(const char *read) {
+    char rules[200];
+    snprintf(rules, sizeof rules, "{\"rules\":[{\"name\":\"r\",\"topic\":\"#\",\"read\":\"%s\"}]}",
+             read);
+    broker_write_file(broker, "config.json", rules);
+}
+
+static void begin_with_rule(const char *read) {
+    broker = broker_new(PLUGIN "plugin_opt_config_file @DIR@/config.json\n" SQLITE);
+    write_rule(read);
+    broker_stop_clocks(broker);
+    broker_run(broker);
+    writer = client_open(broker, "writer");
+}
+
 /* Leave a persistent session with this subscription. */
 static void leave(const char *id, const char *subscription) {
     struct client *client = keep(broker, id);
@@ -420,6 +435,40 @@ static void test_rules_split_a_group_while_the_broker_is_down(void) {
     }
 }
 
+/* The group of "a" lacks a member after the start, but no rule has split it. Only "b" has seen the door close. */
+static void test_a_group_that_has_lost_a_member_keeps_its_wait_to_itself(void) {
+    static const char entry[] = "$share/g/t?becomes:1m&$payload=open";
+    void (*const ways[])(struct broker *) = {restart, crash};
+    for (size_t i = 0; i < N_ROWS(ways); i++) {
+        begin_with_rule("x IS NULL");
+        write_rule("x IS NULL OR $clientid = 'b'");
+        broker_reload(broker);
+        leave("a", entry);
+        leave("b", entry);
+        subscribe(client_open(broker, "without_session"), entry, 1);
+        publish(writer, "t", "open", 1, NULL);
+        publish(writer, "t", "closed", 1, "b");
+        start_again(ways[i]);
+        pass(2 * MINUTE_MS);
+        check_gets("a", 1, "open");
+        check_gets("b", 0, "");
+    }
+}
+
+static void test_groups_that_unite_at_a_start_keep_their_memory(void) {
+    static const char entry[] = "$share/g/t?becomes&skip:first&$payload=done";
+    begin_with_rule("x IS NULL OR $clientid = 'b'");
+    leave("a", entry);
+    leave("b", entry);
+    publish(writer, "t", "running", 1, NULL);
+    broker_write_file(broker, "config.json", "{}");
+    start_again(restart);
+    CHECK(broker_log_count(broker, "not restored") == 0, "nothing is lost or damaged");
+    struct client *member = keep(broker, "a");
+    publish(writer, "t", "done", 1, NULL);
+    CHECK(client_await(member, 1), "the alarm");
+}
+
 static void test_a_default_watchdog_behind_a_mount_point(void) {
     for (size_t i = 0; i < N_ROWS(stores); i++) {
         broker = broker_new(LISTENER("1") "mount_point m/\n" PLUGIN
@@ -504,13 +553,7 @@ static void test_a_damaged_line_gives_nobody_a_wrong_message(void) {
 static void test_a_watchdog_stays_with_its_group_under_rules(void) {
     static const char *const scripts[] = {"", "s/%09[0-9a-f]{32}/%0Af%2F%23%0Asql:x IS NULL/"};
     for (size_t i = 0; i < N_ROWS(scripts); i++) {
-        broker = broker_new(PLUGIN "plugin_opt_config_file @DIR@/config.json\n" SQLITE);
-        broker_write_file(broker, "config.json",
-                          "{\"rules\":[{\"name\":\"r\",\"topic\":\"f/#\","
-                          "\"read\":\"x IS NULL OR $clientid = 'late'\"}]}");
-        broker_stop_clocks(broker);
-        broker_run(broker);
-        writer = client_open(broker, "writer");
+        begin_with_rule("x IS NULL OR $clientid = 'late'");
         leave("early", "$share/g/f/%2B?silent:1m");
         publish(writer, "f/1", "dead", 1, NULL);
         leave("late", "$share/g/f/%2B?silent:1m");
@@ -545,6 +588,8 @@ int main(int argc, char **argv) {
         TEST(test_the_log_says_when_watchdogs_cannot_be_saved),
         TEST(test_a_long_client_identifier_does_not_fill_the_disk),
         TEST(test_rules_split_a_group_while_the_broker_is_down),
+        TEST(test_a_group_that_has_lost_a_member_keeps_its_wait_to_itself),
+        TEST(test_groups_that_unite_at_a_start_keep_their_memory),
         TEST(test_a_default_watchdog_behind_a_mount_point),
         TEST(test_a_damaged_line_gives_nobody_a_wrong_message),
         TEST(test_a_watchdog_stays_with_its_group_under_rules),
