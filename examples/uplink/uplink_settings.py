@@ -5,42 +5,62 @@ import re
 import ssl
 import sys
 
-DEFAULTS = {'host': '', 'port': '', 'client_id': '', 'username': '', 'password': '', 'subscribe': '', 'tls': 'true', 'cafile': '',
-            'certfile': '', 'keyfile': '', 'mqtt3': 'false', 'retain': 'true', 'rate': 'inf', 'keepalive': '60'}
+DEFAULTS = {'host': '', 'port': '', 'client_id': '', 'username': '', 'password': '', 'subscribe': '',
+            'tls': 'true', 'cafile': '', 'certfile': '', 'keyfile': '',
+            'mqtt3': 'false', 'retain': 'true', 'rate': 'inf', 'keepalive': '60'}
 
 
 class Settings:
     """One section of the file. Raises ValueError for a wrong setting."""
 
     def __init__(self, section: configparser.SectionProxy) -> None:
-        self.name, self.texts = section.name, DEFAULTS | {key: text for key, text in section.items() if text}
+        self.name = section.name
         for key, text in section.items():
             self.require(key in DEFAULTS, key, f'is unknown. The settings are {", ".join(DEFAULTS)}')
-            self.require(key == 'subscribe' or '\n' not in text, key, 'has a second line. Do not indent the line after it')
-        for key in 'host', 'port', 'client_id':
-            self.require(self.texts[key], key, 'is missing')
-        self.port, self.keepalive = self.whole_number('port'), self.whole_number('keepalive')
-        self.require(re.fullmatch(r'inf|\d*\.?\d+', self.texts['rate']) and float(self.texts['rate']), 'rate', 'must be a number above 0')
-        self.gap_s = 1 / float(self.texts['rate'])
-        self.mqtt3, self.retain = self.boolean('mqtt3'), self.boolean('retain')
-        self.topics = [line for line in self.texts['subscribe'].splitlines() if line]
-        self.require(self.topics or self.name == 'cloud', 'subscribe', 'is missing')
-        self.require(not any(re.search(r'[^/][+#]|\+[^/]|#.', topic) for topic in self.topics), 'subscribe',
-                     'has a misplaced wildcard. Directly before the ? and after it, write %23 for # and %2B for +')
+            if key != 'subscribe':
+                self.require('\n' not in text, key, 'has a second line. Do not indent the line after it')
+        self.texts = DEFAULTS | {key: text for key, text in section.items() if text}
+        self.host = self.required('host')
+        self.port = self.whole_number('port')
+        self.client_id = self.required('client_id')
+        self.username = self.texts['username']
+        self.password = self.texts['password']
+        self.topics = self.topic_filters('subscribe')
         self.tls = self.tls_context() if self.boolean('tls') else None
+        self.mqtt3 = self.boolean('mqtt3')
+        self.retain = self.boolean('retain')
+        self.rate = self.positive_number('rate')
+        self.keepalive = self.whole_number('keepalive')
 
     def require(self, condition: object, key: str, complaint: str) -> None:
         if not condition:
             raise ValueError(f'[{self.name}] {key} {complaint}')
 
+    def required(self, key: str) -> str:
+        self.require(self.texts[key], key, 'is missing')
+        return self.texts[key]
+
     def whole_number(self, key: str) -> int:
-        self.require(self.texts[key].isdecimal() and 0 < int(self.texts[key]) < 65536, key, 'must be a number from 1 to 65535')
-        return int(self.texts[key])
+        text = self.required(key)
+        self.require(text.isdecimal() and 0 < int(text) < 65536, key, 'must be a number from 1 to 65535')
+        return int(text)
+
+    def positive_number(self, key: str) -> float:
+        text = self.texts[key]
+        self.require(re.fullmatch(r'inf|\d*\.?\d+', text) and float(text) > 0, key, 'must be a number above 0')
+        return float(text)
 
     def boolean(self, key: str) -> bool:
         words = configparser.ConfigParser.BOOLEAN_STATES
         self.require(self.texts[key].lower() in words, key, 'must be true or false')
         return words[self.texts[key].lower()]
+
+    def topic_filters(self, key: str) -> list[str]:
+        text = self.required(key) if self.name == 'edge' else self.texts[key]
+        topics = [line for line in text.splitlines() if line]
+        self.require(not any(re.search(r'[^/][+#]|\+[^/]|#.', topic) for topic in topics), key,
+                     'has a misplaced wildcard. Directly before the ? and after it, write %23 for # and %2B for +')
+        return topics
 
     def tls_context(self) -> ssl.SSLContext:
         context, key = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), 'cafile'
@@ -67,6 +87,7 @@ def read_settings(path: str) -> list[Settings]:
             raise ValueError(f'the sections must be [edge] and [cloud], but are {parser.sections()}')
         return [Settings(parser['edge']), Settings(parser['cloud'])]
     except configparser.ParsingError as error:  # its own text could show a password
-        sys.exit(f'{path}: line {getattr(error, "lineno", None) or error.errors[0][0]} must be "name = value", below [edge] or [cloud]')
+        line = getattr(error, 'lineno', None) or error.errors[0][0]
+        sys.exit(f'{path}: line {line} must be "name = value", below [edge] or [cloud]')
     except (OSError, ValueError, configparser.Error) as error:
         sys.exit(f'{path}: {getattr(error, "strerror", error)}')

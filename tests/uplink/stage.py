@@ -270,8 +270,8 @@ class Uplink(Process):
 
     def start(self) -> None:
         start = len(self.log.lines)
-        process = subprocess.Popen([PYTHON, '-c', f'import uplink; vars(uplink).update({self.constants}); uplink.main()', self.file],
-                                   cwd=EXAMPLE, stderr=subprocess.PIPE, text=True)
+        program = f'import uplink, uplink_broker\nfor module in uplink, uplink_broker: vars(module).update({self.constants})\nuplink.main()'
+        process = subprocess.Popen([PYTHON, '-c', program, self.file], cwd=EXAMPLE, stderr=subprocess.PIPE, text=True)
         self.watch(process, process.stderr or ())
         self.log.await_line('the edge', start)
 

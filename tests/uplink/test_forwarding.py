@@ -39,6 +39,21 @@ def test_messages_arrive_unchanged() -> None:
     expect((message.topic, message.payload, message.properties), ('home/küche', b'x' * 1_000_000, {b'unit': '\ufeff°C'.encode()}))
 
 
+def test_a_subscription_identifier_stays_behind() -> None:
+    """The session can have one from an earlier client. A broker closes the connection of a client that publishes one."""
+    edge = Edge()
+    expect(edge.run_client('mosquitto_sub -V 5 -c -q 1 -i uplink -u uplink -P PASSWORD -t home/old -D subscribe subscription-identifier 7 -E'), 0)
+    edge, uplink, _ = start(edge=edge, at_edge={'subscribe': 'home/end/#'})
+    edge.publish('on', topic='home/old')
+    expect(uplink.payloads(), ['on'])
+
+
+def test_a_shared_subscription() -> None:
+    edge, uplink, _ = start(at_edge={'subscribe': '$share/uplinks/home/%23?changed'})
+    edge.publish('on', 'on', 'off')
+    expect(uplink.payloads(), ['on', 'off'])
+
+
 def test_an_outage() -> None:
     edge, uplink, cloud = start()
     begin_outage(uplink, cloud)
@@ -138,6 +153,7 @@ def test_an_edge_that_has_lost_the_session() -> None:
     uplink.log.await_line('connected to the edge', times=2)
     edge.publish('{"power":1}', '{"power":2}')
     expect(uplink.payloads(), ['{"power":1}'])
+    expect(len(uplink.log.having('the edge has lost the session')), 1)
 
 
 def test_retained_messages_and_their_deletion() -> None:

@@ -3,9 +3,10 @@
 """The uplink and a cloud that limits, refuses or ignores messages. It may drop only what the cloud refuses while it accepts others."""
 import os
 import signal
+import threading
 
-from stage import (ACCEPT, CLOSE, FALL_SILENT, IGNORE, SHORT_PAUSES, VERSIONS, Edge, PlainCloud, Uplink, check, expect, numbers, run, start,
-                   start_with_backlog)
+from stage import (ACCEPT, CLOSE, FALL_SILENT, IGNORE, SHORT_PAUSES, VERSIONS, Broker, Edge, Log, PlainCloud, Uplink, check, expect, numbers, run,
+                   start, start_with_backlog)
 
 NOT_AUTHORIZED, QUOTA_EXCEEDED = 0x87, 0x97
 NO_RETRY = SHORT_PAUSES | {'REFUSED_PAUSE_S': 3600}
@@ -89,10 +90,48 @@ def test_discarding_as_the_log_says() -> None:
                                           lambda payload, _: NOT_AUTHORIZED if 'bad' in payload else ACCEPT, constants=NO_RETRY)
     advice = uplink.log.await_line('refuses every waiting message (100)')
     expect(len(cloud.attempts), 100)
-    expect(advice.split('run: ')[1], f'kill -USR1 {uplink.process.pid}\n')
+    expect(advice.split('run: ')[1], f'sudo kill -USR1 {uplink.process.pid}\n')
     os.kill(uplink.process.pid, signal.SIGUSR1)
     expect(uplink.payloads(), ['good'])
     uplink.log.await_line('dropped ', times=100)
+
+
+def test_discarding_while_the_messages_are_tried_again() -> None:
+    log, may_answer = Log(), threading.Event()
+
+    def policy(_payload: str, attempt: int) -> int:
+        if attempt == 2:
+            log.add('second attempt')
+            may_answer.wait()
+        return NOT_AUTHORIZED
+
+    _, uplink, cloud = start_with_backlog(numbers(5), policy)
+    log.await_line('second attempt')
+    n_refused = len(set(cloud.attempts))
+    uplink.process.send_signal(signal.SIGUSR1)
+    uplink.log.await_line('dropped ', times=n_refused)
+    may_answer.set()
+    expect(uplink.payloads(), [])
+
+
+def test_a_cloud_without_qos_1() -> None:
+    edge, cloud = Edge(), PlainCloud('max_qos 0\n')
+    Broker.start(cloud)
+    uplink = Uplink(edge, cloud)
+    edge.publish('waits')
+    uplink.log.await_line('the cloud allows only QoS 0, but the uplink needs QoS 1')
+    cloud.stop()
+    cloud.lines = cloud.lines.replace('max_qos 0', '')
+    uplink.stop()
+    cloud.start()
+    uplink.start()
+    expect(uplink.payloads(), ['waits'])
+
+
+def test_tls_at_a_plain_port() -> None:
+    edge, cloud = Edge(), PlainCloud()
+    cloud.start()
+    Uplink(edge, cloud, tls=True).log.await_line(f'cannot connect to the cloud at 127.0.0.1, port {cloud.port}, with TLS')
 
 
 def test_a_link_that_keeps_breaking() -> None:
