@@ -67,12 +67,16 @@ static bool needs_numbers(const struct sf_node *node) {
     return is_order || (is_arithmetic && !node->is_constant);
 }
 
+bool sf_text_is_number_or_truth(struct sf_text text) {
+    const enum found found = classify(text, sf_number_parse(text));
+    return found == FOUND_NUMBER || found == FOUND_TRUTH;
+}
+
 /* Whether an operand is a number or a truth value. In kv, 1 and false are strings in the tree, and count too. */
 static bool is_number_or_truth(const struct sf_node *comparison, const struct sf_node *operand) {
     enum sf_kind kind = sf_node_kind(operand);
     if (kind == SF_KIND_STRING) {
-        enum found found = classify(operand->text, sf_number_parse(operand->text));
-        return comparison->any && (found == FOUND_NUMBER || found == FOUND_TRUTH);
+        return comparison->any && sf_text_is_number_or_truth(operand->text);
     }
     return kind == SF_KIND_NUMBER || kind == SF_KIND_CONDITION;
 }

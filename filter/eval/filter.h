@@ -37,6 +37,9 @@ static inline bool sf_filter_has_becomes(const struct sf_filter *filter) {
     return filter->delivery != NULL && filter->delivery->has_becomes;
 }
 
+/* Whether a value of key-value counts as a number or a truth value. null does not end an alarm on those. */
+bool sf_text_is_number_or_truth(struct sf_text text);
+
 /* Parse a filter again. The tree lives as long as the arena. NULL: out of memory. */
 struct sf_node *sf_filter_parse(const struct sf_filter *filter, struct sf_arena *arena);
 

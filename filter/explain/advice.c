@@ -31,8 +31,7 @@ static const struct sf_operator *find_operator(const char *word) {
 struct sf_node *sf_advice_operator(struct sf_advice *advice, const char *word,
                                    struct sf_node *first) {
     const struct sf_operator *op = find_operator(word);
-    const struct sf_node node = {
-        .type = op->type, .op = op, .relation = op->relation, .first = first};
+    const struct sf_node node = {op->type, .op = op, .relation = op->relation, .first = first};
     return sf_advice_copy(advice, &node);
 }
 
@@ -47,7 +46,7 @@ struct sf_node sf_advice_literal(const struct sf_field *field, struct sf_text va
 }
 
 /* Give a clause of key-value its literal of SQL. False: SQL would mean something else. There, <> with a number or TRUE
- * holds for no word, only the last of several User Properties counts, and null or nan ends an alarm on a string. */
+ * rejects every word, only the last of several User Properties counts, and null or nan ends an alarm on a string. */
 static bool translate_clause(struct sf_node *clause, bool is_alarm) {
     const struct sf_field *field = &clause->first->field;
     struct sf_node *value = clause->first->next;
@@ -72,9 +71,8 @@ static struct sf_node *translate(struct sf_advice *advice, struct sf_node *root)
     root->op = find_operator("AND");
     for (struct sf_node *clause = root->first; clause != NULL; clause = clause->next) {
         if (clause->any && !translate_clause(clause, sf_filter_has_becomes(advice->filter))) {
-            sf_advice_add_reason(advice,
-                                 "this needs sql:, where the other conditions differ: <> 0, "
-                                 "for example, holds for no word (docs/language.md)");
+            sf_advice_add_reason(advice, "that needs sql:, which changes the meaning of your "
+                                         "other conditions (docs/language.md)");
             advice->is_incomplete = true;
         }
         if (clause->op == NULL) {

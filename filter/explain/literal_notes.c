@@ -2,8 +2,8 @@
  *
  * Mends literals that are compared as text, but mean something else: .s='ON', .s=ON|OFF, .on=True, .error=null, and
  * wildcards such as $topic!=ota/%23 or .name=order*. */
+#include "filter/eval/filter.h"
 #include "filter/explain/advice.h"
-#include "filter/model/operator.h"
 
 /* A condition that compares a field with literals, and what it becomes: one of `literals`, or one of `others`. */
 struct choice {
@@ -12,7 +12,8 @@ struct choice {
     const struct sf_node *node;
     bool is_negated;
     bool is_mended;
-    bool is_unclear; /* more than one filter can be meant, so none is given */
+    bool is_unclear;           /* more than one filter can be meant, so none is given */
+    bool is_mixed, has_quoted; /* the literals include numbers and strings; 'true' or '1' */
     struct sf_node *literals, **literals_end;
     struct sf_node *others, **others_end;
 };
@@ -167,6 +168,10 @@ static void add_text(struct choice *choice, struct sf_text value) {
         add_comparison(choice, &string);
     } else {
         add_literal(choice, is_kv(choice) ? &typed : &string);
+        choice->is_mixed |= choice->literals->type != typed.type;
+        choice->has_quoted |=
+            sf_text_is_number_or_truth(value) &&
+            (sf_is_letter(value.data[0]) || !sf_field_is_path(&choice->node->first->field));
     }
 }
 
@@ -248,30 +253,33 @@ static void add_alternatives(struct choice *choice, struct sf_text value) {
 
 /* The condition that the choice has become. In key-value, a negated one becomes a row of clauses. */
 static struct sf_node *join(struct choice *choice) {
+    const struct sf_delivery *options = sf_filter_delivery(choice->advice->filter);
     struct sf_node *first = choice->others;
     if (choice->literals != NULL) {
         const bool is_list = choice->literals->next != NULL;
-        const char *equality = choice->is_negated ? "<>" : "=";
-        first = new_condition(choice, is_list ? "IN" : equality, (struct sf_text){0},
-                              is_list && choice->is_negated);
+        const char *word = is_list ? "IN" : choice->is_negated ? "<>" : "=";
+        first = new_condition(choice, word, (struct sf_text){0}, is_list && choice->is_negated);
         first->first->next = choice->literals;
         first->next = choice->others;
         choice->advice->needs_sql |= is_list || choice->literals->text.bytes == 0;
+        if (is_list && is_kv(choice) && options != NULL && options->has_becomes &&
+            (choice->has_quoted || (choice->is_mixed && options->skips_first))) {
+            blame(choice, "use IN after sql:, but null can then end the alarm");
+            choice->advice->is_incomplete = true;
+        }
     }
     if (first->next == NULL || (is_kv(choice) && choice->is_negated)) {
         return first;
     }
     /* For skip:first, one false side of an OR can make a message look healthy. */
-    const struct sf_delivery *options = sf_filter_delivery(choice->advice->filter);
     choice->advice->is_incomplete |= options != NULL && options->skips_first && !choice->is_negated;
     return sf_advice_operator(choice->advice, choice->is_negated ? "AND" : "OR", first);
 }
 
 static void mend_condition(struct sf_advice *advice, struct sf_text written, struct sf_node *node) {
-    struct choice choice = {.advice = advice, .written = written, .node = node};
+    struct choice choice = {advice, written, node, .literals_end = &choice.literals,
+                            .others_end = &choice.others};
     choice.is_negated = node->type == SF_NODE_COMPARE ? node->relation != SF_EQUAL : node->negated;
-    choice.literals_end = &choice.literals;
-    choice.others_end = &choice.others;
     if (node->first->next == NULL && node->escape.data == NULL) {
         (void)add_pattern(&choice, node->text);
     }
@@ -287,8 +295,7 @@ static void mend_condition(struct sf_advice *advice, struct sf_text written, str
     if (!choice.is_mended || advice->why.failed) {
         return;
     }
-    const bool is_empty = choice.literals == NULL && choice.others == NULL; /* as in .s=| */
-    if (is_empty || choice.is_unclear) {
+    if (choice.is_unclear || (choice.literals == NULL && choice.others == NULL)) { /* as in .s=| */
         advice->is_incomplete = true;
         return;
     }

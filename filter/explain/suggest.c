@@ -9,14 +9,12 @@
 #include "filter/eval/filter.h"
 #include "filter/explain/notes.h"
 #include "filter/json/json_walk.h"
-#include "filter/parse/options.h"
 
 enum {
     MAX_PATH_BYTES = 200,
     MAX_SEARCHES = 8, /* for one message; each reads the payload three times */
     MAX_SEARCHED_BYTES = 2 * SF_MAX_PAYLOAD_BYTES,
-    MAX_WORK =
-        400000, /* for one message; to compare a step costs STEP_WORK and the length of the field */
+    MAX_WORK = 400000, /* for one message; each step costs STEP_WORK and the field's length */
     STEP_WORK = 16,
 };
 
@@ -321,14 +319,13 @@ static bool note_string(struct search *search, const struct sf_message *message,
 /* Note a field if the message lacks it. */
 static void note_slot(struct search *search, enum sf_dialect dialect, struct sf_message *message,
                       uint32_t slot, const struct sf_notes *notes) {
-    const char *text;
-    size_t bytes;
+    struct sf_text text;
     struct sf_field field = sf_fields_at(&search->filter->schema->fields, slot);
     bool can_be_meant =
         field.source == SF_SOURCE_PROPERTY ||
         (search->all && sf_field_is_path(&field) && !sf_text_is_word(field.name, SF_DOCUMENT));
     if (can_be_meant && field.name.bytes <= MAX_PATH_BYTES &&
-        sf_read_text(message, slot, &text, &bytes) == SF_CONTENT_MISSING) {
+        sf_read_text(message, slot, &text.data, &text.bytes) == SF_CONTENT_MISSING) {
         search->searches_left--;
         _Alignas(max_align_t) char first[SF_NOTE_ARENA_BYTES];
         sf_arena_init(&search->arena, first, sizeof first, SIZE_MAX);

@@ -73,9 +73,8 @@ struct search {
 };
 
 static void note_list(struct search *search, const struct sf_field *field) {
-    const enum sf_dialect dialect = sf_filter_dialect(search->advice.filter);
-    const struct sf_shown list =
-        sf_notes_show_field(search->advice.why.arena, dialect, false, field);
+    const struct sf_shown list = sf_notes_show_field(
+        search->advice.why.arena, sf_filter_dialect(search->advice.filter), false, field);
     sf_note(&search->notes,
             "%s is a list, and is compared as one text; %s[*] stands for its elements, "
             "which filters cannot count",

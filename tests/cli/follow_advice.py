@@ -513,6 +513,15 @@ def test_the_rest_of_an_alarm_keeps_its_meaning() -> None:
     assert 'holds back every word; write' in note('$payload!=0', ['0.0']).stderr
 
 
+def test_several_values_of_an_alarm() -> None:
+    """With IN, null would end these alarms, or count as healthy for skip:first. For each value alone it does not."""
+    for text in 'becomes&skip:first&.s=1|idle', 'becomes&.s=true|on', 'becomes&$payload=1|2':
+        said = run('check', text).stderr
+        assert 'use IN after sql:' in said and '; write' not in said, f'{text}: {said}'
+    for text in 'becomes&skip:first&.s=1|2', 'becomes&skip:first&.s=idle|off', 'becomes&.s="true"', 'becomes&.s=1|idle':
+        advice_in(run('check', text))
+
+
 def test_long_names_leave_each_sentence_whole() -> None:
     """A name is shortened if need be. NAME stands for it."""
     cases: list[tuple[str, list[str], str]] = [
