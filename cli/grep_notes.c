@@ -19,6 +19,13 @@ static bool is_news(bool *told, bool condition) {
     return news;
 }
 
+/* Whether a CSV header lacks this column, and has titles that are ignored, such as received_at. */
+static bool may_have_another_title(const struct log_message *message, enum csv_role role) {
+    const struct csv_header *header = &message->csv.header;
+    return message->form == FORM_CSV && header->has_other_titles &&
+           header->column_of[role] == CSV_NO_COLUMN;
+}
+
 /* Print a note if the broker would treat this message differently, or if filters cannot read it. */
 static void note_input(struct grep_notes *notes, struct replay *replay, bool is_recorded) {
     const struct log_message *message = &replay->message;
@@ -40,9 +47,18 @@ static void note_input(struct grep_notes *notes, struct replay *replay, bool is_
             "note: line %zu: the payload is cut at its first NUL; record binary payloads with %s",
             line, HEX_RECORDING);
     }
+    if (is_news(&notes->told_time,
+                has_timer && may_have_another_title(message, CSV_TIME) && !has_time)) {
+        complain(
+            "note: these lines have no time, so all come at once; give its column the title time");
+    }
     if (is_news(&notes->told_time, has_timer && is_recorded && !has_time)) {
         complain("note: these lines have no time, so all come at once; record with mosquitto_sub "
                  "-F %%j");
+    }
+    if (is_news(&notes->told_topic, options && may_have_another_title(message, CSV_TOPIC))) {
+        complain("note: these lines have no topic, so all count as one; give its column the title "
+                 "topic");
     }
     const char *fault = sf_message_decoding_fault(replay->content);
     if (is_news(&notes->told_undecodable, fault != NULL)) {

@@ -10,7 +10,7 @@
 
 /* Begin with zeros. */
 struct grep_notes {
-    bool told_length, told_binary, told_time, told_undecodable, told_attributes;
+    bool told_length, told_binary, told_time, told_topic, told_undecodable, told_attributes;
     bool told_number, told_topic_end, told_capitals, told_alarm, told_no_results;
     bool is_settled;     /* a message has matched, or the hint was given */
     bool is_spelt_right; /* a message had the filter's only field */

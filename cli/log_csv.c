@@ -60,6 +60,9 @@ static bool take_inside(struct sf_text *rest) {
 /* Remove the field of this column from *rest, and the separator after it. */
 static struct field take_field(const struct csv_header *header, size_t column,
                                struct sf_text *rest) {
+    while (rest->bytes > 0 && rest->data[rest->bytes - 1] == '\r') { /* as in CR CR LF */
+        rest->bytes--;
+    }
     const struct sf_text all = *rest;
     skip_spaces(rest);
     const char *start = rest->data;
@@ -126,6 +129,7 @@ static bool read_titles(struct csv_header *header, struct sf_text line) {
         if (n == 0 && begins_a_message(title)) {
             return false;
         }
+        header->has_other_titles |= role == CSV_ROLES && title.bytes > 0;
         if (role != CSV_ROLES && column_of[role] == CSV_NO_COLUMN) {
             column_of[role] = n;
         }
@@ -224,8 +228,8 @@ static enum csv_outcome split_row(struct log_csv *csv, struct sf_text row) {
         }
         if (field.end == STRAY_TEXT) {
             return refuse(csv, CSV_WRONG,
-                          "text follows a closing quote; close each quote, and write \"\" for a "
-                          "quote inside a field");
+                          "text follows a closing quote; put each payload between two quotes, and "
+                          "write \"\" for a quote inside it");
         }
         if (n >= header->n_columns && field.inner.bytes > 0) {
             return refuse(csv, CSV_WRONG,
@@ -244,7 +248,7 @@ static enum csv_outcome split_row(struct log_csv *csv, struct sf_text row) {
 
 static bool is_empty(struct sf_text row, char separator) {
     while (row.bytes > 0 &&
-           (row.data[0] == separator || row.data[0] == ' ' || row.data[0] == '"')) {
+           (row.data[0] == separator || sf_is_space(row.data[0]) || row.data[0] == '"')) {
         skip(&row, 1);
     }
     return row.bytes == 0;

@@ -15,7 +15,8 @@ enum csv_role { CSV_DATE, CSV_TIME, CSV_TOPIC, CSV_PAYLOAD, CSV_ROLES };
 
 struct csv_header {
     char separator;
-    bool is_padded; /* a space follows the separator, and is not part of the next field */
+    bool is_padded;        /* a space follows the separator, and is not part of the next field */
+    bool has_other_titles; /* of columns that are ignored */
     size_t n_columns;
     size_t column_of[CSV_ROLES]; /* or CSV_NO_COLUMN */
 };

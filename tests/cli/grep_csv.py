@@ -103,6 +103,23 @@ def test_other_headers() -> None:
     check('date,unix,topic,payload\nMonday,1767600000,a,1\nMonday,1767600100,a,2\n', ['-c', 'silent:1m'], 0, '1\n')
 
 
+def test_two_carriage_returns() -> None:
+    """Python's csv module writes them on Windows, unless the file was opened with newline=''."""
+    for log in 'time,topic,payload\n1,a,ON\n,,\n\n2,a,"ON"\n', '"time","payload","topic"\n"1","ON","a"\n"2","ON","a"\n':
+        check(log.replace('\n', '\r\r\n'), ['-c', '$payload=ON&$payload_bytes=2'], 0, '2\n')
+
+
+def test_a_time_or_topic_under_another_title() -> None:
+    log = 'received_at,topic,payload\n1,a,1\n100,a,2\n200,a,3\n'
+    check(log, ['-c', 'every:1m'], 0, '2\n', 'these lines have no time, so all come at once; give its column the title time')
+    check(log.replace('received_at', 'time'), ['-c', 'every:1m'], 0, '3\n')
+    check(log, ['-c', 'changed'], 0, '3\n')
+    log = 'time,mqtt_topic,payload\n1,a,1\n2,b,1\n'
+    check(log, ['-c', 'changed'], 0, '1\n', 'these lines have no topic, so all count as one; give its column the title topic')
+    check(log, ['-c', '$payload=1'], 0, '2\n')
+    check('topic,payload\na,1\n', ['-c', 'every:1m'], 0, '1\n')  # a live pipe
+
+
 def test_joined_files() -> None:
     record = '{"tst":3,"topic":"a","payload":"3"}\n'
     check(HEADER + '1,a,1\n\ufeffPayload;Topic\n2;a\n' + record, ['changed'], 0, '1,a,1\n2;a\n' + record)
@@ -118,7 +135,7 @@ def test_messages_are_not_headers() -> None:
         assert grep(line, 'changed').out == line, line
     check(HEADER, ['--plain', 'changed'], 0, HEADER)
     check('a 1\nb 2\nc x,topic,payload\n', ['-c', 'changed'], 0, '3\n')
-    check('time,device,value\n', ['changed'], 65, '', 'CSV needs a header with topic and payload')
+    check('time,device,value\n', ['changed'], 65, '', 'CSV needs a header such as time,topic,payload')
 
 
 def test_damaged_rows_are_named() -> None:
@@ -129,7 +146,7 @@ def test_damaged_rows_are_named() -> None:
         check(HEADER + row + good, ['changed'], 65, good, said)
     check(HEADER + '46027.3333,a,1\n46027.5,a,2\n', ['every:1m'], 65, '', 'line 3 is left out: its time cannot be read')
     check(HEADER + '0,a,1\n46027.5,a,2\n', ['-c', 'every:1m'], 0, '2\n')
-    check('payload,topic\n{"a":1,"b":2},a\n1,ok\n', ['changed'], 65, '1,ok\n', 'line 2 is left out')
+    check('payload,topic\n{"a":1,"b":2},a\n1,ok\n', ['changed'], 65, '1,ok\n', 'put each payload between two quotes')
     check('payload,topic\n1,5,a\n1,ok\n', ['changed'], 65, '1,ok\n', 'more columns than in the header')
     check(HEADER + good + '1,a,"x\n2,a,y', ['changed'], 65, good, 'lines 3 to 4 are left out: a quote is not closed')
     for end in '10,a,"{""t', '10,a':  # a log that is being written
