@@ -262,7 +262,7 @@ static enum cli_exit refuse(struct log_message *message, bool is_json) {
     static const char *const faults[] = {
         [FORM_UNKNOWN] =
             "this is neither JSON nor what mosquitto_sub -v prints; try --plain or --separator. "
-            "CSV needs a header such as time,topic,payload; its columns are not fields",
+            "CSV needs a header such as time,topic,payload; columns are not fields",
         [FORM_RECORD] = "this is not what mosquitto_sub -F %j prints",
         [FORM_VERBOSE] = "this is not a topic and a payload; for payloads of several lines use "
                          "mosquitto_sub -F %j",
