@@ -123,7 +123,8 @@ class Broker:
         if self.has_subscribed and not flags.session_present:
             log(f'the {self.name} has lost the session, and any messages that waited in it')
             self.has_subscribed = False
-        if self.settings.topics and not self.has_subscribed:  # only then: SUBSCRIBE makes every: and changed forget
+        # Subscribe only once, because each SUBSCRIBE makes every: and changed forget what they have delivered.
+        if self.settings.topics and not self.has_subscribed:
             for topic in self.settings.topics:
                 self.subscribe(topic)
             self.has_subscribed = True
@@ -135,7 +136,8 @@ class Broker:
         if self.settings.mqtt3:
             self.client.subscribe(topic, 1)
         else:
-            options = SubscribeOptions(1, noLocal=not topic.startswith('$share/'), retainAsPublished=True,
+            is_shared = topic.startswith('$share/')  # MQTT forbids No Local then
+            options = SubscribeOptions(1, noLocal=not is_shared, retainAsPublished=True,
                                        retainHandling=SubscribeOptions.RETAIN_SEND_IF_NEW_SUB)
             self.client.subscribe(topic, options=options)
         _, (reason,), _ = self.await_answer()
