@@ -139,6 +139,19 @@ def group_alarms(start: Start, n: int) -> float:
     return broker.cpu_us() - before
 
 
+def absent_group(start: Start, n: int) -> float:
+    """All members of a large share group are away while there is an alarm for each. Then one of them returns."""
+    broker = start()
+    for i in range(n):
+        broker.connect(f"c{i}", ["$share/g/t/%2B?becomes&.a=1"], persistent=True).close()
+    before = broker.cpu_us()
+    broker.publish([rig.message(f"t/{i}", {"a": 1}) for i in range(n)])
+    member = broker.connect("c0", persistent=True)
+    while member.received < n:
+        member.sync()
+    return broker.cpu_us() - before
+
+
 def nested_fields(start: Start, n: int) -> float:
     """One client has many filters on the same 30 nested objects, and all of these contain one long text."""
     paths = ",".join(".a" * depth for depth in range(1, 31))
@@ -166,6 +179,7 @@ CASES = {case.run.__name__: case for case in (
     Case(role_change, 150),
     Case(kick_of_one, 500, CALLBACKS + BROKER_SEARCHES),  # those stay quadratic (docs/broker.md, F97)
     Case(group_alarms, 50, ["turns_enlist", "turns_receiver", "pending_publish_qos"]),
+    Case(absent_group, 50, ["turns_enlist", "turns_receiver", "turns_is_anybody_online"]),
     Case(nested_fields, 4),
 )}
 

@@ -301,7 +301,7 @@ static void lose_unlisted(struct outbox *outbox) {
 
 void traffic_connected(struct session *session, const struct mosquitto *client) {
     bool was_offline = session->is_offline;
-    session->is_offline = false;
+    session_set_offline(session, false);
     if (session->outbox != NULL) {
         lose_unlisted(session->outbox);
     }
@@ -313,7 +313,7 @@ void traffic_disconnected(struct session *session, const struct mosquitto *clien
         confirm_offline(session->outbox); /* also ends a reconnect that has failed before the CONNECT event */
     }
     if (!session->is_offline) {
-        session->is_offline = true;
+        session_set_offline(session, true);
         change_connection(session, client, is_broken);
     }
 }

@@ -35,8 +35,15 @@ static bool must_wait_for_older(const struct schedule *schedule) {
                                                                         schedule->subscription));
 }
 
-/* Rate a subscription as the receiver of the first unsent copy. An offline client is UNFIT for alarms: they wait in the
- * plugin, where no queue overflows. So does a group's message with QoS 0, because any member may return. */
+/* Whether the first unsent copy waits in the plugin while a subscription with `max_qos` is offline. Alarms do, because
+ * no queue overflows there. So does a group's message with QoS 0, because any member may return. */
+static bool waits_for_return(const struct schedule *schedule, uint8_t max_qos) {
+    const bool is_upgraded = schedule->outboxes->upgrade == QOS_UPGRADE_ON;
+    const bool is_qos0 = max_qos == 0 || (schedule->copies.unsent->message->qos == 0 && !is_upgraded);
+    return (schedule->has_alarms && !schedule->is_ending) || (schedule->group != NULL && is_qos0);
+}
+
+/* Rate a subscription as the receiver of the first unsent copy. */
 static enum fitness fitness_of(const struct schedule *schedule, const struct subscription *subscription) {
     const struct outbox *outbox = outbox_get(schedule->outboxes, subscription->session);
     if (outbox == NULL || must_wait_for_older(schedule)) {
@@ -45,14 +52,21 @@ static enum fitness fitness_of(const struct schedule *schedule, const struct sub
     if (!outbox->session->is_offline) {
         return is_open(outbox) ? READY : BUSY;
     }
-    bool is_qos0 = outbox_qos(schedule->outboxes, schedule->copies.unsent->message->qos, subscription) == 0;
-    bool waits = (schedule->has_alarms && !schedule->is_ending) || (schedule->group != NULL && is_qos0);
-    return waits ? UNFIT : OFFLINE;
+    return waits_for_return(schedule, MQTT_SUB_OPT_GET_QOS(subscription->terms.options)) ? UNFIT : OFFLINE;
 }
 
-/* NULL: the group has no members. */
-static struct subscription *member_in_turn(const struct section *group) {
-    return group->turn == NULL ? group->members : group->turn;
+/* The first member from `member` on that is fit `enough`, or else the fittest. NULL: all are UNFIT. */
+static struct subscription *find_member(const struct schedule *schedule, struct subscription *member,
+                                        enum fitness enough) {
+    struct subscription *fittest = NULL;
+    for (enum fitness best = UNFIT; member != NULL && best != enough; member = member->next_in_turn) {
+        enum fitness fitness = fitness_of(schedule, member);
+        if (fitness > best) {
+            best = fitness;
+            fittest = member;
+        }
+    }
+    return fittest;
 }
 
 static struct subscription *find_fittest(const struct schedule *schedule) {
@@ -60,23 +74,16 @@ static struct subscription *find_fittest(const struct schedule *schedule) {
     if (group == NULL) {
         return fitness_of(schedule, schedule->subscription) == UNFIT ? NULL : schedule->subscription;
     }
-    struct subscription *member = member_in_turn(group), *fittest = NULL;
-    enum fitness best = UNFIT;
-    for (uint32_t i = 0; member != NULL && i < group->n_members && best != READY; i++) {
-        enum fitness fitness = fitness_of(schedule, member);
-        if (fitness > best) {
-            best = fitness;
-            fittest = member;
-        }
-        member = member->next == NULL ? group->members : member->next;
+    if (group->online != NULL) {
+        return find_member(schedule, group->online, READY);
     }
-    return fittest;
+    return waits_for_return(schedule, section_max_qos(group)) ? NULL : find_member(schedule, group->offline, OFFLINE);
 }
 
 struct subscription *turns_receiver(struct schedule *schedule) {
     struct subscription *receiver = find_fittest(schedule);
     if (receiver != NULL && schedule->group != NULL) {
-        schedule->group->turn = member_in_turn(schedule->group)->next;
+        subscription_end_turn(receiver);
     }
     return receiver != NULL && is_open(receiver->session->outbox) ? receiver : NULL;
 }
@@ -85,11 +92,7 @@ bool turns_is_anybody_online(const struct schedule *schedule) {
     if (schedule->group == NULL) {
         return !schedule->subscription->session->is_offline;
     }
-    const struct subscription *member = schedule->group->members;
-    while (member != NULL && member->session->is_offline) {
-        member = member->next;
-    }
-    return member != NULL;
+    return schedule->group->online != NULL;
 }
 
 /* ---- turns ---- */

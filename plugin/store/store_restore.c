@@ -36,7 +36,7 @@ static bool restore(struct store *store, const struct state_record *record, stor
     if (session == NULL) {
         return client == NULL;
     }
-    session->is_offline = true;
+    session_set_offline(session, true);
     bool was_there = !share_has_filter(record->topic) || leave_old_group(store, session, record->topic);
     struct subscription *subscription =
         record->replaced ? NULL : store_get(store, session, store_named_section(store, record->topic));

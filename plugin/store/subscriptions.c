@@ -416,11 +416,54 @@ static void forget(const struct subscriptions *subscriptions, struct schedule **
     }
 }
 
+static bool takes_turns(const struct subscription *subscription) {
+    return subscription->state == SUBSCRIPTION_HELD && subscription->section->shared != NULL;
+}
+
+static struct subscription **turns_of(const struct subscription *member) {
+    return member->session->is_offline ? &member->section->offline : &member->section->online;
+}
+
+static void enter_turns(struct subscription *subscription) {
+    if (takes_turns(subscription)) {
+        DL_APPEND2(*turns_of(subscription), subscription, prev_in_turn, next_in_turn);
+    }
+}
+
+static void leave_turns(struct subscription *subscription) {
+    if (takes_turns(subscription)) {
+        DL_DELETE2(*turns_of(subscription), subscription, prev_in_turn, next_in_turn);
+    }
+}
+
+void subscription_end_turn(struct subscription *member) {
+    struct subscription *first;
+    do {
+        first = *turns_of(member);
+        leave_turns(first);
+        enter_turns(first);
+    } while (first != member);
+}
+
+void session_set_offline(struct session *session, bool is_offline) {
+    if (session->is_offline == is_offline) {
+        return;
+    }
+    for (struct subscription *s = session->subscriptions; s != NULL; s = s->next_of_session) {
+        leave_turns(s);
+    }
+    session->is_offline = is_offline;
+    for (struct subscription *s = session->subscriptions; s != NULL; s = s->next_of_session) {
+        enter_turns(s);
+    }
+}
+
 /* Add a subscription to the list for its state. */
 static void enlist(struct subscriptions *subscriptions, struct subscription *subscription) {
     if (subscription->state == SUBSCRIPTION_HELD) {
         subscriptions->changes++;
         DL_APPEND(subscription->section->members, subscription);
+        enter_turns(subscription);
         count_held(subscriptions, subscription, 1);
     } else if (subscription->state == SUBSCRIPTION_PLAIN) {
         count_plain(subscription, 1);
@@ -434,9 +477,7 @@ static void delist(struct subscriptions *subscriptions, struct subscription *sub
     if (subscription->state == SUBSCRIPTION_HELD) {
         subscriptions->changes++;
         remove_recipient(subscription);
-        if (subscription->section->turn == subscription) {
-            subscription->section->turn = subscription->next;
-        }
+        leave_turns(subscription);
         DL_DELETE(subscription->section->members, subscription);
         count_held(subscriptions, subscription, -1);
         forget(subscriptions, &subscription->schedule);
