@@ -147,6 +147,21 @@ static void test_restarts_between_the_rules(void) {
     }
 }
 
+static void test_undelivered_alarms_come_once_when_a_rule_is_taken_back(void) {
+    begin(NO_STATE CONFIG);
+    join_all(WATCHDOGS);
+    for (int i = 0; i < 2; i++) { /* equal alarms, and both must arrive */
+        report_all();
+        pass(61);
+    }
+    for (int i = 0; i < 2; i++) {
+        reload("config.json", MISTYPED);
+        reload("config.json", "{}");
+    }
+    const size_t n = count_alarms("a", "a");
+    CHECK(n == 2 * N_USERS * N_EACH, "%zu alarms", n);
+}
+
 static void test_watchdogs_go_before_topics_whose_alarm_has_come(void) {
     begin(NO_STATE "plugin_opt_max_topics 48\n" CONFIG);
     join_all(WATCHDOGS);
@@ -202,6 +217,7 @@ int main(int argc, char **argv) {
         TEST(test_a_correction_reaches_no_other_subscription),
         TEST(test_the_last_member_joins_a_new_group),
         TEST(test_restarts_between_the_rules),
+        TEST(test_undelivered_alarms_come_once_when_a_rule_is_taken_back),
         TEST(test_watchdogs_go_before_topics_whose_alarm_has_come),
         TEST(test_the_log_says_what_a_split_drops),
         TEST(test_the_log_says_what_joining_groups_drops),
