@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/options/group_split.h"
 
+#include "filter/host.h"
 #include "plugin/broker/broker.h"
 #include "plugin/options/scheduler.h"
 #include "plugin/store/subscription_text.h"
@@ -79,19 +80,51 @@ static bool is_divided(const struct schedule *schedule) {
     return heir != NULL;
 }
 
+static void hand_out_all(struct schedule *schedule, struct permissions *permissions) {
+    if (is_divided(schedule)) {
+        throttle_drop_deferred(schedule->throttle, hand_out, report_dropped, &(struct split){schedule, permissions});
+    }
+    schedule_clear_heirs(schedule);
+}
+
 static void finish(struct schedule *schedule, struct permissions *permissions) {
     const bool has_all_heirs = !schedule->has_unreadable || add_siblings(schedule);
     if (is_divided(schedule)) {
         schedule->has_unreadable = !has_all_heirs;
-        throttle_drop_deferred(schedule->throttle, hand_out, report_dropped, &(struct split){schedule, permissions});
     }
-    schedule_clear_heirs(schedule);
+    hand_out_all(schedule, permissions);
+}
+
+static bool lacks_watchdogs(const struct section *group) {
+    const struct sf_delivery *options = group->members == NULL ? NULL : sf_filter_delivery(group->members->terms.filter);
+    return options != NULL && sf_delivery_has_alarms(options) &&
+           (group->schedule == NULL || throttle_counts(group->schedule->throttle)->waiting == 0);
+}
+
+/* Make a group the heir of its siblings that have stayed. Without memory, its watchdogs begin with the next messages. */
+static void inherit_from_siblings(struct section *group) {
+    for (const struct section *other = group->shared->groups; other != NULL; other = other->next) {
+        if (!other->is_new && other->schedule != NULL && is_sibling(group, other)) {
+            (void)!schedule_add_heir(other->schedule, group);
+        }
+    }
 }
 
 void group_split_finish(const struct sections *sections, struct permissions *permissions) {
     for (const struct section *group = sections->all; group != NULL; group = group->next_of_all) {
         if (group->schedule != NULL) {
             finish(group->schedule, permissions);
+        }
+    }
+    for (struct section *group = sections->all; group != NULL; group = group->next_of_all) {
+        if (group->is_new && lacks_watchdogs(group)) {
+            inherit_from_siblings(group);
+        }
+    }
+    for (struct section *group = sections->all; group != NULL; group = group->next_of_all) {
+        group->is_new = false;
+        if (group->schedule != NULL) {
+            hand_out_all(group->schedule, permissions);
         }
     }
 }

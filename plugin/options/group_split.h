@@ -5,7 +5,8 @@
  *
  * While the members move, the watchdogs stay in one schedule, which lists its `heirs` (scheduler_join_group). A
  * watchdog that no group may read stays there afterwards, because the rule may have a mistake. The next reload offers
- * it to all groups with the same name and filter.
+ * it to all groups with the same name and filter. A mistake can also leave all watchdogs to one group, such as that of
+ * an administrator. So a new group without any watchdog is offered those of the groups that have stayed.
  */
 #ifndef PLUGIN_GROUP_SPLIT_H
 #define PLUGIN_GROUP_SPLIT_H

@@ -47,7 +47,9 @@ static void move(struct store *store, const struct permissions *permissions, con
         struct schedule *schedule = scheduler_leave_group(member);
         struct section *group = store_regroup(store, member, group_filter);
         scheduler_join_group(schedule, group, cause);
-        if ((uintptr_t)group != old_group && group->schedule != NULL) {
+        const bool has_moved = (uintptr_t)group != old_group;
+        group->is_new |= has_moved && cause == MOVE_NEW_RULES && group->n_members == 1;
+        if (has_moved && group->schedule != NULL) {
             throttle_forget_numbers(group->schedule->throttle); /* rules may have hidden them from some members */
         }
     }

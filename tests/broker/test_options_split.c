@@ -87,6 +87,14 @@ static void test_a_mistyped_rule_and_its_correction(void) {
     check_each_user_gets_its_alarms();
 }
 
+static void check_alarms_with_admin(size_t admin) {
+    pass(61);
+    for (size_t i = 0; i < N_USERS; i++) {
+        const size_t n = count_alarms(users[i], users[i]);
+        CHECK(n == (i == admin ? N_USERS * N_EACH : N_EACH), "%s has got %zu", users[i], n);
+    }
+}
+
 static void test_a_correction_that_lets_one_user_read_everything(void) {
     for (size_t admin = 0; admin < N_USERS; admin++) {
         char config[128];
@@ -96,11 +104,21 @@ static void test_a_correction_that_lets_one_user_read_everything(void) {
         report_all();
         reload("config.json", MISTYPED);
         reload("config.json", config);
-        pass(61);
-        for (size_t i = 0; i < N_USERS; i++) {
-            const size_t n = count_alarms(users[i], users[i]);
-            CHECK(n == (i == admin ? N_USERS * N_EACH : N_EACH), "%s has got %zu", users[i], n);
+        check_alarms_with_admin(admin);
+    }
+}
+
+static void test_a_mistyped_rule_that_lets_one_user_read_everything(void) {
+    for (size_t admin = 0; admin < N_USERS; admin++) {
+        begin(NO_STATE CONFIG);
+        join_all(WATCHDOGS);
+        report_all();
+        for (const char *name = "yzx"; *name != '\0'; name++) {
+            char config[128];
+            snprintf(config, sizeof config, RULE("%c = $username OR $username = '%s'"), *name, users[admin]);
+            reload("config.json", config);
         }
+        check_alarms_with_admin(admin);
     }
 }
 
@@ -214,6 +232,7 @@ int main(int argc, char **argv) {
         TEST(test_a_new_rule_takes_no_more_room),
         TEST(test_a_mistyped_rule_and_its_correction),
         TEST(test_a_correction_that_lets_one_user_read_everything),
+        TEST(test_a_mistyped_rule_that_lets_one_user_read_everything),
         TEST(test_a_correction_reaches_no_other_subscription),
         TEST(test_the_last_member_joins_a_new_group),
         TEST(test_restarts_between_the_rules),
