@@ -96,7 +96,8 @@ static void finish(struct schedule *schedule, struct permissions *permissions) {
 }
 
 static bool lacks_watchdogs(const struct section *group) {
-    const struct sf_delivery *options = group->members == NULL ? NULL : sf_filter_delivery(group->members->terms.filter);
+    const struct sf_delivery *options =
+        group->members == NULL ? NULL : sf_filter_delivery(group->members->terms.filter);
     return options != NULL && sf_delivery_has_alarms(options) &&
            (group->schedule == NULL || throttle_counts(group->schedule->throttle)->waiting == 0);
 }

@@ -115,7 +115,8 @@ static void test_a_mistyped_rule_that_lets_one_user_read_everything(void) {
         report_all();
         for (const char *name = "yzx"; *name != '\0'; name++) {
             char config[128];
-            snprintf(config, sizeof config, RULE("%c = $username OR $username = '%s'"), *name, users[admin]);
+            snprintf(config, sizeof config, RULE("%c = $username OR $username = '%s'"), *name,
+                     users[admin]);
             reload("config.json", config);
         }
         check_alarms_with_admin(admin);
