@@ -158,7 +158,8 @@ Delivery options say which of the matching messages arrive, and when. They come 
 *mean:*_fields_, *min:*_fields_, *max:*_fields_
 	With *every*, the newest message arrives with the mean, minimum or maximum of its interval in these fields of the payload, or in *$payload*.
 	The mean is weighted by time. After a pause, a number waits for the end of its interval. If no message follows the results, theirs arrives
-	again, unchanged. If the newest message has no number in a field, the last one that had arrives just before it. Not with *changed* or *partial*. Sparkplug messages stay unchanged.
+	again, unchanged. If the newest message has no number in a field, the last message with one arrives first, with the results. Not with *changed* or
+	*partial*. Sparkplug messages stay unchanged.
 *partial*
 	With *every*, a message replaces only a deferred one with the same set of fields. All deferred messages arrive, in order.
 	With *becomes*, fields may come in separate messages: each comparison keeps its last result, and the message that completes the condition is the

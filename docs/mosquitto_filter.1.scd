@@ -198,7 +198,7 @@ Given a whole subscription, *grep* also selects by its topic filter; *home/%23?s
 topic filter, but does not select by it.
 
 With *get:*, the lines have the value as their payload. Its control characters, except the tab, are written as in JSON, so a message stays one line.
-With *mean:*, *min:* or *max:*, a line is printed with the results in its payload, and again without them if no newer message follows.
+With *mean:*, *min:* or *max:*, a line is printed with the results in its payload, and again without them if no newer message has these fields.
 
 Probable mistakes in the filter get a note on standard error. If nothing matches because a dot is missing or a name is misspelt, the note comes at the
 end, or in a pipe after three seconds.
