@@ -36,7 +36,7 @@ static void forget_values(const struct throttle *throttle, struct record *record
     }
 }
 
-/* Whether anything is left of a record when it has forgotten the earlier messages. */
+/* Whether a record is kept when its earlier messages are forgotten. */
 static bool survives(const struct throttle *throttle, const struct record *record) {
     return record->deferral != NULL && !remembers_healthy(throttle);
 }
@@ -141,8 +141,8 @@ static uint64_t flags_of(const struct record *record) {
            record->has_ended * ALARM_HAS_ENDED | record->has_retained * ALARM_HAS_RETAINED;
 }
 
-/* A standing alarm comes again after a restart, as those without a memory do. With skip:first it counts as skipped
- * instead, or each restart would say "it has finished" again. But reminders must go on. */
+/* A standing alarm comes again after a restart, like any other. With skip:first it counts as skipped, or each restart
+ * would repeat "it has finished". With refresh: it is not skipped, because reminders must go on. */
 struct record *alarm_memory_read(const struct throttle *throttle, struct record *record,
                                  struct alarm_memory *memory_out) {
     const struct sf_delivery *delivery = throttle->delivery;

@@ -30,7 +30,7 @@ struct alarm_memory {
 SF_MUST_CHECK bool alarm_memory_of_wait(const struct throttle *throttle, uint64_t key,
                                         struct alarm_memory *memory_out);
 
-/* Whether the key has a watchdog with `changed` that has no values to compare with (throttle_saved.is_outdated). */
+/* Whether the key's watchdog has `changed`, but no values to compare with (throttle_saved.is_outdated). */
 bool alarm_memory_is_outdated(const struct throttle *throttle, uint64_t key);
 
 /* For throttle_restore, after it has deferred the message. This may remove the record. */
@@ -48,7 +48,7 @@ struct record *alarm_memory_first(const struct throttle *throttle);
 struct record *alarm_memory_read(const struct throttle *throttle, struct record *record,
                                  struct alarm_memory *memory_out);
 
-/* Give it back, in the order in which it was read. This evicts nothing. */
+/* Restore the memory of a key. Call this in the order in which the keys were read. This evicts nothing. */
 SF_MUST_CHECK enum throttle_outcome alarm_memory_restore(struct throttle *throttle,
                                                          const struct alarm_memory *memory);
 

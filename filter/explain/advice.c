@@ -45,8 +45,9 @@ struct sf_node sf_advice_literal(const struct sf_field *field, struct sf_text va
     return (struct sf_node){.type = is_text ? SF_NODE_STRING : SF_NODE_NUMBER, .text = value};
 }
 
-/* Give a clause of key-value its literal of SQL. False: SQL would mean something else. There, <> with a number or TRUE
- * rejects every word, only the last of several User Properties counts, and null or nan ends an alarm on a string. */
+/* Turn the value of a key-value clause into an SQL literal. False: that would change its meaning. In SQL, <> with a
+ * number or TRUE rejects every word, only the last of several User Properties counts, and null or nan ends an alarm on
+ * a string. */
 static bool translate_clause(struct sf_node *clause, bool is_alarm) {
     const struct sf_field *field = &clause->first->field;
     struct sf_node *value = clause->first->next;
@@ -66,7 +67,7 @@ static bool translate_clause(struct sf_node *clause, bool is_alarm) {
     return is_word || !(is_alarm || sf_field_is_path(field));
 }
 
-/* Turn a tree of key-value into one of SQL. Mended clauses without `any` are SQL already. */
+/* Turn a key-value tree into an SQL tree. Mended clauses without `any` are SQL already. */
 static struct sf_node *translate(struct sf_advice *advice, struct sf_node *root) {
     root->op = find_operator("AND");
     for (struct sf_node *clause = root->first; clause != NULL; clause = clause->next) {

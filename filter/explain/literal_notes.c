@@ -183,7 +183,7 @@ static void add_value(struct choice *choice, struct sf_text value) {
         add_other(choice, new_condition(choice, "IS", value, false));
     } else if (is_json && sf_text_is_word(value, truth) && !sf_text_starts_with(value, truth)) {
         blame(choice, "JSON has true and false in lower case");
-        if (is_kv(choice) && !choice->is_negated) { /* below <> or NOT, TRUE holds for no word */
+        if (is_kv(choice) && !choice->is_negated) { /* <> TRUE would hold back every word */
             add_comparison(choice, &(struct sf_node){SF_NODE_TRUTH, .is_true = truth[0] == 't'});
         } else {
             add_text(choice, (struct sf_text){truth, value.bytes});
@@ -316,7 +316,7 @@ void sf_advice_mend_literals(struct sf_advice *advice, struct sf_text written,
         return;
     }
     for (struct sf_node *child = node->first, *next; child != NULL; child = next) {
-        next = child->next; /* not the clauses that are put in between */
+        next = child->next; /* skip the clauses that mending inserts */
         sf_advice_mend_literals(advice, written, child);
     }
 }

@@ -108,7 +108,7 @@ static void note_quoted(struct search *search, const struct sf_node *comparison)
     search->is_noted = true;
 }
 
-/* Advise SQL for a clause of key-value that compares a number as text. In SQL, the author has chosen text by quotes. */
+/* Advise SQL for a clause of key-value that compares a number as text. SQL needs no advice: its quotes ask for text. */
 static void mend_number(struct sf_advice *advice, struct sf_node *clause) {
     sf_advice_add_reason(
         advice, "this value is compared as text, so 5 differs from 5.0; SQL compares numbers");

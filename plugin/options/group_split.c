@@ -102,7 +102,7 @@ static bool lacks_watchdogs(const struct section *group) {
            (group->schedule == NULL || throttle_counts(group->schedule->throttle)->waiting == 0);
 }
 
-/* Make a group the heir of its siblings that have stayed. Without memory, its watchdogs begin with the next messages. */
+/* Make a group the heir of its older siblings. If memory runs out, its watchdogs begin with the next messages. */
 static void inherit_from_siblings(struct section *group) {
     for (const struct section *other = group->shared->groups; other != NULL; other = other->next) {
         if (!other->is_new && other->schedule != NULL && is_sibling(group, other)) {

@@ -6,7 +6,7 @@
  * While the members move, the watchdogs stay in one schedule, which lists its `heirs` (scheduler_join_group). A
  * watchdog that no group may read stays there afterwards, because the rule may have a mistake. The next reload offers
  * it to all groups with the same name and filter. A mistake can also leave all watchdogs to one group, such as that of
- * an administrator. So a new group without any watchdog is offered those of the groups that have stayed.
+ * an administrator. So a new group without any watchdog is offered those of the older groups.
  */
 #ifndef PLUGIN_GROUP_SPLIT_H
 #define PLUGIN_GROUP_SPLIT_H
@@ -17,7 +17,7 @@
 /* Hand out the watchdogs. Call this when all members have moved. */
 void group_split_finish(const struct sections *sections, struct permissions *permissions);
 
-/* A message from the state file was restored for `section`, which may be any. */
+/* Call this when a message from the state file was restored. `section` need not be a share group. */
 void group_split_restored(const struct section *section, struct permissions *permissions,
                           const struct mosquitto_evt_acl_check *check);
 

@@ -67,7 +67,8 @@ bool memory_json_read_wait(const json_t *waiting, struct alarm_memory *memory_ou
 
 /* ---- the seed ---- */
 
-/* This differs if the same seed would give other keys. Change the text whenever throttle/sample.c makes them otherwise. */
+/* A check that differs if the same seed would give other keys. Change its text whenever throttle/sample.c changes how
+ * keys are made. */
 static uint64_t check_of(const uint64_t seed[2], enum per_topic per_topic) {
     static const char text[] = "keys, version 1";
     return sf_hash(seed, (struct sf_text){text, sizeof text - 1}) + per_topic;

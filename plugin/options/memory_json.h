@@ -19,7 +19,7 @@
 #include "throttle/alarm_memory.h"
 #include "util/json_text.h"
 
-/* Add the member "results" to the line of a wait. Look at text->failed afterwards, as with all that is written here. */
+/* Add the member "results" to the line of a wait. After each of these writers, check text->failed. */
 void memory_json_write_wait(struct json_text *text, const struct alarm_memory *memory);
 
 /* False: the line has no results, or they are damaged. */

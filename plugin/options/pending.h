@@ -20,8 +20,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A new copy is compared with at most this many older ones. So with per: and a full queue, a copy that is older still
- * can arrive after an unreadable message. */
+/* A new copy is compared with at most this many older ones. With per: and a full queue, an even older copy can
+ * therefore arrive after an unreadable message. */
 enum { MAX_OF_KEY = 128 };
 
 /* Who has the copy, and how the broker got it. */

@@ -25,7 +25,7 @@ struct schedule_turn {
     struct schedule *prev, *next; /* utlist: outbox->ready */
 };
 
-/* The place of a schedule among those whose default filter changes as soon as its deferred messages have left. */
+/* Lists a schedule whose default filter changes as soon as its deferred messages have left. */
 struct schedule_ending {
     struct schedule *prev, *next; /* utlist: scheduler->ending; `prev` is NULL if it is not listed */
     unsigned n_checks;            /* since it was listed */

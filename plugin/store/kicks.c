@@ -65,8 +65,8 @@ static void end_shown(struct kicks *kicks, struct kicked_group *group) {
     free(group);
 }
 
-/* The held subscription for a text in the tree. That of a share group may have been overwritten by the client's form at
- * an earlier kick. NULL: there is none. */
+/* The held subscription for a text in the tree. An earlier kick may have replaced a share group's text with the
+ * client's form. NULL: there is none. */
 static struct subscription *find_held(const struct store *store, const struct session *session, const char *text) {
     if (!share_has_filter(text)) {
         return store_find_held(store, session, text);
@@ -74,7 +74,7 @@ static struct subscription *find_held(const struct store *store, const struct se
     return subscription_find_held(&store->subscriptions, session, section_find(&store->sections, text));
 }
 
-/* The broker is done with the subscription that it checked last. It has kept it if the client has as many as before. */
+/* The broker has finished its last check. It has kept that subscription if the client has as many as before. */
 static void end_check(struct kicks *kicks, struct store *store) {
     struct subscription *checked =
         subscription_find_held(&store->subscriptions, kicks->last.session, kicks->last.section);

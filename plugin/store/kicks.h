@@ -9,8 +9,8 @@
  * also a member of the group with that name. If a plugin denies it, the broker removes that membership, and we see that
  * it is gone.
  *
- * The number of the client's subscriptions shows which ones the broker has kept. To ask the broker instead would make it
- * search all subscribers of each topic filter, for each client of a fleet (docs/broker.md, F76).
+ * The number of the client's subscriptions shows which ones the broker has kept. Asking the broker would make it search
+ * all subscribers of each topic filter, for each client of a fleet (docs/broker.md, F76).
  */
 #ifndef PLUGIN_KICKS_H
 #define PLUGIN_KICKS_H

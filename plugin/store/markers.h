@@ -123,7 +123,7 @@ void markers_remove_unused(struct markers *markers);
  * it; NULL: we do not know it. Can be called while the broker delivers a message. */
 struct hidden_session *markers_session_ended(const struct markers *markers, const char *id);
 
-/* Whether the markers of `session` (can be NULL) are gone for that reason. */
+/* Whether the markers of `session` (can be NULL) are gone because another plugin has ended it. */
 bool marker_is_lost(const struct hidden_session *session);
 
 /* Whether the broker lets hidden sessions expire, which has no event. Looks at those of the oldest pattern. */

@@ -7,7 +7,7 @@
  *     SIGHUP, a restart  defaults_compare changes or removes filters to match the list. It adds none: clients expect
  *                        that a subscription stays as it was made
  *     TICK               defaults_tick does the same for filters that first had to deliver what every: had deferred.
- *                        It looks at no others, and not at those that wait for their client to return
+ *                        It skips those that wait for their client to return
  */
 #ifndef PLUGIN_DEFAULTS_H
 #define PLUGIN_DEFAULTS_H

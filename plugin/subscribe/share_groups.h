@@ -30,7 +30,7 @@ char *share_groups_describe_member(const struct permissions *permissions, const 
                                    const char *plain, const char *filter, const struct rule **rule_out);
 
 /* Move a client to the groups that it belongs to now. Call this when the client's user may have changed.
- * `is_new_user`: it has, so it takes nothing along that alarms have learnt. */
+ * `is_new_user`: it has changed, so the new groups do not get what alarms have learnt. */
 void share_groups_regroup(struct store *store, const struct permissions *permissions, const struct session *session,
                           bool is_new_user);
 

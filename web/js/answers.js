@@ -14,7 +14,7 @@
  */
 /** @typedef {Answer & {topic: string}} Proposal */
 
-const OF_ANY_DEVICE = /batt/i; /* and DANGER: one alarm should cover the whole house */
+const OF_ANY_DEVICE = /batt/i; /* for these fields and those of DANGER, one alarm should cover all devices */
 
 /** A box has something that cannot be used. */
 class BadBox extends Failure {
@@ -132,7 +132,7 @@ function withPartial(answer, message) {
     return {...answer, filter: filterOf({...parts, options: withOption(parts.options, 'partial')})};
 }
 
-/** No answer joins a choice to a condition on a field that this device does not have. @param {Question} question @param {Menu} menu @param {Choice} choice @returns {Question} */
+/** Drop the answers that join a choice to a condition on a field that this device does not have. @param {Question} question @param {Menu} menu @param {Choice} choice @returns {Question} */
 function withoutImpossible({why, answers}, {filter, message, field}, choice) {
     const isJoined = (/** @type {Answer} */ answer) => answer.name == 'both' || (field && !readingOf(filter)(field) && readingOf(answer.filter)(field));
     const missingIn = (/** @type {Answer} */ answer) => (answer.name != 'new' && isJoined(answer) ? presenceOf(comparedNames(answer.filter), message).missing : []);

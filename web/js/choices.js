@@ -106,7 +106,7 @@ function withOption(options, added) {
     return options.map(option => (option == present ? joined : option));
 }
 
-/** The dead band that the menu shows: 5 or 10%. Of both, the number. @param {string[]} options */
+/** The dead band that the menu shows: 5 or 10%. If the filter has both, it is the number. @param {string[]} options */
 function bandIn(options) {
     const bands = options.filter(option => option.startsWith('by:')).map(argumentOf);
     return bands.find(band => !band.endsWith('%')) ?? bands.at(0) ?? '';
@@ -193,7 +193,7 @@ function waysForBand(parts, band) {
     };
 }
 
-/** An alarm with by: has one threshold. Either by: goes, or the way that needs it. @param {Ways} found @param {string[]} added @returns {Ways} */
+/** An alarm with by: needs a single threshold. Drop the ways without one if the user has just chosen by:. Otherwise remove by: from them. @param {Ways} found @param {string[]} added @returns {Ways} */
 function withValidEnd({why, ways}, added) {
     const endIn = (/** @type {string[]} */ options) => options.filter(option => option.startsWith('by:'));
     const isValid = (/** @type {Ways['ways'][0]} */ {parts}) =>

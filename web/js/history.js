@@ -33,7 +33,7 @@ function usualAmong(messages, {path}) {
 /** Whether a field is a number, now or usually. @param {Field} field @param {Message} message */
 const isNumeric = (field, message) => !isNaN(numberIn(field)) || !isNaN(numberIn(usualAmong(historyOf(message), field) ?? field));
 
-/** For a new device: a number, true or false that others have in this field. Their texts say nothing about it. @param {Field} field */
+/** For a new device: a number, true or false that other devices have in this field. Their strings are ignored. @param {Field} field */
 function usualElsewhere(field) {
     const usual = field.path == '$payload' ? undefined : usualAmong(messagesWith(field).slice(-MAX_OTHER_TOPICS).flatMap(historyOf), field);
     return usual && (!isNaN(numberIn(usual)) || /^(true|false)$/.test(usual.value)) ? usual : undefined;
@@ -60,7 +60,7 @@ function identifierOf(message) {
 }
 
 /**
- * How the topic of a message has had some fields.
+ * The fields among `names` that no recent message of a topic has.
  * @param {string[]} names as a filter has them @param {Message} message
  * @returns {{missing: string[], isTogether: boolean}} `isTogether`: one message has had them all
  */

@@ -89,7 +89,7 @@ function placeMenu(anchor) {
     menuDialog.style.setProperty('--top', within(top, innerHeight - menuDialog.offsetHeight));
 }
 
-/** A box of the type "number" would drop the comma of 0,5. @param {Item} item */
+/** An input of the type "number" would drop the comma of 0,5. @param {Item} item */
 function controlsOf({box}) {
     if (!box) return [];
     const plain = {autocomplete: 'off', spellcheck: false};
