@@ -35,8 +35,8 @@ struct log_message {
     /* Whether the only such line may be a header: its topic is a word such as "time". */
     enum {
         NO_HEADER,
-        HEADER_IF_JSON_FOLLOWS /* time 08:15 */,
-        HEADER_OF_WORDS /* time value */
+        HEADER_IF_JSON_FOLLOWS, /* time 08:15 */
+        HEADER_OF_WORDS,        /* time value */
     } header;
     const struct line *line;
     struct log_prefix prefix;
