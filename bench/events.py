@@ -3,7 +3,7 @@
 """Does an event freeze the broker? All figures are ms of its CPU time.
 
 Each event meets each shape, with filters alone and with delivery options, at N and 4N subscriptions. A row fails if the time
-that the plugin adds to a plain broker's grows more than sixfold and is above 50 ms, in the median of three runs. A row in
+that the plugin adds to a plain broker's grows more than sixfold and is above 50 ms, in the median of five runs. A row in
 which the broker's own search dominates names its fact in docs/broker.md, and does not fail.
 
 Names of events, of shapes, and "filters" or "options" select rows: events.py stop start own-topics options.
@@ -14,11 +14,11 @@ import os
 import signal
 import sys
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import Future, ProcessPoolExecutor
+from concurrent.futures import Future, ProcessPoolExecutor, wait
 from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from functools import partial
-from itertools import product
+from itertools import chain, product
 
 from extremes import EXTREMES
 from fleet import CLEAN, FOREVER, SHAPES, Cost, Fleet, Setup, hundreds
@@ -195,6 +195,12 @@ class Runs:
         results = [sorted(future.result() for future in self.futures[event, setup][:n_runs]) for setup in setups]
         return [costs[n_runs // 2] for costs in results]
 
+    def medians_alone(self, event: Event, setups: Sequence[Setup], n_runs: int) -> list[Cost]:
+        """From new runs of one broker at a time. Brokers that share the caches make large sizes look slower."""
+        wait(list(chain(*self.futures.values())))
+        rounds = [[self.pool.submit(run_once, self.arguments, event, setup).result() for setup in setups] for _ in range(n_runs)]
+        return [sorted(costs)[n_runs // 2] for costs in zip(*rounds)]
+
 
 def chosen(arguments: argparse.Namespace, names: Sequence[str]) -> list[str]:
     return [name for name in names if name in arguments.names] or list(names)
@@ -227,7 +233,7 @@ def crossing(arguments: argparse.Namespace, runs: Runs) -> Iterator[str]:
         setups, fact = setups_of(arguments, shape, kind), BROKER_FACTS.get((name, shape), "")
         costs = runs.medians(EVENTS[name], setups, arguments.runs or 1)
         if is_cliff(costs) and not fact:
-            costs = runs.medians(EVENTS[name], setups, arguments.runs or 3)
+            costs = runs.medians_alone(EVENTS[name], setups, arguments.runs or 5)
         has_failed = is_cliff(costs) and not fact
         plain, ours, plain_4n, ours_4n = costs
         print(f"{name:13} {shape:10} {kind:7} {setups[0].n:6} {plain.total:7.0f} {ours.total:7.0f} {plain_4n.total:10.0f} "

@@ -28,6 +28,12 @@ TIMEOUT_S = 300
 SKIPPED = 77  # the exit status of a test that cannot run here
 
 
+def exit_in_order(*_: object) -> None:
+    """Stops the brokers. A second SIGTERM, as from timeout(1), must not interrupt that."""
+    signal.signal(signal.SIGTERM, lambda *_: None)
+    sys.exit(1)
+
+
 def prepare(description: str, names: Sequence[str], numbers: Mapping[str, str] | None = None, **switches: str) -> argparse.Namespace:
     """Read the command line, and let this process have many connections. `numbers` and `switches` are further flags, with their help."""
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -45,7 +51,7 @@ def prepare(description: str, names: Sequence[str], numbers: Mapping[str, str] |
         parser.error(f"{name} is not one of {', '.join(names)}")
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(most, 20000), most))
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the brokers are stopped
+    signal.signal(signal.SIGTERM, exit_in_order)
     return arguments
 
 
