@@ -17,13 +17,14 @@ sys.path += [str(Path(__file__).resolve().parent.parent / folder) for folder in 
 import broker_histories  # noqa: E402
 import builds  # noqa: E402
 import going_back  # noqa: E402
+import log_forms  # noqa: E402
 import through_grep  # noqa: E402
 from builds import Build  # noqa: E402
 from difference import REFUSED, Difference, Intended, Key  # noqa: E402
 from intended import INTENDED  # noqa: E402
 
 PARTS = {part.__name__: part for part in [broker_histories.settings, broker_histories.limits, through_grep.odd_values, through_grep.words,
-                                          through_grep.means, through_grep.logs]}
+                                          through_grep.means, log_forms.logs]}
 SHOWN_WHOLE = 3  # kinds of difference in each part
 
 Case = tuple[str, list[str]]  # its name, and what is wrong
