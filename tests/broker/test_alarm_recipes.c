@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Each recipe for an alarm or a watchdog in docs/options.md and docs/recipes.md does its job on a broker with the
- * recommended configuration: from an idle start, across reconnects and across restarts. Devices publish with QoS 0.
+ * Each recipe for an alarm, a watchdog or late duplicates in docs/options.md and docs/recipes.md does its job on a broker
+ * with the recommended configuration: from an idle start, across reconnects and across restarts. Devices publish with QoS 0.
  */
 #include "tests/broker/faults.h"
 
@@ -43,6 +43,18 @@ struct life {
 #define WATCHDOG(report, part, all) \
     report " " part " " report " [ ] " part " " report " " part " ! [ " all " ] !" report " " all " ! " report " " all " !" report
 
+/* `bad` warns at once. For a minute, neither it nor `worse` warns again, and the end of that minute brings nothing. */
+#define PAUSE(good, bad, worse) \
+    good " +100 [ ] " good " ! " bad " " good " " worse " !" bad " +50 " bad " " worse " " good " +20 ! " worse " !" worse \
+    " [ +61 " bad " " worse " " good " ] !" bad
+
+/* Gateways repeat the counters `one` and `two`, also out of order. Later the device restarts its counter. */
+#define UPLINK(device, counter) "{'devEUI':'" device "','fCnt':" counter "}"
+#define COPIES(one, two) \
+    "g1@" UPLINK("a", one) " g2@" UPLINK("a", one) " !" UPLINK("a", one) " g1@" UPLINK("a", two) " !" UPLINK("a", two) \
+    " +50 g3@" UPLINK("a", one) " g3@" UPLINK("a", two) " ! g1@" UPLINK("b", one) " !" UPLINK("b", one) \
+    " [ +61 g1@" UPLINK("a", one) " g2@" UPLINK("a", one) " ] !" UPLINK("a", one)
+
 #define NODE \
     "n5/boot@ok +600 n5/ct1@1 n6/ct1@a [ ] +600 n5/ct1@2 n6/ct1@b +600 ! n6/ct1@c [ +600 n6/ct1@d +600 n6/ct1@e ] !2"
 
@@ -57,7 +69,11 @@ static const struct life lives[] = {
     {"becomes:3m&skip:first&$payload<5", WASHER("0.0", "1900") " unavailable 0.0 +200 ! 1900 2 unavailable +200 !2"},
     {"becomes&refresh:1h&.temperature>30",
      AT_ONCE("{'temperature':20}", "{'temperature':31}") " +3000 {'temperature':32} +700 ! {'temperature':33} !{'temperature':33}"},
-    {"changed:$payload&by:999999&refresh:1m&$payload>30", "20 +100 [ ] 20 ! 31 28 32 !31 28 [ +61 33 28 ] !33"},
+    {"changed:$topic[0]&refresh:1m&.zone=drive", PAUSE("{'id':1,'zone':'street'}", "{'id':2,'zone':'drive'}", "{'id':3,'zone':'drive'}")},
+    {"changed:$topic[0]&refresh:1m&.temperature>30", PAUSE("{'temperature':28}", "{'temperature':31}", "{'temperature':35}")},
+    {"changed:$topic[0]&refresh:1m&$payload>30", PAUSE("28", "31", "2000000")},
+    {"changed:$topic[0]&refresh:1m&$payload!=ok", PAUSE("ok", "jam", "fire")},
+    {"changed:.fCnt&per:.devEUI,.fCnt&refresh:1m", COPIES("1", "2") " " COPIES("'0a'", "'0b'")},
     {"becomes&partial&.temperature>80&.state=run",
      "{'state':'stop'} {'temperature':90} [ ] {'temperature':20} ! {'state':'run'} {'temperature':90} {'temperature':91} "
      "!{'temperature':90} {'state':'stop'} [ {'temperature':92} {'state':'run'} ] !{'state':'run'}"},
@@ -202,7 +218,7 @@ static bool read_recipe(const char *at, char recipe[WORD_BYTES]) {
     snprintf(recipe, WORD_BYTES, "%.*s", (int)strcspn(at, end), at);
     return (strncmp(recipe, "becomes", strlen("becomes")) == 0 && strchr(recipe, '&') != NULL) ||
            strncmp(recipe, "silent:", strlen("silent:")) == 0 ||
-           strstr(recipe, "&by:999999") != NULL;
+           strstr(recipe, "&refresh:1m") != NULL;
 }
 
 static void test_the_lives_are_the_recipes_of_the_pages(void) {
