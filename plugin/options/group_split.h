@@ -3,7 +3,7 @@
  * group_split: when new rules divide a share group, each watchdog goes only to the groups that may read it. A copy for
  * each group would multiply the watchdogs by the users. The waits of becomes:<time> count as watchdogs here.
  *
- * While the members move, the watchdogs stay in one schedule, which lists its `heirs` (scheduler_join_group). A
+ * While the members move, the watchdogs stay in one schedule, which lists its `heirs` (group_merge_join). A
  * watchdog that no group may read stays there afterwards, because the rule may have a mistake. The next reload offers
  * it to all groups with the same name and filter. A mistake can also leave all watchdogs to one group, such as that of
  * an administrator. So a new group without any watchdog is offered those of the older groups.
