@@ -160,21 +160,23 @@ static void test_a_mount_point(void) {
     publish(other, "t", "in2", 1, "2");
     CHECK_ARRIVED(inside, other, "in2");
 
-    /* Mosquitto does not put the mount point before what is unsubscribed from, with or without this plugin: the client
-     * is told that there was no such subscription, and its filter stays as it is. */
+    /* F22: Mosquitto 2.1.2 unsubscribes only if the client adds the mount point itself. A broker may mend that.
+     * Either way, a subscription with a filter behaves like one without. */
     enum { NO_SUBSCRIPTION = 0x11 };
     subscribe(inside, "plain", 1);
-    static const char *const topics[] = {"t?x=2", "t", "plain"};
+    bool is_mended = client_unsubscribe(inside, "plain") == 0;
+    static const char *const topics[] = {"t?x=2", "t"};
     for (size_t i = 0; i < N_ROWS(topics); i++) {
+        subscribe(inside, "t?x=2", 1);
         int code = client_unsubscribe(inside, topics[i]);
-        CHECK(code == NO_SUBSCRIPTION, "%s: 0x%02x", topics[i], (unsigned)code);
+        CHECK(code == (is_mended ? 0 : NO_SUBSCRIPTION), "%s: 0x%02x", topics[i], (unsigned)code);
+        publish(other, "t", "in1", 1, "1");
+        publish(other, "t", "in2", 1, "2");
+        publish(other, "plain", "p", 1, NULL);
+        CHECK_ARRIVED(inside, other, is_mended ? "" : "in2 p");
     }
-    publish(other, "t", "in1", 1, "1");
-    publish(other, "t", "in2", 1, "2");
-    publish(other, "plain", "p", 1, NULL);
-    CHECK_ARRIVED(inside, other, "in2 p");
-    /* What works is the topic filter as the broker has it, and the end of the session. */
-    CHECK(client_unsubscribe(inside, "site1/t?x=2") == 0, "with the mount point");
+    CHECK(client_unsubscribe(inside, "site1/t?x=2") == (is_mended ? NO_SUBSCRIPTION : 0),
+          "with the mount point");
     publish(other, "t", "in2", 1, "2");
     CHECK_ARRIVED(inside, other, "");
     subscribe(inside, "t?x=1", 1);
