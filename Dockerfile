@@ -19,6 +19,10 @@ RUN MOSQUITTO_SOURCE="${MOSQUITTO_SOURCE:-/mosquitto}" scripts/portable --instal
     install -D -t /out/usr/sbin docker/mosquitto && \
     install -D -m 644 -t /out/usr/lib/subscription-filter docker/*.conf
 
+# The plugin alone, to be mounted into the unchanged official image.
+FROM scratch AS plugin
+COPY --from=build /out/usr/lib/mosquitto_subscription_filter.so /
+
 # The wrapper takes the broker's place. Entry point, command, user and volumes are inherited.
 FROM $BROKER
 RUN mkdir /usr/lib/subscription-filter && mv /usr/sbin/mosquitto /usr/lib/subscription-filter/

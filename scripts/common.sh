@@ -39,7 +39,7 @@ debian_mirror() {
 require_debian_archive() {
     local origins
     command -v apt-get > /dev/null || die "this needs Debian, and there is no apt here. Run 'docker compose up' instead," \
-        'or see "Other systems" in docs/install.md.'
+        'or see "Another Linux" in docs/install.md.'
     [ -z "$(debian_mirror)" ] || return 0
     origins=$(apt-get indextargets --format '$(ORIGIN)' 'Created-By: Packages' | sort -u | paste -s -d ,)
     [ -n "$origins" ] || die "apt has no lists of packages. Run 'sudo apt-get update' and try again."

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# Nobody gets the WebSockets of Mosquitto 2.1.0 to 2.1.2 without a warning. apt, the downloads and the builds are stand-ins:
-# a source of Mosquitto is a folder that names its version.
+# Nobody gets the WebSockets of Mosquitto 2.1.0 to 2.1.2 without a warning, or loses a working 2.1 by following our advice.
+# apt, the downloads and the builds are stand-ins: a source of Mosquitto is a folder that names its version.
 # shellcheck source=tests/install/cases.sh
 . "$(dirname "$0")/cases.sh"
 
@@ -17,6 +17,12 @@ make_source() {
     touch "$2/include/mosquitto/broker_plugin.h" "$2/debian/libmosquitto1.symbols"
     echo "VERSION=$1" > "$2/config.mk"
     printf 'mosquitto (%s-3) unstable; urgency=low\n\n  * New.\n\n -- A <a@b.invalid>  Thu, 14 May 2026 11:43:33 +0200\n' "$1" > "$2/debian/changelog"
+}
+
+# dpkg says $1 about its package of the broker, and the program in the PATH has version $2.
+has_broker() {
+    stand_in dpkg-query <<< "[ -n '$1' ] && echo '$1'"
+    stand_in mosquitto <<< "[ -n '$2' ] && echo 'mosquitto version $2'"
 }
 
 # A copy of the scripts. Debian's suites have the versions $1, in their order, and the versions $2 can be downloaded.
@@ -42,6 +48,7 @@ SH
     stand_in download <<< '[[ " $DOWNLOADS " = *" $1 "* ]] && make_source "$1" "$2"'
     cp bin/download scripts/mosquitto-source
     stand_in cmake <<< 'echo "building $(cat "$2/config.mk")"; false'
+    has_broker '' ''
     cat >> scripts/systems.sh << 'SH'
 install_tools() { :; }
 copy_tree() { :; }
@@ -86,6 +93,40 @@ test_packages_of_a_given_source() {
     expect "$(MOSQUITTO_SOURCE=given steps package)" 2.1.7-0.1
     expect "$(MOSQUITTO_SOURCE=given BROKEN=2.1.7-0.1 steps package)" 2.1.7-0.1
     MOSQUITTO_SOURCE=missing refused 'is not a folder with the source' scripts/package
+}
+
+test_packages_end_with_the_command_for_this_machine() {
+    local row package program last warnings all='apt install ./build/packages/*.deb'
+    local plugin='apt install ./build/packages/mosquitto-subscription-filter_*.deb'
+    make_world 2.1.4 ''
+    for row in "||$all|0" "installed 2.0.21|2.0.21|$all|0" "config-files 2.1.2||$all|0" "installed 2.1.4|2.1.4|$plugin|0" \
+        "installed 2.1.2|2.1.2|$plugin|1" '|2.1.4|"Another Linux"|0' 'installed 2.0.21|2.1.0|"Another Linux"|1'; do
+        IFS='|' read -r package program last warnings <<< "$row"
+        has_broker "$package" "$program"
+        scripts/package > said 2>&1
+        tail -n 1 said | grep -F "$last"
+        expect "$(grep -c "$warning" said)" "$warnings"
+    done
+}
+
+test_packages_offer_to_replace_only_an_older_broker() {
+    make_world 2.1.4 ''
+    has_broker 'installed 2.1.2' 2.1.2
+    scripts/package | grep -A 1 'To replace Mosquitto 2.1.2 with our build of 2.1.4' | grep -F '/*.deb'
+    has_broker 'installed 2.1.4' 2.1.4
+    expect "$(scripts/package | grep -c 'apt install')" 1
+    expect "$(scripts/package another-release | grep -c 'apt install')" 2
+}
+
+test_config_lines_warn_of_the_broker_in_their_prefix() {
+    local row
+    ln -s bin sbin
+    for row in 2.1.2:1 2.1.4:0 2.1.20:0; do
+        has_broker '' "${row%:*}"
+        "$root/scripts/config-lines" /usr/lib/mosquitto_subscription_filter.so "$PWD" > said 2>&1
+        expect "$(grep -c "$warning" said)" "${row#*:}"
+        expect "$(tail -n 3 said)" "$(manual_block 'The official image' conf)"
+    done
 }
 
 test_a_broker_from_source() {

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# The second half of images.sh: runs its images "image" and "addon". The network is empty, so the real ports are free.
+# The second half of images.sh: runs its images "image" and "addon", and the plugin in $TEST_BUILT. The network is empty, so the real ports
+# are free.
 # shellcheck source=tests/install/cases.sh
 . "$(dirname "$0")/cases.sh"
 
@@ -61,6 +62,25 @@ test_image_works_for_any_user_without_a_configuration() {
     start chroot --userspec 1000:1000 "$files" /docker-entrypoint.sh mosquitto
     filters
     chroot --userspec 1000:1000 "$files" mosquitto_filter match 'value>25' value=26
+}
+
+# With the image, the volume and the lines that docs/install.md prints.
+test_official_image_loads_the_mounted_file() {
+    local file target
+    manual_block 'The official image' yaml > compose.yaml
+    create "$(sed -n 's/^ *image: //p' compose.yaml)"
+    IFS=: read -r file target _ < <(sed -n 's/^ *- //p' compose.yaml)
+    touch "$files/$target"
+    mount --bind -o ro "$TEST_BUILT/$file" "$files/$target"
+    {
+        printf '%s\n' 'persistence true' 'persistence_location /mosquitto/data/' 'listener 1883' 'allow_anonymous true'
+        manual_block 'The official image' conf
+    } > "$files/mosquitto/config/mosquitto.conf"
+    start_image
+    add_filter
+    stop
+    start_image
+    check_filter
 }
 
 # The stand-in's broker has no HTTP and WebSockets. This machine's broker serves the image's files instead.

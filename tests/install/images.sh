@@ -60,8 +60,15 @@ build_image() {
     make_official_image
     copy_tree "$work/clone"
     cp -r "$source/." "$work/clone/local-source"
-    time buildah build --pull=never --build-arg MOSQUITTO_SOURCE=local-source -t image "$work/clone"
+    time buildah build --layers --pull=never --build-arg MOSQUITTO_SOURCE=local-source -t image "$work/clone"
 }
+
+# The command of the manual, with buildah for Docker. It finds its steps in the layers of the image.
+build_plugin_file() (
+    cd "$work/clone"
+    manual_block 'The official image' sh |
+        sed 's/^docker build/buildah build --layers --pull=never --build-arg MOSQUITTO_SOURCE=local-source/' | sh -e
+)
 
 build_addon() {
     local arch folder
@@ -75,6 +82,7 @@ build_addon() {
 {
     make_debian
     build_image
+    build_plugin_file
     build_addon
 } >&2
-unshare --net --mount "$root/tests/install/containers.sh" "$@"
+TEST_BUILT=$work/clone/build unshare --net --mount "$root/tests/install/containers.sh" "$@"

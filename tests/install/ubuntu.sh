@@ -5,35 +5,25 @@
 # whose apt says that it is Ubuntu. Instead of the download, it gets Mosquitto 2.1.2 from Debian's source package.
 # shellcheck source=tests/install/cases.sh
 . "$(dirname "$0")/cases.sh"
-. "$root/scripts/systems.sh"
+# shellcheck source=tests/install/user_system.sh
+. "$root/tests/install/user_system.sh"
 
-[ -n "${TEST_LONG:-}" ] || skip_all 'only in long runs'
-unshare --mount true 2> /dev/null || skip_all 'it needs root, and namespaces'
 pinned=2.1.2
 quietly debian_source mosquitto "$pinned" "$work"
 archive=$work/mosquitto_$pinned.orig.tar.gz
 [ -e "$archive" ] || skip_all "Debian has a later Mosquitto than $pinned: this test needs another copy of it"
 
-system=$work/system
-clone=$system/home/user/clone
-as_user=(unshare --mount-proc "--root=$system" --wd=/home/user/clone --setuid=1000 --setgid=1000
-    env -i HOME=/home/user PATH=/usr/local/bin:/usr/bin MOSQUITTO_URL=file:///mosquitto.tar.gz bash -e -c)
-
-make_system() {
-    unshare --mount mmdebstrap --variant=apt --include=passwd,sudo --dpkgopt=force-unsafe-io trixie "$system" "$(debian_mirror)"
-    chroot "$system" useradd --create-home --uid 1000 user
-    echo 'user ALL=NOPASSWD: ALL' > "$system/etc/sudoers.d/user"
+make_ubuntu() {
+    make_system trixie
     printf '#!/bin/bash\nset -o pipefail\n/usr/bin/apt-get "$@" | sed s/Debian/Ubuntu/g\n' > "$system/usr/local/bin/apt-get"
     chmod +x "$system/usr/local/bin/apt-get"
     install -m 644 "$archive" "$system/mosquitto.tar.gz"
-    copy_tree "$clone"
-    chown -R 1000:1000 "$clone"
 }
 
 test_the_commands_of_the_manual_start_a_broker_with_filters() {
-    make_system
-    sed -n '/^## Ubuntu/,/^```$/p' "$root/docs/install.md" | sed '1,/^```sh/d; $d' > commands
-    "${as_user[@]}" "$(sed '$d' commands)" 2> said || { cat said; false; }
+    make_ubuntu
+    manual_block Ubuntu sh > commands
+    "${as_user[@]}" "export MOSQUITTO_URL=file:///mosquitto.tar.gz; $(sed '$d' commands)" 2> said || { cat said; false; }
     grep "WARNING: this builds Mosquitto $pinned" said
     "$root/scripts/hardened" "$system/opt/mosquitto/sbin/mosquitto"
     printf '%s\n' 'listener 0 socket' 'allow_anonymous true' >> "$clone/mosquitto.conf" # this machine may use port 1883
