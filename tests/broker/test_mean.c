@@ -367,6 +367,93 @@ static void test_a_restart_keeps_the_order_of_unsent_results(void) {
     CHECK_DRAINED(slow_connect(), "{\"a\":0} " TWO_RESULTS " " TWO_RESULTS);
 }
 
+/* ---- no outdated message comes back ---- */
+
+/* At the end of this interval the peak arrives, and OFF waits for the true value. */
+#define PEAK_THEN_OFF "{\"p\":0} {\"p\":9,\"on\":1} {\"p\":1,\"on\":1} {\"on\":0}"
+#define PEAK_AND_TRUE "{\"p\":9,\"on\":1} {\"p\":1,\"on\":1}"
+/* The first of these two brings its closed door again after the next interval. */
+#define CLOSED_THEN_OPEN "{\"a\":9,\"b\":1} {\"a\":1,\"door\":0} {\"b\":1,\"door\":1}"
+#define BOTH_RESULTS     "{\"a\":9,\"door\":0} {\"b\":1,\"door\":1}"
+
+static void test_a_full_queue_does_not_replace_a_status_that_has_waited(void) {
+    begin(NO_STATE SMALL_QUEUE);
+    struct raw *raw = stalled("t?" PEAK_OF_P, 1, 5);
+    play("t", PEAK_THEN_OFF " . {\"battery\":9} . . {\"battery\":8} . .", 1);
+    CHECK_DRAINED(raw, PEAK_AND_TRUE " {\"on\":0} {\"battery\":8}");
+}
+
+static void test_a_full_queue_does_not_replace_a_correction(void) {
+    begin(NO_STATE SMALL_QUEUE);
+    struct raw *raw = stalled("t?" TWO_PEAKS, 1, 5);
+    play("t", CLOSED_THEN_OPEN " . {\"door\":2} . . {\"battery\":9} . .", 1);
+    CHECK_DRAINED(raw, BOTH_RESULTS " {\"a\":1,\"door\":0} {\"door\":2} {\"battery\":9}");
+}
+
+static void test_a_replayed_status_arrives_once_and_last(void) {
+    static const struct {
+        const char *published, *expected;
+    } rows[] = {{PEAK_THEN_OFF "(r)", "{\"p\":0} " PEAK_AND_TRUE " {\"on\":0}"},
+                {PEAK_THEN_OFF "(r) .", "{\"p\":0} " PEAK_AND_TRUE " {\"on\":0}"},
+                {"up down(r)", "up down"}};
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(NO_STATE);
+        struct client *reader = reader_of("reader", "t?" PEAK_OF_P, 1);
+        play("t", rows[i].published, 1);
+        subscribe(reader, "t?" PEAK_OF_P, 1);
+        play("t", ". . .", 1);
+        CHECK(strcmp(arrived(reader, writer), rows[i].expected) == 0, "row %zu: '%s'", i,
+              arrived_last());
+    }
+}
+
+static void test_a_replay_with_numbers_is_not_outdated_by_an_older_message(void) {
+    begin(NO_STATE);
+    struct client *reader = reader_of("reader", "t?" TWO_PEAKS, 1);
+    play("t", CLOSED_THEN_OPEN "(r)", 1);
+    subscribe(reader, "t?" TWO_PEAKS, 1);
+    play("t", "{\"b\":1} . .", 1);
+    CHECK_ARRIVED(reader, writer,
+                  "{\"a\":9,\"b\":1} {\"b\":1,\"door\":1} " BOTH_RESULTS " {\"b\":1} "
+                  "{\"a\":1,\"door\":0} {\"b\":1,\"door\":1} {\"b\":1}");
+}
+
+static void test_a_restart_brings_back_no_outdated_message(void) {
+    static const struct {
+        const char *filter, *before, *after, *expected;
+    } rows[] = {
+        {"t?" PEAK_OF_P, PEAK_THEN_OFF " .", "{\"battery\":9}",
+         "{\"p\":1,\"on\":1} {\"on\":0} {\"battery\":9}"},
+        {"t?" PEAK_OF_P, PEAK_THEN_OFF " . {\"p\":1}", "{\"p\":1}", "{\"on\":0} {\"p\":1}"},
+        {"t?" TWO_PEAKS, CLOSED_THEN_OPEN " .", "{\"b\":1}",
+         "{\"a\":1,\"door\":0} {\"b\":1,\"door\":1} {\"b\":1}"},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(stores[0]);
+        struct client *reader = reader_of("reader", rows[i].filter, 1);
+        play("t", rows[i].before, 1);
+        (void)arrived(reader, writer);
+        client_disconnect(reader);
+        stop_and_start();
+        reader = keep(broker, "reader");
+        play("t", rows[i].after, 1);
+        play("t", ". .", 1);
+        CHECK(strcmp(arrived(reader, writer), rows[i].expected) == 0, "row %zu: '%s'", i,
+              arrived_last());
+    }
+}
+
+static void test_removing_a_default_filter_sends_a_status_that_waits(void) {
+    begin(NO_STATE CONFIG);
+    reload("config.json", "{\"subscriptions\":[{\"name\":\"d\",\"topic\":\"t\",\"filter\":\"every:"
+                          "1h&max:.p\"}]}");
+    struct client *reader = reader_of("reader", "t", 1);
+    play("t", PEAK_THEN_OFF, 1);
+    reload("config.json", "{}");
+    play("t", ". {\"on\":1}", 1);
+    CHECK_ARRIVED(reader, writer, "{\"p\":0} " PEAK_AND_TRUE " {\"on\":0} {\"on\":1}");
+}
+
 /* ---- slow and absent clients ---- */
 
 static void test_a_full_queue_loses_no_result(void) {
@@ -612,6 +699,12 @@ int main(int argc, char **argv) {
         TEST(test_the_newest_message_is_the_last_even_if_memory_is_short),
         TEST(test_a_restart_keeps_the_results_of_an_older_message),
         TEST(test_a_restart_keeps_the_order_of_unsent_results),
+        TEST(test_a_full_queue_does_not_replace_a_status_that_has_waited),
+        TEST(test_a_full_queue_does_not_replace_a_correction),
+        TEST(test_a_replayed_status_arrives_once_and_last),
+        TEST(test_a_replay_with_numbers_is_not_outdated_by_an_older_message),
+        TEST(test_a_restart_brings_back_no_outdated_message),
+        TEST(test_removing_a_default_filter_sends_a_status_that_waits),
         TEST(test_a_full_queue_loses_no_result),
         TEST(test_an_offline_client_needs_qos_1_at_both_ends),
         TEST(test_a_restart_sends_the_results_so_far),
