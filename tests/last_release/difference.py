@@ -6,7 +6,7 @@ from typing import Literal, NamedTuple, Protocol
 from builds import Build
 
 # What the new build does: it accepts or refuses a filter or subscription, or it delivers more, fewer or other messages.
-# On brokers, it can also deliver the same messages in another order, or with more or fewer repeats.
+# It can also deliver the same messages in another order, or with more or fewer repeats.
 Effect = Literal['accepted', 'refused', 'more', 'fewer', 'other', 'order', 'more repeats', 'fewer repeats']
 
 
@@ -19,14 +19,14 @@ class Difference(NamedTuple):
 
 
 class Key(NamedTuple):
-    """The differences that an entry covers. Each text is a regular expression for a whole member of Difference."""
+    """One effect on one shape of input. Each text is a regular expression for a whole member of Difference."""
     where: str
     filter: str
     situation: str
-    effects: set[Effect]
+    effect: Effect
 
     def covers(self, difference: Difference) -> bool:
-        return difference.effect in self.effects and all(re.fullmatch(pattern, text) for pattern, text in zip(self[:3], difference[:3]))
+        return difference.effect == self.effect and all(re.fullmatch(pattern, text) for pattern, text in zip(self[:3], difference[:3]))
 
 
 class Example(Protocol):

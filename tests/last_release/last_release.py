@@ -8,6 +8,7 @@
 import argparse
 import os
 import random
+import re
 import sys
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
@@ -18,13 +19,14 @@ import broker_histories  # noqa: E402
 import builds  # noqa: E402
 import going_back  # noqa: E402
 import log_forms  # noqa: E402
+import means  # noqa: E402
 import through_grep  # noqa: E402
 from builds import Build  # noqa: E402
 from difference import REFUSED, Difference, Intended, Key  # noqa: E402
 from intended import INTENDED  # noqa: E402
 
 PARTS = {part.__name__: part for part in [broker_histories.settings, broker_histories.limits, through_grep.odd_values, through_grep.words,
-                                          through_grep.means, log_forms.logs]}
+                                          means.means, log_forms.logs]}
 SHOWN_WHOLE = 3  # kinds of difference in each part
 
 Case = tuple[str, list[str]]  # its name, and what is wrong
@@ -48,8 +50,9 @@ def check_example(entry: Intended, old: Build, new: Build) -> Iterator[str]:
             yield f'{when}, the example gives {result!r}, not {expected!r}'
     if entry.before == entry.after:
         yield 'the example shows no difference'
-    if entry.kind == 'new' and (REFUSED not in entry.before or any(key.effects != {'accepted'} for key in entry.keys)):
+    if entry.kind == 'new' and (REFUSED not in entry.before or any(key.effect != 'accepted' for key in entry.keys)):
         yield 'only what was refused before is new'
+    yield from (f'this key names no shape of input: {key}' for key in entry.keys if re.fullmatch(key.situation, ''))
 
 
 def cases(old: Build, new: Build, intended: list[Intended], arguments: argparse.Namespace) -> Iterator[Case]:

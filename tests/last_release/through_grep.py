@@ -12,7 +12,6 @@ from random import Random
 from typing import NamedTuple
 
 import compare
-import mean_model
 from builds import Build
 from conditions import comparisons
 from difference import REFUSED, Difference, Effect
@@ -178,38 +177,6 @@ def odd_values(old: Build, new: Build, random: Random) -> Iterator[Difference]:
         if grep(old, filter_.text).status != BAD_FILTER:  # the generator knows today's options
             filters.append(filter_)
     yield from replay(old, new, filters, choose_histories(random, list(ODD)))
-
-
-# ---- mean:, min: and max: ----
-
-N_MEAN_FILTERS = 60
-ALL_NUMBERS, HELD_BACK_GAP, NO_NUMBER = 'all messages have all numbers', 'a gap is held back', 'a message that passes lacks a number'
-
-
-def untidiness(options: mean_model.Options, messages: list[mean_model.Message]) -> str:
-    is_held_back = mean_model.Model(options).is_held_back
-    if any(not is_held_back(message) and not all(map(message.number, options.kinds)) for message in messages):
-        return NO_NUMBER
-    has_gap = 'p' in options.kinds and any(message.has('p') and not message.number('p') for message in messages)
-    return HELD_BACK_GAP if has_gap else ALL_NUMBERS
-
-
-def means(old: Build, new: Build, random: Random) -> Iterator[Difference]:
-    """Half the devices are tidy. All share one log, and each has its own topics."""
-    histories, lines = [], []
-    for number in range(200):
-        device = random.choice([mean_model.TIDY, mean_model.choose_device(random)])
-        histories.append([mean_model.choose_message(random, device, i, str(number)) for i in range(random.randint(2, 20))])
-        at_ms = number * 10_000_000
-        for message in histories[-1]:
-            at_ms += mean_model.choose_pause(random)
-            lines.append(record(at_ms, message.topic, message.payload(), {}))
-    for options in (mean_model.choose_options(random) for _ in range(N_MEAN_FILTERS)):
-        before, after = (by_history(Grep(options.text(), lines).run(build)) for build in (old, new))
-        for number, messages in enumerate(histories):
-            if before[number] != after[number]:
-                yield Difference('grep', options.text(), untidiness(options, messages), effect_of_counts(len(before[number]), len(after[number])),
-                                 [*(message.payload() for message in messages), 'before:', *before[number], 'after:', *after[number]])
 
 
 # ---- the words of the language ----
