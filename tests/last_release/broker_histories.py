@@ -13,6 +13,7 @@ from connection import NO_LOCAL, RETAIN_AS_PUBLISHED
 from difference import Difference
 from history import Devices
 from on_brokers import History, Setting, Step
+from process import STORES
 
 USUAL = 'plugin_opt_mqtt3 filter\nplugin_opt_retained filter\n'  # as in mosquitto.conf.example
 PLAIN = Setting('persistence', USUAL)
@@ -50,10 +51,10 @@ ALARMS = [job for job in jobs.ALARMS if '&.hot=' not in job.filter and '&.level=
 WEIGHTS = {'publish': 30, 'log': 8, 'wait': 20, 'leave': 6, 'connect': 8, 'subscribe': 4, 'reload': 1, 'restart': 1}
 
 
-def choose_subscriptions(random: Random) -> list[Step]:
+def choose_subscriptions(random: Random, chosen: list[jobs.Job]) -> list[Step]:
     """Each client has one subscription to the devices, and `log` without a filter, which shows the order between the two."""
     steps: list[Step] = []
-    for i, job in enumerate([jobs.PLAIN, jobs.CHANGED, jobs.BECOMES, *random.sample(jobs.VALUES, 5), *random.sample(ALARMS, 4)]):
+    for i, job in enumerate(chosen):
         if job.time or 'refresh' in job.filter:
             job = replace(job, topics=random.choice(['d/0', 'd/1', 'd/2', 'd/3']))  # one timer, because those that end together have no order
         share = random.choice(['', '', f'$share/g{i}/'])
@@ -62,8 +63,9 @@ def choose_subscriptions(random: Random) -> list[Step]:
     return steps
 
 
-def choose_steps(random: Random) -> Iterator[Step]:
-    subscriptions = choose_subscriptions(random)
+def choose_steps(random: Random, n_values: int = 5, n_alarms: int = 4) -> Iterator[Step]:
+    chosen = [jobs.PLAIN, jobs.CHANGED, jobs.BECOMES, *random.sample(jobs.VALUES, n_values), *random.sample(ALARMS, n_alarms)]
+    subscriptions = choose_subscriptions(random, chosen)
     devices = Devices(random, burst=3)
     devices.states[0] = replace(devices.states[0], qos=0)
     yield from subscriptions
@@ -105,11 +107,30 @@ def long_absence() -> Iterator[Step]:
     yield 'wait', 70_500
 
 
+def with_new_user_names(random: Random) -> Iterator[Step]:
+    """Clients with alarms reconnect, each time as another user. Under RULE, admin may read more than the others."""
+    for step in choose_steps(random, n_values=0, n_alarms=9):
+        if step[0] == 'connect':
+            yield 'leave', step[1]
+            yield *step, random.choice(['admin', 'token1', 'token2'])
+        else:
+            yield step
+
+
+def new_user_names(old: Build, new: Build, random: Random) -> Iterator[Difference]:
+    for store in STORES:
+        yield from History(RULE._replace(store=store), list(with_new_user_names(random)), 'new user names').differences(old, new)
+        # Rules on other topics change nothing, so the last release is the judge without them.
+        history = History(OTHER_RULES._replace(store=store), list(with_new_user_names(random)), 'new user names')
+        yield from history.differences(old, new, EMPTY_FILE._replace(store=store))
+
+
 def settings(old: Build, new: Build, random: Random) -> Iterator[Difference]:
     yield from TWO_RESTARTS.differences(old, new)
     yield from History(SMALL_QUEUE, list(long_absence())).differences(old, new)
     for setting in SETTINGS * 2 + [UPGRADE] * 6:  # it changes only what absent clients get
         yield from History(setting, list(choose_steps(random))).differences(old, new)
+    yield from new_user_names(old, new, random)
 
 
 # ---- beyond the limits ----

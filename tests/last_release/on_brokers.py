@@ -139,8 +139,9 @@ class Player:
             self.connections.pop(client).socket.close()
 
     def subscribe(self, client: str, texts: list[str], options: int = 1) -> None:
-        self.connect(client)
-        self.settle()
+        for _ in range(2):  # the plugin ends the first connection if rules deny a part of its queue
+            self.connect(client)
+            self.settle()
         for text in texts:
             code = self.connections[client].ask(mqtt.packet(mqtt.SUBSCRIBE, mqtt.subscription([text], options)), mqtt.SUBACK)[-1]
             self.events[client].append(Event(f'{GRANTED} {code}' if code <= 2 else f'{REFUSED} {code:#x}'))
@@ -218,10 +219,11 @@ class History(NamedTuple):
                 return AGAIN_AFTER_RESTART
         return self.name or str(steps[-1][0])
 
-    def differences(self, old: Build, new: Build) -> Iterator[Difference]:
+    def differences(self, old: Build, new: Build, old_setting: Setting | None = None) -> Iterator[Difference]:
         """The first of each client. What follows may be its consequence."""
         done: set[str] = set()
-        for i, (before, after) in enumerate(zip(*(Player(self.setting, build).play(self.steps) for build in (old, new)))):
+        played = Player(old_setting or self.setting, old).play(self.steps), Player(self.setting, new).play(self.steps)
+        for i, (before, after) in enumerate(zip(*played)):
             for client in sorted((before.keys() | after.keys()) - done):
                 if before[client] != after[client]:
                     done.add(client)
