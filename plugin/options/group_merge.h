@@ -24,8 +24,10 @@ void group_merge_join(struct schedule *schedule, struct section *group, enum mov
 /* false: out of memory. */
 bool schedule_add_heir(struct schedule *schedule, struct section *group) __attribute__((warn_unused_result));
 
-/* Copy a watchdog to a group with the same filter. false: that is beyond a limit, and the log will say so. */
-bool group_merge_watchdog(const struct schedule *from, uint64_t key, struct section *group)
-    __attribute__((warn_unused_result));
+/* Copy a watchdog to a group with the same filter. At max_topics, a healthy topic of a new group loses its place: the
+ * search for one begins at *donor, in sections->all, and advances it. false: that is beyond a limit. The log names all
+ * losses. */
+bool group_merge_watchdog(const struct schedule *from, uint64_t key, struct section *group,
+                          const struct section **donor) __attribute__((warn_unused_result));
 
 #endif

@@ -3,6 +3,9 @@
  * group_split: when new rules divide a share group, each watchdog goes only to the groups that may read it. A copy for
  * each group would multiply the watchdogs by the users. The waits of becomes:<time> count as watchdogs here.
  *
+ * Healthy topics have no message that rules could judge, so each group gets a copy of them. If that fills max_topics,
+ * they give their places to the watchdogs.
+ *
  * While the members move, the watchdogs stay in one schedule, which lists its `heirs` (group_merge_join). A
  * watchdog that no group may read stays there afterwards, because the rule may have a mistake. The next reload offers
  * it to all groups with the same name and filter. A mistake can also leave all watchdogs to one group, such as that of

@@ -64,6 +64,11 @@ void limit_warning_not_merged(struct limit_warnings *warnings, const char *clien
     warning->n += n - 1;
 }
 
+void limit_warning_topic_given_up(struct limit_warnings *warnings, const char *client,
+                                  const struct throttle_budget *all) {
+    note(&warnings->of[LIMIT_NOT_MERGED], client, "max_topics", all->max_topics);
+}
+
 void limit_warning_alarm_dropped(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
                                  const struct throttle_budget *all) {
     note_fuller_bytes(&warnings->of[LIMIT_ALARM_DROPPED], client, own, all);

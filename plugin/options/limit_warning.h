@@ -31,9 +31,17 @@ void limit_warning_not_remembered(struct limit_warnings *warnings, const char *c
 void limit_warning_not_merged(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
                               const struct throttle_budget *all, uint64_t n);
 
+/* A share group has given the place of one key to a watchdog. */
+void limit_warning_topic_given_up(struct limit_warnings *warnings, const char *client,
+                                  const struct throttle_budget *all);
+
 /* An alarm was dropped, because pending copies have used up their share of memory (pending_may_use). */
 void limit_warning_alarm_dropped(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
                                  const struct throttle_budget *all);
+
+/* For the same reason, an alarm cannot be sent again if the broker has dropped it. */
+void limit_warning_alarm_not_kept(struct limit_warnings *warnings, const char *client,
+                                  const struct throttle_budget *own, const struct throttle_budget *all);
 
 /* throttle_host.miss_results */
 void limit_warning_no_results(struct limit_warnings *warnings, const char *client, const char *reason);

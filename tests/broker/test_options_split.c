@@ -196,6 +196,78 @@ static void test_watchdogs_go_before_topics_whose_alarm_has_come(void) {
     check_each_user_gets_its_alarms();
 }
 
+#define WAITS "$share/g/f/%2B?becomes:1m&skip:first&$payload=warm"
+
+/* All topics are healthy. Then a wait begins on one topic of each user. */
+static void begin_waits(void) {
+    report_all();
+    for (size_t i = 0; i < N_USERS; i++) {
+        char topic[16];
+        snprintf(topic, sizeof topic, "f/%zu", i);
+        publish(writer, topic, "warm", 1, users[i]);
+    }
+}
+
+/* Copies of the healthy topics for all groups would need 150 places. */
+static void test_waits_go_before_healthy_topics(void) {
+    static const struct {
+        const char *rule;
+        bool has_two_members;
+        size_t n_alarms; /* of each user */
+    } rows[] = {
+        {TENANTS, false, 1},
+        {TENANTS, true, 1},
+        {RULE("x IS NOT NULL OR x = $username"), false, N_USERS},
+        {RULE("x IS NOT NULL OR x = $username"), true, N_USERS},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(NO_STATE "plugin_opt_max_topics 50\n" CONFIG);
+        join_all(WAITS);
+        for (size_t k = 0; rows[i].has_two_members && k < N_USERS; k++) {
+            join((char[]){users[k][0], '2', 0}, users[k], WAITS);
+        }
+        begin_waits();
+        reload("config.json", rows[i].rule);
+        pass(61);
+        for (size_t k = 0; k < N_USERS; k++) {
+            const size_t n = count_alarms(users[k], users[k]) +
+                             count_alarms((char[]){users[k][0], '2', 0}, users[k]);
+            CHECK(n == rows[i].n_alarms, "row %zu: user %s has got %zu alarms", i, users[k], n);
+        }
+        CHECK(broker_log_count(broker, "because plugin_opt_max_topics allows 50") == 1,
+              "row %zu: the log", i);
+    }
+}
+
+static void test_healthy_topics_of_one_group_leave_room_for_the_watchdogs_of_another(void) {
+    begin(NO_STATE "plugin_opt_max_topics 70\n" CONFIG);
+    join_all("$share/h/f/%2B?becomes&skip:first&$payload=warm");
+    join_all(WATCHDOGS);
+    report_all();
+    reload("config.json", TENANTS);
+    pass(61);
+    for (size_t i = 0; i < N_USERS; i++) {
+        const size_t n = count_alarms(users[i], users[i]);
+        CHECK(n == N_EACH, "user %s has got %zu alarms", users[i], n);
+    }
+}
+
+static void test_waits_go_before_healthy_topics_when_groups_join(void) {
+    static const char *const limits[] = {NO_STATE "plugin_opt_max_topics_per_client 8\n" CONFIG,
+                                         NO_STATE "plugin_opt_max_topics 30\n" CONFIG};
+    for (size_t i = 0; i < N_ROWS(limits); i++) {
+        begin(limits[i]);
+        reload("config.json", TENANTS);
+        join_all(WAITS);
+        begin_waits();
+        reload("config.json", "{}");
+        pass(61);
+        const size_t n = count_alarms("a", "a");
+        CHECK(n == N_USERS, "row %zu: %zu alarms", i, n);
+        CHECK(broker_log_count(broker, DROPPED) == (i == 0), "row %zu: the log", i);
+    }
+}
+
 static void test_the_log_says_what_a_split_drops(void) {
     begin(NO_STATE TIGHT);
     join_all(WATCHDOGS);
@@ -242,6 +314,9 @@ int main(int argc, char **argv) {
         TEST(test_the_log_says_what_a_split_drops),
         TEST(test_the_log_says_what_joining_groups_drops),
         TEST(test_the_log_names_the_limit_for_memory),
+        TEST(test_waits_go_before_healthy_topics),
+        TEST(test_healthy_topics_of_one_group_leave_room_for_the_watchdogs_of_another),
+        TEST(test_waits_go_before_healthy_topics_when_groups_join),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
