@@ -74,6 +74,11 @@ void limit_warning_alarm_dropped(struct limit_warnings *warnings, const char *cl
     note_fuller_bytes(&warnings->of[LIMIT_ALARM_DROPPED], client, own, all);
 }
 
+void limit_warning_alarm_not_kept(struct limit_warnings *warnings, const char *client,
+                                  const struct throttle_budget *own, const struct throttle_budget *all) {
+    note_fuller_bytes(&warnings->of[LIMIT_ALARM_NOT_KEPT], client, own, all);
+}
+
 void limit_warning_no_results(struct limit_warnings *warnings, const char *client, const char *reason) {
     note(&warnings->of[LIMIT_NO_RESULTS], client, reason, 0);
 }
@@ -99,6 +104,13 @@ static void log_loss(enum limit_loss loss, const struct limit_warning *warning) 
         log_warning("dropped %" PRIu64
                     " undelivered %s client %s, because %s. Alarms for slow or offline clients can use "
                     "three quarters of that. Raise the limit, or end the session if the client will not return.",
+                    warning->n, warning->n == 1 ? "alarm of" : "alarms, the first of", warning->client, reason);
+        return;
+    }
+    if (loss == LIMIT_ALARM_NOT_KEPT) {
+        log_warning("could not keep %" PRIu64
+                    " %s client %s, because %s. Alarms on their way can use three quarters of "
+                    "that. Further ones are lost if the client's queue is full. Raise the limit.",
                     warning->n, warning->n == 1 ? "alarm of" : "alarms, the first of", warning->client, reason);
         return;
     }

@@ -9,7 +9,14 @@
 #include "plugin/broker/log.h"
 #include "throttle/throttle.h"
 
-enum limit_loss { LIMIT_NOT_REMEMBERED, LIMIT_ALARM_DROPPED, LIMIT_NO_RESULTS, LIMIT_NOT_MERGED, N_LIMIT_LOSSES };
+enum limit_loss {
+    LIMIT_NOT_REMEMBERED,
+    LIMIT_ALARM_DROPPED,
+    LIMIT_ALARM_NOT_KEPT,
+    LIMIT_NO_RESULTS,
+    LIMIT_NOT_MERGED,
+    N_LIMIT_LOSSES
+};
 
 struct limit_warning {
     uint64_t n;                  /* losses since the last line */

@@ -337,16 +337,57 @@ static void test_alarms_that_a_limit_drops_are_logged(void) {
     }
 }
 
+/* Retained alarms come at a SUBSCRIBE. A share group gets none, so its alarms are live. */
+static void test_the_log_names_the_limit_when_a_full_queue_drops_alarms(void) {
+    static const char *const rows[] = {"f/" ALARM, "$share/g/f/" ALARM};
+    enum { N = 100 };
+    for (size_t i = 0; i < 2 * N_ROWS(rows); i++) {
+        const bool has_room = i % 2 == 1;
+        begin(has_room ? NO_STATE SMALL_QUEUE
+                       : NO_STATE "plugin_opt_max_waiting_bytes_per_client 10000\n" SMALL_QUEUE);
+        report_many("f", N, "1", true);
+        struct raw *raw = slow_connect();
+        raw_subscribe_granted(raw, rows[i / 2], 1);
+        report_many("f", rows[i / 2][0] == '$' ? N : 0, "1", false);
+        const size_t n = drain(raw).n;
+        CHECK((n == N) == has_room, "row %zu: %zu alarms", i, n);
+        CHECK((broker_log_count(
+                   broker,
+                   "client slow, because plugin_opt_max_waiting_bytes_per_client allows 10000") ==
+               0) == has_room,
+              "row %zu: the log", i);
+    }
+}
+
+/* The client reads nothing until the broker has written what it can. 12 MB are more than the sockets take. */
+static void test_retained_alarms_with_qos_0_wait_for_room_in_the_socket(void) {
+    enum { N = 600 };
+    begin(NO_STATE "plugin_opt_max_waiting_bytes_per_client 0\n" SMALL_QUEUE);
+    struct raw *raw =
+        slow_reader_of("other?changed", 0); /* from now on the queue's limit is known */
+    report_many("f", N, padded(1, 20000), true);
+    raw_subscribe_granted(raw, "f/%2B?becomes&.n>0", 0);
+    turns();
+    size_t n = 0, n_retained = 0;
+    for (; n < N; n++) { /* no PINGREQ meanwhile: the broker would drop the answer */
+        broker_pass_time(broker, 100);
+        n_retained += raw_expect(raw, RAW_PUBLISH)->retain;
+    }
+    CHECK(n_retained == N, "%zu have the retain flag", n_retained);
+    CHECK_DRAINED(raw, "");
+}
+
 static void test_the_log_names_the_limit_that_a_saved_alarm_is_beyond(void) {
     begin(PERSISTENT);
     raw_disconnect(slow_reader_of("t?silent:1s", 1));
     report("t", padded(1, 3000));
-    pass(2);
-    broker_configure(broker, PLUGIN PERSISTENT "plugin_opt_max_waiting_bytes 2000\n");
+    broker_configure(broker, PLUGIN PERSISTENT "plugin_opt_max_waiting_bytes_per_client 2000\n");
     stop_and_start();
     CHECK(broker_log_count(
               broker, "they are beyond plugin_opt_max_topics, plugin_opt_max_waiting_bytes") == 1,
           "the reason");
+    CHECK(broker_log_count(broker, "stays silent. Raise the limit") == 1,
+          "the effect and the way out");
 }
 
 /* The broker has saved the first alarm in its queue. The plugin has both in its state file. */
@@ -424,6 +465,8 @@ int main(int argc, char **argv) {
         TEST(test_the_copy_of_another_subscription_confirms_no_value),
         TEST(test_no_retained_value_follows_a_newer_message_that_could_not_wait),
         TEST(test_a_dropped_value_that_is_too_large_to_keep_arrives_with_a_repeat),
+        TEST(test_the_log_names_the_limit_when_a_full_queue_drops_alarms),
+        TEST(test_retained_alarms_with_qos_0_wait_for_room_in_the_socket),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
