@@ -15,7 +15,8 @@
 /* The broker ends: write all deferred messages to the state file, and close it. */
 void deferred_state_save(struct store *store);
 
-/* The subscriptions have their filters back: give them their deferred messages. The log counts those that are lost. */
+/* The subscriptions have their filters back: give them their deferred messages. The log counts those that are lost.
+ * Those without a subscription are only counted in store->restored, unless it was shared. */
 void deferred_state_restore(struct store *store, struct scheduler *scheduler, struct tracker *tracker,
                             struct permissions *permissions);
 
