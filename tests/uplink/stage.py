@@ -13,9 +13,9 @@ import subprocess
 import sys
 import tempfile
 import threading
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 ROOT = Path(__file__).resolve().parents[2]
 EXAMPLE = ROOT / 'examples/uplink'
@@ -27,7 +27,8 @@ from connection import PATIENCE_S, RETAIN_AS_PUBLISHED, Connection, Received, re
 
 PYTHON = next((python for python in (str(ROOT / '.deps/paho/bin/python'), '/usr/bin/python3', sys.executable)
                if shutil.which(python) and subprocess.run([python, '-c', 'import paho.mqtt.enums'], capture_output=True).returncode == 0), '')
-SHORT_PAUSES = {'FIRST_PAUSE_S': 0.01, 'MAX_PAUSE_S': 0.05, 'REFUSED_PAUSE_S': 0.2, 'FIRST_REPORT_S': 0, 'REPORT_S': 0}
+SHORT_PAUSES = {'FIRST_PAUSE_S': 0.01, 'MAX_PAUSE_S': 0.05, 'REFUSED_PAUSE_S': 0.2, 'PATIENCE_S': 0.065, 'FIRST_REPORT_S': 0, 'REPORT_S': 0}
+NO_RETRY = SHORT_PAUSES | {'REFUSED_PAUSE_S': 3600}
 Settings = dict[str, Any]
 VERSIONS: list[Settings] = [{}, {'mqtt3': True}]
 markers = itertools.count()
@@ -60,6 +61,21 @@ def new_port() -> int:
     port, lock = reserve_port()
     to_close.append(lock.close)
     return port
+
+
+def make_certificates() -> tuple[str, Settings]:
+    """Lines for a cloud that asks for a certificate, and the uplink's settings for it. The folder also has `expired` and `unknown` ones."""
+    folder, signer = new_folder(), '-CA ca.crt -CAkey ca.key'
+    new_key = 'req -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN={0} -keyout {0}.key -out {0}.crt'
+    for command in [new_key.format('ca') + ' -x509', new_key.format('unknown') + ' -x509', new_key.format('edge') + f' -x509 {signer}',
+                    new_key.format('cloud') + f' -x509 {signer} -addext subjectAltName=IP:127.0.0.1', new_key.format('expired')]:
+        subprocess.run(['openssl', *command.split()], cwd=folder, check=True, capture_output=True)
+    (folder / 'index').touch()
+    (folder / 'ca.conf').write_text('[ca]\ndatabase = index\nserial = serial\npolicy = names\n[names]\nCN = supplied\n')
+    subprocess.run('openssl ca -batch -config ca.conf -name ca -cert ca.crt -keyfile ca.key -md sha256 -rand_serial -outdir . '
+                   '-startdate 20200101000000Z -enddate 20200102000000Z -in expired.crt -out expired.crt'.split(), cwd=folder, check=True, capture_output=True)
+    return (f'certfile {folder}/cloud.crt\nkeyfile {folder}/cloud.key\ncafile {folder}/ca.crt\nrequire_certificate true\n',
+            {'tls': '', 'cafile': folder / 'ca.crt', 'certfile': folder / 'edge.crt', 'keyfile': folder / 'edge.key'})
 
 
 class Log:
@@ -195,14 +211,24 @@ class PlainCloud(Broker):
 
 
 ACCEPT, CLOSE, IGNORE, FALL_SILENT = 0, -1, -2, -3
-Policy = Callable[[str, int], int]  # from a payload and the number of its attempt to one of these, or to a reason code
+IMPLEMENTATION_ERROR, NOT_AUTHORIZED, QUOTA_EXCEEDED = 0x83, 0x87, 0x97
+
+
+class Disconnect(NamedTuple):
+    body: bytes
+    first: int | None = None  # the reason code of a PUBACK or SUBACK that comes before it
+
+
+Answer = int | Disconnect  # a number is one of the above, or another reason code
+Policy = Callable[[str, int], Answer]  # from a payload and the number of its attempt
 
 
 class MockCloud:
-    """It keeps no sessions, and treats each message as its `policy` says."""
+    """It keeps no sessions, and treats each message as its `policy` says. `offer` has the properties of its CONNACK."""
 
-    def __init__(self, policy: Policy) -> None:
-        self.policy, self.port, self.log = policy, new_port(), Log()
+    def __init__(self, policy: Policy, offer: bytes = b'') -> None:
+        self.policy, self.offer, self.port, self.log = policy, offer, new_port(), Log()
+        self.subscription_policy: Callable[[str], Answer] = lambda _topic: ACCEPT
         self.attempts: list[str] = []
         self.accepted: list[Received] = []
         self.listener = socket.create_server(('127.0.0.1', self.port))
@@ -215,23 +241,37 @@ class MockCloud:
                 with contextlib.suppress(OSError), link, link.makefile('rb') as file:
                     self.serve(link, mqtt.read_packets(file))
 
-    def serve(self, link: socket.socket, packets: Iterable[tuple[int, bytes]]) -> None:
-        is_silent = False
+    def serve(self, link: socket.socket, packets: Iterator[tuple[int, bytes]]) -> None:
+        answer: Answer = ACCEPT
         for first_byte, body in packets:
             if first_byte == mqtt.CONNECT:
-                link.sendall(mqtt.packet(mqtt.CONNACK, bytes(3)))
-            elif first_byte == mqtt.PINGREQ and not is_silent:
-                link.sendall(mqtt.packet(mqtt.PINGRESP))
+                link.sendall(mqtt.packet(mqtt.CONNACK, bytes(2) + mqtt.with_length(self.offer)))
+            elif first_byte == mqtt.PINGREQ:
+                self.log.add('ping')
+                link.sendall(b'' if answer == FALL_SILENT else mqtt.packet(mqtt.PINGRESP))
+            elif first_byte == mqtt.SUBSCRIBE:
+                topic = body[5:-1].decode()
+                answer = self.subscription_policy(topic)
+                self.log.add(f'subscription {topic} is {"granted" if answer == ACCEPT else "refused"}')
+                self.send(link, packets, answer, mqtt.SUBACK, body[:2] + b'\0')
             elif first_byte & 0xF0 == mqtt.PUBLISH:
                 message = read_publish(first_byte, body)
                 answer = self.judge(message)
-                is_silent = answer == FALL_SILENT
-                if answer == CLOSE:
-                    return
-                if answer >= 0:
-                    link.sendall(mqtt.packet(mqtt.PUBACK, message.packet_id + bytes([answer])))
+                self.send(link, packets, answer, mqtt.PUBACK, message.packet_id)
 
-    def judge(self, message: Received) -> int:
+    def send(self, link: socket.socket, packets: Iterator[tuple[int, bytes]], answer: Answer, kind: int, head: bytes) -> None:
+        if isinstance(answer, Disconnect):
+            if answer.first is not None:
+                link.sendall(mqtt.packet(kind, head + bytes([answer.first])))
+                first_byte, _ = next(packets, (0, b''))  # as on a real link, the client has time to send one more
+                self.log.add('a message is lost in the closing connection' if first_byte & 0xF0 == mqtt.PUBLISH else 'closing')
+            link.sendall(mqtt.packet(mqtt.DISCONNECT, answer.body))
+        elif answer >= 0:
+            link.sendall(mqtt.packet(kind, head + bytes([answer])))
+        if isinstance(answer, Disconnect) or answer == CLOSE:
+            raise ConnectionAbortedError
+
+    def judge(self, message: Received) -> Answer:
         payload = message.payload.decode()
         self.attempts.append(payload)
         answer = ACCEPT if message.topic.startswith('home/end/') else self.policy(payload, self.attempts.count(payload))
@@ -255,6 +295,21 @@ def write_settings(path: Path, changes: dict[str, Settings]) -> None:
         settings.write(file)
 
 
+PROGRAM = '''
+import select, signal, socket, sys, time
+skips, real_time, real_select = [], time.monotonic, select.select
+time.monotonic = lambda: real_time() + 60 * len(skips)
+wake, woken = socket.socketpair()
+signal.signal(signal.SIGUSR2, lambda *_: (skips.append(1), wake.send(b'.')))
+select.select = lambda links, *rest: woken in real_select([*links, woken], *rest)[0] and woken.recv(1)
+import uplink
+for name, module in sys.modules.items():
+    if name.startswith('uplink'):
+        vars(module).update({})
+uplink.main()
+'''
+
+
 class Uplink(Process):
     """The example, with `constants` in place of its own. `settings` are for the cloud."""
 
@@ -270,10 +325,12 @@ class Uplink(Process):
 
     def start(self) -> None:
         start = len(self.log.lines)
-        program = f'import uplink, uplink_broker\nfor module in uplink, uplink_broker: vars(module).update({self.constants})\nuplink.main()'
-        process = subprocess.Popen([PYTHON, '-c', program, self.file], cwd=EXAMPLE, stderr=subprocess.PIPE, text=True)
+        process = subprocess.Popen([PYTHON, '-c', PROGRAM.format(self.constants), self.file], cwd=EXAMPLE, stderr=subprocess.PIPE, text=True)
         self.watch(process, process.stderr or ())
         self.log.await_line('the edge', start)
+
+    def skip_a_minute(self) -> None:
+        self.process.send_signal(signal.SIGUSR2)
 
     def messages(self) -> list[Received]:
         """What reaches the cloud before a marker. Afterwards the edge has all acknowledgements."""
@@ -297,8 +354,8 @@ def start(cloud_lines: str = '', edge: Edge | None = None, **settings: Any) -> t
     return edge, uplink, cloud
 
 
-def start_with_backlog(payloads: Sequence[str], policy: Policy, **settings: Any) -> tuple[Edge, Uplink, MockCloud]:
-    edge, cloud = Edge(), MockCloud(policy)
+def start_with_backlog(payloads: Sequence[str], policy: Policy, offer: bytes = b'', **settings: Any) -> tuple[Edge, Uplink, MockCloud]:
+    edge, cloud = Edge(), MockCloud(policy, offer)
     uplink = Uplink(edge, cloud, **settings)
     uplink.stop()
     edge.publish(*payloads)

@@ -4,10 +4,9 @@
 import itertools
 import json
 import signal
-import subprocess
 import time
 
-from stage import ACCEPT, IGNORE, SHORT_PAUSES, VERSIONS, Edge, PlainCloud, Settings, Uplink, check, expect, new_folder, numbers, run, start, start_with_backlog
+from stage import ACCEPT, IGNORE, SHORT_PAUSES, VERSIONS, Edge, PlainCloud, Uplink, check, expect, make_certificates, numbers, run, start, start_with_backlog
 
 
 def begin_outage(uplink: Uplink, cloud: PlainCloud) -> None:
@@ -237,12 +236,7 @@ def test_messages_with_qos_0_are_bounded() -> None:
 
 
 def test_tls_with_a_private_ca() -> None:
-    folder = new_folder()
-    for name, signer in ('ca', ''), ('cloud', '-CA ca.crt -CAkey ca.key -addext subjectAltName=IP:127.0.0.1'), ('edge', '-CA ca.crt -CAkey ca.key'):
-        subprocess.run(f'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN={name} -keyout {name}.key '
-                       f'-out {name}.crt {signer}'.split(), cwd=folder, check=True, capture_output=True)
-    lines = f'certfile {folder}/cloud.crt\nkeyfile {folder}/cloud.key\ncafile {folder}/ca.crt\nrequire_certificate true\n'
-    files: Settings = {'tls': '', 'cafile': folder / 'ca.crt', 'certfile': folder / 'edge.crt', 'keyfile': folder / 'edge.key'}
+    lines, files = make_certificates()
     edge, uplink, cloud = start(lines, **files)
     edge.publish(*numbers(150), 'x' * 100_000)
     expect(uplink.payloads(), [*numbers(150), 'x' * 100_000])

@@ -5,11 +5,12 @@ import os
 import signal
 import threading
 
-from stage import (ACCEPT, CLOSE, FALL_SILENT, IGNORE, SHORT_PAUSES, VERSIONS, Broker, Edge, Log, PlainCloud, Uplink, check, expect, numbers, run,
-                   start, start_with_backlog)
+from stage import (ACCEPT, CLOSE, FALL_SILENT, IGNORE, IMPLEMENTATION_ERROR, NO_RETRY, NOT_AUTHORIZED, QUOTA_EXCEEDED, SHORT_PAUSES, VERSIONS, Answer,
+                   Broker, Disconnect, Edge, Log, MockCloud, PlainCloud, Uplink, check, expect, numbers, run, start, start_with_backlog)
 
-NOT_AUTHORIZED, QUOTA_EXCEEDED = 0x87, 0x97
-NO_RETRY = SHORT_PAUSES | {'REFUSED_PAUSE_S': 3600}
+
+def pauses(uplink: Uplink) -> list[float]:
+    return [float(line.split()[-2]) for line in uplink.log.having('Next attempt in')]
 
 
 def test_a_rate_limit() -> None:
@@ -21,11 +22,12 @@ def test_a_rate_limit() -> None:
 
 def test_one_bad_message_and_five_in_a_row() -> None:
     backlog = ['0', 'bad', '1', *(f'bad {n}' for n in range(5)), '2', '3']
-    for refusal in NOT_AUTHORIZED, CLOSE:
+    for refusal in NOT_AUTHORIZED, IMPLEMENTATION_ERROR, CLOSE:
         _, uplink, _ = start_with_backlog(backlog, lambda payload, _: refusal if 'bad' in payload else ACCEPT, constants=NO_RETRY)
         expect(uplink.payloads(), numbers(4))
         uplink.log.await_line('to the cloud 5 messages')
         expect(len(uplink.log.having("dropped 'home/event'")), 6)
+        expect(len(uplink.log.having('add this to the filter: &$topic!=home/event')), 1)
 
 
 def test_a_bad_message_waits_for_a_later_one() -> None:
@@ -114,6 +116,110 @@ def test_discarding_while_the_messages_are_tried_again() -> None:
     expect(uplink.payloads(), [])
 
 
+def test_a_cloud_that_disconnects_after_each_refusal() -> None:
+    """As HiveMQ does."""
+    refusal = Disconnect(bytes([NOT_AUTHORIZED]), first=NOT_AUTHORIZED)
+    for n in 3, 5:
+        _, uplink, cloud = start_with_backlog([*(f'bad {i}' for i in range(n)), 'leak', 'open', 'closed'],
+                                              lambda payload, _: refusal if 'bad' in payload else ACCEPT, constants=NO_RETRY)
+        expect(uplink.payloads(), ['leak', 'open', 'closed'])
+        expect(cloud.log.having('lost in the closing connection'), [])
+
+
+def test_a_message_is_not_blamed_for_the_breaks_of_another() -> None:
+    _, uplink, _ = start_with_backlog(['bad', 'leak', 'open'], constants=NO_RETRY,
+                                      policy=lambda payload, attempt: CLOSE if payload == 'bad' or payload == 'leak' and attempt < 3 else ACCEPT)
+    expect(uplink.payloads(), ['leak', 'open'])
+
+
+def test_each_last_try_is_a_whole_one() -> None:
+    """The leak is refused once, and fails twice more in its last try. The failures of the message before it do not count."""
+    for failure, n_failures in (CLOSE, 5), (IMPLEMENTATION_ERROR, 3):
+        _, uplink, _ = start_with_backlog(['bad', 'leak', 'open'], constants=NO_RETRY,
+                                          policy=lambda payload, attempt: failure if payload == 'bad' or payload == 'leak' and attempt <= n_failures else ACCEPT)
+        expect(uplink.payloads(), ['open', 'leak', 'open'])
+
+
+def test_the_pauses_in_a_row_of_messages_that_end_the_connection() -> None:
+    """They grow with each message, so that a passing fault can end. They do not grow with each try, which would stall the rest."""
+    _, uplink, _ = start_with_backlog(['bad 1', 'bad 2', 'bad 3', 'good'], lambda payload, _: CLOSE if 'bad' in payload else ACCEPT,
+                                      constants=NO_RETRY | {'MAX_PAUSE_S': 60})
+    uplink.log.await_line('Next attempt in', times=11)
+    expect(pauses(uplink)[:11], [0.01, 0.02, 0.04, 0.01, 0.01, 0.08, 0.01, 0.01, 0.16, 0.01, 0.02])
+
+
+def test_a_passing_error() -> None:
+    """RabbitMQ answers like this while a queue is full."""
+    _, uplink, _ = start_with_backlog(numbers(20), lambda payload, attempt: IMPLEMENTATION_ERROR if '5' in payload and attempt < 4 else ACCEPT)
+    expect(uplink.payloads(), numbers(20))
+    expect(pauses(uplink)[-6:], [0.01, 0.02, 0.04] * 2)
+
+
+def test_an_error_for_all_messages() -> None:
+    """Only the oldest waits. Otherwise a queue that drains slowly would take a later one, and the oldest would fail its last try."""
+    _, uplink, cloud = start_with_backlog(numbers(3), lambda payload, attempt: IMPLEMENTATION_ERROR if attempt < (5 if payload == '0' else 2) else ACCEPT,
+                                          constants=NO_RETRY)
+    cloud.log.await_line(': 2 is accepted')
+    expect(uplink.payloads(), numbers(3))
+    expect(cloud.attempts, [*'0000', *'12', *'012', 'end'])
+
+
+def test_temporary_reasons_never_count() -> None:
+    """Server unavailable, busy and shutting down, keep alive timeout, session taken over, message rate, quota and connection rate."""
+    answers: dict[str, Answer] = {f'{code:x} {rest.hex()}': Disconnect(bytes([code]) + rest)
+                                  for code in b'\x88\x89\x8b\x8d\x8e\x96\x97\x9f' for rest in (b'', b'\0', b'\4\x1f\0\1x')}
+    answers['PUBACK'] = QUOTA_EXCEEDED
+    _, uplink, _ = start_with_backlog(list(answers), lambda payload, attempt: answers[payload] if attempt < 4 else ACCEPT,
+                                      constants=NO_RETRY | {'MAX_PAUSE_S': 0.01, 'MAX_BREAKS': 1, 'PATIENCE_S': 0})
+    expect(uplink.payloads(), list(answers))
+
+
+def test_another_disconnect_is_one_break() -> None:
+    """A cloud also says "not authorized" when a token has expired."""
+    _, uplink, _ = start_with_backlog(numbers(3), lambda _, attempt: Disconnect(bytes([NOT_AUTHORIZED])) if attempt < 3 else ACCEPT, constants=NO_RETRY)
+    expect(uplink.payloads(), numbers(3))
+
+
+def discard_the_blocker(uplink: Uplink, reason: str) -> None:
+    expect(uplink.log.await_line('blocks the rest'),
+           f"'home/event' (5 bytes) blocks the rest: {reason}. To discard it, run: sudo kill -USR1 {uplink.process.pid}\n")
+    uplink.process.send_signal(signal.SIGUSR1)
+    uplink.log.await_line("dropped 'home/event' (5 bytes)")
+
+
+def test_discarding_a_message_that_always_exceeds_a_quota() -> None:
+    answers: list[Answer] = [QUOTA_EXCEEDED, Disconnect(bytes([QUOTA_EXCEEDED, 0]))]
+    for answer in answers:
+        _, uplink, _ = start_with_backlog(['0', 'stuck', '1'], lambda payload, _: answer if payload == 'stuck' else ACCEPT)
+        discard_the_blocker(uplink, 'Quota exceeded')
+        expect(uplink.payloads(), numbers(2))
+
+
+def test_discarding_a_message_that_is_too_slow_for_the_link() -> None:
+    edge, cloud = Edge(), MockCloud(lambda payload, _: FALL_SILENT if payload == 'stuck' else ACCEPT)
+    uplink = Uplink(edge, cloud, at_edge={'keepalive': 3600})
+    edge.publish('stuck', 'leak')
+    for attempt in range(1, 5):
+        cloud.log.await_line('stuck is not accepted', times=attempt)
+        if attempt == 4:
+            discard_the_blocker(uplink, 'Keep alive timeout')
+        uplink.skip_a_minute()
+        cloud.log.await_line('ping', times=attempt)
+        uplink.skip_a_minute()
+    expect(uplink.payloads(), ['leak'])
+
+
+def test_the_signal_spares_a_message_that_the_log_has_not_named() -> None:
+    def policy(_payload: str, attempt: int) -> Answer:
+        if attempt == 2:
+            uplink.process.send_signal(signal.SIGUSR1)
+        return QUOTA_EXCEEDED if attempt < 3 else ACCEPT
+
+    edge, uplink, _ = start_with_backlog([], policy)
+    edge.publish('leak')
+    expect(uplink.payloads(), ['leak'])
+
+
 def test_a_cloud_without_qos_1() -> None:
     edge, cloud = Edge(), PlainCloud('max_qos 0\n')
     Broker.start(cloud)
@@ -146,8 +252,13 @@ def test_a_silent_link_is_not_the_fault_of_the_message() -> None:
 
 
 def test_a_message_that_gets_no_answer() -> None:
-    _, uplink, _ = start_with_backlog(numbers(2), lambda payload, attempt: IGNORE if (payload, attempt) == ('0', 1) else ACCEPT, keepalive=1)
-    expect(list(dict.fromkeys(uplink.payloads())), numbers(2))
+    edge, cloud = Edge(), MockCloud(lambda payload, attempt: IGNORE if (payload, attempt) == ('0', 1) else ACCEPT)
+    uplink = Uplink(edge, cloud, at_edge={'keepalive': 3600}, keepalive=19)
+    edge.publish(*numbers(2))
+    cloud.log.await_line(': 0 is not accepted')
+    uplink.skip_a_minute()
+    expect(uplink.payloads(), numbers(2))
+    uplink.log.await_line('the connection to the cloud is lost: a message got no answer')
 
 
 def test_a_refused_login() -> None:

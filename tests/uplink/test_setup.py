@@ -6,7 +6,7 @@ import os
 import re
 import subprocess
 
-from stage import EXAMPLE, PYTHON, ROOT, Edge, PlainCloud, Uplink, check, expect, new_folder, new_port, numbers, readme_block, run, start
+from stage import EXAMPLE, NO_RETRY, PYTHON, ROOT, Edge, PlainCloud, Uplink, check, expect, new_folder, new_port, numbers, readme_block, run, start
 
 OLD = ROOT / 'tests/data/uplink-1.5.0'
 
@@ -26,6 +26,12 @@ def test_without_paho_2() -> None:
     check(result.returncode == 1 and "pip install 'paho-mqtt" in result.stderr, result)
     result = subprocess.run([PYTHON, '-S', EXAMPLE / 'uplink.py'], capture_output=True, text=True)
     expect(result.stderr, 'this Python lacks Paho 2: see step 1 of README.md\n')
+
+
+def test_a_paho_without_a_private_name() -> None:
+    for name, removal in ('_handle_pingresp', 'client.Client._handle_pingresp'), ('readUTF', 'properties.readUTF'):
+        result = subprocess.run([PYTHON, '-c', f'from paho.mqtt import client, properties; del {removal}; import uplink'], cwd=EXAMPLE, capture_output=True, text=True)
+        check(result.returncode == 1 and result.stderr.startswith(f'this version of Paho lacks {name}, ') and result.stderr.count('\n') == 1, result)
 
 
 def test_each_wrong_setting_gets_one_line() -> None:
@@ -79,6 +85,36 @@ def test_removing_a_topic() -> None:
     uplink.start()
     edge.publish('removed')
     expect(uplink.payloads(), [])
+
+
+def add_to_the_filter(uplink: Uplink, text: str) -> None:
+    uplink.stop()
+    uplink.file.write_text(uplink.file.read_text().replace('unless:.action', 'unless:.action' + text))
+    uplink.start()
+
+
+def test_excluding_a_topic_as_the_log_says() -> None:
+    denied = 'home/küche & bad=50%'
+    edge, uplink, cloud = start(constants=NO_RETRY)
+    cloud.write('acl', f'topic #\nuser edge-1\ntopic deny {denied}\ntopic #\n')
+    cloud.reload()
+    edge.publish('1', topic=denied)
+    add_to_the_filter(uplink, uplink.log.await_line('add this to the filter: ').split()[-1])
+    uplink.messages()
+    edge.publish('excluded', topic=denied)
+    edge.publish('on', '', topic='home/lamp', retain=True)
+    edge.publish('{"power":1}', '{"power":2}')
+    expect(uplink.payloads(), ['on', '', '{"power":1}'])
+    expect(uplink.log.having('(8 bytes)'), [])
+
+
+def test_bare_numbers_beside_events() -> None:
+    edge, uplink, _ = start()
+    first, second = readme_block('ini').replace('every:1m', 'every:1h').splitlines()
+    add_to_the_filter(uplink, f'{first.split("unless:.action")[1]}\n    {second}')
+    edge.publish(*numbers(20), topic='home/shelly/power')
+    edge.publish(*['open', 'closed', '{"contact":true}', '{"contact":false}'] * 3, topic='home/door')
+    expect(uplink.payloads(), ['0', *['open', 'closed', '{"contact":true}', '{"contact":false}'] * 3])
 
 
 def start_bridges(guard: bool) -> tuple[Edge, PlainCloud]:
