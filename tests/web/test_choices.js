@@ -13,14 +13,17 @@ const path = require('path');
 const vm = require('vm');
 
 const [tool, firstSeed = '1', nClicks = '3000'] = process.argv.slice(2);
+const ALL_ITEMS_EVERY = 40; /* in one menu of so many, each control is tried with each item */
 const N_CHECKED = 60; /* filters that the tool is asked about */
 
 const page = Object.assign(globalThis, {setInterval() {}}); /* a context of its own would be much slower */
-for (const name of 'dom mqtt subscription fields conditions choices changes message feed history scopes menu-items answers'.split(' ')) {
+for (const name of 'dom mqtt subscription fields conditions choices changes message feed history scopes menu-items boxes answers preview'.split(' ')) {
     const filename = path.join(path.dirname(module.filename), `../../web/js/${name}.js`);
     vm.runInThisContext(fs.readFileSync(filename, 'utf8'), {filename});
 }
 const {seen, BadBox} = vm.runInThisContext('({seen, BadBox})');
+
+const uplink = (devEui, channel) => JSON.stringify({devEui, t: 4, rxInfo: [{channel}]});
 
 /* The last message of each topic is the one that is clicked. */
 const HOUSE = {
@@ -34,6 +37,18 @@ const HOUSE = {
     'cellar/temperature': ['18.2', 'unavailable'],
     'rtl': ['{"id":77,"t":11.5}', '{"id":12,"t":3}', '{"id":77,"t":11.6}'],
     'counter': ['{"id":1,"t":5}', '{"id":2,"t":5}'],
+    'lora/all': [uplink('a1', 1), uplink('b2', 2), uplink('c3', 1)],
+    'lora/one': [uplink('d4', 1), uplink('d4', 2), uplink('d4', 1)],
+    'lora/first': [uplink('e5', 1)],
+    'lora/flat': ['{"devEUI":"f6","channel":1}', '{"devEUI":"f6","channel":2}', '{"devEUI":"f6","channel":1}'],
+    'lora/gateways': ['{"rxInfo":[{"mac":"g1"}]}', '{"rxInfo":[{"mac":"g2"}]}', '{"rxInfo":[{"mac":"g1"}]}'],
+    'analog': ['{"sensor":512}', '{"sensor":498}'],
+    'switched': ['{"channel":1}', '{"channel":2}', '{"channel":1}'],
+    'named': ['{"id":1,"device":"a"}', '{"id":2,"device":"b"}', '{"id":3,"device":"a"}', '{"id":1,"device":"a"}'],
+    'hub': ['{"device":"hub","id":1}', '{"device":"hub","id":2}', '{"device":"hub","id":1}'],
+    'pump': ['{"state":"running","fault":"E12","bar":2,"on":true,"job":"fill"}', '{"state":"running","bar":2.5}',
+        '{"state":"unavailable","fault":"none","bar":"jammed","on":"unknown","job":null}'],
+    'bms': ['{"cells":[3.3,3.1],"temp °C":20,"alarm":""}'],
 };
 for (const [topic, payloads] of Object.entries(HOUSE))
     for (const payload of payloads) seen.add({topic, payload, properties: [], attributes: {}, bytes: payload.length, time: 0});
@@ -45,12 +60,25 @@ function menuAt({topic, filter}, place) {
     return name ? page.valueMenu(editor, message, page.fieldsOf(message).find(field => field.path == name)) : page.topicMenu(editor, message);
 }
 
-/** Change some boxes of a menu, and click an item. */
-function click(menu, name, changes) {
+/** The controls of a menu after some changes. `amount` is for the item's own box, and `amounts` for those of others. */
+function boxesOf(menu, {name}, {amount, amounts, ...changes}) {
+    const {relation, value = '', isAny} = menu.comparison ?? {};
+    const offered = Object.fromEntries(menu.groups.flat().map(item => [item.name, item.box?.text ?? '']));
+    const isTyped = ['relation', 'value', 'isAny'].some(key => key in changes);
+    return {relation, value, isAny, isTyped, ...changes, amounts: {...offered, ...amounts, ...(amount !== undefined && {[name]: amount})}};
+}
+
+function itemOf(menu, name) {
     const item = menu.groups.flat().find(item => item.name == name);
     assert(item, `the menu has no ${name}`);
-    return page.proposalsFor(menu, item, {...menu.comparison, amount: item.box?.text ?? '', ...changes});
+    return item;
 }
+
+/** Change some boxes of a menu, and click an item. */
+const click = (menu, name, changes) => page.proposalsFor(menu, itemOf(menu, name), boxesOf(menu, {name}, changes));
+
+/** The same, but only point at the item. */
+const point = (menu, name, changes) => page.previewFor(menu, itemOf(menu, name), boxesOf(menu, {name}, changes));
 
 const textOf = ({topic, filter}) => `${topic}?${filter}`;
 const subscriptionIn = text => ({topic: text.split('?')[0], filter: text.split('?')[1]});
@@ -92,7 +120,7 @@ const cases = {
         ['#?.battery<20', POWER, 'mean', {}, ['New filter: tele/washer/SENSOR?every:1m&mean:.ENERGY.Power']],
         ['#?every:5m', T, 'once', {}, ['New alarm: z/climate?becomes&.t<21.5', 'Replace it: #?becomes&.t<21.5']],
         ['z/climate?becomes:3m&skip:first&get:.t&.t<5', 'z/climate', 'quiet', {}, ['New alarm: z/climate?silent:15m', 'Replace it: z/climate?get:.t&silent:15m']],
-        ['z/climate?becomes:3m&skip:first&per:.id&.t<5', T, 'once', {}, ['Replace it: z/climate?per:.id&becomes&.t<5', 'New alarm: z/climate?becomes&.t<5']],
+        ['z/climate?becomes:3m&skip:first&per:.id&.t<5', T, 'once', {}, ['Replace it: z/climate?per:.id&becomes&.t<5', 'New alarm: z/climate?becomes&per:.id&.t<5']],
     ]),
     'editing keeps the rest': () => checkExamples([
         ['z/door?becomes:10m&.contact!=true', 'z/door .contact', 'lasted', {amount: '5m'}, 'z/door?becomes:5m&.contact!=true'],
@@ -149,10 +177,94 @@ const cases = {
         ['#?becomes&.t<20', T, 'ends', {amount: '18'}, 'Type a number above 20, at which all is well again.'],
         ['#?', 'rtl .t', 'mean', {}, 'rtl?every:1m&mean:.t&per:.id'],
         ['#?', 'rtl .t', 'changed', {amount: '1'}, 'rtl?changed:.t&by:1&per:.id'],
-        ['#?', 'rtl .t', 'mean', {isForEach: false}, 'rtl?every:1m&mean:.t'],
+        ['#?', 'rtl .t', 'mean', {per: ''}, 'rtl?every:1m&mean:.t'],
         ['#?', 'counter', 'every', {}, 'counter?every:1m'],
-        ['#?', 'counter', 'every', {isForEach: true}, 'counter?every:1m&per:.id'],
+        ['#?', 'counter', 'every', {per: '.id'}, 'counter?every:1m&per:.id'],
     ]),
+    '"For each" begins with the field that names the sensors': () => checkExamples(Object.entries({
+        'lora/all': '&per:.devEui', 'lora/one': '', 'lora/first': '', 'lora/flat': '', 'lora/gateways': '',
+        'counter': '', 'analog': '', 'rtl': '&per:.id', 'switched': '&per:.channel', 'named': '&per:.device', 'hub': '&per:.id',
+    }).map(([topic, per]) => ['#?', topic, 'quiet', {}, `${topic}?silent:15m${per}`])),
+    '"For each" holds for every answer': () => checkExamples([
+        ['lora/all?becomes&per:.devEui&.t>6', 'lora/all', 'quiet', {}, ['New alarm: lora/all?silent:15m&per:.devEui']],
+        ['#?becomes&.t>6', 'lora/all', 'quiet', {}, ['New alarm: lora/all?silent:15m&per:.devEui', 'Replace it: #?silent:15m&per:.devEui']],
+        ['#?becomes&per:.devEui&.t>6', 'lora/all', 'quiet', {per: ''}, ['New alarm: lora/all?silent:15m', 'Replace it: #?silent:15m']],
+        ['#?becomes&per:.devEui&.t>6', 'rtl', 'quiet', {}, ['New alarm: rtl?silent:15m&per:.id', 'Replace it: #?silent:15m&per:.id']],
+        ['lora/first?becomes&per:.devEui&.t>6', 'lora/first', 'quiet', {}, ['New alarm: lora/first?silent:15m&per:.devEui']],
+        ['#?becomes&per:$topic[0]&.battery<20', T, 'once', {}, ['New alarm: z/climate?becomes&per:$topic[0]&.t<21.5', 'Both at once: #?becomes&per:$topic[0]&.battery<20&.t<21.5']],
+        ['lora/all?becomes&.t>6', 'lora/all .t', 'condition', {value: '8'}, 'lora/all?becomes&.t>8'],
+        ['lora/all?becomes:1m&.t>6', 'lora/all .t', 'once', {}, ['Replace it: lora/all?becomes&.t>6']],
+        ['#?becomes:1m&.t>6', 'lora/all .t', 'once', {}, ['Replace it: #?becomes&.t>6', 'New alarm: lora/all?becomes&.t>6']],
+    ]),
+    '"For each" offers its fields, and warns of mixed sensors'() {
+        const menuOf = (topic, filter = '') => menuAt({topic: '#', filter}, topic);
+        const labelsOf = (...place) => page.perChoices(menuOf(...place)).map(({label}) => label);
+        assert.deepStrictEqual(labelsOf('lora/first'), ['none', 'devEui', 'channel']);
+        assert.deepStrictEqual(labelsOf('rtl', 'silent:1m&per:$topic[0]'), ['none', 'id', '$topic[0]']);
+        for (const [topic, per, caution] of [
+            ['lora/all', '', 'It mixes the 3 sensors of this topic.'], ['lora/all', '.rxInfo[0].channel', 'It mixes the 3 sensors of this topic.'],
+            ['rtl', '.devEui', 'It mixes the 2 sensors of this topic.'], ['counter', '', 'If .id names a sensor, it mixes 2 of them.'],
+            ['lora/all', '.devEui', ''], ['lora/one', '', ''], ['lora/first', '', ''], ['named', '.device', ''], ['rtl', '.id,.t', ''],
+        ]) assert.strictEqual(point(menuOf(topic), 'quiet', {per}).caution, caution, `${topic} ${per}`);
+    },
+    'a typed condition is not dropped without a question': () => checkExamples([
+        ['#?', T, 'every', {relation: '>', value: '6'}, ['Only if .t is above 6: z/climate?every:1m&.t>6', 'Without this condition: z/climate?every:1m']],
+        ['#?', T, 'every', {value: ' '}, 'z/climate?every:1m'],
+        ['#?', 'bms .alarm', 'every', {relation: '!='}, [`Only if .alarm is not "": bms?every:1m&sql:.alarm <> ''`, 'Without this condition: bms?every:1m']],
+        ['#?.t>6', T, 'every', {value: '6'}, '#?every:1m&.t>6'],
+        ['#?.t>6', T, 'changed', {value: '8', amount: '1'}, ['Only if .t is above 8: #?changed:.t&by:1&.t>8', 'Without this condition: #?changed:.t&by:1&.t>6']],
+        ['#?becomes&.t>6', T, 'every', {value: '8'}, [
+            'New filter, only if .t is above 8: z/climate?every:1m&.t>8', 'Replace it, only if .t is above 8: #?every:1m&.t>8',
+            'New filter, without this condition: z/climate?every:1m', 'Replace it, without this condition: #?every:1m']],
+        ['#?.battery<20', POWER, 'every', {value: '5'},
+            ['New filter, only if .ENERGY.Power is below 5: tele/washer/SENSOR?every:1m&.ENERGY.Power<5', 'Without this condition: #?every:1m&.battery<20']],
+    ]),
+    'an edit uses the boxes as they are shown': () => checkExamples([
+        ['#?becomes&by:2&.t>6', T, 'condition', {value: '8'}, '#?becomes&by:4&.t>8'],
+        ['#?becomes&by:2&.t>6', T, 'remind', {value: '8'}, '#?becomes&by:4&refresh:1h&.t>8'],
+        ['#?becomes&by:2&.t>6', T, 'condition', {value: '3'}, 'Type a number below 3, at which all is well again.'],
+        ['#?becomes&by:2&.t>6', T, 'condition', {amounts: {ends: ''}}, '#?becomes&.t>6'],
+        ['#?becomes&.t>6', T, 'condition', {amounts: {ends: '4', remind: '2h'}}, '#?becomes&by:2&refresh:2h&.t>6'],
+        ['#?becomes&refresh:15s&.t>6', T, 'condition', {amounts: {remind: '40s'}}, '#?becomes&refresh:40s&.t>6'],
+        ['#?becomes:3m&skip:first&.t<5', T, 'condition', {amounts: {finished: '9m'}}, '#?becomes:9m&skip:first&.t<5'],
+        ['#?becomes&skip:first&by:2&.t<5', T, 'condition', {value: '6'}, '#?becomes&skip:first&by:1&.t<6'],
+        ['z/climate?becomes&refresh:15s&.t>6', T, 'once', {}, ['Replace it: z/climate?becomes&.t>6']],
+        ['z/climate?becomes&by:2&.t>6', T, 'condition', {amounts: {lasted: '5m'}}, ['Replace it: z/climate?becomes:5m&.t>6']],
+        ['#?becomes&.t>6', T, 'condition', {amounts: {ends: '4', lasted: '5m'}}, 'An alarm that waits cannot end at another value.'],
+    ]),
+    'a clicked word stays that word'() {
+        checkExamples([
+            ['#?', 'pump .state', 'once', {}, 'pump?becomes&.state=unavailable'],
+            ['#?', 'pump .fault', 'once', {relation: '!='}, 'pump?becomes&.fault!=none'],
+            ['#?', 'pump .on', 'once', {}, 'pump?becomes&.on=unknown'],
+            ['#?', 'pump .job', 'once', {}, 'Type the value to compare with.'],
+            ['#?', 'pump .bar', 'once', {}, 'pump?becomes&.bar=jammed'],
+            ['#?', 'pump .bar', 'mean', {}, 'pump?every:1m&mean:.bar'],
+        ]);
+        const valuesAt = place => (menu => menu.comparison.relations.map(sign => sign + (page.valueFor(menu, sign) ?? '')))(menuAt(subscriptionIn('#?'), place));
+        assert.deepStrictEqual([BARE, 'pump .bar', 'pump .state'].map(valuesAt), [['<18.2', '>18.2', '=unavailable'], ['<2.5', '>2.5', '=jammed'], ['=', '!=']]);
+    },
+    'any element of a list': () => checkExamples([
+        ['#?', 'bms .cells[1]', 'once', {value: '3'}, 'bms?becomes&.cells[1]<3'],
+        ['#?', 'bms .cells[1]', 'once', {value: '3', isAny: true}, 'bms?becomes&.cells[*]<3'],
+        ['bms?becomes&.cells[1]<3', 'bms .cells[1]', 'condition', {isAny: true}, 'bms?becomes&.cells[*]<3'],
+        ['bms?becomes&.cells[*]<3', 'bms .cells[0]', 'condition', {value: '2'}, 'bms?becomes&.cells[*]<2'],
+        ['bms?.cells[*]=3.3', 'bms .cells[0]', 'condition', {isAny: false}, 'bms?.cells[0]=3.3'],
+        ['bms?sql:.alarm = 1', 'bms .cells[0]', 'condition', {isAny: true}, 'bms?sql:.alarm = 1 AND .cells[*] < 3.3'],
+        ['bms?becomes&by:1&.cells[1]<3', 'bms .cells[1]', 'condition', {isAny: true}, ['Replace it: bms?becomes&.cells[*]<3']],
+        ['#?', 'bms .cells[1]', 'ends', {isAny: true, amount: '4'}, 'This needs "this element".'],
+        ['#?', 'bms .cells[1]', 'once', {isAny: true, relation: '=', value: 'null'}, 'A filter cannot compare any element with null. Choose "this element".'],
+    ]),
+    'words have names, and filters have escapes'() {
+        checkExamples([['#?', 'bms .temp%20°C', 'once', {}, 'bms?becomes&.temp%20°C<20']]);
+        for (const [filter, words] of [
+            ['.temp%20°C>6', '.temp °C is above 6'], ['.mode=a%26b', '.mode is a&b'], ['changed:.a%20b,.c', 'only changes of .a b, .c'],
+            ['.a%0Ab%E2%80%AE=1', '.a%0Ab%E2%80%AE is 1'], ["sql:.a = '%20'", ".a is '%20'"],
+        ]) {
+            const parts = page.partsOf(filter);
+            assert.strictEqual(page.inWords([...parts.options, ...parts.conditions][0], parts), words);
+        }
+    },
     'numbers as people type them': () => checkExamples([
         ['#?', T, 'changed', {amount: '0,5'}, 'z/climate?changed:.t&by:0.5'],
         ['#?', T, 'condition', {value: ' \u221215,5 '}, 'z/climate?.t<-15.5'],
@@ -190,24 +302,29 @@ function read(filter) {
     const conditions = [...clauses.filter(clause => /[<=>]/.test(clause)), ...(sql?.split(' AND ') ?? [])].map(text => {
         const [, name, sign, value] = /^(.*?) ?(<>|!=|[<=>]|IS NOT|IS) ?(.*)$/.exec(text);
         const relation = {'<>': '!=', 'IS NOT': '!=', 'IS': '='}[sign] ?? sign;
-        return {name, relation, text: name + relation + decodeURIComponent(value.replaceAll("'", '').toLowerCase())};
+        const plain = text => decodeURIComponent(text.replace(/['"]/g, ''));
+        const [path, constant] = [plain(name).replaceAll(' ', '%20'), plain(value).toLowerCase()];
+        return {name: path, relation, value: constant, text: path + relation + constant};
     });
     const options = clauses.filter(clause => !/[<=>]/.test(clause));
     const has = word => options.some(option => option.startsWith(word));
     return {options, conditions, has, isAlarm: has('becomes') || has('silent'), parts: [...options, ...conditions.map(({text}) => text)]};
 }
 
+const anyPath = field => field?.path.replace(/\[\d+]/, '[*]');
+
 /** What a click may do without a question. */
-function checkUnasked(present, next, field, item) {
+function checkUnasked(present, next, field, item, {amounts}) {
     const [before, after] = [read(present.filter), read(next.filter)];
     const isKept = old => after.conditions.some(({text}) => text == old.text);
-    const hasNewThreshold = old => old.name == field?.path && /[<>]/.test(old.relation) && after.conditions.some(now => now.name == old.name && now.relation == old.relation);
-    assert(before.conditions.every(old => isKept(old) || hasNewThreshold(old)), 'a condition is dropped or inverted');
-    const hasOthers = before.conditions.some(({name}) => !item.compares || name != field.path);
+    const isOwn = ({name}) => name == field?.path || name == anyPath(field);
+    const isEdit = (old, now) => isOwn(old) && isOwn(now) && now.relation == old.relation && (/[<>]/.test(old.relation) || now.value == old.value);
+    assert(before.conditions.every(old => isKept(old) || after.conditions.some(now => isEdit(old, now))), 'a condition is dropped or inverted');
+    const hasOthers = before.conditions.some(old => !item.compares || !isOwn(old));
     assert(!(before.isAlarm && after.conditions.length > before.conditions.length), 'a condition has joined an alarm');
     assert(!(hasOthers && after.isAlarm && !before.isAlarm), 'a condition has become part of an alarm');
     assert(!(after.has('skip') && !before.has('skip') && (hasOthers || item.name != 'finished')), 'a condition is under skip:first');
-    const kinds = before.options.map(option => option.split(':')[0]).filter(kind => kind != 'per' && !(kind == 'by' && item.name == 'changed'));
+    const kinds = before.options.map(option => option.split(':')[0]).filter(kind => kind != 'per' && !(kind == 'by' && (item.name == 'changed' || amounts?.ends === '')));
     assert(kinds.every(after.has), 'an option is dropped');
     const bandOf = ({options}) => options.filter(option => option.startsWith('by:')).join();
     assert(!(after.options.some(option => /^changed:.*,/.test(option)) && bandOf(before) != bandOf(after)), 'the dead band of another field has changed');
@@ -224,29 +341,94 @@ function checkEditing(made, place, {name, box, compares, topic}) {
         assert.strictEqual(next.topic, made.topic, 'the topics have changed');
         return [...before.filter(part => !after.includes(part)), ...after.filter(part => !before.includes(part))];
     };
-    const checkOnly = (changes, beginning) => {
+    const checkOnly = (changes, ...beginnings) => {
         const parts = changedParts(again(changes));
-        assert(parts.length > 0 && parts.every(part => part.startsWith(beginning)), `${JSON.stringify(changes)} has changed [${parts}]`);
+        assert(parts.length > 0 && parts.every(part => beginnings.some(beginning => part.startsWith(beginning))), `${JSON.stringify(changes)} has changed [${parts}]`);
     };
     const {why, proposals} = again({});
     assert.deepStrictEqual([why, textOf(proposals[0])], ['', textOf(made)], `unchanged, it gives ${textOf(proposals[0])} ${why}`);
     if (topic) return;
     assert.strictEqual(textOf(again({scope: 'x/#'}).proposals[0]), 'x/#?' + made.filter, 'a new scope has changed the filter');
-    const {field, comparison: {relation, value} = {}} = menu;
+    const {field, comparison: {relation, value, isAny} = {}} = menu;
     const sign = relation == '<' ? 1 : -1;
     if (box) checkOnly({amount: {time: '77s', band: '7.7', end: String(Number(value) + 7.7 * sign)}[box.kind]}, OPTION_OF_BOX[name]);
-    if (compares && name != 'ends' && /[<>]/.test(relation)) checkOnly({value: String(Number(value) + 0.25 * sign)}, field.path + relation);
+    if (compares && name != 'ends' && /[<>]/.test(relation)) checkOnly({value: String(Number(value) + 0.25 * sign)}, (isAny ? anyPath(field) : field.path) + relation, 'by:');
+}
+
+/** Each answer has what the controls show that are not dimmed, and the first is the one in the preview. */
+function checkPreview(menu, item, changes) {
+    const {outcome, scope, per, lit} = point(menu, item.name, changes);
+    if (outcome instanceof BadBox) return;
+    const {relation, value, isAny, isTyped, amounts} = boxesOf(menu, item, changes);
+    const {why, proposals} = click(menu, item.name, changes);
+    const confirmed = click(menu, item.name, {...changes, scope, per});
+    for (const other of [outcome, confirmed]) assert.strictEqual(textOf(other.proposals[0]), textOf(proposals[0]), 'the preview has another subscription');
+    const shown = (isAny ? anyPath(menu.field) : menu.field?.path) + relation + value.toLowerCase();
+    const hasShown = ({filter}) => read(filter).conditions.some(({text}) => text == shown);
+    if (lit.includes('if') || (isTyped && value != '')) assert(hasShown(proposals[0]), 'the condition is dropped');
+    else assert(!hasShown(proposals[0]), 'the row "If" is dimmed');
+    for (const proposal of proposals) {
+        const {options, has, conditions} = read(proposal.filter);
+        const argument = kind => options.find(option => option.startsWith(kind + ':'))?.slice(kind.length + 1) ?? '';
+        const lacks = what => `"${proposal.label}" lacks ${what}: ${textOf(proposal)}`;
+        if (lit.includes('scope') && (proposal == proposals[0] || changes.scope)) assert.strictEqual(proposal.topic, scope, lacks('the topics'));
+        if (['every', 'changed', 'becomes', 'silent'].some(has)) assert(lit.includes('per') && argument('per') == per, lacks('"For each"'));
+        if (item.compares || proposal.hasIf) assert(hasShown(proposal), lacks('the condition'));
+        for (const name of lit.filter(name => name in OPTION_OF_BOX)) {
+            const got = argument(OPTION_OF_BOX[name]);
+            const isAsked = why && (proposal.name == 'band' || (name == 'ends' && conditions.length > 1));
+            const end = got && String(Number(value) + (relation == '<' ? 1 : -1) * Number(got));
+            assert(isAsked || (name == 'ends' && got ? Math.abs(end - amounts.ends) < 1e-6 : got == amounts[name]), lacks(`the box of ${name}`));
+        }
+    }
+}
+
+/** For each control, changes to values that no filter has yet. */
+function otherSettings(menu, item, changes, {scope, per}) {
+    const {relation, value, isAny, amounts} = boxesOf(menu, item, changes);
+    const {relations = [], any} = menu.comparison ?? {};
+    const fresh = {time: '78s', band: '7.8', end: String(Number(value) + (relation == '<' ? 7.8 : -7.8))};
+    const otherValue = {true: 'false', false: 'true'}[value] ?? '7.9';
+    const inBox = ({name, box}) => (name == item.name ? {amount: fresh[box.kind]} : {amounts: {...amounts, [name]: fresh[box.kind]}});
+    return [
+        ...menu.scopes.filter(({topic}) => topic != scope).slice(0, 1).map(({topic}) => ['scope', {scope: topic}]),
+        ...page.perChoices(menu).filter(other => other.per != per).map(other => ['per', {per: other.per}]),
+        ...(menu.comparison ? [['if', {value: otherValue}], ['if', {relation: relations.find(other => other != relation)}]] : []),
+        ...(any ? [['if', {isAny: !isAny}]] : []),
+        ...menu.groups.flat().filter(({box}) => box).map(other => [other.name, inBox(other)]),
+    ];
+}
+
+/** A control that is not dimmed changes the subscription, or brings a question. One that stays dimmed changes nothing. */
+function checkControls(menu, item, changes) {
+    const resultOf = ({outcome}) => (outcome instanceof BadBox ? outcome.message : [outcome.why, ...outcome.proposals.map(textOf)].join(' '));
+    const before = point(menu, item.name, changes);
+    if (before.outcome instanceof BadBox) return;
+    for (const [control, setting] of otherSettings(menu, item, changes, before)) {
+        const changed = {...changes, ...setting};
+        const after = point(menu, item.name, changed);
+        const {relation, value, isAny} = boxesOf(menu, item, changed);
+        const wanted = (isAny ? anyPath(menu.field) : menu.field?.path) + relation + value;
+        const isPresent = control == 'if' && (value == '' || read(menu.filter).conditions.some(({text}) => text == wanted));
+        const what = `${item.name} with ${JSON.stringify(changed)} gives ${resultOf(after)}`;
+        if (resultOf(after) == resultOf(before)) assert(isPresent || !after.lit.includes(control), `${control} is lit, but does not count: ${what}`);
+        else assert(after.lit.includes(control), `${control} is dimmed, but counts: ${what}`);
+    }
 }
 
 function randomChanges(menu, item) {
     const isNumber = menu.comparison?.relations.includes('<');
     const amounts = {time: ['5m', '30s', '2h'], band: ['', '0.5', '5', '10%'], end: ['-50', '5000']};
+    const other = pick(menu.groups.flat().filter(({box}) => box));
+    const types = item.compares || pick([true, false, false]);
     return {
-        ...pick([{}, menu.comparison && {relation: pick(menu.comparison.relations)}]),
-        ...pick([{}, {value: pick(isNumber ? ['5', '20', '-1.5', 'null'] : ['true', 'false', 'null'])}]),
+        ...pick([{}, types && menu.comparison && {relation: pick(menu.comparison.relations)}]),
+        ...pick([{}, types && menu.comparison?.any && {isAny: pick([true, false])}]),
+        ...pick([{}, {}, other != item && {amounts: {[other.name]: pick([...amounts[other.box.kind], ''])}}]),
+        ...pick([{}, types && menu.comparison && {value: pick(isNumber ? ['5', '20', '-1.5', 'null'] : ['true', 'false', 'null'])}]),
         ...pick([{}, item.box && {amount: pick(amounts[item.box.kind])}]),
         ...pick([{}, {}, {scope: pick(menu.scopes).topic}]),
-        ...pick([{}, {}, menu.identifier && {isForEach: pick([true, false])}]),
+        ...pick([{}, {}, {per: pick(page.perChoices(menu)).per}]),
     };
 }
 
@@ -265,9 +447,15 @@ function clickAtRandom() {
         const changes = randomChanges(menu, item);
         let next;
         try {
+            for (const each of i % ALL_ITEMS_EVERY ? [] : items) {
+                const set = randomChanges(menu, each);
+                checkPreview(menu, each, set);
+                checkControls(menu, each, set);
+            }
             const {why, proposals} = click(menu, item.name, changes);
+            if (proposals.length > 1) checkPreview(menu, item, changes);
             next = why ? pick(proposals) : proposals[0];
-            if (!why) checkUnasked(present, next, menu.field, item);
+            if (!why) checkUnasked(present, next, menu.field, item, changes);
             if (next.name == 'new') assert(read(next.filter).conditions.length <= 1, 'a new filter has an old condition');
             checkEditing(next, place, item);
         } catch (error) {

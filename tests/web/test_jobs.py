@@ -1,15 +1,15 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Ten jobs of a household, done in the web console with clicks and typed numbers alone. Prints TAP.
+"""Jobs of a household and of a farm, done in the web console with clicks and typed numbers alone. Prints TAP.
 
 A real client then subscribes to what was copied, on a broker whose clocks the test moves.
 """
 import json
 from collections.abc import Callable
 
-from broker import Client
+from broker import Broker, Client
 from cases import check
-from page import (await_counts, browser, check_accessibility, click_row, copy, has_value, main, open_page, open_snippets, pasted, says, snippet, start,
-                  texts, try_filter)
+from page import (IS_LONG, await_counts, browser, check_accessibility, click_row, copy, has_value, main, open_page, open_snippets, pasted, says, snippet,
+                  start, texts, try_filter)
 from webdriver import DOWN, ENTER, ESCAPE, HOME, RIGHT, TAB
 
 Message = tuple[str, str]
@@ -45,13 +45,13 @@ HOUSE = [door(), door(80, name='window'), plug(1840), plug(88, 'fridge'), ('tele
          radio(77, 11.5), radio(12, 3), radio(12, 3.5), radio(77, 11.6)]
 
 
-def open_house() -> None:
+def open_house(messages: list[Message] = HOUSE) -> None:
     broker = start()
     browser.look(1366, 650)
     open_page(broker.address, as_tree=True)
     await_counts()
-    Client(broker).publish(HOUSE)
-    browser.wait(f'replay.live.all == {len(HOUSE)}')
+    Client(broker).publish(messages)
+    browser.wait(f'replay.live.all == {len(messages)}')
     settle()
 
 
@@ -84,10 +84,15 @@ class Mouse:
 
     def choose(self, name: str, answer: str = '') -> None:
         self.click(f'[data-choice={name}] button')
+        [shown] = texts('#menu-result')
         if answer:
-            self.click(f'.has-question [data-answer={answer}]')
+            browser.find('.has-question')
+            check(texts('#answers code')[0] == shown, 'the question begins with the preview')
+            [shown] = texts(f'[data-answer={answer}] code')
+            self.click(f'[data-answer={answer}]')
         browser.wait('!document.querySelector("#menu").open')
         settle()
+        check(snippet('Subscription') == shown, f'the menu has shown {shown}')
 
     def new_filter(self) -> None:
         self.click('#new-filter')
@@ -228,7 +233,7 @@ def one_radio_sensor(user: Mouse) -> list[Step]:
     line = browser.wait('document.querySelectorAll("#plot circle").length == 4 && document.querySelector("#plot .raw").getAttribute("d")')
     check(line.count('M') == 2, 'each sensor has its own line')
     user.click('#topic-menu')
-    says('#each-row', 'For each .id')
+    says('#each-row', 'For each none id 2')
     user.choose('every')
     return [([radio(12, 3), radio(77, 11), radio(77, 11.5), radio(77, 12), radio(12, 4)], 59, [radio(77, 11)]),
             ([], 2, [radio(77, 12)])]
@@ -258,26 +263,103 @@ JOBS: dict[Callable[[Mouse], list[Step]], str] = {
 }
 
 
+def check_steps(broker: Broker, subscription: str, steps: list[Step]) -> None:
+    devices, client = Client(broker), Client(broker)
+    client.subscribe(subscription)
+    for number, (published, seconds, wanted) in enumerate(steps):
+        devices.publish(published)
+        client.wait(seconds)
+        got = client.received()
+        check(got == wanted, (subscription, number, got))
+    for each in devices, client:
+        each.socket.close()
+
+
 def test_ten_jobs_in_one_visit() -> None:
     open_house()
     broker = start(stops_clocks=True)
-    devices = Client(broker)
     for job, expected in JOBS.items():
         user = Keyboard() if job in (washer_finished, plug_quiet) else Mouse()  # each menu once by keyboard
         steps = job(user)
         subscription = user.copy()
         check(subscription == expected, subscription)
-        client = Client(broker)
-        client.subscribe(subscription)
-        for number, (published, seconds, wanted) in enumerate(steps):
-            devices.publish(published)
-            client.wait(seconds)
-            got = client.received()
-            check(got == wanted, (job.__name__, number, got))
+        check_steps(broker, subscription, steps)
     open_snippets()
     says('[data-name="Default filter"]', '1 has not arrived so far: zigbee2mqtt/freezer')
     says('[data-name="Node-RED"]', 'switch off "Automatically unsubscribe when disconnecting"')
     check(snippet('Node-RED') == '$share/?becomes&.temperature>-15.5/zigbee2mqtt/freezer', 'a restart would end an alarm with a share name')
+
+
+# ---- radio sensors. The field names are those in the documentation of each project ----
+
+Uplink = Callable[[int, float, int], Message]  # of a sensor, with a temperature, in a round of reports
+
+
+def chirpstack(sensor: int, temperature: float, turn: int) -> Message:
+    eui = f'a84041000181c0{sensor:02}'
+    return f'application/farm/device/{eui}/event/up', json.dumps({
+        'deduplicationId': f'6f1c-{sensor}-{turn}', 'deviceInfo': {'applicationName': 'farm', 'deviceName': f'store {sensor}', 'devEui': eui},
+        'devAddr': f'01ab00{sensor:02}', 'fCnt': turn, 'fPort': 2, 'object': {'temperature': temperature},
+        'rxInfo': [{'gatewayId': '7276ff0039030716', 'uplinkId': 10 * turn + sensor, 'rssi': -91, 'snr': 7.5, 'channel': (sensor + turn) % 2 + 1}]})
+
+
+def things_network(sensor: int, temperature: float, turn: int) -> Message:
+    return f'v3/farm@ttn/devices/store-{sensor}/up', json.dumps({
+        'end_device_ids': {'device_id': f'store-{sensor}', 'application_ids': {'application_id': 'farm'}, 'dev_eui': f'A84041000181C1{sensor:02}'},
+        'uplink_message': {'f_port': 2, 'f_cnt': turn, 'decoded_payload': {'temperature': temperature},
+                           'rx_metadata': [{'gateway_ids': {'gateway_id': 'barn'}, 'rssi': -91, 'channel_index': (sensor + turn) % 2 + 1}]}})
+
+
+def rtl_433(sensor: int, temperature: float, turn: int) -> Message:
+    return 'rtl_433/barn/events', json.dumps({'time': f'2026-05-04 08:{turn:02}:00', 'model': 'Nexus-TH', 'id': 40 + sensor, 'channel': sensor % 2 + 1,
+                                              'battery_ok': 1, 'temperature_C': temperature})
+
+
+def forwarded(uplink: Uplink, topic: str) -> Uplink:
+    """All sensors on one topic."""
+    return lambda *reading: (topic, uplink(*reading)[1])
+
+
+def reports(uplink: Uplink, turn: int, *temperatures: float) -> list[Message]:
+    return [uplink(sensor, temperature, turn) for sensor, temperature in enumerate(temperatures)]
+
+
+def check_alarm_and_watchdog(broker: Broker, uplink: Uplink, row: str, scope: str, per: str) -> None:
+    """The user leaves "For each" as it is, and `per` is what it should show."""
+    user = Mouse()
+    user.value(row, 'temperature')
+    user.click(f'[name=scope][value="{scope}"]')
+    user.click('[name=relation][value=">"]')
+    user.type('#threshold', '6')
+    has_value('[name=per]:checked', per)
+    user.choose('once')
+    check_steps(broker, snippet('Subscription'), [
+        (reports(uplink, 0, 3, 3, 3), 1, []),
+        (reports(uplink, 1, 7, 3, 3) + reports(uplink, 2, 8, 3, 3), 1, [uplink(0, 7, 1)]),
+        (reports(uplink, 3, 9, 3, 7) + reports(uplink, 4, 3, 3, 8) + reports(uplink, 5, 7, 3, 8), 1, [uplink(2, 7, 3), uplink(0, 7, 5)])])
+    user.click('#topic-menu')
+    user.click(f'[name=scope][value="{scope}"]')
+    user.choose('quiet', answer='new')
+    check_steps(broker, snippet('Subscription'), [
+        (reports(uplink, 1, 3, 3, 3), 600, []),
+        (reports(uplink, 2, 3, 3, 3), 600, []),
+        (reports(uplink, 3, 3, 3), 600, [uplink(2, 3, 2)]),
+        (reports(uplink, 4, 3, 3), 600, [])])
+    user.new_filter()
+
+
+def test_alarm_and_watchdog_for_each_radio_sensor() -> None:
+    setups = [  # how often each sensor has reported so far, its row in the tree, the topics, and "For each"
+        (chirpstack, 3, 'c000/', 'application/farm/device/+/event/up', ''),
+        (forwarded(chirpstack, 'chirpstack'), 1, 'chirpstack', 'chirpstack', '.deviceInfo.devEui'),
+        (forwarded(things_network, 'things'), 1, 'things', 'things', '.end_device_ids.dev_eui'),
+        (rtl_433, 2, 'rtl_433', 'rtl_433/barn/events', '.id')]
+    if IS_LONG:
+        setups.append((things_network, 3, 'store-0/', 'v3/farm@ttn/devices/+/up', ''))
+    open_house([message for uplink, n, *_ in setups for turn in range(n) for message in reports(uplink, turn, 3, 3, 3)])
+    broker = start(stops_clocks=True)
+    for uplink, _, row, scope, per in setups:
+        check_alarm_and_watchdog(broker, uplink, row, scope, per)
 
 
 # ---- the menu ----
@@ -303,9 +385,13 @@ def test_menu_offers_what_fits() -> None:
     user.click('[data-choice=mean] input')
     says('#menu-preview', 'It also delivers 11 topics without .temperature_C. %23?every:1m&mean:.temperature_C&per:.id (12 topics, 1 with this field)')
     user.click('[name=scope][value="rtl_433/events"]')
-    user.click('#each')
+    user.click('[name=per][value=""]')
     user.click('[data-choice=mean] input')
     says('#menu-preview', 'It mixes the 2 sensors of this topic.')
+    user.type('#threshold', '5')
+    user.click('[data-choice=every] button')
+    says('.has-question #question', 'It holds back all other messages. It mixes the 2 sensors of this topic.')
+    user.click('#keep')
     user.type('[data-choice=mean] input', '0,5' + ENTER)
     says('#menu-hint .bad', 'Type a whole number')
     browser.press(ESCAPE)
@@ -314,6 +400,48 @@ def test_menu_offers_what_fits() -> None:
     browser.run('document.querySelector("#topic-menu").click()')
     check(texts('#choices .code') == ['stat/tv/POWER', 'stat/+/POWER', 'stat/#', '#'], texts('#choices .code'))
     check_accessibility()
+
+
+def lit_while_pointing_at(name: str) -> list[str]:
+    return browser.run("""document.querySelector(`[data-choice=${arguments[0]}] button`).focus();
+        return [...document.querySelectorAll('#menu :is([data-control], form:has(input)):not(.dimmed, [hidden])')]
+            .map(({dataset}) => dataset.control ?? dataset.choice)""", name)
+
+
+def test_menu_builds_what_it_shows() -> None:
+    open_house([('store', json.dumps({'id': 7, 'temp °C': degrees, 'cells': [3.3, 3.1]})) for degrees in (3.1, 3.2, 'unavailable')])
+    user = Mouse()
+    says('#messages', '.temp °C=unavailable')
+    user.value('store', 'temp °C')
+    check(texts('#menu-title') == ['.temp °C'] == texts('#plot-field :checked'), texts('#menu-title, #plot-field :checked'))
+    for name, lit in ('once', 'scope per if'), ('condition', 'scope if'), ('every', 'scope per every'):
+        check(lit_while_pointing_at(name) == lit.split(), (name, lit_while_pointing_at(name)))
+    user.click('[name=relation][value="="]')
+    has_value('#threshold', 'unavailable')
+    user.click('[name=relation][value=">"]')
+    user.type('#threshold', '6')
+    user.choose('every', answer='new-if')
+    has_value('#filter', 'every:1m&.temp%20°C>6')
+    says('#parts', '.temp °C is above 6')
+    browser.send('POST', '/back')  # the visit's first step
+    has_value('#filter', '')
+    has_value('#topic', '#')
+
+    try_filter('store', 'becomes&by:2&refresh:15s&.temp%20°C>6')
+    settle()
+    user.value('store', 'temp °C')
+    check(lit_while_pointing_at('condition') == ['scope', 'per', 'if', 'ends', 'remind'], lit_while_pointing_at('condition'))
+    user.type('#threshold', '8')
+    user.type('[data-choice=remind] input', '40')
+    user.click('[name=per][value=".id"]')
+    user.choose('condition')
+    has_value('#filter', 'becomes&by:4&refresh:40s&per:.id&.temp%20°C>8')
+
+    user.value('store', '1: 3.1')
+    user.click('[name=element][value=any]')
+    user.type('#threshold', '3')
+    user.choose('once', answer='new')
+    has_value('#filter', 'becomes&per:.id&.cells[*]<3')
 
 
 def test_choice_asks_before_it_joins_or_replaces() -> None:

@@ -113,9 +113,9 @@ function comparisonIn(condition, dialect) {
 /** The value at which an alarm with by: ends; '' for other filters. @param {Parts} parts */
 function endOfAlarm({options, conditions, dialect}) {
     const distance = Number(argumentOf(options.find(option => option.startsWith('by:')) ?? '') || NaN);
-    const {relation = '', value} = comparisonIn(conditions[0] ?? '', dialect) ?? {};
+    const {name = '', relation = '', value} = comparisonIn(conditions[0] ?? '', dialect) ?? {};
     const end = Number(value) + (relation[0] == '<' ? distance : -distance);
-    return options.includes('becomes') && isThreshold(relation) && isFinite(end) ? rounded(end) : '';
+    return options.includes('becomes') && isThreshold(relation) && !name.includes('[*]') && isFinite(end) ? rounded(end) : '';
 }
 
 /** An option or a condition in plain words. @param {string} part @param {Parts} parts of its filter */
@@ -123,13 +123,14 @@ function inWords(part, parts) {
     const {options, dialect} = parts;
     if (!options.includes(part)) {
         const {name, relation = '', value} = comparisonIn(part, dialect) ?? {};
-        return RELATIONS[relation] ? `${name} ${RELATIONS[relation]} ${value}` : part;
+        const words = RELATIONS[relation] ? `${name} ${RELATIONS[relation]} ${value}` : part;
+        return dialect ? words : plainText(words);
     }
     if (kindOf(part) == 'by:' && endOfAlarm(parts)) return `ends only at ${endOfAlarm(parts)}`;
     const time = timeIn(part);
     let [, words] = OPTIONS[kindOf(part)];
     if (kindOf(part) == 'silent:' && options.some(option => option.startsWith('changed'))) words = 'warn when unchanged for …';
-    return words.replace('…', () => (time ? counted(time[0], UNITS[time[1]]) : argumentOf(part).replace(/^changed:/, 'changes of ').replaceAll(',', ', ')));
+    return words.replace('…', () => (time ? counted(time[0], UNITS[time[1]]) : plainText(argumentOf(part).replace(/^changed:/, 'changes of ').replaceAll(',', ', '))));
 }
 
 /* ---- the fields that a filter names ---- */
@@ -164,6 +165,9 @@ function readingOf(filter) {
 /** The fields after an option such as changed:. @param {string | undefined} option */
 const namesIn = option => argumentOf(option ?? '').split(',').filter(Boolean);
 
+/** What follows per: in a filter; '' if it has none. @param {string} filter */
+const perOf = filter => argumentOf(optionIn(filter, /^per:/) ?? '');
+
 /**
  * @typedef {object} Comparison of a field with a constant
  * @property {Relation} relation '' while it is typed
@@ -175,8 +179,7 @@ const namesIn = option => argumentOf(option ?? '').split(',').filter(Boolean);
 
 /** A constant as people read it. Undefined: it is none. @param {string} text @param {string} dialect */
 function constantIn(text, dialect) {
-    const decoded = (/** @type {string} */ escapes) => new TextDecoder().decode(Uint8Array.from(escapes.slice(1).split('%'), hex => parseInt(hex, 16)));
-    if (!dialect) return text.replace(/(%[\da-f]{2})+/gi, decoded);
+    if (!dialect) return unescapeKv(text);
     if (/^'.*'$/s.test(text)) return text.slice(1, -1).replaceAll("''", "'");
     return /^(true|false|null)$/i.test(text) || isFinite(Number(text)) ? text.toLowerCase() : undefined;
 }
@@ -198,8 +201,11 @@ function comparisonsOf({conditions, dialect}, field) {
     });
 }
 
-/** The numbers with which a filter compares a field. @param {string} filter @param {{path: string}} field */
-const thresholdsOf = (filter, field) => comparisonsOf(partsOf(filter), field).filter(({relation, value}) => isThreshold(relation) && isFinite(Number(value)));
+/** The numbers with which a filter compares a field, or any element of its list. @param {string} filter @param {Field} field */
+const thresholdsOf = (filter, field) =>
+    [field, inAnyElement(field)]
+        .flatMap(named => (named ? comparisonsOf(partsOf(filter), named) : []))
+        .filter(({relation, value}) => isThreshold(relation) && isFinite(Number(value)));
 
 /* ---- writing a condition ---- */
 

@@ -53,7 +53,7 @@ function showPlot() {
     $('plot-card').hidden = points.length < 2;
     if (!field || points.length < 2) return;
     const statistic = partsOf(filter).options.find(option => /^(mean|min|max):/.test(option) && namesIn(option).some(name => isNameOf(name, field)));
-    show($('plot-field'), ...fields.map(({path}) => make('option', {value: path}, path)));
+    show($('plot-field'), ...fields.map(({path}) => make('option', {value: path}, plainText(path))));
     if (input('plot-field').value != field.path) input('plot-field').value = field.path;
     show($('plot-result'), statistic ? `◆ ${kindOf(statistic).slice(0, -1)}` : '');
     show($('plot'), ...drawPlot(points, statistic ? resultsOf(points, field) : [], thresholdsOf(filter, field)));
@@ -78,8 +78,8 @@ function ticksFor(numbers, n) {
 /** The line through some points, one for each sensor. It breaks where the console has not listened. @param {Point[]} points @param {(point: Point) => string} place */
 function lineThrough(points, place) {
     const gaps = seen.gapEnds(chosen.topic);
-    const identifier = identifierOf(chosen);
-    const sensorOf = (/** @type {Point} */ {message}) => identifier?.recurs && valuesOf(message).get(identifier.path);
+    const identifier = identifiersOf(chosen).find(({isProposed}) => isProposed);
+    const sensorOf = (/** @type {Point} */ {message}) => identifier && valuesOf(message).get(identifier.path);
     const lines = [...new Set(points.map(sensorOf))].map(sensor => points.filter(point => sensorOf(point) == sensor));
     const isJoined = (/** @type {Point[]} */ line, /** @type {number} */ i) => i > 0 && !gaps.some(end => line[i - 1].time < end && end <= line[i].time);
     return {d: lines.flatMap(line => line.map((point, i) => (isJoined(line, i) ? 'L' : 'M') + place(point))).join('')};

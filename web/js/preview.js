@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * What a menu shows while the user points at an item: its subscription, the controls that count, and a caution.
+ */
+'use strict';
+
+/**
+ * @typedef {object} Preview
+ * @property {Outcome | BadBox} outcome a click builds its first proposal, or asks with that one first
+ * @property {string} scope
+ * @property {string} per
+ * @property {string[]} lit 'scope', 'per', 'if', and the items whose boxes count. All other controls are dimmed
+ * @property {string} caution
+ */
+
+/** The choices of "For each": none, the fields that may name a sensor, and what the filter has. @param {Menu} menu @returns {{per: string, label: string, nValues?: number}[]} */
+function perChoices({filter, identifiers}) {
+    const own = perOf(filter);
+    const isUnique = (/** @type {string} */ name) => identifiers.filter(other => other.name == name).length == 1;
+    const fields = identifiers.map(({name, path, nValues}) => ({per: path, label: isUnique(name) ? name : plainText(path), nValues}));
+    return [{per: '', label: 'none'}, ...fields, ...(own && !fields.some(({per}) => per == own) ? [{per: own, label: plainText(own)}] : [])];
+}
+
+/** Whether a filter has one state for several sensors of the topic. @param {Menu} menu @param {string} filter */
+function mixingCaution({message, identifiers}, filter) {
+    const per = perOf(filter);
+    const chosen = identifiers.find(({path}) => path == per);
+    const isUsersOwn = per != '' && !chosen && (per.includes('$') || presenceOf(per.split(','), message).missing.length == 0);
+    if (!optionIn(filter, REMEMBERS) || isUsersOwn || (chosen?.kind == 'name' && chosen.isProposed)) return '';
+    const nKeptApart = chosen && chosen.kind != 'radio' ? chosen.nValues : 1;
+    const mixed = identifiers.find(({kind, nValues}) => kind != 'radio' && nValues > nKeptApart);
+    if (!mixed) return '';
+    return mixed.isProposed ? `It mixes the ${mixed.nValues} sensors of this topic.` : `If ${plainText(mixed.path)} names a sensor, it mixes ${mixed.nValues} of them.`;
+}
+
+/** What may surprise in a proposal. @param {Menu} menu @param {Item} item @param {Proposal} proposal */
+function cautionFor(menu, item, {topic, filter}) {
+    const {field, comparison, scopes} = menu;
+    const {nTopics = 0, nWithField = 0} = scopes.find(scope => scope.topic == withoutGroup(topic)) ?? {};
+    const passesOthers = item.passesOthers && !optionIn(filter, /^(changed|get):/) && partsOf(filter).conditions.length == 0;
+    const excluded = comparison?.any && comparisonsOf(partsOf(filter), comparison.any).find(({relation}) => relation == '!=');
+    return [
+        field && passesOthers && nTopics > nWithField && `It also delivers ${counted(nTopics - nWithField, 'topic')} without ${plainText(field.path)}.`,
+        excluded && 'With "is not", no element may have this value.',
+        mixingCaution(menu, filter),
+    ].filter(Boolean).join(' ');
+}
+
+/** Whether a filter has what the row "If" shows. @param {Menu} menu @param {Boxes} boxes @param {string} filter */
+function hasComparison({field, comparison}, {relation, value, isAny}, filter) {
+    const own = field && comparison ? comparisonsOf(partsOf(filter), comparedField(field, comparison, isAny)) : [];
+    return own.some(old => old.relation == relation && old.value == value);
+}
+
+/** @param {Menu} menu @param {Item} item @param {Boxes} boxes @returns {Outcome | BadBox} */
+function outcomeOf(menu, item, boxes) {
+    try {
+        return proposalsFor(menu, item, boxes);
+    } catch (error) {
+        if (error instanceof BadBox) return error;
+        throw error;
+    }
+}
+
+/** @param {Menu} menu @param {Item} item @param {Boxes} boxes @returns {Preview} */
+function previewFor(menu, item, boxes) {
+    const outcome = outcomeOf(menu, item, boxes);
+    const lit = [item, ...editedItems(menu, item, boxes)].filter(({box}) => box).map(({name}) => name);
+    if (outcome instanceof BadBox) {
+        const isNew = menu.filter.trim() == '';
+        const scope = boxes.scope ?? (isNew ? proposedScope(menu, item) : withoutGroup(menu.topic));
+        const rows = ['scope', 'per', ...(item.compares || boxes.isTyped ? ['if'] : [])];
+        return {outcome, scope, per: boxes.per ?? proposedPer(menu, []), lit: [...lit, ...rows], caution: ''};
+    }
+    const {proposals, per} = outcome;
+    const [first] = proposals;
+    if (item.choice) lit.push('scope');
+    if (proposals.some(({filter}) => optionIn(filter, REMEMBERS))) lit.push('per');
+    if (item.compares || first.hasIf || hasComparison(menu, boxes, first.filter)) lit.push('if');
+    return {outcome, scope: boxes.scope ?? withoutGroup(first.topic), per, lit, caution: cautionFor(menu, item, first)};
+}
