@@ -108,11 +108,12 @@ def long_absence() -> Iterator[Step]:
 
 
 def with_new_user_names(random: Random) -> Iterator[Step]:
-    """Clients with alarms reconnect, each time as another user. Under RULE, admin may read more than the others."""
+    """Clients with alarms reconnect under changing names. None is admin: if rules deny a part of a queue, the plugin ends the
+    connection, which races with the client's acknowledgements."""
     for step in choose_steps(random, n_values=0, n_alarms=9):
         if step[0] == 'connect':
             yield 'leave', step[1]
-            yield *step, random.choice(['admin', 'token1', 'token2'])
+            yield *step, random.choice(['token1', 'token2', 'token3'])
         else:
             yield step
 

@@ -139,9 +139,8 @@ class Player:
             self.connections.pop(client).socket.close()
 
     def subscribe(self, client: str, texts: list[str], options: int = 1) -> None:
-        for _ in range(2):  # the plugin ends the first connection if rules deny a part of its queue
-            self.connect(client)
-            self.settle()
+        self.connect(client)
+        self.settle()
         for text in texts:
             code = self.connections[client].ask(mqtt.packet(mqtt.SUBSCRIBE, mqtt.subscription([text], options)), mqtt.SUBACK)[-1]
             self.events[client].append(Event(f'{GRANTED} {code}' if code <= 2 else f'{REFUSED} {code:#x}'))
