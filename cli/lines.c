@@ -96,7 +96,7 @@ static enum cli_exit take_row(struct reader *reader, const struct line *first) {
     for (bool goes_on = true;
          goes_on && text.used < MAX_ROW_BYTES && !text.failed && read_line(reader);) {
         json_text_write(&text, reader->line.text, reader->line.bytes);
-        goes_on = reader->continues(reader->user, line_content(&reader->line), false);
+        goes_on = reader->continues(reader->user, &reader->line, false);
     }
     json_text_write(&text, "", 1);
     const struct line row = {first->number, text.bytes, text.used - 1};
@@ -120,7 +120,7 @@ static enum cli_exit take_line(struct reader *reader) {
     if (strspn(line.text, " \t\r\n") == line.bytes) {
         return CLI_OK;
     }
-    if (reader->continues && reader->continues(reader->user, line_content(&line), true)) {
+    if (reader->continues && reader->continues(reader->user, &line, true)) {
         return take_row(reader, &line);
     }
     return reader->take(reader->user, &line);

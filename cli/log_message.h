@@ -6,7 +6,8 @@
  *     t {"v":1}                                         mosquitto_sub -v
  *     {"v":1}                                           only the payload
  *
- * Each can have a time in front (log_prefix.h). After a header, they are rows of CSV instead (log_csv.h).
+ * Each can have a time in front (log_prefix.h). After a header, they are rows of a table instead (log_csv.h).
+ * This module only reads; log_detect.h decides the format.
  */
 #ifndef CLI_LOG_MESSAGE_H
 #define CLI_LOG_MESSAGE_H
@@ -17,38 +18,37 @@
 #include "util/json_text.h"
 
 enum log_form {
-    FORM_UNKNOWN, /* the first line that can be read decides */
-    FORM_RECORD,
+    FORM_UNKNOWN, /* no line could be read so far */
+    FORM_RECORD,  /* a record is read in any form but FORM_PLAIN */
     FORM_VERBOSE,
     FORM_JSON,
     FORM_CSV,
     FORM_PLAIN, /* --plain: a payload, whatever it looks like */
 };
 
+/* How lines are read. */
+struct log_format {
+    enum log_form form;
+    /* What a number at the start of a line is, if it can be either. */
+    enum { NUMBER_UNSEEN, NUMBER_IS_TIME, NUMBER_IS_TOPIC } number;
+    struct log_header header; /* of FORM_CSV */
+};
+
 /* Begin with zeros, `cli` and log_record_init. All texts are valid until the next line is read. */
 struct log_message {
     const struct cli *cli;
-    enum log_form form;
-    /* What a number at the start of a line is, if it can be either. The first such line decides. */
-    enum { NUMBER_UNSEEN, NUMBER_IS_TIME, NUMBER_IS_TOPIC } number;
-    size_t n_verbose; /* lines in FORM_VERBOSE so far */
-    /* Whether the only such line may be a header: its topic is a word such as "time". */
-    enum {
-        NO_HEADER,
-        HEADER_IF_JSON_FOLLOWS, /* time 08:15 */
-        HEADER_OF_WORDS,        /* time value */
-    } header;
+    struct log_format format;
+    enum log_form form; /* of this line: that of the format, or FORM_RECORD */
     const struct line *line;
     struct log_prefix prefix;
     /* The member "tst" or the column that has the message's time; otherwise without data. */
     struct sf_text tst;
-    struct log_csv csv;       /* has a header only in FORM_CSV */
+    struct log_csv csv;       /* has values only in FORM_CSV */
     struct log_record record; /* has values only in FORM_RECORD */
     struct sf_text topic;     /* without data: there is none */
     struct sf_text payload;
     uint64_t payload_bytes; /* as it was published */
     bool has_columns;       /* in FORM_VERBOSE: a known separator has ended the topic */
-    bool had_time;          /* in FORM_CSV: that of an earlier row was read */
     bool is_retained;
     bool is_incomplete;      /* mosquitto_sub has cut the payload at a NUL */
     json_t *properties;      /* names and values in turn */
@@ -57,10 +57,7 @@ struct log_message {
     bool is_cut_off;         /* the line ends too early, as in a log that is being written */
 };
 
-/* Whether the next line belongs to the same message; see continues_fn. */
-bool log_message_continues(struct log_message *message, struct sf_text line, bool is_first);
-
-/* Read a line (kept). CLI_OK; CLI_NO: it has no message, as a header; CLI_DATA: see `fault`; CLI_NOMEM, which was
+/* Read a line (kept). CLI_OK; CLI_NO: it is an empty row; CLI_DATA: see `fault`; CLI_NOMEM, which was
  * reported. */
 enum cli_exit log_message_read(struct log_message *message, const struct line *line);
 

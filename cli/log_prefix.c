@@ -46,6 +46,11 @@ struct log_prefix log_prefix_read(struct sf_text line) {
     return is_apart && prefix.bytes < line.bytes ? prefix : (struct log_prefix){0};
 }
 
+bool log_prefix_is_number(const struct log_prefix *prefix, struct sf_text line) {
+    return prefix->bytes > 0 &&
+           skip(line, 0, "0123456789") == prefix->bytes - prefix->separator.bytes;
+}
+
 /* ---- other text ---- */
 
 bool log_prefix_starts_with_separator(struct sf_text text) {

@@ -15,6 +15,9 @@ struct log_prefix {
 
 struct log_prefix log_prefix_read(struct sf_text line);
 
+/* Whether the prefix of `line` is a bare number. That can also be a topic, such as a serial number. */
+bool log_prefix_is_number(const struct log_prefix *prefix, struct sf_text line);
+
 /* Whether `text` is empty, or begins with what can end a column: a blank, a tab or punctuation. */
 bool log_prefix_starts_with_separator(struct sf_text text);
 

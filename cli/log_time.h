@@ -29,8 +29,17 @@ struct log_time {
 /* Read the stamp at the start of a line. Returns its length; 0: there is none. */
 size_t log_time_read_prefix(struct sf_text text, struct log_time *time_out);
 
-/* Read the value of "tst". There, any number is a time. False: it is something else. */
+/* Read the value of "tst", or a cell. There, any number is a time, and so is 1:30:00 pm. False: it is something else. */
 bool log_time_read_member(struct sf_text text, struct log_time *time_out);
+
+/* Whether a cell looks like a time stamp with a time of day. 08:00:27:12:34:56 does not. */
+bool log_time_is_stamp(struct sf_text text);
+
+/* Whether a cell begins with the hour, as 08:00:00 does. */
+bool log_time_lacks_date(struct sf_text text);
+
+/* Whether a stamp is more than a day ahead of this machine's clock. */
+bool log_time_is_future(const struct log_time *time);
 
 /* The milliseconds from one stamp to the next, in the reading that makes them fewest. */
 int64_t log_time_between(const struct log_time *from, const struct log_time *to);

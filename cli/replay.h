@@ -31,7 +31,7 @@ struct replay {
 enum cli_exit replay_begin(struct replay *replay, const struct cli *cli,
                            const struct subject *subject, const char *label);
 
-/* The next line. CLI_NO: it has no message. CLI_DATA: message.fault says why it is left out. */
+/* The next line, in the format that message.format has. CLI_NO: it has no message. CLI_DATA: message.fault says why it is left out. */
 enum cli_exit replay_line(struct replay *replay, const struct line *line);
 
 /* Whether all lines are selected that -m or -q asks for. */

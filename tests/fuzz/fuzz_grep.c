@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli/grep_notes.h"
+#include "cli/log_detect.h"
 #include "cli/replay.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -27,9 +28,9 @@ static enum cli_exit take_line(void *user, const struct line *line) {
     return result == CLI_DATA || result == CLI_NO ? CLI_OK : result;
 }
 
-static bool continues(void *user, struct sf_text line, bool is_first) {
+static void note_format(void *user, enum format_note note, size_t line) {
     struct run *run = user;
-    return log_message_continues(&run->replay.message, line, is_first);
+    grep_notes_tell_format(&run->notes, note, line, &run->replay.message.format.header);
 }
 
 /* Returns what is wrong, or NULL. */
@@ -40,7 +41,9 @@ static const char *search(const struct cli *cli, const struct subject *subject, 
     if (in == NULL || replay_begin(&run.replay, cli, subject, NULL) != CLI_OK) {
         abort();
     }
-    (void)read_rows(in, continues, take_line, &run);
+    struct log_detector detector = {&run.replay.message, take_line, note_format, &run};
+    (void)read_rows(in, log_detector_continues, log_detector_take, &detector);
+    (void)log_detector_end(&detector);
     fclose(in);
     replay_end(&run.replay);
     if (run.lacks_reason) {
