@@ -31,6 +31,18 @@ def log_forms() -> Iterator[tuple[str, list[str]]]:
                 yield f'CSV, {time}, {message}, {name}', [line.replace('\t', mark) for line in ['time\ttopic\tpayload', *lines]]
 
 
+def headers_that_do_not_fit() -> Iterator[tuple[str, list[str]]]:
+    """Somebody has written a header above lines of another form, or a first message looks like a header."""
+    headers = {'a header with commas': 'time,topic,payload', 'a header with other titles': 'Timestamp;Topic;Message',
+               'a header with unknown titles': 'Zeit,Thema,Wert', 'a header with a space in a title': 'Received At,Topic,Message',
+               'a comment': '# time, topic, payload', 'a message like a header': 'fields id,time,payload'}
+    forms = {'spaces': '08:00:{:02} a/b {}', 'no time': 'a/b {1}', 'a time with a comma': '08:00:{:02},123 a/b {}',
+             'a date with a comma': 'Jan 5, 2026 08:00:{:02},a/b,{}', 'bars': '08:00:{:02}|a/b|{}'}
+    for header, form in product(headers, forms):
+        lines = [forms[form].format(s, '{"t":%d,"h":1}' % t) for s, t in [(0, 30), (5, 20), (7, 31)]]
+        yield f'{header}, above lines with {form}', [headers[header], *lines]
+
+
 def logs(old: Build, new: Build, _: Random) -> Iterator[Difference]:
-    for (form, lines), text in product(log_forms(), ['sql:.t > 25 OR $payload > 25', 'a/%2B?sql:TRUE', 'a/b/log?get:.payload']):
+    for (form, lines), text in product([*log_forms(), *headers_that_do_not_fit()], ['sql:.t > 25 OR $payload > 25', 'a/%2B?sql:TRUE', 'a/b/log?get:.payload']):
         yield from Grep(text, lines).differences(old, new, form)
