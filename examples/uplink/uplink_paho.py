@@ -16,7 +16,7 @@ try:
 except ImportError:
     sys.exit('this Python lacks Paho 2: see step 1 of README.md')
 
-from uplink_reasons import KEEP_ALIVE_TIMEOUT
+from uplink_reasons import KEEP_ALIVE_TIMEOUT, PACKET_TOO_LARGE
 
 __all__ = ['Client', 'Message', 'PacketTypes', 'Properties', 'ReasonCode', 'SubscribeOptions']
 
@@ -32,7 +32,7 @@ def read_string(data: bytes, _limit: int) -> tuple[str, int]:
     return data[2:end].decode(errors='replace'), end
 
 
-require(mqtt.Client(CallbackAPIVersion.VERSION2), '_handle_disconnect', '_handle_pingresp', '_in_packet', '_send_simple_command')
+require(mqtt.Client(CallbackAPIVersion.VERSION2), '_handle_disconnect', '_handle_pingresp', '_handle_pubackcomp', '_in_packet', '_send_simple_command')
 require(properties, 'readUTF')
 
 # Paho rejects a property that contains a byte order mark. MQTT allows it, and one such message would block the queue.
@@ -73,6 +73,12 @@ class Client(mqtt.Client):
         """Paho discards a reason code that comes without properties."""
         self.note_code(self._in_packet['packet'][0] if self._in_packet['packet'] else 0)
         return super()._handle_disconnect()
+
+    def _handle_pubackcomp(self, cmd: Any) -> Any:
+        """Mosquitto's message_size_limit answers with a code that MQTT does not allow here. Paho raises, and the connection ends."""
+        if self._in_packet['packet'][2:3] == bytes([PACKET_TOO_LARGE]):
+            self.note_code(PACKET_TOO_LARGE)
+        return super()._handle_pubackcomp(cmd)
 
     def note_code(self, code: int) -> None:
         self.end_code, self.end_text = code, name_of(code)

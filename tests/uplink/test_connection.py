@@ -59,7 +59,8 @@ def test_a_refused_certificate() -> None:
     for name, reason in ('expired', 'certificate expired'), ('unknown', 'unknown ca'), ('', 'certificate required'):
         wrong = {'certfile': name and folder / f'{name}.crt', 'keyfile': name and folder / f'{name}.key'}
         uplink = Uplink(edge, cloud, SHORT_PAUSES | {'REFUSED_PAUSE_S': 300}, None, **files | wrong)
-        uplink.log.await_line(f'the cloud refuses the certificate of the uplink: {reason}. Check certfile. Next attempt in 300 s')
+        uplink.log.await_line(f'the cloud refuses the certificate of the uplink: {reason}. '
+                              'Check certfile, and restart the uplink if you replace it. Next attempt in 300 s')
         uplink.stop()
 
 

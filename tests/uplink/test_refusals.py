@@ -49,11 +49,12 @@ def test_a_dropped_topic_is_escaped_and_cut() -> None:
 
 
 def test_messages_that_mosquitto_finds_too_large() -> None:
-    for limit, mqtt3 in ('message_size_limit', False), ('max_packet_size', False), ('max_packet_size', True):
+    for limit, mqtt3, reason in [('message_size_limit', False, 'the connection ends (Packet too large)'),
+                                 ('max_packet_size', False, 'it takes packets of at most 1000 bytes'), ('max_packet_size', True, 'the connection ends')]:
         edge, uplink, _ = start(f'{limit} 1000\n', mqtt3=mqtt3)
         edge.publish('0', 'x' * 2000, '1')
         expect(uplink.payloads(), numbers(2))
-        uplink.log.await_line("dropped 'home/event' (2000 bytes)")
+        expect(uplink.log.await_line('dropped'), f"dropped 'home/event' (2000 bytes), which the cloud refuses: {reason}\n")
 
 
 def test_a_policy_that_is_corrected_later() -> None:
@@ -114,6 +115,16 @@ def test_discarding_while_the_messages_are_tried_again() -> None:
     uplink.log.await_line('dropped ', times=n_refused)
     may_answer.set()
     expect(uplink.payloads(), [])
+
+
+def test_discarding_during_the_last_tries() -> None:
+    """Each can take seconds, and later messages wait for all of them."""
+    _, uplink, _ = start_with_backlog(['bad 1', 'bad 2', 'bad 3', 'leak', 'open'], constants=NO_RETRY | {'PATIENCE_S': 3600},
+                                      policy=lambda payload, attempt: ACCEPT if 'bad' not in payload else NOT_AUTHORIZED if attempt == 1 else IMPLEMENTATION_ERROR)
+    uplink.log.await_line('the cloud says: Implementation specific error')
+    uplink.process.send_signal(signal.SIGUSR1)
+    uplink.log.await_line("dropped 'home/event' (5 bytes)", times=3)
+    expect(uplink.payloads(), ['leak', 'open'])
 
 
 def test_a_cloud_that_disconnects_after_each_refusal() -> None:
