@@ -332,7 +332,7 @@ static void test_a_restart_sends_a_mirror_no_older_message_after_a_result(void) 
     CHECK_DRAINED(slow_connect(), "1 9(r) 9 5");
 }
 
-/* The message without a number is too long to be copied, so it cannot arrive again. */
+/* The message without a number is too long to be copied. */
 static void test_the_newest_message_is_the_last_even_if_memory_is_short(void) {
     char status[1501] = "";
     memset(status, 'x', sizeof status - 1);
@@ -390,18 +390,22 @@ static void test_a_full_queue_does_not_replace_a_correction(void) {
     CHECK_DRAINED(raw, BOTH_RESULTS " {\"a\":1,\"door\":0} {\"door\":2} {\"battery\":9}");
 }
 
+/* A SUBSCRIBE cuts no interval short: the peak still holds for a whole one. */
 static void test_a_replayed_status_arrives_once_and_last(void) {
     static const struct {
-        const char *published, *expected;
-    } rows[] = {{PEAK_THEN_OFF "(r)", "{\"p\":0} " PEAK_AND_TRUE " {\"on\":0}"},
-                {PEAK_THEN_OFF "(r) .", "{\"p\":0} " PEAK_AND_TRUE " {\"on\":0}"},
-                {"up down(r)", "up down"}};
+        const char *before, *after, *expected;
+    } rows[] = {{PEAK_THEN_OFF "(r)", ".", "{\"p\":9,\"on\":1}"},
+                {PEAK_THEN_OFF "(r)", "x . . .", PEAK_AND_TRUE " {\"on\":0} x"},
+                {PEAK_THEN_OFF "(r) .", ". . .", "{\"p\":1,\"on\":1} {\"on\":0}"},
+                {"up down(r)", "", "down"},
+                {"up down(r)", ". . .", "down"}};
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         begin(NO_STATE);
         struct client *reader = reader_of("reader", "t?" PEAK_OF_P, 1);
-        play("t", rows[i].published, 1);
+        play("t", rows[i].before, 1);
+        (void)arrived(reader, writer);
         subscribe(reader, "t?" PEAK_OF_P, 1);
-        play("t", ". . .", 1);
+        play("t", rows[i].after, 1);
         CHECK(strcmp(arrived(reader, writer), rows[i].expected) == 0, "row %zu: '%s'", i,
               arrived_last());
     }

@@ -67,19 +67,37 @@ static void miss_results(void *user, const char *reason) {
     n_missed++;
 }
 
+static void open_rewriting(const char *filter) {
+    rewriting = world_open(filter);
+    rewriting->host.payload_of = payload_of;
+    rewriting->host.with_payload = with_payload;
+    rewriting->host.miss_results = miss_results;
+    n_missed = 0;
+}
+
 static void test_a_mean_arrives_or_is_reported_missing(void) {
     bool has_failed = true;
     for (size_t n = 0; has_failed && n < 100; n++) {
-        rewriting = world_open("every:1m&mean:[0]");
-        rewriting->host.payload_of = payload_of;
-        rewriting->host.with_payload = with_payload;
-        rewriting->host.miss_results = miss_results;
-        n_missed = 0;
+        open_rewriting("every:1m&mean:[0]");
         memory_arm_one(n);
         const char *got = world_run(rewriting, "0 a [1]; 30 a [3]; 200");
         has_failed = memory_disarm();
         CHECK(strstr(got, " a [3]") != NULL, "%zu: %s", n, got);
         CHECK((strstr(got, "60 a [2]") != NULL) == (n_missed == 0), "%zu: %s", n, got);
+    }
+    CHECK(!has_failed, "it never succeeds");
+}
+
+static void test_a_true_value_arrives_and_the_newest_message_is_the_last(void) {
+    bool has_failed = true;
+    for (size_t n = 0; has_failed && n < 100; n++) {
+        open_rewriting("every:1m&mean:.p,.v");
+        memory_arm_one(n);
+        const char *got =
+            world_run(rewriting, "0 a {\"p\":1}; 30 a {\"p\":3}; 40 a {\"v\":5}; 200");
+        has_failed = memory_disarm();
+        const char *true_value = strstr(got, "{\"p\":3}");
+        CHECK(true_value != NULL && strstr(true_value, "{\"v\":5}") != NULL, "%zu: %s", n, got);
     }
     CHECK(!has_failed, "it never succeeds");
 }
@@ -119,6 +137,7 @@ int main(int argc, char **argv) {
         TEST(test_compiling),
         TEST(test_messages),
         TEST(test_a_mean_arrives_or_is_reported_missing),
+        TEST(test_a_true_value_arrives_and_the_newest_message_is_the_last),
         TEST(test_restoring_names_the_cause),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
