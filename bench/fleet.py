@@ -3,21 +3,18 @@
 import argparse
 import base64
 import hashlib
-import os
-import signal
-import time
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import ExitStack, contextmanager
+from collections.abc import Callable, Sequence
+from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
 
-from rig import (CONNACK, CONNECT, SUBACK, SUBSCRIBE, Client, Connection, Mosquitto, broker_module, compact, connection, message, packet,
-                 session_expiry, subscription, text)
+from probe import Counting, Probed
+from rig import (CONNACK, CONNECT, SUBACK, SUBSCRIBE, Client, Connection, broker_module, compact, connection, message, packet, session_expiry,
+                 subscription, text)
 
 CLEAN, FOREVER = 0, 0xFFFFFFFF  # session expiry intervals
 PASSWORD = "secret"
 BATCH = 50  # connections that wait for their answers together
-SWEEP_S = 1.1  # the plugin cleans up once a second
 
 
 @dataclass(frozen=True)
@@ -52,13 +49,6 @@ class Setup:
     n: int
     has_plugin: bool = True
     has_options: bool = False
-
-
-@dataclass(frozen=True, order=True)
-class Cost:
-    """In ms of the broker's CPU time."""
-    total: float
-    pause: float  # the most between two answers to a client that pings
 
 
 def hundreds(topics: Sequence[str]) -> list[Sequence[str]]:
@@ -97,24 +87,20 @@ def dynamic_security(users: set[str]) -> object:
     }
 
 
-class Fleet(Mosquitto):
+class Fleet(Probed):
     """Without the plugin, the subscriptions have no filters. With `has_defaults`, those that are not shared get a default filter."""
 
     def __init__(self, stack: ExitStack, arguments: argparse.Namespace, setup: Setup, has_defaults: bool, has_roles: bool,
                  saves_groups: bool) -> None:
         self.setup, self.shape, self.has_defaults = setup, SHAPES[setup.shape], has_defaults
-        self.settle_s = 0 if arguments.smoke else SWEEP_S
         self.has_roles = has_roles
         self.has_sqlite = saves_groups and self.shape.topic(0).startswith("$share/")  # mosquitto.db lacks them
         self.devices: dict[int, Device] = {}
         self.topics: dict[int, list[str]] = {}  # by client
         for i in range(setup.n):
             self.topics.setdefault(self.shape.client(i), []).append(self.entry(i))
-        self.last_us = self.pause_us = 0.0
-        self.cost = Cost(0, 0)
         limits = ["plugin_opt_max_filters_per_client 0", "plugin_opt_max_operators_per_client 0"] if setup.has_plugin else []
-        super().__init__(stack, [arguments.mosquitto], arguments.plugin if setup.has_plugin else None,
-                         config=self.config(0) if setup.has_plugin else None, settings=limits)
+        super().__init__(stack, arguments, setup.has_plugin, self.config(0) if setup.has_plugin else None, limits)
         stack.callback(self.close_devices)
 
     def write_config(self, lines: Sequence[str]) -> Path:
@@ -180,36 +166,6 @@ class Fleet(Mosquitto):
         while self.devices:
             self.devices.popitem()[1].close()
 
-    def ping(self) -> None:
-        self.publisher.sync()
-        before, self.last_us = self.last_us, self.cpu_us()
-        self.pause_us = max(self.pause_us, self.last_us - before)
 
-    def wait(self, seconds: float) -> None:
-        """Keep pinging, without a rest while the broker has work."""
-        end, n_idle = time.monotonic() + seconds, 0
-        while n_idle < 3 or time.monotonic() < end:
-            before = self.last_us
-            self.ping()
-            n_idle = n_idle + 1 if self.last_us - before < 2000 or time.monotonic() > end + 5 else 0
-            if n_idle >= 3:
-                time.sleep(0.05)
-
-    @contextmanager
-    def one_turn(self) -> Iterator[None]:
-        """The broker finds all that happens meanwhile in one turn of its loop, as it does when it is busy."""
-        self.ping()  # so that no socket is left in the broker's list of ready ones
-        self.processes[0].send_signal(signal.SIGSTOP)
-        os.waitpid(self.processes[0].pid, os.WUNTRACED)
-        yield
-        self.processes[0].send_signal(signal.SIGCONT)
-        self.ping()
-
-    @contextmanager
-    def measured(self) -> Iterator[None]:
-        """Sets `cost`. It includes the work that the plugin puts off."""
-        self.wait(0)
-        start, self.pause_us = self.last_us, 0
-        yield
-        self.wait(self.settle_s)
-        self.cost = Cost((self.last_us - start) / 1000, self.pause_us / 1000)
+class CountedFleet(Fleet, Counting):
+    pass

@@ -20,8 +20,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "tests" / "support"))
 from brokers import USER_LINE, reserve_port  # noqa: E402
-from mqtt import (CONNACK, CONNECT, DISCONNECT, PINGREQ, PINGRESP, PUBACK, PUBLISH, SUBACK, SUBSCRIBE, UNSUBACK, UNSUBSCRIBE,  # noqa: E402, F401
-                  Properties, connection, packet, publication, read_packets, session_expiry, subscription, text, with_length)
+from mqtt import (CONNACK, CONNECT, DISCONNECT, PINGREQ, PINGRESP, PUBACK, PUBLISH, RECEIVE_MAXIMUM, SUBACK, SUBSCRIBE,  # noqa: E402, F401
+                  UNSUBACK, UNSUBSCRIBE, Properties, connection, packet, publication, read_packets, session_expiry, subscription, text, with_length)
 
 ROOT = Path(__file__).resolve().parent.parent
 TIMEOUT_S = 300
@@ -92,9 +92,9 @@ class Connection:
 
 
 class Client(Connection):
-    def __init__(self, port: int, name: str, persistent: bool, user: str = "") -> None:
+    def __init__(self, port: int, name: str, persistent: bool, user: str = "", properties: bytes = b"") -> None:
         super().__init__(port)
-        body = connection(name, user or name, not persistent, session_expiry(0xFFFFFFFF) if persistent else b"")
+        body = connection(name, user or name, not persistent, session_expiry(0xFFFFFFFF) * persistent + properties)
         assert self.request(CONNECT, body, CONNACK)[1] == 0, "connection refused"
 
     def request(self, kind: int, body: bytes, answer: int) -> bytes:
@@ -109,9 +109,9 @@ class Client(Connection):
             self.received += first_byte & 0xF0 == PUBLISH
         raise SystemExit("the broker has closed a connection")
 
-    def subscribe(self, topics: Sequence[str]) -> None:
+    def subscribe(self, topics: Sequence[str], qos: int = 0) -> None:
         for i in range(0, len(topics), 100):
-            assert not any(self.request(SUBSCRIBE, subscription(topics[i:i + 100]), SUBACK)[3:]), f"refused: {topics[i]}"
+            assert set(self.request(SUBSCRIBE, subscription(topics[i:i + 100], qos), SUBACK)[3:]) == {qos}, f"refused: {topics[i]}"
 
     def sync(self) -> None:
         self.request(PINGREQ, b"", PINGRESP)
@@ -230,15 +230,23 @@ class Mosquitto(System):
             time.sleep(0.01)
         self.publisher.sync()
 
-    def stop(self) -> None:
-        """In an orderly way."""
+    def share_core(self) -> None:
+        """Run on the broker's core until `stack` ends. On another core, the broker could work on while a busy machine delays the next
+        ping, and that would look like a pause."""
+        cores = os.sched_getaffinity(0)
+        core = sorted(cores)[os.getpid() % len(cores)]  # benchmarks that run side by side take different ones
+        self.stack.callback(os.sched_setaffinity, 0, cores)
+        for pid in 0, self.processes[0].pid:
+            os.sched_setaffinity(pid, {core})
+
+    def stop(self, signal_number: int = signal.SIGTERM) -> None:
         process = self.processes.pop()
-        process.terminate()
+        process.send_signal(signal_number)
         process.wait()
 
-    def restart(self) -> float:
+    def restart(self, crashes: bool = False) -> float:
         """Returns the CPU time until it answers again."""
-        self.stop()
+        self.stop(signal.SIGKILL if crashes else signal.SIGTERM)
         self.start(self.command)
         self.publisher = self.connect("publisher")
         return self.cpu_us()

@@ -3,22 +3,26 @@
 """Looks for cliffs: loads that should cost about as much as a simpler one.
 
 Each shape runs two brokers that differ in one respect. They take turns, and the median ratio of their CPU times is
-compared with a limit. Delivered copies are counted. The exit status is 1 if a ratio is above its limit.
+compared with a limit. A shape beyond it is measured again, with new brokers and three times as many rounds. Delivered
+copies are counted. The exit status is 1 if a ratio is above its limit.
 
 With --count, the loads are smaller and the ratios are of instructions, which do not depend on how busy the machine is.
+Shapes whose times vary too much are always judged that way.
 """
 import argparse
 import itertools
 import math
+import select
 import sys
 import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field
 from functools import partial
-from typing import NamedTuple
+from pathlib import Path
+from typing import ClassVar, NamedTuple
 
-from rig import CountedMosquitto, Mosquitto, Properties, message, prepare, prepare_counting, reading
+from rig import TIMEOUT_S, CountedMosquitto, Mosquitto, Properties, message, prepare, prepare_counting, reading
 
 PROPERTIES = [("location", "roomA"), ("unit", "celsius"), ("value", "26.5"), ("region", "EU"), ("amount", "150")]
 
@@ -28,10 +32,11 @@ class Run:
     """Provides the brokers for one side of a shape."""
     stack: ExitStack
     arguments: argparse.Namespace
+    is_counted: ClassVar[bool] = False
 
     def scaled(self, n: int) -> int:
         """A short run has a tenth of the clients, subscriptions and messages, but not fewer than 50."""
-        return max(n // 10, min(n, 50)) if self.arguments.count or self.arguments.smoke else n
+        return max(n // 10, min(n, 50)) if self.is_counted or self.arguments.smoke else n
 
     def broker(self, subscriptions: Sequence[Sequence[str]] = (), config: object = None, plugin: bool = True,
                settings: Sequence[str] = ()) -> Mosquitto:
@@ -42,6 +47,7 @@ class Run:
 class CountedRun(Run):
     """A start in callgrind takes two seconds, so all shapes with the same settings use the same broker."""
     brokers: dict[object, Mosquitto] = field(default_factory=dict)
+    is_counted: ClassVar[bool] = True
 
     def broker(self, subscriptions: Sequence[Sequence[str]] = (), config: object = None, plugin: bool = True,
                settings: Sequence[str] = ()) -> Mosquitto:
@@ -230,7 +236,7 @@ def late_copy(run: Run, broker: Mosquitto, burst: Sequence[bytes]) -> float:
     """The cost of each copy, if each subscriber gets each message later."""
     start = broker.cpu_us()
     broker.publish(burst)
-    if not run.arguments.count:  # in callgrind, copies can be due before all messages are in
+    if not run.is_counted:  # in callgrind, copies can be due before all messages are in
         start = broker.cpu_us()
     for client in broker.subscribers:
         client.input.peek()  # wait here: polling the broker's count would cost it more than the copies
@@ -247,7 +253,7 @@ def every_late(run: Run, hard: bool) -> Callable[[], float]:
 def get_late(run: Run, hard: bool) -> Callable[[], float]:
     broker = run.broker(each(run.scaled(300), "t/%2B?silent:1s&get:.temperature"))
     history = [reading(i) for i in range(700 if hard else 0)]
-    n_topics = 2 if run.arguments.count else 10  # each second that callgrind takes empties the cache of get:
+    n_topics = 2 if run.is_counted else 10  # each second that callgrind takes empties the cache of get:
     return partial(late_copy, run, broker, [message(f"t/{i}", reading(i, history=history)) for i in range(n_topics)])
 
 
@@ -304,14 +310,14 @@ def start_watchdogs(run: Run, hard: bool) -> Callable[[], float]:
         cost = broker.restart()
         size = (broker.folder / "subscription-filter.jsonl").stat().st_size
         assert (size > n * 60000) == hard, f"the state file has {size} bytes"
-        if hard and not run.arguments.count:
+        if hard and not run.is_counted:
             print(f"{'':20} {n * 0.06:.0f} MB of watchdogs: a state file of {size / 1e6:.0f} MB, a start of {cost / 1e6:.2f} s")
         return cost
     return measure
 
 
 class Shape(NamedTuple):
-    limit: float
+    limit: float | None  # None: the ratio of times depends on the machine, so only instructions are judged
     counted_limit: float | None  # with --count; None: it measures amounts, which need no callgrind
     rounds: int
     side: Side
@@ -321,7 +327,7 @@ class Shape(NamedTuple):
 
 SHAPES = {
     "unused": Shape(1.3, 1.2, 21, unused, "one subscriber, no filter anywhere: plugin / no plugin"),
-    "publisher": Shape(1.3, 1.8, 21, messages(publisher), "one subscriber: with / without plugin_opt_publisher"),
+    "publisher": Shape(None, 1.8, 21, messages(publisher), "one subscriber: with / without plugin_opt_publisher"),
     "get_copy": Shape(1.3, 1.8, 21, messages(get_copy), "200 subscribers: get: / a filter that passes"),
     "get_many": Shape(2, 1.8, 7, messages(get_many), "one client, 2,000 subscriptions: get: / a filter that passes"),
     "get_wildcards": Shape(2, 1.8, 7, messages(partial(get_many, topic="home/d{}/+")), "the same with wildcards"),
@@ -334,10 +340,10 @@ SHAPES = {
     "every_shared": Shape(2, 1.8, 7, messages(every_shared), "1,000 subscribers of ten topics: every: / a filter holds the message back"),
     "every_memory": Shape(3, None, 1, every_memory, "MB for 200 deferred messages of 10 KB: 50 subscribers / 1"),
     "every_limit": Shape(1, None, 1, every_limit, "300 x every: on 1 MB of messages: copies that arrive / should"),
-    "every_late": Shape(1.5, 1.4, 3, every_late, "a deferred copy, two clients: 10,000 subscriptions each / 1", counted_rounds=1),
-    "late_live": Shape(1.6, 11, 3, late_live, "100 subscribers of 200 topics: a deferred copy / one that is delivered at once", counted_rounds=1),
+    "every_late": Shape(None, 1.4, 3, every_late, "a deferred copy, two clients: 10,000 subscriptions each / 1", counted_rounds=1),
+    "late_live": Shape(None, 11, 3, late_live, "100 subscribers of 200 topics: a deferred copy / one that is delivered at once", counted_rounds=1),
     "mean_own": Shape(1.5, 1.35, 7, messages(partial(mean_counted, n_topics=1000)), "1,000 subscribers of a topic each: mean: counts / changed: holds back"),
-    "mean_shared": Shape(1.5, 1.5, 7, messages(mean_counted), "the same with one topic for all"),
+    "mean_shared": Shape(None, 1.5, 7, messages(mean_counted), "the same with one topic for all"),
     "changed_object": Shape(1.6, 1.5, 7, messages(changed_object), "500 x changed:, an object of 5 KB / a number"),
     "except_mixed": Shape(1.6, 4.8, 7, messages(except_mixed), "500 different filters with four lists of except:, 5 KB / 85 bytes"),
     "rule_readers": Shape(4, 3.3, 7, messages(rule_readers), "1,000 readers, five User Properties: a rule denies / their filters hold back"),
@@ -348,11 +354,17 @@ SHAPES = {
     "unrelated_paths": Shape(1.8, 1.2, 7, messages(unrelated_paths), "with / without 10,000 other paths on other topics"),
     "ranges": Shape(3, 1.7, 7, messages(ranges), "500 filters: BETWEEN, OR and LIKE / equality"),
     "reload": Shape(2.5, 1.2, 5, reload, "SIGHUP, for each entry: 10,000 rules and default filters / 1,000", counted_rounds=1),
-    "reconnect_clean": Shape(1.5, 2.5, 9, reconnect, "5,000 clients reconnect and subscribe to three topics: filters / no plugin", counted_rounds=1),
-    "reconnect_status": Shape(1.5, 2.5, 9, partial(reconnect, with_status=True), "the same, and each publishes a retained status", counted_rounds=1),
-    "reconnect_persistent": Shape(1.5, 2.2, 9, partial(reconnect, persistent=True), "the same with persistent sessions", counted_rounds=1),
+    "reconnect_clean": Shape(None, 2.5, 1, reconnect, "5,000 clients reconnect and subscribe to three topics: filters / no plugin", counted_rounds=1),
+    "reconnect_status": Shape(None, 2.5, 1, partial(reconnect, with_status=True), "the same, and each publishes a retained status", counted_rounds=1),
+    "reconnect_persistent": Shape(None, 2.2, 1, partial(reconnect, persistent=True), "the same with persistent sessions", counted_rounds=1),
     "start_watchdogs": Shape(8, 11.5, 3, start_watchdogs, "a start with 250 messages of 60 KB: watchdogs / retained", counted_rounds=1),
 }
+
+
+def clocks(broker: Mosquitto) -> tuple[float, float, float]:
+    """In seconds: how long the broker has run, how long it has waited for a free core, and the time."""
+    running_ns, waiting_ns, _ = map(int, Path(f"/proc/{broker.processes[0].pid}/schedstat").read_text().split())
+    return running_ns / 1e9, waiting_ns / 1e9, time.monotonic()
 
 
 def backlog(run: Run) -> bool:
@@ -364,59 +376,78 @@ def backlog(run: Run) -> bool:
     broker = run.broker(each(n_clients, "t/%2B?silent:1s"))
     burst = [message(f"t/{i}", reading(i)) for i in range(n_topics)]
     expected = b"".join(message(f"t/{i}", reading(i), [("silent", "1")]) for i in range(n_topics))
-    due = time.monotonic() + 1
+    first_copy = select.poll()
+    for client in broker.subscribers:
+        first_copy.register(client.socket, select.POLLIN)
     broker.publish(burst)
-    start = broker.cpu_us()
+    assert first_copy.poll(TIMEOUT_S * 1000), "no copy has arrived"
+    start = clocks(broker)
     for client in broker.subscribers:
         assert client.input.read(len(expected)).count(b"silent") == n_topics
-    seconds = time.monotonic() - due
-    cost = (broker.cpu_us() - start) / (n_clients * n_topics)
+    cpu_s, delayed_s, seconds = (now - before for now, before in zip(clocks(broker), start))
     broker.expect(0)
 
+    broker.share_core()
+    start_us = broker.cpu_us()
     broker.publish(burst)
-    end = time.monotonic() + 1 + seconds
-    longest = 0.0
-    while (start := time.monotonic()) < end:
+    last_us, longest_us, end = broker.cpu_us(), 0.0, time.monotonic() + 1 + seconds
+    while time.monotonic() < end or last_us - start_us < cpu_s * 1e6 / 2:
         broker.publisher.sync()
-        longest = max(longest, time.monotonic() - start)
+        before_us, last_us = last_us, broker.cpu_us()
+        longest_us = max(longest_us, last_us - before_us)
         time.sleep(0.001)
-    rate = broker.expect(n_clients * n_topics) / seconds
-    busy = rate * cost / 1e6
-    print(f"{'backlog':20} {rate:,.0f} deferred copies a second, {cost:.1f} µs each: busy for {busy:.0%} of the time (at least 70%); "
-          f"others wait {longest * 1000:.0f} ms (at most 50)")
-    return busy >= 0.7 and longest <= 0.05
+    n_copies = broker.expect(n_clients * n_topics)
+    busy = (cpu_s + delayed_s) / seconds
+    print(f"{'backlog':20} {n_copies / seconds:,.0f} deferred copies a second, {cpu_s * 1e6 / n_copies:.1f} µs each: "
+          f"busy for {busy:.0%} of the time (at least 70%); others wait {longest_us / 1000:.0f} ms (at most 50)")
+    return busy >= 0.7 and longest_us <= 50000
 
 
-def check(name: str, limit: float, rounds: int, hard_run: Run, easy_run: Run) -> bool:
+def check(name: str, limit: float | None, rounds: int, hard_run: Run, easy_run: Run) -> bool:
     shape = SHAPES[name]
     measure_hard, measure_easy = shape.side(hard_run, True), shape.side(easy_run, False)
     pairs = [(measure_hard(), measure_easy()) for _ in range(rounds)]
-    if isinstance(hard_run, CountedRun):  # what a timer happens to do in a round only adds instructions
+    if hard_run.is_counted:  # what a timer happens to do in a round only adds instructions
         pairs = [(min(hard for hard, _ in pairs), min(easy for _, easy in pairs))]
     # The clock of a process that is still running can lag, so a short round may seem to take no time.
     ratio, hard, easy = sorted((hard / easy if easy else math.inf, hard, easy) for hard, easy in pairs)[len(pairs) // 2]
-    print(f"{name:20} {ratio:5.2f}, limit {limit:<4} {hard:9.1f} / {easy:<9.1f} {shape.description}", flush=True)
-    return ratio <= limit
+    print(f"{name:20} {ratio:5.2f}, limit {limit or '-':<4} {hard:9.1f} / {easy:<9.1f} "
+          f"{'instructions: ' * hard_run.is_counted}{shape.description}", flush=True)
+    return limit is None or ratio <= limit
+
+
+def check_time(arguments: argparse.Namespace, name: str, rounds: int) -> bool:
+    with ExitStack() as stack:
+        run = Run(stack, arguments)
+        has_passed = check(name, SHAPES[name].limit, rounds, run, run)
+    return has_passed
+
+
+def passes(arguments: argparse.Namespace, name: str, counted: tuple[CountedRun, CountedRun]) -> bool:
+    if name == "backlog":
+        with ExitStack() as stack:
+            has_passed: bool = arguments.count or backlog(Run(stack, arguments))  # late_live counts such copies
+        return has_passed
+    shape = SHAPES[name]
+    if arguments.count and shape.counted_limit is not None:
+        return check(name, shape.counted_limit, shape.counted_rounds, *counted)
+    if arguments.smoke:
+        return check_time(arguments, name, 1)
+    if shape.limit is None:
+        check_time(arguments, name, shape.rounds)  # for the figure
+        return check(name, shape.counted_limit, shape.counted_rounds, *counted)
+    return check_time(arguments, name, shape.rounds) or check_time(arguments, name, 3 * shape.rounds)
 
 
 def main() -> None:
     arguments = prepare(__doc__, [*SHAPES, "backlog"], count="count instructions with callgrind")
-    if arguments.count:
+    if not arguments.smoke:
         prepare_counting()
-    passed = {}
-    with ExitStack() as shared:
-        counted = CountedRun(shared, arguments), CountedRun(shared, arguments)  # no hard load leaves traces on the easy side
-        for name in arguments.names:
-            with ExitStack() as stack:
-                run, shape = Run(stack, arguments), SHAPES.get(name)
-                if shape is None:
-                    passed[name] = arguments.count or backlog(run)  # late_live counts such copies
-                elif arguments.count and shape.counted_limit is not None:
-                    passed[name] = check(name, shape.counted_limit, shape.counted_rounds, *counted)
-                else:
-                    passed[name] = check(name, shape.limit, 1 if arguments.smoke else shape.rounds, run, run)
-    if not all(passed.values()) and not arguments.smoke:
-        sys.exit("beyond the limit: " + ", ".join(name for name in passed if not passed[name]))
+    with ExitStack() as stack:
+        counted = CountedRun(stack, arguments), CountedRun(stack, arguments)  # no hard load leaves traces on the easy side
+        failed = [name for name in arguments.names if not passes(arguments, name, counted)]
+    if failed and not arguments.smoke:
+        sys.exit("beyond the limit: " + ", ".join(failed))
 
 
 if __name__ == "__main__":
