@@ -76,7 +76,7 @@ def full_queues(broker: Probed, n: int) -> Cost:
         client.close()
     for number in range(0, min(n, QUEUE), N_METERS):
         payload = compact(reading(number, text="x" * 75))  # 170 bytes
-        report(broker, [publication(f"m/{i}", payload, qos=qos) for i in range(min(n, N_METERS)) for qos in (0, 1)])
+        broker.publish([publication(f"m/{i}", payload, qos=qos) for i in range(min(n, N_METERS)) for qos in (0, 1)])
         while broker.has_plugin and n_waiting(broker):
             broker.wait(0.1)
     with broker.measured():
@@ -119,10 +119,11 @@ def stalled_group(broker: Probed, n: int) -> Cost:
         client = Client(broker.port, f"stalled{i}", False, properties=struct.pack("!BH", RECEIVE_MAXIMUM, 1))
         broker.stack.callback(client.close)
         client.subscribe([topic], qos=1)
-    report(broker, [publication(f"t/{i}", compact(reading(i)), qos=1) for i in range(4 * n)])
+    broker.publish([publication(f"t/{i}", compact(reading(i)), qos=1) for i in range(4 * n)])
     broker.wait(2)
     with broker.measured():
         broker.add_subscribers([[topic]])
+        broker.wait(0)
         n_alarms, n_left = 0, 4 * n + 1
         while broker.has_plugin and n_left > (n_left := n_waiting(broker)) > 0:
             broker.wait(SWEEP_S)
@@ -136,7 +137,7 @@ def removed_rule(broker: Probed, n: int) -> Cost:
     if broker.has_plugin:
         broker.reload({"rules": [{"name": "tenant", "topic": "t/#", "read": ".tenant = $username"}]})
     broker.add_subscribers([["$share/g/" + entry(broker, "t/+", "silent:1h")]] * n_users)
-    report(broker, [message(f"t/{i}", {"tenant": f"c{i % n_users}"}) for i in range(n)])
+    broker.publish([message(f"t/{i}", {"tenant": f"c{i % n_users}"}) for i in range(n)])
     with broker.measured():
         if broker.has_plugin:
             broker.reload({})
