@@ -359,6 +359,18 @@ static void test_the_log_names_the_limit_when_a_full_queue_drops_alarms(void) {
     }
 }
 
+/* Read `n` retained messages. No PINGREQ meanwhile: the broker would drop the answer. */
+static void expect_retained(struct raw *raw, size_t n) {
+    struct raw_packet packet;
+    while (n > 0) {
+        broker_pass_time(broker, 100);
+        REQUIRE(raw_read(raw, &packet) != RAW_CLOSED, "connected");
+        CHECK(packet.type == RAW_SUBACK || packet.retain, "the retain flag on %s", packet.topic);
+        n -= packet.type == RAW_PUBLISH;
+    }
+    CHECK_DRAINED(raw, "");
+}
+
 /* The client reads nothing until the broker has written what it can. 12 MB are more than the sockets take. */
 static void test_retained_alarms_with_qos_0_wait_for_room_in_the_socket(void) {
     enum { N = 600 };
@@ -367,14 +379,74 @@ static void test_retained_alarms_with_qos_0_wait_for_room_in_the_socket(void) {
         slow_reader_of("other?changed", 0); /* from now on the queue's limit is known */
     report_many("f", N, padded(1, 20000), true);
     raw_subscribe_granted(raw, "f/%2B?becomes&.n>0", 0);
+    pass(10);
+    retain("g/0", "1"); /* a later SUBSCRIBE finds the socket still full */
+    REQUIRE(raw_subscribe(raw, 1, "g/" ALARM, strlen("g/" ALARM), 0), "sent");
     turns();
-    size_t n = 0, n_retained = 0;
-    for (; n < N; n++) { /* no PINGREQ meanwhile: the broker would drop the answer */
-        broker_pass_time(broker, 100);
-        n_retained += raw_expect(raw, RAW_PUBLISH)->retain;
+    expect_retained(raw, N + 1);
+}
+
+/* The alarms of each subscription would fit the queue. */
+static void test_several_subscriptions_in_a_row_lose_no_retained_alarm(void) {
+    enum { N_SUBSCRIPTIONS = 7, N_EACH = 90 };
+    begin(NO_STATE "plugin_opt_max_waiting_bytes_per_client 0\nmax_queued_messages 100\n");
+    struct raw *raw = slow_reader_of("other?changed", 0);
+    for (int i = 0; i < N_SUBSCRIPTIONS; i++) {
+        char filter[] = "0/%2B?becomes&.n>0";
+        filter[0] = (char)('0' + i);
+        report_many((char[]){filter[0], 0}, N_EACH, padded(1, 20000), true);
+        REQUIRE(raw_subscribe(raw, 1, filter, strlen(filter), 0), "sent");
     }
-    CHECK(n_retained == N, "%zu have the retain flag", n_retained);
-    CHECK_DRAINED(raw, "");
+    turns();
+    expect_retained(raw, (size_t)N_SUBSCRIPTIONS * N_EACH);
+}
+
+/* How many retained alarms on f/ arrive before the answer to an UNSUBSCRIBE that follows at once. */
+static size_t count_before_unsuback(struct raw *raw) {
+    static const char filter[] = "f/" ALARM;
+    freeze(broker);
+    REQUIRE(raw_subscribe(raw, 1, filter, strlen(filter), 0), "sent");
+    REQUIRE(raw_unsubscribe(raw, 2, filter, strlen(filter)), "sent");
+    unfreeze(broker);
+    size_t n = 0;
+    for (struct raw_packet packet; raw_read(raw, &packet) != RAW_UNSUBACK;) {
+        REQUIRE(packet.type != RAW_CLOSED, "connected");
+        n += packet.type == RAW_PUBLISH;
+    }
+    return n;
+}
+
+/* Neither earlier retained messages nor those that an ACL has denied are in the socket's buffer. */
+static void test_a_few_retained_alarms_do_not_wait_on_an_old_connection(void) {
+    begin(NO_STATE SMALL_QUEUE ACL);
+    reload("acl", "topic readwrite f/#\ntopic readwrite open/#\ntopic write secret/#\n");
+    struct raw *raw = slow_reader_of("other?changed", 0);
+    report_many("f", 2, "1", true);
+    report_many("open", 10, "1", true);
+    raw_subscribe_granted(raw, "open/#", 0);
+    expect_retained(raw, 10);
+    raw_subscribe_granted(raw, "secret/#", 0);
+    report_many("secret", 10, "1", false);
+    pass(10);
+    for (int i = 0; i < 4; i++) {
+        CHECK(count_before_unsuback(raw) == 2, "both alarms in round %d", i);
+        pass(1);
+    }
+    raw_subscribe_granted(raw, "open/#", 0);
+    raw_drop(raw);
+    CHECK(count_before_unsuback(slow_connect()) == 2, "both alarms on a new socket");
+}
+
+/* At first the plugin knows only that the queue holds 1,000 messages or more. */
+static void test_retained_alarms_that_fit_a_long_queue_do_not_wait(void) {
+    enum { N = 1100 };
+    begin(NO_STATE "max_queued_messages 2000\n");
+    struct raw *raw = slow_reader_of("other?changed", 0);
+    report_many("f", N, "1", true);
+    (void)count_before_unsuback(raw);
+    pass(10);
+    const size_t n = count_before_unsuback(raw);
+    CHECK(n == N, "%zu alarms", n);
 }
 
 static void test_the_log_names_the_limit_that_a_saved_alarm_is_beyond(void) {
@@ -467,6 +539,9 @@ int main(int argc, char **argv) {
         TEST(test_a_dropped_value_that_is_too_large_to_keep_arrives_with_a_repeat),
         TEST(test_the_log_names_the_limit_when_a_full_queue_drops_alarms),
         TEST(test_retained_alarms_with_qos_0_wait_for_room_in_the_socket),
+        TEST(test_several_subscriptions_in_a_row_lose_no_retained_alarm),
+        TEST(test_a_few_retained_alarms_do_not_wait_on_an_old_connection),
+        TEST(test_retained_alarms_that_fit_a_long_queue_do_not_wait),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
