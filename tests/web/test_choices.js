@@ -13,7 +13,7 @@ const path = require('path');
 const vm = require('vm');
 
 const [tool, firstSeed = '1', nClicks = '3000'] = process.argv.slice(2);
-const ALL_ITEMS_EVERY = 40; /* in one menu of so many, each control is tried with each item */
+const N_OF_A_KIND = 3; /* clicks with the same item, answers and lit controls, for which each control is tried */
 const N_CHECKED = 60; /* filters that the tool is asked about */
 
 const page = Object.assign(globalThis, {setInterval() {}}); /* a context of its own would be much slower */
@@ -120,7 +120,7 @@ const cases = {
         ['#?.battery<20', POWER, 'mean', {}, ['New filter: tele/washer/SENSOR?every:1m&mean:.ENERGY.Power']],
         ['#?every:5m', T, 'once', {}, ['New alarm: z/climate?becomes&.t<21.5', 'Replace it: #?becomes&.t<21.5']],
         ['z/climate?becomes:3m&skip:first&get:.t&.t<5', 'z/climate', 'quiet', {}, ['New alarm: z/climate?silent:15m', 'Replace it: z/climate?get:.t&silent:15m']],
-        ['z/climate?becomes:3m&skip:first&per:.id&.t<5', T, 'once', {}, ['Replace it: z/climate?per:.id&becomes&.t<5', 'New alarm: z/climate?becomes&per:.id&.t<5']],
+        ['z/climate?becomes:3m&skip:first&per:.id&.t<5', T, 'once', {}, ['Replace it: z/climate?per:.id&becomes&.t<5', 'New alarm: z/climate?becomes&.t<5']],
     ]),
     'editing keeps the rest': () => checkExamples([
         ['z/door?becomes:10m&.contact!=true', 'z/door .contact', 'lasted', {amount: '5m'}, 'z/door?becomes:5m&.contact!=true'],
@@ -191,10 +191,23 @@ const cases = {
         ['#?becomes&per:.devEui&.t>6', 'lora/all', 'quiet', {per: ''}, ['New alarm: lora/all?silent:15m', 'Replace it: #?silent:15m']],
         ['#?becomes&per:.devEui&.t>6', 'rtl', 'quiet', {}, ['New alarm: rtl?silent:15m&per:.id', 'Replace it: #?silent:15m&per:.id']],
         ['lora/first?becomes&per:.devEui&.t>6', 'lora/first', 'quiet', {}, ['New alarm: lora/first?silent:15m&per:.devEui']],
-        ['#?becomes&per:$topic[0]&.battery<20', T, 'once', {}, ['New alarm: z/climate?becomes&per:$topic[0]&.t<21.5', 'Both at once: #?becomes&per:$topic[0]&.battery<20&.t<21.5']],
+        ['#?becomes&per:$topic[0]&.battery<20', T, 'once', {},
+            ['New alarm: z/climate?becomes&.t<21.5', 'Both at once, for each $topic[0]: #?becomes&per:$topic[0]&.battery<20&.t<21.5']],
         ['lora/all?becomes&.t>6', 'lora/all .t', 'condition', {value: '8'}, 'lora/all?becomes&.t>8'],
-        ['lora/all?becomes:1m&.t>6', 'lora/all .t', 'once', {}, ['Replace it: lora/all?becomes&.t>6']],
-        ['#?becomes:1m&.t>6', 'lora/all .t', 'once', {}, ['Replace it: #?becomes&.t>6', 'New alarm: lora/all?becomes&.t>6']],
+        ['#?becomes:1m&.t>6', 'lora/all .t', 'once', {per: ''}, ['Replace it: #?becomes&.t>6', 'New alarm: lora/all?becomes&.t>6']],
+    ]),
+    'a new alarm gets what the user has set, and nothing of the present one': () => checkExamples([
+        ['#?becomes:1m&.t>6', 'lora/all .t', 'once', {}, ['Replace it: #?becomes&.t>6', 'New alarm, for each .devEui: lora/all?becomes&per:.devEui&.t>6']],
+        ['#?changed:.t&per:.id', 'lora/all .t', 'mean', {},
+            ['Replace it: #?every:1m&mean:.t&per:.id', 'New filter, for each .devEui: lora/all?every:1m&mean:.t&per:.devEui']],
+        ['#?becomes&per:.id&.t>6', 'counter', 'quiet', {}, ['New alarm: counter?silent:15m', 'Replace it: #?silent:15m']],
+        ['counter?becomes&per:.id&.t>6', 'counter', 'quiet', {}, ['New alarm: counter?silent:15m&per:.id']],
+        ['lora/one?becomes&per:.rxInfo[0].channel&.t>6', 'lora/one', 'quiet', {}, ['New alarm: lora/one?silent:15m']],
+        ['#?becomes&by:2&.t>6', T, 'once', {relation: '<', value: '-25'}, ['Replace it: #?becomes&by:2&.t<-25', 'New alarm: z/climate?becomes&.t<-25']],
+        ['#?becomes&by:2&.t>6', T, 'once', {relation: '<', value: '5'}, ['Replace it: #?becomes&by:2&.t<5', 'New alarm: z/climate?becomes&.t<5']],
+        ['#?becomes&by:2&.t>6', T, 'once', {relation: '<', value: '1', amounts: {ends: '2'}}, ['Replace it: #?becomes&by:1&.t<1', 'New alarm: z/climate?becomes&by:1&.t<1']],
+        ['#?becomes:3m&skip:first&.t<5', T, 'remind', {relation: '>', value: '90'},
+            ['Replace it: #?becomes:3m&skip:first&refresh:1h&.t>90', 'New alarm: z/climate?becomes&refresh:1h&.t>90']],
     ]),
     '"For each" offers its fields, and warns of mixed sensors'() {
         const menuOf = (topic, filter = '') => menuAt({topic: '#', filter}, topic);
@@ -355,14 +368,11 @@ function checkEditing(made, place, {name, box, compares, topic}) {
     if (compares && name != 'ends' && /[<>]/.test(relation)) checkOnly({value: String(Number(value) + 0.25 * sign)}, (isAny ? anyPath(field) : field.path) + relation, 'by:');
 }
 
-/** Each answer has what the controls show that are not dimmed, and the first is the one in the preview. */
-function checkPreview(menu, item, changes) {
-    const {outcome, scope, per, lit} = point(menu, item.name, changes);
-    if (outcome instanceof BadBox) return;
+/** Each answer has what the controls show that are not dimmed. A new filter beside the previewed edit has only what the user has set. */
+function checkPreview(menu, item, changes, {outcome: {why, proposals}, scope, per, lit}) {
     const {relation, value, isAny, isTyped, amounts} = boxesOf(menu, item, changes);
-    const {why, proposals} = click(menu, item.name, changes);
     const confirmed = click(menu, item.name, {...changes, scope, per});
-    for (const other of [outcome, confirmed]) assert.strictEqual(textOf(other.proposals[0]), textOf(proposals[0]), 'the preview has another subscription');
+    assert.strictEqual(textOf(confirmed.proposals[0]), textOf(proposals[0]), 'the preview has another subscription');
     const shown = (isAny ? anyPath(menu.field) : menu.field?.path) + relation + value.toLowerCase();
     const hasShown = ({filter}) => read(filter).conditions.some(({text}) => text == shown);
     if (lit.includes('if') || (isTyped && value != '')) assert(hasShown(proposals[0]), 'the condition is dropped');
@@ -372,9 +382,14 @@ function checkPreview(menu, item, changes) {
         const argument = kind => options.find(option => option.startsWith(kind + ':'))?.slice(kind.length + 1) ?? '';
         const lacks = what => `"${proposal.label}" lacks ${what}: ${textOf(proposal)}`;
         if (lit.includes('scope') && (proposal == proposals[0] || changes.scope)) assert.strictEqual(proposal.topic, scope, lacks('the topics'));
-        if (['every', 'changed', 'becomes', 'silent'].some(has)) assert(lit.includes('per') && argument('per') == per, lacks('"For each"'));
+        const isBeside = proposal.name == 'new' && proposals[0].name != 'new';
+        const hasOwnPer = changes.per === undefined && proposal != proposals[0] && (argument('per') ? proposal.label.includes('for each') : isBeside);
+        if (['every', 'changed', 'becomes', 'silent'].some(has)) assert(lit.includes('per') && (argument('per') == per || hasOwnPer), lacks('"For each"'));
         if (item.compares || proposal.hasIf) assert(hasShown(proposal), lacks('the condition'));
+        const keepsReminder = item.edits?.length && proposal == proposals[0] && proposal.name != 'new' && has('refresh');
+        assert(!keepsReminder || lit.includes('remind'), 'the reminder is dimmed');
         for (const name of lit.filter(name => name in OPTION_OF_BOX)) {
+            if (isBeside && name != item.name && amounts[name] == itemOf(menu, name).box.text) continue;
             const got = argument(OPTION_OF_BOX[name]);
             const isAsked = why && (proposal.name == 'band' || (name == 'ends' && conditions.length > 1));
             const end = got && String(Number(value) + (relation == '<' ? 1 : -1) * Number(got));
@@ -400,10 +415,8 @@ function otherSettings(menu, item, changes, {scope, per}) {
 }
 
 /** A control that is not dimmed changes the subscription, or brings a question. One that stays dimmed changes nothing. */
-function checkControls(menu, item, changes) {
+function checkControls(menu, item, changes, before) {
     const resultOf = ({outcome}) => (outcome instanceof BadBox ? outcome.message : [outcome.why, ...outcome.proposals.map(textOf)].join(' '));
-    const before = point(menu, item.name, changes);
-    if (before.outcome instanceof BadBox) return;
     for (const [control, setting] of otherSettings(menu, item, changes, before)) {
         const changed = {...changes, ...setting};
         const after = point(menu, item.name, changed);
@@ -415,6 +428,9 @@ function checkControls(menu, item, changes) {
         else assert(after.lit.includes(control), `${control} is dimmed, but counts: ${what}`);
     }
 }
+
+const ITEMS_AND_ANSWERS = 'condition once ends remind lasted finished changed ignore unless every mean get only like below all quiet ' +
+    'new add both replace band new-if add-if replace-if band-if';
 
 function randomChanges(menu, item) {
     const isNumber = menu.comparison?.relations.includes('<');
@@ -435,7 +451,7 @@ function randomChanges(menu, item) {
 function clickAtRandom() {
     console.log(`# seed ${firstSeed}`);
     const placesOf = topic => [topic, ...page.fieldsOf(seen.latest.get(topic)).map(field => `${topic} ${field.path}`)];
-    const made = new Set();
+    const [made, tried, nOfKind] = [new Set(), new Set(), {}];
     let [present, topic, last] = [subscriptionIn('#?'), 'z/door', ''];
     for (let i = 0; i < Number(nClicks); i++) {
         topic = pick([topic, topic, topic, pick(Object.keys(HOUSE))]);
@@ -447,25 +463,27 @@ function clickAtRandom() {
         const changes = randomChanges(menu, item);
         let next;
         try {
-            for (const each of i % ALL_ITEMS_EVERY ? [] : items) {
-                const set = randomChanges(menu, each);
-                checkPreview(menu, each, set);
-                checkControls(menu, each, set);
-            }
-            const {why, proposals} = click(menu, item.name, changes);
-            if (proposals.length > 1) checkPreview(menu, item, changes);
+            const preview = point(menu, item.name, changes);
+            if (preview.outcome instanceof BadBox) continue;
+            const {why, proposals} = preview.outcome;
+            const names = [item.name, ...proposals.map(({name, hasIf}) => name + (hasIf ? '-if' : ''))];
+            const kind = [...names, ...preview.lit].join();
+            nOfKind[kind] = (nOfKind[kind] ?? 0) + 1;
+            checkPreview(menu, item, changes, preview);
+            if (nOfKind[kind] <= N_OF_A_KIND) checkControls(menu, item, changes, preview);
+            for (const name of names) tried.add(name);
             next = why ? pick(proposals) : proposals[0];
             if (!why) checkUnasked(present, next, menu.field, item, changes);
             if (next.name == 'new') assert(read(next.filter).conditions.length <= 1, 'a new filter has an old condition');
             checkEditing(next, place, item);
         } catch (error) {
-            if (error instanceof BadBox && !next) continue;
             throw new Error(`${textOf(present)}, ${place}, ${item.name} ${JSON.stringify(changes)} gives ${next && textOf(next)}`, {cause: error});
         }
         const isLeftToPlugin = read(next.filter).has('partial') && read(next.filter).has('get');
         if (next.filter && !isLeftToPlugin) made.add(next.filter);
         present = pick([...Array(15).fill(next), subscriptionIn('#?')]);
     }
+    assert.deepStrictEqual([...tried].sort(), ITEMS_AND_ANSWERS.split(' ').sort());
     assert(made.size > Number(nClicks) / 10, `only ${made.size} filters`);
     for (const filter of [...made].sort((a, b) => b.length - a.length).slice(0, N_CHECKED)) {
         const {status, stdout, stderr} = spawnSync(tool, ['check', filter], {encoding: 'utf8'});

@@ -444,6 +444,20 @@ def test_menu_builds_what_it_shows() -> None:
     has_value('#filter', 'becomes&per:.id&.cells[*]<3')
 
 
+def test_enter_builds_only_what_is_previewed() -> None:
+    open_house()
+    user = Mouse()
+    user.value('battery=14', 'battery')
+    user.type('[data-choice=remind] input', '5')
+    box = browser.run('return document.querySelector("[data-choice=every]").getBoundingClientRect()')
+    browser.command('Input.dispatchMouseEvent', type='mouseMoved', x=box['x'] + 50, y=box['y'] + 10)
+    says('#menu-result', 'every:1m')
+    browser.press(ENTER)
+    check(choices() and texts('#menu-result') == ['%23?becomes&refresh:5h&.battery<14'], 'the preview returns to the row with the focus')
+    browser.press(ENTER)
+    has_value('#filter', 'becomes&refresh:5h&.battery<14')
+
+
 def test_choice_asks_before_it_joins_or_replaces() -> None:
     open_house()
     user = Mouse()

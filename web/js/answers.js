@@ -19,18 +19,29 @@ function proposedScope({topic, filter, message, field, scopes}, {compares}) {
     return scopes.find(({name}) => name == (isWide ? 'all' : 'only'))?.topic ?? present;
 }
 
-/** What "For each" shows until the user touches it. An edit keeps what the filter has. @param {Menu} menu @param {Answer[]} answers */
-function proposedPer({filter, message, identifiers}, answers) {
-    const [own, proposed] = [perOf(filter), identifiers.find(({isProposed}) => isProposed)?.path ?? ''];
-    if (optionIn(filter, REMEMBERS) && answers[0]?.name != 'new') return own;
-    const fits = own != '' && presenceOf(own.split(','), message).missing.length == 0;
-    return fits || (!proposed && answers.some(({name}) => name == 'both')) ? own : proposed;
+/** The field for a new filter. An id in the present one may only number the messages of another topic. @param {Menu} menu */
+function proposedPer({topic, filter, message, identifiers}) {
+    const own = perOf(filter);
+    const kind = identifiers.find(({path}) => path == own)?.kind;
+    const isDoubtful = kind == 'radio' || (kind == 'id' && withoutGroup(topic) != message.topic);
+    const fits = own != '' && !isDoubtful && presenceOf(own.split(','), message).missing.length == 0;
+    return fits ? own : (identifiers.find(({isProposed}) => isProposed)?.path ?? '');
 }
 
-/** An answer with its topics and per:. Only a new filter gets the proposed topics. @param {Menu} menu @param {Item} item @param {Boxes} boxes @param {Answer} answer @returns {Proposal} */
-function proposalOf(menu, item, {scope, per = ''}, answer) {
-    const topics = item.topic ?? scope ?? (answer.name == 'new' ? proposedScope(menu, item) : withoutGroup(menu.topic));
-    return {...answer, topic: withTopic(menu.topic, topics), filter: withPer(answer.filter, per)};
+/** What "For each" shows. Until the user touches it, an edit keeps what the filter has. @param {Menu} menu @param {Boxes} boxes @param {Answer} [first] */
+const shownPer = (menu, {per}, first) => per ?? (optionIn(menu.filter, REMEMBERS) && first?.name != 'new' ? perOf(menu.filter) : proposedPer(menu));
+
+/**
+ * An answer with its topics and per:. Unless the user has chosen them, a new filter gets the proposed ones, and a joined one loses no per:.
+ * @param {Menu} menu @param {Item} item @param {Boxes} boxes @param {string} shown in "For each" @param {Answer} answer @returns {Proposal}
+ */
+function proposalOf(menu, item, boxes, shown, answer) {
+    const isNew = answer.name == 'new';
+    const topics = item.topic ?? boxes.scope ?? (isNew ? proposedScope(menu, item) : withoutGroup(menu.topic));
+    const per = boxes.per ?? (isNew ? proposedPer(menu) : shown || (answer.name == 'both' ? perOf(menu.filter) : ''));
+    const filter = withPer(answer.filter, per);
+    const label = per != shown && perOf(filter) ? `${answer.label}, for each ${plainText(per)}` : answer.label;
+    return {...answer, label, topic: withTopic(menu.topic, topics), filter};
 }
 
 /* ---- what could never be true ---- */
@@ -85,7 +96,7 @@ function withTypedCondition({why, answers}, menu, condition, fresh) {
  * @typedef {object} Outcome
  * @property {string} why as in a Question
  * @property {Proposal[]} proposals
- * @property {string} per of all proposals that keep state
+ * @property {string} per what "For each" shows
  * @property {Proposal} [fresh] the way out if the plugin refuses the others
  */
 
@@ -95,13 +106,12 @@ function proposalsFor(menu, item, boxes) {
     const condition = typedCondition(menu, item, boxes);
     /** @type {Question} */
     const question = choice ? withoutImpossible(questionFor(menu.filter, choice), menu, choice) : {why: '', answers: [{name: 'add', label: '', filter: menu.filter}]};
-    const per = boxes.per ?? proposedPer(menu, question.answers);
-    const propose = (/** @type {Answer} */ answer) => proposalOf(menu, item, {...boxes, per}, answer);
-    if (!choice) return {why: '', proposals: question.answers.map(propose), per};
-    const fresh = newFilterFor(choice);
-    const askAbout = (/** @type {Question} */ asked) => (condition ? withTypedCondition(asked, menu, condition, fresh) : asked);
+    const fresh = choice && newFilterFor(choice);
+    const askAbout = (/** @type {Question} */ asked) => (fresh && condition ? withTypedCondition(asked, menu, condition, fresh) : asked);
     const {why, answers} = askAbout(question);
+    const per = shownPer(menu, boxes, answers[0]);
+    const propose = (/** @type {Answer} */ answer) => proposalOf(menu, item, boxes, per, answer);
     const proposals = answers.map(propose);
     const isFirst = (/** @type {Proposal} */ proposal) => proposal == proposals.find(({topic, filter}) => topic == proposal.topic && filter == proposal.filter);
-    return {why, proposals: proposals.filter(isFirst), per, fresh: propose(askAbout({why: '', answers: [fresh]}).answers[0])};
+    return {why, proposals: proposals.filter(isFirst), per, fresh: fresh && propose(askAbout({why: '', answers: [fresh]}).answers[0])};
 }

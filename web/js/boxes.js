@@ -85,15 +85,18 @@ function typedTime(box, typed) {
     return amount + unit;
 }
 
-/** The other items whose boxes count for an edit: the alarm has what they show, or the user has changed them. @param {Menu} menu @param {Item} item @param {Boxes} boxes */
-function editedItems({groups}, {edits = []}, {relation, isAny, amounts}) {
+/**
+ * The other items whose boxes count for an edit: the user has changed them, or they show what the alarm keeps.
+ * @param {Menu} menu @param {Item} item @param {Boxes} boxes @returns {{changed: Item[], kept: Item[]}}
+ */
+function editedItems({groups, comparison}, {edits = []}, {relation, isAny, amounts}) {
     const named = groups[0].filter(({name}) => edits.includes(name));
     const changed = named.filter(({name, box}) => amounts[name].trim() != box?.text);
     const isChanged = (/** @type {string[]} */ ...names) => changed.some(({name}) => names.includes(name) && amounts[name].trim() != '');
-    /* An alarm either waits or ends at another value, and the latter needs a single threshold. */
+    /* An alarm either waits or ends at another value. That value belongs to a single threshold, and to one side of it. */
     const canStay = (/** @type {Item} */ {name}) =>
-        name == 'ends' ? isThreshold(relation) && !isAny && !isChanged('lasted', 'finished') : name == 'remind' || !isChanged('ends');
-    return named.filter(other => changed.includes(other) || (other.box?.isSet && canStay(other)));
+        name == 'ends' ? relation[0] == comparison?.relation[0] && !isAny && !isChanged('lasted', 'finished') : name == 'remind' || !isChanged('ends');
+    return {changed, kept: named.filter(other => !changed.includes(other) && other.box?.isSet && canStay(other))};
 }
 
 /** What an item's box says, for its `choice`. @param {Item} item @param {Boxes} boxes @param {Condition | undefined} condition */
@@ -106,11 +109,12 @@ function amountOf({name, box}, {amounts}, condition) {
 function choiceOf(menu, item, boxes) {
     const condition = item.compares ? conditionOf(menu, boxes) : undefined;
     const choice = item.choice?.(amountOf(item, boxes, condition));
-    const edited = editedItems(menu, item, boxes);
-    const filled = edited.filter(({name}) => name != 'ends' || boxes.amounts[name].trim() != '');
-    const further = filled.map(other => other.choice?.(amountOf(other, boxes, condition)).options ?? []);
+    const {changed, kept} = editedItems(menu, item, boxes);
+    const filled = changed.filter(({name}) => name != 'ends' || boxes.amounts[name].trim() != '');
+    const optionsOf = (/** @type {Item} */ other) => other.choice?.(amountOf(other, boxes, condition)).options ?? [];
+    const further = filled.map(optionsOf);
     if ([/^by:/, /^becomes:/].every(kind => further.flat().some(option => kind.test(option)))) throw new BadBox('ends', WAITS_OR_ENDS);
-    return choice && {...choice, condition, further, dropsEnd: filled.length < edited.length};
+    return choice && {...choice, condition, further, kept: kept.map(optionsOf), dropsEnd: filled.length < changed.length};
 }
 
 /** The condition that the user has set, for an item that needs none. Throws BadBox. @param {Menu} menu @param {Item} item @param {Boxes} boxes */

@@ -65,12 +65,14 @@ function outcomeOf(menu, item, boxes) {
 /** @param {Menu} menu @param {Item} item @param {Boxes} boxes @returns {Preview} */
 function previewFor(menu, item, boxes) {
     const outcome = outcomeOf(menu, item, boxes);
-    const lit = [item, ...editedItems(menu, item, boxes)].filter(({box}) => box).map(({name}) => name);
+    const {changed, kept} = editedItems(menu, item, boxes);
+    const isEdit = outcome instanceof BadBox || outcome.proposals[0].name != 'new';
+    const lit = [item, ...changed, ...(isEdit ? kept : [])].filter(({box}) => box).map(({name}) => name);
     if (outcome instanceof BadBox) {
         const isNew = menu.filter.trim() == '';
         const scope = boxes.scope ?? (isNew ? proposedScope(menu, item) : withoutGroup(menu.topic));
         const rows = ['scope', 'per', ...(item.compares || boxes.isTyped ? ['if'] : [])];
-        return {outcome, scope, per: boxes.per ?? proposedPer(menu, []), lit: [...lit, ...rows], caution: ''};
+        return {outcome, scope, per: shownPer(menu, boxes), lit: [...lit, ...rows], caution: ''};
     }
     const {proposals, per} = outcome;
     const [first] = proposals;
