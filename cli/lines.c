@@ -69,16 +69,21 @@ static enum cli_exit check_line(const struct line *line) {
 
 struct reader {
     FILE *in;
-    continues_fn *continues; /* or NULL */
+    row_end_fn *find_end; /* or NULL */
     take_line_fn *take;
     void *user;
     struct line line; /* the last one */
     size_t capacity;  /* of its text */
+    bool is_ahead;    /* it was read, and is yet to be taken */
     int error;        /* the errno of a failed read; 0: none */
 };
 
 /* False: the input has ended or failed. */
 static bool read_line(struct reader *reader) {
+    if (reader->is_ahead) {
+        reader->is_ahead = false;
+        return true;
+    }
     const ssize_t bytes = getline(&reader->line.text, &reader->capacity, reader->in);
     if (bytes < 0) {
         reader->error = feof(reader->in) ? 0 : errno;
@@ -93,10 +98,11 @@ static bool read_line(struct reader *reader) {
 static enum cli_exit take_row(struct reader *reader, const struct line *first) {
     struct json_text text = {0};
     json_text_write(&text, first->text, first->bytes);
-    for (bool goes_on = true;
-         goes_on && text.used < MAX_ROW_BYTES && !text.failed && read_line(reader);) {
-        json_text_write(&text, reader->line.text, reader->line.bytes);
-        goes_on = reader->continues(reader->user, &reader->line, false);
+    enum row_end end = ROW_GOES_ON;
+    while (end == ROW_GOES_ON && text.used < MAX_ROW_BYTES && !text.failed && read_line(reader)) {
+        end = reader->find_end(reader->user, &reader->line, false);
+        reader->is_ahead = end == ROW_HAS_ENDED;
+        json_text_write(&text, reader->line.text, reader->is_ahead ? 0 : reader->line.bytes);
     }
     json_text_write(&text, "", 1);
     const struct line row = {first->number, text.bytes, text.used - 1};
@@ -120,14 +126,14 @@ static enum cli_exit take_line(struct reader *reader) {
     if (strspn(line.text, " \t\r\n") == line.bytes) {
         return CLI_OK;
     }
-    if (reader->continues && reader->continues(reader->user, &line, true)) {
+    if (reader->find_end && reader->find_end(reader->user, &line, true) == ROW_GOES_ON) {
         return take_row(reader, &line);
     }
     return reader->take(reader->user, &line);
 }
 
-enum cli_exit read_rows(FILE *in, continues_fn *continues, take_line_fn *take, void *user) {
-    struct reader reader = {in, continues, take, user};
+enum cli_exit read_rows(FILE *in, row_end_fn *find_end, take_line_fn *take, void *user) {
+    struct reader reader = {in, find_end, take, user};
     enum cli_exit result = CLI_OK;
     /* stop if the output fails; main() reports that */
     while (result == CLI_OK && output_error() == 0 && reader.error == 0 && read_line(&reader)) {

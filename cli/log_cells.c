@@ -48,6 +48,21 @@ static bool is_escaped(struct sf_text text) {
     return is_open_json || sf_contains(inside, (struct sf_text){"\"\"", 2});
 }
 
+/* Whether the quote at the start of the rest of a row is only text. */
+static bool is_text(struct cells cells) {
+    const struct sf_text text = cells.rest;
+    if (cells.syntax->quoting != QUOTES_LENIENT) {
+        return cells.syntax->quoting == QUOTES_KEPT && !is_escaped(text);
+    }
+    skip(&cells.rest, 1);
+    if (!take_inside(&cells.rest)) {
+        return !sf_text_has(text, '\n') && !sf_text_has(text, '{') && !is_escaped(text);
+    }
+    /* "{"t":1}" was meant as a quoted cell. */
+    return take_end(&cells) == STRAY_TEXT && text.data[text.bytes - 1] != '"' &&
+           !sf_text_has(text, '\n');
+}
+
 struct cells cells_of(const struct cell_syntax *syntax, struct sf_text row) {
     while (row.bytes > 0 && row.data[row.bytes - 1] == '\r') { /* as in CR CR LF */
         row.bytes--;
@@ -78,8 +93,7 @@ bool cells_next(struct cells *cells, struct cell *cell_out) {
     const bool takes_rest = cells->n_taken == syntax->rest_column;
     *cell_out = (struct cell){.column = cells->n_taken++};
     skip_spaces(&cells->rest);
-    if (sf_text_starts_with(cells->rest, "\"") &&
-        (!takes_rest || !syntax->keeps_quotes || is_escaped(cells->rest))) {
+    if (sf_text_starts_with(cells->rest, "\"") && !(takes_rest && is_text(*cells))) {
         take_quoted(cells, cell_out);
         return true;
     }
@@ -107,7 +121,9 @@ size_t cells_find_open(const struct cell_syntax *syntax, struct sf_text line, si
     if (!sf_text_has(line, '"')) {
         return open_column;
     }
-    struct cells cells = cells_of(syntax, line);
+    struct cell_syntax strict = *syntax; /* only the next line shows that a quote is text */
+    strict.quoting = syntax->quoting == QUOTES_LENIENT ? QUOTES_STRICT : syntax->quoting;
+    struct cells cells = cells_of(&strict, line);
     if (open_column != NO_COLUMN) {
         cells.n_taken = open_column + 1;
         cells.end = take_inside(&cells.rest) ? take_end(&cells) : IN_QUOTES;

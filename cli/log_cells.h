@@ -13,10 +13,17 @@
 
 #define NO_COLUMN SIZE_MAX
 
+/* What a quote at the start of the last cell is. Before JSON, it always begins a quoted cell, such as "{""t"":1}". */
+enum quoting {
+    QUOTES_STRICT,  /* the start of a quoted cell */
+    QUOTES_LENIENT, /* text, if it cannot be that: "Hi" she said */
+    QUOTES_KEPT,    /* text, as sqlite3 writes it: "on" */
+};
+
 struct cell_syntax {
     char separator;
-    bool is_padded;    /* spaces follow the separator, and are not part of the next cell */
-    bool keeps_quotes; /* in rest_column, "on" is a payload with its quotes, as sqlite3 writes it */
+    bool is_padded; /* spaces follow the separator, and are not part of the next cell */
+    enum quoting quoting;
     size_t rest_column; /* its cell is the rest of the line; or NO_COLUMN */
 };
 

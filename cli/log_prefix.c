@@ -84,6 +84,9 @@ const char *log_prefix_guess_separator(struct sf_text text) {
                                              " - ", " ; ",  ": ",   "; ",  ", "};
     const char *space = memchr(text.data, ' ', text.bytes);
     for (size_t at = 0; space && at < text.bytes && !is_one_of(text.data[at], "{[\""); at++) {
+        if (!is_one_of(text.data[at], " :;,")) {
+            continue; /* each line is asked */
+        }
         const struct sf_text rest = {text.data + at, text.bytes - at};
         for (size_t i = 0; i < sizeof separators / sizeof separators[0]; i++) {
             if (!sf_text_starts_with(rest, separators[i])) {

@@ -42,7 +42,7 @@ static const char *search(const struct cli *cli, const struct subject *subject, 
         abort();
     }
     struct log_detector detector = {&run.replay.message, take_line, note_format, &run};
-    (void)read_rows(in, log_detector_continues, log_detector_take, &detector);
+    (void)read_rows(in, log_detector_row_end, log_detector_take, &detector);
     (void)log_detector_end(&detector);
     fclose(in);
     replay_end(&run.replay);
