@@ -66,6 +66,8 @@ INTENDED: list[Intended] = [
              [Key('grep', f'{TABLE_FILTERS}|{NO_MATCH}', f'a header with (other|unknown) titles, {LINES}', 'other')]),
     Intended('corrected', 'Below the title message, the quotes of CSV were read as part of the payload.',
              Grep('$payload=on', ['time,topic,message', '08:00:00,a/b,"on"']), 'exit 65', '08:00:00,a/b,"on"', []),
+    Intended('corrected', 'A payload that begins with an open quote hid the rows below it. 1.5.0 read them.',
+             Grep('$payload=5', ['time,topic,payload', '08:00:00,a,"open', '08:00:01,a,5']), 'exit 65', '08:00:01,a,5', []),
     Intended('corrected', 'A column of readings was taken for the topic.',
              Grep('.h>50', ['time,t,h', '08:00:00,21.5,60']), 'exit 65', '08:00:00,21.5,60', []),
     Intended('corrected', 'A column of topics under another title was ignored, so all devices counted as one.',
