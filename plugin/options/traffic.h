@@ -37,9 +37,6 @@ static inline void traffic_published(struct scheduler *scheduler, const char *to
  * the estimate of the queue only stays high for longer. */
 void traffic_expect_replays(struct scheduler *scheduler);
 
-/* During a SUBSCRIBE: how many retained messages may still wait for the client's socket. */
-uint64_t traffic_n_unread_replays(const struct scheduler *scheduler, const struct outbox *outbox);
-
 /* ---- connections ---- */
 
 /* A new connection takes over the session. The broker lists its queue next (docs/broker.md, F13). The listing ends with
