@@ -41,7 +41,7 @@ static const struct {
      A0 "\n" "{\"tst\":\"2026-12-17T09:01:00+0100\",\"topic\":\"a\",\"payload\":\"0\"}\n", NULL},
     {"changed&refresh:1m", A0 "\n" "{\"tst\":\"2026-12-17T03:30:59.999-04:30\",\"topic\":\"a\",\"payload\":\"0\"}\n", 0, A0 "\n", NULL},
     {"every:1m", A3 "\n" A0 "\n" AT("02:59.9+0000", "a", "\"4\"") "\n" AT("03:00.001Z", "a", "\"5\""), 0,
-     A3 "\n" AT("02:59.9+0000", "a", "\"4\"") "\n" AT("03:00.001Z", "a", "\"5\"") "\n", NULL},
+     A3 "\n" AT("02:59.9+0000", "a", "\"4\"") "\n" AT("03:00.001Z", "a", "\"5\"") "\n", "...line 2 is older"},
     {"every:1m", "{\"tst\":\"today\",\"topic\":\"a\",\"payload\":\"0\"}", 65, NULL, "...\"tst\" is not a time"},
     /* without a time stamp: now */
     {"every:1h", "{\"topic\":\"a\",\"payload\":\"0\"}\n{\"topic\":\"a\",\"payload\":\"1\"}\n{\"topic\":\"a\",\"payload\":\"2\"}", 0,
