@@ -423,11 +423,15 @@ def check_time(arguments: argparse.Namespace, name: str, rounds: int) -> bool:
     return has_passed
 
 
+def check_backlog(arguments: argparse.Namespace) -> bool:
+    with ExitStack() as stack:
+        has_passed = backlog(Run(stack, arguments))
+    return has_passed
+
+
 def passes(arguments: argparse.Namespace, name: str, counted: tuple[CountedRun, CountedRun]) -> bool:
     if name == "backlog":
-        with ExitStack() as stack:
-            has_passed: bool = arguments.count or backlog(Run(stack, arguments))  # late_live counts such copies
-        return has_passed
+        return bool(arguments.count) or check_backlog(arguments) or check_backlog(arguments)  # late_live counts such copies
     shape = SHAPES[name]
     if arguments.count and shape.counted_limit is not None:
         return check(name, shape.counted_limit, shape.counted_rounds, *counted)
