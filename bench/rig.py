@@ -290,8 +290,9 @@ class CountedMosquitto(Mosquitto):
         self.publisher.request(UNSUBSCRIBE, b"\0\1\0" + text("count"), UNSUBACK)
         pid = self.processes[0].pid
         for report in self.reports.glob(f"{pid}.*"):
-            self.totals[pid] += instructions(report)
-            report.unlink()
+            if re.search(rb"^totals: \d+\n", report.read_bytes(), re.MULTILINE):  # else callgrind still writes it, for another client
+                self.totals[pid] += instructions(report)
+                report.unlink()
         if pid not in self.totals:
             skip("callgrind cannot count in a broker without symbols")
         return self.totals[pid]
