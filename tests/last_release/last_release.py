@@ -68,8 +68,9 @@ def cases(old: Build, new: Build, intended: list[Intended], arguments: argparse.
         yield name, list(describe(unlisted))
     if not arguments.old:
         yield 'going back', list(going_back.faults(new))
+    sees_all_keys = not arguments.parts and arguments.seed == 1  # another seed may not draw a rare difference
     for entry in intended:
-        unused = [f'no difference has this key: {key}' for key in entry.keys if key not in used and not arguments.parts]
+        unused = [f'no difference has this key: {key}' for key in entry.keys if key not in used and sees_all_keys]
         yield f'{entry.kind}: {entry.reason}', [*check_example(entry, old, new), *unused]
 
 
