@@ -283,7 +283,8 @@ class CountedMosquitto(Mosquitto):
         self.totals: Counter[int] = Counter()  # by process
         callgrind = ["valgrind", "--tool=callgrind", "--vgdb=no", "--read-inline-info=no", "--dump-line=no",
                      "--dump-before=handle__unsubscribe", f"--callgrind-out-file={self.reports}/%p"]
-        super().__init__(stack, [*callgrind, *command], plugin, subscriptions, config, settings)
+        no_timer = ["plugin_opt_sys_interval 86400"] if plugin else []  # or one load could pay for the $SYS topics of another
+        super().__init__(stack, [*callgrind, *command], plugin, subscriptions, config, [*no_timer, *settings])
 
     def cpu_us(self) -> float:
         """At each UNSUBSCRIBE, callgrind reports the instructions since the one before."""
