@@ -314,6 +314,7 @@ static void test_like(void) {
         {"sql:a LIKE '_'", F, {"a", "xy"}},
         {"sql:a LIKE '_'", T, {"a", "\xF0\x9F\x99\x82"}}, /* a character, not a byte */
         {"sql:a LIKE '__'", F, {"a", "\xC3\xA9"}},
+        {"sql:a LIKE '___'", T, {"a", "\xF0\x9F\x99"}}, /* a cut character counts by its bytes */
         {"sql:a LIKE '__'", T, {"a", "e\xCC\x81"}},
         {"sql:a LIKE '_\xC3\xA9_'", T, {"a", "\xE5\x8C\x97\xC3\xA9\xF0\x9F\x99\x82"}},
         {"sql:a LIKE 'x%'", T, {"a", "x"}},

@@ -79,11 +79,7 @@ int ref_hex(char c) {
 size_t ref_character(const char *text, size_t bytes) {
     unsigned char first = (unsigned char)text[0];
     size_t length = first < 0xC0 ? 1 : first < 0xE0 ? 2 : first < 0xF0 ? 3 : 4;
-    size_t at = 1;
-    while (at < length && at < bytes && ((unsigned char)text[at] & 0xC0) == 0x80) {
-        at++;
-    }
-    return at;
+    return length <= bytes && ref_is_utf8(text, length) ? length : 1;
 }
 
 /* The table of RFC 3629: a first byte, and the range of the second. */

@@ -130,7 +130,7 @@ bool ref_equal(struct ref_text left, struct ref_text right);
 /* 0 to 15, -1 for anything else */
 int ref_hex(char c);
 
-/* The bytes of the character that starts at text[0]; at least 1. */
+/* The bytes of the character that starts at text[0]. A byte that is not UTF-8 counts as one. */
 size_t ref_character(const char *text, size_t bytes);
 
 /* Parse `text`, which is decoded and valid UTF-8. Sets filter->root and filter->codes. */
