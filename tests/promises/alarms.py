@@ -18,6 +18,17 @@ def may_lose_alarm(stream: Stream, offer: Offer, due: int, deadline: int) -> boo
     })
 
 
+def is_elsewhere(stream: Stream, episode: Episode, offer: Offer, deadline: int) -> bool:
+    """The broker does not say for which subscription a copy has left (docs/broker.md, F39), or is in the queue after a crash."""
+    received = stream.subscription.received
+    if offer.number in received and not stream.job.time and stream.during(offer.time, offer.time, Fault.DROPPED):
+        return True
+    kills = stream.during(offer.time, deadline, Fault.KILL) if stream.job.kind == 'becomes' else []
+    messages = {(o.message.topic, o.message.payload) for o in episode.offers}
+    return any(kill.start <= copy.time <= deadline and (copy.topic, copy.payload) in messages and copy not in stream.copies
+               for kill in kills for copy in received.values())
+
+
 def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
     """If a fault excuses the loss of an alarm, the next message of the episode must raise it."""
     first = episode.offers[0]
@@ -32,12 +43,10 @@ def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
             continue
         others = [copy for copy in stream.copies if first.time + stream.job.time <= copy.time <= deadline and deadline > due]
         has_equal = any(copy.offer.message.payload == offer.message.payload for copy in others)
-        # The broker does not say for which subscription a copy has left (docs/broker.md, F39).
-        is_elsewhere = offer.number in stream.subscription.received and not episode.copies and not stream.job.time
         if not stream.excuse(offer, {
             'group-merges-alarms': others and stream.subscription.role == 'group',
             'equal-alarms-merge': has_equal and stream.during(first.time, deadline, *STARTS) and stream.during(first.time, deadline, Fault.FULL, Fault.KILL),
-            'alarm-through-overlap': is_elsewhere and stream.during(offer.time, offer.time, Fault.DROPPED),
+            'alarm-through-overlap': not episode.copies and is_elsewhere(stream, episode, offer, deadline),
         }):
             yield Breach(3 if stream.job.kind == 'silent' else 2, 'an alarm does not arrive', stream, offer)
         return
@@ -49,7 +58,8 @@ def check_reminders(stream: Stream, episode: Episode) -> Iterator[Breach]:
         if not last or offer.is_replay:
             continue
         # The interval begins when the broker gets the alarm, which may be as late as its arrival.
-        is_held = stream.has_qos_0(offer) or stream.subscription.role == 'group' or stream.during(last.offer.time, last.time, Fault.FULL, *STARTS)
+        since = min(copy.offer.time for copy in stream.copies if copy.time >= last.offer.time)  # it can wait behind that alarm
+        is_held = stream.has_qos_0(offer) or stream.subscription.role == 'group' or stream.during(since, last.time, Fault.FULL, *STARTS)
         if offer.time >= (last.time if is_held else last.offer.time) + stream.job.refresh and last.offer.number != offer.number:
             yield from check_alarm_arrives(stream, Episode([offer], episode.end, [c for c in episode.copies if c.offer.number > last.offer.number]))
 

@@ -57,7 +57,7 @@ EXCUSES = {
     'group-merges-alarms': Excuse(3, client([jobs.BECOMES], ('stall', 'clienta'), ('stall', 'clientb'), noise(2 * SMALL_QUEUE), report(40, 20, 40), role='group', **TIGHT)),
     # After a start, an alarm that is missing in the queue is taken for an equal one that is there. The topic's newest alarm arrives.
     'equal-alarms-merge': Excuse(3, client([jobs.BECOMES], LEAVE, noise(SMALL_QUEUE - 1), report(*[40, 20] * 3), RESTART, **TIGHT)),
-    # With a full queue, an alarm can arrive only through an overlapping subscription.
+    # With a full queue or after a crash, an alarm can arrive only through an overlapping subscription.
     'alarm-through-overlap': Excuse(3, client([replace(jobs.BECOMES, topics='d/#'), jobs.HOT], STALL, noise(SMALL_QUEUE + 1), report(40), **TIGHT)),
 
     # ---- repeats: the plugin cannot know that the first copy has arrived ----

@@ -225,6 +225,21 @@ def fixed_histories(store: str) -> dict[str, History]:
         'no-pubcomp': one([jobs.CHANGED], ('stall', 'client'), report(1), ('leave_midway', 'client'), report(2, retain=True), window=1),
         'remembered-value': one([jobs.CHANGED], report(40), leave, back, report(40), ('cut', 'client'), back, report(40)),
         'remembered-alarm': one([jobs.BECOMES], report(40), ('reload',), report(40), ('subscribe', 'client'), report(40), leave, back, report(40)),
+        'doubted-first-alarm': one([jobs.SKIPS_FIRST], ('publish', *[Message('d/1', qos=0, v=v) for v in (20, 40)]), ('cut', 'client'), back, ('restart',)),
+        'forgotten-first-alarm': one([jobs.SKIPS_FIRST], report(20, retain=True), report(40), ('kill',), ('subscribe', 'client'), ('restart',)),
+        'behind-deferred-alarm': one([jobs.BECOMES, replace(jobs.STAYS, topics='d/#')], leave, report(40), wait, report(20, 40),
+                                     ('publish', Message('d/2', qos=2, v=40))),
+        'overlap-in-crash': one([jobs.BECOMES, replace(jobs.CHANGED, topics='d/#')], leave, ('restart',), report(40, 20, 34, 20, 41), ('kill',)),
+        'repeat-through-overlap': one([jobs.BECOMES, replace(jobs.BECOMES, topics='d/#')], ('stall', 'client'), ('publish', Message('d/2', qos=2, v=40)),
+                                      report(32, 33), report(20), ('kill', Message('d/1', qos=2, v=31)), window=1),
+        'behind-unknown-queue': one([jobs.BECOMES, replace(jobs.HOT, topics='d/#')], leave, ('restart',), report(40, 20, 41, 42)),
+        'silence-after-replay': History(store, [Subscriber('client', (jobs.SILENT,), role='bridge')], [
+            report(20, retain=True), report(21), wait, ('kill',), leave, wait, report(22, retain=True)]),
+        'deferred-overlap-in-crash': one([jobs.STAYS, replace(jobs.HOT, topics='d/#')], leave, report(40), wait, report(20, 41), wait, ('kill',)),
+        'equal-overlap-in-crash': one([jobs.BECOMES, replace(jobs.CHANGED_PER_DEVICE, topics='d/#')], leave, ('restart',), ('publish', *[
+            Message('d/1', i, 2, v=v) for i, v in [(8, 32), (7, 40), (8, 20), (7, 40), (8, 20), (7, 32)]]), ('kill',)),
+        'delayed-reminder': replace(one([jobs.REMINDS], ('stall', 'client'), ('publish', *[Message('noise')] * 2 * SMALL_QUEUE), report(40), wait, back,
+                                        report(41), ('wait', 10_500), report(42), window=1), queue=SMALL_QUEUE),
         'lost-press': History(store, [Subscriber('client', (jobs.CHANGES_AND_PRESSES,), 0)], [
             leave, report(None, action=True), report(34), report(22, action=True), back, wait, report(22)]),
         'outdated-retained-alarm': around_restart([retained_alarm, wait], [report(20), wait]),

@@ -153,6 +153,8 @@ CHANGED_VALUE = Job('changed:.v', counts=may_have_value, same=same_fields('v'))
 CHANGED_PER_DEVICE = replace(CHANGED_VALUE, filter='changed:.v&per:$topic,.id', key=topic_and_device)
 BECOMES = Job('becomes&.v>30', 'becomes', truth=is_hot)
 BECOMES_PER_DEVICE = replace(BECOMES, filter='becomes&per:.id&.v>30', key=device)
+SKIPS_FIRST = replace(BECOMES, filter='becomes&skip:first&.v>30', skips_first=True)
+REMINDS = replace(BECOMES, filter='becomes&refresh:10s&.v>30', refresh=TIME)
 ALL_CLEAR = Job('becomes&.v<=30', 'becomes', truth=lambda m: None if m.value is None else m.value <= 30, topics='d/#')
 STAYS = Job('becomes:10s&.v>30', 'becomes', TIME, is_hot)
 SILENT = Job('silent:10s', 'silent', TIME)
@@ -198,9 +200,9 @@ ALARMS = [
     replace(STAYS, filter='becomes:10s&.level=high', is_null=lambda m: m.is_readable and m.v is None),
     HOT_WHILE_RUNNING,
     replace(HOT_WHILE_RUNNING, filter='becomes:10s&partial&.v>30&.mode=0', time=TIME),
-    replace(BECOMES, filter='becomes&skip:first&.v>30', skips_first=True),
+    SKIPS_FIRST,
     replace(STAYS, filter='becomes:10s&skip:first&.v>30', skips_first=True),
-    replace(BECOMES, filter='becomes&refresh:10s&.v>30', refresh=TIME),
+    REMINDS,
     replace(SILENT, filter='silent:10s&changed:.v', truth=lambda m: m.value is not None, same=same_fields('v')),
     SILENT_GATEWAYS,
 ]

@@ -107,7 +107,12 @@ def count_excuses(record: Record) -> Counter[str]:
     return Counter(name for name, _ in set(record.excuses.uses))
 
 
-def keeps_caps(uses: Counter[str], factor: int) -> bool:
+def keeps_caps(of_histories: list[Counter[str]], seeds: set[int]) -> bool:
+    """With other seeds than the ordinary ones, a history counts at most with the cap: one restart can meet a burst of any size."""
+    is_ordinary = seeds == set(range(1, ROUNDS + 1))
+    factor = 1 if is_ordinary else max(len(seeds), 2 * ROUNDS)
+    caps = Counter({name: excuse.cap for name, excuse in EXCUSES.items()})
+    uses: Counter[str] = sum((each if is_ordinary else each & caps for each in of_histories), Counter())
     print('# uses of excuses in the random histories, and their caps:')
     for name, excuse in EXCUSES.items():
         print(f'# {uses[name]:6} {excuse.cap * factor:6}  {name}' + ': too often' * (uses[name] > excuse.cap * factor))
@@ -138,7 +143,7 @@ def main() -> int:
     if not plant.has_encoder():
         print('# no Sparkplug histories: scripts/setup has not installed sparkplug-payload')
     Excuses.refused = arguments.refuse
-    uses: Counter[str] = Counter()
+    uses: list[Counter[str]] = []  # of each random history
     seeds = set()
     played = failed = published = delivered = 0
     for played, (name, seed, history) in enumerate(histories(arguments), 1):
@@ -149,7 +154,7 @@ def main() -> int:
         if used:
             print('# excused:', ', '.join(f'{n} {excuse}' for excuse, n in sorted(used.items())))
         if name in MIXES or name in plant.MIXES:
-            uses += used
+            uses.append(used)
             seeds.add(seed)
         published += record.published
         delivered += record.delivered
@@ -162,7 +167,7 @@ def main() -> int:
         if arguments.messages and published >= arguments.messages:
             break
     print(f'# {published} messages published, {delivered} copies delivered, {failed} of {played} histories failed')
-    is_modest = not seeds or keeps_caps(uses, 1 if seeds == set(range(1, ROUNDS + 1)) else max(len(seeds), 2 * ROUNDS))
+    is_modest = not seeds or keeps_caps(uses, seeds)
     print(f'{"ok" if is_modest else "not ok"} {played + 1} - excuses stay within their caps\n1..{played + 1}')
     return int(failed > 0 or not is_modest)
 

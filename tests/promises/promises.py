@@ -40,6 +40,13 @@ def is_overtaken_after_deletion(stream: Stream, copy: Copy) -> bool:
         c.qos == 0 and any(o.message.is_empty and copy.offer.number < o.number < c.offer.number for o in stream.offers) for c in newer)
 
 
+def is_raised_by_replay(stream: Stream, copy: Copy) -> bool:
+    """After a start, a replay begins a timer. Its alarm gets the identifier of the last SUBSCRIBE, and so can look like the live message."""
+    return stream.job.kind != 'values' and stream.job.time > 0 and any(
+        o.is_replay and o.number == copy.offer.number and o.time + stream.job.time <= copy.time and stream.during(copy.offer.time, o.time, *STARTS)
+        for o in stream.offers)
+
+
 def check_copies(stream: Stream) -> Iterator[Breach]:
     denials = stream.during(0, NEVER, Fault.DENIED)
     newest: Counter[Hashable] = Counter()
@@ -54,8 +61,9 @@ def check_copies(stream: Stream) -> Iterator[Breach]:
         if not has_right_flag(stream, copy):
             yield Breach(1, 'the retain flag is wrong', stream, copy.offer)
         series = copy.client, stream.job.counts(m)  # an event without a value may overtake one
-        is_late = copy.offer.number < newest[series] and not copy.offer.is_replay
+        is_late = copy.offer.number < newest[series] and not copy.offer.is_replay and not is_raised_by_replay(stream, copy)
         if is_late and not stream.excuse(copy.offer, {'overtaken-after-deletion': is_overtaken_after_deletion(stream, copy),
+                                                      'alarm-through-overlap': stream.is_corrected_through_overlap(copy),
                                                       'alarm-on-two-topics': stream.is_late_repeat_after_crash(copy)}):
             yield Breach(1, 'an older message follows a newer one', stream, copy.offer)
         newest[series] = max(newest[series], copy.offer.number)
@@ -84,6 +92,13 @@ def check_exactly_once(stream: Stream) -> Iterator[Breach]:
         seen.add(offer)
 
 
+def follows_copy_in_unknown_queue(stream: Stream, copy: Copy) -> bool:
+    """After a start, the queue of an absent client counts as full. So an earlier copy of the topic may have been dropped."""
+    offer = copy.offer
+    return any(c.topic == copy.topic and c.offer.number < offer.number and stream.during(away.start, c.offer.time, *STARTS)
+               for away in stream.during(offer.time, offer.time, Fault.AWAY) for c in stream.subscription.copies if c.offer.time > away.start)
+
+
 def may_be_late(stream: Stream, copy: Copy, firsts: list[Copy]) -> bool:
     offer = copy.offer
     is_away = stream.during(offer.time, copy.time, Fault.AWAY)
@@ -95,7 +110,8 @@ def may_be_late(stream: Stream, copy: Copy, firsts: list[Copy]) -> bool:
             stream.during(away.start, away.end, Fault.KILL) or len(stream.during(away.start, offer.time, *STARTS)) > 1
             for away in stream.during(offer.time, offer.time, Fault.AWAY)),
         'alarm-on-two-topics': stream.is_late_repeat_after_crash(copy),
-        'late-behind-dropped': stream.during(since, copy.time, Fault.FULL),
+        'alarm-through-overlap': stream.is_corrected_through_overlap(copy),
+        'late-behind-dropped': stream.during(since, copy.time, Fault.FULL) or follows_copy_in_unknown_queue(stream, copy),
         'late-behind-denied': stream.during(offer.time, copy.time, Fault.DENIED),
     })
 
@@ -107,6 +123,13 @@ def is_simply_queued(stream: Stream, copy: Copy) -> bool:
             and not any(t.fault in (Fault.FULL, Fault.DENIED, *STARTS) and since <= t.end and t.start <= copy.time for t in stream.subscription.troubles))
 
 
+def follows_deferred_alarm(stream: Stream, copy: Copy, subscriptions: list[Subscription]) -> bool:
+    """A client's alarms of one topic keep their order. So one with a timer that waits for the client delays the next one."""
+    return stream.job.kind != 'values' and any(
+        c.topic == copy.topic and c.offer.number < copy.offer.number and c.time > copy.offer.time and c.place < copy.place
+        for s in subscriptions if s.job.time and s.job.kind != 'values' for c in s.copies)
+
+
 def check_order_across(subscriptions: list[Subscription]) -> Iterator[Breach]:
     """A client's filters without timers keep the order of its messages, as unfiltered subscriptions would."""
     firsts = {(copy.offer, stream): copy for s in subscriptions if not s.job.time for stream in streams(s).values()
@@ -116,7 +139,7 @@ def check_order_across(subscriptions: list[Subscription]) -> Iterator[Breach]:
         of_topic, of_all = (copy.client, copy.qos, copy.topic), (copy.client, copy.qos)
         if offer.number < newest[of_topic] and not may_be_late(stream, copy, list(firsts.values())):
             yield Breach(1, 'messages of one topic are swapped', stream, offer)
-        elif offer.number < newest[of_all] and is_simply_queued(stream, copy):
+        elif offer.number < newest[of_all] and is_simply_queued(stream, copy) and not follows_deferred_alarm(stream, copy, subscriptions):
             yield Breach(1, 'messages of different topics are swapped', stream, offer)
         for series in of_topic, of_all:
             newest[series] = max(newest[series], offer.number)
