@@ -123,7 +123,7 @@ class Edge(Broker):
                          listeners='listener {port} 127.0.0.1\n')
 
     def read_log(self):
-        for line in self.process.stderr:
+        for line in self.process.stdout:
             self.log.append(line)
             if 'Received SUBACK' in line:
                 self.is_subscribed.set()
