@@ -100,6 +100,12 @@ class Run:
             return its_filter.has('refresh:') and any(slot - WAIT < other.slot <= slot for other in self.got[difference.device])
         return not its_filter.has('skip:first')
 
+    def added_instead(self, lost: Difference) -> Alarm | None:
+        """An added alarm that still stands when the wait for the lost one would begin, because no report has come since."""
+        n_reports = sum(report.slot < lost.alarm.slot - WAIT for report in self.lives[lost.device].reports)
+        return next((each.alarm for each in self.differences if each.device == lost.device and not each.is_lost
+                     and each.alarm.n_reports == n_reports and each.alarm.slot < lost.alarm.slot), None)
+
     def limit(self, difference: Difference, states: dict[Moment, State]) -> str | None:
         """The three limits that the manual names."""
         life, (kind, slot) = self.lives[difference.device], self.interruption
@@ -108,8 +114,9 @@ class Run:
             return 'a crash forgets partial and skip:first'
         if life.filter.has('silent:') and life.filter.has('by:') and (kind == 'crash' or kind == 'restart' and before is State.STANDING):
             return 'by: gets a new base'
-        has_null = any(slot < report.slot <= difference.alarm.slot and None in report.values.values() for report in life.reports)
-        if self.is_start and life.filter.has('becomes:') and before is State.STANDING and has_null and not difference.is_lost:
+        added = self.added_instead(difference) if difference.is_lost else difference.alarm
+        has_null = added and any(slot < report.slot <= added.slot and None in report.values.values() for report in life.reports)
+        if self.is_start and life.filter.has('becomes:') and before is State.STANDING and has_null:
             return 'null in the wait for a repeat'
         return None
 
