@@ -19,13 +19,15 @@ def may_lose_alarm(stream: Stream, offer: Offer, due: int, deadline: int) -> boo
 
 
 def is_elsewhere(stream: Stream, episode: Episode, offer: Offer, deadline: int) -> bool:
-    """The broker does not say for which subscription a copy has left (docs/broker.md, F39), or is in the queue after a crash."""
+    """The broker does not say for which subscription a copy has left (docs/broker.md, F39), or is in the queue after a crash.
+    But a crash keeps a running wait, and the newest alarm."""
     received = stream.subscription.received
     if offer.number in received and not stream.job.time and stream.during(offer.time, offer.time, Fault.DROPPED):
         return True
-    kills = stream.during(offer.time, deadline, Fault.KILL) if stream.job.kind == 'becomes' else []
+    kills = [kill.start for kill in stream.during(offer.time, deadline, Fault.KILL) if stream.job.kind == 'becomes'
+             and any(offer.time <= c.offer.time < kill.start <= c.time and c.offer.number > offer.number for c in stream.copies)]
     messages = {(o.message.topic, o.message.payload) for o in episode.offers}
-    return any(kill.start <= copy.time <= deadline and (copy.topic, copy.payload) in messages and copy not in stream.copies
+    return any(copy.offer.time < kill <= copy.time <= deadline and (copy.topic, copy.payload) in messages and copy not in stream.copies
                for kill in kills for copy in received.values())
 
 

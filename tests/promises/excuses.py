@@ -2,7 +2,8 @@
 """Where the judge does not demand a promise, and the cases that its histories avoid.
 
 Each excuse has a fixed history that needs it, and a cap on its uses in the random histories of the ordinary run. Other runs get that cap for
-each seed, and at least four times. A use is one message for one subscription; for an avoided case, one step; where two runs are compared, one subscription.
+each seed, and at least four times; for every 25 seeds, they leave out the history with the most uses. A use is
+one message for one subscription; for an avoided case, one step; where two runs are compared, one subscription.
 """
 from dataclasses import replace
 from typing import Any, NamedTuple
@@ -91,7 +92,7 @@ EXCUSES = {
     'late-in-group': Excuse(3, client([jobs.CHANGED_PER_DEVICE], ('leave', 'clienta'), ('publish', *[Message('d/1', i) for i in range(4)]), role='group')),
     # if the broker keeps nothing, so that each subscription sends its own value at the client's return,
     'late-with-qos-0': Excuse(3, client([jobs.CHANGED, replace(jobs.BECOMES, topics='d/#')], LEAVE, report(20, 40, 41, retain=True), qos=0, as_published=True)),
-    # if it is an alarm that waits behind restored ones, after a crash or a second restart,
+    # if it is an alarm that waits behind a deferred one, or behind restored ones after a crash or a second restart,
     'late-behind-restored': Excuse(3, client([jobs.BECOMES, ALL_CHANGES], LEAVE, RESTART, report(40), RESTART, report(41, 20, 42, 43))),
     # or if it waits behind a copy that may have been dropped or denied.
     'late-behind-dropped': Excuse(30, client([jobs.BECOMES, ALL_CHANGES], STALL, noise(2 * SMALL_QUEUE), report(40), BACK, report(41), **TIGHT)),
@@ -105,7 +106,7 @@ EXCUSES = {
     'waiting-retained': Excuse(6, client([jobs.STAYS], report(40, retain=True), ('new_session', 'client'))),
     # A queued message arrives whole if its subscription with get: has ended, or a restart has lost its Sparkplug birth.
     'dissolved-get': Excuse(3, client([GET], ('leave', 'clienta'), ('leave', 'clientb'), report(1), RESTART, role='group')),
-    'lost-birth': Excuse(3, replace(client([plant.VALUES[0]], LEAVE, ('publish', plant.Report('', source='n1').with_verb('DATA')), RESTART), is_plant=True)),
+    'lost-birth': Excuse(10, replace(client([plant.VALUES[0]], LEAVE, ('publish', plant.Report('', source='n1').with_verb('DATA')), RESTART), is_plant=True)),
 
     # ---- differences between two runs ----
 

@@ -108,11 +108,9 @@ def count_excuses(record: Record) -> Counter[str]:
 
 
 def keeps_caps(of_histories: list[Counter[str]], seeds: set[int]) -> bool:
-    """With other seeds than the ordinary ones, a history counts at most with the cap: one restart can meet a burst of any size."""
-    is_ordinary = seeds == set(range(1, ROUNDS + 1))
-    factor = 1 if is_ordinary else max(len(seeds), 2 * ROUNDS)
-    caps = Counter({name: excuse.cap for name, excuse in EXCUSES.items()})
-    uses: Counter[str] = sum((each if is_ordinary else each & caps for each in of_histories), Counter())
+    """Long runs leave out the worst histories, because one restart can meet a burst of any size."""
+    factor = 1 if seeds == set(range(1, ROUNDS + 1)) else max(len(seeds), 2 * ROUNDS)
+    uses = {name: sum(sorted((each[name] for each in of_histories), reverse=True)[len(seeds) // 25:]) for name in EXCUSES}
     print('# uses of excuses in the random histories, and their caps:')
     for name, excuse in EXCUSES.items():
         print(f'# {uses[name]:6} {excuse.cap * factor:6}  {name}' + ': too often' * (uses[name] > excuse.cap * factor))

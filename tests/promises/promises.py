@@ -92,11 +92,19 @@ def check_exactly_once(stream: Stream) -> Iterator[Breach]:
         seen.add(offer)
 
 
-def follows_copy_in_unknown_queue(stream: Stream, copy: Copy) -> bool:
-    """After a start, the queue of an absent client counts as full. So an earlier copy of the topic may have been dropped."""
+def follows_alarm_in_unknown_queue(stream: Stream, copy: Copy) -> bool:
+    """After a start, the queue of an absent client counts as full. So an earlier alarm of the topic may have been dropped."""
     offer = copy.offer
-    return any(c.topic == copy.topic and c.offer.number < offer.number and stream.during(away.start, c.offer.time, *STARTS)
-               for away in stream.during(offer.time, offer.time, Fault.AWAY) for c in stream.subscription.copies if c.offer.time > away.start)
+    return stream.job.kind != 'values' and any(
+        c.topic == copy.topic and c.offer.number < offer.number and stream.during(away.start, c.offer.time, *STARTS)
+        for away in stream.during(offer.time, offer.time, Fault.AWAY) for c in stream.subscription.copies if c.offer.time > away.start)
+
+
+def follows_deferred_alarm(stream: Stream, copy: Copy, subscriptions: list[Subscription]) -> bool:
+    """A client's alarms of one topic keep their order. So one with a timer that waits for the client delays the next one."""
+    return stream.job.kind != 'values' and any(
+        c.topic == copy.topic and c.offer.number < copy.offer.number and c.time > copy.offer.time and c.place < copy.place
+        for s in subscriptions if s.job.time and s.job.kind != 'values' for c in s.copies)
 
 
 def may_be_late(stream: Stream, copy: Copy, firsts: list[Copy]) -> bool:
@@ -111,7 +119,7 @@ def may_be_late(stream: Stream, copy: Copy, firsts: list[Copy]) -> bool:
             for away in stream.during(offer.time, offer.time, Fault.AWAY)),
         'alarm-on-two-topics': stream.is_late_repeat_after_crash(copy),
         'alarm-through-overlap': stream.is_corrected_through_overlap(copy),
-        'late-behind-dropped': stream.during(since, copy.time, Fault.FULL) or follows_copy_in_unknown_queue(stream, copy),
+        'late-behind-dropped': stream.during(since, copy.time, Fault.FULL) or follows_alarm_in_unknown_queue(stream, copy),
         'late-behind-denied': stream.during(offer.time, copy.time, Fault.DENIED),
     })
 
@@ -123,13 +131,6 @@ def is_simply_queued(stream: Stream, copy: Copy) -> bool:
             and not any(t.fault in (Fault.FULL, Fault.DENIED, *STARTS) and since <= t.end and t.start <= copy.time for t in stream.subscription.troubles))
 
 
-def follows_deferred_alarm(stream: Stream, copy: Copy, subscriptions: list[Subscription]) -> bool:
-    """A client's alarms of one topic keep their order. So one with a timer that waits for the client delays the next one."""
-    return stream.job.kind != 'values' and any(
-        c.topic == copy.topic and c.offer.number < copy.offer.number and c.time > copy.offer.time and c.place < copy.place
-        for s in subscriptions if s.job.time and s.job.kind != 'values' for c in s.copies)
-
-
 def check_order_across(subscriptions: list[Subscription]) -> Iterator[Breach]:
     """A client's filters without timers keep the order of its messages, as unfiltered subscriptions would."""
     firsts = {(copy.offer, stream): copy for s in subscriptions if not s.job.time for stream in streams(s).values()
@@ -137,10 +138,10 @@ def check_order_across(subscriptions: list[Subscription]) -> Iterator[Breach]:
     newest: Counter[Hashable] = Counter()
     for (offer, stream), copy in sorted(firsts.items(), key=lambda item: item[1].place):
         of_topic, of_all = (copy.client, copy.qos, copy.topic), (copy.client, copy.qos)
-        if offer.number < newest[of_topic] and not may_be_late(stream, copy, list(firsts.values())):
-            yield Breach(1, 'messages of one topic are swapped', stream, offer)
-        elif offer.number < newest[of_all] and is_simply_queued(stream, copy) and not follows_deferred_alarm(stream, copy, subscriptions):
-            yield Breach(1, 'messages of different topics are swapped', stream, offer)
+        what = ('one topic' if offer.number < newest[of_topic] and not may_be_late(stream, copy, list(firsts.values()))
+                else 'different topics' if offer.number < newest[of_all] and is_simply_queued(stream, copy) else None)
+        if what and not stream.excuse(offer, {'late-behind-restored': follows_deferred_alarm(stream, copy, subscriptions)}):
+            yield Breach(1, f'messages of {what} are swapped', stream, offer)
         for series in of_topic, of_all:
             newest[series] = max(newest[series], offer.number)
 

@@ -59,7 +59,7 @@ static const struct mix mixes[] = {
     {"turns-kicks", TURNS | KICKS | MQTT3 | RETAINED | SHARES | SESSIONS | WILLS},
 };
 
-enum { MAX_KINDS = 32, MAX_EXCUSES = 32, ORDINARY_STEPS = 300 };
+enum { MAX_KINDS = 32, MAX_EXCUSES = 32, ORDINARY_STEPS = 300, LONG_RUNS = 20, N_WORST = 2 };
 
 static struct {
     unsigned runs; /* of each mix; 0: as usual */
@@ -347,7 +347,7 @@ static unsigned features_by_seed(void) {
 }
 
 static unsigned n_runs(void) {
-    return wanted.runs > 0 ? wanted.runs : wanted.seed == NULL && test_long() ? 20 : 1;
+    return wanted.runs > 0 ? wanted.runs : wanted.seed == NULL && test_long() ? LONG_RUNS : 1;
 }
 
 static unsigned n_steps(void) {
@@ -357,29 +357,26 @@ static unsigned n_steps(void) {
                                                    : ORDINARY_STEPS;
 }
 
-static bool is_ordinary(void) {
-    return wanted.seed == NULL && wanted.runs == 0 && wanted.steps == 0 && !test_long() &&
-           getenv("TEST_SEED") == NULL;
-}
-
-static size_t cap_of_run(size_t excuse) {
-    return excuses[excuse].cap * (is_ordinary() ? 1 : 1 + n_steps() / 100);
-}
-
-/* With other seeds than the ordinary one, a run counts at most with its cap: one step can excuse all later messages. */
-static bool execute_and_count(void) {
+/* Long runs leave the two worst runs of a mix out of the totals, because one step can excuse all later messages. */
+static bool execute_and_count(size_t worst[MAX_EXCUSES][N_WORST]) {
     size_t before[MAX_EXCUSES];
     memcpy(before, uses, sizeof before);
     const bool good = execute();
     for (size_t i = 0; i < n_excuses; i++) {
-        const size_t n = uses[i] - before[i];
-        total_uses[i] += is_ordinary() || n < cap_of_run(i) ? n : cap_of_run(i);
+        size_t n = uses[i] - before[i];
+        for (size_t k = 0; k < N_WORST && n_runs() >= LONG_RUNS; k++) {
+            const size_t less = n < worst[i][k] ? n : worst[i][k];
+            worst[i][k] += n - less;
+            n = less;
+        }
+        total_uses[i] += n;
     }
     return good;
 }
 
 static void run_mix(const struct mix *mix) {
     open_run(mix);
+    size_t worst[MAX_EXCUSES][N_WORST] = {{0}};
     bool good = true;
     uint64_t seed = wanted.seed == NULL ? test_seed() : strtoull(wanted.seed, NULL, 10);
     for (unsigned i = 0; i < n_runs() && (good || run.go_on); i++) {
@@ -388,7 +385,7 @@ static void run_mix(const struct mix *mix) {
         /* In doubt, `changed` can deliver through an overlapping subscription (docs/edge-cases.md). */
         run.mix.features = (mix->features | features_by_seed()) & ~(run.in_doubt ? CHANGED : 0U);
         run.steps = n_steps();
-        good = execute_and_count() && good;
+        good = execute_and_count(worst) && good;
     }
     print_counts();
     if (!good && !run.go_on) {
@@ -444,9 +441,12 @@ static void run_next_history(void) {
 }
 
 static void check_caps(void) {
+    bool is_ordinary = wanted.seed == NULL && wanted.runs == 0 && wanted.steps == 0 &&
+                       !test_long() && getenv("TEST_SEED") == NULL;
+    size_t factor = is_ordinary ? 1 : n_runs() * (1 + n_steps() / 100);
     test_note("uses of excuses in all mixes, and their caps:");
     for (size_t i = 0; i < n_excuses; i++) {
-        size_t cap = cap_of_run(i) * n_runs();
+        size_t cap = excuses[i].cap * factor;
         test_note("%8zu %8zu  %s", total_uses[i], cap, excuses[i].name);
         CHECK(total_uses[i] <= cap, "%s is used too often", excuses[i].name);
     }
