@@ -61,17 +61,21 @@ def names_of(paths: list[Path]) -> list[str] | None:
         lengths = longer
 
 
-def contents(value: Any, ignored: list[Path], place: Path = ()) -> set[tuple[Path, str]]:
-    """Everything in a value but the ignored places. Members have no order."""
-    if place and place in ignored:
-        return set()
+def without(value: Any, ignored: list[Path], place: Path = ()) -> Any:
+    """The other elements of a list move up."""
+    rest = {key: without(item, ignored, (*place, key)) for key, item in items(value) if (*place, key) not in ignored}
+    return rest if isinstance(value, dict) else list(rest.values()) if isinstance(value, list) else value
+
+
+def contents(value: Any, place: Path = ()) -> set[tuple[Path, str]]:
+    """Members have no order."""
     if not isinstance(value, (dict, list)):
         return {(place, as_text(value))}
-    return {(place, type(value).__name__)}.union(*(contents(item, ignored, (*place, key)) for key, item in items(value)))
+    return {(place, type(value).__name__)}.union(*(contents(item, (*place, key)) for key, item in items(value)))
 
 
 def shape(value: Any) -> set[Path]:
-    return {tuple(step for step in place if isinstance(step, str)) for place, _ in contents(value, [])}
+    return {tuple(step for step in place if isinstance(step, str)) for place, _ in contents(value)}
 
 
 # ---- random cases ----
@@ -131,7 +135,7 @@ def case_of_get(choose: random.Random) -> Case:
 def case_of_except(choose: random.Random) -> Case:
     payloads = choose_series(choose, 40)
     paths = choose_paths(choose, payloads[0])
-    seen = [contents(payload, [locate(payload, path)[0] for path in paths]) for payload in payloads]
+    seen = [contents(without(payload, [locate(payload, path)[0] for path in paths])) for payload in payloads]
     return 'changed&except:' + write_paths(paths), payloads, [payload for i, payload in enumerate(payloads) if i == 0 or seen[i] != seen[i - 1]]
 
 
