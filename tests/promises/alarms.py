@@ -24,11 +24,20 @@ def is_elsewhere(stream: Stream, episode: Episode, offer: Offer, deadline: int) 
     received = stream.subscription.received
     if offer.number in received and not stream.job.time and stream.during(offer.time, offer.time, Fault.DROPPED):
         return True
-    kills = [kill.start for kill in stream.during(offer.time, deadline, Fault.KILL) if stream.job.kind == 'becomes'
-             and any(offer.time <= c.offer.time < kill.start <= c.time and c.offer.number > offer.number for c in stream.copies)]
+    kills = [kill.start for kill in stream.during(offer.time, deadline, Fault.KILL)
+             if stream.job.kind == 'becomes' and episode.has_lasted(stream.job.time, kill.start)]
     messages = {(o.message.topic, o.message.payload) for o in episode.offers}
     return any(copy.offer.time < kill <= copy.time <= deadline and (copy.topic, copy.payload) in messages and copy not in stream.copies
+               and any(offer.number < newer.offer.number and newer.offer.time < copy.time and kill <= newer.time for newer in stream.copies)
                for kill in kills for copy in received.values())
+
+
+def has_begun_denied(stream: Stream, episode: Episode, offer: Offer, deadline: int) -> bool:
+    """While a client is away, its denied alarm looks queued. A start or the topic's next alarm keeps it from being sent again."""
+    return stream.job.kind == 'becomes' and any(
+        episode.end < away.end or stream.during(offer.time, min(away.end, deadline), *STARTS)
+        for away in stream.during(offer.time, offer.time, Fault.AWAY) for o in episode.offers
+        if away.start <= o.time and o.number < offer.number and stream.during(o.time, o.time, Fault.DENIED))
 
 
 def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
@@ -41,7 +50,7 @@ def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
             return
         if any(first.time + stream.job.time <= copy.time <= deadline for copy in episode.copies):
             return
-        if may_lose_alarm(stream, offer, due, deadline):
+        if may_lose_alarm(stream, offer, due, deadline) or has_begun_denied(stream, episode, offer, deadline):
             continue
         others = [copy for copy in stream.copies if first.time + stream.job.time <= copy.time <= deadline and deadline > due]
         has_equal = any(copy.offer.message.payload == offer.message.payload for copy in others)
@@ -77,36 +86,37 @@ def check_alarm_is_true(stream: Stream, episode: Episode) -> Iterator[Breach]:
             yield Breach(2, 'an alarm is repeated without cause', stream, new.offer)
 
 
-def episode_of(stream: Stream, copy: Copy, candidates: list[Episode], found: list[Episode]) -> Episode:
+def episode_of(stream: Stream, copy: Copy, candidates: list[Episode], reading: Reading) -> Episode:
     """The candidates contain the alarm's message. But a watchdog may know only the retained message, or after a kill the one
     that armed it."""
-    def latest_due(among: list[Episode]) -> Episode:
+    def one_due(among: list[Episode]) -> Episode:
         due = [episode for episode in among if episode.has_lasted(stream.job.time, copy.time)] or among[:1]
         if len(due) > 1:  # a slow client can read it during a later silence, which has an alarm of its own
             others = {c.offer.number for c in stream.copies} - {copy.offer.number}
             due = [episode for episode in due if episode.offers[0].number not in others] or due
-        return due[-1]
+        return due[0] if len(due) > 1 and reading.ask('is it the earliest alarm?', copy.place) else due[-1]
 
-    first, own = candidates[0], latest_due(candidates)
+    found = reading.episodes
+    first, own = candidates[0], one_due(candidates)
     causes: dict[str, object] = {MODEL: copy.offer.is_replay and not first.has_lasted(stream.job.time, copy.time),
                                  'old-payload': stream.during(first.offers[0].time, copy.time, Fault.KILL)}
     if stream.job.kind != 'silent' or not any(causes.values()):
         return own
-    later = latest_due(found[found.index(first):])
+    later = one_due(found[found.index(first):])
     return later if later is not own and stream.excuse(copy.offer, causes) else own
 
 
-def check_episodes(stream: Stream, found: list[Episode]) -> Iterator[Breach]:
+def check_episodes(stream: Stream, reading: Reading) -> Iterator[Breach]:
     by_number = defaultdict(list)
-    for episode in found:
+    for episode in reading.episodes:
         for offer in episode.offers:
             by_number[offer.number].append(episode)
     for copy in stream.copies:
         if copy.offer.number in by_number:
-            episode_of(stream, copy, by_number[copy.offer.number], found).copies.append(copy)
+            episode_of(stream, copy, by_number[copy.offer.number], reading).copies.append(copy)
         elif stream.job.truth(copy.offer.message):
             yield Breach(2, 'an alarm that the messages before it rule out', stream, copy.offer)
-    for episode in found:
+    for episode in reading.episodes:
         yield from check_alarm_arrives(stream, episode)
         yield from check_alarm_is_true(stream, episode)
         if stream.job.refresh:
@@ -122,12 +132,21 @@ def check_alarms(stream: Stream) -> list[Breach]:
         del uses[n_uses:]
         stream.repeats.clear()
         reading = Reading(stream, affirmed)
-        return list(check_episodes(stream, reading.episodes)), reading.questions
+        return list(check_episodes(stream, reading)), reading.questions
+
+    def changes(affirmed: set[Question], questions: list[Question]) -> Iterator[set[Question]]:
+        """Another answer to one question. That can raise the next, as each null in a wait does."""
+        for question in questions:
+            each = affirmed ^ {question}
+            yield each
+            while raised := [q for q in attempt(each)[1] if q not in each and q not in questions]:
+                each = each | {raised[0]}
+                yield each
 
     affirmed: set[Question] = set()
     breaches, questions = attempt(affirmed)
     while breaches and questions:
-        best = min((affirmed ^ {question} for question in questions), key=lambda each: len(attempt(each)[0]))
+        best = min(changes(affirmed, questions), key=lambda each: len(attempt(each)[0]))
         if len(attempt(best)[0]) >= len(breaches):
             break
         affirmed = best

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Where the judge does not demand a promise, and the cases that its histories avoid.
 
-Each excuse has a fixed history that needs it, and a cap on its uses in the random histories of the ordinary run. Other runs get that cap for
-each seed, and at least four times; for every 25 seeds, they leave out the history with the most uses. A use is
+Each excuse has a fixed history that needs it, and a cap on its uses in the random histories of the ordinary run. Other runs get that cap,
+or `per_seed`, for each seed, and at least four times; for every 25 seeds, they leave out the history with the most uses. A use is
 one message for one subscription; for an avoided case, one step; where two runs are compared, one subscription.
 """
 from dataclasses import replace
@@ -17,6 +17,7 @@ from jobs import Job, Message
 class Excuse(NamedTuple):
     cap: int
     history: History
+    per_seed: int = 0  # where the seeds of the ordinary run need far fewer than others do
 
 
 def client(its_jobs: list[Job], *steps: Step, store: str = 'mosquitto.db', queue: int = 1000, qos: int = 2, **fields: Any) -> History:
@@ -49,7 +50,7 @@ EXCUSES = {
     'unsaved-alarm': Excuse(3, History('mosquitto.db', [Subscriber(name, (jobs.SILENT, replace(jobs.BECOMES, topics='d/#'))) for name in ('away', 'slow')], [
         ('leave', 'away'), ('stall', 'slow'), ('kill', Message('d/1', v=40))])),
     # A crash loses deferred messages, except alarms.
-    'crash-loses-value': Excuse(60, client([jobs.EVERY], report(1, 2), KILL)),
+    'crash-loses-value': Excuse(60, client([jobs.EVERY], report(1, 2), KILL), per_seed=100),
     # persist-sqlite does not restore the end of a full queue (docs/broker.md, F69).
     'truncated-queue': Excuse(3, client([jobs.BECOMES], STALL, noise(SMALL_QUEUE), report(40), RESTART, store='sqlite', queue=SMALL_QUEUE, window=3)),
     # mosquitto.db keeps no shared subscriptions, so a restart ends their timers.
@@ -58,7 +59,7 @@ EXCUSES = {
     'group-merges-alarms': Excuse(3, client([jobs.BECOMES], ('stall', 'clienta'), ('stall', 'clientb'), noise(2 * SMALL_QUEUE), report(40, 20, 40), role='group', **TIGHT)),
     # After a start, an alarm that is missing in the queue is taken for an equal one that is there. The topic's newest alarm arrives.
     'equal-alarms-merge': Excuse(3, client([jobs.BECOMES], LEAVE, noise(SMALL_QUEUE - 1), report(*[40, 20] * 3), RESTART, **TIGHT)),
-    # With a full queue or after a crash, an alarm can arrive only through an overlapping subscription.
+    # With a full queue or after a crash, an alarm can arrive only through an overlapping subscription. With a full queue, so can a change.
     'alarm-through-overlap': Excuse(3, client([replace(jobs.BECOMES, topics='d/#'), jobs.HOT], STALL, noise(SMALL_QUEUE + 1), report(40), **TIGHT)),
 
     # ---- repeats: the plugin cannot know that the first copy has arrived ----
@@ -106,7 +107,8 @@ EXCUSES = {
     'waiting-retained': Excuse(6, client([jobs.STAYS], report(40, retain=True), ('new_session', 'client'))),
     # A queued message arrives whole if its subscription with get: has ended, or a restart has lost its Sparkplug birth.
     'dissolved-get': Excuse(3, client([GET], ('leave', 'clienta'), ('leave', 'clientb'), report(1), RESTART, role='group')),
-    'lost-birth': Excuse(10, replace(client([plant.VALUES[0]], LEAVE, ('publish', plant.Report('', source='n1').with_verb('DATA')), RESTART), is_plant=True)),
+    'lost-birth': Excuse(3, replace(client([plant.VALUES[0]], LEAVE, ('publish', plant.Report('', source='n1').with_verb('DATA')), RESTART), is_plant=True),
+                         per_seed=10),
 
     # ---- differences between two runs ----
 

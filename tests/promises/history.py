@@ -198,6 +198,9 @@ def fixed_histories(store: str) -> dict[str, History]:
     def report(*values: int | None, **fields: Any) -> Step:
         return 'publish', *[Message('d/1', v=v, qos=2, **fields) for v in values]
 
+    def revocable(*values: int) -> Step:
+        return 'publish', *[Message(REVOCABLE, qos=2, v=v) for v in values]
+
     def beside_denied(job: Job) -> History:
         """A denied copy looks lost for a moment. Messages of other topics do not wait for it."""
         hidden, hot = Message(REVOCABLE, 0, 2, v=40), Message('d/1', 1, 2, v=40)
@@ -238,6 +241,18 @@ def fixed_histories(store: str) -> dict[str, History]:
         'deferred-overlap-in-crash': one([jobs.STAYS, replace(jobs.HOT, topics='d/#')], leave, report(40), wait, report(20, 41), wait, ('kill',)),
         'equal-overlap-in-crash': one([jobs.BECOMES, replace(jobs.CHANGED_PER_DEVICE, topics='d/#')], leave, ('restart',), ('publish', *[
             Message('d/1', i, 2, v=v) for i, v in [(8, 32), (7, 40), (8, 20), (7, 40), (8, 20), (7, 32)]]), ('kill',)),
+        'overlap-before-crash': one([jobs.BECOMES, replace(jobs.CHANGED, topics='d/#')], leave, ('restart',), report(40, 20, 34, 20, 35), ('kill',), report(20, 41)),
+        'value-through-overlap': replace(one([replace(jobs.CHANGED, topics='d/#'), jobs.HOT], ('stall', 'client'),
+                                             ('publish', *[Message('noise')] * (SMALL_QUEUE + 1)), report(40), window=1), queue=SMALL_QUEUE),
+        'allowed-before-restart': one([jobs.BECOMES], ('deny',), leave, revocable(40), ('allow',), revocable(34), ('restart',)),
+        'allowed-between-alarms': one([jobs.BECOMES], ('deny',), leave, revocable(40), ('allow',), revocable(34, 20, 41)),
+        'denied-first-alarm': one([jobs.SKIPS_FIRST], ('deny',), revocable(20, 31), ('allow',), ('restart',)),
+        'nulls-after-restart': one([jobs.STAYS_HIGH], report(40), wait, ('restart',), report(40), ('wait', 3000), report(None, 40, None, 40)),
+        'replay-between-silences': History(store, [Subscriber('client', (jobs.SILENT,), 0)], [
+            report(1, retain=True), report(2), wait, report(3), wait, ('take_over', 'client'), ('subscribe', 'client'), leave, wait, report(4), wait]),
+        'overtaken-retained': one([jobs.CHANGES_AND_PRESSES], report(32, 32, retain=True), report(None, action=True)),
+        'lost-retained-press': one([jobs.CHANGES_AND_PRESSES], leave, ('publish', Message('d/1', qos=0, retain=True, v=None, action=True)), wait,
+                                   ('publish', Message('d/1', qos=0, retain=True))),
         'delayed-reminder': replace(one([jobs.REMINDS], ('stall', 'client'), ('publish', *[Message('noise')] * 2 * SMALL_QUEUE), report(40), wait, back,
                                         report(41), ('wait', 10_500), report(42), window=1), queue=SMALL_QUEUE),
         'lost-press': History(store, [Subscriber('client', (jobs.CHANGES_AND_PRESSES,), 0)], [

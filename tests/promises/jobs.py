@@ -157,6 +157,7 @@ SKIPS_FIRST = replace(BECOMES, filter='becomes&skip:first&.v>30', skips_first=Tr
 REMINDS = replace(BECOMES, filter='becomes&refresh:10s&.v>30', refresh=TIME)
 ALL_CLEAR = Job('becomes&.v<=30', 'becomes', truth=lambda m: None if m.value is None else m.value <= 30, topics='d/#')
 STAYS = Job('becomes:10s&.v>30', 'becomes', TIME, is_hot)
+STAYS_HIGH = replace(STAYS, filter='becomes:10s&.level=high', is_null=lambda m: m.is_readable and m.v is None)
 SILENT = Job('silent:10s', 'silent', TIME)
 SILENT_GATEWAYS = replace(SILENT, filter='silent:10s&per:$topic[0]&$topic[-1]>3', key=gateways, truth=is_from_gateway)
 HOT_WHILE_RUNNING = Job('becomes&partial&.v>30&.mode=0', 'becomes', truth=lambda m: any(is_hot_and_running(m)), comparisons=is_hot_and_running)
@@ -197,7 +198,7 @@ ALARMS = [
     replace(SILENT, filter='silent:10s&.v>30', truth=is_hot),
     replace(SILENT, filter='silent:10s&per:$topic,.id&.v>0', key=topic_and_device, truth=lambda m: m.value is not None),
     replace(BECOMES, filter='becomes&.hot=1'),
-    replace(STAYS, filter='becomes:10s&.level=high', is_null=lambda m: m.is_readable and m.v is None),
+    STAYS_HIGH,
     HOT_WHILE_RUNNING,
     replace(HOT_WHILE_RUNNING, filter='becomes:10s&partial&.v>30&.mode=0', time=TIME),
     SKIPS_FIRST,

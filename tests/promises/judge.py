@@ -109,12 +109,13 @@ def count_excuses(record: Record) -> Counter[str]:
 
 def keeps_caps(of_histories: list[Counter[str]], seeds: set[int]) -> bool:
     """Long runs leave out the worst histories, because one restart can meet a burst of any size."""
-    factor = 1 if seeds == set(range(1, ROUNDS + 1)) else max(len(seeds), 2 * ROUNDS)
+    is_ordinary = seeds == set(range(1, ROUNDS + 1))
+    caps = {name: excuse.cap if is_ordinary else (excuse.per_seed or excuse.cap) * max(len(seeds), 2 * ROUNDS) for name, excuse in EXCUSES.items()}
     uses = {name: sum(sorted((each[name] for each in of_histories), reverse=True)[len(seeds) // 25:]) for name in EXCUSES}
     print('# uses of excuses in the random histories, and their caps:')
-    for name, excuse in EXCUSES.items():
-        print(f'# {uses[name]:6} {excuse.cap * factor:6}  {name}' + ': too often' * (uses[name] > excuse.cap * factor))
-    return all(n <= EXCUSES[name].cap * factor for name, n in uses.items())
+    for name, cap in caps.items():
+        print(f'# {uses[name]:6} {cap:6}  {name}' + ': too often' * (uses[name] > cap))
+    return all(uses[name] <= cap for name, cap in caps.items())
 
 
 def parse_arguments() -> argparse.Namespace:

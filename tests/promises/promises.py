@@ -170,6 +170,12 @@ def causes_of_loss(stream: Stream, offer: Offer, deadline: int) -> dict[str, obj
             'crash-loses-value': stream.during(offer.time, deadline, Fault.KILL)}
 
 
+def has_equal_elsewhere(stream: Stream, offer: Offer, old: Copy | None) -> bool:
+    """A full queue has dropped the copy of an equal message, but not that for an overlapping subscription (docs/broker.md, F39)."""
+    return any(o.number in stream.subscription.received and stream.job.same(o.message, offer.message) and stream.during(o.time, o.time, Fault.DROPPED)
+               for o in stream.offers if (old.offer.number if old else 0) < o.number < offer.number)
+
+
 def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], what: str) -> Iterator[Breach]:
     """In due time the client has each value, an equal one, or a newer one."""
     job = stream.job
@@ -196,14 +202,16 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
         for equal in old, replay, *overtaken:
             if equal and not is_urgent and job.same(equal.offer.message, offer.message):
                 own_at = min(own_at, max(equal.time, offer.time))
-        if min(own_at, newer_at) > deadline and deadline < stream.subscription.end and not stream.excuse(offer, causes_of_loss(stream, offer, deadline)):
+        if min(own_at, newer_at) > deadline and deadline < stream.subscription.end and not stream.excuse(
+                offer, causes_of_loss(stream, offer, deadline) | {'alarm-through-overlap': has_equal_elsewhere(stream, offer, old)}):
             yield Breach(1, what, stream, offer)
         known_at = min(known_at, own_at)
 
 
 def renews_retained(stream: Stream, old: Copy, new: Copy) -> bool:
-    """With Retain As Published, a change of the retain flag is news."""
-    flags = (o.message.retain for o in stream.offers if old.offer.number <= o.number <= new.offer.number)
+    """With Retain As Published, a change of the retain flag is news. So it is after a message that has overtaken `new`."""
+    overtaking = {c.offer for c in stream.copies if old.place < c.place < new.place}
+    flags = (o.message.retain for o in stream.offers if old.offer.number <= o.number <= new.offer.number or o in overtaking)
     return stream.subscription.as_published and len(set(flags)) > 1
 
 
@@ -213,6 +221,13 @@ def follows_lost_change(stream: Stream, old: Copy, new: Copy) -> bool:
     changes = [o for o in stream.offers if old.offer.number < o.number < new.offer.number and not stream.job.same(old.offer.message, o.message)]
     return (any(any(causes_of_loss(stream, o, new.time).values()) for o in changes)
             or stream.excuse(new.offer, {'replaced-change': changes and was_due and stream.during(new.offer.time, new.offer.time, Fault.SLOW)}))
+
+
+def follows_lost_event(stream: Stream, old: Copy, new: Copy) -> bool:
+    """An event with QoS 0 was lost in the absence after which `old` arrived. The options forget what the client has, as after any loss."""
+    arrived = {c.offer for c in stream.copies}
+    return any(stream.job.urgent(old.offer.message, o.message) and stream.has_qos_0(o) and o not in arrived and away.start <= o.time <= away.end <= new.time
+               for away in stream.during(old.offer.time, old.time, Fault.AWAY) for o in stream.offers)
 
 
 def follows_unreadable(stream: Stream, old: Copy, new: Copy) -> bool:
@@ -229,7 +244,7 @@ def check_needless_values(stream: Stream, copies: list[Copy]) -> Iterator[Breach
         if new.offer.is_replay or not a.is_readable or not b.is_readable:
             continue
         is_news = old.offer.number != new.offer.number and (job.urgent(a, b) or not job.same(a, b))
-        if is_news or renews_retained(stream, old, new) or follows_lost_change(stream, old, new) or follows_unreadable(stream, old, new):
+        if is_news or any(explains(stream, old, new) for explains in (renews_retained, follows_lost_change, follows_lost_event, follows_unreadable)):
             continue
         since = copies[i - 1].offer.time if i else 0  # `old` may stand in for a lost copy
         if not stream.may_repeat(old.offer, since, new):
