@@ -7,6 +7,8 @@ from episodes import Episode, Question, Reading, due_time
 from record import MODEL, Copy, Fault, Offer
 from stream import STARTS, Breach, Stream
 
+MAX_REPEATS = 8  # of a question, in one step of the search
+
 
 def may_lose_alarm(stream: Stream, offer: Offer, due: int, deadline: int) -> bool:
     return stream.excuse(offer, {
@@ -27,7 +29,7 @@ def is_elsewhere(stream: Stream, episode: Episode, offer: Offer, deadline: int) 
     kills = [kill.start for kill in stream.during(offer.time, deadline, Fault.KILL)
              if stream.job.kind == 'becomes' and episode.has_lasted(stream.job.time, kill.start)]
     messages = {(o.message.topic, o.message.payload) for o in episode.offers}
-    return any(copy.offer.time < kill <= copy.time <= deadline and (copy.topic, copy.payload) in messages and copy not in stream.copies
+    return any(kill <= copy.time <= deadline and (copy.topic, copy.payload) in messages and copy not in stream.copies
                and any(offer.number < newer.offer.number and newer.offer.time < copy.time and kill <= newer.time for newer in stream.copies)
                for kill in kills for copy in received.values())
 
@@ -70,6 +72,7 @@ def check_reminders(stream: Stream, episode: Episode) -> Iterator[Breach]:
             continue
         # The interval begins when the broker gets the alarm, which may be as late as its arrival.
         since = min(copy.offer.time for copy in stream.copies if copy.time >= last.offer.time)  # it can wait behind that alarm
+        since = min([since, *(away.start for away in stream.during(since, since, Fault.AWAY))])  # after a start, its queue counts as full
         is_held = stream.has_qos_0(offer) or stream.subscription.role == 'group' or stream.during(since, last.time, Fault.FULL, *STARTS)
         if offer.time >= (last.time if is_held else last.offer.time) + stream.job.refresh and last.offer.number != offer.number:
             yield from check_alarm_arrives(stream, Episode([offer], episode.end, [c for c in episode.copies if c.offer.number > last.offer.number]))
@@ -135,13 +138,15 @@ def check_alarms(stream: Stream) -> list[Breach]:
         return list(check_episodes(stream, reading)), reading.questions
 
     def changes(affirmed: set[Question], questions: list[Question]) -> Iterator[set[Question]]:
-        """Another answer to one question. That can raise the next, as each null in a wait does."""
-        for question in questions:
-            each = affirmed ^ {question}
-            yield each
-            while raised := [q for q in attempt(each)[1] if q not in each and q not in questions]:
-                each = each | {raised[0]}
+        """Another answer to one question, and a yes to its next repeats. Each null in a wait repeats it, as does each restart in an absence."""
+        for place, text in questions:
+            each = affirmed ^ {(place, text)}
+            for _ in range(MAX_REPEATS):
                 yield each
+                repeats = [q for q in attempt(each)[1] if q[0] > place and q[1] == text and q not in each]
+                if not repeats:
+                    break
+                each = each | {repeats[0]}
 
     affirmed: set[Question] = set()
     breaches, questions = attempt(affirmed)

@@ -253,6 +253,12 @@ def fixed_histories(store: str) -> dict[str, History]:
         'overtaken-retained': one([jobs.CHANGES_AND_PRESSES], report(32, 32, retain=True), report(None, action=True)),
         'lost-retained-press': one([jobs.CHANGES_AND_PRESSES], leave, ('publish', Message('d/1', qos=0, retain=True, v=None, action=True)), wait,
                                    ('publish', Message('d/1', qos=0, retain=True))),
+        'stuck-in-two-restarts': one([jobs.STUCK], leave, report(1), wait, ('restart',), report(1), ('restart',)),
+        'equal-overlap-after-crash': one([jobs.STAYS, replace(jobs.HOT, topics='d/#')], report(40), leave, wait, wait, ('kill',), report(20, 40, 41), wait),
+        'behind-retired-alarm': one([jobs.STAYS, replace(jobs.BECOMES_PER_DEVICE, topics='d/#')], leave, report(40, retain=True), wait, report(20, 41, 20, retain=True),
+                                    ('publish', Message('d/2', 2, 2, v=40)), report(0, retain=True, is_empty=True)),
+        'reminder-after-restart': one([jobs.REMINDS], leave, ('restart',), report(40, 20, 34), wait, back, report(40)),
+        'retained-in-two-restarts': one([jobs.CHANGED], leave, ('kill',), report(21), report(21, retain=True), report(31), ('restart',), window=1),
         'delayed-reminder': replace(one([jobs.REMINDS], ('stall', 'client'), ('publish', *[Message('noise')] * 2 * SMALL_QUEUE), report(40), wait, back,
                                         report(41), ('wait', 10_500), report(42), window=1), queue=SMALL_QUEUE),
         'lost-press': History(store, [Subscriber('client', (jobs.CHANGES_AND_PRESSES,), 0)], [

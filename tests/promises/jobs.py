@@ -159,6 +159,7 @@ ALL_CLEAR = Job('becomes&.v<=30', 'becomes', truth=lambda m: None if m.value is 
 STAYS = Job('becomes:10s&.v>30', 'becomes', TIME, is_hot)
 STAYS_HIGH = replace(STAYS, filter='becomes:10s&.level=high', is_null=lambda m: m.is_readable and m.v is None)
 SILENT = Job('silent:10s', 'silent', TIME)
+STUCK = replace(SILENT, filter='silent:10s&changed:.v', truth=lambda m: m.value is not None, same=same_fields('v'))
 SILENT_GATEWAYS = replace(SILENT, filter='silent:10s&per:$topic[0]&$topic[-1]>3', key=gateways, truth=is_from_gateway)
 HOT_WHILE_RUNNING = Job('becomes&partial&.v>30&.mode=0', 'becomes', truth=lambda m: any(is_hot_and_running(m)), comparisons=is_hot_and_running)
 BUTTONS = Job('every:10s&partial&unless:.action', time=TIME, shape=lambda m: m.is_readable and (m.v is None, m.action),
@@ -204,6 +205,6 @@ ALARMS = [
     SKIPS_FIRST,
     replace(STAYS, filter='becomes:10s&skip:first&.v>30', skips_first=True),
     REMINDS,
-    replace(SILENT, filter='silent:10s&changed:.v', truth=lambda m: m.value is not None, same=same_fields('v')),
+    STUCK,
     SILENT_GATEWAYS,
 ]

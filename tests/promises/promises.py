@@ -40,6 +40,13 @@ def is_overtaken_after_deletion(stream: Stream, copy: Copy) -> bool:
         c.qos == 0 and any(o.message.is_empty and copy.offer.number < o.number < c.offer.number for o in stream.offers) for c in newer)
 
 
+def is_overtaken_in_group(stream: Stream, copy: Copy) -> bool:
+    """It also forgets a member's queued alarm when another member gets a newer one."""
+    newer = [c for c in stream.copies if c.place < copy.place and c.offer.number > copy.offer.number]
+    return (copy.qos > 0 and stream.job.kind != 'values' and any(c.client != copy.client for c in newer)
+            and all(c.qos == 0 for c in newer if c.client == copy.client))
+
+
 def is_raised_by_replay(stream: Stream, copy: Copy) -> bool:
     """After a start, a replay begins a timer. Its alarm gets the identifier of the last SUBSCRIBE, and so can look like the live message."""
     return stream.job.kind != 'values' and stream.job.time > 0 and any(
@@ -63,6 +70,7 @@ def check_copies(stream: Stream) -> Iterator[Breach]:
         series = copy.client, stream.job.counts(m)  # an event without a value may overtake one
         is_late = copy.offer.number < newest[series] and not copy.offer.is_replay and not is_raised_by_replay(stream, copy)
         if is_late and not stream.excuse(copy.offer, {'overtaken-after-deletion': is_overtaken_after_deletion(stream, copy),
+                                                      'late-in-group': is_overtaken_in_group(stream, copy),
                                                       'alarm-through-overlap': stream.is_corrected_through_overlap(copy),
                                                       'alarm-on-two-topics': stream.is_late_repeat_after_crash(copy)}):
             yield Breach(1, 'an older message follows a newer one', stream, copy.offer)
@@ -101,10 +109,14 @@ def follows_alarm_in_unknown_queue(stream: Stream, copy: Copy) -> bool:
 
 
 def follows_deferred_alarm(stream: Stream, copy: Copy, subscriptions: list[Subscription]) -> bool:
-    """A client's alarms of one topic keep their order. So one with a timer that waits for the client delays the next one."""
-    return stream.job.kind != 'values' and any(
-        c.topic == copy.topic and c.offer.number < copy.offer.number and c.time > copy.offer.time and c.place < copy.place
-        for s in subscriptions if s.job.time and s.job.kind != 'values' for c in s.copies)
+    """A client's alarms of one topic keep their order. So one with a timer that waits for the client delays the next one. It does not
+    arrive if the topic is retired meanwhile."""
+    timed = [s for s in subscriptions if s.job.time and s.job.kind != 'values' and stream.job.kind != 'values']
+    offer = copy.offer
+    raised = [o for s in timed for o in s.offers if o.message.topic == copy.topic and s.job.truth(o.message) and o.time + s.job.time <= offer.time]
+    return (any(c.topic == copy.topic and c.offer.number < offer.number and c.time > offer.time and c.place < copy.place for s in timed for c in s.copies)
+            or any(retires.message.is_empty and away.start <= retires.time <= copy.time and o.number < retires.number
+                   for away in stream.during(offer.time, offer.time, Fault.AWAY, Fault.SLOW) for o in raised for retires in stream.offers))
 
 
 def may_be_late(stream: Stream, copy: Copy, firsts: list[Copy]) -> bool:
@@ -176,6 +188,12 @@ def has_equal_elsewhere(stream: Stream, offer: Offer, old: Copy | None) -> bool:
                for o in stream.offers if (old.offer.number if old else 0) < o.number < offer.number)
 
 
+def follows_denied(subscription: Subscription, offer: Offer) -> bool:
+    """A moment ago, a message of another topic was denied."""
+    return any(t.topic == o.message.topic and t.start <= o.time <= t.end and o.number < offer.number and offer.time - SLACK <= o.time
+               for t in subscription.troubles if t.fault is Fault.DENIED for o in subscription.offers)
+
+
 def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], what: str) -> Iterator[Breach]:
     """In due time the client has each value, an equal one, or a newer one."""
     job = stream.job
@@ -202,8 +220,10 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
         for equal in old, replay, *overtaken:
             if equal and not is_urgent and job.same(equal.offer.message, offer.message):
                 own_at = min(own_at, max(equal.time, offer.time))
-        if min(own_at, newer_at) > deadline and deadline < stream.subscription.end and not stream.excuse(
-                offer, causes_of_loss(stream, offer, deadline) | {'alarm-through-overlap': has_equal_elsewhere(stream, offer, old)}):
+        if min(own_at, newer_at) > deadline and deadline < stream.subscription.end and not stream.excuse(offer, causes_of_loss(stream, offer, deadline) | {
+            'alarm-through-overlap': has_equal_elsewhere(stream, offer, old),
+            'hidden-delays-queue': min(own_at, newer_at) <= deadline + DOUBT and follows_denied(stream.subscription, offer),
+        }):
             yield Breach(1, what, stream, offer)
         known_at = min(known_at, own_at)
 

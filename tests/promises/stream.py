@@ -76,7 +76,8 @@ class Stream:
         seconds = (min(t.end, end) - t.start) // 1000 if t.fault in HOLD_UPS else 0
         is_replayed = t.fault in STARTS and self.job.kind == 'becomes' and any(
             o.is_replay and t.start <= o.time <= end and self.job.truth(o.message) for o in self.offers)
-        more = self.resends(first, t) | {'replayed-alarm': is_replayed}
+        queued = (c.offer for c in self.copies if c.offer.time <= t.start <= c.time and c.offer.message.retain)
+        more = self.resends(next(queued, first), t) | {'replayed-alarm': is_replayed}
         return [self.forgetting(first)[t.fault]] * (1 + seconds.bit_length() + seconds // 60) + [name for name in more if more[name]]
 
     def may_repeat(self, first: Offer, start: int, repeat: Copy) -> bool:
