@@ -89,7 +89,7 @@ EXCUSES = {
     # QoS 0 overtakes the queued alarm of a topic that was retired since.
     'overtaken-after-deletion': Excuse(3, client([jobs.BECOMES], LEAVE, noise(2), report(40, qos=0), ('come_back_slowly', 'client'),
                                                  report(0, qos=0, retain=True, is_empty=True), report(40, qos=0), window=1)),
-    # A message can follow later ones of the client's other subscriptions, or of other values of per:, if it was another member's turn,
+    # A message can follow later ones of the client's other subscriptions, of other values of per:, or alarms with QoS 0, if it was another member's turn,
     'late-in-group': Excuse(3, client([jobs.CHANGED_PER_DEVICE], ('leave', 'clienta'), ('publish', *[Message('d/1', i) for i in range(4)]), role='group')),
     # if the broker keeps nothing, so that each subscription sends its own value at the client's return,
     'late-with-qos-0': Excuse(3, client([jobs.CHANGED, replace(jobs.BECOMES, topics='d/#')], LEAVE, report(20, 40, 41, retain=True), qos=0, as_published=True)),

@@ -201,6 +201,9 @@ def fixed_histories(store: str) -> dict[str, History]:
     def revocable(*values: int) -> Step:
         return 'publish', *[Message(REVOCABLE, qos=2, v=v) for v in values]
 
+    def press(device: int) -> Message:
+        return Message(f'd/{device}', v=None, action=True)
+
     def beside_denied(job: Job) -> History:
         """A denied copy looks lost for a moment. Messages of other topics do not wait for it."""
         hidden, hot = Message(REVOCABLE, 0, 2, v=40), Message('d/1', 1, 2, v=40)
@@ -259,6 +262,11 @@ def fixed_histories(store: str) -> dict[str, History]:
                                     ('publish', Message('d/2', 2, 2, v=40)), report(0, retain=True, is_empty=True)),
         'reminder-after-restart': one([jobs.REMINDS], leave, ('restart',), report(40, 20, 34), wait, back, report(40)),
         'retained-in-two-restarts': one([jobs.CHANGED], leave, ('kill',), report(21), report(21, retain=True), report(31), ('restart',), window=1),
+        'changes-behind-retained': one([jobs.HOT, replace(jobs.CHANGED, topics='d/#')], leave, ('restart',), report(32, retain=True), report(40, 33), window=1),
+        'upgraded-behind-retained': upgraded(Subscriber('client', (jobs.CHANGED,), as_published=True), leave, ('restart',),
+                                             ('publish', *[Message('d/1', qos=0, retain=v == 20, v=v) for v in (20, 28, 27)]), ('restart',)),
+        'new-wait-before-crash': one([jobs.STAYS, replace(jobs.BECOMES, topics='d/#')], leave, report(34), wait, ('restart',), report(35), ('kill',), report(20)),
+        'retained-presses': one([jobs.CHANGES_AND_PRESSES], ('publish', *[Message('d/1', retain=True, v=v, action=not v) for v in (32, 28, None, 32, None)])),
         'delayed-reminder': replace(one([jobs.REMINDS], ('stall', 'client'), ('publish', *[Message('noise')] * 2 * SMALL_QUEUE), report(40), wait, back,
                                         report(41), ('wait', 10_500), report(42), window=1), queue=SMALL_QUEUE),
         'lost-press': History(store, [Subscriber('client', (jobs.CHANGES_AND_PRESSES,), 0)], [
@@ -277,6 +285,12 @@ def fixed_histories(store: str) -> dict[str, History]:
             ('publish', Message('d/4'), Message('d/5'), Message(topic, retain=True, is_empty=True)), wait)]),
         'denied-alarm': beside_denied(jobs.BECOMES_PER_DEVICE),
         'denied-value': beside_denied(jobs.CHANGED_PER_DEVICE),
+        'denied-in-burst': one([jobs.BUTTONS], ('deny',), (
+            'publish', *[Message(f'd/{i}') for i in (3, 2, 4, 0, 5)], Message('d/5', is_cut=True), press(4), *[Message(f'd/{i}') for i in (4, 0, 5)],
+            Message('d/4', action=True), press(0)), ('publish', press(5)), window=1),
+        'overtaken-in-group': History(store, [Subscriber('group', (jobs.BECOMES,), 1, 1, 'group')], [
+            ('stall', 'groupa'), ('leave', 'groupb'), ('publish', Message('d/2', v=40), *[Message('d/1', qos=0, v=v) for v in (40, 40, 20, 40)]),
+            ('come_back', 'groupb'), ('publish', *[Message('d/1', qos=0, v=v) for v in (20, 40)])]),
         # The turn of the absent member gives an alarm the subscription's QoS. The next one must not overtake it.
         'group-alarms': History(store, [Subscriber('group', (jobs.BECOMES,), 1, 1, 'group')], [
             ('leave', 'groupb'), ('stall', 'groupa'), *[('publish', Message('d/1', qos=0, v=v)) for v in [40, 20] * 3 + [20, 40, 20, 40, 20, 20, 40]]]),

@@ -100,12 +100,21 @@ def check_exactly_once(stream: Stream) -> Iterator[Breach]:
         seen.add(offer)
 
 
-def follows_alarm_in_unknown_queue(stream: Stream, copy: Copy) -> bool:
-    """After a start, the queue of an absent client counts as full. So an earlier alarm of the topic may have been dropped."""
-    offer = copy.offer
-    return stream.job.kind != 'values' and any(
-        c.topic == copy.topic and c.offer.number < offer.number and stream.during(away.start, c.offer.time, *STARTS)
-        for away in stream.during(offer.time, offer.time, Fault.AWAY) for c in stream.subscription.copies if c.offer.time > away.start)
+def follows_copy_in_unknown_queue(stream: Stream, offer: Offer) -> bool:
+    """After a start, the queue of an absent client counts as full. So an earlier alarm or retained copy of the topic may have been dropped."""
+    earlier = [c for c in stream.subscription.copies if c.topic == offer.message.topic and c.offer.number < offer.number
+               and (stream.job.kind != 'values' or c.retain)]
+    return any(c.offer.time > away.start and stream.during(away.start, c.offer.time, *STARTS)
+               for away in stream.during(offer.time, offer.time, Fault.AWAY) for c in earlier)
+
+
+def undelivered_waits(subscription: Subscription, offer: Offer) -> list[Offer]:
+    """The true messages on the topic of `offer` whose wait is over by then, and whose alarm has not arrived."""
+    job, topic = subscription.job, offer.message.topic
+    offers = [o for o in subscription.offers if o.message.topic == topic]
+    arrived = max((c.offer.number for c in subscription.copies if c.topic == topic and c.time < offer.time), default=0)
+    return [o for o in offers if o.number > arrived and job.truth(o.message) and o.time + job.time <= offer.time
+            and not any(o.number < later.number and later.time < o.time + job.time and job.truth(later.message) is False for later in offers)]
 
 
 def follows_deferred_alarm(stream: Stream, copy: Copy, subscriptions: list[Subscription]) -> bool:
@@ -113,10 +122,10 @@ def follows_deferred_alarm(stream: Stream, copy: Copy, subscriptions: list[Subsc
     arrive if the topic is retired meanwhile."""
     timed = [s for s in subscriptions if s.job.time and s.job.kind != 'values' and stream.job.kind != 'values']
     offer = copy.offer
-    raised = [o for s in timed for o in s.offers if o.message.topic == copy.topic and s.job.truth(o.message) and o.time + s.job.time <= offer.time]
+    retirements = [o for away in stream.during(offer.time, offer.time, Fault.AWAY, Fault.SLOW) for o in stream.offers
+                   if o.message.is_empty and away.start <= o.time <= copy.time]
     return (any(c.topic == copy.topic and c.offer.number < offer.number and c.time > offer.time and c.place < copy.place for s in timed for c in s.copies)
-            or any(retires.message.is_empty and away.start <= retires.time <= copy.time and o.number < retires.number
-                   for away in stream.during(offer.time, offer.time, Fault.AWAY, Fault.SLOW) for o in raised for retires in stream.offers))
+            or any(raised.number < o.number for o in retirements for s in timed for raised in undelivered_waits(s, offer)))
 
 
 def may_be_late(stream: Stream, copy: Copy, firsts: list[Copy]) -> bool:
@@ -131,7 +140,7 @@ def may_be_late(stream: Stream, copy: Copy, firsts: list[Copy]) -> bool:
             for away in stream.during(offer.time, offer.time, Fault.AWAY)),
         'alarm-on-two-topics': stream.is_late_repeat_after_crash(copy),
         'alarm-through-overlap': stream.is_corrected_through_overlap(copy),
-        'late-behind-dropped': stream.during(since, copy.time, Fault.FULL) or follows_alarm_in_unknown_queue(stream, copy),
+        'late-behind-dropped': stream.during(since, copy.time, Fault.FULL) or follows_copy_in_unknown_queue(stream, offer),
         'late-behind-denied': stream.during(offer.time, copy.time, Fault.DENIED),
     })
 
@@ -185,13 +194,16 @@ def causes_of_loss(stream: Stream, offer: Offer, deadline: int) -> dict[str, obj
 def has_equal_elsewhere(stream: Stream, offer: Offer, old: Copy | None) -> bool:
     """A full queue has dropped the copy of an equal message, but not that for an overlapping subscription (docs/broker.md, F39)."""
     return any(o.number in stream.subscription.received and stream.job.same(o.message, offer.message) and stream.during(o.time, o.time, Fault.DROPPED)
+               and not stream.during(o.time, offer.time, Fault.RELOAD, Fault.SUBSCRIBE, *STARTS)
                for o in stream.offers if (old.offer.number if old else 0) < o.number < offer.number)
 
 
-def follows_denied(subscription: Subscription, offer: Offer) -> bool:
-    """A moment ago, a message of another topic was denied."""
-    return any(t.topic == o.message.topic and t.start <= o.time <= t.end and o.number < offer.number and offer.time - SLACK <= o.time
-               for t in subscription.troubles if t.fault is Fault.DENIED for o in subscription.offers)
+def follows_denied(stream: Stream, offer: Offer) -> bool:
+    """A moment ago, a message of another topic was denied. In a burst, that can delay what a filter with a timer sends."""
+    denials = [t for t in stream.subscription.troubles if t.fault is Fault.DENIED and t.topic != offer.message.topic]
+    return stream.job.time > 0 and not stream.has_qos_0(offer) and any(
+        t.topic == o.message.topic and t.start <= o.time <= t.end and o.number < offer.number and offer.time - SLACK <= o.time
+        for t in denials for o in stream.subscription.offers)
 
 
 def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], what: str) -> Iterator[Breach]:
@@ -208,7 +220,8 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
         is_urgent = offer.message.is_readable and job.urgent((old.offer if old else offer).message, offer.message)
         duration = job.time + SLACK if job.time and not is_urgent else 0
         since = old.offer.time if old else 0
-        is_queued_at_once = not (duration or stream.has_qos_0(offer) or stream.during(since, offer.time, Fault.FULL, Fault.DENIED))
+        is_queued_at_once = not (duration or stream.has_qos_0(offer) or stream.during(since, offer.time, Fault.FULL, Fault.DENIED)
+                                 or offer.message.qos == 0 and follows_copy_in_unknown_queue(stream, offer))
         if stream.during(since, offer.time, *HOLD_UPS):
             duration += DOUBT
         deadline = stream.deadline(offer.time, duration)
@@ -222,7 +235,7 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
                 own_at = min(own_at, max(equal.time, offer.time))
         if min(own_at, newer_at) > deadline and deadline < stream.subscription.end and not stream.excuse(offer, causes_of_loss(stream, offer, deadline) | {
             'alarm-through-overlap': has_equal_elsewhere(stream, offer, old),
-            'hidden-delays-queue': min(own_at, newer_at) <= deadline + DOUBT and follows_denied(stream.subscription, offer),
+            'hidden-delays-queue': min(own_at, newer_at) <= deadline + DOUBT and follows_denied(stream, offer),
         }):
             yield Breach(1, what, stream, offer)
         known_at = min(known_at, own_at)
@@ -236,11 +249,13 @@ def renews_retained(stream: Stream, old: Copy, new: Copy) -> bool:
 
 
 def follows_lost_change(stream: Stream, old: Copy, new: Copy) -> bool:
-    """The change may be lost. Or it was due, but waited for a slow client until `new` replaced it."""
+    """The change may be lost. Or it was due, but waited for a slow client until `new` replaced it. In a burst, a retained event makes it due."""
     was_due = 0 < stream.job.time <= new.offer.time - old.offer.time
     changes = [o for o in stream.offers if old.offer.number < o.number < new.offer.number and not stream.job.same(old.offer.message, o.message)]
+    has_waited = was_due and stream.during(new.offer.time, new.offer.time, Fault.SLOW) or new.retain and any(
+        c.retain and c.offer.time == new.offer.time and o.number < c.offer.number < new.offer.number for o in changes for c in stream.copies)
     return (any(any(causes_of_loss(stream, o, new.time).values()) for o in changes)
-            or stream.excuse(new.offer, {'replaced-change': changes and was_due and stream.during(new.offer.time, new.offer.time, Fault.SLOW)}))
+            or stream.excuse(new.offer, {'replaced-change': changes and has_waited}))
 
 
 def follows_lost_event(stream: Stream, old: Copy, new: Copy) -> bool:
