@@ -77,7 +77,7 @@ EXCUSES = {
 
     # After a start, becomes fires for a replayed retained message, and for the next report too.
     'replayed-alarm': Excuse(15, client([jobs.BECOMES], report(40, retain=True), RESTART, ('subscribe', 'client'))),
-    # A change waits for a slow client, and a message with the old value replaces it.
+    # A change waits for a slow client, or behind a retained event in a burst, and a message with the old value replaces it.
     'replaced-change': Excuse(3, client([jobs.EVERY_CHANGE], STALL, report(1, 2), WAIT, WAIT, report(3, 4), WAIT, report(3), WAIT, window=1)),
     # With per:, a crash can repeat an old alarm after a newer one.
     'alarm-on-two-topics': Excuse(3, client([jobs.BECOMES_PER_DEVICE], STALL, noise(1), report(40, topic='d/2'), report(40, 20), report(34), KILL, window=1)),
@@ -95,7 +95,7 @@ EXCUSES = {
     'late-with-qos-0': Excuse(3, client([jobs.CHANGED, replace(jobs.BECOMES, topics='d/#')], LEAVE, report(20, 40, 41, retain=True), qos=0, as_published=True)),
     # if it is an alarm that waits behind a deferred one, or behind restored ones after a crash or a second restart,
     'late-behind-restored': Excuse(3, client([jobs.BECOMES, ALL_CHANGES], LEAVE, RESTART, report(40), RESTART, report(41, 20, 42, 43))),
-    # or if it waits behind a copy that may have been dropped or denied.
+    # or if it waits behind a copy that may have been dropped or denied. With QoS 0, a second start then keeps only the newest.
     'late-behind-dropped': Excuse(30, client([jobs.BECOMES, ALL_CHANGES], STALL, noise(2 * SMALL_QUEUE), report(40), BACK, report(41), **TIGHT)),
     'late-behind-denied': Excuse(3, client([jobs.BECOMES, ALL_CHANGES], ('deny',), LEAVE, report(40, topic=REVOCABLE), ('allow',), report(41, topic=REVOCABLE))),
 

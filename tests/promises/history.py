@@ -269,6 +269,8 @@ def fixed_histories(store: str) -> dict[str, History]:
         'retained-presses': one([jobs.CHANGES_AND_PRESSES], ('publish', *[Message('d/1', retain=True, v=v, action=not v) for v in (32, 28, None, 32, None)])),
         'delayed-reminder': replace(one([jobs.REMINDS], ('stall', 'client'), ('publish', *[Message('noise')] * 2 * SMALL_QUEUE), report(40), wait, back,
                                         report(41), ('wait', 10_500), report(42), window=1), queue=SMALL_QUEUE),
+        'reminder-before-replay': one([jobs.SILENT, replace(jobs.REMINDS, topics='d/#')], leave, ('publish', Message('d/2', qos=2)), report(30), wait,
+                                      report(32, retain=True), wait, report(32), ('come_back_slowly', 'client'), ('subscribe', 'client'), window=1),
         'lost-press': History(store, [Subscriber('client', (jobs.CHANGES_AND_PRESSES,), 0)], [
             leave, report(None, action=True), report(34), report(22, action=True), back, wait, report(22)]),
         'outdated-retained-alarm': around_restart([retained_alarm, wait], [report(20), wait]),

@@ -102,8 +102,9 @@ def check_exactly_once(stream: Stream) -> Iterator[Breach]:
 
 def follows_copy_in_unknown_queue(stream: Stream, offer: Offer) -> bool:
     """After a start, the queue of an absent client counts as full. So an earlier alarm or retained copy of the topic may have been dropped."""
+    job = stream.job
     earlier = [c for c in stream.subscription.copies if c.topic == offer.message.topic and c.offer.number < offer.number
-               and (stream.job.kind != 'values' or c.retain)]
+               and (job.kind != 'values' or c.retain and (job.has_changed or job.time))]
     return any(c.offer.time > away.start and stream.during(away.start, c.offer.time, *STARTS)
                for away in stream.during(offer.time, offer.time, Fault.AWAY) for c in earlier)
 
@@ -198,11 +199,18 @@ def has_equal_elsewhere(stream: Stream, offer: Offer, old: Copy | None) -> bool:
                for o in stream.offers if (old.offer.number if old else 0) < o.number < offer.number)
 
 
+def waits_through_start(stream: Stream, offer: Offer) -> bool:
+    """It has QoS 0, and waits behind a retained copy until a second start in the client's absence. A newer message then replaces it."""
+    return offer.message.qos == 0 and follows_copy_in_unknown_queue(stream, offer) and any(
+        stream.during(offer.time, away.end, *STARTS) for away in stream.during(offer.time, offer.time, Fault.AWAY))
+
+
 def follows_denied(stream: Stream, offer: Offer) -> bool:
-    """A moment ago, a message of another topic was denied. In a burst, that can delay what a filter with a timer sends."""
+    """A moment ago, a message of another topic was denied in a burst. That can delay what a filter with a timer sends."""
     denials = [t for t in stream.subscription.troubles if t.fault is Fault.DENIED and t.topic != offer.message.topic]
+    at_once = Counter(o.time for o in stream.subscription.offers)
     return stream.job.time > 0 and not stream.has_qos_0(offer) and any(
-        t.topic == o.message.topic and t.start <= o.time <= t.end and o.number < offer.number and offer.time - SLACK <= o.time
+        t.topic == o.message.topic and t.start <= o.time <= t.end and o.number < offer.number and offer.time - SLACK <= o.time and at_once[o.time] > 2
         for t in denials for o in stream.subscription.offers)
 
 
@@ -220,8 +228,7 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
         is_urgent = offer.message.is_readable and job.urgent((old.offer if old else offer).message, offer.message)
         duration = job.time + SLACK if job.time and not is_urgent else 0
         since = old.offer.time if old else 0
-        is_queued_at_once = not (duration or stream.has_qos_0(offer) or stream.during(since, offer.time, Fault.FULL, Fault.DENIED)
-                                 or offer.message.qos == 0 and follows_copy_in_unknown_queue(stream, offer))
+        is_queued_at_once = not (duration or stream.has_qos_0(offer) or stream.during(since, offer.time, Fault.FULL, Fault.DENIED))
         if stream.during(since, offer.time, *HOLD_UPS):
             duration += DOUBT
         deadline = stream.deadline(offer.time, duration)
@@ -236,6 +243,7 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
         if min(own_at, newer_at) > deadline and deadline < stream.subscription.end and not stream.excuse(offer, causes_of_loss(stream, offer, deadline) | {
             'alarm-through-overlap': has_equal_elsewhere(stream, offer, old),
             'hidden-delays-queue': min(own_at, newer_at) <= deadline + DOUBT and follows_denied(stream, offer),
+            'late-behind-dropped': known_at <= deadline and waits_through_start(stream, offer),
         }):
             yield Breach(1, what, stream, offer)
         known_at = min(known_at, own_at)
