@@ -20,31 +20,6 @@ def may_lose_alarm(stream: Stream, offer: Offer, due: int, deadline: int) -> boo
     })
 
 
-def is_elsewhere(stream: Stream, episode: Episode, offer: Offer, deadline: int) -> bool:
-    """The broker does not say for which subscription a copy has left (docs/broker.md, F39), or is in the queue after a crash.
-    But a crash keeps a running wait, and the newest alarm unless a restart has begun a new wait."""
-    received = stream.subscription.received
-    if offer.number in received and not stream.job.time and stream.during(offer.time, offer.time, Fault.DROPPED):
-        return True
-    kills = [kill.start for kill in stream.during(offer.time, deadline, Fault.KILL)
-             if stream.job.kind == 'becomes' and episode.has_lasted(stream.job.time, kill.start)]
-    messages = {(o.message.topic, o.message.payload) for o in episode.offers}
-    waits = [o.time for o in episode.offers if stream.job.time and stream.during(offer.time, o.time, Fault.RESTART)]
-    return any(kill <= copy.time <= deadline and (copy.topic, copy.payload) in messages and copy not in stream.copies
-               and (any(offer.number < newer.offer.number and newer.offer.time < copy.time and kill <= newer.time for newer in stream.copies)
-                    or any(time <= kill for time in waits))
-               for kill in kills for copy in received.values())
-
-
-def has_begun_denied(stream: Stream, episode: Episode, offer: Offer, deadline: int) -> bool:
-    """While a client is away, its denied alarm looks queued. A start or the topic's next alarm keeps it from being sent again."""
-    denied = [o for o in episode.offers if o.number < offer.number and stream.during(o.time + stream.job.time, o.time + stream.job.time, Fault.DENIED)]
-    next_alarms = [c.offer for c in stream.copies if c.offer.number > episode.offers[-1].number]
-    return stream.job.kind == 'becomes' and any(
-        any(o.time < away.end for o in next_alarms) or stream.during(offer.time, min(away.end, deadline), *STARTS)
-        for away in stream.during(offer.time, offer.time, Fault.AWAY) if any(away.start <= o.time for o in denied))
-
-
 def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
     """If a fault excuses the loss of an alarm, the next message of the episode must raise it."""
     first = episode.offers[0]
@@ -55,14 +30,16 @@ def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
             return
         if any(first.time + stream.job.time <= copy.time <= deadline for copy in episode.copies):
             return
-        if may_lose_alarm(stream, offer, due, deadline) or has_begun_denied(stream, episode, offer, deadline):
+        if may_lose_alarm(stream, offer, due, deadline):
             continue
         others = [copy for copy in stream.copies if first.time + stream.job.time <= copy.time <= deadline and deadline > due]
         has_equal = any(copy.offer.message.payload == offer.message.payload for copy in others)
+        # The broker does not say for which subscription a copy has left (docs/broker.md, F39).
+        is_elsewhere = offer.number in stream.subscription.received and not episode.copies and not stream.job.time
         if not stream.excuse(offer, {
             'group-merges-alarms': others and stream.subscription.role == 'group',
             'equal-alarms-merge': has_equal and stream.during(first.time, deadline, *STARTS) and stream.during(first.time, deadline, Fault.FULL, Fault.KILL),
-            'alarm-through-overlap': not episode.copies and is_elsewhere(stream, episode, offer, deadline),
+            'alarm-through-overlap': is_elsewhere and stream.during(offer.time, offer.time, Fault.DROPPED),
         }):
             yield Breach(3 if stream.job.kind == 'silent' else 2, 'an alarm does not arrive', stream, offer)
         return

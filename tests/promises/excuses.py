@@ -59,7 +59,7 @@ EXCUSES = {
     'group-merges-alarms': Excuse(3, client([jobs.BECOMES], ('stall', 'clienta'), ('stall', 'clientb'), noise(2 * SMALL_QUEUE), report(40, 20, 40), role='group', **TIGHT)),
     # After a start, an alarm that is missing in the queue is taken for an equal one that is there. The topic's newest alarm arrives.
     'equal-alarms-merge': Excuse(3, client([jobs.BECOMES], LEAVE, noise(SMALL_QUEUE - 1), report(*[40, 20] * 3), RESTART, **TIGHT)),
-    # With a full queue or after a crash, an alarm can arrive only through an overlapping subscription. With a full queue, so can a change.
+    # With a full queue, an alarm can arrive only through an overlapping subscription.
     'alarm-through-overlap': Excuse(3, client([replace(jobs.BECOMES, topics='d/#'), jobs.HOT], STALL, noise(SMALL_QUEUE + 1), report(40), **TIGHT)),
 
     # ---- repeats: the plugin cannot know that the first copy has arrived ----
@@ -77,7 +77,7 @@ EXCUSES = {
 
     # After a start, becomes fires for a replayed retained message, and for the next report too.
     'replayed-alarm': Excuse(15, client([jobs.BECOMES], report(40, retain=True), RESTART, ('subscribe', 'client'))),
-    # A change waits for a slow client, or behind a retained event in a burst, and a message with the old value replaces it.
+    # A change waits for a slow client, and a message with the old value replaces it.
     'replaced-change': Excuse(3, client([jobs.EVERY_CHANGE], STALL, report(1, 2), WAIT, WAIT, report(3, 4), WAIT, report(3), WAIT, window=1)),
     # With per:, a crash can repeat an old alarm after a newer one.
     'alarm-on-two-topics': Excuse(3, client([jobs.BECOMES_PER_DEVICE], STALL, noise(1), report(40, topic='d/2'), report(40, 20), report(34), KILL, window=1)),
@@ -89,13 +89,13 @@ EXCUSES = {
     # QoS 0 overtakes the queued alarm of a topic that was retired since.
     'overtaken-after-deletion': Excuse(3, client([jobs.BECOMES], LEAVE, noise(2), report(40, qos=0), ('come_back_slowly', 'client'),
                                                  report(0, qos=0, retain=True, is_empty=True), report(40, qos=0), window=1)),
-    # A message can follow later ones of the client's other subscriptions, of other values of per:, or alarms with QoS 0, if it was another member's turn,
+    # A message can follow later ones of the client's other subscriptions, or of other values of per:, if it was another member's turn,
     'late-in-group': Excuse(3, client([jobs.CHANGED_PER_DEVICE], ('leave', 'clienta'), ('publish', *[Message('d/1', i) for i in range(4)]), role='group')),
     # if the broker keeps nothing, so that each subscription sends its own value at the client's return,
     'late-with-qos-0': Excuse(3, client([jobs.CHANGED, replace(jobs.BECOMES, topics='d/#')], LEAVE, report(20, 40, 41, retain=True), qos=0, as_published=True)),
-    # if it is an alarm that waits behind a deferred one, or behind restored ones after a crash or a second restart,
+    # if it is an alarm that waits behind restored ones, after a crash or a second restart,
     'late-behind-restored': Excuse(3, client([jobs.BECOMES, ALL_CHANGES], LEAVE, RESTART, report(40), RESTART, report(41, 20, 42, 43))),
-    # or if it waits behind a copy that may have been dropped or denied. With QoS 0, a second start then keeps only the newest.
+    # or if it waits behind a copy that may have been dropped or denied.
     'late-behind-dropped': Excuse(30, client([jobs.BECOMES, ALL_CHANGES], STALL, noise(2 * SMALL_QUEUE), report(40), BACK, report(41), **TIGHT)),
     'late-behind-denied': Excuse(3, client([jobs.BECOMES, ALL_CHANGES], ('deny',), LEAVE, report(40, topic=REVOCABLE), ('allow',), report(41, topic=REVOCABLE))),
 

@@ -198,12 +198,6 @@ def fixed_histories(store: str) -> dict[str, History]:
     def report(*values: int | None, **fields: Any) -> Step:
         return 'publish', *[Message('d/1', v=v, qos=2, **fields) for v in values]
 
-    def revocable(*values: int) -> Step:
-        return 'publish', *[Message(REVOCABLE, qos=2, v=v) for v in values]
-
-    def press(device: int) -> Message:
-        return Message(f'd/{device}', v=None, action=True)
-
     def beside_denied(job: Job) -> History:
         """A denied copy looks lost for a moment. Messages of other topics do not wait for it."""
         hidden, hot = Message(REVOCABLE, 0, 2, v=40), Message('d/1', 1, 2, v=40)
@@ -233,23 +227,9 @@ def fixed_histories(store: str) -> dict[str, History]:
         'remembered-alarm': one([jobs.BECOMES], report(40), ('reload',), report(40), ('subscribe', 'client'), report(40), leave, back, report(40)),
         'doubted-first-alarm': one([jobs.SKIPS_FIRST], ('publish', *[Message('d/1', qos=0, v=v) for v in (20, 40)]), ('cut', 'client'), back, ('restart',)),
         'forgotten-first-alarm': one([jobs.SKIPS_FIRST], report(20, retain=True), report(40), ('kill',), ('subscribe', 'client'), ('restart',)),
-        'behind-deferred-alarm': one([jobs.BECOMES, replace(jobs.STAYS, topics='d/#'), replace(jobs.PLAIN, topics='d/1')],
-                                     leave, report(40), wait, report(20, 40, 41), ('publish', Message('d/2', qos=2, v=40))),
-        'overlap-in-crash': one([jobs.BECOMES, replace(jobs.CHANGED, topics='d/#')], leave, ('restart',), report(40, 20, 34, 20, 41), ('kill',)),
-        'repeat-through-overlap': one([jobs.BECOMES, replace(jobs.BECOMES, topics='d/#')], ('stall', 'client'), ('publish', Message('d/2', qos=2, v=40)),
-                                      report(32, 33), report(20), ('kill', Message('d/1', qos=2, v=31)), window=1),
-        'behind-unknown-queue': one([jobs.BECOMES, replace(jobs.HOT, topics='d/#')], leave, ('restart',), report(40, 20, 41, 42)),
         'silence-after-replay': History(store, [Subscriber('client', (jobs.SILENT,), role='bridge')], [
             report(20, retain=True), report(21), wait, ('kill',), leave, wait, report(22, retain=True)]),
-        'deferred-overlap-in-crash': one([jobs.STAYS, replace(jobs.HOT, topics='d/#')], leave, report(40), wait, report(20, 41), wait, ('kill',)),
-        'equal-overlap-in-crash': one([jobs.BECOMES, replace(jobs.CHANGED_PER_DEVICE, topics='d/#')], leave, ('restart',), ('publish', *[
-            Message('d/1', i, 2, v=v) for i, v in [(8, 32), (7, 40), (8, 20), (7, 40), (8, 20), (7, 32)]]), ('kill',)),
-        'overlap-before-crash': one([jobs.BECOMES, replace(jobs.CHANGED, topics='d/#')], leave, ('restart',), report(40, 20, 34, 20, 35), ('kill',), report(20, 41)),
-        'value-through-overlap': replace(one([replace(jobs.CHANGED, topics='d/#'), jobs.HOT], ('stall', 'client'),
-                                             ('publish', *[Message('noise')] * (SMALL_QUEUE + 1)), report(40), window=1), queue=SMALL_QUEUE),
-        'allowed-before-restart': one([jobs.BECOMES], ('deny',), leave, revocable(40), ('allow',), revocable(34), ('restart',)),
-        'allowed-between-alarms': one([jobs.BECOMES], ('deny',), leave, revocable(40), ('allow',), revocable(34, 20, 41)),
-        'denied-first-alarm': one([jobs.SKIPS_FIRST], ('deny',), revocable(20, 31), ('allow',), ('restart',)),
+        'denied-first-alarm': one([jobs.SKIPS_FIRST], ('deny',), ('publish', *[Message(REVOCABLE, qos=2, v=v) for v in (20, 31)]), ('allow',), ('restart',)),
         'nulls-after-restart': one([jobs.STAYS_HIGH], report(40), wait, ('restart',), report(40), ('wait', 3000), report(None, 40, None, 40)),
         'replay-between-silences': History(store, [Subscriber('client', (jobs.SILENT,), 0)], [
             report(1, retain=True), report(2), wait, report(3), wait, ('take_over', 'client'), ('subscribe', 'client'), leave, wait, report(4), wait]),
@@ -257,16 +237,8 @@ def fixed_histories(store: str) -> dict[str, History]:
         'lost-retained-press': one([jobs.CHANGES_AND_PRESSES], leave, ('publish', Message('d/1', qos=0, retain=True, v=None, action=True)), wait,
                                    ('publish', Message('d/1', qos=0, retain=True))),
         'stuck-in-two-restarts': one([jobs.STUCK], leave, report(1), wait, ('restart',), report(1), ('restart',)),
-        'equal-overlap-after-crash': one([jobs.STAYS, replace(jobs.HOT, topics='d/#')], report(40), leave, wait, wait, ('kill',), report(20, 40, 41), wait),
-        'behind-retired-alarm': one([jobs.STAYS, replace(jobs.BECOMES_PER_DEVICE, topics='d/#')], leave, report(40, retain=True), wait, report(20, 41, 20, retain=True),
-                                    ('publish', Message('d/2', 2, 2, v=40)), report(0, retain=True, is_empty=True)),
         'reminder-after-restart': one([jobs.REMINDS], leave, ('restart',), report(40, 20, 34), wait, back, report(40)),
         'retained-in-two-restarts': one([jobs.CHANGED], leave, ('kill',), report(21), report(21, retain=True), report(31), ('restart',), window=1),
-        'changes-behind-retained': one([jobs.HOT, replace(jobs.CHANGED, topics='d/#')], leave, ('restart',), report(32, retain=True), report(40, 33), window=1),
-        'upgraded-behind-retained': upgraded(Subscriber('client', (jobs.CHANGED,), as_published=True), leave, ('restart',),
-                                             ('publish', *[Message('d/1', qos=0, retain=v == 20, v=v) for v in (20, 28, 27)]), ('restart',)),
-        'new-wait-before-crash': one([jobs.STAYS, replace(jobs.BECOMES, topics='d/#')], leave, report(34), wait, ('restart',), report(35), ('kill',), report(20)),
-        'retained-presses': one([jobs.CHANGES_AND_PRESSES], ('publish', *[Message('d/1', retain=True, v=v, action=not v) for v in (32, 28, None, 32, None)])),
         'delayed-reminder': replace(one([jobs.REMINDS], ('stall', 'client'), ('publish', *[Message('noise')] * 2 * SMALL_QUEUE), report(40), wait, back,
                                         report(41), ('wait', 10_500), report(42), window=1), queue=SMALL_QUEUE),
         'reminder-before-replay': one([jobs.SILENT, replace(jobs.REMINDS, topics='d/#')], leave, ('publish', Message('d/2', qos=2)), report(30), wait,
@@ -287,12 +259,6 @@ def fixed_histories(store: str) -> dict[str, History]:
             ('publish', Message('d/4'), Message('d/5'), Message(topic, retain=True, is_empty=True)), wait)]),
         'denied-alarm': beside_denied(jobs.BECOMES_PER_DEVICE),
         'denied-value': beside_denied(jobs.CHANGED_PER_DEVICE),
-        'denied-in-burst': one([jobs.BUTTONS], ('deny',), (
-            'publish', *[Message(f'd/{i}') for i in (3, 2, 4, 0, 5)], Message('d/5', is_cut=True), press(4), *[Message(f'd/{i}') for i in (4, 0, 5)],
-            Message('d/4', action=True), press(0)), ('publish', press(5)), window=1),
-        'overtaken-in-group': History(store, [Subscriber('group', (jobs.BECOMES,), 1, 1, 'group')], [
-            ('stall', 'groupa'), ('leave', 'groupb'), ('publish', Message('d/2', v=40), *[Message('d/1', qos=0, v=v) for v in (40, 40, 20, 40)]),
-            ('come_back', 'groupb'), ('publish', *[Message('d/1', qos=0, v=v) for v in (20, 40)])]),
         # The turn of the absent member gives an alarm the subscription's QoS. The next one must not overtake it.
         'group-alarms': History(store, [Subscriber('group', (jobs.BECOMES,), 1, 1, 'group')], [
             ('leave', 'groupb'), ('stall', 'groupa'), *[('publish', Message('d/1', qos=0, v=v)) for v in [40, 20] * 3 + [20, 40, 20, 40, 20, 20, 40]]]),

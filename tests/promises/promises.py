@@ -40,13 +40,6 @@ def is_overtaken_after_deletion(stream: Stream, copy: Copy) -> bool:
         c.qos == 0 and any(o.message.is_empty and copy.offer.number < o.number < c.offer.number for o in stream.offers) for c in newer)
 
 
-def is_overtaken_in_group(stream: Stream, copy: Copy) -> bool:
-    """It also forgets a member's queued alarm when another member gets a newer one."""
-    newer = [c for c in stream.copies if c.place < copy.place and c.offer.number > copy.offer.number]
-    return (copy.qos > 0 and stream.job.kind != 'values' and any(c.client != copy.client for c in newer)
-            and all(c.qos == 0 for c in newer if c.client == copy.client))
-
-
 def is_raised_by_replay(stream: Stream, copy: Copy) -> bool:
     """After a start, a replay begins a timer. Its alarm gets the identifier of the last SUBSCRIBE, and so can look like the live message."""
     return stream.job.kind != 'values' and stream.job.time > 0 and any(
@@ -70,8 +63,6 @@ def check_copies(stream: Stream) -> Iterator[Breach]:
         series = copy.client, stream.job.counts(m)  # an event without a value may overtake one
         is_late = copy.offer.number < newest[series] and not copy.offer.is_replay and not is_raised_by_replay(stream, copy)
         if is_late and not stream.excuse(copy.offer, {'overtaken-after-deletion': is_overtaken_after_deletion(stream, copy),
-                                                      'late-in-group': is_overtaken_in_group(stream, copy),
-                                                      'alarm-through-overlap': stream.is_corrected_through_overlap(copy),
                                                       'alarm-on-two-topics': stream.is_late_repeat_after_crash(copy)}):
             yield Breach(1, 'an older message follows a newer one', stream, copy.offer)
         newest[series] = max(newest[series], copy.offer.number)
@@ -100,35 +91,6 @@ def check_exactly_once(stream: Stream) -> Iterator[Breach]:
         seen.add(offer)
 
 
-def follows_copy_in_unknown_queue(stream: Stream, offer: Offer) -> bool:
-    """After a start, the queue of an absent client counts as full. So an earlier alarm or retained copy of the topic may have been dropped."""
-    job = stream.job
-    earlier = [c for c in stream.subscription.copies if c.topic == offer.message.topic and c.offer.number < offer.number
-               and (job.kind != 'values' or c.retain and (job.has_changed or job.time))]
-    return any(c.offer.time > away.start and stream.during(away.start, c.offer.time, *STARTS)
-               for away in stream.during(offer.time, offer.time, Fault.AWAY) for c in earlier)
-
-
-def undelivered_waits(subscription: Subscription, offer: Offer) -> list[Offer]:
-    """The true messages on the topic of `offer` whose wait is over by then, and whose alarm has not arrived."""
-    job, topic = subscription.job, offer.message.topic
-    offers = [o for o in subscription.offers if o.message.topic == topic]
-    arrived = max((c.offer.number for c in subscription.copies if c.topic == topic and c.time < offer.time), default=0)
-    return [o for o in offers if o.number > arrived and job.truth(o.message) and o.time + job.time <= offer.time
-            and not any(o.number < later.number and later.time < o.time + job.time and job.truth(later.message) is False for later in offers)]
-
-
-def follows_deferred_alarm(stream: Stream, copy: Copy, subscriptions: list[Subscription]) -> bool:
-    """A client's alarms of one topic keep their order. So one with a timer that waits for the client delays the next one. It does not
-    arrive if the topic is retired meanwhile."""
-    timed = [s for s in subscriptions if s.job.time and s.job.kind != 'values' and stream.job.kind != 'values']
-    offer = copy.offer
-    retirements = [o for away in stream.during(offer.time, offer.time, Fault.AWAY, Fault.SLOW) for o in stream.offers
-                   if o.message.is_empty and away.start <= o.time <= copy.time]
-    return (any(c.topic == copy.topic and c.offer.number < offer.number and c.time > offer.time and c.place < copy.place for s in timed for c in s.copies)
-            or any(raised.number < o.number for o in retirements for s in timed for raised in undelivered_waits(s, offer)))
-
-
 def may_be_late(stream: Stream, copy: Copy, firsts: list[Copy]) -> bool:
     offer = copy.offer
     is_away = stream.during(offer.time, copy.time, Fault.AWAY)
@@ -140,8 +102,7 @@ def may_be_late(stream: Stream, copy: Copy, firsts: list[Copy]) -> bool:
             stream.during(away.start, away.end, Fault.KILL) or len(stream.during(away.start, offer.time, *STARTS)) > 1
             for away in stream.during(offer.time, offer.time, Fault.AWAY)),
         'alarm-on-two-topics': stream.is_late_repeat_after_crash(copy),
-        'alarm-through-overlap': stream.is_corrected_through_overlap(copy),
-        'late-behind-dropped': stream.during(since, copy.time, Fault.FULL) or follows_copy_in_unknown_queue(stream, offer),
+        'late-behind-dropped': stream.during(since, copy.time, Fault.FULL),
         'late-behind-denied': stream.during(offer.time, copy.time, Fault.DENIED),
     })
 
@@ -160,10 +121,10 @@ def check_order_across(subscriptions: list[Subscription]) -> Iterator[Breach]:
     newest: Counter[Hashable] = Counter()
     for (offer, stream), copy in sorted(firsts.items(), key=lambda item: item[1].place):
         of_topic, of_all = (copy.client, copy.qos, copy.topic), (copy.client, copy.qos)
-        what = ('one topic' if offer.number < newest[of_topic] and not may_be_late(stream, copy, list(firsts.values()))
-                else 'different topics' if offer.number < newest[of_all] and is_simply_queued(stream, copy) else None)
-        if what and not stream.excuse(offer, {'late-behind-restored': follows_deferred_alarm(stream, copy, subscriptions)}):
-            yield Breach(1, f'messages of {what} are swapped', stream, offer)
+        if offer.number < newest[of_topic] and not may_be_late(stream, copy, list(firsts.values())):
+            yield Breach(1, 'messages of one topic are swapped', stream, offer)
+        elif offer.number < newest[of_all] and is_simply_queued(stream, copy):
+            yield Breach(1, 'messages of different topics are swapped', stream, offer)
         for series in of_topic, of_all:
             newest[series] = max(newest[series], offer.number)
 
@@ -192,28 +153,6 @@ def causes_of_loss(stream: Stream, offer: Offer, deadline: int) -> dict[str, obj
             'crash-loses-value': stream.during(offer.time, deadline, Fault.KILL)}
 
 
-def has_equal_elsewhere(stream: Stream, offer: Offer, old: Copy | None) -> bool:
-    """A full queue has dropped the copy of an equal message, but not that for an overlapping subscription (docs/broker.md, F39)."""
-    return any(o.number in stream.subscription.received and stream.job.same(o.message, offer.message) and stream.during(o.time, o.time, Fault.DROPPED)
-               and not stream.during(o.time, offer.time, Fault.RELOAD, Fault.SUBSCRIBE, *STARTS)
-               for o in stream.offers if (old.offer.number if old else 0) < o.number < offer.number)
-
-
-def waits_through_start(stream: Stream, offer: Offer) -> bool:
-    """It has QoS 0, and waits behind a retained copy until a second start in the client's absence. A newer message then replaces it."""
-    return offer.message.qos == 0 and follows_copy_in_unknown_queue(stream, offer) and any(
-        stream.during(offer.time, away.end, *STARTS) for away in stream.during(offer.time, offer.time, Fault.AWAY))
-
-
-def follows_denied(stream: Stream, offer: Offer) -> bool:
-    """A moment ago, a message of another topic was denied in a burst. That can delay what a filter with a timer sends."""
-    denials = [t for t in stream.subscription.troubles if t.fault is Fault.DENIED and t.topic != offer.message.topic]
-    at_once = Counter(o.time for o in stream.subscription.offers)
-    return stream.job.time > 0 and not stream.has_qos_0(offer) and any(
-        t.topic == o.message.topic and t.start <= o.time <= t.end and o.number < offer.number and offer.time - SLACK <= o.time and at_once[o.time] > 2
-        for t in denials for o in stream.subscription.offers)
-
-
 def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], what: str) -> Iterator[Breach]:
     """In due time the client has each value, an equal one, or a newer one."""
     job = stream.job
@@ -240,11 +179,7 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
         for equal in old, replay, *overtaken:
             if equal and not is_urgent and job.same(equal.offer.message, offer.message):
                 own_at = min(own_at, max(equal.time, offer.time))
-        if min(own_at, newer_at) > deadline and deadline < stream.subscription.end and not stream.excuse(offer, causes_of_loss(stream, offer, deadline) | {
-            'alarm-through-overlap': has_equal_elsewhere(stream, offer, old),
-            'hidden-delays-queue': min(own_at, newer_at) <= deadline + DOUBT and follows_denied(stream, offer),
-            'late-behind-dropped': known_at <= deadline and waits_through_start(stream, offer),
-        }):
+        if min(own_at, newer_at) > deadline and deadline < stream.subscription.end and not stream.excuse(offer, causes_of_loss(stream, offer, deadline)):
             yield Breach(1, what, stream, offer)
         known_at = min(known_at, own_at)
 
@@ -257,13 +192,11 @@ def renews_retained(stream: Stream, old: Copy, new: Copy) -> bool:
 
 
 def follows_lost_change(stream: Stream, old: Copy, new: Copy) -> bool:
-    """The change may be lost. Or it was due, but waited for a slow client until `new` replaced it. In a burst, a retained event makes it due."""
+    """The change may be lost. Or it was due, but waited for a slow client until `new` replaced it."""
     was_due = 0 < stream.job.time <= new.offer.time - old.offer.time
     changes = [o for o in stream.offers if old.offer.number < o.number < new.offer.number and not stream.job.same(old.offer.message, o.message)]
-    has_waited = was_due and stream.during(new.offer.time, new.offer.time, Fault.SLOW) or new.retain and any(
-        c.retain and c.offer.time == new.offer.time and o.number < c.offer.number < new.offer.number for o in changes for c in stream.copies)
     return (any(any(causes_of_loss(stream, o, new.time).values()) for o in changes)
-            or stream.excuse(new.offer, {'replaced-change': changes and has_waited}))
+            or stream.excuse(new.offer, {'replaced-change': changes and was_due and stream.during(new.offer.time, new.offer.time, Fault.SLOW)}))
 
 
 def follows_lost_event(stream: Stream, old: Copy, new: Copy) -> bool:

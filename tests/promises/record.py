@@ -78,7 +78,7 @@ class Subscription:
     role: str
     as_published: bool  # Retain As Published
     troubles: list[Trouble]
-    received: dict[int, Copy]  # by a message's number, its last copy through any subscription of the subscriber
+    received: set[int]  # the numbers of the messages that have come through any subscription of the subscriber
     excuses: Excuses  # of the record
     is_upgraded: bool  # upgrade_outgoing_qos: each copy has the subscription's QoS
     end: int = NEVER

@@ -100,14 +100,6 @@ class Stream:
         return (newest > copy.offer.number and any(c.offer.number < copy.offer.number and c.topic != copy.topic for c in queued)
                 and any(c.place > copy.place and c.time == copy.time and c.offer.number >= newest for c in self.copies))
 
-    def is_corrected_through_overlap(self, copy: Copy) -> bool:
-        """A crash has sent this alarm behind the queue, and then the newest alarm again, but only for another subscription."""
-        if self.job.kind != 'becomes' or not self.during(copy.offer.time, copy.time, Fault.KILL):
-            return False
-        newest = max(c.offer.number for c in self.copies if c.place <= copy.place)
-        own_place = max(c.place for c in self.copies if c.offer.number == newest)
-        return own_place < copy.place < self.subscription.received[newest].place
-
 
 class Breach(NamedTuple):
     promise: int

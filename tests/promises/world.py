@@ -123,10 +123,10 @@ class World:
             offer = replays.get(number) or self.published[number]
             if self.record.excuses.grant((subscription, number), {'leftovers-return': self.is_left_over(client, subscription, offer)}):
                 return
+            subscription.received.add(number)
             self.record.delivered += 1
             subscription.copies.append(
                 Copy(self.now, offer, client.name, received.topic, received.payload, received.qos, received.retain, self.record.delivered))
-            subscription.received[number] = subscription.copies[-1]
 
     def is_left_over(self, client: Client, subscription: Subscription, offer: Offer) -> bool:
         """persist-sqlite can deliver the end of a full queue one restart late, also without the plugin (docs/broker.md, F69)."""
@@ -249,7 +249,7 @@ class World:
         connection.subscribe(NOTES + client.name, 0, OTHER)
         if not client.subscriptions:
             s = client.subscriber
-            received: dict[int, Copy] = {}
+            received: set[int] = set()
             client.subscriptions += [Subscription(s.name, job, s.qos, s.role, s.as_published, client.troubles, received, self.record.excuses,
                                                   self.history.upgrades) for job in s.jobs]
             self.record.subscriptions += client.subscriptions
