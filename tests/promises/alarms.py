@@ -63,10 +63,8 @@ def check_alarm_is_true(stream: Stream, episode: Episode) -> Iterator[Breach]:
         if not episode.has_lasted(stream.job.time, copy.time):
             yield Breach(2, 'a false alarm', stream, copy.offer)
     for old, new in zip(episode.copies, episode.copies[1:]):
-        # A live message that has waited can look like its replay. If it is followed by one from before the replay, it is the live one.
-        is_live = old.offer.number < new.offer.number and new.offer.time < old.offer.time
-        since = min(o.time for o in stream.offers if o.number == old.offer.number) if is_live else old.offer.time
-        is_reminder = 0 < stream.job.refresh <= new.offer.time - since
+        is_live = old.offer.number < new.offer.number and new.offer.time < old.offer.time  # a replay would have come after `new`
+        is_reminder = 0 < stream.job.refresh <= new.offer.time - (stream.live(old.offer) if is_live else old.offer).time
         if not (is_reminder or stream.excuse(new.offer, {'alarm-on-two-topics': stream.is_late_repeat_after_crash(new)})
                 or stream.may_repeat(old.offer, episode.offers[0].time, new)):
             yield Breach(2, 'an alarm is repeated without cause', stream, new.offer)

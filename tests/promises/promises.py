@@ -82,10 +82,8 @@ def may_be_sent_again(stream: Stream, copy: Copy) -> bool:
 
 def check_exactly_once(stream: Stream) -> Iterator[Breach]:
     seen: set[Offer] = set()
-    live = {offer.number: offer for offer in stream.offers if not offer.is_replay}
     for copy in stream.copies:
-        # A live message that has waited gets the identifier of the last SUBSCRIBE, so it looks like the replay of itself.
-        offer = live.get(copy.offer.number, copy.offer) if copy.offer in seen else copy.offer
+        offer = stream.live(copy.offer) if copy.offer in seen else copy.offer
         if copy.qos == 2 and offer in seen and not may_be_sent_again(stream, copy):
             yield Breach(2, 'a message arrives twice with QoS 2', stream, copy.offer)
         seen.add(offer)

@@ -45,6 +45,10 @@ class Stream:
     def has_qos_0(self, offer: Offer) -> bool:
         return self.subscription.qos == 0 or offer.message.qos == 0 and self.keeps_qos and not self.subscription.is_upgraded
 
+    def live(self, offer: Offer) -> Offer:
+        """A live message that has waited gets the identifier of the last SUBSCRIBE, so it looks like the replay of itself."""
+        return next((o for o in self.offers if o.number == offer.number and not o.is_replay), offer)
+
     def is_retired(self, offer: Offer, until: int) -> bool:
         return any(o.message.is_empty and offer.number < o.number and o.time <= until for o in self.offers)
 
