@@ -7,7 +7,7 @@ from episodes import Episode, Question, Reading, due_time
 from record import MODEL, Copy, Fault, Offer
 from stream import STARTS, Breach, Stream
 
-MAX_REPEATS = 8  # of a question, in one step of the search
+MAX_REPEATS = 8  # how often one step of the search in check_alarms follows the same question
 
 
 def may_lose_alarm(stream: Stream, offer: Offer, due: int, deadline: int) -> bool:
@@ -51,8 +51,8 @@ def check_reminders(stream: Stream, episode: Episode) -> Iterator[Breach]:
         if not last or offer.is_replay:
             continue
         # The interval begins when the broker gets the alarm, which may be as late as its arrival.
-        since = min(copy.offer.time for copy in stream.copies if copy.time >= last.offer.time)  # it can wait behind that alarm
-        since = min([since, *(away.start for away in stream.during(since, since, Fault.AWAY))])  # after a start, its queue counts as full
+        since = min(copy.offer.time for copy in stream.copies if copy.time >= last.offer.time)  # the alarm can wait behind an older one
+        since = min([since, *(away.start for away in stream.during(since, since, Fault.AWAY))])  # after a start, an absent client's queue counts as full
         is_held = stream.has_qos_0(offer) or stream.subscription.role == 'group' or stream.during(since, last.time, Fault.FULL, *STARTS)
         if offer.time >= (last.time if is_held else last.offer.time) + stream.job.refresh and last.offer.number != offer.number:
             yield from check_alarm_arrives(stream, Episode([offer], episode.end, [c for c in episode.copies if c.offer.number > last.offer.number]))
@@ -63,7 +63,7 @@ def check_alarm_is_true(stream: Stream, episode: Episode) -> Iterator[Breach]:
         if not episode.has_lasted(stream.job.time, copy.time):
             yield Breach(2, 'a false alarm', stream, copy.offer)
     for old, new in zip(episode.copies, episode.copies[1:]):
-        is_live = old.offer.number < new.offer.number and new.offer.time < old.offer.time  # a replay would have come after `new`
+        is_live = old.offer.number < new.offer.number and new.offer.time < old.offer.time  # `old` only looks like a replay, which would follow `new`
         is_reminder = 0 < stream.job.refresh <= new.offer.time - (stream.live(old.offer) if is_live else old.offer).time
         if not (is_reminder or stream.excuse(new.offer, {'alarm-on-two-topics': stream.is_late_repeat_after_crash(new)})
                 or stream.may_repeat(old.offer, episode.offers[0].time, new)):
@@ -119,7 +119,8 @@ def check_alarms(stream: Stream) -> list[Breach]:
         return list(check_episodes(stream, reading)), reading.questions
 
     def changes(affirmed: set[Question], questions: list[Question]) -> Iterator[set[Question]]:
-        """Another answer to one question, and a yes to its next repeats. Each null in a wait repeats it, as does each restart in an absence."""
+        """Flips the answer to one question, and then also says yes to its repeats, one by one.
+        A question repeats with each null in a wait, and with each restart while the client is away."""
         for place, text in questions:
             each = affirmed ^ {(place, text)}
             for _ in range(MAX_REPEATS):

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Where the judge does not demand a promise, and the cases that its histories avoid.
 
-Each excuse has a fixed history that needs it, and a cap on its uses in the random histories of the ordinary run. Other runs get that cap,
-or `per_seed`, for each seed, and at least four times; for every 25 seeds, they leave out the history with the most uses. A use is
-one message for one subscription; for an avoided case, one step; where two runs are compared, one subscription.
+Each excuse has a fixed history that needs it, and a cap on its uses in the random histories of the ordinary run. Other runs multiply that cap
+by their number of seeds, but at least by four. They take `per_seed` in place of the cap if it is set. For every 25 seeds, they leave out one
+history, beginning with the one that uses the excuse most.
+
+A use is one message for one subscription; for an avoided case, one step; where two runs are compared, one subscription.
 """
 from dataclasses import replace
 from typing import Any, NamedTuple
@@ -17,7 +19,7 @@ from jobs import Job, Message
 class Excuse(NamedTuple):
     cap: int
     history: History
-    per_seed: int = 0  # where the seeds of the ordinary run need far fewer than others do
+    per_seed: int = 0  # set it if other seeds need far more uses than those of the ordinary run
 
 
 def client(its_jobs: list[Job], *steps: Step, store: str = 'mosquitto.db', queue: int = 1000, qos: int = 2, **fields: Any) -> History:

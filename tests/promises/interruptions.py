@@ -101,7 +101,7 @@ class Run:
         return not its_filter.has('skip:first')
 
     def added_instead(self, lost: Difference) -> Alarm | None:
-        """An added alarm that still stands when the wait for the lost one would begin, because no report has come since."""
+        """The added alarm that replaces the lost one. No report has followed it, so it still stands when the lost alarm's wait would begin."""
         n_reports = sum(report.slot < lost.alarm.slot - WAIT for report in self.lives[lost.device].reports)
         return next((each.alarm for each in self.differences if each.device == lost.device and not each.is_lost
                      and each.alarm.n_reports == n_reports and each.alarm.slot < lost.alarm.slot), None)

@@ -108,7 +108,7 @@ def count_excuses(record: Record) -> Counter[str]:
 
 
 def keeps_caps(of_histories: list[Counter[str]], seeds: set[int]) -> bool:
-    """Long runs leave out the worst histories, because one restart can meet a burst of any size."""
+    """Long runs leave out the histories that use an excuse most: one restart can hit a burst of any size, and each message is a use."""
     is_ordinary = seeds == set(range(1, ROUNDS + 1))
     caps = {name: excuse.cap if is_ordinary else (excuse.per_seed or excuse.cap) * max(len(seeds), 2 * ROUNDS) for name, excuse in EXCUSES.items()}
     uses = {name: sum(sorted((each[name] for each in of_histories), reverse=True)[len(seeds) // 25:]) for name in EXCUSES}
@@ -142,7 +142,7 @@ def main() -> int:
     if not plant.has_encoder():
         print('# no Sparkplug histories: scripts/setup has not installed sparkplug-payload')
     Excuses.refused = arguments.refuse
-    uses: list[Counter[str]] = []  # of each random history
+    uses: list[Counter[str]] = []  # one counter for each random history
     seeds = set()
     played = failed = published = delivered = 0
     for played, (name, seed, history) in enumerate(histories(arguments), 1):

@@ -183,7 +183,7 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
 
 
 def renews_retained(stream: Stream, old: Copy, new: Copy) -> bool:
-    """With Retain As Published, a change of the retain flag is news. So it is after a message that has overtaken `new`."""
+    """With Retain As Published, a change of the retain flag is news. The flags of messages that have overtaken `new` count too."""
     overtaking = {c.offer for c in stream.copies if old.place < c.place < new.place}
     flags = (o.message.retain for o in stream.offers if old.offer.number <= o.number <= new.offer.number or o in overtaking)
     return stream.subscription.as_published and len(set(flags)) > 1
@@ -198,7 +198,8 @@ def follows_lost_change(stream: Stream, old: Copy, new: Copy) -> bool:
 
 
 def follows_lost_event(stream: Stream, old: Copy, new: Copy) -> bool:
-    """An event with QoS 0 was lost in the absence after which `old` arrived. The options forget what the client has, as after any loss."""
+    """An event with QoS 0 was lost while the client was away, and `old` arrived after its return.
+    As after any loss, the options forget what the client has."""
     arrived = {c.offer for c in stream.copies}
     return any(stream.job.urgent(old.offer.message, o.message) and stream.has_qos_0(o) and o not in arrived and away.start <= o.time <= away.end <= new.time
                for away in stream.during(old.offer.time, old.time, Fault.AWAY) for o in stream.offers)

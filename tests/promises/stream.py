@@ -46,7 +46,8 @@ class Stream:
         return self.subscription.qos == 0 or offer.message.qos == 0 and self.keeps_qos and not self.subscription.is_upgraded
 
     def live(self, offer: Offer) -> Offer:
-        """A live message that has waited gets the identifier of the last SUBSCRIBE, so it looks like the replay of itself."""
+        """The live offer of the same message, or else `offer`.
+        A live message that has waited gets the identifier of the last SUBSCRIBE, so it looks like its own replay."""
         return next((o for o in self.offers if o.number == offer.number and not o.is_replay), offer)
 
     def is_retired(self, offer: Offer, until: int) -> bool:
