@@ -6,6 +6,9 @@
  *
  * Denied, dropped and expired messages never leave, and make the bound too high. The queue is in order, so the bound is
  * exact again when the newest message leaves.
+ *
+ * The estimate is not saved for a restart. The broker can restore unacknowledged messages into the queue, and a plugin
+ * cannot count those.
  */
 #ifndef PLUGIN_QUEUE_ESTIMATE_H
 #define PLUGIN_QUEUE_ESTIMATE_H
