@@ -7,6 +7,10 @@
  *
  * Each watchdog and each alarm is a line with a number. A TICK writes new lines, and a "forget" line for each one that
  * has ended. Every file gets the lines in the order of their numbers, so alarms come back in their order.
+ *
+ * After a crash, an alarm counts as delivered if the broker's queue has its message (traffic.c). But an overlapping
+ * subscription can have queued that message too. So an alarm's line has a second number, "never_handed", which
+ * is forgotten at the first handover. Replacing the line would change the order of the alarms.
  */
 #ifndef PLUGIN_ALARM_JOURNAL_H
 #define PLUGIN_ALARM_JOURNAL_H

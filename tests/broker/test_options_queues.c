@@ -170,6 +170,43 @@ static void test_a_crash_loses_no_queued_alarm_and_keeps_their_order(void) {
     }
 }
 
+/* Three alarms wait in the plugin for an absent client. "door" has the same messages in its queue. */
+static void test_a_crash_loses_no_waiting_alarm_to_another_subscription(void) {
+    begin(PERSISTENT);
+    struct raw *raw = slow_reader_of("%2B?becomes:1s&$payload>0", 1);
+    raw_subscribe_granted(raw, "door", 1);
+    raw_disconnect(raw);
+    play("door", "1 . 0 2 . 0 3 .", 1);
+    save(broker, writer);
+    kill_and_start();
+    CHECK_DRAINED(slow_connect(), "1 0 2 0 3 1 2 3");
+}
+
+/* The first alarm has QoS 0, so it waits in the plugin. The crash takes the second from the queue. */
+static void test_a_crash_keeps_the_order_of_waiting_and_queued_alarms(void) {
+    begin(PERSISTENT);
+    raw_disconnect(slow_reader_of("%2B?becomes&$payload>0", 1));
+    save(broker, writer);
+    play("door", "1", 0);
+    play("window", "2", 1);
+    kill_and_start();
+    CHECK_DRAINED(slow_connect(), "1 2");
+}
+
+/* The client returns, but acknowledges nothing. The first alarm is in flight, the second queued, and the third waits. */
+static void test_a_crash_repeats_no_alarm_that_has_waited_and_is_queued(void) {
+    begin(PERSISTENT);
+    raw_disconnect(slow_reader_of("door?silent:1s", 1));
+    play("door", "1 . 2 . 3 .", 1);
+    struct raw *raw = slow_connect();
+    turns();
+    raw_expect(raw, RAW_PUBLISH);
+    raw_disconnect(raw);
+    save(broker, writer);
+    kill_and_start();
+    CHECK_DRAINED(slow_connect(), "1 2 3");
+}
+
 /* The queue comes back with two alarms that have long arrived. */
 static void test_an_old_queue_does_not_have_the_last_word(void) {
     begin(PERSISTENT);
@@ -611,6 +648,9 @@ int main(int argc, char **argv) {
         TEST(test_a_queued_alarm_that_is_denied_at_a_reconnect_delays_no_other),
         TEST(test_an_alarm_and_its_all_clear_keep_their_order),
         TEST(test_a_crash_loses_no_queued_alarm_and_keeps_their_order),
+        TEST(test_a_crash_loses_no_waiting_alarm_to_another_subscription),
+        TEST(test_a_crash_keeps_the_order_of_waiting_and_queued_alarms),
+        TEST(test_a_crash_repeats_no_alarm_that_has_waited_and_is_queued),
         TEST(test_an_old_queue_does_not_have_the_last_word),
         TEST(test_an_alarm_with_qos_0_overtakes_no_queued_one),
         TEST(test_alarms_of_a_topic_keep_their_order_with_per),

@@ -204,6 +204,10 @@ def fixed_histories(store: str) -> dict[str, History]:
         return one([job, replace(jobs.CHANGED, topics='d/#')], ('deny',),
                    ('publish', hidden, hidden, Message('d/2', 2, 2), hot, replace(hot, is_cut=True), hot))
 
+    def beside_hot(job: Job, *steps: Step) -> History:
+        """The queue has the message of each alarm, but for another subscription."""
+        return one([job, replace(jobs.HOT, topics='d/#')], leave, *steps)
+
     def around_restart(before: list[Step], after: list[Step]) -> History:
         """All subscribe again, and get a retained message that may be outdated."""
         its_jobs = [*jobs.ALARMS, jobs.CHANGED, jobs.CHANGED_PER_DEVICE]
@@ -218,6 +222,7 @@ def fixed_histories(store: str) -> dict[str, History]:
     life = [step for values in readings for step in (report(*values), ('wait', 12_600))]
     retained_alarm = report(40, retain=True)
     leave, back, wait = ('leave', 'client'), ('come_back', 'client'), ('wait', 12_000)
+    two_waits = [report(40), wait, report(20, 41), wait]
     return {
         'presses': one([jobs.BUTTONS], leave, report(1, 2), wait, report(3, 4, 5, action=True), ('restart',)),
         'all-clear': one([jobs.BECOMES, jobs.ALL_CLEAR], leave, report(40, 20, 40, 20)),
@@ -227,6 +232,10 @@ def fixed_histories(store: str) -> dict[str, History]:
         'remembered-alarm': one([jobs.BECOMES], report(40), ('reload',), report(40), ('subscribe', 'client'), report(40), leave, back, report(40)),
         'doubted-first-alarm': one([jobs.SKIPS_FIRST], ('publish', *[Message('d/1', qos=0, v=v) for v in (20, 40)]), ('cut', 'client'), back, ('restart',)),
         'forgotten-first-alarm': one([jobs.SKIPS_FIRST], report(20, retain=True), report(40), ('kill',), ('subscribe', 'client'), ('restart',)),
+        'unsent-in-crash': beside_hot(jobs.STAYS, *two_waits, ('kill',)),
+        'unsent-in-two-crashes': beside_hot(jobs.STAYS, *two_waits, ('kill',), ('kill',)),
+        'unsent-after-restart': beside_hot(jobs.BECOMES, ('restart',), report(40, 20, 34, 20, 41), ('kill',)),
+        'equal-after-crash': beside_hot(jobs.STAYS, report(40), wait, ('kill',), ('restart',), report(20, 40, 41), wait),
         'silence-after-replay': History(store, [Subscriber('client', (jobs.SILENT,), role='bridge')], [
             report(20, retain=True), report(21), wait, ('kill',), leave, wait, report(22, retain=True)]),
         'denied-first-alarm': one([jobs.SKIPS_FIRST], ('deny',), ('publish', *[Message(REVOCABLE, qos=2, v=v) for v in (20, 31)]), ('allow',), ('restart',)),
@@ -263,6 +272,9 @@ def fixed_histories(store: str) -> dict[str, History]:
         'group-alarms': History(store, [Subscriber('group', (jobs.BECOMES,), 1, 1, 'group')], [
             ('leave', 'groupb'), ('stall', 'groupa'), *[('publish', Message('d/1', qos=0, v=v)) for v in [40, 20] * 3 + [20, 40, 20, 40, 20, 20, 40]]]),
         'many-alarms': history([jobs.SILENT, jobs.STAYS], *fleet(1500, v=40), ('restart',)),
+        # Nothing is queued at the stop. But the start fills the queue with the unacknowledged messages.
+        'unacknowledged-at-restart': one([jobs.BECOMES], ('stall', 'client'), ('publish', *[Message('noise')] * 1100), ('cut', 'client'), ('restart',),
+                                         report(40, 20, 41), window=2000),
         'many-retained': history([jobs.CHANGED, jobs.BECOMES], *fleet(1500, v=40, retain=True), *new_sessions),
         'large-retained': history([jobs.HOT, jobs.BECOMES], *fleet(300, retain=True, padding=40_000), *new_sessions),
         'long-stall': history([jobs.CHANGED, jobs.BECOMES, jobs.STAYS], *stalls, ('publish', *[Message('noise')] * 30), *chatter),
