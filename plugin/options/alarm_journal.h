@@ -9,8 +9,9 @@
  * has ended. Every file gets the lines in the order of their numbers, so alarms come back in their order.
  *
  * After a crash, an alarm counts as delivered if the broker's queue has its message (traffic.c). But an overlapping
- * subscription can have queued that message too. So an alarm's line has a second number, "never_handed", which
- * is forgotten at the first handover. Replacing the line would change the order of the alarms.
+ * subscription can have queued that message too. So the line of an alarm that was never handed over has a second
+ * number, "never_handed". The first handover forgets that number. It writes no new line for the alarm, because that
+ * would change the order of the alarms.
  */
 #ifndef PLUGIN_ALARM_JOURNAL_H
 #define PLUGIN_ALARM_JOURNAL_H

@@ -28,7 +28,7 @@ void confirm_hand_over(struct pending *pending, enum pending_state state, const 
                        const struct mosquitto_evt_acl_check *check, uint64_t order);
 
 /* After a restart: treat an unsent alarm as handed, because the broker's saved queue may have it. The broker lists that
- * queue when the client returns. Without `was_handed`, the alarm matches nothing in the queue. */
+ * queue when the client returns. If `was_handed` is false, the alarm matches nothing in the queue. */
 void confirm_restored(struct pending *alarm);
 
 /* Find the newest handed copy of a message. `address` is that of its topic in the broker, or NULL to find a restored

@@ -170,7 +170,7 @@ static void test_a_crash_loses_no_queued_alarm_and_keeps_their_order(void) {
     }
 }
 
-/* Three alarms wait in the plugin for an absent client. "door" has the same messages in its queue. */
+/* Three alarms wait in the plugin for an absent client. Its subscription to "door" has queued the same messages. */
 static void test_a_crash_loses_no_waiting_alarm_to_another_subscription(void) {
     begin(PERSISTENT);
     struct raw *raw = slow_reader_of("%2B?becomes:1s&$payload>0", 1);
@@ -182,7 +182,7 @@ static void test_a_crash_loses_no_waiting_alarm_to_another_subscription(void) {
     CHECK_DRAINED(slow_connect(), "1 0 2 0 3 1 2 3");
 }
 
-/* The first alarm has QoS 0, so it waits in the plugin. The crash takes the second from the queue. */
+/* The first alarm has QoS 0, so it waits in the plugin. The second is queued, but not saved before the crash. */
 static void test_a_crash_keeps_the_order_of_waiting_and_queued_alarms(void) {
     begin(PERSISTENT);
     raw_disconnect(slow_reader_of("%2B?becomes&$payload>0", 1));
@@ -193,7 +193,7 @@ static void test_a_crash_keeps_the_order_of_waiting_and_queued_alarms(void) {
     CHECK_DRAINED(slow_connect(), "1 2");
 }
 
-/* The client returns, but acknowledges nothing. The first alarm is in flight, the second queued, and the third waits. */
+/* The client returns, but acknowledges nothing. Alarm 1 is in flight, 2 is queued, and 3 waits in the plugin. */
 static void test_a_crash_repeats_no_alarm_that_has_waited_and_is_queued(void) {
     begin(PERSISTENT);
     raw_disconnect(slow_reader_of("door?silent:1s", 1));

@@ -272,7 +272,7 @@ def fixed_histories(store: str) -> dict[str, History]:
         'group-alarms': History(store, [Subscriber('group', (jobs.BECOMES,), 1, 1, 'group')], [
             ('leave', 'groupb'), ('stall', 'groupa'), *[('publish', Message('d/1', qos=0, v=v)) for v in [40, 20] * 3 + [20, 40, 20, 40, 20, 20, 40]]]),
         'many-alarms': history([jobs.SILENT, jobs.STAYS], *fleet(1500, v=40), ('restart',)),
-        # Nothing is queued at the stop. But the start fills the queue with the unacknowledged messages.
+        # The queue is empty when the broker stops. At the restart, the broker fills it with the unacknowledged messages.
         'unacknowledged-at-restart': one([jobs.BECOMES], ('stall', 'client'), ('publish', *[Message('noise')] * 1100), ('cut', 'client'), ('restart',),
                                          report(40, 20, 41), window=2000),
         'many-retained': history([jobs.CHANGED, jobs.BECOMES], *fleet(1500, v=40, retain=True), *new_sessions),
