@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/modules.h"
 
-#include "plugin/options/deferred_state.h"
+#include "plugin/persist/deferred_state.h"
 
 #include <stdio.h>
 

@@ -35,7 +35,7 @@ LAYERS = {
     'config': ENGINE + ['util', 'formats'],
     'dryrun': ENGINE + ['util', 'throttle', 'formats'],
     **stack(['plugin/broker', 'plugin/message', 'plugin/store', 'plugin/access', 'plugin/report', 'plugin/options',
-             'plugin/deliver', 'plugin/subscribe', 'plugin/admin', 'plugin'], SHARED + [MOSQUITTO]),
+             'plugin/persist', 'plugin/deliver', 'plugin/subscribe', 'plugin/admin', 'plugin'], SHARED + [MOSQUITTO]),
     'cli': SHARED + ['filter/json'],
 }
 
@@ -48,6 +48,7 @@ WRONG_INCLUDES = [
     ('config/settings.c', '<mosquitto/broker.h>'),
     ('cli/grep.c', '"plugin/store/store.h"'),
     ('cli/grep.c', '<plugin/store/store.h>'),
+    ('plugin/options/scheduler.c', '"plugin/persist/alarm_journal.h"'),
     ('util/map.c', '"filter/parse/lexer.h"'),
     ('plugin/plugin.c', '"filter/eval/message.h"'),
     ('filter/parse/parse.c', '"filter/eval/elements.h"'),

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/options/deferred_json.h"
+#include "plugin/persist/deferred_json.h"
 
 #include "filter/base/utf8.h"
 #include "plugin/message/decoding.h"
-#include "plugin/options/memory_json.h"
+#include "plugin/persist/memory_json.h"
 #include "util/hex.h"
 #include "util/text_hash.h"
 

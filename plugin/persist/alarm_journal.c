@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/options/alarm_journal.h"
+#include "plugin/persist/alarm_journal.h"
 
-#include "plugin/options/deferred_json.h"
+#include "plugin/persist/deferred_json.h"
 
 #include <stdlib.h>
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/options/deferred_state.h"
+#include "plugin/persist/deferred_state.h"
 
 #include "filter/host.h"
-#include "plugin/options/deferred_json.h"
 #include "plugin/options/group_split.h"
-#include "plugin/options/memory_json.h"
+#include "plugin/persist/deferred_json.h"
+#include "plugin/persist/memory_json.h"
 #include "plugin/store/subscription_text.h"
 #include "util/clock.h"
 #include "util/topics.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "plugin/options/memory_json.h"
+#include "plugin/persist/memory_json.h"
 
 #include "filter/base/hash.h"
 
