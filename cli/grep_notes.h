@@ -5,7 +5,7 @@
 #ifndef CLI_GREP_NOTES_H
 #define CLI_GREP_NOTES_H
 
-#include "cli/log_detect.h"
+#include "cli/log/log_detect.h"
 #include "cli/misspelt.h"
 #include "cli/replay.h"
 

@@ -8,7 +8,7 @@
  * filters are cached in a table of fixed size.
  */
 #include "cli/cli.h"
-#include "cli/log_record.h"
+#include "cli/log/log_record.h"
 
 #include <jansson.h>
 

@@ -209,7 +209,7 @@ static bool set_separator(struct cli *cli, const char *text) {
         complain("--separator: the text is empty");
         return false;
     }
-    cli->separator = strcmp(text, "\\t") == 0 ? "\t" : text;
+    cli->log.separator = strcmp(text, "\\t") == 0 ? "\t" : text;
     return true;
 }
 
@@ -242,16 +242,16 @@ static bool take_option(struct cli *cli, int option, char *argument) {
     case OPTION_FORMAT:
         return set_format(cli, argument);
     case OPTION_PLAIN:
-        cli->plain = true;
+        cli->log.plain = true;
         return true;
     case OPTION_SEPARATOR:
         return set_separator(cli, argument);
     case OPTION_LAST_WORD:
-        cli->last_word = true;
+        cli->log.last_word = true;
         return true;
     case OPTION_TIME:
     case OPTION_NO_TIME:
-        cli->times = option == OPTION_TIME ? TIMES_ALWAYS : TIMES_NEVER;
+        cli->log.times = option == OPTION_TIME ? TIMES_ALWAYS : TIMES_NEVER;
         return true;
     case 'v':
         cli->invert = true;
@@ -315,9 +315,9 @@ static const char *find_misuse(const struct cli *cli, const struct command *comm
     }
     bool is_grep = command->run == command_grep;
     bool has_grep_option = cli->invert || cli->count || cli->quiet ||
-                           cli->max_count != UINT64_MAX || cli->line_numbers || cli->plain ||
-                           cli->separator || cli->last_word || cli->times != TIMES_GUESSED ||
-                           cli->file_names != NAMES_IF_SEVERAL;
+                           cli->max_count != UINT64_MAX || cli->line_numbers || cli->log.plain ||
+                           cli->log.separator || cli->log.last_word ||
+                           cli->log.times != TIMES_GUESSED || cli->file_names != NAMES_IF_SEVERAL;
     if (has_grep_option && !is_grep) {
         return "-v, -c, -q, -m, -n, -H, -h and the options for the form of a log work with grep "
                "only";

@@ -5,8 +5,9 @@
 #ifndef CLI_REPLAY_H
 #define CLI_REPLAY_H
 
-#include "cli/log_clock.h"
-#include "cli/log_message.h"
+#include "cli/cli.h"
+#include "cli/log/log_clock.h"
+#include "cli/log/log_message.h"
 #include "dryrun/simulator.h"
 
 struct replay {

@@ -36,7 +36,7 @@ LAYERS = {
     'dryrun': ENGINE + ['util', 'throttle', 'formats'],
     **stack(['plugin/broker', 'plugin/message', 'plugin/store', 'plugin/access', 'plugin/report', 'plugin/options',
              'plugin/persist', 'plugin/deliver', 'plugin/subscribe', 'plugin/admin', 'plugin'], SHARED + [MOSQUITTO]),
-    'cli': SHARED + ['filter/json'],
+    **stack(['cli/io', 'cli/log/base', 'cli/log/table', 'cli/log', 'cli'], SHARED + ['filter/json']),
 }
 
 WRONG_INCLUDES = [
@@ -48,6 +48,9 @@ WRONG_INCLUDES = [
     ('config/settings.c', '<mosquitto/broker.h>'),
     ('cli/grep.c', '"plugin/store/store.h"'),
     ('cli/grep.c', '<plugin/store/store.h>'),
+    ('cli/log/log_detect.c', '"cli/cli.h"'),
+    ('cli/log/table/log_csv.c', '"cli/cli.h"'),
+    ('cli/log/table/log_csv.c', '"cli/log/log_message.h"'),
     ('plugin/options/scheduler.c', '"plugin/persist/alarm_journal.h"'),
     ('util/map.c', '"filter/parse/lexer.h"'),
     ('plugin/plugin.c', '"filter/eval/message.h"'),

@@ -15,7 +15,7 @@ cli_tests = [
 
 if get_option('cli')
     cli_test_lib = static_library('cli_test',
-        'cli_runner.c', '../../cli/text.c',
+        'cli_runner.c', '../../cli/io/text.c',
         dependencies: [test_support_dep, config_dep, dryrun_dep],
     )
     foreach name : cli_tests

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "cli/grep_notes.h"
-#include "cli/log_detect.h"
+#include "cli/log/log_detect.h"
 #include "cli/replay.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -8,8 +8,8 @@
 #ifndef CLI_LOG_CSV_H
 #define CLI_LOG_CSV_H
 
-#include "cli/log_header.h"
-#include "cli/log_time.h"
+#include "cli/log/base/log_time.h"
+#include "cli/log/table/log_header.h"
 
 #include <stddef.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "cli/log_header.h"
+#include "cli/log/table/log_header.h"
 
-#include "cli/log_prefix.h"
+#include "cli/log/base/log_prefix.h"
 #include "filter/base/invariant.h"
 #include "filter/base/number.h"
 

@@ -6,7 +6,7 @@
 #ifndef CLI_LOG_CLOCK_H
 #define CLI_LOG_CLOCK_H
 
-#include "cli/log_time.h"
+#include "cli/log/base/log_time.h"
 
 /* Begin with zeros. */
 struct log_clock {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #define _GNU_SOURCE /* strptime, timegm, tm_gmtoff */
 
-#include "cli/log_time.h"
+#include "cli/log/base/log_time.h"
 
 #include "util/clock.h"
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "cli/log_columns.h"
+#include "cli/log/table/log_columns.h"
 
-#include "cli/log_time.h"
+#include "cli/io/text.h"
+#include "cli/log/base/log_time.h"
 #include "filter/base/invariant.h"
 #include "filter/base/number.h"
 
@@ -64,13 +65,14 @@ static bool is_time_between(const char *before, struct sf_text cell, const char 
 }
 
 /* A count from 1970 can also be a serial number. --time and --no-time decide, as at the start of other lines. */
-static bool is_count(struct sf_text cell, const struct cli *cli) {
+static bool is_count(struct sf_text cell, const struct log_options *options) {
     struct log_time time;
-    return cli->times != TIMES_NEVER && log_time_read_prefix(cell, &time) > 0 &&
-           (cli->times == TIMES_ALWAYS || !log_time_is_future(&time));
+    return options->times != TIMES_NEVER && log_time_read_prefix(cell, &time) > 0 &&
+           (options->times == TIMES_ALWAYS || !log_time_is_future(&time));
 }
 
-static enum cell_kind find_kind(struct sf_text cell, size_t column, const struct cli *cli) {
+static enum cell_kind find_kind(struct sf_text cell, size_t column,
+                                const struct log_options *options) {
     if (is_blank(cell)) {
         return CELL_BLANK;
     }
@@ -85,16 +87,16 @@ static enum cell_kind find_kind(struct sf_text cell, size_t column, const struct
         return CELL_DATE;
     }
     if (is_reading(cell)) {
-        return is_count(cell, cli) ? CELL_COUNT : CELL_NUMBER;
+        return is_count(cell, options) ? CELL_COUNT : CELL_NUMBER;
     }
     return cell.data[0] == '{' || cell.data[0] == '[' ? CELL_JSON : CELL_WORD;
 }
 
 static void count_cells(struct column *columns, const struct log_header *header, struct sf_text row,
-                        const struct cli *cli) {
+                        const struct log_options *options) {
     struct cells cells = cells_of(&header->syntax, row);
     for (struct cell cell; cells_next(&cells, &cell) && cell.column < header->n_columns;) {
-        columns[cell.column].n_of[find_kind(sf_text_trim(cell.inner), cell.column, cli)]++;
+        columns[cell.column].n_of[find_kind(sf_text_trim(cell.inner), cell.column, options)]++;
     }
 }
 
@@ -241,7 +243,7 @@ static bool are_padded(const struct log_header *header, const struct line *rows,
 }
 
 enum cli_exit log_columns_guess(struct log_header *header, const struct line *rows, size_t n_rows,
-                                const struct cli *cli) {
+                                const struct log_options *options) {
     INVARIANT(header->rank != HEADER_NONE && n_rows <= UINT8_MAX);
     struct column *columns = calloc(header->n_columns, sizeof *columns);
     if (!columns) {
@@ -253,7 +255,7 @@ enum cli_exit log_columns_guess(struct log_header *header, const struct line *ro
     }
     header->syntax.is_padded |= are_padded(header, rows, n_rows);
     for (size_t i = 0; i < n_rows; i++) {
-        count_cells(columns, header, line_content(&rows[i]), cli);
+        count_cells(columns, header, line_content(&rows[i]), options);
     }
     guess_time(header, columns);
     guess_topic_and_payload(header, columns);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "cli/log_cells.h"
+#include "cli/log/table/log_cells.h"
 
 #include "filter/base/like.h"
 

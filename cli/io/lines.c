@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Reads standard input line by line. */
-#include "cli/cli.h"
+#include "cli/io/lines.h"
+
+#include "cli/io/text.h"
 #include "util/json_text.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "cli/log_clock.h"
+#include "cli/log/log_clock.h"
 
 #include "util/clock.h"
 

@@ -12,9 +12,10 @@
 #ifndef CLI_LOG_MESSAGE_H
 #define CLI_LOG_MESSAGE_H
 
-#include "cli/log_csv.h"
-#include "cli/log_prefix.h"
-#include "cli/log_record.h"
+#include "cli/log/base/log_options.h"
+#include "cli/log/base/log_prefix.h"
+#include "cli/log/log_record.h"
+#include "cli/log/table/log_csv.h"
 #include "util/json_text.h"
 
 enum log_form {
@@ -34,9 +35,9 @@ struct log_format {
     struct log_header header; /* of FORM_CSV */
 };
 
-/* Begin with zeros, `cli` and log_record_init. All texts are valid until the next line is read. */
+/* Begin with zeros, `options` and log_record_init. All texts are valid until the next line is read. */
 struct log_message {
-    const struct cli *cli;
+    const struct log_options *options;
     struct log_format format;
     enum log_form form; /* of this line: that of the format, or FORM_RECORD */
     const struct line *line;

@@ -5,7 +5,7 @@
 #ifndef CLI_LOG_LINES_H
 #define CLI_LOG_LINES_H
 
-#include "cli/log_message.h"
+#include "cli/log/log_message.h"
 
 /* What was read as a topic and a payload so far. One such line may have been a caption or a header. */
 enum topics_seen {

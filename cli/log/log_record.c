@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "cli/log_record.h"
+#include "cli/log/log_record.h"
 
+#include "cli/io/text.h"
 #include "filter/base/hash.h"
 
 #include <stdlib.h>

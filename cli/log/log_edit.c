@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #define _GNU_SOURCE /* memmem */
 
-#include "cli/log_edit.h"
+#include "cli/log/log_edit.h"
 
 #include "filter/base/buffer.h"
 #include "filter/base/utf8.h"

@@ -5,7 +5,7 @@
 #ifndef CLI_LOG_EDIT_H
 #define CLI_LOG_EDIT_H
 
-#include "cli/log_message.h"
+#include "cli/log/log_message.h"
 
 /* Append the line of `message` to `out`, without its line feed. `content` is bound to it, and `filter` has delivery
  * options. `is_deferred`: the message was deferred, so with silent: it is an alarm. */

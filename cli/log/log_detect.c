@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "cli/log_detect.h"
+#include "cli/log/log_detect.h"
 
-#include "cli/log_columns.h"
-#include "cli/log_fit.h"
+#include "cli/io/text.h"
+#include "cli/log/table/log_columns.h"
+#include "cli/log/table/log_fit.h"
 #include "filter/base/invariant.h"
 #include "filter/base/like.h"
 #include "util/clock.h"
@@ -15,8 +16,8 @@ enum {
     MAX_QUIET_CAPTIONS = 3,   /* more may have been messages, and get a note */
 };
 
-static const struct cli *cli_of(const struct log_detector *detector) {
-    return detector->message->cli;
+static const struct log_options *options_of(const struct log_detector *detector) {
+    return detector->message->options;
 }
 
 /* Whether a header names the payload, and the topic or the time. */
@@ -54,8 +55,8 @@ static bool supply_header(struct log_detector *detector, const struct line *line
         struct log_time ignored;
         if ((log_time_is_stamp(time) || log_time_read_prefix(time, &ignored) > 0) &&
             sf_text_starts_with(cells_at(&header.syntax, row, header.n_columns - 1), "{\"\"") &&
-            log_fit_row(&header, line, cli_of(detector)) == FIT_ROW &&
-            log_columns_guess(&header, line, 1, cli_of(detector)) == CLI_OK) {
+            log_fit_row(&header, line, options_of(detector)) == FIT_ROW &&
+            log_columns_guess(&header, line, 1, options_of(detector)) == CLI_OK) {
             detector->message->format = (struct log_format){FORM_CSV, .header = header};
             tell(detector, NOTE_NO_HEADER);
             return true;
@@ -105,29 +106,29 @@ static bool fits_rows(struct log_detector *detector, const struct log_header *he
         const struct line *row = &detector->held[i];
         const bool is_record =
             header->rank != HEADER_CERTAIN && log_lines_has_json_topic(detector->message, row);
-        n_of[is_record ? FIT_FOREIGN : log_fit_row(header, row, cli_of(detector))]++;
+        n_of[is_record ? FIT_FOREIGN : log_fit_row(header, row, options_of(detector))]++;
     }
     if (n_of[FIT_ROW] > 0) {
         return n_of[FIT_ROW] >= n_of[FIT_FOREIGN];
     }
     return is_sure(header) && n_of[FIT_UNCLEAR] + n_of[FIT_FOREIGN] == 0 &&
-           (n_of[FIT_DAMAGED] > 0 || !log_fit_is_like_a_message(header, cli_of(detector)));
+           (n_of[FIT_DAMAGED] > 0 || !log_fit_is_like_a_message(header, options_of(detector)));
 }
 
 /* With --separator, the user has said how to read lines. Only a header with the title payload overrules that. */
-static bool is_overruled(const struct log_header *header, const struct cli *cli) {
-    return cli->separator &&
-           (header->rank != HEADER_CERTAIN || log_fit_is_like_a_message(header, cli));
+static bool is_overruled(const struct log_header *header, const struct log_options *options) {
+    return options->separator &&
+           (header->rank != HEADER_CERTAIN || log_fit_is_like_a_message(header, options));
 }
 
 static bool begin_table(struct log_detector *detector) {
     struct log_header header = detector->candidate;
-    if (is_overruled(&header, cli_of(detector))) {
+    if (is_overruled(&header, options_of(detector))) {
         return false;
     }
     const enum cli_exit result =
         log_columns_guess(&header, &detector->held[detector->first_row],
-                          detector->n_held - detector->first_row, cli_of(detector));
+                          detector->n_held - detector->first_row, options_of(detector));
     if (result == CLI_NOMEM) {
         detector->result = result;
     }
@@ -149,7 +150,7 @@ static bool begin_table(struct log_detector *detector) {
 static bool is_timed(const struct log_detector *detector, const struct line *line,
                      bool is_announced) {
     const struct log_prefix prefix = log_prefix_read(line_content(line));
-    return cli_of(detector)->times != TIMES_NEVER && prefix.bytes > 0 &&
+    return options_of(detector)->times != TIMES_NEVER && prefix.bytes > 0 &&
            (is_announced || !log_prefix_is_number(&prefix, line_content(line)));
 }
 
@@ -157,7 +158,7 @@ static bool is_timed(const struct log_detector *detector, const struct line *lin
  * with times, which it lacks. */
 static bool is_header_of_lines(const struct log_detector *detector) {
     const struct log_header *header = &detector->candidate;
-    const bool may_be_message = log_fit_is_like_a_message(header, cli_of(detector));
+    const bool may_be_message = log_fit_is_like_a_message(header, options_of(detector));
     if (detector->state == BELOW_LATER_HEADER) {
         return is_sure(header) && !may_be_message;
     }
@@ -181,7 +182,7 @@ static void drop_header(struct log_detector *detector) {
     if (has_captions) {
         tell(detector, NOTE_CAPTIONS);
     }
-    if (is_overruled(&detector->candidate, cli_of(detector))) {
+    if (is_overruled(&detector->candidate, options_of(detector))) {
         tell(detector, NOTE_SEPARATOR);
     } else if (has_rows) {
         tell(detector, NOTE_MISFIT);
@@ -206,7 +207,7 @@ static void decide(struct log_detector *detector) {
         drop_header(detector);
     } else {
         if (detector->state == BELOW_FIRST_HEADER && detector->first_row == 1 &&
-            cli_of(detector)->separator && is_sure(&detector->candidate)) {
+            options_of(detector)->separator && is_sure(&detector->candidate)) {
             tell(detector, NOTE_SEPARATOR);
         }
         release(detector, 0);
@@ -307,8 +308,8 @@ static bool is_header_in_table(const struct log_header *table, const struct log_
 /* Whether a line among other lines is a header. Near the top it can follow a caption that was taken for a message.
  * Further down it must be sure, because a payload of several lines can have a header too. */
 static bool is_header_in_lines(const struct log_header *header, const struct line *line,
-                               const struct cli *cli) {
-    const bool may_be_message = log_fit_is_like_a_message(header, cli);
+                               const struct log_options *options) {
+    const bool may_be_message = log_fit_is_like_a_message(header, options);
     if (line->number <= MAX_HELD_LINES) {
         return may_be_message ? is_sure(header) : header->rank >= HEADER_KNOWN;
     }
@@ -334,7 +335,7 @@ static bool find_later_header(const struct log_detector *detector, const struct 
         return false;
     }
     return is_table ? is_header_in_table(&format->header, header_out)
-                    : is_header_in_lines(header_out, line, cli_of(detector));
+                    : is_header_in_lines(header_out, line, options_of(detector));
 }
 
 /* ---- each line ---- */
@@ -379,7 +380,7 @@ static bool take_below_header(struct log_detector *detector, const struct line *
                            (is_sure(&header) || log_header_has_time(&header) ||
                             sf_text_equal(text, detector->candidate.line)) &&
                            (detector->n_held > detector->first_row ||
-                            !log_fit_is_like_a_message(&header, cli_of(detector)));
+                            !log_fit_is_like_a_message(&header, options_of(detector)));
     if (is_header ||
         (sf_text_starts_with(text, "{") && log_lines_has_json_topic(detector->message, line))) {
         decide(detector);
@@ -395,7 +396,7 @@ static bool is_hint_for_excel(struct sf_text text) {
 
 enum cli_exit log_detector_take(void *user, const struct line *line) {
     struct log_detector *detector = user;
-    if (cli_of(detector)->plain) {
+    if (options_of(detector)->plain) {
         detector->message->format.form = FORM_PLAIN;
         pass(detector, line);
         return detector->result;
@@ -419,12 +420,12 @@ enum cli_exit log_detector_take(void *user, const struct line *line) {
 /* The syntax for a line below the candidate. False: the line is no row, so its quotes join no lines. */
 static bool find_held_syntax(struct log_detector *detector, const struct line *line) {
     struct log_header header = detector->candidate;
-    if (is_overruled(&header, cli_of(detector)) || !sf_text_has(line_content(line), '"') ||
-        log_columns_guess(&header, line, 1, cli_of(detector)) == CLI_NOMEM) {
+    if (is_overruled(&header, options_of(detector)) || !sf_text_has(line_content(line), '"') ||
+        log_columns_guess(&header, line, 1, options_of(detector)) == CLI_NOMEM) {
         return false;
     }
     detector->open_syntax = header.syntax;
-    return log_fit_row(&header, line, cli_of(detector)) <= FIT_DAMAGED;
+    return log_fit_row(&header, line, options_of(detector)) <= FIT_DAMAGED;
 }
 
 /* Whether a line begins as a row does, with a time. Then the quote that is open above it was a stray one. */
@@ -458,7 +459,7 @@ enum row_end log_detector_row_end(void *user, const struct line *line, bool is_f
 static bool awaits_first_row(const struct log_detector *detector) {
     const struct log_header *header = &detector->candidate;
     if (!has_candidate(detector) || detector->first_row < detector->n_held ||
-        log_fit_is_like_a_message(header, cli_of(detector))) {
+        log_fit_is_like_a_message(header, options_of(detector))) {
         return false;
     }
     /* With a space, unknown titles can be a topic and a payload: hall,left ON */

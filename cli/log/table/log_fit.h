@@ -6,8 +6,9 @@
 #ifndef CLI_LOG_FIT_H
 #define CLI_LOG_FIT_H
 
-#include "cli/cli.h"
-#include "cli/log_header.h"
+#include "cli/io/lines.h"
+#include "cli/log/base/log_options.h"
+#include "cli/log/table/log_header.h"
 
 /* From the best fit to the worst. The examples stand below time,topic,payload. */
 enum log_fit {
@@ -21,10 +22,10 @@ enum log_fit {
 
 /* `header` has all its roles (log_columns.h). */
 enum log_fit log_fit_row(const struct log_header *header, const struct line *line,
-                         const struct cli *cli);
+                         const struct log_options *options);
 
 /* Whether the header would be read as a topic and a payload, as "fields id,time,payload" is. */
-bool log_fit_is_like_a_message(const struct log_header *header, const struct cli *cli);
+bool log_fit_is_like_a_message(const struct log_header *header, const struct log_options *options);
 
 /* Whether a line begins with a time or with a topic of several levels, or is a number, or has JSON. A line such as
  * "lamp ON" may be a message too, but looks like the caption "Shed export". */

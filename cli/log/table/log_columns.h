@@ -10,12 +10,13 @@
 #ifndef CLI_LOG_COLUMNS_H
 #define CLI_LOG_COLUMNS_H
 
-#include "cli/cli.h"
-#include "cli/log_header.h"
+#include "cli/io/lines.h"
+#include "cli/log/base/log_options.h"
+#include "cli/log/table/log_header.h"
 
 /* Complete `header`. CLI_OK; CLI_NO: no title is known, and the rows have neither times nor readings, so
  * nothing shows a table; CLI_NOMEM, which was reported. */
 enum cli_exit log_columns_guess(struct log_header *header, const struct line *rows, size_t n_rows,
-                                const struct cli *cli);
+                                const struct log_options *options);
 
 #endif

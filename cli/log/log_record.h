@@ -7,7 +7,7 @@
 #ifndef CLI_LOG_RECORD_H
 #define CLI_LOG_RECORD_H
 
-#include "cli/cli.h"
+#include "cli/io/lines.h"
 #include "filter/json/json.h"
 
 /* The members that mosquitto_sub writes. Their names are in log_record.c. */

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #define _GNU_SOURCE /* memmem, memrchr */
 
-#include "cli/log_message.h"
+#include "cli/log/log_message.h"
 
+#include "cli/io/text.h"
 #include "filter/base/like.h"
 #include "util/hex.h"
 
@@ -142,8 +143,8 @@ static size_t find_topic_end(struct sf_text text, bool is_last_word) {
 /* The separator between topic and payload: that of --separator, or else the one after the time, if it is more than
  * spaces and occurs again. Its data is NULL if the separator is a space. */
 static struct sf_text find_separator(const struct log_message *message, struct sf_text text) {
-    if (message->cli->separator) {
-        return (struct sf_text){message->cli->separator, strlen(message->cli->separator)};
+    if (message->options->separator) {
+        return (struct sf_text){message->options->separator, strlen(message->options->separator)};
     }
     const struct sf_text separator = message->prefix.separator;
     const char *brace = memchr(text.data, '{', text.bytes);
@@ -159,7 +160,7 @@ static bool read_verbose(struct log_message *message, struct sf_text text) {
         const char *end = memmem(text.data, text.bytes, separator.data, separator.bytes);
         topic.bytes = end ? (size_t)(end - text.data) : 0;
     } else {
-        topic.bytes = find_topic_end(text, message->cli->last_word);
+        topic.bytes = find_topic_end(text, message->options->last_word);
     }
     const size_t start = topic.bytes + (separator.data ? separator.bytes : 1);
     message->has_columns = separator.data != NULL;
@@ -253,7 +254,7 @@ static bool is_whole_topic(const struct log_message *message, struct sf_text hea
     }
     const struct sf_text rest = {head.data + topic.bytes, head.bytes - topic.bytes};
     return log_prefix_starts_with_separator(rest) || is_enclosed(rest) ||
-           (message->cli->separator && sf_text_starts_with(rest, message->cli->separator));
+           (message->options->separator && sf_text_starts_with(rest, message->options->separator));
 }
 
 /* mosquitto_sub -F '%t %j' prints a topic before the record, which has it too. Read such a record. */
@@ -301,7 +302,7 @@ static struct log_prefix read_prefix(const struct log_message *message, struct s
     const struct log_prefix prefix = log_prefix_read(text);
     const bool is_topic =
         message->format.number == NUMBER_IS_TOPIC && log_prefix_is_number(&prefix, text);
-    return is_topic || message->cli->times == TIMES_NEVER ? (struct log_prefix){0} : prefix;
+    return is_topic || message->options->times == TIMES_NEVER ? (struct log_prefix){0} : prefix;
 }
 
 enum cli_exit log_message_read(struct log_message *message, const struct line *line) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "cli/log_fit.h"
+#include "cli/log/table/log_fit.h"
 
-#include "cli/log_prefix.h"
+#include "cli/log/base/log_prefix.h"
 #include "filter/base/like.h"
 #include "filter/base/number.h"
 
@@ -50,18 +50,19 @@ static bool is_a_name(struct sf_text words) {
            !begins_with_levels(words);
 }
 
-static bool has_given_separator(struct sf_text text, const struct cli *cli) {
-    return cli->separator &&
-           sf_contains(text, (struct sf_text){cli->separator, strlen(cli->separator)});
+static bool has_given_separator(struct sf_text text, const struct log_options *options) {
+    return options->separator &&
+           sf_contains(text, (struct sf_text){options->separator, strlen(options->separator)});
 }
 
 /* Whether --separator has a space that follows only the first cell: lamp, id,time,payload */
-static bool is_padded_once(const struct log_header *header, const struct cli *cli) {
+static bool is_padded_once(const struct log_header *header, const struct log_options *options) {
     struct cells cells = cells_of(&header->syntax, header->line);
     struct cell cell;
-    return header->syntax.is_padded && has_given_separator(header->line, cli) &&
-           strchr(cli->separator, ' ') && cells_next(&cells, &cell) && cells_next(&cells, &cell) &&
-           cells.end == AT_SEPARATOR && !sf_text_starts_with(cells.rest, " ");
+    return header->syntax.is_padded && has_given_separator(header->line, options) &&
+           strchr(options->separator, ' ') && cells_next(&cells, &cell) &&
+           cells_next(&cells, &cell) && cells.end == AT_SEPARATOR &&
+           !sf_text_starts_with(cells.rest, " ");
 }
 
 bool log_fit_is_surely_a_message(struct sf_text line) {
@@ -81,19 +82,19 @@ static bool is_long_title(const struct log_header *header, struct sf_text first)
             log_header_names_a_time(first_word(first)));
 }
 
-bool log_fit_is_like_a_message(const struct log_header *header, const struct cli *cli) {
+bool log_fit_is_like_a_message(const struct log_header *header, const struct log_options *options) {
     if (sf_text_starts_with(header->line, "#") || sf_text_starts_with(header->line, "\"")) {
         return false;
     }
     const struct sf_text first = cells_at(&header->syntax, header->line, 0);
-    if (!cli->separator) {
+    if (!options->separator) {
         return sf_text_has(first, ' ') && !is_long_title(header, first);
     }
     /* time;data and topic;value can be messages. time;topic;value is too much of a coincidence. */
     const bool names_columns = header->rank >= HEADER_LIKELY &&
                                (header->n_titles > 2 || !header->is_guessed[ROLE_PAYLOAD]);
-    return has_given_separator(names_columns ? first : header->line, cli) ||
-           is_padded_once(header, cli);
+    return has_given_separator(names_columns ? first : header->line, options) ||
+           is_padded_once(header, options);
 }
 
 /* ---- the first cell, where other forms have their time and topic ---- */
@@ -163,9 +164,9 @@ static enum log_fit fit_time(const struct log_header *header, struct sf_text row
 }
 
 static enum log_fit fit_no_time(const struct log_header *header, struct sf_text row,
-                                struct sf_text first, const struct cli *cli) {
+                                struct sf_text first, const struct log_options *options) {
     const bool has_space = sf_text_has(first, ' ');
-    if (has_space && log_fit_is_like_a_message(header, cli)) {
+    if (has_space && log_fit_is_like_a_message(header, options)) {
         /* Both lines read as messages: fields id,time,payload above lamp 1,2,3. */
         const bool names_topic =
             log_header_has(header, ROLE_TOPIC) && header->rank >= HEADER_LIKELY;
@@ -181,7 +182,7 @@ static enum log_fit fit_no_time(const struct log_header *header, struct sf_text 
         !log_header_has_time(header)) {
         return FIT_UNCLEAR; /* a/b on,off */
     }
-    if (has_given_separator(first, cli) && !log_time_is_stamp(first)) {
+    if (has_given_separator(first, options) && !log_time_is_stamp(first)) {
         return FIT_UNCLEAR;
     }
     if (log_header_role_of(header, 0) > ROLE_TIME || first.bytes == 0 ||
@@ -191,11 +192,11 @@ static enum log_fit fit_no_time(const struct log_header *header, struct sf_text 
     if (begins_with_levels(first)) {
         return FIT_FOREIGN;
     }
-    return has_given_separator(row, cli) ? FIT_UNCLEAR : FIT_DAMAGED;
+    return has_given_separator(row, options) ? FIT_UNCLEAR : FIT_DAMAGED;
 }
 
 static enum log_fit fit_start(const struct log_header *header, struct sf_text row,
-                              const struct cli *cli) {
+                              const struct log_options *options) {
     struct cells cells = cells_of(&header->syntax, row);
     struct cell first;
     if (!cells_next(&cells, &first) || first.is_quoted) {
@@ -206,7 +207,7 @@ static enum log_fit fit_start(const struct log_header *header, struct sf_text ro
     }
     const struct log_prefix prefix = log_prefix_read(row);
     if (prefix.bytes == 0) {
-        return fit_no_time(header, row, sf_text_trim(first.raw), cli);
+        return fit_no_time(header, row, sf_text_trim(first.raw), options);
     }
     if (prefix.bytes - prefix.separator.bytes > first.raw.bytes) {
         return fit_divided_time(header, row, &prefix);
@@ -277,11 +278,11 @@ static enum log_fit fit_cells(const struct log_header *header, const struct line
 }
 
 enum log_fit log_fit_row(const struct log_header *header, const struct line *line,
-                         const struct cli *cli) {
+                         const struct log_options *options) {
     const struct sf_text row = line_content(line);
     if (cells_are_empty(&header->syntax, row)) {
         return FIT_EMPTY;
     }
-    const enum log_fit start = fit_start(header, row, cli), rest = fit_cells(header, line);
+    const enum log_fit start = fit_start(header, row, options), rest = fit_cells(header, line);
     return rest > start ? rest : start;
 }

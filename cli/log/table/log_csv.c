@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "cli/log_csv.h"
+#include "cli/log/table/log_csv.h"
 
 #include "filter/base/invariant.h"
 #include "filter/json/json.h"

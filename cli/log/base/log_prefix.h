@@ -5,7 +5,7 @@
 #ifndef CLI_LOG_PREFIX_H
 #define CLI_LOG_PREFIX_H
 
-#include "cli/log_time.h"
+#include "cli/log/base/log_time.h"
 
 struct log_prefix {
     struct log_time time;     /* TIME_NONE: the line does not begin with one */

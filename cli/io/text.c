@@ -5,7 +5,7 @@
  * shown, and the caret is in the right place. */
 #define _XOPEN_SOURCE 700
 
-#include "cli/cli.h"
+#include "cli/io/text.h"
 #include "filter/base/visible.h"
 
 #include <errno.h>

@@ -12,7 +12,7 @@
 #ifndef CLI_LOG_DETECT_H
 #define CLI_LOG_DETECT_H
 
-#include "cli/log_lines.h"
+#include "cli/log/log_lines.h"
 
 enum { MAX_HELD_LINES = 20 };
 

@@ -6,7 +6,7 @@
 #ifndef CLI_LOG_HEADER_H
 #define CLI_LOG_HEADER_H
 
-#include "cli/log_cells.h"
+#include "cli/log/table/log_cells.h"
 
 #define TABLE_SEPARATORS "\t;,|" /* if a header can be read with several, the first one counts */
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "cli/log_lines.h"
+#include "cli/log/log_lines.h"
 
 /* ---- headers with spaces ---- */
 
@@ -36,9 +36,9 @@ static bool has_topic(struct sf_text text) {
 }
 
 /* Whether the lines before a number had topics and no times, and the number can be one more topic. */
-static bool follows_topics(const struct log_lines *lines, const struct cli *cli,
+static bool follows_topics(const struct log_lines *lines, const struct log_options *options,
                            struct sf_text separator, struct sf_text rest) {
-    const bool ends_a_topic = cli->separator || sf_text_starts_with(separator, " ");
+    const bool ends_a_topic = options->separator || sf_text_starts_with(separator, " ");
     const bool follows_header = lines->topics == TOPICS_TIME_AND_WORDS ||
                                 (lines->topics == TOPICS_TIME_AND_VALUE && rest.data[0] == '{');
     return lines->topics != TOPICS_NONE && !lines->had_time && ends_a_topic && !follows_header;
@@ -48,7 +48,7 @@ static bool follows_topics(const struct log_lines *lines, const struct cli *cli,
  * lines before it had no time. */
 static void decide_number(const struct log_lines *lines, struct log_message *message,
                           struct sf_text text) {
-    if (message->format.number != NUMBER_UNSEEN || message->cli->times != TIMES_GUESSED ||
+    if (message->format.number != NUMBER_UNSEEN || message->options->times != TIMES_GUESSED ||
         strspn(text.data, "0123456789") < strlen("1501234567")) {
         return;
     }
@@ -60,7 +60,7 @@ static void decide_number(const struct log_lines *lines, struct log_message *mes
     if (log_time_is_future(&prefix.time)) {
         message->format.number = NUMBER_IS_TOPIC;
     } else if (!has_topic(rest)) {
-        const bool is_topic = follows_topics(lines, message->cli, prefix.separator, rest);
+        const bool is_topic = follows_topics(lines, message->options, prefix.separator, rest);
         message->format.number = is_topic ? NUMBER_IS_TOPIC : NUMBER_IS_TIME;
     }
 }
