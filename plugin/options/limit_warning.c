@@ -80,12 +80,16 @@ void limit_warning_alarm_not_kept(struct limit_warnings *warnings, const char *c
 }
 
 void limit_warning_no_results(struct limit_warnings *warnings, const char *client, const char *reason) {
-    note(&warnings->of[LIMIT_NO_RESULTS], client, reason, 0);
+    struct limit_warning *warning = &warnings->of[LIMIT_NO_RESULTS];
+    if (warning->n++ == 0) {
+        log_text(warning->client, client);
+        warning->reason = reason;
+    }
 }
 
 static void log_loss(enum limit_loss loss, const struct limit_warning *warning) {
     if (loss == LIMIT_NO_RESULTS) {
-        log_warning("client %s: " THROTTLE_NO_RESULTS "%s.", warning->client, warning->setting);
+        log_warning("client %s: " THROTTLE_NO_RESULTS "%s.", warning->client, warning->reason);
         return;
     }
     char reason[96] = "the broker is out of memory";

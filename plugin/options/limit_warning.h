@@ -21,8 +21,9 @@ enum limit_loss {
 struct limit_warning {
     uint64_t n;                  /* losses since the last line */
     char client[LOG_TEXT_BYTES]; /* the client that had the first of these losses */
-    const char *setting;         /* the limit that was reached; NULL: out of memory. LIMIT_NO_RESULTS: the reason */
-    size_t value;
+    const char *setting;         /* the limit that was reached; NULL: out of memory */
+    size_t value;                /* of that setting */
+    const char *reason;          /* only for LIMIT_NO_RESULTS, which has no setting */
     uint64_t quiet_until_ms;
 };
 
@@ -50,7 +51,7 @@ void limit_warning_alarm_dropped(struct limit_warnings *warnings, const char *cl
 void limit_warning_alarm_not_kept(struct limit_warnings *warnings, const char *client,
                                   const struct throttle_budget *own, const struct throttle_budget *all);
 
-/* throttle_host.miss_results */
+/* A client lacks results of mean:, min: or max:. `reason` is kept, so it must be a static text (throttle/reason.h). */
 void limit_warning_no_results(struct limit_warnings *warnings, const char *client, const char *reason);
 
 void limit_warning_tick(struct limit_warnings *warnings, uint64_t now_ms);
