@@ -585,7 +585,7 @@ static void test_a_second_filter_for_the_same_topic_filter(void) {
     char *first = strstr(note, "$share/a?"); /* the advice does what it says */
     char *second = strstr(note, " and $share/b?");
     char *end = strstr(note, ", with share names");
-    CHECK(first != NULL && second != NULL && end != NULL, "%s", note);
+    REQUIRE(first != NULL && second != NULL && end != NULL, "%s", note);
     *second = '\0';
     *end = '\0';
     client_unsubscribe(reader, NOTES "reader");

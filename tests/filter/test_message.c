@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "filter/eval/message.h"
 #include "tests/support/engine.h"
 #include "tests/support/fixture.h"
 #include "tests/support/runner.h"
@@ -287,8 +288,11 @@ static void test_functions_without_a_result(void) {
     for (int round = 0; round < 2; round++) {
         reset();
         sf_message_add(fixture.message, "a", 1, text, bytes);
+        const uint32_t n_before = fixture.message->n_touched; /* each calculation adds one */
         for (int i = 0; i < 1000; i++) {
             CHECK(sf_eval(filter, fixture.message) == SF_TRUE, "%d", i);
+            const uint32_t n_calculations = fixture.message->n_touched - n_before;
+            REQUIRE(n_calculations == 2, "%u calculations of two functions", n_calculations);
         }
         reset();
         sf_message_add(fixture.message, "a", 1, text, 5);
