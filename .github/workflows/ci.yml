@@ -28,7 +28,10 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
 
       - if: github.event_name != 'schedule'
-        run: scripts/test
+        run: |
+          scripts/test
+          scripts/test --lint
+          scripts/test --sanitizers
 
       - name: Broker tests with the newest Mosquitto
         if: github.event_name == 'schedule'
