@@ -84,9 +84,10 @@ static void edit(const struct config_text *text, const char *value, struct json_
     }
     const struct span first = find_next(text, brace);
     json_text_write(out, text->data, first.start);
-    out->failed |= search == NO_MEMORY || !json_text_add_characters(out, "\"enabled\": ") ||
-                   !json_text_add_characters(out, value) ||
-                   !json_text_add_characters(out, first.end > first.start ? "," : "");
+    out->failed |= search == NO_MEMORY;
+    json_text_add_characters(out, "\"enabled\": ");
+    json_text_add_characters(out, value);
+    json_text_add_characters(out, first.end > first.start ? "," : "");
     json_text_write(out, text->data + brace + 1, text->bytes - brace - 1);
 }
 

@@ -27,23 +27,21 @@ static int append(const char *data, size_t bytes, void *user) {
     return 0;
 }
 
-bool json_text_add(struct json_text *text, const json_t *value, size_t flags) {
+void json_text_add(struct json_text *text, const json_t *value, size_t flags) {
     if (value == NULL || json_dump_callback(value, append, text, flags) != 0) {
         text->failed = true;
     }
-    return !text->failed;
 }
 
-bool json_text_open_object(struct json_text *text, const json_t *object, size_t flags) {
-    if (!json_text_add(text, object, flags)) {
-        return false;
+void json_text_open_object(struct json_text *text, const json_t *object, size_t flags) {
+    json_text_add(text, object, flags);
+    if (!text->failed) {
+        text->used--;
     }
-    text->used--;
-    return true;
 }
 
-bool json_text_add_characters(struct json_text *text, const char *characters) {
-    return append(characters, strlen(characters), text) == 0;
+void json_text_add_characters(struct json_text *text, const char *characters) {
+    (void)append(characters, strlen(characters), text);
 }
 
 void json_text_write(void *text, const char *data, size_t bytes) {
@@ -69,7 +67,7 @@ static void add_escaped(struct json_text *text, char character) {
     (void)append(escaped, strlen(escaped), text);
 }
 
-bool json_text_add_string(struct json_text *text, const char *string) {
+void json_text_add_string(struct json_text *text, const char *string) {
     text->failed |= !sf_utf8_is_valid((struct sf_text){string, strlen(string)});
     (void)append("\"", 1, text);
     for (;;) {
@@ -77,18 +75,19 @@ bool json_text_add_string(struct json_text *text, const char *string) {
         (void)append(string, plain, text);
         string += plain;
         if (*string == '\0') {
-            return append("\"", 1, text) == 0;
+            (void)append("\"", 1, text);
+            return;
         }
         add_escaped(text, *string++);
     }
 }
 
-bool json_text_add_number(struct json_text *text, uint64_t number) {
+void json_text_add_number(struct json_text *text, uint64_t number) {
     char digits[20];
     size_t first = sizeof digits;
     do {
         digits[--first] = (char)('0' + number % 10);
         number /= 10;
     } while (number > 0);
-    return append(digits + first, sizeof digits - first, text) == 0;
+    (void)append(digits + first, sizeof digits - first, text);
 }

@@ -239,13 +239,15 @@ static const struct command {
 };
 
 /* Append `data`. If `rules` is not NULL, its rows become the member "rules" of `data`. */
-static bool write_data(struct json_text *text, const json_t *data, const struct rule_list *rules) {
+static void write_data(struct json_text *text, const json_t *data, const struct rule_list *rules) {
     if (rules == NULL) {
-        return json_text_add(text, data, DUMP_FLAGS);
+        json_text_add(text, data, DUMP_FLAGS);
+        return;
     }
-    bool done = json_text_open_object(text, data, DUMP_FLAGS) && json_text_add_characters(text, ",\"rules\":[");
+    json_text_open_object(text, data, DUMP_FLAGS);
+    json_text_add_characters(text, ",\"rules\":[");
     json_text_write(text, rules->rows.bytes, rules->rows.used);
-    return done && json_text_add_characters(text, "]}");
+    json_text_add_characters(text, "]}");
 }
 
 /* Append a response with an error, or else with `data`. If memory runs out, it is missing. */
@@ -253,18 +255,21 @@ static void answer(struct batch *batch, const char *name, const json_t *correlat
                    const json_t *data, const struct rule_list *rules) {
     struct json_text *text = &batch->answer;
     size_t before = text->used;
-    bool done = json_text_add_characters(text, batch->n_responses == 0 ? "{\"command\":" : ",{\"command\":") &&
-                json_text_add_string(text, name);
+    json_text_add_characters(text, batch->n_responses == 0 ? "{\"command\":" : ",{\"command\":");
+    json_text_add_string(text, name);
     if (correlation != NULL) {
-        done = done && json_text_add_characters(text, ",\"correlationData\":") &&
-               json_text_add(text, correlation, JSON_ENCODE_ANY);
+        json_text_add_characters(text, ",\"correlationData\":");
+        json_text_add(text, correlation, JSON_ENCODE_ANY);
     }
     if (error != NULL) {
-        done = done && json_text_add_characters(text, ",\"error\":") && json_text_add_string(text, error);
+        json_text_add_characters(text, ",\"error\":");
+        json_text_add_string(text, error);
     } else {
-        done = done && json_text_add_characters(text, ",\"data\":") && write_data(text, data, rules);
+        json_text_add_characters(text, ",\"data\":");
+        write_data(text, data, rules);
     }
-    if (done && json_text_add_characters(text, "}")) {
+    json_text_add_characters(text, "}");
+    if (!text->failed) {
         batch->n_responses++;
     } else {
         text->used = before;
@@ -276,9 +281,10 @@ static void answer(struct batch *batch, const char *name, const json_t *correlat
 static void log_command(const struct batch *batch, const json_t *command, const char *error) {
     char shown[LOG_TEXT_BYTES];
     struct json_text text = {0};
-    bool has_text = command != NULL && json_text_add(&text, command, JSON_COMPACT);
-    log_notice("client %s: %s%s%s", batch->client, has_text ? log_bytes(shown, text.bytes, text.used) : CONTROL_TOPIC,
-               error == NULL ? "" : ": ", error == NULL ? "" : error);
+    json_text_add(&text, command, JSON_COMPACT);
+    log_notice("client %s: %s%s%s", batch->client,
+               text.failed ? CONTROL_TOPIC : log_bytes(shown, text.bytes, text.used), error == NULL ? "" : ": ",
+               error == NULL ? "" : error);
     free(text.bytes);
 }
 
@@ -347,7 +353,8 @@ static enum progress handle_command(struct batch *batch, json_t *command) {
 
 static void publish(struct batch *batch) {
     struct json_text *text = &batch->answer;
-    if (json_text_add_characters(text, "]}") && text->used <= MQTT_MAX_PAYLOAD &&
+    json_text_add_characters(text, "]}");
+    if (!text->failed && text->used <= MQTT_MAX_PAYLOAD &&
         mosquitto_broker_publish_copy(NULL, CONTROL_RESPONSE_TOPIC, (int)text->used, text->bytes, 0, false,
                                       batch->address) == MOSQ_ERR_SUCCESS) {
         batch->address = NULL; /* the broker has taken it */
@@ -374,7 +381,11 @@ static json_t *parse(const char *text, size_t bytes) {
 /* Read a message. If it has no valid list of commands, the answer says why. */
 static struct batch *new_batch(const struct mosquitto_evt_control *event, bool is_refused) {
     struct batch *batch = calloc(1, sizeof *batch);
-    if (batch == NULL || !json_text_add_characters(&batch->answer, "{\"responses\":[")) {
+    if (batch == NULL) {
+        return NULL;
+    }
+    json_text_add_characters(&batch->answer, "{\"responses\":[");
+    if (batch->answer.failed) {
         free(batch);
         return NULL;
     }

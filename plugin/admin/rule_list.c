@@ -60,19 +60,24 @@ static bool add_row(struct json_text *rows, const struct permissions *permission
                     const struct query *query) {
     const struct rule *rule = &permissions->rules->list[index];
     const struct rule_denials *denials = &permissions->denials[index];
-    bool done = (rows->used == 0 || json_text_add_characters(rows, ",")) &&
-                json_text_open_object(rows, rule->source, JSON_COMPACT | JSON_REAL_PRECISION(15));
+    if (rows->used > 0) {
+        json_text_add_characters(rows, ",");
+    }
+    json_text_open_object(rows, rule->source, JSON_COMPACT | JSON_REAL_PRECISION(15));
     if (query->username != NULL || query->clientid != NULL) {
-        done = done && json_text_add_characters(rows, hides(permissions->rules, rule, query) ? ",\"hides\":true"
-                                                                                             : ",\"hides\":false");
+        json_text_add_characters(rows, hides(permissions->rules, rule, query) ? ",\"hides\":true" : ",\"hides\":false");
     }
     if (json_array_size(rule->notes) > 0) {
-        done = done && json_text_add_characters(rows, ",\"notes\":") && json_text_add(rows, rule->notes, JSON_COMPACT);
+        json_text_add_characters(rows, ",\"notes\":");
+        json_text_add(rows, rule->notes, JSON_COMPACT);
     }
-    done = done && json_text_add_characters(rows, denials->has_judged ? ",\"judged\":true" : ",\"judged\":false");
-    return done && json_text_add_characters(rows, ",\"deniedReads\":") &&
-           json_text_add_number(rows, denials->read.count) && json_text_add_characters(rows, ",\"deniedWrites\":") &&
-           json_text_add_number(rows, denials->write.count) && json_text_add_characters(rows, "}");
+    json_text_add_characters(rows, denials->has_judged ? ",\"judged\":true" : ",\"judged\":false");
+    json_text_add_characters(rows, ",\"deniedReads\":");
+    json_text_add_number(rows, denials->read.count);
+    json_text_add_characters(rows, ",\"deniedWrites\":");
+    json_text_add_number(rows, denials->write.count);
+    json_text_add_characters(rows, "}");
+    return !rows->failed;
 }
 
 static enum rule_list_state add_rows(struct rule_list *list, const struct permissions *permissions, struct query *query,

@@ -151,7 +151,7 @@ static void write_change(struct alarm_journal *journal, struct journal_entry *en
 
 static bool add_changes(struct state_source *source, struct json_text *text) {
     struct alarm_journal *journal = (struct alarm_journal *)source;
-    struct deferred_lines lines = {.text = text};
+    struct deferred_lines lines = {.text = text, .is_journal = true};
     while (journal->changed != NULL && !deferred_json_is_part(&lines, message_of(journal->changed))) {
         write_change(journal, journal->changed, &lines);
     }
@@ -172,7 +172,7 @@ static void begin_copy(struct state_source *source) {
 
 static bool add_copy(struct state_source *source, struct json_text *text) {
     struct alarm_journal *journal = (struct alarm_journal *)source;
-    struct deferred_lines lines = {.text = text};
+    struct deferred_lines lines = {.text = text, .is_journal = true};
     while (journal->next_to_copy != NULL && !deferred_json_is_part(&lines, message_of(journal->next_to_copy))) {
         write_entry(journal, journal->next_to_copy, &lines);
         journal->next_to_copy = journal->next_to_copy->next;

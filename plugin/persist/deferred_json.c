@@ -100,88 +100,108 @@ static uint32_t hash_of(const struct sf_filter *filter) {
     return text_hash(TEXT_HASH_START, sf_filter_text(filter, NULL));
 }
 
-static bool add_number(struct json_text *text, const char *before, uint64_t number) {
-    return json_text_add_characters(text, before) && json_text_add_number(text, number);
+static void add_number(struct json_text *text, const char *before, uint64_t number) {
+    json_text_add_characters(text, before);
+    json_text_add_number(text, number);
 }
 
-static bool add_string(struct json_text *text, const char *before, const char *string) {
-    return json_text_add_characters(text, before) && json_text_add_string(text, string);
+static void add_string(struct json_text *text, const char *before, const char *string) {
+    json_text_add_characters(text, before);
+    json_text_add_string(text, string);
 }
 
-static bool add_payload(struct json_text *text, const struct deferred_message *message) {
+static void add_payload(struct json_text *text, const struct deferred_message *message) {
     enum { PIECE_BYTES = 1024 };
     char digits[2 * PIECE_BYTES];
     const char *payload = message->text + message->topic_bytes + 1;
-    bool done = json_text_add_characters(text, ",\"payload\":\"");
+    json_text_add_characters(text, ",\"payload\":\"");
     for (size_t at = 0; at < message->payload_bytes; at += PIECE_BYTES) {
         size_t n = message->payload_bytes - at < PIECE_BYTES ? message->payload_bytes - at : PIECE_BYTES;
         hex_write(payload + at, n, digits);
         json_text_write(text, digits, 2 * n);
     }
-    return done && json_text_add_characters(text, "\"");
+    json_text_add_characters(text, "\"");
 }
 
-static bool add_decoded(struct json_text *text, const struct deferred_message *message) {
-    const struct sf_text payload = deferred_message_payload(message);
-    json_t *decoded = decoding_save(message->text, payload);
-    bool done = decoded == NULL || add_string(text, ",\"decoded\":", json_string_value(decoded));
+static void add_decoded(struct json_text *text, const struct deferred_message *message) {
+    json_t *decoded = decoding_save(message->text, deferred_message_payload(message));
+    if (decoded != NULL) {
+        add_string(text, ",\"decoded\":", json_string_value(decoded));
+    }
     json_decref(decoded);
-    return done;
 }
 
-static bool add_properties(struct json_text *text, const mosquitto_property *first) {
+static void add_properties(struct json_text *text, const mosquitto_property *first) {
     json_t *properties = json_array();
     for (const mosquitto_property *p = first; p != NULL; p = mosquitto_property_next(p)) {
         (void)json_array_append_new(properties, write_property(p));
     }
-    bool done = json_text_add_characters(text, ",\"properties\":") && json_text_add(text, properties, JSON_COMPACT);
+    json_text_add_characters(text, ",\"properties\":");
+    json_text_add(text, properties, JSON_COMPACT);
     json_decref(properties);
-    return done;
 }
 
-static bool add_message(struct json_text *text, const struct deferred_message *message) {
-    return add_string(text, ",\"topic\":", message->text) && add_number(text, ",\"qos\":", message->qos) &&
-           (!message->retain || json_text_add_characters(text, ",\"retain\":true")) && add_payload(text, message) &&
-           add_decoded(text, message) && (message->properties == NULL || add_properties(text, message->properties));
+static void add_message(struct json_text *text, const struct deferred_message *message) {
+    add_string(text, ",\"topic\":", message->text);
+    add_number(text, ",\"qos\":", message->qos);
+    if (message->retain) {
+        json_text_add_characters(text, ",\"retain\":true");
+    }
+    add_payload(text, message);
+    add_decoded(text, message);
+    if (message->properties != NULL) {
+        add_properties(text, message->properties);
+    }
 }
 
-/* Whether the broker's saved queue may have this alarm too. A journal line (`number` is not 0) always says so, because
- * it is not written again when the alarm is handed over. */
-static bool may_be_queued(const struct pending *pending, uint64_t number) {
-    return pending != NULL && pending->schedule->has_alarms && (pending_is_handed(pending) || number != 0);
+static void begin_line(struct json_text *text, const struct schedule *schedule) {
+    state_file_begin_line(text, schedule->group == NULL ? schedule->subscription : schedule->group->members);
 }
 
 /* Begin "waiting" with the members that name the schedule. */
-static bool begin_waiting(struct json_text *text, const struct schedule *schedule) {
-    const struct section *group = schedule->group;
-    return add_number(text, ",\"waiting\":{\"filter\":", hash_of(schedule->filter)) &&
-           (group == NULL ||
-            (add_string(text, ",\"group\":", group->text) && add_number(text, ",\"members\":", group->n_members) &&
-             add_number(text, ",\"rules\":", schedule->scheduler->read_rules)));
+static void begin_waiting(struct json_text *text, const struct schedule *schedule) {
+    add_number(text, ",\"waiting\":{\"filter\":", hash_of(schedule->filter));
+    if (schedule->group != NULL) {
+        add_string(text, ",\"group\":", schedule->group->text);
+        add_number(text, ",\"members\":", schedule->group->n_members);
+        add_number(text, ",\"rules\":", schedule->scheduler->read_rules);
+    }
 }
 
-static bool begin_line(struct json_text *text, const struct schedule *schedule) {
-    return state_file_begin_line(text, schedule->group == NULL ? schedule->subscription : schedule->group->members);
+static void end_line(struct json_text *text) {
+    json_text_add_characters(text, "}}\n");
 }
 
-static bool add_user(struct json_text *text, const struct schedule *schedule) {
-    return add_number(text, ",\"user\":", schedule_payer(schedule)->last_user);
+static void add_user(struct json_text *text, const struct schedule *schedule) {
+    add_number(text, ",\"user\":", schedule_payer(schedule)->last_user);
 }
 
-/* Add what the wait or watchdog of `key` has learnt, if anything. */
-static bool add_memory(struct json_text *text, const struct schedule *schedule, uint64_t key, uint64_t number) {
+/* For a message that is not due yet: add how its timer goes on, and what its wait or watchdog has learnt. */
+static void add_not_due(const struct deferred_lines *lines, const struct schedule *schedule, uint64_t key) {
+    struct json_text *text = lines->text;
+    /* The time in a journal line becomes outdated while the line stays in the file. */
+    if (!lines->is_journal && throttle_keeps_time(schedule->throttle, key)) {
+        json_text_add_characters(text, ",\"keeps_time\":true");
+    }
     struct alarm_memory memory;
     if (alarm_memory_of_wait(schedule->throttle, key, &memory)) {
         memory_json_write_wait(text, &memory);
-        return add_user(text, schedule);
+        add_user(text, schedule);
+    } else if (!lines->is_journal && schedule->has_alarms && schedule->options->has_changed) {
+        if (alarm_memory_is_outdated(schedule->throttle, key)) {
+            json_text_add_characters(text, ",\"outdated\":true");
+        } else {
+            add_user(text, schedule);
+        }
     }
-    if (!schedule->has_alarms || !schedule->options->has_changed || number != 0) {
-        return true;
+}
+
+static void add_due(const struct deferred_lines *lines, const struct pending *pending) {
+    json_text_add_characters(lines->text, ",\"due\":true");
+    /* A journal line always says "queued", because it is not written again when the alarm is handed over. */
+    if (pending->schedule->has_alarms && (lines->is_journal || pending_is_handed(pending))) {
+        json_text_add_characters(lines->text, ",\"queued\":true");
     }
-    if (alarm_memory_is_outdated(schedule->throttle, key)) {
-        return json_text_add_characters(text, ",\"outdated\":true");
-    }
-    return add_user(text, schedule);
 }
 
 void deferred_json_write(struct deferred_lines *lines, const struct schedule *schedule,
@@ -190,38 +210,48 @@ void deferred_json_write(struct deferred_lines *lines, const struct schedule *sc
     if (!sf_utf8_is_valid((struct sf_text){saved->message->text, saved->message->topic_bytes})) {
         return; /* not saved: JSON needs UTF-8, and only a plugin can publish such a topic */
     }
-    /* Journal lines never have keeps_time: their left_ms becomes outdated while they stay in the file. */
-    bool keeps_time = number == 0 && saved->pending == NULL && throttle_keeps_time(schedule->throttle, saved->key);
-    bool done = begin_line(text, schedule) && (number == 0 || add_number(text, ",\"number\":", number)) &&
-                begin_waiting(text, schedule) && add_number(text, ",\"message\":", saved->message->number) &&
-                (saved->left_ms == 0 || add_number(text, ",\"left_ms\":", saved->left_ms)) &&
-                (!keeps_time || json_text_add_characters(text, ",\"keeps_time\":true")) &&
-                (saved->pending != NULL || add_memory(text, schedule, saved->key, number)) &&
-                (saved->pending == NULL || json_text_add_characters(text, ",\"due\":true")) &&
-                (!may_be_queued(saved->pending, number) || json_text_add_characters(text, ",\"queued\":true")) &&
-                (never_handed == 0 || add_number(text, ",\"never_handed\":", never_handed)) &&
-                (saved->message == lines->last || add_message(text, saved->message)) &&
-                json_text_add_characters(text, "}}\n");
-    text->failed |= !done;
+    begin_line(text, schedule);
+    if (lines->is_journal) {
+        add_number(text, ",\"number\":", number);
+    }
+    begin_waiting(text, schedule);
+    add_number(text, ",\"message\":", saved->message->number);
+    if (saved->left_ms != 0) {
+        add_number(text, ",\"left_ms\":", saved->left_ms);
+    }
+    if (saved->pending == NULL) {
+        add_not_due(lines, schedule, saved->key);
+    } else {
+        add_due(lines, saved->pending);
+    }
+    if (never_handed != 0) {
+        add_number(text, ",\"never_handed\":", never_handed);
+    }
+    if (saved->message != lines->last) {
+        add_message(text, saved->message);
+    }
+    end_line(text);
     lines->last = saved->message;
 }
 
-static bool begin_without_message(struct json_text *text, const struct schedule *schedule) {
-    return begin_line(text, schedule) && json_text_add_characters(text, ",\"number\":-1") &&
-           begin_waiting(text, schedule);
+static void begin_without_message(struct json_text *text, const struct schedule *schedule) {
+    begin_line(text, schedule);
+    json_text_add_characters(text, ",\"number\":-1");
+    begin_waiting(text, schedule);
 }
 
 void deferred_json_write_seed(struct json_text *text, const struct schedule *schedule) {
-    text->failed |= !begin_without_message(text, schedule);
+    begin_without_message(text, schedule);
     memory_json_write_seed(text, &schedule->outboxes->host);
-    text->failed |= !json_text_add_characters(text, "}}\n");
+    end_line(text);
 }
 
 struct record *deferred_json_write_memory(struct json_text *text, const struct schedule *schedule,
                                           struct record *first) {
-    text->failed |= !begin_without_message(text, schedule) || !add_user(text, schedule);
+    begin_without_message(text, schedule);
+    add_user(text, schedule);
     struct record *next = memory_json_write_keys(text, schedule->throttle, first);
-    text->failed |= !json_text_add_characters(text, "}}\n");
+    end_line(text);
     return next;
 }
 

@@ -36,9 +36,11 @@
 struct deferred_lines {
     struct json_text *text;
     const struct deferred_message *last; /* of the previous line; NULL: none */
+    bool is_journal;                     /* the broker goes on running (alarm_journal.h); false: it stops */
 };
 
-/* Add a line. `number` and `never_handed` are for state_file_add_forget; 0: it has none. */
+/* Add a line. `number` and `never_handed` are for state_file_add_forget. Only a journal line has a `number`.
+ * `never_handed` 0: it has none. */
 void deferred_json_write(struct deferred_lines *lines, const struct schedule *schedule,
                          const struct saved_deferral *saved, uint64_t number, uint64_t never_handed);
 

@@ -48,16 +48,12 @@ static bool read_results(const char **text, struct alarm_memory *memory) {
     return read_number(text, ';', &memory->results[n]);
 }
 
-static void write_characters(struct json_text *text, const char *characters) {
-    json_text_write(text, characters, strlen(characters));
-}
-
 /* ---- waits ---- */
 
 void memory_json_write_wait(struct json_text *text, const struct alarm_memory *memory) {
-    write_characters(text, ",\"results\":\"");
+    json_text_add_characters(text, ",\"results\":\"");
     write_results(text, memory);
-    write_characters(text, "\"");
+    json_text_add_characters(text, "\"");
 }
 
 bool memory_json_read_wait(const json_t *waiting, struct alarm_memory *memory_out) {
@@ -75,11 +71,11 @@ static uint64_t check_of(const uint64_t seed[2], enum per_topic per_topic) {
 }
 
 void memory_json_write_seed(struct json_text *text, const struct throttle_host *host) {
-    write_characters(text, ",\"seed\":\"");
+    json_text_add_characters(text, ",\"seed\":\"");
     write_number(text, host->key[0], ' ');
     write_number(text, host->key[1], ' ');
     write_number(text, check_of(host->key, host->per_topic), ';');
-    write_characters(text, "\"");
+    json_text_add_characters(text, "\"");
 }
 
 bool memory_json_adopt_seed(struct scheduler *scheduler, const char *seed) {
@@ -91,7 +87,7 @@ bool memory_json_adopt_seed(struct scheduler *scheduler, const char *seed) {
 /* ---- keys without a wait ---- */
 
 struct record *memory_json_write_keys(struct json_text *text, const struct throttle *throttle, struct record *first) {
-    write_characters(text, ",\"memory\":\"");
+    json_text_add_characters(text, ",\"memory\":\"");
     struct record *next = first;
     for (size_t n = 0; next != NULL && n < KEYS_IN_LINE; n++) {
         struct alarm_memory memory;
@@ -100,7 +96,7 @@ struct record *memory_json_write_keys(struct json_text *text, const struct throt
         write_number(text, memory.topic, ' ');
         write_results(text, &memory);
     }
-    write_characters(text, "\"");
+    json_text_add_characters(text, "\"");
     return next;
 }
 

@@ -72,7 +72,8 @@ void client_topics_publish(const char *kind, const char *client_id, const json_t
     char escaped[ID_BYTES];
     char topic[sizeof PREFIX + 16 + ID_BYTES];
     struct json_text text = {0};
-    if (escape_id(client_id, escaped) && json_text_add(&text, value, JSON_COMPACT)) {
+    json_text_add(&text, value, JSON_COMPACT);
+    if (!text.failed && escape_id(client_id, escaped)) {
         snprintf(topic, sizeof topic, PREFIX "%s/%s", kind, escaped);
         (void)mosquitto_broker_publish_copy(NULL, topic, (int)text.used, text.bytes, 0, false, NULL);
     }

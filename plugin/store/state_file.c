@@ -81,47 +81,59 @@ struct state_file {
 /* ---- lines ---- */
 
 /* The name of a subscription in the file. */
-static bool add_topic(struct json_text *lines, const struct subscription *subscription) {
+static void add_topic(struct json_text *lines, const struct subscription *subscription) {
     const char *text = subscription->section->text;
     if (subscription->state == SUBSCRIPTION_REPLACED || !share_has_filter(text)) {
-        return json_text_add_string(lines, text);
+        json_text_add_string(lines, text);
+        return;
     }
     char *plain = malloc(subscription->section->text_bytes + 1);
-    if (plain != NULL) {
-        subscription_write_plain(text, plain);
+    if (plain == NULL) {
+        lines->failed = true;
+        return;
     }
-    bool done = plain != NULL && json_text_add_string(lines, plain);
+    subscription_write_plain(text, plain);
+    json_text_add_string(lines, plain);
     free(plain);
-    return done;
 }
 
-bool state_file_begin_line(struct json_text *lines, const struct subscription *subscription) {
-    return json_text_add_characters(lines, "{\"client\":") && json_text_add_string(lines, subscription->session->id) &&
-           json_text_add_characters(lines, ",\"topic\":") && add_topic(lines, subscription);
+void state_file_begin_line(struct json_text *lines, const struct subscription *subscription) {
+    json_text_add_characters(lines, "{\"client\":");
+    json_text_add_string(lines, subscription->session->id);
+    json_text_add_characters(lines, ",\"topic\":");
+    add_topic(lines, subscription);
 }
 
 void state_file_add_forget(struct json_text *lines, uint64_t number) {
-    lines->failed |= !(json_text_add_characters(lines, "{\"forget\":") && json_text_add_number(lines, number) &&
-                       json_text_add_characters(lines, "}\n"));
+    json_text_add_characters(lines, "{\"forget\":");
+    json_text_add_number(lines, number);
+    json_text_add_characters(lines, "}\n");
+}
+
+static void add_terms(struct json_text *lines, const struct terms *terms) {
+    json_text_add_characters(lines, ",\"filter\":");
+    json_text_add_string(lines, sf_filter_text(terms->filter, NULL));
+    json_text_add_characters(lines, ",\"options\":");
+    json_text_add_number(lines, terms->options);
+    json_text_add_characters(lines, ",\"identifier\":");
+    json_text_add_number(lines, terms->identifier);
+    if (terms->default_number != 0) {
+        json_text_add_characters(lines, ",\"given\":true");
+    }
 }
 
 /* Add a line for a subscription: with its present state, or if `is_known` is false, with nothing to remember. Returns
  * the length of the line; 0: out of memory, nothing was added. */
 static size_t add_line(struct json_text *lines, const struct subscription *subscription, bool is_known) {
     size_t before = lines->used;
-    bool done = state_file_begin_line(lines, subscription);
+    state_file_begin_line(lines, subscription);
     if (is_known && subscription->state == SUBSCRIPTION_REPLACED) {
-        done = done && json_text_add_characters(lines, ",\"replaced\":true");
+        json_text_add_characters(lines, ",\"replaced\":true");
     } else if (is_known && subscription->terms.filter != NULL) {
-        done = done && json_text_add_characters(lines, ",\"filter\":") &&
-               json_text_add_string(lines, sf_filter_text(subscription->terms.filter, NULL)) &&
-               json_text_add_characters(lines, ",\"options\":") &&
-               json_text_add_number(lines, subscription->terms.options) &&
-               json_text_add_characters(lines, ",\"identifier\":") &&
-               json_text_add_number(lines, subscription->terms.identifier) &&
-               (subscription->terms.default_number == 0 || json_text_add_characters(lines, ",\"given\":true"));
+        add_terms(lines, &subscription->terms);
     }
-    if (!done || !json_text_add_characters(lines, "}\n")) {
+    json_text_add_characters(lines, "}\n");
+    if (lines->failed) {
         lines->used = before;
         lines->failed = false;
         return 0;
@@ -207,7 +219,8 @@ static void begin_new(struct state_file *file) {
     if (file->source != NULL) {
         file->source->begin_copy(file->source);
     }
-    if (!json_text_add_characters(&file->lines, first_line)) {
+    json_text_add_characters(&file->lines, first_line);
+    if (file->lines.failed) {
         file->new_error = ENOMEM;
     }
     write_new(file);
