@@ -65,6 +65,7 @@ enum sf_option_list {
     SF_LIST_MEAN,
     SF_LIST_MIN,
     SF_LIST_MAX,
+    SF_LIST_SPIKE,
     SF_LIST_EXCEPT,
     SF_LIST_ONLY,
     SF_LIST_PARTIAL, /* just the whole document, which has_partial reads */
@@ -89,6 +90,7 @@ struct sf_delivery {
     double by_percent;               /* 0: there is none */
     uint16_t starts[SF_N_LISTS + 1]; /* list i is slots[starts[i]] … slots[starts[i + 1] - 1] */
     uint32_t *slots;                 /* with a reference to each */
+    const double *jumps;             /* the limit of each field of spike: */
     const char *names; /* of the fields of get: "a": and a NUL for each, as in a JSON object */
     struct sf_comparison *comparisons; /* of the expression, only with becomes */
     uint16_t n_comparisons;
@@ -122,11 +124,19 @@ static inline bool sf_delivery_has_alarms(const struct sf_delivery *delivery) {
     return delivery->has_becomes || delivery->silent_s > 0;
 }
 
+static inline bool sf_delivery_has_spike(const struct sf_delivery *delivery) {
+    return sf_delivery_n(delivery, SF_LIST_SPIKE) > 0;
+}
+
+/* Whether the options keep track of what has been delivered. spike: depends only on what was published. */
+static inline bool sf_delivery_tracks(const struct sf_delivery *delivery) {
+    return delivery->every_s > 0 || delivery->has_changed || sf_delivery_has_alarms(delivery);
+}
+
 /* Whether the delivery of a message depends on other messages. NULL is allowed. */
 static inline bool sf_filter_remembers(const struct sf_filter *filter) {
     const struct sf_delivery *options = filter == NULL ? NULL : sf_filter_delivery(filter);
-    return options != NULL &&
-           (options->every_s > 0 || options->has_changed || sf_delivery_has_alarms(options));
+    return options != NULL && (sf_delivery_tracks(options) || sf_delivery_has_spike(options));
 }
 
 /* ---- the end of an alarm (docs/options.md) ----------------------------------------------------------------------- */

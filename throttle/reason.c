@@ -122,6 +122,9 @@ static const char *why_delivered(const struct throttle *throttle, struct throttl
         !sample_values(throttle->filter, throttle->records.host, message, &sample)) {
         return "the options cannot read the payload, so they let it through";
     }
+    if (!sf_delivery_tracks(delivery)) {
+        return "it does not count as a spike";
+    }
     const struct record *record = records_find(&throttle->records, sample.key);
     if (delivery->has_becomes) {
         bool stands = record != NULL && is_known(throttle, record) && !record->may_have_ended;
@@ -239,6 +242,10 @@ static const char *why_dropped(const struct throttle *throttle, struct throttle_
 static const char *why_not_delivered(const struct throttle *throttle,
                                      struct throttle_message *message, enum sf_truth truth,
                                      enum throttle_answer answer) {
+    if (throttle->ticket.is_spike) {
+        return "a number has jumped by more than spike: allows, and only a second jump in a row "
+               "is accepted";
+    }
     if (answer == THROTTLE_DEFER) {
         return why_deferred(throttle->delivery);
     }

@@ -123,13 +123,19 @@ static struct sf_delivery *make_delivery(struct sf_schema *schema,
     for (size_t list = 0; list < SF_N_LISTS; list++) {
         n += read->lists[list].n;
     }
-    struct sf_delivery *delivery =
-        malloc(sizeof *delivery + n * sizeof *delivery->slots + read->names.bytes);
+    const struct sf_option_fields *spike = &read->lists[SF_LIST_SPIKE];
+    struct sf_delivery *delivery = malloc(sizeof *delivery + spike->n * sizeof *delivery->jumps +
+                                          n * sizeof *delivery->slots + read->names.bytes);
     if (delivery == NULL) {
         return NULL;
     }
     *delivery = read->delivery;
-    delivery->slots = (uint32_t *)(delivery + 1);
+    double *jumps = (double *)(delivery + 1);
+    for (size_t i = 0; i < spike->n; i++) {
+        jumps[i] = sf_number_to_real(sf_number_parse(spike->at[i].jump));
+    }
+    delivery->jumps = jumps;
+    delivery->slots = (uint32_t *)(jumps + spike->n);
     char *names = (char *)(delivery->slots + n);
     if (read->names.bytes > 0) {
         memcpy(names, read->names.data, read->names.bytes);
@@ -445,6 +451,7 @@ size_t sf_filter_bytes(const struct sf_filter *filter) {
     size_t options_bytes = 0;
     if (delivery != NULL) {
         options_bytes = sizeof *delivery + delivery->starts[SF_N_LISTS] * sizeof *delivery->slots +
+                        sf_delivery_n(delivery, SF_LIST_SPIKE) * sizeof *delivery->jumps +
                         sf_comparisons_bytes(delivery);
     }
     return guards_offset(sf_filter_program(filter)) +

@@ -65,6 +65,7 @@ bool sf_option_is_reserved(struct sf_text clause);
 struct sf_option_field {
     struct sf_field field;
     struct sf_text text; /* canonical */
+    struct sf_text jump; /* its number in spike:, canonical */
 };
 
 /* Options that were read. They live in the arena. */

@@ -21,6 +21,7 @@ static const struct {
     {"only", "every:1m&only:.power"},        {"partial", "every:1m&partial"},
     {"skip", "becomes&skip:first&.power<5"}, {"mean", "every:1m&mean:.power"},
     {"min", "every:1m&min:.voltage"},        {"max", "every:1m&max:.power"},
+    {"spike", "spike:.temperature:5"},
 };
 
 /* ---- clauses --------------------------------------------------------------------------------------------------- */
@@ -153,6 +154,10 @@ static void write_fields(struct sf_buffer *buffer, const char *name,
     for (size_t i = 0; i < fields->n; i++) {
         sf_buffer_add_string(buffer, i == 0 ? name : ",");
         sf_buffer_add(buffer, fields->at[i].text.data, fields->at[i].text.bytes);
+        if (fields->at[i].jump.bytes > 0) {
+            sf_buffer_add_char(buffer, ':');
+            sf_buffer_add(buffer, fields->at[i].jump.data, fields->at[i].jump.bytes);
+        }
     }
     sf_buffer_add(buffer, "&", fields->n > 0 ? 1 : 0);
 }
@@ -184,6 +189,7 @@ void sf_options_write(struct sf_buffer *buffer, const struct sf_options_read *re
     const struct sf_delivery *delivery = &read->delivery;
     const struct sf_option_fields *lists = read->lists;
     size_t prefix = 0;
+    write_fields(buffer, "spike:", &lists[SF_LIST_SPIKE]);
     write_time(buffer, "every", delivery->every_s);
     sf_buffer_add_string(buffer, delivery->has_partial ? "partial&" : "");
     write_fields(buffer, "only:", &lists[SF_LIST_ONLY]);
