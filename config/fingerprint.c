@@ -46,6 +46,10 @@ uint32_t config_fingerprint(const struct settings *settings, const struct rules 
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         version = add_number(version, numbers[i]);
     }
+    /* The default adds nothing, so that upgrading one node of a cluster does not look like a changed setting. */
+    if (live->only_stateless) {
+        version = text_hash(version, "stateless");
+    }
     /* The order of rules and formats does not matter, so their hashes are added. */
     for (size_t i = 0; rules != NULL && i < rules->n; i++) {
         const struct rule *rule = &rules->list[i];

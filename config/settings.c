@@ -4,6 +4,7 @@
  */
 #include "config/settings_internal.h"
 
+#include "filter/host.h"
 #include "filter/subfilter.h"
 #include "util/log_text.h"
 #include "util/parse_number.h"
@@ -131,6 +132,7 @@ const struct option settings_options[] = {
     {"enabled", "true, false or deliver", OPTION_LIVE_ENABLED, read_enabled, AT(live.enabled), 0, 0},
     {"dialects", "a list of kv, sql and tag, separated by commas", OPTION_LIVE_LIST, read_dialects, AT(live.dialects),
      0, 0},
+    {"delivery_options", "all or stateless", OPTION_LIVE_TEXT, read_word, AT(live.only_stateless), 0, 0},
     {"retained", "deliver or filter", OPTION_LIVE_TEXT, read_word, AT(live.filter_retained), 0, 0},
     {"bridge_retained", "always or once", OPTION_LIVE_TEXT, read_word, AT(live.bridge_retained_once), 0, 0},
     {"mqtt3", "literal or filter", OPTION_LIVE_TEXT, read_word, AT(live.mqtt3_filter), 0, 0},
@@ -284,6 +286,20 @@ struct sf_options settings_operator_options(const struct settings *settings) {
     options.dialects = SF_DIALECT_ALL;
     options.max_expression_bytes = SIZE_MAX;
     return options;
+}
+
+bool settings_allow_options(const struct settings *settings, const struct sf_filter *filter, size_t expression_bytes,
+                            struct sf_error *error) {
+    if (!settings->live.only_stateless || !sf_filter_remembers(filter)) {
+        return true;
+    }
+    *error = (struct sf_error){
+        .code = SF_E_LIMIT,
+        .length = expression_bytes,
+        .text = "every, changed, becomes, silent and spike are switched off on this broker "
+                "(plugin_opt_delivery_options stateless); leave them out, or ask the operator for a default filter",
+    };
+    return false;
 }
 
 void settings_deinit(struct settings *settings) {

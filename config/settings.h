@@ -33,6 +33,7 @@ struct live_settings {
     bool filter_retained;
     bool bridge_retained_once; /* bridges that return to a kept session get no retained messages again */
     bool mqtt3_filter;         /* MQTT 3 clients can use filters too */
+    bool only_stateless;       /* clients get no new filters that remember messages (sf_filter_remembers) */
     unsigned dialects;         /* sum of enum sf_dialect */
     size_t max_expression_bytes;
     size_t max_filters_per_client; /* 0: no limit, here and below */
@@ -81,6 +82,11 @@ struct sf_options settings_compile_options(const struct settings *settings);
 
 /* The same for a filter that the operator wrote: what clients may use does not limit it. */
 struct sf_options settings_operator_options(const struct settings *settings);
+
+/* Whether clients may ask for the delivery options of `filter`. false: `error` says why, and marks the whole
+ * expression, as sf_compile would. */
+bool settings_allow_options(const struct settings *settings, const struct sf_filter *filter, size_t expression_bytes,
+                            struct sf_error *error) __attribute__((warn_unused_result));
 
 /* Apply the settings in settings->config_file to `live`, and read its rules and default filters. These are new; free them with
  * rules_free and default_filters_free. false: `live` is unchanged, both are NULL, and `error` names the file and the key or entry, and

@@ -253,6 +253,8 @@ void settings_describe_change(const struct live_settings *old, const struct live
     write_dialects(old->dialects, before);
     write_dialects(new->dialects, after);
     describe(text, "dialects", before, after);
+    describe(text, "delivery_options", old->only_stateless ? "stateless" : "all",
+             new->only_stateless ? "stateless" : "all");
     describe(text, "retained", old->filter_retained ? "filter" : "deliver",
              new->filter_retained ? "filter" : "deliver");
     describe(text, "bridge_retained", old->bridge_retained_once ? "once" : "always",

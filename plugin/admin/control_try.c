@@ -83,8 +83,8 @@ static void note_missing(const struct sf_filter *filter, struct sf_message *mess
 }
 
 /* Compile a subscription as the broker does. `text` is rewritten, and *split has its parts. */
-static enum sf_status compile_subscription(struct trial *trial, const struct sf_options *options, char *text,
-                                           const json_t *sent, struct sf_subscription *split, struct sf_error *why) {
+static enum sf_status compile_subscription(struct trial *trial, char *text, const json_t *sent,
+                                           struct sf_subscription *split, struct sf_error *why) {
     size_t bytes = json_string_length(sent);
     enum sf_status status = as_sent_check(text, bytes, why);
     if (status == SF_OK) {
@@ -94,7 +94,7 @@ static enum sf_status compile_subscription(struct trial *trial, const struct sf_
         return status;
     }
     sf_subscription_split(text, bytes, split);
-    status = trial_compile(trial, options, text + split->expression_offset, split->expression_bytes, why);
+    status = trial_compile(trial, text + split->expression_offset, split->expression_bytes, why);
     if (status == SF_OK) {
         status = sf_topic_decode(text, split->topic_bytes, &bytes, why);
     } else {
@@ -116,12 +116,11 @@ static json_t *describe_error(const struct sf_error *error) {
 
 /* `text` is a copy of `sent`, which is the expression or the subscription of `command`. */
 static json_t *test_filter(struct trial *trial, char *text, const json_t *sent, json_t *command, const char **error) {
-    const struct sf_options options = settings_compile_options(trial->settings);
     bool is_subscription = json_object_get(command, "subscription") != NULL;
     struct sf_subscription split = {.expression_bytes = json_string_length(sent)};
     struct sf_error why = {0};
-    enum sf_status status = is_subscription ? compile_subscription(trial, &options, text, sent, &split, &why)
-                                            : trial_compile(trial, &options, text, split.expression_bytes, &why);
+    enum sf_status status = is_subscription ? compile_subscription(trial, text, sent, &split, &why)
+                                            : trial_compile(trial, text, split.expression_bytes, &why);
     if (status != SF_OK) {
         return status == SF_E_NOMEM ? NULL : describe_error(&why);
     }
@@ -248,13 +247,8 @@ json_t *control_try_rules(const struct status *status, json_t *command, const ch
 
 /* Compile the filter of a subscription again. false: out of memory. */
 static bool trial_copy(struct trial *trial, const struct subscription *subscription) {
-    struct sf_options options = settings_compile_options(trial->settings);
-    options.dialects = SF_DIALECT_ALL; /* the settings may have become stricter since the SUBSCRIBE */
-    options.max_expression_bytes = SIZE_MAX;
     trial->topic_filter = section_topic(subscription->section);
-    size_t bytes = 0;
-    const char *expression = sf_filter_text(subscription->terms.filter, &bytes);
-    return trial_compile(trial, &options, expression, bytes, NULL) == SF_OK;
+    return trial_copy_filter(trial, subscription->terms.filter);
 }
 
 /* Whether the message lacks the value that get: of the subscription `holds` (NULL: none) asks for. That get: applies to

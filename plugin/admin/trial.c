@@ -11,8 +11,8 @@
 
 static const double LAST_S = 253402300800; /* the year 10000 */
 
-enum sf_status trial_compile(struct trial *trial, const struct sf_options *options, const char *text, size_t bytes,
-                             struct sf_error *why) {
+static enum sf_status compile(struct trial *trial, const struct sf_options *options, const char *text, size_t bytes,
+                              struct sf_error *why) {
     trial->schema = sf_schema_new();
     if (trial->schema == NULL) {
         return SF_E_NOMEM;
@@ -27,6 +27,22 @@ enum sf_status trial_compile(struct trial *trial, const struct sf_options *optio
     }
     trial->message = sf_message_new(trial->schema);
     return trial->message == NULL ? SF_E_NOMEM : SF_OK;
+}
+
+enum sf_status trial_compile(struct trial *trial, const char *text, size_t bytes, struct sf_error *why) {
+    const struct sf_options options = settings_compile_options(trial->settings);
+    enum sf_status status = compile(trial, &options, text, bytes, why);
+    if (status == SF_OK && !settings_allow_options(trial->settings, trial->filter, bytes, why)) {
+        return why->code;
+    }
+    return status;
+}
+
+bool trial_copy_filter(struct trial *trial, const struct sf_filter *filter) {
+    const struct sf_options options = settings_operator_options(trial->settings);
+    size_t bytes = 0;
+    const char *text = sf_filter_text(filter, &bytes);
+    return compile(trial, &options, text, bytes, NULL) == SF_OK;
 }
 
 void trial_deinit(struct trial *trial) {

@@ -37,6 +37,28 @@ void requests_deinit(struct requests *requests) {
     forget_pending(requests);
 }
 
+void requests_warn_of_kept_options(const struct requests *requests) {
+    if (!requests->settings->live.only_stateless) {
+        return;
+    }
+    const struct subscription *example = NULL;
+    size_t n = 0;
+    for (const struct subscription *each = subscriptions_first(requests->store->subscriptions.sessions); each != NULL;
+         each = subscription_after(each)) {
+        if (each->state == SUBSCRIPTION_HELD && each->remembers && each->terms.default_number == 0) {
+            example = each;
+            n++;
+        }
+    }
+    if (example != NULL) {
+        char id[LOG_TEXT_BYTES], topic[LOG_TEXT_BYTES];
+        log_warning("plugin_opt_delivery_options is stateless, but older subscriptions keep their options: %zu, such "
+                    "as '%s' of client %s. Once they end, as with Clean Start, they are refused. Give clients that "
+                    "need such options a default filter.",
+                    n, log_text(topic, section_topic(example->section)), log_text(id, example->session->id));
+    }
+}
+
 /* ---- reading an entry ---- */
 
 /* Refuse a valid expression for another reason. */
@@ -173,14 +195,13 @@ static bool read_topic(char *text, struct sf_error *error) {
     return true;
 }
 
-static struct sf_filter *compile(const struct requests *requests, const char *text, struct sf_error *error) {
-    struct sf_subscription split;
-    sf_subscription_split(text, strlen(text), &split);
+static struct sf_filter *compile(const struct requests *requests, const char *text, const struct sf_subscription *split,
+                                 struct sf_error *error) {
     const struct sf_options options = settings_compile_options(requests->settings);
     struct sf_filter *filter = NULL;
-    if (sf_compile_delivery(requests->schema, &options, text + split.expression_offset, split.expression_bytes, &filter,
-                            error) != SF_OK) {
-        error->offset += split.expression_offset;
+    if (sf_compile_delivery(requests->schema, &options, text + split->expression_offset, split->expression_bytes,
+                            &filter, error) != SF_OK) {
+        error->offset += split->expression_offset;
         return NULL;
     }
     if (!delivery_reserve(requests->delivery, filter)) {
@@ -231,16 +252,32 @@ static bool may_share(const struct requests *requests, const struct mosquitto *c
                                   rule->name);
 }
 
+/* Whether the client may use the delivery options of `terms`. It may always repeat a filter that it has: many clients
+ * subscribe at each connection, and give up after a refusal. Nobody would read their alarms. */
+static bool may_use_options(const struct requests *requests, const struct mosquitto *client, const char *topic,
+                            const struct terms *terms, const struct sf_subscription *split, struct sf_error *error) {
+    if (settings_allow_options(requests->settings, terms->filter, split->expression_bytes, error) ||
+        store_has_filter(requests->store, client, topic, terms)) {
+        return true;
+    }
+    error->offset += split->expression_offset;
+    return false;
+}
+
 /* Compile the filter in `text`, and shorten `text` to the topic filter. NULL: `error` says why. */
 static struct sf_filter *read_entry(struct requests *requests, const struct mosquitto *client, char *text,
                                     struct sf_error *error) {
     if (!is_ready(requests, error) || !reorder(text, error)) {
         return NULL;
     }
-    struct sf_filter *filter = compile(requests, text, error);
+    struct sf_subscription split;
+    sf_subscription_split(text, strlen(text), &split);
+    struct sf_filter *filter = compile(requests, text, &split, error);
+    const struct terms terms = {.filter = filter};
     if (filter != NULL &&
-        !(read_topic(text, error) && can_save(requests, client, text, &(struct terms){.filter = filter}, error) &&
-          is_within_limits(requests, client, text, filter, error) && may_share(requests, client, text, error))) {
+        !(read_topic(text, error) && may_use_options(requests, client, text, &terms, &split, error) &&
+          can_save(requests, client, text, &terms, error) && is_within_limits(requests, client, text, filter, error) &&
+          may_share(requests, client, text, error))) {
         sf_filter_unref(filter);
         return NULL;
     }

@@ -65,6 +65,9 @@ void requests_check_unsubscribe(struct requests *requests, struct mosquitto_evt_
  * MOSQ_ERR_NOMEM closes the connection, and the subscription stays. */
 int requests_unsubscribe(struct requests *requests, struct mosquitto_evt_unsubscribe *event);
 
+/* Log how many subscriptions have options that clients may no longer ask for, if any. */
+void requests_warn_of_kept_options(const struct requests *requests);
+
 /* Free everything that `requests` owns. */
 void requests_deinit(struct requests *requests);
 

@@ -78,6 +78,7 @@ broker_tests = [
     'sparkplug_state',
     'spelling',
     'state_file',
+    'stateless',
     'sys',
     'uplink_bridges',
     'wills',

@@ -101,6 +101,7 @@ static void test_each_option(void) {
     } rows[] = {
         {true, "enabled", "deliver"},
         {true, "dialects", "kv"},
+        {true, "delivery_options", "stateless"},
         {true, "retained", "filter"},
         {true, "bridge_retained", "once"},
         {true, "mqtt3", "filter"},

@@ -88,6 +88,7 @@ static void test_good_files(void) {
         {"{\"retained\": \"filter\"}", "retained deliver -> filter"},
         {"{\"retained\": \" Filter\\t\"}", "retained deliver -> filter"},
         {"{\"mqtt3\": \"filter\"}", "mqtt3 literal -> filter"},
+        {"{\"delivery_options\": \"stateless\"}", "delivery_options all -> stateless"},
         {"{\"bridge_retained\": \"once\"}", "bridge_retained always -> once"},
         {"{\"dialects\": \"kv, tag\"}", "dialects kv,sql,tag -> kv,tag"},
         {"{\"dialects\": [\"sql\"]}", "dialects kv,sql,tag -> sql"},
