@@ -50,8 +50,8 @@ const HOUSE = {
         '{"state":"unavailable","fault":"none","bar":"jammed","on":"unknown","job":null}'],
     'bms': ['{"cells":[3.3,3.1],"temp °C":20,"alarm":""}'],
 };
-for (const [topic, payloads] of Object.entries(HOUSE))
-    for (const payload of payloads) seen.add({topic, payload, properties: [], attributes: {}, bytes: payload.length, time: 0});
+const publish = (topic, payload) => seen.add({topic, payload, properties: [], attributes: {}, bytes: payload.length, time: 0});
+for (const [topic, payloads] of Object.entries(HOUSE)) for (const payload of payloads) publish(topic, payload);
 
 /** `place` is a topic, and perhaps a blank and a field. */
 function menuAt({topic, filter}, place) {
@@ -100,6 +100,18 @@ function checkExamples(rows) {
     for (const [present, place, name, changes, wanted] of rows) {
         const got = outcomeOf(present, place, name, changes);
         assert.deepStrictEqual(got, wanted, `${present}, ${place}, ${name}: ${JSON.stringify(got)}`);
+    }
+}
+
+const mayMixText = (field, n) => `If ${field} names a sensor, it mixes ${n} of them.`;
+
+/** A row has the payload of the i-th of 12 messages, "For each" and the caution of a new watchdog, and perhaps a present filter or the user's choice. */
+function checkForEach(rows) {
+    for (const [payloadOf, per, caution, {filter = '', on, ...changes} = {}] of rows) {
+        const topic = `shared${seen.latest.size}`;
+        for (let i = 0; i < 12; i++) publish(topic, JSON.stringify(payloadOf(i)));
+        const got = point(menuAt({topic: on ?? topic, filter}, topic), 'quiet', changes);
+        assert.deepStrictEqual([got.per, got.caution], [per, caution], `${payloadOf}: "${got.per}", "${got.caution}"`);
     }
 }
 
@@ -185,6 +197,41 @@ const cases = {
         'lora/all': '&per:.devEui', 'lora/one': '', 'lora/first': '', 'lora/flat': '', 'lora/gateways': '',
         'counter': '', 'analog': '', 'rtl': '&per:.id', 'switched': '&per:.channel', 'named': '&per:.device', 'hub': '&per:.id',
     }).map(([topic, per]) => ['#?', topic, 'quiet', {}, `${topic}?silent:15m${per}`])),
+    'a type or a gateway is not a sensor': () => checkForEach([
+        [i => ({sensor: i % 4 ? 'DS18B20' : 'DHT22', id: i % 4}), '.id', ''],
+        [i => ({device: `gw${i % 2}`, address: i % 6}), '.address', ''],
+        [i => ({Node: `gw${i % 2}`, address: i % 4, id: i % 11}), '.address', 'It mixes the 11 sensors of this topic.'],
+        [i => ({device: `gw${i % 2}`, address: i > 1 ? i % 4 : undefined}), '.address', ''],
+        [i => ({device: `gw${i % 2}`, address: i % 6}), '.device', mayMixText('.address', 6), {per: '.device'}],
+        [i => ({device: `d${i % 2}`, id: i % 3}), '.device', mayMixText('.id', 3)],
+        [i => ({device: `d${i % 2}`, id: i % 10}), '.device', mayMixText('.id', 10)],
+        [i => (i < 2 ? {device: `d${i}`} : {device: 'hub', id: i % 4}), '.device', mayMixText('.id', 4)],
+        [i => ({device: `d${i % 2}`, id: i}), '.device', ''],
+        [i => ({device: `d${i % 2}`, id: i % 2}), '.device', ''],
+        [i => ({sensor: `s${i % 2}`, devEui: `e${i % 2}`, id: i % 4}), '.devEui', ''],
+    ]),
+    'a channel among the readings is an input': () => checkForEach([
+        ...['data', 'payload', 'Values'].map(name => [i => ({[name]: {channel: i % 4}}), `.${name}.channel`, '']),
+        [i => ({data: {channel: i % 4}}), '', 'It mixes the 4 sensors of this topic.', {per: ''}],
+        [i => ({data: {channel: i}}), '', mayMixText('.data.channel', 12)],
+        [() => ({data: {channel: 1}}), '', '', {on: '#', filter: 'changed&per:.data.channel'}],
+        [i => ({devEui: 'a1', data: {channel: i % 4}}), '', ''],
+        [i => ({id: i % 3, data: {channel: i % 4}}), '.id', mayMixText('.data.channel', 4)],
+        [i => ({id: i % 3, data: {channel: i % 4}}), '.data.channel', 'It mixes the 3 sensors of this topic.', {per: '.data.channel'}],
+    ]),
+    'any other nested channel only gets a caution': () => checkForEach([
+        [() => ({Wifi: {Channel: 6}}), '', ''],
+        [i => ({Wifi: {Channel: i % 2 ? 6 : 11}}), '', mayMixText('.Wifi.Channel', 2)],
+        [i => ({Wifi: {Channel: i % 2 ? 6 : 11}}), '', mayMixText('.Wifi.Channel', 2), {filter: 'changed&per:.Wifi.Channel'}],
+        [i => ({mac: `m${i % 4}`, Wifi: {Channel: i % 2}}), '.mac', ''],
+        [i => ({device: `d${i % 2}`, Wifi: {Channel: i % 4}}), '.device', mayMixText('.Wifi.Channel', 4)],
+        [i => ({mac: `m${i % 3}`, adc: {channel: i % 2}}), '.mac', mayMixText('.adc.channel', 2)],
+        [i => ({mac: 'm', device: 'd', id: 1, serial: 2, adc: {channel: i % 4}}), '', mayMixText('.adc.channel', 4)],
+        [i => ({adc: {channel: i % 4}}), '.adc.channel', '', {per: '.adc.channel'}],
+        [i => ({adc: {channel: i}}), '', ''],
+        [i => ({dev_eui: 'a1', hotspots: [{channel: i % 4}]}), '', ''],
+        [i => ({rxInfo: [{channel: i % 4}]}), '', ''],
+    ]),
     '"For each" holds for every answer': () => checkExamples([
         ['lora/all?becomes&per:.devEui&.t>6', 'lora/all', 'quiet', {}, ['New alarm: lora/all?silent:15m&per:.devEui']],
         ['#?becomes&.t>6', 'lora/all', 'quiet', {}, ['New alarm: lora/all?silent:15m&per:.devEui', 'Replace it: #?silent:15m&per:.devEui']],
@@ -217,7 +264,8 @@ const cases = {
         for (const [topic, per, caution] of [
             ['lora/all', '', 'It mixes the 3 sensors of this topic.'], ['lora/all', '.rxInfo[0].channel', 'It mixes the 3 sensors of this topic.'],
             ['rtl', '.devEui', 'It mixes the 2 sensors of this topic.'], ['counter', '', 'If .id names a sensor, it mixes 2 of them.'],
-            ['lora/all', '.devEui', ''], ['lora/one', '', ''], ['lora/first', '', ''], ['named', '.device', ''], ['rtl', '.id,.t', ''],
+            ['lora/all', '.devEui', ''], ['lora/one', '', ''], ['lora/first', '', ''], ['rtl', '.id,.t', ''],
+            ['named', '.device', 'If .id names a sensor, it mixes 3 of them.'],
         ]) assert.strictEqual(point(menuOf(topic), 'quiet', {per}).caution, caution, `${topic} ${per}`);
     },
     'a typed condition is not dropped without a question': () => checkExamples([

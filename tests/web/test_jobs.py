@@ -362,6 +362,29 @@ def test_alarm_and_watchdog_for_each_radio_sensor() -> None:
         check_alarm_and_watchdog(broker, uplink, row, scope, per)
 
 
+def probe(sensor: int, temperature: float, _turn: int) -> Message:
+    return 'probes', json.dumps({'sensor': 'DS18B20' if sensor else 'DHT22', 'id': f'28-0{sensor}', 'temperature': temperature})
+
+
+def thermometer(sensor: int, temperature: float, _turn: int) -> Message:
+    return 'inputs', json.dumps({'data': {'channel': sensor, 'temperature': temperature}})
+
+
+def test_alarms_for_probes_of_one_type_and_for_inputs() -> None:
+    open_house(2 * (reports(probe, 0, 18, 18, 18) + reports(thermometer, 0, 18, 18, 18)))
+    broker, user = start(stops_clocks=True), Mouse()
+    user.topic('probes')
+    user.click('#topic-menu')
+    user.choose('quiet')
+    check_steps(broker, user.copy(), [(reports(probe, 0, 18, 18, 18), 600, []), (reports(probe, 1, 18, 18), 600, [probe(2, 18, 0)])])
+    user.new_filter()
+    user.value('inputs', 'temperature')
+    user.click('[name=relation][value=">"]')
+    user.type('#threshold', '22')
+    user.choose('lasted')
+    check_steps(broker, user.copy(), [(reports(thermometer, 0, 30, 18, 18), 599, []), ([], 2, [thermometer(0, 30, 0)])])
+
+
 # ---- the menu ----
 
 def choices() -> list[str]:

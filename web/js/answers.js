@@ -23,7 +23,7 @@ function proposedScope({topic, filter, message, field, scopes}, {compares}) {
 function proposedPer({topic, filter, message, identifiers}) {
     const own = perOf(filter);
     const kind = identifiers.find(({path}) => path == own)?.kind;
-    const isDoubtful = kind == 'radio' || (kind == 'id' && withoutGroup(topic) != message.topic);
+    const isDoubtful = kind == 'radio' || kind == 'channel' || ((kind == 'id' || kind == 'input') && withoutGroup(topic) != message.topic);
     const fits = own != '' && !isDoubtful && presenceOf(own.split(','), message).missing.length == 0;
     return fits ? own : (identifiers.find(({isProposed}) => isProposed)?.path ?? '');
 }

@@ -21,16 +21,29 @@ function perChoices({filter, identifiers}) {
     return [{per: '', label: 'none'}, ...fields, ...(own && !fields.some(({per}) => per == own) ? [{per: own, label: plainText(own)}] : [])];
 }
 
+/** @param {Identifier} identifier */
+const isNestedChannel = ({kind}) => kind == 'input' || kind == 'channel';
+
+/** Whether `other` may tell sensors apart that `chosen` does not. @param {Message} message @param {Identifier | undefined} chosen @param {Identifier} other */
+function mayMix(message, chosen, other) {
+    if (other.kind == 'radio' || (other.kind == 'channel' && !other.recurs)) return false;
+    if (!chosen || chosen.kind == 'radio') return other.nValues > 1;
+    /* Each device numbers its own channels, so the counts say nothing. */
+    if (isNestedChannel(chosen) || isNestedChannel(other)) return !determines(historyOf(message), chosen, other);
+    const isTrusted = chosen.kind == 'name' && chosen.isProposed && !(isBareName(chosen) && other.recurs);
+    return !isTrusted && other.nValues > chosen.nValues;
+}
+
 /** Whether a filter has one state for several sensors of the topic. @param {Menu} menu @param {string} filter */
 function mixingCaution({message, identifiers}, filter) {
     const per = perOf(filter);
     const chosen = identifiers.find(({path}) => path == per);
     const isUsersOwn = per != '' && !chosen && (per.includes('$') || presenceOf(per.split(','), message).missing.length == 0);
-    if (!optionIn(filter, REMEMBERS) || isUsersOwn || (chosen?.kind == 'name' && chosen.isProposed)) return '';
-    const nKeptApart = chosen && chosen.kind != 'radio' ? chosen.nValues : 1;
-    const mixed = identifiers.find(({kind, nValues}) => kind != 'radio' && nValues > nKeptApart);
+    if (!optionIn(filter, REMEMBERS) || isUsersOwn) return '';
+    const mixed = identifiers.find(other => mayMix(message, chosen, other));
     if (!mixed) return '';
-    return mixed.isProposed ? `It mixes the ${mixed.nValues} sensors of this topic.` : `If ${plainText(mixed.path)} names a sensor, it mixes ${mixed.nValues} of them.`;
+    const mayBeRight = chosen?.isProposed && (chosen.kind == 'name' || isNestedChannel(mixed));
+    return mixed.isProposed && !mayBeRight ? `It mixes the ${mixed.nValues} sensors of this topic.` : `If ${plainText(mixed.path)} names a sensor, it mixes ${mixed.nValues} of them.`;
 }
 
 /** What may surprise in a proposal. @param {Menu} menu @param {Item} item @param {Proposal} proposal */
