@@ -3,6 +3,7 @@
 
 #include "filter/base/utf8.h"
 #include "plugin/message/decoding.h"
+#include "plugin/options/ended.h"
 #include "plugin/persist/memory_json.h"
 #include "util/hex.h"
 #include "util/text_hash.h"
@@ -202,6 +203,9 @@ static void add_due(const struct deferred_lines *lines, const struct pending *pe
     if (pending->schedule->has_alarms && (lines->is_journal || pending_is_handed(pending))) {
         json_text_add_characters(lines->text, ",\"queued\":true");
     }
+    if (!lines->is_journal && ended_is_marked(pending)) {
+        json_text_add_characters(lines->text, ",\"ended\":true");
+    }
 }
 
 void deferred_json_write(struct deferred_lines *lines, const struct schedule *schedule,
@@ -274,6 +278,7 @@ struct saved_progress deferred_json_progress(const struct state_deferred *line, 
     if (deferred_json_is_due(waiting)) {
         progress.stage = json_is_true(json_object_get(waiting, "queued")) ? SAVED_MAY_BE_QUEUED : SAVED_DUE;
         progress.is_never_handed = line->is_never_handed;
+        progress.has_ended = json_is_true(json_object_get(waiting, "ended"));
     }
     return progress;
 }

@@ -16,6 +16,7 @@
  *     queued       it is an alarm, and the broker's saved queue may have it too; missing before version 1.3.0
  *     never_handed the alarm was not handed to the broker yet. The value is a number, and a "forget" line with that
  *                  number cancels the mark; missing before version 1.7.0
+ *     ended        the alarm has ended (ended.h). Only an orderly stop writes it: a crash can lose the next alarm
  *     filter       a hash of the filter that deferred it
  *     group        the share group in the broker's form; "client" is one of its members
  *     members      how many members the group had

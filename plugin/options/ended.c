@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/options/ended.h"
+
+#include "plugin/access/permissions.h"
+#include "plugin/broker/property_size.h"
+#include "plugin/broker/user_property.h"
+#include "plugin/options/scheduler.h"
+#include "throttle/alarm_news.h"
+
+#include <string.h>
+
+static bool may_have_marks(const struct schedule *schedule) {
+    const struct permissions *permissions = schedule->scheduler->permissions;
+    const struct section *section = schedule->group == NULL ? schedule->subscription->section : schedule->group;
+    return permissions == NULL || !permissions_restrict_reading(permissions, section_topic(section));
+}
+
+void ended_mark(struct pending *alarm) {
+    if (may_have_marks(alarm->schedule)) {
+        alarm->mark_epoch = alarm->schedule->mark_epoch;
+    }
+}
+
+void ended_unmark_all(struct schedule *schedule) {
+    schedule->mark_epoch = schedule->mark_epoch % UINT32_MAX + 1;
+}
+
+/* Apply the news from `topic` to the schedule's alarms of one key, from the newest to the oldest. A doubt concerns only
+ * the newest, because that one arrives last. */
+static void update_key(struct schedule *schedule, struct pending *alarm, const char *topic, enum alarm_news news) {
+    for (size_t i = 0; alarm != NULL && i < MAX_OF_KEY; i++, alarm = alarm->older) {
+        if (alarm->schedule != schedule || alarm->message == NULL) {
+            continue;
+        }
+        if (strcmp(alarm->message->text, topic) != 0) {
+            alarm->mark_epoch = 0; /* access control may deny the key's next alarm on that other topic */
+        } else if (news == NEWS_ENDED && !ended_is_marked(alarm)) {
+            alarm->mark_epoch = schedule->mark_epoch;
+        } else {
+            if (news == NEWS_DOUBT) {
+                alarm->mark_epoch = 0;
+            }
+            return;
+        }
+    }
+    if (alarm != NULL && news == NEWS_DOUBT) { /* the newest may be among the rest */
+        ended_unmark_all(schedule);
+    }
+}
+
+void ended_take(struct schedule *schedule, struct throttle_message *message, enum sf_truth truth,
+                enum throttle_answer answer) {
+    if (message->is_replay) { /* it may be older than the alarms */
+        return;
+    }
+    uint64_t key;
+    if (!sample_key(schedule->options, &schedule->outboxes->host, message, &key)) {
+        ended_unmark_all(schedule); /* the fields of per: are unreadable, so any key may have relapsed */
+        return;
+    }
+    struct pending *newest = pending_newest(schedule, key);
+    if (newest != NULL && may_have_marks(schedule)) {
+        update_key(schedule, newest, message->topic, alarm_news_of(schedule->throttle, message, truth, answer));
+    }
+}
+
+bool ended_needs_property(const struct pending *pending) {
+    static const char *const name = ENDED_PROPERTY;
+    const mosquitto_property *own = pending->message->properties;
+    /* Leave room for this property and for "silent": get: cannot read a message with too many. */
+    return ended_is_marked(pending) && user_property_find(own, &name, 1) == NULL &&
+           property_size(own).n + 2 <= SF_MAX_PROPERTIES;
+}
