@@ -17,6 +17,7 @@ struct name {
     struct sf_field field;
     enum sf_dialect dialect; /* in which it was written */
     bool is_of_option;
+    bool is_of_get;
 };
 
 static bool begins_with(struct sf_text text, const char *word) {
@@ -72,6 +73,37 @@ void sf_notes_on_property(struct sf_text name, const struct sf_notes *notes) {
                 "{\"a\":{\"b\":[5]}} is .a.b[0]",
                 sf_show(name).text);
     }
+}
+
+/* ---- names that look like calculations ---- */
+
+/* Whether a path in its canonical form was written like .a+.b, .t*2, .n MOD 2, .a|length or .a.*.b. */
+static bool has_operation(struct sf_text path) {
+    return contains(path, "+\".") || (contains(path, "*") && !contains(path, "[*]")) ||
+           contains(path, " MOD ") || contains(path, " mod ") || contains(path, "|");
+}
+
+/* Whether only a number follows the first `sign`. A canonical path has quotes: .t/1.5 is ."t/1"."5". */
+static bool ends_with_operand(struct sf_text name, char sign) {
+    const char *found = memchr(name.data, sign, name.bytes);
+    if (found == NULL) {
+        return false;
+    }
+    bool has_digit = false;
+    for (const char *c = found + 1; c < name.data + name.bytes; c++) {
+        if (!sf_is_digit(*c) && *c != '.' && *c != '"') {
+            return false;
+        }
+        has_digit |= sf_is_digit(*c);
+    }
+    return has_digit;
+}
+
+/* Whether a name after get: is like .t*2, .t/10, .a/.b, ROUND(.t) or name:.t. Real names are like .km/h, .probe-1 and
+ * temp(C). */
+static bool is_conversion(struct sf_text name) {
+    return has_operation(name) || ends_with_operand(name, '/') || ends_with_operand(name, '+') ||
+           contains(name, "/\".") || contains(name, "(.") || contains(name, ":.");
 }
 
 /* ---- names that are hardly meant as User Properties ---- */
@@ -135,6 +167,9 @@ static struct doubt doubt_name(const struct name *name, bool is_rule) {
     if (name->is_of_option && sf_option_find(sf_option_name(text)) != NULL) {
         return (struct doubt){"; & joins options, not a comma"};
     }
+    if (name->is_of_get && is_conversion(text)) {
+        return (struct doubt){"; ", SF_GET_ONLY_COPIES};
+    }
     return name->dialect == SF_DIALECT_KV && !name->is_of_option ? doubt_key(text)
                                                                  : (struct doubt){0};
 }
@@ -155,7 +190,10 @@ static bool name_at(const struct sf_filter *filter, size_t index, struct name *n
     if (options == NULL || index >= options->starts[SF_N_LISTS]) {
         return false;
     }
-    *name_out = (struct name){sf_fields_at(fields, options->slots[index]), SF_DIALECT_KV, true};
+    const bool is_of_get =
+        index >= options->starts[SF_LIST_GET] && index < options->starts[SF_LIST_GET + 1];
+    *name_out =
+        (struct name){sf_fields_at(fields, options->slots[index]), SF_DIALECT_KV, true, is_of_get};
     return true;
 }
 
@@ -190,12 +228,6 @@ static bool note_name(const struct name *name, bool is_rule, const struct sf_not
     return doubt.why != NULL;
 }
 
-/* Whether a path in its canonical form was written like .a+.b, .t*2, .n MOD 2, .a|length or .a.*.b. */
-static bool has_operation(struct sf_text path) {
-    return contains(path, "+\".") || (contains(path, "*") && !contains(path, "[*]")) ||
-           contains(path, " MOD ") || contains(path, " mod ") || contains(path, "|");
-}
-
 bool sf_notes_on_names(const struct sf_filter *filter, bool is_rule, const struct sf_notes *notes) {
     bool has_odd_key = false;
     struct name name;
@@ -204,6 +236,9 @@ bool sf_notes_on_names(const struct sf_filter *filter, bool is_rule, const struc
         const bool is_key = name.dialect == SF_DIALECT_KV;
         if (name.field.source == SF_SOURCE_PROPERTY) {
             has_odd_key |= (!is_property(&name) || note_name(&name, is_rule, notes)) && is_key;
+        } else if (name.is_of_get && is_conversion(text)) {
+            sf_note(notes, "* / + and | are read as part of the name, and there are no "
+                           "wildcards; " SF_GET_ONLY_COPIES);
         } else if (is_key && has_operation(text)) {
             sf_note(notes, "all that stands before the operator is read as the name of one field; "
                            "there are no pipes or wildcards, and only sql: calculates");

@@ -29,5 +29,6 @@ bool sf_foreign_is_query(struct sf_text text);
 #define SF_NO_CLOCK                                                                                \
     "filters do not know the time. A publisher's Message Expiry Interval drops old messages, "     \
     "and a subscription with silent:15m reports a quiet topic"
+#define SF_GET_ONLY_COPIES "get: cannot calculate, round or rename, so the subscriber must do that"
 
 #endif

@@ -115,6 +115,9 @@ bool sf_option_hint(struct sf_text clause, char hint_out[SF_OPTION_HINT_BYTES]) 
     } else if (sf_text_is_word(name, "unless")) {
         way_out = "unless: takes fields, as in unless:.action or unless:changed:.state. To get "
                   "what satisfies a condition at once, subscribe to it on a second connection";
+    } else if (sf_text_is_word(name, "get") && clause.data[operator_at] == '=') {
+        way_out = SF_GET_ONLY_COPIES ". A condition follows &, as in ";
+        example = sf_option_example(name);
     } else {
         example = sf_option_example(name);
     }

@@ -94,11 +94,14 @@ static bool find_relation(struct sf_parse *parse, struct sf_text body, struct cl
         return true;
     }
     const char *use_sql = sql_hint(parse, text, NULL);
+    char hint[SF_OPTION_HINT_BYTES];
     if (sf_operator_is_in_brackets(text)) {
         sf_parse_refuse(parse, SF_E_OPERATOR, at, 1, "an operator between brackets; write %s",
                         SF_SELECTOR_HINT);
     } else if (use_sql != NULL) {
         sf_parse_refuse(parse, SF_E_OPERATOR, second, 1, "a second operator%s", use_sql);
+    } else if (sf_text_is_word(sf_option_name(text), "get") && sf_option_hint(text, hint)) {
+        sf_parse_refuse(parse, SF_E_OPERATOR, second, 1, "%s", hint);
     } else { /* in => and === the second sign is hardly part of a text */
         const bool may_be_text = second > clause->operator_start + clause->operator_bytes;
         sf_parse_refuse(parse, SF_E_OPERATOR, second, 1,

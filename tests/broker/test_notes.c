@@ -84,6 +84,7 @@ static void test_natural_tries(void) {
         const char *subscription, *note;
     } rows[] = {
         {"t?$retain=false", "subscribe with Retain Handling 2"},
+        {"t?get:.value/10", "get: cannot calculate, round or rename"},
         {"spBv1.0/%23?get:.metrics.Temp",
          "adds {\"topic\": \"spBv1.0/#\", \"format\": \"sparkplug\"}"},
         {"site/spBv1.0/%23?.metrics.Temp>1", "adds {\"topic\": \"site/spBv1.0/#\""},
