@@ -3,6 +3,7 @@
 
 #include "filter/base/error.h"
 #include "throttle/becomes.h"
+#include "throttle/spike.h"
 #include "throttle/state.h"
 
 #include <math.h>
@@ -74,6 +75,22 @@ static bool write_fields(const struct throttle *throttle, enum sf_option_list li
     return used > 0;
 }
 
+/* Say how a message jumps under spike:, and then `outcome`. False: it does not jump. */
+static bool write_jump(const struct throttle *throttle, struct throttle_message *message,
+                       const char *outcome, char reason[THROTTLE_REASON_BYTES]) {
+    struct spike_jump jump;
+    if (!spike_find_jump(throttle, message, &jump)) {
+        return false;
+    }
+    struct sf_quoted name;
+    bool is_property;
+    sf_quote(&name, sf_filter_field_name(throttle->filter, jump.slot, &is_property));
+    snprintf(reason, THROTTLE_REASON_BYTES,
+             "%s: %.15g jumps by more than %.15g from %.15g, the last value accepted, %s",
+             name.text, jump.number, jump.limit, jump.accepted, outcome);
+    return true;
+}
+
 /* ---- why a message is delivered ---- */
 
 /* Why `every` or `changed` delivers a message at once. NULL: `reason` has the answer. */
@@ -123,7 +140,9 @@ static const char *why_delivered(const struct throttle *throttle, struct throttl
         return "the options cannot read the payload, so they let it through";
     }
     if (!sf_delivery_tracks(delivery)) {
-        return "it does not count as a spike";
+        const bool jumps = !message->is_replay &&
+                           write_jump(throttle, message, "but it follows another jump", reason);
+        return jumps ? NULL : "it does not count as a spike";
     }
     const struct record *record = records_find(&throttle->records, sample.key);
     if (delivery->has_becomes) {
@@ -242,10 +261,6 @@ static const char *why_dropped(const struct throttle *throttle, struct throttle_
 static const char *why_not_delivered(const struct throttle *throttle,
                                      struct throttle_message *message, enum sf_truth truth,
                                      enum throttle_answer answer) {
-    if (throttle->ticket.is_spike) {
-        return "a number has jumped by more than spike: allows, and only a second jump in a row "
-               "is accepted";
-    }
     if (answer == THROTTLE_DEFER) {
         return why_deferred(throttle->delivery);
     }
@@ -261,6 +276,10 @@ static const char *why_not_delivered(const struct throttle *throttle,
 void throttle_write_reason(const struct throttle *throttle, struct throttle_message *message,
                            enum sf_truth truth, enum throttle_answer answer,
                            char reason[THROTTLE_REASON_BYTES]) {
+    if (throttle->ticket.is_spike &&
+        write_jump(throttle, message, "so it counts as a spike", reason)) {
+        return;
+    }
     snprintf(reason, THROTTLE_REASON_BYTES, "%s",
              why_not_delivered(throttle, message, truth, answer));
     const struct record *record = records_find(&throttle->records, throttle->ticket.key);
