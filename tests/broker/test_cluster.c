@@ -262,6 +262,16 @@ static void test_messages(void) {
     check_share_groups(&cluster);
 }
 
+static void test_nodes_need_no_delivery_options(void) {
+    struct cluster cluster = {.options = "plugin_opt_delivery_options stateless\n"};
+    start_cluster(&cluster, N_NODES);
+    subscribe_refused(cluster.nodes[0], cluster.readers[0], "t?changed", "stateless");
+    check_order(&cluster);
+    check_retained_messages(&cluster);
+    check_filters(&cluster);
+    check_share_groups(&cluster);
+}
+
 /* Each message says at all nodes who has published it; wills say nothing. With check_retain_source the nodes ask again whether
  * the publisher may write a retained message. */
 static void test_publishers(void) {
@@ -694,6 +704,7 @@ static void test_a_node_recovers_only_once(void) {
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_messages),
+        TEST(test_nodes_need_no_delivery_options),
         TEST(test_a_node_is_killed),
         TEST(test_a_line_is_cut),
         TEST(test_a_node_is_added),

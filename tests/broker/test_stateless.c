@@ -61,7 +61,7 @@ static void test_each_option_that_remembers_is_refused_as_test_filter_says(void)
     static const char *const rows[] = {
         "t?every:1m",         "t?every:1m&mean:.v",      "t?changed&get:.v",
         "t?becomes&.v>1",     "t?becomes:1m&sql:.v > 1", "%23?silent:1m",
-        "$share/g/t?changed", "$share/g?changed/t",
+        "$share/g/t?changed", "$share/g?changed/t",      "t?spike:.v:5",
     };
     begin(STATELESS NO_STATE CONTROL);
     struct client *admin = admin_open(broker, "admin");
@@ -246,6 +246,24 @@ static void test_a_bridge_that_needs_changed(void) {
     }
 }
 
+static void test_bridge_retained_once_works_with_a_default_filter(void) {
+    const struct subscribe as_bridge = {
+        .topic = "d/#", .qos = 1, .no_local = true, .retain_as_published = true};
+    begin(STATELESS NO_STATE CONFIG "plugin_opt_bridge_retained once\n");
+    reload("config.json", "{\"subscriptions\":[{\"name\":\"edge\",\"topic\":\"d/#\","
+                          "\"filter\":\"changed&refresh:1s\"}]}");
+    retain("d/1", "old");
+    struct client *bridge = keep(broker, "edge");
+    client_subscribe_with(bridge, &as_bridge);
+    CHECK_ARRIVED(bridge, writer, "old");
+    client_disconnect(bridge);
+    play("d/2", "new(r) .", 0);
+    client_reconnect(bridge);
+    client_subscribe_with(bridge, &as_bridge);
+    pass(2);
+    CHECK_ARRIVED(bridge, writer, "new");
+}
+
 static void test_moving_to_a_default_filter_keeps_what_is_deferred(void) {
     begin(NO_STATE CONFIG);
     struct client *reader = reader_of("uplink", "home/%23?every:5s", 1);
@@ -270,6 +288,7 @@ int main(int argc, char **argv) {
         TEST(test_older_subscriptions_survive_a_kick),
         TEST(test_the_control_api_explains_an_older_subscription),
         TEST(test_a_bridge_that_needs_changed),
+        TEST(test_bridge_retained_once_works_with_a_default_filter),
         TEST(test_moving_to_a_default_filter_keeps_what_is_deferred),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));

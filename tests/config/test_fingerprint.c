@@ -149,11 +149,21 @@ static void test_each_option(void) {
     CHECK(n_listed == n_options, "%zu options, %zu of them here: %s", n_listed, n_options, error);
 }
 
+/* Nodes of a cluster are upgraded one by one. */
+static void test_the_defaults_have_the_number_of_1_7_0(void) {
+    strcpy(path + strlen(path) - 6, "XXXXXX");
+    REQUIRE(mkstemp(path) >= 0, "%s", path);
+    test_defer(remove_file, NULL);
+    CHECK(version_of("{}", NULL, NULL) == 1245067686, "without a setting");
+    CHECK(version_of("{}", "delivery_options", "all") == 1245067686, "with all");
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_files),
         TEST(test_subscriptions),
         TEST(test_each_option),
+        TEST(test_the_defaults_have_the_number_of_1_7_0),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
