@@ -81,13 +81,14 @@ struct records *spike_new_table(const struct throttle *throttle) {
 
 /* At a limit, no record of another table is evicted: it may belong to an alarm. Values of per: come and go, so a new one
  * replaces the oldest. NULL: a limit is reached. */
-static struct record *add_record(struct records *table, uint64_t key, uint64_t topic) {
+static struct record *add_record(struct throttle *throttle, uint64_t key, uint64_t topic) {
+    struct records *table = throttle->spikes;
     const bool is_full = !records_have_room(table);
     if (is_full && table->has_topics && table->oldest != NULL) {
         records_remove(table, table->oldest);
     }
     struct record *record = records_have_room(table) ? records_add(table, key, topic) : NULL;
-    COUNT(table, beyond_limit, is_full || record == NULL);
+    COUNT(&throttle->records, beyond_limit, is_full || record == NULL);
     return record;
 }
 
@@ -96,7 +97,7 @@ static struct record *record_for(struct throttle *throttle, struct throttle_mess
     struct records *table = throttle->spikes;
     struct record *record = records_find(table, key);
     if (record == NULL) {
-        return add_record(table, key, topic_hash_of(throttle, message));
+        return add_record(throttle, key, topic_hash_of(throttle, message));
     }
     if (record != table->newest) {
         records_move(table, record, PLACE_IDLE);

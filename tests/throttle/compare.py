@@ -127,6 +127,12 @@ def choose_options(choose: random.Random) -> Options:
     return choose.choice([choose_becoming] * 3 + [choose_silent] + [choose_paced] * 3)(choose)
 
 
+def choose_spike(choose: random.Random) -> Options:
+    others = choose.choice([choose_paced(choose), Options(per=choose_per(choose), get=choose_get(choose))])
+    limits = tuple((name, choose.choice([0.5, 1, 2])) for name in choose.choice([['.t'], ['.x', '.t']]))
+    return replace(others, spike=limits, unless=(), unless_changed=(), only=())
+
+
 def write_filter(options: Options, choose: random.Random) -> str:
     words = [options.expression.text] if options.expression in CLAUSES else []
     if options.every:
@@ -148,7 +154,7 @@ def write_filter(options: Options, choose: random.Random) -> str:
     if options.skips_first:
         words.append('skip:first')
     lists = {'unless': options.unless, 'unless:changed': options.unless_changed, 'per': options.per, 'get': options.get,
-             'except': options.excepted, 'only': options.only}
+             'except': options.excepted, 'only': options.only, 'spike': tuple(f'{name}:{limit}' for name, limit in options.spike)}
     words += [f'{name}:' + ','.join(fields) for name, fields in lists.items() if fields]
     choose.shuffle(words)
     if options.expression not in (ALWAYS, *CLAUSES):
@@ -209,9 +215,9 @@ def main() -> None:
     seed = int(os.environ.get('TEST_SEED', random.SystemRandom().randrange(1 << 31) if is_long else 1))
     print(f'# seed {seed}')
     choose = random.Random(seed)
-    n = 5000 if is_long else 840
+    n = 5760 if is_long else 960
     for i in range(n):
-        options = choose_options(choose)
+        options = choose_options(choose) if i < n * 7 // 8 else choose_spike(choose)
         options = replace(options, expression=choose_expression(choose, options))
         text = write_filter(options, choose)
         messages, log = choose_log(choose, options.expression)

@@ -46,6 +46,7 @@ if get_option('cli')
         'lives': [files('lives.py'), cli_exe, files('../data/lives.jsonl')],
         'mean': [files('mean.py'), cli_exe],
         'model': [files('compare.py'), cli_exe],
+        'spike': [files('spike.py'), cli_exe],
         'values': [files('values.py'), cli_exe],
     }
         test('throttle-' + name,

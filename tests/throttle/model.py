@@ -41,6 +41,7 @@ class Options:
     silent: float = 0
     per: tuple[str, ...] = ()
     get: tuple[str, ...] = ()
+    spike: tuple[tuple[str, float], ...] = ()  # fields and their limits
 
 
 def read_payload(*lists: tuple[str, ...] | None) -> bool:
@@ -92,6 +93,40 @@ def paths(value: object) -> set[tuple[str, ...]]:
     return {path for element in value for path in paths(element)} if isinstance(value, list) else set()
 
 
+def key_of(options: Options, topic: str, fields: dict[str, Value]) -> object:
+    known: dict[str, Value] = fields | {'$topic': topic}
+    values = tuple(known.get(name) for name in options.per)
+    is_whole = len(values) > 0 and None not in values
+    return values, None if is_whole else topic
+
+
+@dataclass(frozen=True)
+class Reading:
+    topic: str
+    key: object
+    numbers: dict[str, float]
+    jumps: bool
+    is_dropped: bool
+
+
+@dataclass
+class Spikes:
+    options: Options
+    past: list[Reading] = field(default_factory=list)
+
+    def drops(self, topic: str, fields: dict[str, Value]) -> bool:
+        key, limits = key_of(self.options, topic, fields), dict(self.options.spike)
+        numbers = {name: number for name in limits if (number := number_of(fields.get(name))) is not None}
+        jumps = follows_jump = False
+        for name, number in numbers.items():
+            earlier = [each for each in self.past if each.key == key and name in each.numbers]
+            accepted = [each.numbers[name] for each in earlier if not each.is_dropped]
+            jumps |= bool(accepted) and abs(number - accepted[-1]) > limits[name]
+            follows_jump |= bool(earlier) and earlier[-1].jumps
+        self.past.append(Reading(topic, key, numbers, jumps, jumps and not follows_jump))
+        return self.past[-1].is_dropped
+
+
 class Subscriber:
     def __init__(self, options: Options) -> None:
         self.options = options
@@ -99,10 +134,7 @@ class Subscriber:
         self.got: list[tuple[int, bool]] = []  # number of the message; whether it came for `silent`
 
     def memory_of(self, topic: str, fields: dict[str, Value]) -> Memory:
-        known: dict[str, Value] = fields | {'$topic': topic}
-        values = tuple(known.get(name) for name in self.options.per)
-        is_whole = len(values) > 0 and None not in values
-        return self.memories.setdefault((values, None if is_whole else topic), Memory())
+        return self.memories.setdefault(key_of(self.options, topic, fields), Memory())
 
     def content(self, message: Message) -> object:
         """What the subscriber reads."""
@@ -272,9 +304,10 @@ class Subscriber:
 
 
 def replay(options: Options, messages: list[Message]) -> list[tuple[int, bool]]:
-    subscriber = Subscriber(options)
+    subscriber, spikes = Subscriber(options), Spikes(options)
     for message in messages:
         subscriber.wake_until(message.at)
-        subscriber.take(message)
+        if not spikes.drops(message.topic, message.fields):
+            subscriber.take(message)
     subscriber.end()
     return subscriber.got

@@ -31,6 +31,7 @@ static void test_compiling(void) {
     check_compiling("every:1m&changed:.a,b&by:0.5&unless:.c&unless:changed:.d&per:.e&"
                     "get:.f,.%22g&sql:.a > 1");
     check_compiling("becomes&sql:.a > 1 OR .b IN (1, 'on') AND NOT .c");
+    check_compiling("spike:.b:1,.a:2&per:.c");
 }
 
 /* The newest value always arrives, however many older ones do. */
@@ -44,6 +45,20 @@ static void test_messages(void) {
         CHECK(strstr(got, " a 3") != NULL && strstr(got, " b 2") != NULL &&
                   strstr(got, " a 4") != NULL,
               "%zu: %s", n, got);
+    }
+    CHECK(!has_failed, "it never succeeds");
+}
+
+static void test_a_spike_is_dropped_or_counted_as_beyond_the_limit(void) {
+    bool has_failed = true;
+    for (size_t n = 0; has_failed && n < 100; n++) {
+        struct world *world = world_open("spike:.t:5");
+        memory_arm_one(n);
+        throttle_free(throttle_new(world->filter, &world->host, &world->budget));
+        const char *got = world_run(world, "0 a 20; 1 a 85");
+        has_failed = memory_disarm();
+        const bool is_beyond = throttle_counts(world->throttle)->beyond_limit > 0;
+        CHECK(strcmp(got, is_beyond ? "0 a 20; 1 a 85" : "0 a 20") == 0, "%zu: %s", n, got);
     }
     CHECK(!has_failed, "it never succeeds");
 }
@@ -136,6 +151,7 @@ int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_compiling),
         TEST(test_messages),
+        TEST(test_a_spike_is_dropped_or_counted_as_beyond_the_limit),
         TEST(test_a_mean_arrives_or_is_reported_missing),
         TEST(test_a_true_value_arrives_and_the_newest_message_is_the_last),
         TEST(test_restoring_names_the_cause),

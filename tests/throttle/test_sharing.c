@@ -72,6 +72,7 @@ static void test_the_work_is_done_once(void) {
         {"every:1m&per:.a", "every:2m&per:.a", LONG_HASH},
         {"changed&except:.b", "every:1m&changed&except:.b", DIGEST},
         {"changed:.a", "changed:.a", READ},
+        {"spike:.b:1", "spike:.b:1", READ},
         {"every:1m&get:.a", "every:1m&get:.a", WRITE},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
