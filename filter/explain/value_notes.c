@@ -39,18 +39,24 @@ static bool is_list_of_numbers(const struct sf_filter *filter, struct sf_message
     return rest.bytes > 0 && (rest.data[0] == '-' || sf_is_digit(rest.data[0]));
 }
 
-/* The slot of a field of changed: that is a list of numbers, if the filter has by:. Otherwise SF_NO_SLOT. Other lists may
- * well be meant to count with every change. */
-static uint32_t find_list_under_by(const struct sf_filter *filter, struct sf_message *message) {
+/* The slot of a field of an option that is a list of numbers. SF_NO_SLOT: there is none. */
+static uint32_t find_list(const struct sf_filter *filter, struct sf_message *message,
+                          enum sf_option_list option) {
     const struct sf_delivery *options = filter->delivery;
-    const bool has_by = options != NULL && (options->by > 0 || options->by_percent > 0);
-    for (size_t i = 0; has_by && i < sf_delivery_n(options, SF_LIST_CHANGED); i++) {
-        const uint32_t slot = options->slots[options->starts[SF_LIST_CHANGED] + i];
+    for (size_t i = 0; options != NULL && i < sf_delivery_n(options, option); i++) {
+        const uint32_t slot = options->slots[options->starts[option] + i];
         if (is_list_of_numbers(filter, message, slot)) {
             return slot;
         }
     }
     return SF_NO_SLOT;
+}
+
+/* The same for changed:, if the filter has by:. Other lists may well be meant to count with every change. */
+static uint32_t find_list_under_by(const struct sf_filter *filter, struct sf_message *message) {
+    const struct sf_delivery *options = filter->delivery;
+    const bool has_by = options != NULL && (options->by > 0 || options->by_percent > 0);
+    return has_by ? find_list(filter, message, SF_LIST_CHANGED) : SF_NO_SLOT;
 }
 
 bool sf_filter_may_misread(const struct sf_filter *filter, struct sf_message *message) {
@@ -62,7 +68,8 @@ bool sf_filter_may_misread(const struct sf_filter *filter, struct sf_message *me
             return true;
         }
     }
-    return find_list_under_by(filter, message) != SF_NO_SLOT;
+    return find_list_under_by(filter, message) != SF_NO_SLOT ||
+           find_list(filter, message, SF_LIST_SPIKE) != SF_NO_SLOT;
 }
 
 struct search {
@@ -96,6 +103,20 @@ static void note_by(struct search *search) {
         &search->notes,
         "%s is a list, so by: has no effect on it; name its elements, as in changed:%s[0],%s[1]",
         list.text, path, path);
+}
+
+static void note_spike(struct search *search) {
+    const struct sf_filter *filter = search->advice.filter;
+    const uint32_t slot = find_list(filter, search->message, SF_LIST_SPIKE);
+    if (slot == SF_NO_SLOT) {
+        return;
+    }
+    const struct sf_field field = sf_fields_at(&filter->schema->fields, slot);
+    const struct sf_shown list =
+        sf_notes_show_field(search->advice.why.arena, SF_DIALECT_KV, true, &field);
+    sf_note(&search->notes,
+            "%s is a list, so spike: has no effect on it; name an element, as in spike:%s[0]:5",
+            list.text, sf_field_is_path(&field) ? list.text : "");
 }
 
 static void note_quoted(struct search *search, const struct sf_node *comparison) {
@@ -180,6 +201,7 @@ void sf_filter_write_value_note(const struct sf_filter *filter, struct sf_messag
     }
     if (message != NULL) {
         note_by(&search);
+        note_spike(&search);
     }
     sf_arena_deinit(&arena);
 }

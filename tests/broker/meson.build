@@ -77,6 +77,7 @@ broker_tests = [
     'sparkplug_page',
     'sparkplug_state',
     'spelling',
+    'spike',
     'state_file',
     'stateless',
     'sys',
@@ -204,19 +205,21 @@ if get_option('b_sanitize') == 'none'
     )
 endif
 
-# mean:, min: and max: beside a model in Python.
-test('broker-mean_random', import('python').find_installation('python3'),
-    args: files('../throttle/mean_broker.py'),
-    env: {
-        'MOSQUITTO': broker_path,
-        'MOSQUITTO_PLUGINS': broker_plugin_dir,
-        'TEST_PLUGIN': plugin_module.full_path(),
-        'TEST_PRELOAD': broker_preload + ' ' + stopped_clocks.full_path(),
-        'LSAN_OPTIONS': 'print_suppressions=0:suppressions=' + meson.project_source_root() / 'tests/support/broker-leaks.supp',
-        'PYTHONDONTWRITEBYTECODE': '1',
-    },
-    suite: 'broker',
-    protocol: 'tap',
-    depends: [plugin_module, stopped_clocks],
-    timeout: 600,
-)
+# mean:, min:, max: and spike: beside models in Python.
+foreach name : ['mean', 'spike']
+    test('broker-' + name + '_random', import('python').find_installation('python3'),
+        args: files('../throttle/' + name + '_broker.py'),
+        env: {
+            'MOSQUITTO': broker_path,
+            'MOSQUITTO_PLUGINS': broker_plugin_dir,
+            'TEST_PLUGIN': plugin_module.full_path(),
+            'TEST_PRELOAD': broker_preload + ' ' + stopped_clocks.full_path(),
+            'LSAN_OPTIONS': 'print_suppressions=0:suppressions=' + meson.project_source_root() / 'tests/support/broker-leaks.supp',
+            'PYTHONDONTWRITEBYTECODE': '1',
+        },
+        suite: 'broker',
+        protocol: 'tap',
+        depends: [plugin_module, stopped_clocks],
+        timeout: 600,
+    )
+endforeach

@@ -10,10 +10,10 @@
 
 #include <stdio.h>
 
-#define SPIKE "spike:$payload:5"
+#define SPIKE          "spike:$payload:5"
 #define OF_EACH_SENSOR "spike:[1]:5&per:[0]&get:[1]" /* for [id,number] */
-#define AT_LIMIT "cannot remember more"
-#define READ_RULE(expression) \
+#define AT_LIMIT       "cannot remember more"
+#define READ_RULE(expression)                                                                      \
     "{\"rules\":[{\"name\":\"r\",\"topic\":\"t\",\"read\":\"" expression "\"}]}"
 
 /* ---- it sees every message ---- */
@@ -94,7 +94,7 @@ static void test_a_deletion_never_follows_a_newer_value(void) {
 
 static void test_a_bridge_gets_no_spike(void) {
     struct broker *hub = broker_start(HUB);
-    struct broker *edge = edge_new(hub, MQTT_5 KEPT "topic t/#?" SPIKE " in 1\n");
+    struct broker *edge = edge_new(hub, MQTT_5 KEPT "topic +/a?" SPIKE " in 1\n");
     edge_run(edge, hub);
     struct client *reader = collector(edge);
     writer = client_open(hub, "writer");
@@ -169,7 +169,8 @@ static void test_groups_that_new_rules_join_forget_their_numbers(void) {
 
 static void test_a_default_filter_drops_spikes_until_it_is_removed(void) {
     begin(NO_STATE CONFIG);
-    reload("config.json", "{\"subscriptions\":[{\"name\":\"d\",\"topic\":\"t\",\"filter\":\"" SPIKE "\"}]}");
+    reload("config.json",
+           "{\"subscriptions\":[{\"name\":\"d\",\"topic\":\"t\",\"filter\":\"" SPIKE "\"}]}");
     struct client *reader = reader_of("reader", "t", 1);
     play("t", "20 85 21", 1);
     reload("config.json", "{}");
@@ -223,14 +224,17 @@ static void report_metric(const char *type, int value) {
     snprintf(topic, sizeof topic, "spBv1.0/p/%s/n", type);
     snprintf(text, sizeof text, "1:7 2{1:'T' 4:3 10:%d}", value);
     const struct sf_text bytes = protobuf(text);
-    client_publish(writer, &(struct publish){.topic = topic, .payload = bytes.data, .payload_bytes = bytes.bytes, .qos = 1});
+    client_publish(
+        writer, &(struct publish){
+                    .topic = topic, .payload = bytes.data, .payload_bytes = bytes.bytes, .qos = 1});
 }
 
 static void test_births_and_deaths_arrive(void) {
     for (int per_topic = 0; per_topic < 2; per_topic++) {
         begin(per_topic ? NO_STATE CONFIG "plugin_opt_per_topic true\n" : NO_STATE CONFIG);
         reload("config.json", "{\"formats\":[{\"topic\":\"spBv1.0/#\",\"format\":\"sparkplug\"}]}");
-        struct client *reader = reader_of("reader", "spBv1.0/%23?spike:.metrics.T:5&get:.metrics.T", 1);
+        struct client *reader =
+            reader_of("reader", "spBv1.0/%23?spike:.metrics.T:5&get:.metrics.T", 1);
         report_metric("NBIRTH", 20);
         report_metric("NDATA", 21);
         report_metric("NDATA", 85);
@@ -239,7 +243,8 @@ static void test_births_and_deaths_arrive(void) {
         report_metric("NBIRTH", 50);
         report_metric("NDATA", 51);
         CHECK_ARRIVED(reader, writer, per_topic ? "20 21 22 1 50" : "20 21 22 1 50 51");
-        client_publish(writer, &(struct publish){.topic = "spBv1.0/p/NDEATH/n", .payload = "\x08\x07", .qos = 1});
+        client_publish(writer, &(struct publish){
+                                   .topic = "spBv1.0/p/NDEATH/n", .payload = "\x08\x07", .qos = 1});
         report_metric("NDATA", 70);
         CHECK_ARRIVED(reader, writer, "70");
     }
@@ -250,8 +255,10 @@ static void test_births_and_deaths_arrive(void) {
 static void test_the_control_api_gives_both_numbers(void) {
     static const char *const reasons[][2] = {
         {"deliveryReason", "it does not count as a spike"},
-        {"optionsReason", "[1]: 16.4 jumps by more than 2 from 21.1, the last value accepted, so it counts as a spike"},
-        {"deliveryReason", "[1]: 16.5 jumps by more than 2 from 21.1, the last value accepted, but it follows another jump"},
+        {"optionsReason", "[1]: 16.4 jumps by more than 2 from 21.1, the last value accepted, so "
+                          "it counts as a spike"},
+        {"deliveryReason", "[1]: 16.5 jumps by more than 2 from 21.1, the last value accepted, but "
+                           "it follows another jump"},
     };
     struct client *admin = admin_open(start_plugin(CONTROL), "admin");
     const json_t *results = json_object_get(
@@ -260,7 +267,8 @@ static void test_the_control_api_gives_both_numbers(void) {
                           "{'time':3,'payload':'[1,16.5]'}]}"),
         "results");
     for (size_t i = 0; i < N_ROWS(reasons); i++) {
-        const char *got = json_string_value(json_object_get(json_array_get(results, i), reasons[i][0]));
+        const char *got =
+            json_string_value(json_object_get(json_array_get(results, i), reasons[i][0]));
         REQUIRE(got != NULL, "message %zu has a reason", i);
         CHECK(strcmp(got, reasons[i][1]) == 0, "%s", got);
     }

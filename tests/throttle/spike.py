@@ -6,7 +6,7 @@ import sys
 import traceback
 from pathlib import Path
 
-BAD_FILTER = 3
+BAD_FILTER = 2
 
 
 def run(*arguments: str, log: str = '') -> 'subprocess.CompletedProcess[str]':

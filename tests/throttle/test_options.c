@@ -19,6 +19,8 @@ static const struct {
     {"every:24h", "every:1d"},
     {"every:0010s", "every:10s"},
     {"every:2592000s", "every:30d"},
+    {"every:1m&spike:.t:05.0,.h:0.50", "spike:.h:0.5,.t:5&every:1m"},
+    {"spike:.switch:0.apower:100", "spike:.switch%3A0.apower:100"},
     {"changed", "changed"},
     {"changed:.b,.a,.b", "changed:.a,.b"},
     {"changed:name,.a.b[0]", "changed:.a.b[0],name"},
