@@ -3,6 +3,7 @@
 from collections import defaultdict
 from typing import Iterator
 
+from causes import was_denied_while_away
 from episodes import Episode, Question, Reading, due_time
 from record import MODEL, Copy, Fault, Offer
 from stream import STARTS, Breach, Stream
@@ -10,13 +11,14 @@ from stream import STARTS, Breach, Stream
 MAX_REPEATS = 8  # how often one step of the search in check_alarms follows the same question
 
 
-def may_lose_alarm(stream: Stream, offer: Offer, due: int, deadline: int) -> bool:
+def may_lose_alarm(stream: Stream, episode: Episode, offer: Offer, due: int, deadline: int) -> bool:
     return stream.excuse(offer, {
         MODEL: offer.is_replay or stream.is_retired(offer, deadline) or stream.during(offer.time, deadline, Fault.DENIED),
         'dissolved-group': stream.during(offer.time, deadline, Fault.DISSOLVED),
         'dead-connection-loss': stream.has_qos_0(offer) and any(t.start < t.end for t in stream.during(offer.time, deadline, Fault.BROKEN)),
         'unsaved-alarm': stream.during(offer.time, due, Fault.UNSAVED),
         'truncated-queue': stream.during(offer.time, due, Fault.TRUNCATED),
+        'denied-while-away': was_denied_while_away(stream, episode, offer),
     })
 
 
@@ -30,12 +32,12 @@ def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
             return
         if any(first.time + stream.job.time <= copy.time <= deadline for copy in episode.copies):
             return
-        if may_lose_alarm(stream, offer, due, deadline):
+        if may_lose_alarm(stream, episode, offer, due, deadline):
             continue
         others = [copy for copy in stream.copies if first.time + stream.job.time <= copy.time <= deadline and deadline > due]
         has_equal = any(copy.offer.message.payload == offer.message.payload for copy in others)
         # The broker does not say for which subscription a copy has left (docs/broker.md, F39).
-        is_elsewhere = offer.number in stream.subscription.received and not episode.copies and not stream.job.time
+        is_elsewhere = stream.subscription.copies_elsewhere(offer.number) and not episode.copies and not stream.job.time
         if not stream.excuse(offer, {
             'group-merges-alarms': others and stream.subscription.role == 'group',
             'equal-alarms-merge': has_equal and stream.during(first.time, deadline, *STARTS) and stream.during(first.time, deadline, Fault.FULL, Fault.KILL),

@@ -5,6 +5,8 @@ Each excuse has a fixed history that needs it, and a cap on its uses in the rand
 by their number of seeds, but at least by four. They take `per_seed` in place of the cap if it is set. For every 25 seeds, they leave out one
 history, beginning with the one that uses the excuse most.
 
+A new excuse also needs its row in docs/edge-cases.md, and tests in forgeries.py. An excuse for order accepts no loss.
+
 A use is one message for one subscription; for an avoided case, one step; where two runs are compared, one subscription.
 """
 from dataclasses import replace
@@ -34,9 +36,14 @@ def noise(n: int) -> Step:
     return 'publish', *[Message('noise')] * n
 
 
+def press(topic: str) -> Message:
+    return Message(topic, v=None, action=True)
+
+
 LEAVE, BACK, STALL, CUT = ((name, 'client') for name in ('leave', 'come_back', 'stall', 'cut'))
 WAIT, RESTART, KILL = ('wait', 12_000), ('restart',), ('kill',)
 ALL_CHANGES = replace(jobs.CHANGED, topics='d/#')
+ALL_HOT = replace(jobs.HOT, topics='d/#')
 TIGHT: dict[str, Any] = {'queue': SMALL_QUEUE, 'window': 1}
 GET = Job('get:.v', truth=jobs.may_have_value, payload=jobs.only_value)
 OVERESTIMATED = client([jobs.BECOMES], STALL, noise(2), report(*[40, 20] * SMALL_QUEUE, topic=SECRET), report(40, 20, 40), *[WAIT] * 6, **TIGHT)
@@ -63,6 +70,13 @@ EXCUSES = {
     'equal-alarms-merge': Excuse(3, client([jobs.BECOMES], LEAVE, noise(SMALL_QUEUE - 1), report(*[40, 20] * 3), RESTART, **TIGHT)),
     # With a full queue, an alarm can arrive only through an overlapping subscription.
     'alarm-through-overlap': Excuse(3, client([replace(jobs.BECOMES, topics='d/#'), jobs.HOT], STALL, noise(SMALL_QUEUE + 1), report(40), **TIGHT)),
+    # So can a value, and changed then holds back its repeats.
+    'value-through-overlap': Excuse(3, client([ALL_CHANGES, jobs.HOT], STALL, noise(SMALL_QUEUE + 1), report(40), BACK, ('recover',), report(41), **TIGHT)),
+    # An absent client is denied an alarm, and then gets the right. A start or the topic's next alarm comes before it returns.
+    'denied-while-away': Excuse(3, client([jobs.BECOMES], ('deny',), LEAVE, report(40, topic=REVOCABLE), ('allow',), report(34, topic=REVOCABLE), RESTART)),
+    # Changes with QoS 0 wait behind a retained one. A second start in the client's absence keeps only the newest.
+    'two-restarts-lose-change': Excuse(3, replace(client([jobs.CHANGED], LEAVE, RESTART, report(20, qos=0, retain=True), report(28, 27, qos=0), RESTART,
+                                                         qos=1, as_published=True), upgrades=True)),
 
     # ---- repeats: the plugin cannot know that the first copy has arrived ----
 
@@ -83,6 +97,12 @@ EXCUSES = {
     'replaced-change': Excuse(3, client([jobs.EVERY_CHANGE], STALL, report(1, 2), WAIT, WAIT, report(3, 4), WAIT, report(3), WAIT, window=1)),
     # With per:, a crash can repeat an old alarm after a newer one.
     'alarm-on-two-topics': Excuse(3, client([jobs.BECOMES_PER_DEVICE], STALL, noise(1), report(40, topic='d/2'), report(40, 20), report(34), KILL, window=1)),
+    # So it can with overlapping subscriptions.
+    'old-alarm-in-overlap': Excuse(3, client([jobs.BECOMES, replace(jobs.BECOMES, topics='d/#')], STALL, report(40, topic='d/2'), report(32, 33), report(20),
+                                             ('kill', Message('d/1', qos=2, v=31)), store='sqlite', window=1)),
+    # In a burst of retained messages, a press makes a change due, and a message with the old value replaces it.
+    'retained-burst-repeat': Excuse(3, client([jobs.CHANGES_AND_PRESSES], (
+        'publish', *[Message('d/1', retain=True, v=v, action=not v) for v in (32, 28, None, 32, None)]), as_published=True)),
     # persist-sqlite delivers the end of a full queue one restart late (docs/broker.md, F69).
     'leftovers-return': Excuse(10, LEFTOVERS),
 
@@ -91,12 +111,23 @@ EXCUSES = {
     # QoS 0 overtakes the queued alarm of a topic that was retired since.
     'overtaken-after-deletion': Excuse(3, client([jobs.BECOMES], LEAVE, noise(2), report(40, qos=0), ('come_back_slowly', 'client'),
                                                  report(0, qos=0, retain=True, is_empty=True), report(40, qos=0), window=1)),
+    # It also overtakes a member's queued alarm after another member has got a newer one.
+    'overtaken-in-group': Excuse(3, client([jobs.BECOMES], ('stall', 'clienta'), ('leave', 'clientb'), report(40, topic='d/2', qos=1), report(40, 40, 20, 40, qos=0),
+                                           ('come_back', 'clientb'), report(20, 40, qos=0), role='group', qos=1, window=1)),
+    # A denied message in a burst delays a press on another topic by some seconds.
+    'late-after-denied-burst': Excuse(3, client([jobs.BUTTONS], ('deny',), (
+        'publish', *[Message(f'd/{i}') for i in (3, 2, 4, 0, 5)], Message('d/5', is_cut=True), press('d/4'), *[Message(f'd/{i}') for i in (4, 0, 5)],
+        Message('d/4', action=True), press(REVOCABLE)), ('publish', press('d/5')), window=1)),
     # A message can follow later ones of the client's other subscriptions, or of other values of per:, if it was another member's turn,
     'late-in-group': Excuse(3, client([jobs.CHANGED_PER_DEVICE], ('leave', 'clienta'), ('publish', *[Message('d/1', i) for i in range(4)]), role='group')),
     # if the broker keeps nothing, so that each subscription sends its own value at the client's return,
     'late-with-qos-0': Excuse(3, client([jobs.CHANGED, replace(jobs.BECOMES, topics='d/#')], LEAVE, report(20, 40, 41, retain=True), qos=0, as_published=True)),
     # if it is an alarm that waits behind restored ones, after a crash or a second restart,
     'late-behind-restored': Excuse(3, client([jobs.BECOMES, ALL_CHANGES], LEAVE, RESTART, report(40), RESTART, report(41, 20, 42, 43))),
+    # if it waits behind an alarm or a retained message that was queued after a start in the client's absence,
+    'late-after-restart': Excuse(3, client([jobs.BECOMES, ALL_HOT], LEAVE, RESTART, report(40, 20, 41, 42))),
+    # if it is an alarm that waits behind one with a timer,
+    'late-behind-timer': Excuse(3, client([jobs.BECOMES, replace(jobs.STAYS, topics='d/#')], LEAVE, report(40), WAIT, report(20, 41), report(40, topic='d/2'))),
     # or if it waits behind a copy that may have been dropped or denied.
     'late-behind-dropped': Excuse(30, client([jobs.BECOMES, ALL_CHANGES], STALL, noise(2 * SMALL_QUEUE), report(40), BACK, report(41), **TIGHT)),
     'late-behind-denied': Excuse(3, client([jobs.BECOMES, ALL_CHANGES], ('deny',), LEAVE, report(40, topic=REVOCABLE), ('allow',), report(41, topic=REVOCABLE))),

@@ -222,10 +222,13 @@ def fixed_histories(store: str) -> dict[str, History]:
     life = [step for values in readings for step in (report(*values), ('wait', 12_600))]
     retained_alarm = report(40, retain=True)
     leave, back, wait = ('leave', 'client'), ('come_back', 'client'), ('wait', 12_000)
+    state = replace(jobs.CHANGED, topics='d/#')
     two_waits = [report(40), wait, report(20, 41), wait]
     return {
         'presses': one([jobs.BUTTONS], leave, report(1, 2), wait, report(3, 4, 5, action=True), ('restart',)),
         'all-clear': one([jobs.BECOMES, jobs.ALL_CLEAR], leave, report(40, 20, 40, 20)),
+        'closed-door': one([jobs.STAYS, state], leave, report(40), wait, report(20), back, report(41), wait),
+        'returned-sensor': one([jobs.SILENT, state], leave, report(1), wait, report(2), ('restart',)),
         'queued-retained': one([jobs.EVERY], leave, report(1, 2, retain=True), wait, report(3, retain=True), wait, ('restart',)),
         'no-pubcomp': one([jobs.CHANGED], ('stall', 'client'), report(1), ('leave_midway', 'client'), report(2, retain=True), window=1),
         'remembered-value': one([jobs.CHANGED], report(40), leave, back, report(40), ('cut', 'client'), back, report(40)),

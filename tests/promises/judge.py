@@ -16,7 +16,9 @@ from typing import Iterator
 
 import plant
 from excuses import EXCUSES
+from forgeries import unnoticed_forgeries
 from history import MIXES, SECRET, History, fixed_histories, random_history
+from marks import count_needed_marks
 from process import STORES
 from promises import check, compare
 from record import NEVER, Excuses, Record
@@ -25,6 +27,7 @@ from world import World
 
 TWIN_RULE = 0
 ROUNDS = 2  # of the ordinary run
+ORDINARY_SEEDS = set(range(1, ROUNDS + 1))
 
 
 def judge(history: History, plugin: str, promise: int | None = None) -> tuple[Record, list[Breach]]:
@@ -107,9 +110,15 @@ def count_excuses(record: Record) -> Counter[str]:
     return Counter(name for name, _ in set(record.excuses.uses))
 
 
+def flaws_of_judge(name: str, record: Record) -> list[str]:
+    if name in EXCUSES and not count_excuses(record)[name]:
+        return ['it needs its excuse no more']
+    return list(unnoticed_forgeries(name, record))
+
+
 def keeps_caps(of_histories: list[Counter[str]], seeds: set[int]) -> bool:
     """Long runs leave out the histories that use an excuse most: one restart can hit a burst of any size, and each message is a use."""
-    is_ordinary = seeds == set(range(1, ROUNDS + 1))
+    is_ordinary = seeds == ORDINARY_SEEDS
     caps = {name: excuse.cap if is_ordinary else (excuse.per_seed or excuse.cap) * max(len(seeds), 2 * ROUNDS) for name, excuse in EXCUSES.items()}
     uses = {name: sum(sorted((each[name] for each in of_histories), reverse=True)[len(seeds) // 25:]) for name in EXCUSES}
     print('# uses of excuses in the random histories, and their caps:')
@@ -144,7 +153,7 @@ def main() -> int:
     Excuses.refused = arguments.refuse
     uses: list[Counter[str]] = []  # one counter for each random history
     seeds = set()
-    played = failed = published = delivered = 0
+    played = failed = published = delivered = marks = 0
     for played, (name, seed, history) in enumerate(histories(arguments), 1):
         title = f'{name} --seed {seed} ({history.store}{", upgrade_outgoing_qos" * history.upgrades})'
         print('# playing', title, flush=True)
@@ -155,11 +164,12 @@ def main() -> int:
         if name in MIXES or name in plant.MIXES:
             uses.append(used)
             seeds.add(seed)
+            marks += count_needed_marks(record)
         published += record.published
         delivered += record.delivered
-        is_needless = name in EXCUSES and not used[name] and not breaches
-        failed += bool(breaches) or is_needless
-        print(f'{"not ok" if breaches or is_needless else "ok"} {played} - {title}' + ': it needs its excuse no more' * is_needless)
+        flaws = [] if breaches else flaws_of_judge(name, record)
+        failed += bool(breaches or flaws)
+        print(f'{"not ok" if breaches or flaws else "ok"} {played} - {title}', *flaws, sep=': ')
         for breach in {b[:2]: b for b in reversed(breaches)}.values():
             for line in describe_shrunk(history, arguments.plugin, record, breach) if arguments.shrink else describe(record, breach):
                 print('#', line)
@@ -167,8 +177,10 @@ def main() -> int:
             break
     print(f'# {published} messages published, {delivered} copies delivered, {failed} of {played} histories failed')
     is_modest = not seeds or keeps_caps(uses, seeds)
-    print(f'{"ok" if is_modest else "not ok"} {played + 1} - excuses stay within their caps\n1..{played + 1}')
-    return int(failed > 0 or not is_modest)
+    print(f'{"ok" if is_modest else "not ok"} {played + 1} - excuses stay within their caps')
+    lacks_marks = marks == 0 and seeds >= ORDINARY_SEEDS and not arguments.names
+    print(f'{"not ok" if lacks_marks else "ok"} {played + 2} - random histories have {marks} marked alarms that follow the recovery\n1..{played + 2}')
+    return int(failed > 0 or not is_modest or lacks_marks)
 
 
 if __name__ == '__main__':

@@ -5,8 +5,10 @@ from collections import Counter
 from itertools import accumulate
 from typing import Hashable, Iterator
 
+import causes
 from alarms import check_alarms
 from history import SECRET
+from marks import check_marks
 from record import MODEL, NEVER, Copy, Fault, Offer, Record, Subscription, Trouble
 from stream import HOLD_UPS, LOSSES, RECOVERY, SLACK, STARTS, Breach, Stream, streams
 
@@ -33,20 +35,6 @@ def has_right_flag(stream: Stream, copy: Copy) -> bool:
     return not copy.retain
 
 
-def is_overtaken_after_deletion(stream: Stream, copy: Copy) -> bool:
-    """QoS 0 overtakes queued messages. The plugin prevents that among alarms, but forgets those of a retired topic."""
-    newer = [c for c in stream.copies if c.client == copy.client and c.place < copy.place and c.offer.number > copy.offer.number]
-    return copy.qos > 0 and stream.job.kind != 'values' and all(
-        c.qos == 0 and any(o.message.is_empty and copy.offer.number < o.number < c.offer.number for o in stream.offers) for c in newer)
-
-
-def is_raised_by_replay(stream: Stream, copy: Copy) -> bool:
-    """After a start, a replay begins a timer. Its alarm gets the identifier of the last SUBSCRIBE, and so can look like the live message."""
-    return stream.job.kind != 'values' and stream.job.time > 0 and any(
-        o.is_replay and o.number == copy.offer.number and o.time + stream.job.time <= copy.time and stream.during(copy.offer.time, o.time, *STARTS)
-        for o in stream.offers)
-
-
 def check_copies(stream: Stream) -> Iterator[Breach]:
     denials = stream.during(0, NEVER, Fault.DENIED)
     newest: Counter[Hashable] = Counter()
@@ -61,9 +49,13 @@ def check_copies(stream: Stream) -> Iterator[Breach]:
         if not has_right_flag(stream, copy):
             yield Breach(1, 'the retain flag is wrong', stream, copy.offer)
         series = copy.client, stream.job.counts(m)  # an event without a value may overtake one
-        is_late = copy.offer.number < newest[series] and not copy.offer.is_replay and not is_raised_by_replay(stream, copy)
-        if is_late and not stream.excuse(copy.offer, {'overtaken-after-deletion': is_overtaken_after_deletion(stream, copy),
-                                                      'alarm-on-two-topics': stream.is_late_repeat_after_crash(copy)}):
+        is_late = copy.offer.number < newest[series] and not copy.offer.is_replay and not stream.is_raised_by_replay(copy)
+        if is_late and not stream.excuse(copy.offer, {
+            'overtaken-after-deletion': causes.is_overtaken_after_deletion(stream, copy),
+            'overtaken-in-group': causes.is_overtaken_in_group(stream, copy),
+            'alarm-on-two-topics': stream.is_late_repeat_after_crash(copy),
+            'old-alarm-in-overlap': causes.is_corrected_through_overlap(stream, copy),
+        }):
             yield Breach(1, 'an older message follows a newer one', stream, copy.offer)
         newest[series] = max(newest[series], copy.offer.number)
 
@@ -102,6 +94,8 @@ def may_be_late(stream: Stream, copy: Copy, firsts: list[Copy]) -> bool:
         'alarm-on-two-topics': stream.is_late_repeat_after_crash(copy),
         'late-behind-dropped': stream.during(since, copy.time, Fault.FULL),
         'late-behind-denied': stream.during(offer.time, copy.time, Fault.DENIED),
+        'late-after-restart': causes.follows_copy_in_unknown_queue(stream, offer),
+        'old-alarm-in-overlap': causes.is_corrected_through_overlap(stream, copy),
     })
 
 
@@ -119,10 +113,13 @@ def check_order_across(subscriptions: list[Subscription]) -> Iterator[Breach]:
     newest: Counter[Hashable] = Counter()
     for (offer, stream), copy in sorted(firsts.items(), key=lambda item: item[1].place):
         of_topic, of_all = (copy.client, copy.qos, copy.topic), (copy.client, copy.qos)
+        swapped = None
         if offer.number < newest[of_topic] and not may_be_late(stream, copy, list(firsts.values())):
-            yield Breach(1, 'messages of one topic are swapped', stream, offer)
+            swapped = 'one topic'
         elif offer.number < newest[of_all] and is_simply_queued(stream, copy):
-            yield Breach(1, 'messages of different topics are swapped', stream, offer)
+            swapped = 'different topics'
+        if swapped and not stream.excuse(offer, {'late-behind-timer': causes.follows_timed_alarm(stream, copy)}):
+            yield Breach(1, f'messages of {swapped} are swapped', stream, offer)
         for series in of_topic, of_all:
             newest[series] = max(newest[series], offer.number)
 
@@ -178,7 +175,12 @@ def check_last_values(stream: Stream, offers: list[Offer], copies: list[Copy], w
             if equal and not is_urgent and job.same(equal.offer.message, offer.message):
                 own_at = min(own_at, max(equal.time, offer.time))
         if min(own_at, newer_at) > deadline and deadline < stream.subscription.end and not stream.excuse(offer, causes_of_loss(stream, offer, deadline)):
-            yield Breach(1, what, stream, offer)
+            if not stream.excuse(offer, {
+                'late-after-denied-burst': min(own_at, newer_at) <= deadline + DOUBT and causes.follows_denied_burst(stream, offer),
+                'value-through-overlap': causes.has_equal_elsewhere(stream, offer, old),
+                'two-restarts-lose-change': known_at <= deadline and causes.waits_through_second_start(stream, offer),
+            }):
+                yield Breach(1, what, stream, offer)
         known_at = min(known_at, own_at)
 
 
@@ -190,11 +192,12 @@ def renews_retained(stream: Stream, old: Copy, new: Copy) -> bool:
 
 
 def follows_lost_change(stream: Stream, old: Copy, new: Copy) -> bool:
-    """The change may be lost. Or it was due, but waited for a slow client until `new` replaced it."""
+    """The change may be lost. Or it was due, but `new` replaced it before it was sent."""
     was_due = 0 < stream.job.time <= new.offer.time - old.offer.time
     changes = [o for o in stream.offers if old.offer.number < o.number < new.offer.number and not stream.job.same(old.offer.message, o.message)]
     return (any(any(causes_of_loss(stream, o, new.time).values()) for o in changes)
-            or stream.excuse(new.offer, {'replaced-change': changes and was_due and stream.during(new.offer.time, new.offer.time, Fault.SLOW)}))
+            or stream.excuse(new.offer, {'replaced-change': changes and was_due and stream.during(new.offer.time, new.offer.time, Fault.SLOW),
+                                         'retained-burst-repeat': causes.follows_retained_press(stream, changes, new)}))
 
 
 def follows_lost_event(stream: Stream, old: Copy, new: Copy) -> bool:
@@ -256,6 +259,7 @@ def check(record: Record) -> Iterator[Breach]:
         for stream in found.values():
             yield from check_copies(stream)
             yield from check_exactly_once(stream)
+            yield from check_marks(stream)
             yield from check_values(stream) if stream.job.kind == 'values' else check_alarms(stream)
 
 

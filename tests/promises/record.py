@@ -53,6 +53,7 @@ class Copy(NamedTuple):
     qos: int
     retain: bool
     place: int  # counts the copies of all clients
+    is_marked: bool  # alarm_ended=true
 
 
 class Excuses:
@@ -78,12 +79,16 @@ class Subscription:
     role: str
     as_published: bool  # Retain As Published
     troubles: list[Trouble]
-    received: set[int]  # the numbers of the messages that have come through any subscription of the subscriber
+    session: list['Subscription']  # this one, and the others that the subscriber has at the same time
     excuses: Excuses  # of the record
     is_upgraded: bool  # upgrade_outgoing_qos: each copy has the subscription's QoS
     end: int = NEVER
     offers: list[Offer] = field(default_factory=list)
     copies: list[Copy] = field(default_factory=list)
+
+    def copies_elsewhere(self, number: int) -> list[Copy]:
+        """The copies of a message that have come through the session's other subscriptions."""
+        return [copy for s in self.session if s is not self for copy in s.copies if copy.offer.number == number]
 
 
 @dataclass

@@ -50,6 +50,12 @@ class Stream:
         A live message that has waited gets the identifier of the last SUBSCRIBE, so it looks like its own replay."""
         return next((o for o in self.offers if o.number == offer.number and not o.is_replay), offer)
 
+    def is_raised_by_replay(self, copy: Copy) -> bool:
+        """After a start, a replay begins a timer. Its alarm gets the identifier of the last SUBSCRIBE, and so can look like the live message."""
+        return self.job.kind != 'values' and self.job.time > 0 and any(
+            o.is_replay and o.number == copy.offer.number and o.time + self.job.time <= copy.time and self.during(copy.offer.time, o.time, *STARTS)
+            for o in self.offers)
+
     def is_retired(self, offer: Offer, until: int) -> bool:
         return any(o.message.is_empty and offer.number < o.number and o.time <= until for o in self.offers)
 

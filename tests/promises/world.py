@@ -123,10 +123,9 @@ class World:
             offer = replays.get(number) or self.published[number]
             if self.record.excuses.grant((subscription, number), {'leftovers-return': self.is_left_over(client, subscription, offer)}):
                 return
-            subscription.received.add(number)
             self.record.delivered += 1
-            subscription.copies.append(
-                Copy(self.now, offer, client.name, received.topic, received.payload, received.qos, received.retain, self.record.delivered))
+            subscription.copies.append(Copy(self.now, offer, client.name, received.topic, received.payload, received.qos, received.retain,
+                                            self.record.delivered, received.properties.get(b'alarm_ended') == b'true'))
 
     def is_left_over(self, client: Client, subscription: Subscription, offer: Offer) -> bool:
         """persist-sqlite can deliver the end of a full queue one restart late, also without the plugin (docs/broker.md, F69)."""
@@ -249,10 +248,11 @@ class World:
         connection.subscribe(NOTES + client.name, 0, OTHER)
         if not client.subscriptions:
             s = client.subscriber
-            received: set[int] = set()
-            client.subscriptions += [Subscription(s.name, job, s.qos, s.role, s.as_published, client.troubles, received, self.record.excuses,
-                                                  self.history.upgrades) for job in s.jobs]
-            self.record.subscriptions += client.subscriptions
+            session: list[Subscription] = []
+            session += [Subscription(s.name, job, s.qos, s.role, s.as_published, client.troubles, session, self.record.excuses, self.history.upgrades)
+                        for job in s.jobs]
+            client.subscriptions += session
+            self.record.subscriptions += session
         self.send_subscriptions(client, is_replay=False)
         self.settle()
 
