@@ -156,6 +156,8 @@ const cases = {
         ['#?every:5m&max:.h&.h>0', T, 'mean', {amount: '1m'}, '#?every:1m&max:.h&mean:.t&.h>0'],
         ['z/climate?changed:.t&by:1&refresh:1h', H, 'ignore', {}, ['Replace it: z/climate?refresh:1h&changed&except:.h', 'New filter: z/climate?changed&except:.h']],
         ['z/climate?changed&except:.h', T, 'get', {}, ['Replace it: z/climate?changed&get:.t', 'New filter: z/climate?get:.t']],
+        ['z/climate?spike:.t:5', T, 'mean', {}, 'z/climate?spike:.t:5&every:1m&mean:.t'],
+        ['z/climate?spike:.t:5', T, 'once', {}, ['Replace it: z/climate?becomes&.t<21.5']],
         ['z/climate?every:1m&changed:.t', T, 'mean', {}, ['Replace it: z/climate?every:1m&mean:.t']],
     ]),
     'a filter has one dead band': () => checkExamples([
@@ -320,6 +322,7 @@ const cases = {
         checkExamples([['#?', 'bms .temp%20°C', 'once', {}, 'bms?becomes&.temp%20°C<20']]);
         for (const [filter, words] of [
             ['.temp%20°C>6', '.temp °C is above 6'], ['.mode=a%26b', '.mode is a&b'], ['changed:.a%20b,.c', 'only changes of .a b, .c'],
+            ['spike:.t:0.5,.switch:0.p:9', 'drop single jumps of .t by more than 0.5, .switch:0.p by more than 9'],
             ['.a%0Ab%E2%80%AE=1', '.a%0Ab%E2%80%AE is 1'], ["sql:.a = '%20'", ".a is '%20'"],
         ]) {
             const parts = page.partsOf(filter);

@@ -291,6 +291,8 @@ def test_completion_of_wildcards_and_options() -> None:
         browser.wait(f'document.querySelector("#{field}-offers .code")?.textContent == {expected[0]!r}')
         check(offers(field)[:2] == list(expected), (typed, offers(field)))
 
+    check_offers('filter', 'spi', 'spike:')
+    check_offers('filter', 'spike:.t:5,.ENERGY.Po', '.ENERGY.Power')
     check_offers('filter', 'becomes&sk', 'skip:first')
     check_offers('filter', 'every:1m&mean:.ENERGY.Po', '.ENERGY.Power')
     check_offers('filter', 'silent:1m&per:$topic[', '$topic[0]', '$topic[1]')
@@ -351,6 +353,7 @@ def test_says_why() -> None:
     browser.wait('listed.length == 8')
     browser.click('#messages button')
     for filter, reason in (('changed:.temperature&by:0.2', '22.9 differs by 0.08 from 22.82, the last value delivered'),
+                           ('spike:.temperature:0.05', '22.9 jumps by more than 0.05 from 22.82'),
                            ('becomes&.battery<90', 'the alarm is already raised'), ('every:1h', 'it waits for the end of the interval')):
         try_filter('#', filter)
         says('#reason', reason)

@@ -31,9 +31,10 @@ const OPTIONS = {
     'refresh:': ['repeat an unchanged value or an alarm after this time', 'again after …'],
     'silent:': ['when no message has come for this time', 'warn when quiet for …'],
     'skip:first': ['becomes raises no alarm at the start', 'not at the start'],
+    'spike:': ['drop a single jump, as in spike:.temperature:5', 'drop single jumps of …'],
     'unless:': ['at once if one of these fields is set', 'always deliver …'],
 };
-const TAKES_FIELDS = /^(changed|except|get|max|mean|min|only|per|unless):/;
+const TAKES_FIELDS = /^(changed|except|get|max|mean|min|only|per|spike|unless):/;
 const ALARM = /^(becomes|silent)/;
 const TIMED_ALARM = /^(becomes|silent):/;
 
@@ -130,7 +131,8 @@ function inWords(part, parts) {
     const time = timeIn(part);
     let [, words] = OPTIONS[kindOf(part)];
     if (kindOf(part) == 'silent:' && options.some(option => option.startsWith('changed'))) words = 'warn when unchanged for …';
-    return words.replace('…', () => (time ? counted(time[0], UNITS[time[1]]) : plainText(argumentOf(part).replace(/^changed:/, 'changes of ').replaceAll(',', ', '))));
+    const argument = kindOf(part) == 'spike:' ? argumentOf(part).replace(/:([\d.]+)(?=,|$)/g, ' by more than $1') : argumentOf(part);
+    return words.replace('…', () => (time ? counted(time[0], UNITS[time[1]]) : plainText(argument.replace(/^changed:/, 'changes of ').replaceAll(',', ', '))));
 }
 
 /* ---- the fields that a filter names ---- */

@@ -165,7 +165,7 @@ function showParts(filter) {
 
 /** Zigbee2MQTT reports each press of a button in .action, and two equal presses are no change. @param {string} filter @returns {Child[]} */
 function buttonAdvice(filter) {
-    if (!optionIn(filter, /^(changed|every)/) || optionIn(filter, /^(unless|silent|get):/)) return [];
+    if (!optionIn(filter, /^(changed|every)/) || optionIn(filter, /^(unless|silent|get|spike):/)) return [];
     if (![...feed.latest.values()].some(({payload}) => /"action":\s*"[^"]/.test(payload?.slice(0, 2000) ?? ''))) return [];
     const href = addressOf(input('topic').value, questionFor(filter, {options: ['unless:.action']}).answers[0].filter);
     return [make('span.no', ' Presses of a button can get lost. '), make('a', {href}, 'Always deliver .action')];
