@@ -5,6 +5,10 @@ An entry is `new` if its input was refused before, and `corrected` if the old re
 changelog announces it. The test runs each example with both builds. A key hides every difference that it covers, so it names one effect on
 one shape of input.
 """
-from difference import Intended
+from difference import REFUSED, Intended, Key
+from through_grep import Grep
 
-INTENDED: list[Intended] = []
+INTENDED: list[Intended] = [
+    Intended('new', 'spike: drops single false readings', Grep('spike:$payload:5', ['a 20', 'a 85', 'a 21']), REFUSED, 'a 20 | a 21',
+             [Key('grep', r'(.*&)?spike:\.t:5&.*', 'options', 'accepted')]),
+]

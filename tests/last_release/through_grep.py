@@ -183,7 +183,7 @@ def odd_values(old: Build, new: Build, random: Random) -> Iterator[Difference]:
 
 OPTIONS = ['every:10s', 'changed', 'changed:.t', 'becomes', 'becomes:10s', 'silent:10s', 'by:2', 'except:.t', 'only:.t', 'partial', 'refresh:10s',
            'unless:.s', 'unless:changed:.s', 'per:.s', 'per:$topic[0]', 'get:.t', 'get:.', 'skip:first', 'mean:.t', 'min:.t', 'max:.t', 'avg:.t',
-           '$topic[0]=a']
+           '$topic[0]=a', 'spike:.t:5']
 WORDS = sorted({word for option in OPTIONS for word in option.split(':') if word.isalpha()} | {'average', 'sum', 'topic'})
 AS_NAMES = ['{}=1', '{}!=2', '{}:temp>5', '{}:first=1', '{}:.t=1', '.{}=1', 'x=1&{}=1', 'every:10s&{}=1', 'every:10s&{}:temp>5', 'becomes&{}=1',
             'becomes&{}:first=1', 'changed:{}', 'every:10s&per:{}', 'get:{}', 'sql:{} = 1', 'sql:"{}:temp" > 5', 'sql:x = 1 && {}',
