@@ -140,6 +140,8 @@ static void decode(const struct format_input *input, const struct alias_table *t
     formats->n_undecodable += last->result.fault.is_set;
 }
 
+const char formats_no_memory[] = "out of memory";
+
 /* false: out of memory. */
 static bool allocate_last(struct formats *formats) {
     formats->last = calloc(1, sizeof *formats->last + 2 * formats->max_payload_bytes);
@@ -166,7 +168,7 @@ const char *formats_decode_with(const struct format_input *input, const struct b
         return refuse(input, "the payload is too long for filters", json_out);
     }
     if (formats->last == NULL && !allocate_last(formats)) {
-        return refuse(input, "out of memory", json_out);
+        return refuse(input, formats_no_memory, json_out);
     }
     const struct alias_table *table = birth == NULL ? NULL : birth->table;
     const uint64_t number = table == NULL ? 0 : birth->number;

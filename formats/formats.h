@@ -92,6 +92,9 @@ struct birth *formats_learn(const struct format_input *input);
 const char *formats_decode(const struct format_input *input, struct sf_text *json_out)
     __attribute__((warn_unused_result));
 
+/* The reason if memory has run out, so that a later attempt may succeed. Compare its address. */
+extern const char formats_no_memory[];
+
 /* Like formats_decode, for a message that arrived earlier. `birth` is what formats_learn returned then, or NULL. */
 const char *formats_decode_with(const struct format_input *input, const struct birth *birth, struct sf_text *json_out)
     __attribute__((warn_unused_result));

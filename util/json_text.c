@@ -91,3 +91,12 @@ void json_text_add_number(struct json_text *text, uint64_t number) {
     } while (number > 0);
     (void)append(digits + first, sizeof digits - first, text);
 }
+
+bool json_text_undo_failure(struct json_text *text, size_t used) {
+    if (!text->failed) {
+        return false;
+    }
+    text->used = used;
+    text->failed = false;
+    return true;
+}

@@ -39,4 +39,8 @@ void json_text_add_string(struct json_text *text, const char *string);
 /* Append a number, many times faster than printf. */
 void json_text_add_number(struct json_text *text, uint64_t number);
 
+/* If the text has failed, cut it back to its first `used` bytes, from before the failure, so that it can go on. Returns
+ * whether it had failed. */
+bool json_text_undo_failure(struct json_text *text, size_t used) __attribute__((warn_unused_result));
+
 #endif

@@ -269,11 +269,8 @@ static void answer(struct batch *batch, const char *name, const json_t *correlat
         write_data(text, data, rules);
     }
     json_text_add_characters(text, "}");
-    if (!text->failed) {
+    if (!json_text_undo_failure(text, before)) {
         batch->n_responses++;
-    } else {
-        text->used = before;
-        text->failed = false;
     }
 }
 

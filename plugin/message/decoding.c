@@ -78,8 +78,8 @@ static void forget_arrival(struct arrival *arrival) {
     }
 }
 
-/* Store `noted` under the address of its payload. If memory runs out, the message is decoded without a birth. */
-static void note_arrival(struct arrival noted) {
+/* Store `noted` under the address of its payload. false: out of memory, so the message is decoded without a birth. */
+static bool note_arrival(struct arrival noted) {
     struct arrival *arrival = find_arrival(noted.payload);
     hold_meaning(&noted);
     if (arrival != NULL) {
@@ -90,7 +90,7 @@ static void note_arrival(struct arrival noted) {
         if (arrival == NULL || !map_put(&state.by_address, noted.payload, NULL, arrival)) {
             release_meaning(&noted);
             free(arrival);
-            return;
+            return false;
         }
     }
     *arrival = noted;
@@ -98,6 +98,7 @@ static void note_arrival(struct arrival noted) {
     if (++state.n_by_age > MAX_ARRIVALS) {
         forget_arrival(state.by_age);
     }
+    return true;
 }
 
 static uint64_t mix(uint64_t hash, uint64_t word) {
@@ -135,22 +136,29 @@ void decoding_message_in(const struct mosquitto_evt_message *message) {
     if (birth == NULL) {
         forget_arrival(find_arrival(message->payload));
     } else {
-        note_arrival((struct arrival){message->payload, ++state.last_number, hash_of(&input), birth});
+        (void)note_arrival((struct arrival){message->payload, ++state.last_number, hash_of(&input), birth});
     }
 }
 
-void decoding_note_copy(const void *from, const void *to) {
+static bool note_copy(const void *from, const void *to) {
     const struct arrival *original = find_arrival(from);
     if (original == NULL || to == NULL) {
         forget_arrival(find_arrival(to));
-    } else {
-        note_arrival((struct arrival){to, original->number, original->hash, original->birth, original->saved});
+        return true;
     }
+    return note_arrival((struct arrival){to, original->number, original->hash, original->birth, original->saved});
 }
 
-void decoding_keep_copy(const void *from, const void *to) {
-    decoding_note_copy(from, to);
+void decoding_note_copy(const void *from, const void *to) {
+    (void)note_copy(from, to);
+}
+
+bool decoding_keep_copy(const void *from, const void *to) {
+    if (!note_copy(from, to)) {
+        return false;
+    }
     unlist(find_arrival(to));
+    return true;
 }
 
 void decoding_forget_copy(const void *payload) {
@@ -174,20 +182,29 @@ static const char *decode_as(const struct arrival *arrival, const struct format_
 
 /* ---- restarts ---- */
 
-json_t *decoding_save(const char *topic, struct sf_text payload) {
+bool decoding_save(const char *topic, struct sf_text payload, json_t **saved_out) {
     const struct format_input input = {&state.formats, topic, payload};
     const struct arrival *arrival = arrival_of(&input);
+    *saved_out = NULL;
+    if (arrival == NULL) {
+        return true;
+    }
     struct sf_text json;
-    return arrival != NULL && decode_as(arrival, &input, &json) == NULL ? json_stringn(json.data, json.bytes) : NULL;
+    const char *reason = decode_as(arrival, &input, &json);
+    if (reason != NULL) {
+        return reason != formats_no_memory;
+    }
+    *saved_out = json_stringn(json.data, json.bytes);
+    return *saved_out != NULL;
 }
 
-void decoding_restore(const char *topic, struct sf_text payload, json_t *saved) {
+bool decoding_restore(const char *topic, struct sf_text payload, json_t *saved) {
     const struct format_input input = {&state.formats, topic, payload};
-    if (json_is_string(saved)) {
-        note_arrival((struct arrival){payload.data, ++state.last_number, hash_of(&input), .saved = saved});
-    } else {
+    if (!json_is_string(saved)) {
         forget_arrival(find_arrival(payload.data));
+        return true;
     }
+    return note_arrival((struct arrival){payload.data, ++state.last_number, hash_of(&input), .saved = saved});
 }
 
 /* ---- bound messages ---- */

@@ -54,15 +54,18 @@ void decoding_message_in(const struct mosquitto_evt_message *message);
 /* The broker has copied the payload at `from` to `to`. The copy keeps its birth. */
 void decoding_note_copy(const void *from, const void *to);
 
-/* The same for a copy that the plugin has made. It keeps its birth until decoding_forget_copy, however many messages follow. */
-void decoding_keep_copy(const void *from, const void *to);
+/* The same for a copy that the plugin has made. It keeps its birth until decoding_forget_copy, however many messages follow.
+ * false: out of memory. */
+bool decoding_keep_copy(const void *from, const void *to) __attribute__((warn_unused_result));
 void decoding_forget_copy(const void *payload);
 
-/* The JSON of a message that depends on a birth, to save with it. New. NULL: there is none, or out of memory. */
-json_t *decoding_save(const char *topic, struct sf_text payload) __attribute__((warn_unused_result));
+/* The JSON of a message that depends on a birth, to save with it. *saved_out is a new string, or NULL if there is
+ * none. false: out of memory. */
+bool decoding_save(const char *topic, struct sf_text payload, json_t **saved_out) __attribute__((warn_unused_result));
 
-/* Let a message from the state file decode to `saved`, which is from decoding_save, or NULL. A reference is kept. */
-void decoding_restore(const char *topic, struct sf_text payload, json_t *saved);
+/* Let a message from the state file decode to `saved`, which is from decoding_save, or NULL. A reference is kept.
+ * false: out of memory. */
+bool decoding_restore(const char *topic, struct sf_text payload, json_t *saved) __attribute__((warn_unused_result));
 
 /* Log lost births. The first call warns if mosquitto_sparkplug_aware.so is loaded, which can crash the broker. */
 void decoding_tick(time_t now_s);

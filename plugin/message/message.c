@@ -5,60 +5,12 @@
  */
 #include "plugin/message/message.h"
 
-#include "plugin/broker/quirks.h"
+#include "plugin/broker/text_property.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 enum { MIN_CAPACITY = 4096 }; /* for text, in bytes */
-
-/* One property that holds text. `name` is NULL unless it is a User Property. */
-struct text_property {
-    const char *name;
-    const char *value;
-    size_t name_bytes;
-    size_t value_bytes;
-    char *name_copy; /* to free, if the broker only returns copies */
-    char *value_copy;
-};
-
-/* Read a User Property, content type or response topic. false: out of memory. An empty text may come as NULL. */
-static bool read_text(const mosquitto_property *property, int identifier, struct text_property *text) {
-    *text = (struct text_property){.value = ""};
-    bool pair = identifier == MQTT_PROP_USER_PROPERTY;
-    if (quirk_property.name != NULL) {
-        text->value = quirk_property.value(property);
-        text->value_bytes = text->value == NULL ? 0 : quirk_property.value_bytes(property);
-        if (pair) {
-            text->name = quirk_property.name(property);
-            text->name_bytes = text->name == NULL ? 0 : quirk_property.name_bytes(property);
-        }
-    } else {
-        const mosquitto_property *read =
-            pair ? mosquitto_property_read_string_pair(property, identifier, &text->name_copy, &text->value_copy, false)
-                 : mosquitto_property_read_string(property, identifier, &text->value_copy, false);
-        if (read == NULL) {
-            return false;
-        }
-        text->name = text->name_copy;
-        text->name_bytes = text->name == NULL ? 0 : strlen(text->name);
-        text->value = text->value_copy;
-        text->value_bytes = text->value == NULL ? 0 : strlen(text->value);
-    }
-    text->value = text->value == NULL ? "" : text->value;
-    text->name = pair && text->name == NULL ? "" : text->name;
-    return true;
-}
-
-static void release_text(struct text_property *text) {
-    mosquitto_free(text->name_copy);
-    mosquitto_free(text->value_copy);
-}
-
-static bool holds_text(int identifier) {
-    return identifier == MQTT_PROP_USER_PROPERTY || identifier == MQTT_PROP_CONTENT_TYPE ||
-           identifier == MQTT_PROP_RESPONSE_TOPIC;
-}
 
 /* Bind a property if its text fits after the first `used` bytes. Returns the new number of used bytes, also if it does
  * not fit. */
@@ -100,13 +52,13 @@ static size_t bind_all(struct message *message, const struct mosquitto_evt_acl_c
     for (; p != NULL && n_pairs <= SF_MAX_PROPERTIES; p = mosquitto_property_next(p)) {
         int identifier = mosquitto_property_identifier(p);
         n_pairs += identifier == MQTT_PROP_USER_PROPERTY;
-        if (holds_text(identifier)) {
+        if (property_holds_text(identifier)) {
             struct text_property text;
-            if (!read_text(p, identifier, &text)) {
+            if (!text_property_read(p, identifier, &text)) {
                 return SIZE_MAX;
             }
             used = bind_text(message, identifier, &text, used);
-            release_text(&text);
+            text_property_release(&text);
         }
     }
     return used;

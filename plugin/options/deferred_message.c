@@ -48,11 +48,14 @@ static struct deferred_message *new_deferred(const struct live_message *live) {
         .retain = check->retain,
     };
     memcpy(deferred->text, check->topic, topic_bytes + 1);
+    deferred->budget->waiting_bytes += deferred->bytes;
     if (check->payloadlen > 0) {
         memcpy(deferred->text + topic_bytes + 1, check->payload, check->payloadlen);
-        decoding_keep_copy(check->payload, deferred->text + topic_bytes + 1);
+        if (!decoding_keep_copy(check->payload, deferred->text + topic_bytes + 1)) {
+            deferred_message_free(deferred);
+            return NULL;
+        }
     }
-    deferred->budget->waiting_bytes += deferred->bytes;
     return deferred;
 }
 

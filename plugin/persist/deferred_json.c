@@ -2,6 +2,7 @@
 #include "plugin/persist/deferred_json.h"
 
 #include "filter/base/utf8.h"
+#include "plugin/broker/text_property.h"
 #include "plugin/message/decoding.h"
 #include "plugin/options/ended.h"
 #include "plugin/persist/memory_json.h"
@@ -24,40 +25,87 @@ static bool is_topic(const char *text) {
     return text[0] != '\0' && strpbrk(text, "+#") == NULL;
 }
 
+static void add_number(struct json_text *text, const char *before, uint64_t number) {
+    json_text_add_characters(text, before);
+    json_text_add_number(text, number);
+}
+
+static void add_string(struct json_text *text, const char *before, const char *string) {
+    json_text_add_characters(text, before);
+    json_text_add_string(text, string);
+}
+
+static void add_hex(struct json_text *text, const char *before, struct sf_text binary) {
+    enum { PIECE_BYTES = 1024 };
+    char digits[2 * PIECE_BYTES];
+    json_text_add_characters(text, before);
+    json_text_add_characters(text, "\"");
+    for (size_t at = 0; at < binary.bytes; at += PIECE_BYTES) {
+        size_t n = binary.bytes - at < PIECE_BYTES ? binary.bytes - at : PIECE_BYTES;
+        hex_write(binary.data + at, n, digits);
+        json_text_write(text, digits, 2 * n);
+    }
+    json_text_add_characters(text, "\"");
+}
+
 /* ---- properties ---- */
 
-static json_t *write_property(const mosquitto_property *property) {
-    int id = mosquitto_property_identifier(property);
-    char *name = NULL, *value = NULL;
-    void *data = NULL;
-    uint16_t n = 0;
-    uint8_t byte = 0;
-    json_t *written = NULL;
-    switch (id) {
-    case MQTT_PROP_USER_PROPERTY:
-        (void)mosquitto_property_read_string_pair(property, id, &name, &value, false);
-        written = json_pack("[i, s, s]", id, name == NULL ? "" : name, value == NULL ? "" : value);
-        break;
-    case MQTT_PROP_CONTENT_TYPE:
-    case MQTT_PROP_RESPONSE_TOPIC:
-        (void)mosquitto_property_read_string(property, id, &value, false);
-        written = json_pack("[i, s]", id, value == NULL ? "" : value);
-        break;
-    case MQTT_PROP_CORRELATION_DATA:
-        (void)mosquitto_property_read_binary(property, id, &data, &n, false);
-        written = json_pack("[i, o]", id, hex_encode(data, n));
-        break;
-    case MQTT_PROP_PAYLOAD_FORMAT_INDICATOR:
-        (void)mosquitto_property_read_byte(property, id, &byte, false);
-        written = json_pack("[i, i]", id, byte);
-        break;
-    default: /* other properties are not passed on to subscribers */
-        break;
+static void add_text_property(struct json_text *text, const char *before, const mosquitto_property *property) {
+    const int id = mosquitto_property_identifier(property);
+    struct text_property read;
+    if (!text_property_read(property, id, &read)) {
+        text->failed = true;
+        return;
     }
-    mosquitto_free(name);
-    mosquitto_free(value);
+    /* JSON needs UTF-8. Only a plugin can add another value, and that property is not saved. */
+    if (sf_utf8_is_valid((struct sf_text){read.value, read.value_bytes})) {
+        add_number(text, before, (uint64_t)id);
+        if (read.name != NULL) {
+            add_string(text, ",", read.name);
+        }
+        add_string(text, ",", read.value);
+        json_text_add_characters(text, "]");
+    }
+    text_property_release(&read);
+}
+
+static void add_correlation_data(struct json_text *text, const char *before, const mosquitto_property *property) {
+    void *data = NULL;
+    uint16_t bytes = 0;
+    if (mosquitto_property_read_binary(property, MQTT_PROP_CORRELATION_DATA, &data, &bytes, false) == NULL) {
+        text->failed = true;
+        return;
+    }
+    add_number(text, before, MQTT_PROP_CORRELATION_DATA);
+    add_hex(text, ",", (struct sf_text){data, bytes});
+    json_text_add_characters(text, "]");
     mosquitto_free(data);
-    return written;
+}
+
+static void add_payload_format(struct json_text *text, const char *before, const mosquitto_property *property) {
+    uint8_t format = 0;
+    (void)mosquitto_property_read_byte(property, MQTT_PROP_PAYLOAD_FORMAT_INDICATOR, &format, false); /* cannot fail */
+    add_number(text, before, MQTT_PROP_PAYLOAD_FORMAT_INDICATOR);
+    add_number(text, ",", format);
+    json_text_add_characters(text, "]");
+}
+
+/* Add the properties that the broker passes on to subscribers. */
+static void add_properties(struct json_text *text, const mosquitto_property *first) {
+    json_text_add_characters(text, ",\"properties\":[");
+    const size_t start = text->used;
+    for (const mosquitto_property *p = first; p != NULL; p = mosquitto_property_next(p)) {
+        const char *before = text->used == start ? "[" : ",[";
+        const int id = mosquitto_property_identifier(p);
+        if (property_holds_text(id)) {
+            add_text_property(text, before, p);
+        } else if (id == MQTT_PROP_CORRELATION_DATA) {
+            add_correlation_data(text, before, p);
+        } else if (id == MQTT_PROP_PAYLOAD_FORMAT_INDICATOR) {
+            add_payload_format(text, before, p);
+        }
+    }
+    json_text_add_characters(text, "]");
 }
 
 /* Add a saved property to the list. One that a PUBLISH must not have, or not twice, is RESTORE_DAMAGED: the client
@@ -101,45 +149,14 @@ static uint32_t hash_of(const struct sf_filter *filter) {
     return text_hash(TEXT_HASH_START, sf_filter_text(filter, NULL));
 }
 
-static void add_number(struct json_text *text, const char *before, uint64_t number) {
-    json_text_add_characters(text, before);
-    json_text_add_number(text, number);
-}
-
-static void add_string(struct json_text *text, const char *before, const char *string) {
-    json_text_add_characters(text, before);
-    json_text_add_string(text, string);
-}
-
-static void add_payload(struct json_text *text, const struct deferred_message *message) {
-    enum { PIECE_BYTES = 1024 };
-    char digits[2 * PIECE_BYTES];
-    const char *payload = message->text + message->topic_bytes + 1;
-    json_text_add_characters(text, ",\"payload\":\"");
-    for (size_t at = 0; at < message->payload_bytes; at += PIECE_BYTES) {
-        size_t n = message->payload_bytes - at < PIECE_BYTES ? message->payload_bytes - at : PIECE_BYTES;
-        hex_write(payload + at, n, digits);
-        json_text_write(text, digits, 2 * n);
-    }
-    json_text_add_characters(text, "\"");
-}
-
 static void add_decoded(struct json_text *text, const struct deferred_message *message) {
-    json_t *decoded = decoding_save(message->text, deferred_message_payload(message));
-    if (decoded != NULL) {
+    json_t *decoded = NULL;
+    if (!decoding_save(message->text, deferred_message_payload(message), &decoded)) {
+        text->failed = true;
+    } else if (decoded != NULL) {
         add_string(text, ",\"decoded\":", json_string_value(decoded));
     }
     json_decref(decoded);
-}
-
-static void add_properties(struct json_text *text, const mosquitto_property *first) {
-    json_t *properties = json_array();
-    for (const mosquitto_property *p = first; p != NULL; p = mosquitto_property_next(p)) {
-        (void)json_array_append_new(properties, write_property(p));
-    }
-    json_text_add_characters(text, ",\"properties\":");
-    json_text_add(text, properties, JSON_COMPACT);
-    json_decref(properties);
 }
 
 static void add_message(struct json_text *text, const struct deferred_message *message) {
@@ -148,7 +165,7 @@ static void add_message(struct json_text *text, const struct deferred_message *m
     if (message->retain) {
         json_text_add_characters(text, ",\"retain\":true");
     }
-    add_payload(text, message);
+    add_hex(text, ",\"payload\":", deferred_message_payload(message));
     add_decoded(text, message);
     if (message->properties != NULL) {
         add_properties(text, message->properties);
@@ -235,7 +252,9 @@ void deferred_json_write(struct deferred_lines *lines, const struct schedule *sc
         add_message(text, saved->message);
     }
     end_line(text);
-    lines->last = saved->message;
+    if (!text->failed) {
+        lines->last = saved->message;
+    }
 }
 
 static void begin_without_message(struct json_text *text, const struct schedule *schedule) {
@@ -260,6 +279,9 @@ struct record *deferred_json_write_memory(struct json_text *text, const struct s
 }
 
 bool deferred_json_is_part(const struct deferred_lines *lines, const struct deferred_message *next) {
+    if (lines->text->failed) {
+        return true;
+    }
     return lines->text->used >= STATE_FILE_PART_BYTES && (next == NULL || next != lines->last);
 }
 
@@ -325,9 +347,9 @@ enum restore_outcome deferred_json_read(const struct state_deferred *line, struc
     for (size_t i = 0; outcome == RESTORE_OK && i < json_array_size(properties); i++) {
         outcome = read_property(json_array_get(properties, i), &check->properties);
     }
-    if (outcome == RESTORE_OK) {
-        decoding_restore(check->topic, (struct sf_text){payload, check->payloadlen},
-                         json_object_get(waiting, "decoded"));
+    json_t *decoded = json_object_get(waiting, "decoded");
+    if (outcome == RESTORE_OK && !decoding_restore(topic, (struct sf_text){payload, check->payloadlen}, decoded)) {
+        return RESTORE_NO_MEMORY;
     }
     return outcome;
 }

@@ -41,7 +41,7 @@ struct deferred_lines {
 };
 
 /* Add a line. `number` and `never_handed` are for state_file_add_forget. Only a journal line has a `number`.
- * `never_handed` 0: it has none. */
+ * `never_handed` 0: it has none. If memory for any part of the message runs out, the text fails. */
 void deferred_json_write(struct deferred_lines *lines, const struct schedule *schedule,
                          const struct saved_deferral *saved, uint64_t number, uint64_t never_handed);
 
@@ -50,7 +50,8 @@ void deferred_json_write_seed(struct json_text *text, const struct schedule *sch
 struct record *deferred_json_write_memory(struct json_text *text, const struct schedule *schedule,
                                           struct record *first);
 
-/* Whether the lines fill a part (STATE_FILE_PART_BYTES) and can end before `next` without writing a message twice. */
+/* Whether the lines fill a part (STATE_FILE_PART_BYTES) and can end before `next` without writing a message twice.
+ * A failure ends the part too. */
 bool deferred_json_is_part(const struct deferred_lines *lines, const struct deferred_message *next);
 
 /* The result may point to `memory`. */

@@ -33,6 +33,10 @@ struct snapshot {
     const struct subscription *with_memory;       /* whose memory is being written; NULL: all is written */
     struct record *next_key;                      /* of that memory */
     bool needs_seed;
+
+    /* A stop cannot try again later. If memory for a line runs out, only that line is left out. */
+    size_t n_left_out; /* of the items */
+    bool lacks_keys;   /* the seed or a line with keys is left out */
 };
 
 /* A share group's schedule counts as that of its first member. NULL: there is none. */
@@ -99,8 +103,10 @@ static void begin_copy(struct state_source *source) {
 }
 
 static bool add_memory(struct snapshot *snapshot, struct json_text *text) {
-    while (snapshot->with_memory != NULL && text->used < STATE_FILE_PART_BYTES && !text->failed) {
+    while (snapshot->with_memory != NULL && text->used < STATE_FILE_PART_BYTES) {
+        const size_t before = text->used;
         snapshot->next_key = deferred_json_write_memory(text, schedule_of(snapshot->with_memory), snapshot->next_key);
+        snapshot->lacks_keys |= json_text_undo_failure(text, before);
         if (snapshot->next_key == NULL) {
             find_memory(snapshot, subscription_after(snapshot->with_memory));
         }
@@ -112,7 +118,9 @@ static bool add_copy(struct state_source *source, struct json_text *text) {
     struct snapshot *snapshot = (struct snapshot *)source;
     struct deferred_lines lines = {.text = text};
     if (snapshot->needs_seed) {
+        const size_t before = text->used;
         deferred_json_write_seed(text, schedule_of(snapshot->first_with_memory));
+        snapshot->lacks_keys |= json_text_undo_failure(text, before);
         snapshot->needs_seed = false;
     }
     for (; snapshot->n_written < snapshot->n; snapshot->n_written++) {
@@ -120,11 +128,25 @@ static bool add_copy(struct state_source *source, struct json_text *text) {
         if (deferred_json_is_part(&lines, item->saved.message)) {
             return true;
         }
+        const size_t before = text->used;
         /* No "forget" line follows a snapshot, so "never_handed" can be any number but 0. */
         deferred_json_write(&lines, item->schedule, &item->saved, 0,
                             pending_is_never_handed(item->saved.pending) ? 1 : 0);
+        snapshot->n_left_out += json_text_undo_failure(text, before);
     }
     return add_memory(snapshot, text);
+}
+
+static void log_left_out(const struct snapshot *snapshot) {
+    if (snapshot->n_left_out > 0) {
+        log_error("out of memory at this stop: %zu of %zu deferred messages and watchdogs are not saved. No alarm will "
+                  "come for a device among them that stays silent. Raise memory_limit, or give the broker more memory.",
+                  snapshot->n_left_out, snapshot->n);
+    }
+    if (snapshot->lacks_keys) {
+        log_error("out of memory at this stop: what partial and skip:first know of some topics is not saved. Their "
+                  "next alarm can be missed. Give the broker more memory.");
+    }
 }
 
 void deferred_state_save(struct store *store) {
@@ -146,6 +168,7 @@ void deferred_state_save(struct store *store) {
         log_error("out of memory at this stop: only watchdogs and alarms are saved, as in a crash.");
     }
     store_close_file(store, snapshot.n);
+    log_left_out(&snapshot);
     free(snapshot.items);
 }
 

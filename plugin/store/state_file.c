@@ -133,12 +133,7 @@ static size_t add_line(struct json_text *lines, const struct subscription *subsc
         add_terms(lines, &subscription->terms);
     }
     json_text_add_characters(lines, "}\n");
-    if (lines->failed) {
-        lines->used = before;
-        lines->failed = false;
-        return 0;
-    }
-    return lines->used - before;
+    return json_text_undo_failure(lines, before) ? 0 : lines->used - before;
 }
 
 static void count_live(struct state_file *file, size_t bytes, size_t before) {

@@ -15,6 +15,10 @@ void state_log_failure(const char *path, int error) {
         log_error("the state file '%s' was changed by another program. New filters are refused until it has been "
                   "rewritten.",
                   path);
+    } else if (error == ENOMEM) {
+        log_error("the state file '%s' cannot be written: out of memory. Raise memory_limit, or give the broker more "
+                  "memory; new filters are refused until then.",
+                  path);
     } else {
         log_error("the state file '%s' cannot be written: %s. Make room, or give the broker's user access to its "
                   "folder; new filters are refused until then.",

@@ -81,7 +81,7 @@ static void test_beyond_the_limit_the_oldest_message_loses_its_birth(void) {
 static void test_a_deferred_message_keeps_its_birth_beyond_the_limit(void) {
     begin(1);
     memcpy(places[MAX_ARRIVALS + 1], places[0], BYTES);
-    decoding_keep_copy(places[0], places[MAX_ARRIVALS + 1]);
+    REQUIRE(decoding_keep_copy(places[0], places[MAX_ARRIVALS + 1]), "memory");
     report(MAX_ARRIVALS + 1);
     CHECK(read_at(data_topic, MAX_ARRIVALS + 1) == SF_TRUE, "the deferred message");
     decoding_forget_copy(places[MAX_ARRIVALS + 1]);

@@ -153,17 +153,18 @@ int mosquitto_property_add_string(mosquitto_property **properties, int identifie
     return mosquitto_property_add_string_pair(properties, identifier, "", value);
 }
 
-/* ---- other properties can only be read ---- */
+/* ---- other properties, whose values are kept as text ---- */
 
 int mosquitto_property_add_binary(mosquitto_property **properties, int identifier,
                                   const void *value, uint16_t bytes) {
-    (void)properties, (void)identifier, (void)value, (void)bytes;
-    return MOSQ_ERR_INVAL;
+    static char text[UINT16_MAX + 1];
+    memcpy(text, value, bytes);
+    text[bytes] = '\0';
+    return mosquitto_property_add_string(properties, identifier, text);
 }
 
 int mosquitto_property_add_byte(mosquitto_property **properties, int identifier, uint8_t value) {
-    (void)properties, (void)identifier, (void)value;
-    return MOSQ_ERR_INVAL;
+    return mosquitto_property_add_string(properties, identifier, value == 0 ? "0" : "1");
 }
 
 const mosquitto_property *mosquitto_property_read_binary(const mosquitto_property *property,
@@ -175,7 +176,7 @@ const mosquitto_property *mosquitto_property_read_binary(const mosquitto_propert
     }
     *bytes = (uint16_t)strlen(property->binary);
     *value = *bytes == 0 ? NULL : mosquitto_strdup(property->binary);
-    return property;
+    return *bytes > 0 && *value == NULL ? NULL : property;
 }
 
 const mosquitto_property *mosquitto_property_read_byte(const mosquitto_property *property,
@@ -197,7 +198,7 @@ int mosquitto_property_copy_all(mosquitto_property **copy_out,
     for (; properties != NULL; properties = properties->next) {
         int rc = mosquitto_property_add_string_pair(
             copy_out, properties->identifier, properties->name == NULL ? "" : properties->name,
-            properties->value == NULL ? "" : properties->value);
+            properties->binary);
         if (rc != MOSQ_ERR_SUCCESS) {
             mosquitto_property_free_all(copy_out);
             return rc;

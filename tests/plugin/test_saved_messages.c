@@ -1,0 +1,412 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Each allocation fails in turn while deferred messages are saved and restored: the plugin's, the broker's and jansson's.
+ * A message in the state file is always whole. If one is missing, the log says so. */
+#include "plugin/broker/quirks.h"
+#include "plugin/store/disk_sync.h"
+#include "plugin/store/state_file.h"
+#include "tests/plugin/delivery_world.h"
+#include "tests/support/failing_memory.h"
+#include "tests/support/protobuf_text.h"
+#include "tests/support/runner.h"
+#include "util/read_file.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { N_WATCHDOGS = 7, N_DEFERRED = N_WATCHDOGS + 1 };
+
+static const struct {
+    const char *id, *plain, *filtered;
+} clients[] = {
+    {"first", "s/+", "s/%2B?silent:1h&per:site"},
+    {"second", "s/+", "s/%2B?silent:2h"},
+    {"paced", "s/1", "s/1?every:1h"},
+    {"member", "$share/g/s/1", "$share/g/s/1?silent:1h"},
+    {"learner", "$share/g/s/2", "$share/g/s/2?site=x&becomes&skip:first"},
+    {"host", "spBv1.0/g/NDATA/n", "spBv1.0/g/NDATA/n?silent:1h"},
+    {"camera", "image", "image?silent:1h"},
+};
+
+static char folder[32], state_path[64], config_path[64];
+static void *plugin;
+static size_t image_bytes;
+static json_t *whole;   /* saved_messages after a stop without a failure */
+static char *good_file; /* what the present case starts from */
+
+/* ---- stand-ins ---- */
+
+/* The disk is not under test, and would take most of the time. */
+int fdatasync(int fd) {
+    (void)fd;
+    return 0;
+}
+
+int disk_sync_begin(struct disk_sync *sync, int fd) {
+    sync->is_running = true;
+    return fdatasync(fd);
+}
+
+int disk_sync_end(struct disk_sync *sync) {
+    sync->is_running = false;
+    return 0;
+}
+
+int disk_sync_await(struct disk_sync *sync) {
+    return disk_sync_end(sync);
+}
+
+static bool is_reading;
+static size_t jansson_bytes;
+
+/* jansson's parser does not survive a failure to double its buffer, so those sizes succeed while it reads. The plugin
+ * prevents that failure: see test_a_line_is_parsed_only_if_all_of_it_fits. */
+static void *allocate_for_jansson(size_t bytes) {
+    enum { OVERHEAD = 24 }; /* of malloc */
+    const bool was_armed = memory.armed;
+    memory.armed &= !is_reading || bytes < 32 || (bytes & (bytes - 1)) != 0;
+    void *block = memory_malloc(bytes);
+    memory.armed = was_armed;
+    memory.bytes_wanted -= bytes;
+    jansson_bytes += bytes + OVERHEAD;
+    return block;
+}
+
+/* ---- files ---- */
+
+static void put(const char *path, const char *text) {
+    unlink(path);
+    FILE *file = fopen(path, "w");
+    REQUIRE(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0, "%s", path);
+}
+
+static char *read_state(void) {
+    size_t bytes;
+    const char *why = "";
+    char *text = read_file(state_path, false, &bytes, &why);
+    REQUIRE(text != NULL, "%s", why);
+    char *terminated = strndup(text, bytes);
+    free(text);
+    return terminated;
+}
+
+static bool state_has(const char *part) {
+    char *text = read_state();
+    const bool has = strstr(text, part) != NULL;
+    free(text);
+    return has;
+}
+
+static void keep_good_file(void) {
+    free(good_file);
+    good_file = read_state();
+}
+
+/* An object with a key for each saved message: its client and all its content. */
+static json_t *saved_messages(void) {
+    json_t *messages = json_object();
+    char *text = read_state();
+    const char *content = "";
+    for (char *line = strtok(text, "\n"); line != NULL; line = strtok(NULL, "\n")) {
+        const char *waiting = strstr(line, "\"message\":");
+        if (waiting != NULL) {
+            const char *own = strstr(waiting, "\"topic\":");
+            content = own == NULL ? content : own;
+            json_t *key = json_sprintf("%.*s %s", (int)strcspn(line, ","), line, content);
+            json_object_set(messages, json_string_value(key), json_true());
+            json_decref(key);
+        }
+    }
+    free(text);
+    return messages;
+}
+
+/* How many messages the file has. Each must be whole. */
+static size_t count_whole(void) {
+    json_t *messages = saved_messages(), *value;
+    const char *key;
+    json_object_foreach(messages, key, value) {
+        CHECK(json_object_get(whole, key) != NULL, "damaged: %.300s", key);
+    }
+    const size_t n = json_object_size(messages);
+    json_decref(messages);
+    return n;
+}
+
+/* ---- the broker ---- */
+
+static bool log_has(const char *part) {
+    return strstr(broker.log, part) != NULL;
+}
+
+static void pass_seconds(int n) {
+    for (int i = 0; i < n; i++) {
+        broker_tick(++world.now_s);
+    }
+}
+
+/* A broker that has restored the sessions, and has not loaded the plugin yet. */
+static void restore_sessions(void) {
+    broker_reset();
+    broker.persistence = true;
+    for (size_t i = 0; i < N_ROWS(clients); i++) {
+        broker_subscribe(broker_connect(clients[i].id, 5, KEEP_SESSION), clients[i].plain, 1, 0);
+    }
+}
+
+static bool load(void) {
+    struct mosquitto_opt options[] = {{(char[]){"state_file"}, state_path},
+                                      {(char[]){"config_file"}, config_path}};
+    return world_init(options, N_ROWS(options), &plugin) == MOSQ_ERR_SUCCESS;
+}
+
+static void stop(void) {
+    mosquitto_plugin_cleanup(plugin, NULL, 0);
+    plugin = NULL;
+}
+
+static void start_anew(void) {
+    put(state_path, "{\"subscription-filter\":1}\n");
+    restore_sessions();
+    REQUIRE(load(), "%s", broker.log);
+    pass_seconds(3);
+    for (size_t i = 0; i < N_ROWS(clients); i++) {
+        REQUIRE(broker_subscribe(mosquitto_client(clients[i].id), clients[i].filtered, 1, 0) == 0,
+                "%s", broker.log);
+    }
+    broker_connect("device", 5, 0);
+    pass_seconds(1);
+}
+
+static void publish(const char *topic, struct sf_text payload, const char *const *properties) {
+    const struct mosquitto_evt_acl_check made = message_new(topic, properties);
+    struct mosquitto_evt_acl_check message = made;
+    message.payload = payload.data;
+    message.payloadlen = (uint32_t)payload.bytes;
+    broker_publish(mosquitto_client("device"), &message);
+    message_free(&made);
+}
+
+static void publish_all(void) {
+    static const char image[STATE_FILE_PART_BYTES];
+    /* clang-format off */
+    static const char *const all_kinds[] = {
+        "$expiry", "", "site", "north", "", "", "not UTF-8", "\xff", "$content_type", "text/plain",
+        "$response_topic", "reply", "$other", "42", "$format", "1", NULL};
+    /* clang-format on */
+    publish("s/1", (struct sf_text){"on", 2}, all_kinds);
+    publish("s/1", (struct sf_text){"off", 3}, all_kinds);
+    publish("image", (struct sf_text){image, image_bytes}, NULL);
+    publish("s/2", (struct sf_text){"on", 2}, (const char *const[]){"site", "south", NULL});
+    publish("spBv1.0/g/NBIRTH/n", protobuf("2{1:'Temp' 2:1 4:3}"), NULL);
+    publish("spBv1.0/g/NDATA/n", protobuf("2{2:1 10:5}"), NULL);
+}
+
+static void end(void *unused) {
+    (void)unused, (void)memory_disarm();
+    if (plugin != NULL) {
+        stop();
+    }
+    broker_reset();
+    json_decref(whole);
+    free(good_file);
+    whole = NULL;
+    good_file = NULL;
+    char command[64];
+    snprintf(command, sizeof command, "rm -r %s", folder);
+    CHECK(system(command) == 0 && broker_blocks == 0, "%ld blocks are not freed", broker_blocks);
+}
+
+/* Save all messages with enough memory. For writing, the image is larger than the buffer for lines. */
+static void begin(bool reads) {
+    is_reading = reads;
+    image_bytes = reads ? 1 : STATE_FILE_PART_BYTES;
+    REQUIRE(mkdtemp(strcpy(folder, "/tmp/saved-messages-XXXXXX")) != NULL, "%s", folder);
+    test_defer(end, NULL);
+    snprintf(state_path, sizeof state_path, "%s/state", folder);
+    snprintf(config_path, sizeof config_path, "%s/config", folder);
+    put(config_path, "{\"formats\":[{\"topic\":\"spBv1.0/#\",\"format\":\"sparkplug\"}]}");
+    start_anew();
+    publish_all();
+    stop();
+    keep_good_file();
+    whole = saved_messages();
+    REQUIRE(json_object_size(whole) == N_DEFERRED && state_has("Temp") &&
+                state_has("[[38,\"site\",\"north\"],[38,\"\",\"\"],[3,\"text/"
+                          "plain\"],[8,\"reply\"],[9,\"3432\"],[1,1]]"),
+            "%.3000s", good_file);
+}
+
+/* ---- cases ---- */
+
+static size_t failing;
+static bool fails_once;
+
+static void arm(void) {
+    (fails_once ? memory_arm_one : memory_arm)(failing);
+}
+
+/* `attempt` calls arm, and returns whether an allocation has failed. */
+static void fail_each(bool (*attempt)(void)) {
+    for (int once = 0; once < 2 && !test_has_failed(); once++) {
+        fails_once = once;
+        for (failing = 0; attempt() && !test_has_failed(); failing++) {
+        }
+        CHECK(failing > 0 && !test_has_failed(), "allocation %zu, once %d: %s", failing, once,
+              broker.log);
+    }
+    test_note("%zu allocations", failing);
+}
+
+static bool write_changes(void) {
+    start_anew();
+    publish_all();
+    arm();
+    pass_seconds(1);
+    const bool has_failed = memory_disarm();
+    CHECK(count_whole() == N_WATCHDOGS || log_has("out of memory. Raise memory_limit"),
+          "it is logged");
+    pass_seconds(4);
+    CHECK(count_whole() == N_WATCHDOGS, "it is tried again");
+    stop();
+    return has_failed;
+}
+
+static void test_a_failed_write_is_logged_and_tried_again(void) {
+    begin(false);
+    fail_each(write_changes);
+}
+
+static bool rewrite(void) {
+    start_anew();
+    publish_all();
+    pass_seconds(1);
+    put(state_path, good_file); /* the plugin rewrites a file that somebody has changed */
+    arm();
+    pass_seconds(2);
+    const bool has_failed = memory_disarm();
+    CHECK(count_whole() >= N_WATCHDOGS, "a good file stays");
+    pass_seconds(4);
+    CHECK(count_whole() == N_WATCHDOGS, "it is tried again");
+    stop();
+    return has_failed;
+}
+
+static void test_a_failed_rewrite_keeps_the_last_good_file(void) {
+    begin(false);
+    fail_each(rewrite);
+}
+
+static size_t n_failed_stops; /* where one allocation has cost the whole new file */
+
+static bool write_at_stop(void) {
+    start_anew();
+    publish_all();
+    pass_seconds(1);
+    arm();
+    stop();
+    const bool has_failed = memory_disarm();
+    const size_t n = count_whole();
+    if (log_has("as in a crash")) {
+        CHECK(n == N_WATCHDOGS, "the last good file stays");
+        n_failed_stops += fails_once;
+        return has_failed;
+    }
+    char loss[80];
+    snprintf(loss, sizeof loss, "%zu of %d deferred messages", N_DEFERRED - n, N_DEFERRED);
+    CHECK(n == N_DEFERRED || log_has(loss), "%s", loss);
+    CHECK(!fails_once || n >= N_DEFERRED - 1, "only %zu messages are saved", n);
+    CHECK(state_has("\"topic\":\"image\",\"qos\""), "a message that needs no memory is saved");
+    CHECK((state_has("\"seed\"") && state_has("\"memory\"")) != log_has("skip:first know"),
+          "lost keys are logged");
+    return has_failed;
+}
+
+static void test_a_stop_saves_the_messages_that_it_can(void) {
+    begin(false);
+    fail_each(write_at_stop);
+    CHECK(n_failed_stops <= 3,
+          "%zu, but only the sorted list and the two groups' filters are essential",
+          n_failed_stops);
+}
+
+/* What is restored shows in the file of the next stop. */
+static bool restore(void) {
+    put(state_path, good_file);
+    restore_sessions();
+    arm();
+    const bool is_loaded = load();
+    const bool has_failed = memory_disarm();
+    if (is_loaded) {
+        pass_seconds(3);
+        stop();
+    }
+    plugin = NULL;
+    CHECK(count_whole() == N_DEFERRED || (is_loaded && log_has("out of memory")),
+          "a loss is logged");
+    CHECK(!log_has("damaged") && !log_has("remove it"), "a good file is not blamed");
+    return has_failed;
+}
+
+static void test_a_start_restores_only_whole_messages(void) {
+    begin(true);
+    fail_each(restore);
+}
+
+static void count_line(void *n, const struct state_deferred *line) {
+    *(int *)n += !line->is_forgotten;
+}
+
+static bool read_journal(void) {
+    char error[STATE_FILE_ERROR_BYTES] = "";
+    int n = 0;
+    arm();
+    const bool is_read = state_file_read_deferred(state_path, count_line, &n, error);
+    CHECK(is_read ? n == 1 : strstr(error, "out of memory") != NULL, "%d lines: %s", n, error);
+    return memory_disarm();
+}
+
+static void test_no_line_is_skipped_in_silence(void) {
+    begin(true);
+    is_reading = false; /* these tokens fit into jansson's first buffer */
+    put(state_path, "{\"subscription-filter\":3}\n"
+                    "{\"client\":\"c\",\"topic\":\"t\",\"number\":1,\"waiting\":{}}\n"
+                    "{\"client\":\"c\",\"topic\":\"t\",\"number\":2,\"waiting\":{}}\n"
+                    "{\"forget\":1}\n");
+    fail_each(read_journal);
+}
+
+/* Empty properties take the most memory for their length. */
+static void test_a_line_is_parsed_only_if_all_of_it_fits(void) {
+    enum { N_PROPERTIES = 2000 };
+    static char text[16 * N_PROPERTIES];
+    begin(true);
+    char *at = stpcpy(text, "{\"subscription-filter\":3}\n{\"client\":\"c\",\"topic\":\"t\","
+                            "\"waiting\":{\"properties\":[");
+    for (int i = 0; i < N_PROPERTIES; i++) {
+        at = stpcpy(at, "[38,\"\",\"\"],");
+    }
+    strcpy(at - 1, "]}}\n");
+    put(state_path, text);
+    memory.bytes_wanted = jansson_bytes = 0;
+    failing = SIZE_MAX;
+    (void)read_journal();
+    CHECK(jansson_bytes <= memory.bytes_wanted, "jansson took %zu bytes, the plugin tried %zu",
+          jansson_bytes, memory.bytes_wanted);
+}
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_a_failed_write_is_logged_and_tried_again),
+        TEST(test_a_failed_rewrite_keeps_the_last_good_file),
+        TEST(test_a_stop_saves_the_messages_that_it_can),
+        TEST(test_a_start_restores_only_whole_messages),
+        TEST(test_no_line_is_skipped_in_silence),
+        TEST(test_a_line_is_parsed_only_if_all_of_it_fits),
+    };
+    quirk_property = (struct quirk_property){0}; /* texts must be copied, which can fail */
+    json_set_alloc_funcs(allocate_for_jansson, memory_free);
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}
