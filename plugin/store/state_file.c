@@ -74,6 +74,7 @@ struct state_file {
     int64_t sync_at_ms;    /* not before this time */
     time_t last_check_s;
     bool was_failing;       /* at the last TICK */
+    bool lacked_memory;     /* for rewriting, and that is reported */
     struct json_text lines; /* to write; between two calls it has only lines of forgotten subscriptions */
     int lines_format;       /* that these lines need */
 };
@@ -442,6 +443,17 @@ static void sync_changes(struct state_file *file) {
     }
 }
 
+static enum state_file_news take_news(struct state_file *file) {
+    const int error = state_file_error(file);
+    if (file->was_failing != (error != 0)) {
+        file->was_failing = error != 0;
+        return error != 0 ? STATE_FILE_FAILING : STATE_FILE_MENDED;
+    }
+    const bool is_reported = file->lacked_memory || error == ENOMEM;
+    file->lacked_memory = file->last_new_error == ENOMEM;
+    return file->lacked_memory && !is_reported ? STATE_FILE_NO_MEMORY : STATE_FILE_NO_NEWS;
+}
+
 enum state_file_news state_file_tick(struct state_file *file) {
     if (file == NULL) {
         return STATE_FILE_NO_NEWS;
@@ -467,9 +479,7 @@ enum state_file_news state_file_tick(struct state_file *file) {
     if (file->new_error != 0) {
         file->last_new_error = file->new_error;
     }
-    bool was_failing = file->was_failing;
-    file->was_failing = state_file_error(file) != 0;
-    return file->was_failing == was_failing ? STATE_FILE_NO_NEWS : was_failing ? STATE_FILE_MENDED : STATE_FILE_FAILING;
+    return take_news(file);
 }
 
 /* ---- changes ---- */

@@ -151,6 +151,10 @@ static void log_news(struct store *store, enum state_file_news news, time_t now_
     if (news == STATE_FILE_MENDED) {
         store->failure_logged_at_s = 0;
         log_notice("the state file '%s' can be written again; filters are accepted.", store->path);
+    } else if (news == STATE_FILE_NO_MEMORY) {
+        log_warning("the state file '%s' cannot be rewritten: out of memory. The present file stays, and the plugin "
+                    "tries again every second. Raise memory_limit, or give the broker more memory.",
+                    store->path);
     } else if (news == STATE_FILE_FAILING &&
                (store->failure_logged_at_s == 0 ||
                 clock_has_passed(FAILURE_LOG_INTERVAL_S, store->failure_logged_at_s, now_s))) {

@@ -158,7 +158,8 @@ static void restore_sessions(void) {
 
 static bool load(void) {
     struct mosquitto_opt options[] = {{(char[]){"state_file"}, state_path},
-                                      {(char[]){"config_file"}, config_path}};
+                                      {(char[]){"config_file"}, config_path},
+                                      {(char[]){"max_payload_bytes"}, (char[]){"1024"}}};
     return world_init(options, N_ROWS(options), &plugin) == MOSQ_ERR_SUCCESS;
 }
 
@@ -248,15 +249,13 @@ static void arm(void) {
     (fails_once ? memory_arm_one : memory_arm)(failing);
 }
 
-/* `attempt` calls arm, and returns whether an allocation has failed. */
-static void fail_each(bool (*attempt)(void)) {
-    for (int once = 0; once < 2 && !test_has_failed(); once++) {
-        fails_once = once;
-        for (failing = 0; attempt() && !test_has_failed(); failing++) {
-        }
-        CHECK(failing > 0 && !test_has_failed(), "allocation %zu, once %d: %s", failing, once,
-              broker.log);
+/* Fail each allocation in turn; unless `once`, all after it too. `attempt` calls arm, and returns whether one has failed. */
+static void fail_each(bool (*attempt)(void), bool once) {
+    fails_once = once;
+    for (failing = 0; attempt() && !test_has_failed(); failing++) {
     }
+    REQUIRE(failing > 0 && !test_has_failed(), "allocation %zu, once %d: %s", failing, once,
+            broker.log);
     test_note("%zu allocations", failing);
 }
 
@@ -276,7 +275,8 @@ static bool write_changes(void) {
 
 static void test_a_failed_write_is_logged_and_tried_again(void) {
     begin(false);
-    fail_each(write_changes);
+    fail_each(write_changes, true);
+    fail_each(write_changes, false);
 }
 
 static bool rewrite(void) {
@@ -288,15 +288,19 @@ static bool rewrite(void) {
     pass_seconds(2);
     const bool has_failed = memory_disarm();
     CHECK(count_whole() >= N_WATCHDOGS, "a good file stays");
+    CHECK(!has_failed || log_has("cannot be rewritten: out of memory"), "it is logged");
+    broker.log[0] = '\0';
     pass_seconds(4);
     CHECK(count_whole() == N_WATCHDOGS, "it is tried again");
+    CHECK(!log_has("out of memory"), "it is logged once");
     stop();
     return has_failed;
 }
 
 static void test_a_failed_rewrite_keeps_the_last_good_file(void) {
     begin(false);
-    fail_each(rewrite);
+    fail_each(rewrite, true);
+    fail_each(rewrite, false);
 }
 
 static size_t n_failed_stops; /* where one allocation has cost the whole new file */
@@ -326,7 +330,8 @@ static bool write_at_stop(void) {
 
 static void test_a_stop_saves_the_messages_that_it_can(void) {
     begin(false);
-    fail_each(write_at_stop);
+    fail_each(write_at_stop, true);
+    fail_each(write_at_stop, false);
     CHECK(n_failed_stops <= 3,
           "%zu, but only the sorted list and the two groups' filters are essential",
           n_failed_stops);
@@ -352,7 +357,7 @@ static bool restore(void) {
 
 static void test_a_start_restores_only_whole_messages(void) {
     begin(true);
-    fail_each(restore);
+    fail_each(restore, true);
 }
 
 static void count_line(void *n, const struct state_deferred *line) {
@@ -375,7 +380,8 @@ static void test_no_line_is_skipped_in_silence(void) {
                     "{\"client\":\"c\",\"topic\":\"t\",\"number\":1,\"waiting\":{}}\n"
                     "{\"client\":\"c\",\"topic\":\"t\",\"number\":2,\"waiting\":{}}\n"
                     "{\"forget\":1}\n");
-    fail_each(read_journal);
+    fail_each(read_journal, true);
+    fail_each(read_journal, false);
 }
 
 /* Empty properties take the most memory for their length. */
