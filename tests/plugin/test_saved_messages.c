@@ -11,6 +11,7 @@
 #include "tests/support/runner.h"
 #include "util/read_file.h"
 
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -413,6 +414,9 @@ int main(int argc, char **argv) {
         TEST(test_a_line_is_parsed_only_if_all_of_it_fits),
     };
     quirk_property = (struct quirk_property){0}; /* texts must be copied, which can fail */
+#ifdef M_PERTURB
+    mallopt(M_PERTURB, 0); /* or each read_file fills 10 MB */
+#endif
     json_set_alloc_funcs(allocate_for_jansson, memory_free);
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
