@@ -23,7 +23,8 @@ SLACK = 0.03
 CROWD_SLACK = 0.1  # in a real broker, the same build varies by some percent with the addresses of strings
 BUDGET = pathlib.Path(__file__).with_name("budget.json")
 CASES = ("different", "equal", "matching", "three", "beside", "plain")
-OPTIONS = {"changed": "held back by changed:.temperature", "elements": "held back by .gateways[*].rssi>-50, 3 elements"}
+OPTIONS = {"changed": "held back by changed:.temperature", "elements": "held back by .gateways[*].rssi>-50, 3 elements",
+           "spike": "accepted by spike:.temperature:5"}
 
 
 def count_crowd(mosquitto: str, plugin: str) -> float:

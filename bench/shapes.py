@@ -136,6 +136,11 @@ def mean_counted(run: Run, hard: bool, n_topics: int = 1) -> Load:
     return Load([[f"t/{i % n_topics}?{options}"] for i in range(n)], [message(f"t/{i % min(n, n_topics)}", reading(i)) for i in range(n_topics * 3 + 300)])
 
 
+def spike_shared(run: Run, hard: bool) -> Load:
+    """Both read each number, and hold its message back."""
+    return Load(each(run.scaled(1000), "t?spike:.temperature:5&.humidity<0" if hard else "t?changed:.temperature&by:5&.humidity>0"), readings(300))
+
+
 def changed_object(run: Run, hard: bool) -> Load:
     return Load(each(run.scaled(500), "t?changed:.data" if hard else "t?changed:.humidity"), readings(50, 5000))
 
@@ -344,6 +349,7 @@ SHAPES = {
     "late_live": Shape(None, 11, 3, late_live, "100 subscribers of 200 topics: a deferred copy / one that is delivered at once", counted_rounds=1),
     "mean_own": Shape(1.5, 1.35, 7, messages(partial(mean_counted, n_topics=1000)), "1,000 subscribers of a topic each: mean: counts / changed: holds back"),
     "mean_shared": Shape(None, 1.5, 7, messages(mean_counted), "the same with one topic for all"),
+    "spike_shared": Shape(None, 1.2, 7, messages(spike_shared), "1,000 subscribers of one topic: spike: / changed: with by:"),
     "changed_object": Shape(1.6, 1.5, 7, messages(changed_object), "500 x changed:, an object of 5 KB / a number"),
     "except_mixed": Shape(1.6, 4.8, 7, messages(except_mixed), "500 different filters with four lists of except:, 5 KB / 85 bytes"),
     "rule_readers": Shape(4, 3.3, 7, messages(rule_readers), "1,000 readers, five User Properties: a rule denies / their filters hold back"),

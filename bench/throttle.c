@@ -26,6 +26,7 @@ static struct row {
     const char *filter;
     int n_topics;
     const char *payload;
+    bool is_delivered;
     size_t payload_bytes;
     struct sf_schema *schema;
     struct sf_filter *compiled;
@@ -37,6 +38,7 @@ static struct row {
     {"held back by changed:.temperature", "changed:.temperature", 1000, payload},
     {"held back by changed", "changed", 1000, payload},
     {"held back by changed:.temperature&by:0.5", "changed:.temperature&by:0.5", 1000, payload},
+    {"accepted by spike:.temperature:5", "spike:.temperature:5", 1000, payload, true},
     {"replaces what waits for every:1m", "every:1m", 1000, payload},
     {"counted by every:1m&mean:.temperature", "every:1m&mean:.temperature", 1000, payload},
     {"held back by changed:.temperature, 100,000 topics", "changed:.temperature", MAX_TOPICS,
@@ -94,7 +96,7 @@ __attribute__((noinline)) static bool bench_message(struct row *row, int i) {
     return throttle_take(row->throttle, &message, truth, 1000) == THROTTLE_DELIVER;
 }
 
-/* Returns false if a message was delivered. */
+/* Returns false if the messages did not fare as the row says. */
 static bool measure(struct row *row, int n_messages, size_t repetition) {
     struct timespec start;
     struct timespec end;
@@ -107,7 +109,7 @@ static bool measure(struct row *row, int n_messages, size_t repetition) {
     row->ns[repetition] =
         ((double)(end.tv_sec - start.tv_sec) * 1e9 + (double)(end.tv_nsec - start.tv_nsec)) /
         n_messages;
-    return n_delivered == 0;
+    return n_delivered == (row->is_delivered ? n_messages : 0);
 }
 
 static int compare(const void *a, const void *b) {
@@ -168,7 +170,7 @@ static bool count_row(const char *name) {
     }
     bool ok = i < N_ROWS && start_row(&rows[i]);
     for (int topic = 0; ok && topic < rows[i].n_topics; topic++) {
-        ok = !bench_message(&rows[i], topic);
+        ok = bench_message(&rows[i], topic) == rows[i].is_delivered;
     }
     printf("%d messages\n", ok ? 2 * rows[i].n_topics : 0);
     return ok;

@@ -63,6 +63,21 @@ static void test_a_spike_is_dropped_or_counted_as_beyond_the_limit(void) {
     CHECK(!has_failed, "it never succeeds");
 }
 
+/* This counts the outgrown hash tables too, just after the last has doubled. */
+static void test_spike_takes_at_most_200_bytes_for_a_topic(void) {
+    enum { N_TOPICS = 1025 };
+    struct world *world = world_open("spike:.t:5&.t<0");
+    world->budget.max_topics = world->host.all.max_topics = N_TOPICS;
+    const size_t before = memory.bytes_wanted;
+    for (int i = 0; i < N_TOPICS; i++) {
+        char topic[16];
+        snprintf(topic, sizeof topic, "%d", i);
+        (void)world_send(world, topic, "20");
+    }
+    const size_t bytes = (memory.bytes_wanted - before) / N_TOPICS;
+    CHECK(throttle_n_keys(world->throttle) == N_TOPICS && bytes <= 200, "%zu bytes", bytes);
+}
+
 /* The world's messages are a topic of one letter, a blank and the payload. */
 static struct sf_text payload_of(const void *copy) {
     return (struct sf_text){(const char *)copy + 2, strlen(copy) - 2};
@@ -151,6 +166,7 @@ int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_compiling),
         TEST(test_messages),
+        TEST(test_spike_takes_at_most_200_bytes_for_a_topic),
         TEST(test_a_spike_is_dropped_or_counted_as_beyond_the_limit),
         TEST(test_a_mean_arrives_or_is_reported_missing),
         TEST(test_a_true_value_arrives_and_the_newest_message_is_the_last),
