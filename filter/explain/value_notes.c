@@ -59,6 +59,18 @@ static uint32_t find_list_under_by(const struct sf_filter *filter, struct sf_mes
     return has_by ? find_list(filter, message, SF_LIST_CHANGED) : SF_NO_SLOT;
 }
 
+/* Whether the payload is broken or too long for spike:. One that cannot be decoded has its own note. */
+static bool escapes_spike(const struct sf_filter *filter, struct sf_message *message) {
+    const struct sf_delivery *options = filter->delivery;
+    if (options == NULL || !sf_delivery_has_spike(options)) {
+        return false;
+    }
+    const uint32_t slot = options->slots[options->starts[SF_LIST_SPIKE]];
+    struct sf_text text;
+    return sf_read_text(message, slot, &text.data, &text.bytes) == SF_CONTENT_UNREADABLE &&
+           sf_message_decoding_fault(message) == NULL;
+}
+
 bool sf_filter_may_misread(const struct sf_filter *filter, struct sf_message *message) {
     for (uint32_t i = 0; i < filter->n_slots; i++) {
         const struct sf_field field = sf_fields_at(&filter->schema->fields, filter->slots[i]);
@@ -69,7 +81,8 @@ bool sf_filter_may_misread(const struct sf_filter *filter, struct sf_message *me
         }
     }
     return find_list_under_by(filter, message) != SF_NO_SLOT ||
-           find_list(filter, message, SF_LIST_SPIKE) != SF_NO_SLOT;
+           find_list(filter, message, SF_LIST_SPIKE) != SF_NO_SLOT ||
+           escapes_spike(filter, message);
 }
 
 struct search {
@@ -107,6 +120,10 @@ static void note_by(struct search *search) {
 
 static void note_spike(struct search *search) {
     const struct sf_filter *filter = search->advice.filter;
+    if (escapes_spike(filter, search->message)) {
+        sf_note(&search->notes, "a payload is broken JSON or too long, so spike: lets it through; "
+                                "mosquitto_filter match says why");
+    }
     const uint32_t slot = find_list(filter, search->message, SF_LIST_SPIKE);
     if (slot == SF_NO_SLOT) {
         return;

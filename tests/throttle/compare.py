@@ -28,6 +28,7 @@ VALUES = {
 PROPERTIES = {'room': ['1', '1.0', '', 'null', 'hall']}
 OTHER_PAYLOADS = ['ON', '', '21.5', '[1]', '[{"a":1}]', '[{"a":1},{"a":2}]']
 LIST_NOTE = 'mosquitto_filter: note: .s is a list, and is compared as one text; .s[*] stands for its elements, which filters cannot count'
+BROKEN_NOTE = 'mosquitto_filter: note: a payload is broken JSON or too long, so spike: lets it through; mosquitto_filter match says why'
 NO_JSON_NOTE = 'mosquitto_filter: note: nothing has matched: only JSON has fields, and no payload is a JSON object'
 
 
@@ -223,7 +224,7 @@ def main() -> None:
         messages, log = choose_log(choose, options.expression)
         run = subprocess.run([program, 'grep', text], input=log, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, check=False)
         got, expected = read_result(run.stdout), replay(options, messages)
-        is_quiet = run.stderr in ('', LIST_NOTE + '\n', NO_JSON_NOTE + '\n')
+        is_quiet = run.stderr in ('', LIST_NOTE + '\n', NO_JSON_NOTE + '\n', BROKEN_NOTE + '\n')
         if got != expected or not is_quiet:
             print(f'not ok 1 - log {i}: {text}\n{log}# expected {expected}\n# got      {got}\n# {run.stderr}\n1..1')
             sys.exit(1)

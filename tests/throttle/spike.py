@@ -63,6 +63,7 @@ def test_a_refusal_names_the_way_out() -> None:
 
 def test_a_field_without_a_number_gets_a_note() -> None:
     assert 'the payload has no .t; it has .T' in grep(['{"T":1}'], 'spike:.t:5').stderr
+    assert 'broken JSON' in run('grep', 'spike:.t:5', log=json.dumps({'topic': 'a', 'payload': '{"t":1'})).stderr
     for field, form in [('.t', '{"t":[%d,2]}'), ('$payload', '[%d,2]')]:
         payloads = [form % number for number in (1, 9, 2)]
         advice = grep(payloads, f'spike:{field}:5').stderr.partition('as in ')[2].strip()
