@@ -121,8 +121,8 @@ static void note_by(struct search *search) {
 static void note_spike(struct search *search) {
     const struct sf_filter *filter = search->advice.filter;
     if (escapes_spike(filter, search->message)) {
-        sf_note(&search->notes, "a payload is broken JSON or too long, so spike: lets it through; "
-                                "mosquitto_filter match says why");
+        sf_note(&search->notes, "a payload is broken JSON or longer than "
+                                "plugin_opt_max_payload_bytes, so spike: lets it through");
     }
     const uint32_t slot = find_list(filter, search->message, SF_LIST_SPIKE);
     if (slot == SF_NO_SLOT) {

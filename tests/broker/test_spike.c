@@ -36,7 +36,7 @@ static void test_it_learns_from_messages_that_fail_the_condition(void) {
 }
 
 static void test_it_learns_from_messages_that_replace_a_deferred_one(void) {
-    check_crowd("t?" SPIKE "&every:2s", "20 24 28 32 36 85 . 37 .", "20 36 37");
+    check_crowd("t?" SPIKE "&every:2s", "20 24 28 32 36 . 37 85 .", "20 36 37");
 }
 
 static void test_a_number_outlasts_the_interval_of_every(void) {
@@ -141,18 +141,21 @@ static void test_another_user_of_the_session_begins_anew(void) {
 
 /* ---- share groups and default filters ---- */
 
-static void test_a_group_has_one_memory_that_outlasts_its_first_member(void) {
-    begin(NO_STATE "plugin_opt_max_topics_per_client 1\n");
-    struct client *a = reader_of("a", "$share/g/t?" SPIKE, 1);
-    struct client *b = reader_of("b", "$share/g/t?" SPIKE, 1);
-    play("t", "20 85 21", 1);
-    CHECK(count_arrived(a, writer) + count_arrived(b, writer) == 2, "two messages");
-    client_unsubscribe(a, "$share/g/t?" SPIKE);
-    subscribe(a, "u?" SPIKE, 1); /* the group's topic no longer counts for this client */
-    play("t", "85 22", 1);
-    play("u", "1 9 2", 1);
-    CHECK_ARRIVED(a, writer, "1 2");
-    CHECK_ARRIVED(b, writer, "22");
+static void test_a_group_has_one_memory_that_outlasts_any_member(void) {
+    for (size_t leaving = 0; leaving < 2; leaving++) {
+        begin(NO_STATE "plugin_opt_max_topics_per_client 1\n");
+        struct client *members[] = {reader_of("a", "$share/g/t?" SPIKE, 1),
+                                    reader_of("b", "$share/g/t?" SPIKE, 1)};
+        struct client *leaves = members[leaving], *stays = members[1 - leaving];
+        play("t", "20 85 21", 1);
+        CHECK(count_arrived(leaves, writer) + count_arrived(stays, writer) == 2, "two messages");
+        client_unsubscribe(leaves, "$share/g/t?" SPIKE);
+        subscribe(leaves, "u?" SPIKE, 1); /* the group's topic no longer counts for this client */
+        play("t", "85 22", 1);
+        play("u", "1 9 2", 1);
+        CHECK_ARRIVED(leaves, writer, "1 2");
+        CHECK_ARRIVED(stays, writer, "22");
+    }
 }
 
 static void test_groups_that_new_rules_join_forget_their_numbers(void) {
@@ -293,7 +296,7 @@ int main(int argc, char **argv) {
         TEST(test_a_number_that_a_rule_hides_has_no_effect),
         TEST(test_a_topic_that_an_acl_hides_has_no_effect),
         TEST(test_another_user_of_the_session_begins_anew),
-        TEST(test_a_group_has_one_memory_that_outlasts_its_first_member),
+        TEST(test_a_group_has_one_memory_that_outlasts_any_member),
         TEST(test_groups_that_new_rules_join_forget_their_numbers),
         TEST(test_a_default_filter_drops_spikes_until_it_is_removed),
         TEST(test_a_sensor_is_retired_with_its_last_topic),

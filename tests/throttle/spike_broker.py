@@ -81,7 +81,10 @@ class History:
             self.got[name] += [(message.topic.partition('/')[2], message.payload) for message in reader.take(set())]
             reader.ping()
 
-    def leave(self, expiry_s: int = 9999) -> None:
+    def leave(self) -> None:
+        self.disconnect(expiry_s=9999)
+
+    def disconnect(self, expiry_s: int) -> None:
         self.read()
         for reader in self.readers.values():
             reader.disconnect(expiry_s)
@@ -106,7 +109,7 @@ class History:
             self.steps.append(step.__name__)
             step()
             self.settle()
-        self.leave(expiry_s=0)
+        self.disconnect(expiry_s=0)
         self.writer.disconnect(expiry_s=0)
         return self.got['first'] == self.got['second'] == self.got['twin'] != []
 
