@@ -64,16 +64,3 @@ uint8_t outbox_qos(const struct outboxes *outboxes, uint8_t qos, const struct su
     uint8_t max_qos = MQTT_SUB_OPT_GET_QOS(subscription->terms.options);
     return qos < max_qos && outboxes->upgrade != QOS_UPGRADE_ON ? qos : max_qos;
 }
-
-/* How long a slow client takes to read a retained message. A plugin cannot see how full its socket is. */
-enum { READ_REPLAY_MS = 5 };
-
-uint64_t outbox_n_unread_replays(const struct outbox *outbox) {
-    const uint64_t read_ms = outbox->watch.replays_read_ms, now_ms = outbox->outboxes->subscribed_ms;
-    return read_ms > now_ms ? (read_ms - now_ms) / READ_REPLAY_MS : 0;
-}
-
-void outbox_note_replay(struct outbox *outbox) {
-    const uint64_t n = outbox_n_unread_replays(outbox) + 1;
-    outbox->watch.replays_read_ms = outbox->outboxes->subscribed_ms + n * READ_REPLAY_MS;
-}

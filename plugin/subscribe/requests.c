@@ -10,6 +10,7 @@
 #include "plugin/broker/broker.h"
 #include "plugin/broker/log.h"
 #include "plugin/broker/quirks.h"
+#include "plugin/options/replays.h"
 #include "plugin/store/broker_tree.h"
 #include "plugin/store/subscription_text.h"
 #include "plugin/subscribe/share_groups.h"
@@ -646,6 +647,7 @@ int requests_unsubscribe(struct requests *requests, struct mosquitto_evt_unsubsc
         return MOSQ_ERR_NOMEM;
     }
     if (held != NULL) {
+        replays_unsubscribed(held->schedule);
         store_unsubscribe(requests->store, held);
     } else {
         store_unsubscribe_plain(requests->store, event->client, text);

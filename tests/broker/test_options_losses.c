@@ -447,6 +447,40 @@ static void test_retained_alarms_that_fit_a_long_queue_do_not_wait(void) {
     pass(10);
     const size_t n = count_before_unsuback(raw);
     CHECK(n == N, "%zu alarms", n);
+    CHECK(count_before_unsuback(raw) == N, "and again at once");
+}
+
+static void test_a_client_that_polls_gets_all_standing_alarms(void) {
+    static const size_t sizes[] = {4, 10};
+    begin(NO_STATE "max_queued_messages 10\n");
+    struct raw *raw = slow_reader_of("other?changed", 0);
+    for (size_t i = 0; i < N_ROWS(sizes); i++) {
+        report_many("f", (int)sizes[i], "1", true);
+        for (int round = 0; round < 5; round++) {
+            const size_t n = count_before_unsuback(raw);
+            CHECK(n == sizes[i], "%zu of %zu alarms in round %d", n, sizes[i], round);
+        }
+    }
+}
+
+/* The alarms on f/ must still wait, or a slow client would lose them. */
+static void test_other_unsubscribes_do_not_empty_the_socket(void) {
+    static const struct { int n_alarms, n_others; } rows[] = {{0, 3}, {4, 0}, {1, 4}};
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(NO_STATE SMALL_QUEUE);
+        struct raw *raw = slow_reader_of("other?changed", 0);
+        retain("f/0", "1");
+        retain("g/healthy", "0");
+        report_many("g", rows[i].n_alarms, "1", true);
+        report_many("h", rows[i].n_others, "1", true);
+        raw_subscribe_granted(raw, "g/" ALARM, 0);
+        (void)drain_for(raw, 0);
+        raw_subscribe_granted(raw, "h/+", 0);
+        (void)drain_for(raw, 0);
+        REQUIRE(raw_unsubscribe(raw, 2, "g/" ALARM, strlen("g/" ALARM)), "sent");
+        raw_expect(raw, RAW_UNSUBACK);
+        CHECK(count_before_unsuback(raw) == 0, "row %zu", i);
+    }
 }
 
 static void test_the_log_names_the_limit_that_a_saved_alarm_is_beyond(void) {
@@ -542,6 +576,8 @@ int main(int argc, char **argv) {
         TEST(test_several_subscriptions_in_a_row_lose_no_retained_alarm),
         TEST(test_a_few_retained_alarms_do_not_wait_on_an_old_connection),
         TEST(test_retained_alarms_that_fit_a_long_queue_do_not_wait),
+        TEST(test_a_client_that_polls_gets_all_standing_alarms),
+        TEST(test_other_unsubscribes_do_not_empty_the_socket),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
