@@ -5,6 +5,7 @@
 
 broker_tests = [
     'access',
+    'alarm_ended',
     'alarm_recipes',
     'alarm_options',
     'alarm_restarts',
