@@ -65,6 +65,7 @@ static const struct life lives[] = {
     {"becomes&by:2&.battery<20", AT_ONCE("{'battery':22}", "{'battery':19}") " {'battery':21} {'battery':19} !"},
     {"becomes:1h&.battery<20", AFTER("{'battery':20}", "{'battery':19}", "+2000", "+3601")},
     {"becomes:10m&.contact=false", AFTER("{'contact':true}", "{'contact':false}", "+400", "+601")},
+    {"becomes&.contact=true", AT_ONCE("{'contact':false}", "{'contact':true}")},
     {"becomes:3m&skip:first&.power<5", WASHER("{'power':0}", "{'power':1900}")},
     {"becomes:3m&skip:first&$payload<5", WASHER("0.0", "1900") " unavailable 0.0 +200 ! 1900 2 unavailable +200 !2"},
     {"becomes&refresh:1h&.temperature>30",

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The recipes "Several alarms on one connection" and "Alarm and all-clear" of docs/recipes.md, with the subscriptions
- * that the page prints. Each has its position as Subscription Identifier, from 1 on.
+ * The recipes "Several alarms on one connection", "Alarm and all-clear" and "A door left open" of docs/recipes.md, with
+ * the subscriptions that the page prints. Each has its position as Subscription Identifier, from 1 on.
  */
 #include "tests/broker/faults.h"
 
@@ -134,6 +134,23 @@ static void test_alarm_and_all_clear_alternate_across_a_restart(void) {
     CHECK_ALARMS("2@office/air 1@office/air 2@office/air");
 }
 
+static void test_the_door_ends_closed_for_a_client_that_was_away(void) {
+    void (*const interruptions[])(void) = {turns, stop_and_start, kill_and_start};
+    begin_with_reader();
+    subscribe_as_printed("-i door");
+    for (size_t i = 0; i < N_ROWS(interruptions); i++) {
+        client_disconnect(reader);
+        play("home/door", "{\"contact\":false}", 0);
+        pass_at_once(601);
+        play("home/door", "{\"contact\":true}", 0);
+        pass(2);
+        save(broker, writer);
+        interruptions[i]();
+        client_reconnect(reader);
+        CHECK_ALARMS("1@home/door 2@home/door");
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_three_alarms_across_two_restarts),
@@ -142,6 +159,7 @@ int main(int argc, char **argv) {
         TEST(test_it_replaces_an_unfiltered_subscription),
         TEST(test_topics_below_a_device_can_be_excluded),
         TEST(test_alarm_and_all_clear_alternate_across_a_restart),
+        TEST(test_the_door_ends_closed_for_a_client_that_was_away),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
