@@ -149,8 +149,8 @@ static void test_a_group_has_one_memory_that_outlasts_any_member(void) {
         struct client *leaves = members[leaving], *stays = members[1 - leaving];
         play("t", "20 85 21", 1);
         CHECK(count_arrived(leaves, writer) + count_arrived(stays, writer) == 2, "two messages");
+        subscribe(leaves, "u?" SPIKE, 1); /* this needs the place of the group's topic */
         client_unsubscribe(leaves, "$share/g/t?" SPIKE);
-        subscribe(leaves, "u?" SPIKE, 1); /* the group's topic no longer counts for this client */
         play("t", "85 22", 1);
         play("u", "1 9 2", 1);
         CHECK_ARRIVED(leaves, writer, "1 2");
