@@ -51,9 +51,9 @@ void json_text_write(void *text, const char *data, size_t bytes) {
 }
 
 /* How many characters need no escape. */
-static size_t count_plain(const char *string) {
+static size_t count_plain(const char *string, size_t bytes) {
     size_t n = 0;
-    while ((unsigned char)string[n] >= 0x20 && string[n] != '"' && string[n] != '\\') {
+    while (n < bytes && (unsigned char)string[n] >= 0x20 && string[n] != '"' && string[n] != '\\') {
         n++;
     }
     return n;
@@ -67,19 +67,27 @@ static void add_escaped(struct json_text *text, char character) {
     (void)append(escaped, strlen(escaped), text);
 }
 
-void json_text_add_string(struct json_text *text, const char *string) {
-    text->failed |= !sf_utf8_is_valid((struct sf_text){string, strlen(string)});
-    (void)append("\"", 1, text);
-    for (;;) {
-        size_t plain = count_plain(string);
-        (void)append(string, plain, text);
-        string += plain;
-        if (*string == '\0') {
-            (void)append("\"", 1, text);
-            return;
+static void add_unquoted(struct json_text *text, const char *string, size_t bytes) {
+    text->failed |= !sf_utf8_is_valid((struct sf_text){string, bytes});
+    for (size_t at = 0; at < bytes;) {
+        const size_t plain = count_plain(string + at, bytes - at);
+        (void)append(string + at, plain, text);
+        at += plain;
+        if (at < bytes) {
+            add_escaped(text, string[at++]);
         }
-        add_escaped(text, *string++);
     }
+}
+
+void json_text_add_joined(struct json_text *text, const char *head, size_t head_bytes, const char *tail) {
+    (void)append("\"", 1, text);
+    add_unquoted(text, head, head_bytes);
+    add_unquoted(text, tail, strlen(tail));
+    (void)append("\"", 1, text);
+}
+
+void json_text_add_string(struct json_text *text, const char *string) {
+    json_text_add_joined(text, "", 0, string);
 }
 
 void json_text_add_number(struct json_text *text, uint64_t number) {

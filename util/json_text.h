@@ -36,6 +36,9 @@ void json_text_write(void *text, const char *data, size_t bytes);
 /* Append a JSON string, many times faster than with a json_t. The text fails if `string` is not UTF-8. */
 void json_text_add_string(struct json_text *text, const char *string);
 
+/* The same for one string made of the first `head_bytes` of `head`, and all of `tail`. */
+void json_text_add_joined(struct json_text *text, const char *head, size_t head_bytes, const char *tail);
+
 /* Append a number, many times faster than printf. */
 void json_text_add_number(struct json_text *text, uint64_t number);
 

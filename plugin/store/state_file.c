@@ -81,21 +81,14 @@ struct state_file {
 
 /* ---- lines ---- */
 
-/* The name of a subscription in the file. */
+/* The name of a subscription in the file. It is not copied, so that a stop can write it without memory. */
 static void add_topic(struct json_text *lines, const struct subscription *subscription) {
     const char *text = subscription->section->text;
     if (subscription->state == SUBSCRIPTION_REPLACED || !share_has_filter(text)) {
         json_text_add_string(lines, text);
         return;
     }
-    char *plain = malloc(subscription->section->text_bytes + 1);
-    if (plain == NULL) {
-        lines->failed = true;
-        return;
-    }
-    subscription_write_plain(text, plain);
-    json_text_add_string(lines, plain);
-    free(plain);
+    json_text_add_joined(lines, text, share_head_bytes(text), text + share_topic_offset(text) - 1);
 }
 
 void state_file_begin_line(struct json_text *lines, const struct subscription *subscription) {

@@ -37,6 +37,10 @@ static size_t head_bytes(const char *text) {
     return PREFIX_BYTES + strcspn(text + PREFIX_BYTES, SEPARATORS "/");
 }
 
+size_t share_head_bytes(const char *text) {
+    return head_bytes(text);
+}
+
 bool share_has_filter(const char *text) {
     return share_topic_offset(text) != 0 && text[head_bytes(text)] != '/';
 }

@@ -43,6 +43,9 @@ char *share_with_filter(const char *plain, const char *filter, unsigned number);
 /* The number in the name of a share group; 0: none. */
 unsigned share_number(const char *text);
 
+/* Bytes of "$share/" and the group's own name. `text` must be a shared subscription. */
+size_t share_head_bytes(const char *text);
+
 /* Write the plain form of `text`. `plain` needs strlen(text) + 1 bytes, and can be `text`. */
 void subscription_write_plain(const char *text, char *plain);
 

@@ -9,7 +9,6 @@
 #include "tests/support/failing_memory.h"
 #include "tests/support/protobuf_text.h"
 #include "tests/support/runner.h"
-#include "util/read_file.h"
 
 #include <malloc.h>
 #include <stdio.h>
@@ -83,14 +82,14 @@ static void put(const char *path, const char *text) {
     REQUIRE(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0, "%s", path);
 }
 
+/* read_file allocates 10 MB for each call, which is slow with sanitizers. */
 static char *read_state(void) {
-    size_t bytes;
-    const char *why = "";
-    char *text = read_file(state_path, false, &bytes, &why);
-    REQUIRE(text != NULL, "%s", why);
-    char *terminated = strndup(text, bytes);
-    free(text);
-    return terminated;
+    static char text[8 * STATE_FILE_PART_BYTES];
+    FILE *file = fopen(state_path, "r");
+    REQUIRE(file != NULL, "%s", state_path);
+    const size_t bytes = fread(text, 1, sizeof text, file);
+    REQUIRE(fclose(file) == 0 && bytes < sizeof text, "%zu bytes", bytes);
+    return strndup(text, bytes);
 }
 
 static bool state_has(const char *part) {
@@ -333,9 +332,7 @@ static void test_a_stop_saves_the_messages_that_it_can(void) {
     begin(false);
     fail_each(write_at_stop, true);
     fail_each(write_at_stop, false);
-    CHECK(n_failed_stops <= 3,
-          "%zu, but only the sorted list and the two groups' filters are essential",
-          n_failed_stops);
+    CHECK(n_failed_stops <= 1, "%zu, but only the sorted list is essential", n_failed_stops);
 }
 
 /* What is restored shows in the file of the next stop. */
@@ -385,23 +382,39 @@ static void test_no_line_is_skipped_in_silence(void) {
     fail_each(read_journal, false);
 }
 
-/* Empty properties take the most memory for their length. */
-static void test_a_line_is_parsed_only_if_all_of_it_fits(void) {
-    enum { N_PROPERTIES = 2000 };
-    static char text[16 * N_PROPERTIES];
-    begin(true);
-    char *at = stpcpy(text, "{\"subscription-filter\":3}\n{\"client\":\"c\",\"topic\":\"t\","
-                            "\"waiting\":{\"properties\":[");
-    for (int i = 0; i < N_PROPERTIES; i++) {
-        at = stpcpy(at, "[38,\"\",\"\"],");
+/* Read a line that has `property` many times. Returns how many bytes the plugin has asked for. */
+static size_t read_properties(const char *property) {
+    struct json_text text = {0};
+    json_text_add_characters(&text, "{\"subscription-filter\":3}\n{\"client\":\"c\","
+                                    "\"topic\":\"t\",\"waiting\":{\"properties\":[[1,1]");
+    for (int i = 0; i < 2000; i++) {
+        json_text_add_characters(&text, ",");
+        json_text_add_characters(&text, property);
     }
-    strcpy(at - 1, "]}}\n");
-    put(state_path, text);
+    json_text_write(&text, "]}}\n", sizeof "]}}\n");
+    REQUIRE(!text.failed, "memory");
+    put(state_path, text.bytes);
+    free(text.bytes);
     memory.bytes_wanted = jansson_bytes = 0;
     failing = SIZE_MAX;
     (void)read_journal();
-    CHECK(jansson_bytes <= memory.bytes_wanted, "jansson took %zu bytes, the plugin tried %zu",
-          jansson_bytes, memory.bytes_wanted);
+    return memory.bytes_wanted;
+}
+
+/* Empty properties take the most memory for their length. */
+static void test_a_line_is_parsed_only_if_all_of_it_fits(void) {
+    begin(true);
+    const size_t tried = read_properties("[38,\"\",\"\"]");
+    CHECK(jansson_bytes <= tried, "jansson took %zu bytes, the plugin tried %zu", jansson_bytes,
+          tried);
+}
+
+/* Otherwise one message could keep a small machine from starting. */
+static void test_brackets_in_a_text_need_no_more_memory_than_letters(void) {
+    begin(true);
+    const size_t letters = read_properties("[38,\"\",\"abcdefgh\"]");
+    const size_t brackets = read_properties("[38,\"\",\"[[[38,\\\"\"]");
+    CHECK(brackets == letters, "%zu bytes, not %zu", brackets, letters);
 }
 
 int main(int argc, char **argv) {
@@ -412,6 +425,7 @@ int main(int argc, char **argv) {
         TEST(test_a_start_restores_only_whole_messages),
         TEST(test_no_line_is_skipped_in_silence),
         TEST(test_a_line_is_parsed_only_if_all_of_it_fits),
+        TEST(test_brackets_in_a_text_need_no_more_memory_than_letters),
     };
     quirk_property = (struct quirk_property){0}; /* texts must be copied, which can fail */
 #ifdef M_PERTURB
