@@ -154,9 +154,9 @@ static bool is_timed(const struct log_detector *detector, const struct line *lin
            (is_announced || !log_prefix_is_number(&prefix, line_content(line)));
 }
 
-/* Whether a candidate that no table follows is a header all the same. One that can be a message must stand above lines
- * with times, which it lacks. */
-static bool is_header_of_lines(const struct log_detector *detector) {
+/* The candidate does not fit the lines below it. Drop it if it is clearly a header. A candidate that can also be a
+ * message is dropped only if the next line begins with a time, because a message in that log would have a time too. */
+static bool should_drop_candidate(const struct log_detector *detector) {
     const struct log_header *header = &detector->candidate;
     const bool may_be_message = log_fit_is_like_a_message(header, options_of(detector));
     if (detector->state == BELOW_LATER_HEADER) {
@@ -197,13 +197,13 @@ static void decide(struct log_detector *detector) {
     const struct line *held = detector->held;
     if (!has_candidate(detector)) {
         const bool has_header = detector->n_held == 2 &&
-                                log_lines_may_be_header(line_content(&held[0])) &&
+                                log_lines_is_time_title_and_words(line_content(&held[0])) &&
                                 is_timed(detector, &held[1], true);
         release(detector, has_header ? 1 : 0);
     } else if (begin_table(detector)) {
         tell(detector, NOTE_CAPTIONS);
         release(detector, detector->first_row);
-    } else if (detector->first_row > 0 && is_header_of_lines(detector)) {
+    } else if (detector->first_row > 0 && should_drop_candidate(detector)) {
         drop_header(detector);
     } else {
         if (detector->state == BELOW_FIRST_HEADER && detector->first_row == 1 &&
@@ -294,7 +294,7 @@ static bool is_better(const struct log_detector *detector, const struct log_head
 /* ---- later headers ---- */
 
 /* Whether a line in a table is the header of the next one. The row "topic,value" is none below topic,payload. */
-static bool is_header_in_table(const struct log_header *table, const struct log_header *header) {
+static bool begins_next_table(const struct log_header *table, const struct log_header *header) {
     const struct sf_text first = cells_at(&header->syntax, header->line, 0);
     if (header->rank == HEADER_CERTAIN) {
         return true;
@@ -307,8 +307,8 @@ static bool is_header_in_table(const struct log_header *table, const struct log_
 
 /* Whether a line among other lines is a header. Near the top it can follow a caption that was taken for a message.
  * Further down it must be sure, because a payload of several lines can have a header too. */
-static bool is_header_in_lines(const struct log_header *header, const struct line *line,
-                               const struct log_options *options) {
+static bool begins_table_after_lines(const struct log_header *header, const struct line *line,
+                                     const struct log_options *options) {
     const bool may_be_message = log_fit_is_like_a_message(header, options);
     if (line->number <= MAX_HELD_LINES) {
         return may_be_message ? is_sure(header) : header->rank >= HEADER_KNOWN;
@@ -334,8 +334,8 @@ static bool find_later_header(const struct log_detector *detector, const struct 
     if (header_out->rank < HEADER_KNOWN) {
         return false;
     }
-    return is_table ? is_header_in_table(&format->header, header_out)
-                    : is_header_in_lines(header_out, line, options_of(detector));
+    return is_table ? begins_next_table(&format->header, header_out)
+                    : begins_table_after_lines(header_out, line, options_of(detector));
 }
 
 /* ---- each line ---- */
@@ -358,7 +358,7 @@ static void take_at_top(struct log_detector *detector, const struct line *line) 
     const struct log_header header = log_header_read(text);
     if (header.rank != HEADER_NONE) {
         propose(detector, line, &header);
-    } else if (detector->n_held > 0 || !log_lines_is_header(text)) {
+    } else if (detector->n_held > 0 || !log_lines_names_time_and_payload(text)) {
         hold(detector, line);
         if (detector->result == CLI_OK && supply_header(detector, line)) {
             release(detector, detector->n_held - 1);

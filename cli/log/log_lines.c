@@ -13,7 +13,7 @@ static struct sf_text after_time_title(struct sf_text line) {
     return sf_text_trim((struct sf_text){line.data + bytes, line.bytes - bytes});
 }
 
-bool log_lines_is_header(struct sf_text line) {
+bool log_lines_names_time_and_payload(struct sf_text line) {
     struct sf_text rest = after_time_title(line);
     const size_t n = strlen("topic ");
     if (rest.bytes > n && sf_text_is_word((struct sf_text){rest.data, n}, "topic ")) {
@@ -22,7 +22,7 @@ bool log_lines_is_header(struct sf_text line) {
     return sf_text_is_word(rest, "payload");
 }
 
-bool log_lines_may_be_header(struct sf_text line) {
+bool log_lines_is_time_title_and_words(struct sf_text line) {
     const struct sf_text rest = after_time_title(line);
     return rest.data && !log_has_digit(rest);
 }

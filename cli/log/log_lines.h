@@ -34,9 +34,9 @@ void log_lines_learn(struct log_lines *lines, struct log_message *message);
 bool log_lines_has_json_topic(struct log_message *message, const struct line *line);
 
 /* Whether a line is "time payload" or "time topic payload". No table follows, because times have spaces too. */
-bool log_lines_is_header(struct sf_text line);
+bool log_lines_names_time_and_payload(struct sf_text line);
 
 /* Whether a line is like "ts value": a header if times follow, and otherwise a message. */
-bool log_lines_may_be_header(struct sf_text line);
+bool log_lines_is_time_title_and_words(struct sf_text line);
 
 #endif
