@@ -39,7 +39,7 @@ def check_alarm_arrives(stream: Stream, episode: Episode) -> Iterator[Breach]:
         # The broker does not say for which subscription a copy has left (docs/broker.md, F39).
         is_elsewhere = stream.subscription.copies_elsewhere(offer.number) and not episode.copies and not stream.job.time
         if not stream.excuse(offer, {
-            'group-merges-alarms': others and stream.subscription.role == 'group',
+            'group-merges-alarms': others and stream.subscription.role == 'group' and stream.during(first.time, deadline, Fault.FULL),
             'equal-alarms-merge': has_equal and stream.during(first.time, deadline, *STARTS) and stream.during(first.time, deadline, Fault.FULL, Fault.KILL),
             'alarm-through-overlap': is_elsewhere and stream.during(offer.time, offer.time, Fault.DROPPED),
         }):

@@ -46,7 +46,7 @@ FORGERIES: dict[str, list[tuple[Forgery, str, int]]] = {
                                  (lose(3), NO_VALUE, 3)],
     'old-alarm-in-overlap': [(without(Fault.KILL), OLDER, 3), (lose(5, subscription=1), OLDER, 3), (lose(5), NO_ALARM, 5)],
     'retained-burst-repeat': [(alter(3, retain=False), 'repeated', 4), (lose(3), 'repeated', 4), (lose(1, 4), NO_VALUE, 4)],
-    'overtaken-in-group': [(lose(5), OLDER, 2), (alter(7, qos=1), OLDER, 2), (lose(1), NO_ALARM, 1)],
+    'overtaken-in-group': [(lose(5), OLDER, 2), (alter(7, qos=1), OLDER, 2), (lose(2), NO_ALARM, 2)],
     'late-after-denied-burst': [(without(Fault.DENIED), NO_VALUE, 13), (alter(13, time=2 * DOUBT), NO_VALUE, 13), (lose(13), NO_VALUE, 13)],
     'late-after-restart': [(without(Fault.RESTART), SWAPPED, 3), (alter(1, place=LAST), SWAPPED, 1), (alter(3, subscription=1, place=LAST), SWAPPED, 3),
                            (lose(3), NO_ALARM, 3)],
