@@ -13,14 +13,14 @@
 struct grep_notes {
     bool told_length, told_binary, told_time, told_topic, told_undecodable, told_attributes;
     bool told_number, told_topic_end, told_capitals, told_alarm, told_no_results;
-    bool told_order, told_comma, told_typography;
-    unsigned n_formats;    /* notes on the format */
-    char last_format[768]; /* the last of them */
-    bool is_settled;       /* a message has matched, or the hint was given */
-    bool is_spelt_right;   /* a message had the filter's only field */
-    bool has_fields;       /* a payload was a JSON object or list, or had a format */
-    bool lacks_number;     /* a payload was not a number, and the filter needs one */
-    bool has_object;       /* the payload that is being examined is a JSON object */
+    bool told_order, told_comma, told_typography, told_empty_time;
+    unsigned n_formats;                     /* notes on the format */
+    char last_format[N_FORMAT_NOTES][1000]; /* the last of each kind */
+    bool is_settled;                        /* a message has matched, or the hint was given */
+    bool is_spelt_right;                    /* a message had the filter's only field */
+    bool has_fields;    /* a payload was a JSON object or list, or had a format */
+    bool lacks_number;  /* a payload was not a number, and the filter needs one */
+    bool has_object;    /* the payload that is being examined is a JSON object */
     bool is_hint_final; /* `hint` is from a JSON object; one from a plain number is only a guess */
     unsigned n_examined;
     size_t parsed_bytes;
@@ -31,9 +31,9 @@ struct grep_notes {
 /* Look at the message that `replay` has just read. `is_recorded`: it is from a regular file. */
 void grep_notes_watch(struct grep_notes *notes, struct replay *replay, bool is_recorded);
 
-/* Print a note of log_detect.h, unless it repeats the last one. Files can differ, so a few such notes may come. */
+/* Print a note of log_detect.h, unless it repeats the last of its kind. Files can differ, so a few may come. */
 void grep_notes_tell_format(struct grep_notes *notes, enum format_note note, size_t line,
-                            const struct log_header *header);
+                            const struct log_message *message);
 
 /* Say if results of mean:, min: or max: have been missing. Call this after replay_end too. */
 void grep_notes_watch_results(struct grep_notes *notes, const struct replay *replay);

@@ -146,6 +146,9 @@ enum {
     OPTION_LAST_WORD,
     OPTION_TIME,
     OPTION_NO_TIME,
+    OPTION_TIME_COLUMN,
+    OPTION_TOPIC_COLUMN,
+    OPTION_PAYLOAD_COLUMN,
     OPTION_PAYLOAD,
     OPTION_PAYLOAD_HEX,
     OPTION_ATTR,
@@ -176,6 +179,9 @@ static const struct option long_options[] = {
     {"last-word", no_argument, NULL, OPTION_LAST_WORD},
     {"time", no_argument, NULL, OPTION_TIME},
     {"no-time", no_argument, NULL, OPTION_NO_TIME},
+    {"time-column", required_argument, NULL, OPTION_TIME_COLUMN},
+    {"topic-column", required_argument, NULL, OPTION_TOPIC_COLUMN},
+    {"payload-column", required_argument, NULL, OPTION_PAYLOAD_COLUMN},
     {"invert-match", no_argument, NULL, 'v'},
     {"count", no_argument, NULL, 'c'},
     {"quiet", no_argument, NULL, 'q'},
@@ -192,6 +198,13 @@ static const struct option long_options[] = {
     {"subscribe", required_argument, NULL, OPTION_SUBSCRIBE},
     {"help", no_argument, NULL, OPTION_HELP},
     {"version", no_argument, NULL, OPTION_VERSION},
+    /* Released abbreviations that the flags for columns would make ambiguous. */
+    {"ti", no_argument, NULL, OPTION_TIME},
+    {"tim", no_argument, NULL, OPTION_TIME},
+    {"to", required_argument, NULL, OPTION_TOPIC},
+    {"top", required_argument, NULL, OPTION_TOPIC},
+    {"topi", required_argument, NULL, OPTION_TOPIC},
+    {"payload-", required_argument, NULL, OPTION_PAYLOAD_HEX},
     {NULL, 0, NULL, 0},
 };
 
@@ -210,6 +223,21 @@ static bool set_separator(struct cli *cli, const char *text) {
         return false;
     }
     cli->log.separator = strcmp(text, "\\t") == 0 ? "\t" : text;
+    return true;
+}
+
+static bool set_column(struct cli *cli, enum column_role role, const char *flag, const char *text) {
+    struct column_name name = {strcmp(text, "none") == 0 ? NAMED_NONE : NAMED_BY_TITLE, flag, text};
+    if (text[strspn(text, "-0123456789")] == '\0') {
+        uint64_t number;
+        if (!parse_number(text, INT32_MAX, &number) || number == 0) {
+            complain("%s: '%s' is not a title, a number from 1, or none", flag, text);
+            return false;
+        }
+        name = (struct column_name){NAMED_BY_NUMBER, flag, text, (size_t)number - 1};
+    }
+    cli->log.columns[role] = name;
+    cli->log.naming = name.naming > cli->log.naming ? name.naming : cli->log.naming;
     return true;
 }
 
@@ -253,6 +281,12 @@ static bool take_option(struct cli *cli, int option, char *argument) {
     case OPTION_NO_TIME:
         cli->log.times = option == OPTION_TIME ? TIMES_ALWAYS : TIMES_NEVER;
         return true;
+    case OPTION_TIME_COLUMN:
+        return set_column(cli, ROLE_TIME, "--time-column", argument);
+    case OPTION_TOPIC_COLUMN:
+        return set_column(cli, ROLE_TOPIC, "--topic-column", argument);
+    case OPTION_PAYLOAD_COLUMN:
+        return set_column(cli, ROLE_PAYLOAD, "--payload-column", argument);
     case 'v':
         cli->invert = true;
         return true;
@@ -317,10 +351,15 @@ static const char *find_misuse(const struct cli *cli, const struct command *comm
     bool has_grep_option = cli->invert || cli->count || cli->quiet ||
                            cli->max_count != UINT64_MAX || cli->line_numbers || cli->log.plain ||
                            cli->log.separator || cli->log.last_word ||
-                           cli->log.times != TIMES_GUESSED || cli->file_names != NAMES_IF_SEVERAL;
+                           cli->log.naming != NOT_NAMED || cli->log.times != TIMES_GUESSED ||
+                           cli->file_names != NAMES_IF_SEVERAL;
     if (has_grep_option && !is_grep) {
         return "-v, -c, -q, -m, -n, -H, -h and the options for the form of a log work with grep "
                "only";
+    }
+    if (cli->log.naming != NOT_NAMED &&
+        (cli->log.plain || cli->log.separator || cli->log.last_word)) {
+        return "with named columns, leave out --plain, --separator and --last-word";
     }
     if (cli->format && !is_grep && (!is_match || cli->jsonl)) {
         return "--format works with grep, and with match without --jsonl; rules reads \"formats\" "

@@ -15,6 +15,7 @@ struct replay {
     const struct subject *subject;
     const char *label; /* before each line; NULL: nothing */
     struct simulator simulator;
+    struct log_options log_options;
     struct log_clock clock;
     struct formats formats;
     struct log_message message; /* the last message; the next four members are about it too */

@@ -13,7 +13,6 @@
 enum {
     PATIENCE_MS = 100,
     MAX_HELD_BYTES = 1 << 20, /* no further line is held after these */
-    MAX_QUIET_CAPTIONS = 3,   /* more may have been messages, and get a note */
 };
 
 static const struct log_options *options_of(const struct log_detector *detector) {
@@ -29,9 +28,13 @@ static bool has_candidate(const struct log_detector *detector) {
     return detector->state == BELOW_FIRST_HEADER || detector->state == BELOW_LATER_HEADER;
 }
 
+static bool has_named_columns(const struct log_detector *detector, struct log_header header) {
+    return log_header_name(&header, options_of(detector)) == NULL;
+}
+
 static void tell(const struct log_detector *detector, enum format_note note) {
     const size_t first_row = detector->first_row;
-    if (note != NOTE_CAPTIONS || first_row > MAX_QUIET_CAPTIONS + 1) {
+    if (note != NOTE_CAPTIONS || first_row > 1) {
         detector->note(detector->user, note,
                        first_row > 0 ? detector->held[first_row - 1].number : 0);
     }
@@ -123,7 +126,8 @@ static bool is_overruled(const struct log_header *header, const struct log_optio
 
 static bool begin_table(struct log_detector *detector) {
     struct log_header header = detector->candidate;
-    if (is_overruled(&header, options_of(detector))) {
+    if (is_overruled(&header, options_of(detector)) ||
+        log_header_name(&header, options_of(detector))) {
         return false;
     }
     const enum cli_exit result =
@@ -131,9 +135,15 @@ static bool begin_table(struct log_detector *detector) {
                           detector->n_held - detector->first_row, options_of(detector));
     if (result == CLI_NOMEM) {
         detector->result = result;
-    }
-    if (result != CLI_OK || !fits_rows(detector, &header)) {
         return false;
+    }
+    const bool fits = options_of(detector)->naming == NAMED_BY_TITLE ||
+                      (result == CLI_OK && fits_rows(detector, &header));
+    if (!fits && options_of(detector)->naming == NOT_NAMED) {
+        return false;
+    }
+    if (!fits || (detector->state == BELOW_LATER_HEADER && !is_sure(&header))) {
+        tell(detector, NOTE_AS_HEADER);
     }
     free(detector->header_line);
     detector->header_line = detector->candidate_line;
@@ -186,6 +196,8 @@ static void drop_header(struct log_detector *detector) {
         tell(detector, NOTE_SEPARATOR);
     } else if (has_rows) {
         tell(detector, NOTE_MISFIT);
+    } else if (sf_text_has(detector->candidate.line, ' ')) { /* time,raw ON */
+        tell(detector, NOTE_AS_HEADER);
     }
     if (detector->message->format.form == FORM_CSV) {
         detector->message->format.form = FORM_UNKNOWN;
@@ -193,22 +205,43 @@ static void drop_header(struct log_detector *detector) {
     release(detector, first);
 }
 
+/* A log without the named columns is not read in another way. */
+static void refuse(struct log_detector *detector) {
+    struct log_header header = detector->candidate;
+    if (has_candidate(detector)) {
+        log_header_complain(&header, log_header_name(&header, options_of(detector)));
+    } else if (sf_text_has(line_content(&detector->held[0]), '\r')) {
+        complain(LONE_CARRIAGE_RETURN);
+    } else {
+        complain("named columns need a header of words; add a first line such as time,room,t");
+    }
+    detector->result = CLI_DATA;
+    detector->is_refused = true;
+    release(detector, 0);
+}
+
 static void decide(struct log_detector *detector) {
     const struct line *held = detector->held;
-    if (!has_candidate(detector)) {
+    if (has_candidate(detector) && begin_table(detector)) {
+        tell(detector, NOTE_CAPTIONS);
+        release(detector, detector->first_row);
+    } else if (options_of(detector)->naming != NOT_NAMED && detector->n_held > 0 &&
+               detector->result == CLI_OK) {
+        refuse(detector);
+    } else if (!has_candidate(detector)) {
         const bool has_header = detector->n_held == 2 &&
                                 log_lines_is_time_title_and_words(line_content(&held[0])) &&
                                 is_timed(detector, &held[1], true);
         release(detector, has_header ? 1 : 0);
-    } else if (begin_table(detector)) {
-        tell(detector, NOTE_CAPTIONS);
-        release(detector, detector->first_row);
     } else if (detector->first_row > 0 && should_drop_candidate(detector)) {
         drop_header(detector);
     } else {
         if (detector->state == BELOW_FIRST_HEADER && detector->first_row == 1 &&
             options_of(detector)->separator && is_sure(&detector->candidate)) {
             tell(detector, NOTE_SEPARATOR);
+        } else if (detector->state == BELOW_FIRST_HEADER && detector->first_row == 1 &&
+                   detector->n_held == 1 && log_fit_is_like_a_comma_topic(&detector->candidate)) {
+            tell(detector, NOTE_AS_MESSAGE);
         }
         release(detector, 0);
     }
@@ -249,13 +282,13 @@ static bool is_full(const struct log_detector *detector) {
            (bytes > MAX_HELD_BYTES && detector->n_held > detector->first_row);
 }
 
+/* `line` is the last held line. */
 static void propose(struct log_detector *detector, const struct line *line,
                     const struct log_header *header) {
     char *copy = copy_line(detector, line);
     if (!copy) {
         return;
     }
-    hold(detector, line);
     free(detector->candidate_line);
     detector->candidate_line = copy;
     detector->candidate = *header;
@@ -285,10 +318,16 @@ static bool is_better(const struct log_detector *detector, const struct log_head
     if (holds_a_message(detector)) {
         return false;
     }
+    if (has_named_columns(detector, *header) != has_named_columns(detector, *old)) {
+        return has_named_columns(detector, *header);
+    }
     if (header->rank != old->rank) {
         return header->rank > old->rank;
     }
-    return header->n_titles > old->n_titles || follows_directly;
+    /* If flags name columns, but no time, a row may have only words. */
+    const bool may_be_row = options_of(detector)->columns[ROLE_TIME].naming <= NAMED_NONE &&
+                            options_of(detector)->naming > NAMED_NONE;
+    return header->n_titles > old->n_titles || (follows_directly && !may_be_row);
 }
 
 /* ---- later headers ---- */
@@ -347,6 +386,7 @@ static void take_decided(struct log_detector *detector, const struct line *line)
         return; /* the next file has the same header */
     }
     if (find_later_header(detector, line, &header)) {
+        hold(detector, line);
         propose(detector, line, &header);
     } else {
         pass(detector, line);
@@ -357,7 +397,10 @@ static void take_at_top(struct log_detector *detector, const struct line *line) 
     const struct sf_text text = line_content(line);
     const struct log_header header = log_header_read(text);
     if (header.rank != HEADER_NONE) {
+        hold(detector, line);
         propose(detector, line, &header);
+    } else if (options_of(detector)->naming != NOT_NAMED) {
+        hold(detector, line);
     } else if (detector->n_held > 0 || !log_lines_names_time_and_payload(text)) {
         hold(detector, line);
         if (detector->result == CLI_OK && supply_header(detector, line)) {
@@ -368,12 +411,48 @@ static void take_at_top(struct log_detector *detector, const struct line *line) 
     }
 }
 
+/* Zeit;0,5;2,5 was held as a row. It is the header after all if the next line begins with a time. */
+static void review_first_row(struct log_detector *detector, const struct line *next) {
+    const struct line *row = &detector->held[detector->first_row];
+    if (detector->n_held == detector->first_row + 1 && is_timed(detector, next, true) &&
+        row->number == detector->doubtful_row) {
+        const struct log_header header = log_header_read(line_content(row));
+        propose(detector, row, &header);
+    }
+}
+
+/* Take a line that looks like a header, unless the candidate is the better one. */
+static bool take_words(struct log_detector *detector, const struct line *line,
+                       const struct log_header *header) {
+    const struct log_header *old = &detector->candidate;
+    const bool is_rival =
+        detector->first_row == detector->n_held && header->rank == HEADER_WORDS &&
+        old->rank == HEADER_WORDS &&
+        (has_named_columns(detector, *old) || !has_named_columns(detector, *header));
+    const enum words_are words =
+        is_rival ? log_columns_judge_words(old, header->line) : WORDS_ARE_TITLES;
+    if (words == WORDS_ARE_UNITS) {
+        detector->note(detector->user, NOTE_UNITS, line->number);
+        return true;
+    }
+    if (!is_better(detector, header)) {
+        return false;
+    }
+    hold(detector, line);
+    if (words == WORDS_ARE_READINGS) {
+        detector->doubtful_row = line->number;
+    } else {
+        propose(detector, line, header);
+    }
+    return true;
+}
+
 /* False: the line is a record or another header. It has ended the rows, and was not taken. */
 static bool take_below_header(struct log_detector *detector, const struct line *line) {
     const struct sf_text text = line_content(line);
     const struct log_header header = log_header_read(text);
-    if (header.rank != HEADER_NONE && is_better(detector, &header)) {
-        propose(detector, line, &header);
+    review_first_row(detector, line);
+    if (header.rank != HEADER_NONE && take_words(detector, line, &header)) {
         return true;
     }
     const bool is_header = header.rank != HEADER_NONE &&
@@ -421,11 +500,13 @@ enum cli_exit log_detector_take(void *user, const struct line *line) {
 static bool find_held_syntax(struct log_detector *detector, const struct line *line) {
     struct log_header header = detector->candidate;
     if (is_overruled(&header, options_of(detector)) || !sf_text_has(line_content(line), '"') ||
+        log_header_name(&header, options_of(detector)) ||
         log_columns_guess(&header, line, 1, options_of(detector)) == CLI_NOMEM) {
         return false;
     }
     detector->open_syntax = header.syntax;
-    return log_fit_row(&header, line, options_of(detector)) <= FIT_DAMAGED;
+    return options_of(detector)->naming != NOT_NAMED ||
+           log_fit_row(&header, line, options_of(detector)) <= FIT_DAMAGED;
 }
 
 /* Whether a line begins as a row does, with a time. Then the quote that is open above it was a stray one. */
@@ -455,9 +536,14 @@ enum row_end log_detector_row_end(void *user, const struct line *line, bool is_f
 
 /* ---- time ---- */
 
-/* Whether the last held line is a header and no message. A logger writes it long before its first row. */
+/* Whether the last held line is a header and no message. A logger writes it long before its first row. With named
+ * columns, captions wait for the header too. */
 static bool awaits_first_row(const struct log_detector *detector) {
     const struct log_header *header = &detector->candidate;
+    if (options_of(detector)->naming != NOT_NAMED) {
+        const bool has_header = has_candidate(detector) && has_named_columns(detector, *header);
+        return has_header ? detector->first_row == detector->n_held : !holds_a_message(detector);
+    }
     if (!has_candidate(detector) || detector->first_row < detector->n_held ||
         log_fit_is_like_a_message(header, options_of(detector))) {
         return false;

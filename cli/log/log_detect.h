@@ -25,14 +25,18 @@ enum detector_state {
 
 /* A decision that the user should hear of. */
 enum format_note {
-    NOTE_COLUMNS,   /* the roles in the format's header rest on a guess */
-    NOTE_NO_HEADER, /* the format's header was supplied */
-    NOTE_CAPTIONS, /* so many lines above the header are dropped that they may have been messages */
-    NOTE_MISFIT,   /* the header is dropped, because its rows do not fit it */
-    NOTE_SEPARATOR, /* the header is not used, because of --separator */
+    NOTE_COLUMNS,    /* the roles in the format's header rest on a guess */
+    NOTE_NO_HEADER,  /* the format's header was supplied */
+    NOTE_CAPTIONS,   /* the lines above the header are dropped */
+    NOTE_UNITS,      /* a line of units is dropped */
+    NOTE_AS_HEADER,  /* the header may be a row or a message */
+    NOTE_AS_MESSAGE, /* a message may be a header */
+    NOTE_MISFIT,     /* the header is dropped, because its rows do not fit it */
+    NOTE_SEPARATOR,  /* the header is not used, because of --separator */
 };
+enum { N_FORMAT_NOTES = NOTE_SEPARATOR + 1 };
 
-/* `line` is the number of the header, or 0. */
+/* `line` is the number of the header or of the units, or 0. */
 typedef void format_note_fn(void *user, enum format_note note, size_t line);
 
 /* Begin with zeros and the first four members. */
@@ -42,12 +46,14 @@ struct log_detector {
     format_note_fn *note;
     void *user;
     enum cli_exit result; /* once it is not CLI_OK, no more lines are passed on */
+    bool is_refused;      /* the log lacks the named columns, which was reported */
     enum detector_state state;
     struct line held[MAX_HELD_LINES]; /* copies */
     size_t n_held;
     size_t first_row;      /* in `held`: the line after the candidate */
     int64_t held_since_ms; /* clock_ms */
     struct log_header candidate;
+    size_t doubtful_row; /* the number of a first row that may yet prove to be the header */
     char *candidate_line,
         *header_line;   /* the copies that `candidate` and the format's header borrow */
     size_t open_column; /* of the row that is being joined, and its syntax */

@@ -184,14 +184,11 @@ static bool is_word_after_time(const struct log_message *message, struct sf_text
     return message->prefix.bytes > 0 && n == text.bytes;
 }
 
-static enum cli_exit read_row(struct log_message *message, struct sf_text text) {
+static enum cli_exit read_row(struct log_message *message) {
     const struct log_csv *csv = &message->csv;
     const struct line *line = message->line;
-    struct log_header header = message->format.header;
-    if (line->text[line->bytes - 1] != '\n' && header.syntax.quoting == QUOTES_LENIENT) {
-        header.syntax.quoting = QUOTES_STRICT; /* the last row may be cut off inside its quotes */
-    }
-    const enum csv_outcome outcome = log_csv_read_row(&message->csv, &header, text);
+    const enum csv_outcome outcome =
+        log_csv_read_row(&message->csv, &message->format.header, line, message->options);
     switch (outcome) {
     case CSV_MESSAGE:
         break;
@@ -227,7 +224,7 @@ static enum cli_exit refuse(struct log_message *message, bool is_json) {
     message->is_cut_off = !is_json && log_record_is_cut_off(&message->record);
     message->fault = message->is_cut_off ? "the message is cut off" : faults[message->form];
     if (sf_text_has(line_content(message->line), '\r')) {
-        message->fault = "lines end with a line feed, not with a carriage return alone";
+        message->fault = LONE_CARRIAGE_RETURN;
     }
     return CLI_DATA;
 }
@@ -319,7 +316,7 @@ enum cli_exit log_message_read(struct log_message *message, const struct line *l
         const bool is_joined = sf_text_starts_with(line_content(line), "{") &&
                                log_record_read(&message->record, line) == CLI_OK &&
                                is_record(message);
-        return is_joined ? read_record(message) : read_row(message, line_content(line));
+        return is_joined ? read_record(message) : read_row(message);
     }
     message->prefix = read_prefix(message, line_content(line));
     const struct line rest = rest_of(line, line->text + message->prefix.bytes);
@@ -342,7 +339,8 @@ bool log_message_is_like_a_record(const struct log_message *message) {
 
 bool log_message_time(struct log_message *message, struct log_time *time_out) {
     if (message->form == FORM_CSV) {
-        const bool is_read = log_csv_read_time(&message->csv, time_out);
+        const bool is_read =
+            log_csv_read_time(&message->csv, &message->format.header, message->options, time_out);
         message->fault = message->csv.fault;
         return is_read;
     }

@@ -30,7 +30,7 @@ static enum cli_exit take_line(void *user, const struct line *line) {
 
 static void note_format(void *user, enum format_note note, size_t line) {
     struct run *run = user;
-    grep_notes_tell_format(&run->notes, note, line, &run->replay.message.format.header);
+    grep_notes_tell_format(&run->notes, note, line, &run->replay.message);
 }
 
 /* Returns what is wrong, or NULL. */

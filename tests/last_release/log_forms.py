@@ -43,6 +43,24 @@ def headers_that_do_not_fit() -> Iterator[tuple[str, list[str]]]:
         yield f'{header}, above lines with {form}', [headers[header], *lines]
 
 
+TABLES = {
+    'ON and OFF among fields': ['time,state,t,h', '1,ON,30,1', '2,OFF,20,1', '3,ON,30,1'],
+    'ON and OFF before the only reading': ['time,state,t', '1,ON,30', '2,OFF,20', '3,ON,30'],
+    'ids beside payload': ['time,id,payload', '1,a1,30', '2,a2,30'],
+    'nan in the first row': ['room,t,h', 'hall,nan,nan', 'hall,30,1'],
+    'units below unknown titles': ['Zeit;t;h', ';°C;%', '08:00:00;30;1'],
+    'the title unknown below a caption': ['Export,shed,March', 'room,unknown,t', 'hall,1,30'],
+    'milliseconds after a comma': ['time,topic,payload', '08:00:00,120,a/b,30'],
+    'a row without its guessed time': ['topic,payload,received', 'a,20,08:00:00', 'a,30'],
+    'an unreadable guessed time': ['topic,payload,uptime', 'a,20,23:00:00', 'a,30,24:00:00'],
+    'dates without times': ['date,t,h', '2026-01-05,30,1'],
+    'an empty time column': ['time,t,h', ',30,1'],
+    'a topic with a comma': ['data,raw ON', 'data,raw OFF'],
+}
+
+
 def logs(old: Build, new: Build, _: Random) -> Iterator[Difference]:
     for (form, lines), text in product([*log_forms(), *headers_that_do_not_fit()], ['sql:.t > 25 OR $payload > 25', 'a/%2B?sql:TRUE', 'a/b/log?get:.payload']):
+        yield from Grep(text, lines).differences(old, new, form)
+    for (form, lines), text in product(TABLES.items(), ['.t>25', 'changed', 'changed&per:$topic']):
         yield from Grep(text, lines).differences(old, new, form)

@@ -26,6 +26,7 @@ enum cell_kind {
 struct column {
     bool has_title;
     uint8_t n_of[N_KINDS]; /* cells */
+    unsigned n_switches;   /* the words among them that are ON or OFF */
 };
 
 /* Whether a cell says nothing about its column. Such words stand in columns of numbers, as #DIV/0! does. */
@@ -96,7 +97,10 @@ static void count_cells(struct column *columns, const struct log_header *header,
                         const struct log_options *options) {
     struct cells cells = cells_of(&header->syntax, row);
     for (struct cell cell; cells_next(&cells, &cell) && cell.column < header->n_columns;) {
-        columns[cell.column].n_of[find_kind(sf_text_trim(cell.inner), cell.column, options)]++;
+        const struct sf_text text = sf_text_trim(cell.inner);
+        columns[cell.column].n_of[find_kind(text, cell.column, options)]++;
+        columns[cell.column].n_switches +=
+            sf_text_is_word(text, "on") || sf_text_is_word(text, "off");
     }
 }
 
@@ -178,14 +182,18 @@ static size_t find_after_time(const struct log_header *header, const struct colu
 }
 
 /* As in a log without a header, a topic can follow the time. */
-static size_t find_topic(const struct log_header *header, const struct column *columns) {
+static size_t find_topic(const struct log_header *header, const struct column *columns,
+                         const struct log_options *options) {
     const size_t at = find_after_time(header, columns);
     const size_t last = header->last_title;
     if (at >= last || !is_free(header, at)) {
         return NO_COLUMN;
     }
     if (is_mostly(&columns[at], CELL_WORD)) {
-        return at;
+        /* ON and OFF are not devices. In time,state,power they stay the topic, so that power stays $payload. */
+        const bool is_state =
+            columns[at].n_switches == columns[at].n_of[CELL_WORD] && !options->reads_topic;
+        return is_state && (at + 1 < last || header->rank >= HEADER_LIKELY) ? NO_COLUMN : at;
     }
     /* A number can be a topic too, but not in time,qos,payload. */
     const bool is_payload_last = last == header->column_of[ROLE_PAYLOAD]
@@ -206,12 +214,14 @@ static size_t find_only_one_left(const struct log_header *header, const struct c
     return n_left == 1 ? found : NO_COLUMN;
 }
 
-static void guess_topic_and_payload(struct log_header *header, const struct column *columns) {
+static void guess_topic_and_payload(struct log_header *header, const struct column *columns,
+                                    const struct log_options *options) {
     if (!log_header_has(header, ROLE_TOPIC)) {
-        log_header_guess(header, ROLE_TOPIC, find_topic(header, columns));
-        if (header->is_guessed[ROLE_PAYLOAD]) { /* "value" must not hide other readings */
-            log_header_guess(header, ROLE_PAYLOAD, NO_COLUMN);
-        }
+        log_header_guess(header, ROLE_TOPIC, find_topic(header, columns, options));
+    }
+    /* Without the title topic, "value" must not hide other readings. */
+    if (header->is_guessed[ROLE_PAYLOAD] && header->rank < HEADER_LIKELY) {
+        log_header_guess(header, ROLE_PAYLOAD, NO_COLUMN);
     }
     if (!log_header_has(header, ROLE_PAYLOAD)) {
         log_header_guess(header, ROLE_PAYLOAD, find_only_one_left(header, columns));
@@ -226,6 +236,47 @@ static bool has_readings(const struct log_header *header, const struct column *c
         found |= is_mostly(&columns[i], CELL_NUMBER) || is_mostly(&columns[i], CELL_JSON);
     }
     return found;
+}
+
+/* ---- one row ---- */
+
+static bool are_all_named(const struct log_header *header) {
+    return header->is_named[ROLE_TIME] && header->is_named[ROLE_TOPIC] &&
+           header->is_named[ROLE_PAYLOAD];
+}
+
+void log_columns_take_date(struct log_header *header, struct sf_text row,
+                           const struct log_options *options) {
+    const size_t time = header->column_of[ROLE_TIME];
+    if (!are_all_named(header) || !log_time_lacks_date(cells_at(&header->syntax, row, time))) {
+        return;
+    }
+    for (size_t at = time > 0 ? time - 1 : 1; at <= time + 1; at += 2) {
+        if (!log_header_has(header, ROLE_DATE) && is_free(header, at) &&
+            find_kind(cells_at(&header->syntax, row, at), at, options) == CELL_DATE) {
+            log_header_guess(header, ROLE_DATE, at);
+        }
+    }
+}
+
+/* A word such as unknown can be a title, so it counts as a reading only if it is repeated. */
+enum words_are log_columns_judge_words(const struct log_header *header, struct sf_text line) {
+    struct cells cells = cells_of(&header->syntax, line);
+    struct sf_text previous = {"", 0};
+    bool has_reading = false, has_unit = false, is_wider = false;
+    for (struct cell cell; cells_next(&cells, &cell);) {
+        const struct sf_text text = sf_text_trim(cell.inner);
+        has_reading |= sf_text_is_word(text, "nan") || (sf_text_has(text, ',') && is_reading(text));
+        has_reading |= text.bytes > 0 && is_blank(text) && sf_text_equal(text, previous);
+        has_unit |= sf_text_is_word(text, "%") || sf_text_starts_with(text, "°");
+        is_wider |= text.bytes > 0 && cell.column > header->last_title;
+        previous = text;
+    }
+    has_unit &= cells_at(&header->syntax, line, 0).bytes == 0;
+    if (is_wider || cells.n_taken != header->n_columns || (!has_reading && !has_unit)) {
+        return WORDS_ARE_TITLES;
+    }
+    return has_unit ? WORDS_ARE_UNITS : WORDS_ARE_READINGS;
 }
 
 /* ---- all rows ---- */
@@ -257,8 +308,10 @@ enum cli_exit log_columns_guess(struct log_header *header, const struct line *ro
     for (size_t i = 0; i < n_rows; i++) {
         count_cells(columns, header, line_content(&rows[i]), options);
     }
-    guess_time(header, columns);
-    guess_topic_and_payload(header, columns);
+    if (!are_all_named(header)) {
+        guess_time(header, columns);
+        guess_topic_and_payload(header, columns, options);
+    }
     const bool is_table =
         header->rank > HEADER_WORDS || log_header_has_time(header) || has_readings(header, columns);
     free(columns);

@@ -1,18 +1,23 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "cli/log/table/log_csv.h"
 
+#include "cli/log/table/log_columns.h"
 #include "filter/base/invariant.h"
+#include "filter/base/number.h"
 #include "filter/json/json.h"
 
 #include <jansson.h>
 
 static const char unreadable_time[] =
-    "its time cannot be read; write it like 2026-01-05 08:00:00, or in seconds since 1970";
+    "its time cannot be read; write it like 2026-01-05 08:00:00, or in seconds since 1970, or use "
+    "--time-column with another title or none";
 
 /* A row that is being read. */
 struct reading {
     struct log_csv *csv;
     const struct log_header *header;
+    const struct log_options *options;
+    bool may_be_cut_off; /* it has no line end */
     struct cell cell_of[N_ROLES];
     bool failed; /* out of memory */
 };
@@ -171,7 +176,7 @@ static enum csv_outcome split_row(struct reading *reading, struct sf_text row) {
                       "text follows a closing quote; put each payload between two quotes, and "
                       "write \"\" for a quote inside it");
     }
-    if (cells.n_taken < log_header_n_needed(header)) {
+    if (cells.n_taken < log_header_n_needed(header, reading->may_be_cut_off)) {
         return refuse(reading->csv, CSV_CUT_OFF, "there are fewer columns than in the header");
     }
     return CSV_MESSAGE;
@@ -195,19 +200,35 @@ static struct sf_text join_date_and_time(struct reading *reading) {
  * tables have only the time to tell by. */
 static bool lacks_time(const struct log_header *header, struct sf_text time) {
     const bool names_topic = log_header_has(header, ROLE_TOPIC) && !header->is_guessed[ROLE_TOPIC];
-    return log_header_has_time(header) && !log_has_digit(time) && header->rank != HEADER_CERTAIN &&
-           (!names_topic || time.data);
+    return log_header_has_time(header) && !header->ignores_time && !log_has_digit(time) &&
+           header->rank != HEADER_CERTAIN && (!names_topic || time.data);
+}
+
+static bool has_reading(const struct log_header *header, struct sf_text row) {
+    struct cells cells = cells_of(&header->syntax, row);
+    bool found = false;
+    for (struct cell cell; !found && cells_next(&cells, &cell);) {
+        const struct sf_text text = sf_text_trim(cell.inner);
+        found = sf_number_parse(text).kind != SF_NUMBER_NONE || log_csv_is_comma_number(text) ||
+                sf_text_starts_with(text, "{");
+    }
+    return found;
 }
 
 static enum csv_outcome read_cells(struct reading *reading, struct sf_text row) {
     struct log_csv *csv = reading->csv;
     const struct log_header *header = reading->header;
-    csv->time = join_date_and_time(reading);
+    csv->time = header->ignores_time ? (struct sf_text){0} : join_date_and_time(reading);
+    csv->had_time_cell |= log_has_digit(csv->time);
     csv->topic = trimmed_or_none(reading, ROLE_TOPIC);
     if (!csv->topic.data && log_header_has(header, ROLE_TOPIC) && !header->is_guessed[ROLE_TOPIC]) {
-        return refuse(csv, CSV_WRONG, "the topic is empty");
+        return refuse(csv, CSV_WRONG,
+                      "the topic is empty; to read no topics, use --topic-column none");
     }
-    if (lacks_time(header, csv->time)) {
+    /* Without a timer, the whole column may be empty. */
+    csv->is_time_empty = lacks_time(header, csv->time);
+    if (csv->is_time_empty && (csv->time.data || csv->had_time_cell ||
+                               reading->options->has_timer || !has_reading(header, row))) {
         return refuse(csv, CSV_WRONG, unreadable_time);
     }
     if (header->is_guessed[ROLE_TIME] && !log_has_digit(csv->time)) {
@@ -226,15 +247,21 @@ static enum csv_outcome read_cells(struct reading *reading, struct sf_text row) 
 }
 
 enum csv_outcome log_csv_read_row(struct log_csv *csv, const struct log_header *header,
-                                  struct sf_text row) {
+                                  const struct line *line, const struct log_options *options) {
     INVARIANT(header->rank != HEADER_NONE);
+    const struct sf_text row = line_content(line);
     if (cells_are_empty(&header->syntax, row)) {
         return CSV_EMPTY;
     }
     sf_arena_deinit(&csv->arena);
     sf_arena_init(&csv->arena, csv->first, sizeof csv->first, SIZE_MAX);
     csv->comma_number = (struct sf_text){0};
-    struct reading reading = {csv, header};
+    struct log_header for_row = *header;
+    struct reading reading = {csv, &for_row, options, line->text[line->bytes - 1] != '\n'};
+    if (reading.may_be_cut_off && header->syntax.quoting == QUOTES_LENIENT) {
+        for_row.syntax.quoting = QUOTES_STRICT; /* it may end inside its quotes */
+    }
+    log_columns_take_date(&for_row, row, options);
     enum csv_outcome outcome = split_row(&reading, row);
     if (outcome == CSV_MESSAGE) {
         outcome = read_cells(&reading, row);
@@ -248,7 +275,8 @@ static bool is_like_a_day_number(const struct log_time *time) {
            time->kind == TIME_WITH_DATE;
 }
 
-bool log_csv_read_time(struct log_csv *csv, struct log_time *time_out) {
+bool log_csv_read_time(struct log_csv *csv, const struct log_header *header,
+                       const struct log_options *options, struct log_time *time_out) {
     *time_out = (struct log_time){TIME_NONE};
     if (!csv->time.data) {
         return true;
@@ -257,7 +285,18 @@ bool log_csv_read_time(struct log_csv *csv, struct log_time *time_out) {
                          (csv->had_time || !is_like_a_day_number(time_out));
     csv->had_time |= is_read;
     csv->fault = unreadable_time;
-    return is_read;
+    if (is_read || options->has_timer) {
+        return is_read;
+    }
+    char stamp[64]; /* a date alone, or 08:01, is too coarse for timers, but shows the order */
+    snprintf(stamp, sizeof stamp, "%.*s%s", (int)csv->time.bytes, csv->time.data,
+             log_time_lacks_date(csv->time) ? ":00" : " 00:00");
+    if (log_time_read_member((struct sf_text){stamp, strlen(stamp)}, time_out)) {
+        return true;
+    }
+    *time_out = (struct log_time){TIME_NONE};
+    /* Below topic,payload,uptime, a row with 25:00:00 is still a message. */
+    return header->is_guessed[ROLE_TIME] && header->rank >= HEADER_LIKELY;
 }
 
 void log_csv_deinit(struct log_csv *csv) {

@@ -8,6 +8,7 @@
 #ifndef CLI_LOG_CSV_H
 #define CLI_LOG_CSV_H
 
+#include "cli/io/lines.h"
 #include "cli/log/base/log_time.h"
 #include "cli/log/table/log_header.h"
 
@@ -23,6 +24,8 @@ struct log_csv {
     struct sf_text
         comma_number; /* a cell such as 21,5 that stays text; without data: there is none */
     const char *fault;
+    bool is_time_empty;    /* the row is read although it should have a time */
+    bool had_time_cell;    /* a row had digits there */
     bool had_time;         /* that of an earlier row was read */
     struct sf_arena arena; /* for texts that are not part of the row */
     max_align_t first[64];
@@ -36,12 +39,13 @@ enum csv_outcome {
     CSV_NO_MEMORY,
 };
 
-/* Read a row (kept), without its last line end. */
+/* Read a row (kept). */
 enum csv_outcome log_csv_read_row(struct log_csv *csv, const struct log_header *header,
-                                  struct sf_text row);
+                                  const struct line *line, const struct log_options *options);
 
 /* The time of the row, which may be TIME_NONE. False: see `fault`. */
-bool log_csv_read_time(struct log_csv *csv, struct log_time *time_out);
+bool log_csv_read_time(struct log_csv *csv, const struct log_header *header,
+                       const struct log_options *options, struct log_time *time_out);
 
 /* Whether a text is a number with a comma, such as 21,5 or 1.234,5. The list 255,0,0 is not. */
 bool log_csv_is_comma_number(struct sf_text text);

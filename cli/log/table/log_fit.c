@@ -82,13 +82,22 @@ static bool is_long_title(const struct log_header *header, struct sf_text first)
             log_header_names_a_time(first_word(first)));
 }
 
+bool log_fit_is_like_a_comma_topic(const struct log_header *header) {
+    const struct log_header titled = log_header_read(header->line); /* without guessed roles */
+    return titled.rank == HEADER_KNOWN && titled.column_of[ROLE_PAYLOAD] == 0 &&
+           titled.syntax.separator == ',' && !titled.syntax.is_padded &&
+           !log_header_has_time(header) && !sf_text_has(titled.line, '"') &&
+           sf_text_has(cells_at(&titled.syntax, titled.line, 1), ' ');
+}
+
 bool log_fit_is_like_a_message(const struct log_header *header, const struct log_options *options) {
     if (sf_text_starts_with(header->line, "#") || sf_text_starts_with(header->line, "\"")) {
         return false;
     }
     const struct sf_text first = cells_at(&header->syntax, header->line, 0);
     if (!options->separator) {
-        return sf_text_has(first, ' ') && !is_long_title(header, first);
+        return sf_text_has(first, ' ') ? !is_long_title(header, first)
+                                       : log_fit_is_like_a_comma_topic(header);
     }
     /* time;data and topic;value can be messages. time;topic;value is too much of a coincidence. */
     const bool names_columns = header->rank >= HEADER_LIKELY &&
@@ -166,7 +175,11 @@ static enum log_fit fit_time(const struct log_header *header, struct sf_text row
 static enum log_fit fit_no_time(const struct log_header *header, struct sf_text row,
                                 struct sf_text first, const struct log_options *options) {
     const bool has_space = sf_text_has(first, ' ');
-    if (has_space && log_fit_is_like_a_message(header, options)) {
+    const bool has_comma_topic = log_fit_is_like_a_comma_topic(header);
+    if (has_comma_topic && sf_text_equal(first, first_word(header->line))) {
+        return FIT_FOREIGN;
+    }
+    if (has_space && !has_comma_topic && log_fit_is_like_a_message(header, options)) {
         /* Both lines read as messages: fields id,time,payload above lamp 1,2,3. */
         const bool names_topic =
             log_header_has(header, ROLE_TOPIC) && header->rank >= HEADER_LIKELY;
@@ -270,7 +283,7 @@ static enum log_fit fit_cells(const struct log_header *header, const struct line
     if (cells.end != AT_ROW_END) {
         return FIT_DAMAGED;
     }
-    if (cells.n_taken >= log_header_n_needed(header)) {
+    if (cells.n_taken >= log_header_n_needed(header, true)) {
         return FIT_ROW;
     }
     const bool is_cut_off = line->text[line->bytes - 1] != '\n';

@@ -27,6 +27,9 @@ enum log_fit log_fit_row(const struct log_header *header, const struct line *lin
 /* Whether the header would be read as a topic and a payload, as "fields id,time,payload" is. */
 bool log_fit_is_like_a_message(const struct log_header *header, const struct log_options *options);
 
+/* Whether only its first word makes a line a header, and that word can begin a topic: data,raw ON */
+bool log_fit_is_like_a_comma_topic(const struct log_header *header);
+
 /* Whether a line begins with a time or with a topic of several levels, or is a number, or has JSON. A line such as
  * "lamp ON" may be a message too, but looks like the caption "Shed export". */
 bool log_fit_is_surely_a_message(struct sf_text line);

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "cli/log/table/log_header.h"
 
+#include "cli/io/text.h"
 #include "cli/log/base/log_prefix.h"
+#include "filter/base/error.h"
 #include "filter/base/invariant.h"
 #include "filter/base/number.h"
 
@@ -54,11 +56,17 @@ static bool begins_a_message(struct sf_text first) {
            (sf_is_digit(first.data[0]) || first.data[0] == '[' || sf_text_has(first, '{'));
 }
 
+/* Without the # of a header that is written as a comment. */
+static struct sf_text title_of(const struct cell *cell) {
+    const struct sf_text title = sf_text_trim(cell->inner);
+    if (cell->column == 0 && sf_text_starts_with(title, "#")) {
+        return sf_text_trim((struct sf_text){title.data + 1, title.bytes - 1});
+    }
+    return title;
+}
+
 /* The first title of a role counts, but "payload" counts more than an alias. */
 static void take_title(struct log_header *header, size_t column, struct sf_text title) {
-    if (column == 0 && sf_text_starts_with(title, "#")) { /* the header is written as a comment */
-        title = sf_text_trim((struct sf_text){title.data + 1, title.bytes - 1});
-    }
     const enum column_role role = find_role(title);
     if (role != N_ROLES &&
         (!log_header_has(header, role) || (header->is_guessed[role] && !is_alias(title)))) {
@@ -108,7 +116,7 @@ static struct log_header read_with(struct sf_text line, char separator) {
         }
         has_value = has_value || is_value(title);
         has_quotes |= cell.is_quoted;
-        take_title(&header, cell.column, title);
+        take_title(&header, cell.column, title_of(&cell));
     }
     header.n_columns = cells.n_taken;
     header.rank = cells.end == AT_ROW_END ? find_rank(&header, has_value) : HEADER_NONE;
@@ -137,6 +145,9 @@ struct log_header log_header_read(struct sf_text line) {
 /* ---- roles ---- */
 
 void log_header_guess(struct log_header *header, enum column_role role, size_t column) {
+    if (header->is_named[role]) {
+        return;
+    }
     INVARIANT(column == NO_COLUMN || log_header_role_of(header, column) == N_ROLES);
     header->column_of[role] = column;
     header->is_guessed[role] = column != NO_COLUMN;
@@ -151,10 +162,11 @@ enum column_role log_header_role_of(const struct log_header *header, size_t colu
     return role;
 }
 
-size_t log_header_n_needed(const struct log_header *header) {
+size_t log_header_n_needed(const struct log_header *header, bool needs_guessed_time) {
     size_t last = log_header_has(header, ROLE_PAYLOAD) ? 0 : header->last_title;
     for (enum column_role role = ROLE_DATE; role < N_ROLES; role++) {
-        if (log_header_has(header, role) && header->column_of[role] > last) {
+        const bool is_needed = role > ROLE_TIME || !header->is_guessed[role] || needs_guessed_time;
+        if (is_needed && log_header_has(header, role) && header->column_of[role] > last) {
             last = header->column_of[role];
         }
     }
@@ -170,12 +182,91 @@ size_t log_header_n_roles(const struct log_header *header) {
 }
 
 bool log_header_has_guess(const struct log_header *header) {
-    const bool *is_guessed = header->is_guessed;
-    if (is_guessed[ROLE_DATE] || is_guessed[ROLE_TIME] || is_guessed[ROLE_TOPIC] ||
-        !log_header_has(header, ROLE_PAYLOAD)) {
-        return true;
+    for (enum column_role role = ROLE_DATE; role < ROLE_PAYLOAD; role++) {
+        if (header->is_guessed[role] && !header->is_named[role]) {
+            return true;
+        }
     }
-    return is_guessed[ROLE_PAYLOAD] &&
+    if (header->is_named[ROLE_PAYLOAD] || !log_header_has(header, ROLE_PAYLOAD)) {
+        return !header->is_named[ROLE_PAYLOAD];
+    }
+    return header->is_guessed[ROLE_PAYLOAD] &&
            (header->n_titles > log_header_n_roles(header) ||
             !is_alias(cells_at(&header->syntax, header->line, header->column_of[ROLE_PAYLOAD])));
+}
+
+/* ---- named columns ---- */
+
+static bool has_title(const struct cell *cell, const char *name, bool ignores_case) {
+    const struct sf_text title = title_of(cell);
+    size_t at = 0;
+    for (; at < title.bytes && *name != '\0'; name++) {
+        const char c = title.data[at];
+        if (ignores_case ? sf_to_lower(c) != sf_to_lower(*name) : c != *name) {
+            return false;
+        }
+        at += cell->is_quoted && c == '"' ? 2 : 1;
+    }
+    return at == title.bytes && *name == '\0';
+}
+
+size_t log_header_find(const struct log_header *header, const char *title) {
+    struct cells cells = cells_of(&header->syntax, header->line);
+    size_t similar = NO_COLUMN;
+    for (struct cell cell; cells_next(&cells, &cell);) {
+        if (has_title(&cell, title, false)) {
+            return cell.column;
+        }
+        if (similar == NO_COLUMN && has_title(&cell, title, true)) {
+            similar = cell.column;
+        }
+    }
+    return similar;
+}
+
+static size_t find_column(const struct log_header *header, const struct column_name *name) {
+    return name->naming == NAMED_BY_TITLE ? log_header_find(header, name->text) : name->column;
+}
+
+void log_header_complain(const struct log_header *header, const struct column_name *wrong) {
+    char titles[1024] = ""; /* complain marks a list that is cut */
+    size_t used = 0;
+    struct cells cells = cells_of(&header->syntax, header->line);
+    for (struct cell cell; used < sizeof titles && cells_next(&cells, &cell);) {
+        used +=
+            (size_t)snprintf(titles + used, sizeof titles - used, "%s%zu \"%s\"",
+                             used > 0 ? ", " : "", cell.column + 1, sf_show(title_of(&cell)).text);
+    }
+    const bool is_missing = find_column(header, wrong) >= header->n_columns;
+    complain("%s '%s': %s. Write none, or one of these numbers or titles: %s", wrong->flag,
+             wrong->text,
+             is_missing ? "the header has no such column" : "this column is named twice", titles);
+}
+
+const struct column_name *log_header_name(struct log_header *header,
+                                          const struct log_options *options) {
+    header->ignores_time = options->columns[ROLE_TIME].naming == NAMED_NONE;
+    for (enum column_role role = ROLE_TIME; role < N_ROLES; role++) {
+        const struct column_name *name = &options->columns[role];
+        if (name->naming > NAMED_NONE) {
+            const size_t column = find_column(header, name);
+            const enum column_role old = log_header_role_of(header, column);
+            if (column >= header->n_columns ||
+                (old < role && options->columns[old].naming > NAMED_NONE)) {
+                return name;
+            }
+            const bool is_own = old == role || (old == ROLE_DATE && role == ROLE_TIME);
+            const bool has_own_title = is_own && !header->is_guessed[old];
+            if (old != N_ROLES) {
+                header->column_of[old] = NO_COLUMN;
+                header->is_guessed[old] = false;
+            }
+            log_header_guess(header, role, column);
+            header->is_guessed[role] = !has_own_title;
+        } else if (name->naming == NAMED_NONE && role != ROLE_TIME) {
+            log_header_guess(header, role, NO_COLUMN);
+        }
+        header->is_named[role] = name->naming != NOT_NAMED;
+    }
+    return NULL;
 }

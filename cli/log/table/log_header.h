@@ -6,11 +6,10 @@
 #ifndef CLI_LOG_HEADER_H
 #define CLI_LOG_HEADER_H
 
+#include "cli/log/base/log_options.h"
 #include "cli/log/table/log_cells.h"
 
 #define TABLE_SEPARATORS "\t;,|" /* if a header can be read with several, the first one counts */
-
-enum column_role { ROLE_DATE, ROLE_TIME, ROLE_TOPIC, ROLE_PAYLOAD, N_ROLES };
 
 /* How much a line looks like a header. */
 enum header_rank {
@@ -30,8 +29,11 @@ struct log_header {
     size_t last_title; /* the column of the last of them */
     /* Or NO_COLUMN. In a table without a column for the payload, the columns without a role are its fields. */
     size_t column_of[N_ROLES];
-    bool is_guessed
-        [N_ROLES]; /* the role is not from its own title; "value" for the payload counts as a guess */
+    /* The role is not from its own title. That includes "value" for the payload, and a role that only a flag gives. */
+    bool is_guessed[N_ROLES];
+    bool is_named[N_ROLES]; /* by a flag, so no guess changes it */
+    /* --time-column none. A column with the title time keeps its role: as a field, it would make each row a change. */
+    bool ignores_time;
 };
 
 /* What a line would be as a header. */
@@ -40,14 +42,24 @@ struct log_header log_header_read(struct sf_text line);
 /* Whether a word is the title of a column of times. */
 bool log_header_names_a_time(struct sf_text word);
 
-/* Give a role to a column, or to NO_COLUMN, as a guess. */
+/* Give a role to a column, or to NO_COLUMN, as a guess. A named role stays as it is. */
 void log_header_guess(struct log_header *header, enum column_role role, size_t column);
+
+/* The first column with this title, or else with it in another letter case, or else NO_COLUMN. */
+size_t log_header_find(const struct log_header *header, const char *title);
+
+/* Give the named columns their roles. Returns NULL, or a name whose column is missing or named twice. */
+const struct column_name *log_header_name(struct log_header *header,
+                                          const struct log_options *options);
+
+/* Report such a name, with the titles to choose from. */
+void log_header_complain(const struct log_header *header, const struct column_name *wrong);
 
 /* N_ROLES: it has none. */
 enum column_role log_header_role_of(const struct log_header *header, size_t column);
 
 /* The number of cells that a row must have. Ignored columns at its end may be missing. */
-size_t log_header_n_needed(const struct log_header *header);
+size_t log_header_n_needed(const struct log_header *header, bool needs_guessed_time);
 
 /* The number of columns that have a role. */
 size_t log_header_n_roles(const struct log_header *header);
