@@ -466,6 +466,23 @@ static bool has_no_condition(const struct sf_filter *filter) {
     return filter->delivery != NULL && sf_options_bytes(text) == text.bytes;
 }
 
+/* Say why the delivery options cannot read the payload, if that is so. */
+static void explain_unread_options(struct explainer *explainer) {
+    const struct sf_delivery *options = explainer->filter->delivery;
+    struct sf_message *message = explainer->message;
+    for (size_t i = 0; options != NULL && i < options->starts[SF_N_LISTS]; i++) {
+        struct sf_text text;
+        const enum sf_content content =
+            sf_read_text(message, options->slots[i], &text.data, &text.bytes);
+        if (content == SF_CONTENT_UNREADABLE && message->payload_fault != NULL) {
+            sf_buffer_print(&explainer->out, "the options cannot read their fields, because ");
+            sf_message_write_fault(message, &explainer->out);
+            sf_buffer_print(&explainer->out, "\n");
+            return;
+        }
+    }
+}
+
 enum sf_status sf_explain(const struct sf_filter *filter, struct sf_message *message,
                           sf_write_fn *write, void *user, enum sf_truth *truth_out) {
     _Alignas(max_align_t) char first[FIRST_BYTES];
@@ -481,6 +498,9 @@ enum sf_status sf_explain(const struct sf_filter *filter, struct sf_message *mes
             explain(&explainer, root, *truth_out);
         } else {
             explainer.out.failed = true;
+        }
+        if (*truth_out == SF_TRUE) {
+            explain_unread_options(&explainer);
         }
     } else {
         explain_unbound(&explainer, *truth_out);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Notes about values that equal no literal, because of their form: a list, a payload in quotes, or a number in other
- * digits. So = holds back every message, and != lets every message through. A list also defeats by:. */
+ * digits. So = holds back every message, and != lets every message through. A list also defeats by: and spike:. */
 #include "filter/eval/filter.h"
 #include "filter/explain/advice.h"
 
@@ -122,7 +122,8 @@ static void note_spike(struct search *search) {
     const struct sf_filter *filter = search->advice.filter;
     if (escapes_spike(filter, search->message)) {
         sf_note(&search->notes, "a payload is broken JSON or longer than "
-                                "plugin_opt_max_payload_bytes, so spike: lets it through");
+                                "plugin_opt_max_payload_bytes, so spike: lets it through; "
+                                "mosquitto_filter match says why");
     }
     const uint32_t slot = find_list(filter, search->message, SF_LIST_SPIKE);
     if (slot == SF_NO_SLOT) {

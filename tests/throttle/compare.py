@@ -28,7 +28,8 @@ VALUES = {
 PROPERTIES = {'room': ['1', '1.0', '', 'null', 'hall']}
 OTHER_PAYLOADS = ['ON', '', '21.5', '[1]', '[{"a":1}]', '[{"a":1},{"a":2}]']
 LIST_NOTE = 'mosquitto_filter: note: .s is a list, and is compared as one text; .s[*] stands for its elements, which filters cannot count'
-BROKEN_NOTE = 'mosquitto_filter: note: a payload is broken JSON or longer than plugin_opt_max_payload_bytes, so spike: lets it through'
+BROKEN_NOTE = ('mosquitto_filter: note: a payload is broken JSON or longer than plugin_opt_max_payload_bytes, so spike: lets it through; '
+               'mosquitto_filter match says why')
 NO_JSON_NOTE = 'mosquitto_filter: note: nothing has matched: only JSON has fields, and no payload is a JSON object'
 
 

@@ -63,11 +63,19 @@ def test_a_refusal_names_the_way_out() -> None:
 
 def test_a_field_without_a_number_gets_a_note() -> None:
     assert 'the payload has no .t; it has .T' in grep(['{"T":1}'], 'spike:.t:5').stderr
-    assert 'broken JSON' in run('grep', 'spike:.t:5', log=json.dumps({'topic': 'a', 'payload': '{"t":1'})).stderr
     for field, form in [('.t', '{"t":[%d,2]}'), ('$payload', '[%d,2]')]:
         payloads = [form % number for number in (1, 9, 2)]
         advice = grep(payloads, f'spike:{field}:5').stderr.partition('as in ')[2].strip()
         assert grep(payloads, '-v', advice).stdout == f'a {form % 9}\n', advice
+
+
+def test_match_says_why_a_payload_is_broken() -> None:
+    payload = '{"t":1,"h":nan}'
+    for text in ['every:1m&mean:.t', 'spike:.t:5', 'spike:.t:5&$payload!=x']:
+        assert 'match says why' in run('grep', text, log=json.dumps({'tst': 1767600000, 'topic': 'a', 'payload': payload})).stderr, text
+        assert 'a value is expected at offset 11' in run('match', text, '--payload', payload).stdout, text
+    assert run('match', 'spike:.t:5&.t>0', '--payload', payload).stdout.count('offset 11') == 1
+    assert 'too long' in run('match', 'spike:$payload:5', '--payload', '1' * 70000).stdout
 
 
 def main() -> int:
