@@ -186,9 +186,11 @@ static void test_a_default_filter_drops_spikes_until_it_is_removed(void) {
 static void test_a_sensor_is_retired_with_its_last_topic(void) {
     begin(NO_STATE);
     struct client *reader = reader_of("reader", "t/%2B?" OF_EACH_SENSOR "&[0]=1", 1);
-    report("t/a", "[1,20]");
-    play("t/b", "[1,85] [1,21] (r) [1,50]", 1);
-    CHECK_ARRIVED(reader, writer, "20 21 50");
+    retain("t/a", "[1,20]");
+    play("t/b", "[1,85] [1,21]", 1);
+    subscribe(reader, "t/%2B?" OF_EACH_SENSOR "&[0]=1", 1); /* a replay does not count */
+    play("t/b", "(r) [1,50]", 1);
+    CHECK_ARRIVED(reader, writer, "20 21 20 50");
 }
 
 static void test_beyond_the_limit_spikes_arrive_and_the_log_says_so(void) {
@@ -227,9 +229,11 @@ static void report_metric(const char *type, int value) {
     snprintf(topic, sizeof topic, "spBv1.0/p/%s/n", type);
     snprintf(text, sizeof text, "1:7 2{1:'T' 4:3 10:%d}", value);
     const struct sf_text bytes = protobuf(text);
-    client_publish(
-        writer, &(struct publish){
-                    .topic = topic, .payload = bytes.data, .payload_bytes = bytes.bytes, .qos = 1});
+    client_publish(writer, &(struct publish){.topic = topic,
+                                             .payload = bytes.data,
+                                             .payload_bytes = bytes.bytes,
+                                             .qos = 1,
+                                             .retain = strcmp(type, "NBIRTH") == 0});
 }
 
 static void test_births_and_deaths_arrive(void) {
@@ -251,6 +255,19 @@ static void test_births_and_deaths_arrive(void) {
         report_metric("NDATA", 70);
         CHECK_ARRIVED(reader, writer, "70");
     }
+}
+
+static void test_a_replayed_birth_arrives_and_resets_nothing(void) {
+    const char *subscription = "spBv1.0/%23?spike:.metrics.T:5&get:.metrics.T";
+    begin(NO_STATE CONFIG);
+    reload("config.json", "{\"formats\":[{\"topic\":\"spBv1.0/#\",\"format\":\"sparkplug\"}]}");
+    struct client *reader = reader_of("reader", subscription, 1);
+    report_metric("NBIRTH", 20);
+    report_metric("NDATA", 50);
+    report_metric("NDATA", 51);
+    subscribe(reader, subscription, 1);
+    report_metric("NDATA", 52);
+    CHECK_ARRIVED(reader, writer, "20 51 20 52");
 }
 
 /* ---- explanations ---- */
@@ -304,6 +321,7 @@ int main(int argc, char **argv) {
         TEST(test_a_new_sensor_replaces_the_one_that_reported_longest_ago),
         TEST(test_at_the_limit_an_alarm_comes_first),
         TEST(test_births_and_deaths_arrive),
+        TEST(test_a_replayed_birth_arrives_and_resets_nothing),
         TEST(test_the_control_api_gives_both_numbers),
         TEST(test_the_log_says_that_a_field_is_a_list),
     };
