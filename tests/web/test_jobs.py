@@ -6,7 +6,7 @@ A real client then subscribes to what was copied, on a broker whose clocks the t
 import json
 from collections.abc import Callable
 
-from broker import Broker, Client
+from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Broker, Client
 from cases import check
 from page import (IS_LONG, await_counts, browser, check_accessibility, click_row, copy, has_value, main, open_page, open_snippets, pasted, says, snippet,
                   start, texts, try_filter)
@@ -45,8 +45,8 @@ HOUSE = [door(), door(80, name='window'), plug(1840), plug(88, 'fridge'), ('tele
          radio(77, 11.5), radio(12, 3), radio(12, 3.5), radio(77, 11.6)]
 
 
-def open_house(messages: list[Message] = HOUSE) -> None:
-    broker = start()
+def open_house(messages: list[Message] = HOUSE, options: str = '') -> None:
+    broker = start(ANONYMOUS + WEBSOCKETS, CONTROL + options)
     browser.look(1366, 650)
     open_page(broker.address, as_tree=True)
     await_counts()
@@ -507,6 +507,19 @@ def test_choice_asks_before_it_joins_or_replaces() -> None:
     user.click('[data-choice=mean] button')
     says('.has-question #question', 'The broker would refuse both together')
     check(texts('#answers code') == ['zigbee2mqtt/door?every:1m&mean:.battery'], texts('#answers code'))
+
+
+def test_an_option_that_is_switched_off_is_not_a_conflict() -> None:
+    open_house([door()], 'plugin_opt_delivery_options stateless\n')
+    user = Mouse()
+    try_filter('#', '.battery<20')
+    settle()
+    user.value('battery=14', 'battery')
+    user.click('[data-choice=once] button')
+    says('#menu', 'plugin_opt_delivery_options stateless')
+    check(texts('.has-question #question') == [], texts('#question'))
+    says('#menu-hint', 'The broker would refuse this')
+    has_value('#filter', '.battery<20')
 
 
 if __name__ == '__main__':
