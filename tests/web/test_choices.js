@@ -208,6 +208,7 @@ const cases = {
         [i => ({device: `d${i % 2}`, id: i % 3}), '.device', mayMixText('.id', 3)],
         [i => ({device: `d${i % 2}`, id: i % 10}), '.device', mayMixText('.id', 10)],
         [i => (i < 2 ? {device: `d${i}`} : {device: 'hub', id: i % 4}), '.device', mayMixText('.id', 4)],
+        [i => ({device: `d${i % 2}`, id: i == 3 ? null : i % 2}), '.device', mayMixText('.id', 3)],
         [i => ({device: `d${i % 2}`, id: i}), '.device', ''],
         [i => ({device: `d${i % 2}`, id: i % 2}), '.device', ''],
         [i => ({sensor: `s${i % 2}`, devEui: `e${i % 2}`, id: i % 4}), '.devEui', ''],
