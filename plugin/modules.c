@@ -53,7 +53,7 @@ bool modules_init(const struct settings *settings, char error[SETTINGS_ERROR_BYT
         .permissions = &plugin.permissions,
         .subscriptions = &plugin.store.subscriptions,
     };
-    plugin.delivery.scheduler.permissions = &plugin.permissions;
+    plugin.delivery.scheduler.outboxes.permissions = &plugin.permissions;
     plugin.delivery.slips = &plugin.slips;
     plugin.delivery.projection = &plugin.projection;
     snprintf(error, SETTINGS_ERROR_BYTES, "out of memory");

@@ -4,13 +4,13 @@
 #include "plugin/access/permissions.h"
 #include "plugin/broker/property_size.h"
 #include "plugin/broker/user_property.h"
-#include "plugin/options/scheduler.h"
 #include "throttle/alarm_news.h"
+#include "throttle/sample.h"
 
 #include <string.h>
 
 static bool may_have_marks(const struct schedule *schedule) {
-    const struct permissions *permissions = schedule->scheduler->permissions;
+    const struct permissions *permissions = schedule->outboxes->permissions;
     const struct section *section = schedule->group == NULL ? schedule->subscription->section : schedule->group;
     return permissions == NULL || !permissions_restrict_reading(permissions, section_topic(section));
 }
