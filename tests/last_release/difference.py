@@ -6,8 +6,8 @@ from typing import Literal, NamedTuple, Protocol
 from builds import Build
 
 # What the new build does: it accepts or refuses a filter or subscription, or it delivers more, fewer or other messages.
-# It can also deliver the same messages in another order, or with more or fewer repeats.
-Effect = Literal['accepted', 'refused', 'more', 'fewer', 'other', 'order', 'more repeats', 'fewer repeats']
+# It can also deliver the same messages in another order, with more or fewer repeats, or with alarm_ended=true added.
+Effect = Literal['accepted', 'refused', 'more', 'fewer', 'other', 'order', 'more repeats', 'fewer repeats', 'marked']
 
 
 class Difference(NamedTuple):

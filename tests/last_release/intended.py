@@ -5,11 +5,18 @@ An entry is `new` if its input was refused before, and `corrected` if the old re
 changelog announces it. The test runs each example with both builds. A key hides every difference that it covers, so it names one effect on
 one shape of input.
 """
+from broker_histories import RECOMMENDED
 from difference import REFUSED, Intended, Key
 from log_forms import TABLES
+from on_brokers import History
 from through_grep import Grep
 
 INTENDED: list[Intended] = [
+    Intended('corrected', 'a late alarm did not say that it had ended',
+             History(RECOMMENDED, [('subscribe', 'c', ['t?becomes:1s&$payload=open']), ('leave', 'c'), ('publish', 't', b'open'), ('wait', 2000),
+                                   ('publish', 't', b'closed'), ('connect', 'c')]),
+             'granted 1 | open', 'granted 1 | open (ended)',
+             [Key('.*', r'.*(becomes|silent).*', 'connect|subscribe', 'marked')]),
     Intended('new', 'spike: drops single false readings', Grep('spike:$payload:5', ['a 20', 'a 85', 'a 21']), REFUSED, 'a 20 | a 21',
              [Key('grep', r'(.*&)?spike:\.t:5&.*', 'options', 'accepted')]),
     Intended('corrected', 'ON and OFF counted as two devices', Grep('changed', TABLES['ON and OFF among fields']),

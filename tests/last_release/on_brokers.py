@@ -17,6 +17,7 @@ from process import STORES, Broker
 
 Step = tuple[Any, ...]  # a method of Player, and its arguments
 GRANTED = 'granted'
+MARK = (b'alarm_ended', b'true')
 AS_WITHOUT_RESTART = 'after a restart, as the last release without it'  # situations
 AGAIN_AFTER_RESTART = 'after a restart, on a topic that has had a message'
 CONFIGURATION = '''{above}
@@ -53,6 +54,9 @@ class Event(NamedTuple):
     qos: int = 0
     retain: bool = False
     properties: tuple[tuple[bytes, bytes], ...] = ()
+
+    def unmarked(self) -> 'Event':
+        return self._replace(properties=tuple(pair for pair in self.properties if pair != MARK))
 
     def __str__(self) -> str:
         properties = ''.join(f' {name.decode()}={value.decode()}' for name, value in self.properties)
@@ -168,6 +172,8 @@ def summary(texts: list[str]) -> str:
 
 
 def effect_of(before: list[Event], after: list[Event]) -> Effect:
+    if len(before) == len(after) and all(old in (new, new.unmarked()) for old, new in zip(before, after)):
+        return 'marked'
     changes = {(old.text.split()[0], new.text.split()[0]) for old, new in zip(before, after) if not old.topic and not new.topic}
     if (GRANTED, REFUSED) in changes:
         return 'refused'
@@ -195,7 +201,7 @@ class History(NamedTuple):
 
     def result(self, build: Build) -> str:
         played = Player(self.setting, build).play(self.steps)
-        return summary([event.text for events in played for client in sorted(events) for event in events[client]])
+        return summary([event.text + ' (ended)' * (MARK in event.properties) for events in played for client in sorted(events) for event in events[client]])
 
     def first_subscription(self, client: str) -> str:
         return next(str(step[2][0]) for step in self.steps if step[:2] == ('subscribe', client))
@@ -219,13 +225,17 @@ class History(NamedTuple):
         return self.name or str(steps[-1][0])
 
     def differences(self, old: Build, new: Build, old_setting: Setting | None = None) -> Iterator[Difference]:
-        """The first of each client. What follows may be its consequence."""
+        """The first of each client. What follows may be its consequence, except after a mark."""
         done: set[str] = set()
         played = Player(old_setting or self.setting, old).play(self.steps), Player(self.setting, new).play(self.steps)
         for i, (before, after) in enumerate(zip(*played)):
             for client in sorted((before.keys() | after.keys()) - done):
                 if before[client] != after[client]:
-                    done.add(client)
                     details = self.describe(client, i) + describe_results(before[client], after[client])
+                    effect = effect_of(before[client], after[client])
+                    if effect == 'marked':
+                        yield Difference(self.setting.name, self.first_subscription(client), str(self.steps[i][0]), effect, details)
+                        continue
+                    done.add(client)
                     situation = self.situation(old, client, i, set(before[client]), set(after[client]))
-                    yield Difference(self.setting.name, self.first_subscription(client), situation, effect_of(before[client], after[client]), details)
+                    yield Difference(self.setting.name, self.first_subscription(client), situation, effect, details)
