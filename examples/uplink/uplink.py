@@ -45,7 +45,7 @@ class Route:
             if self.sent is self.inbox.current():  # otherwise it has left the inbox meanwhile
                 self.inbox.handle_puback(reason)
             self.sent = None
-        self.inbox.retry_if_due()
+        self.inbox.check_timers()
         while not self.sent and self.target.is_ready() and (message := self.inbox.current()):
             if self.target.is_too_large(message):
                 self.inbox.handle_refusal(f'it takes packets of at most {self.target.max_packet} bytes')

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The reason codes of MQTT 5 that the uplink tells apart."""
+UNSPECIFIED_ERROR = 0x80
 NOT_AUTHORIZED = 0x87
 SERVER_UNAVAILABLE = 0x88
 SERVER_BUSY = 0x89
@@ -11,6 +12,7 @@ PACKET_TOO_LARGE = 0x95
 MESSAGE_RATE_TOO_HIGH = 0x96
 QUOTA_EXCEEDED = 0x97
 PAYLOAD_FORMAT_INVALID = 0x99
+USE_ANOTHER_SERVER = 0x9C
 CONNECTION_RATE_EXCEEDED = 0x9F
 
 # These are not the fault of a message or a login.

@@ -3,7 +3,7 @@
 # examples/uplink. Without Paho 2 the tests are skipped. They test a client in Python, so sanitizers would add nothing.
 
 if get_option('b_sanitize') == 'none'
-    foreach name : ['connection', 'forwarding', 'install', 'refusals', 'setup']
+    foreach name : ['connection', 'denied', 'forwarding', 'install', 'refusals', 'setup']
         test('uplink-' + name, import('python').find_installation('python3'),
             args: files('test_' + name + '.py'),
             env: {'MOSQUITTO': broker_path, 'MOSQUITTO_BIN': broker_bin, 'TEST_PLUGIN': plugin_module.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'},

@@ -229,6 +229,7 @@ class MockCloud:
     def __init__(self, policy: Policy, offer: bytes = b'') -> None:
         self.policy, self.offer, self.port, self.log = policy, offer, new_port(), Log()
         self.subscription_policy: Callable[[str], Answer] = lambda _topic: ACCEPT
+        self.connacks: list[bytes | None] = []  # the bodies of the next ones; None closes the connection instead
         self.attempts: list[str] = []
         self.accepted: list[Received] = []
         self.listener = socket.create_server(('127.0.0.1', self.port))
@@ -245,7 +246,11 @@ class MockCloud:
         answer: Answer = ACCEPT
         for first_byte, body in packets:
             if first_byte == mqtt.CONNECT:
-                link.sendall(mqtt.packet(mqtt.CONNACK, bytes(2) + mqtt.with_length(self.offer)))
+                self.link = link
+                connack = self.connacks.pop(0) if self.connacks else bytes(2) + mqtt.with_length(self.offer)
+                if connack is None:
+                    return
+                link.sendall(mqtt.packet(mqtt.CONNACK, connack))
             elif first_byte == mqtt.PINGREQ:
                 self.log.add('ping')
                 link.sendall(b'' if answer == FALL_SILENT else mqtt.packet(mqtt.PINGRESP))
@@ -328,6 +333,9 @@ class Uplink(Process):
         process = subprocess.Popen([PYTHON, '-c', PROGRAM.format(self.constants), self.file], cwd=EXAMPLE, stderr=subprocess.PIPE, text=True)
         self.watch(process, process.stderr or ())
         self.log.await_line('the edge', start)
+
+    def pauses(self) -> list[float]:
+        return [float(line.split()[-2]) for line in self.log.having('Next attempt in')]
 
     def skip_a_minute(self) -> None:
         self.process.send_signal(signal.SIGUSR2)

@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The uplink keeps to the cloud's CONNACK, says why a connection ends, and uploads even if it gets no commands."""
 import signal
+import socket
 import struct
 
-from stage import (ACCEPT, CLOSE, FALL_SILENT, NOT_AUTHORIZED, SHORT_PAUSES, Answer, Disconnect, Edge, MockCloud, PlainCloud, Uplink, check, expect,
-                   make_certificates, mqtt, numbers, run, start, start_with_backlog)
+from stage import (ACCEPT, CLOSE, FALL_SILENT, IGNORE, NO_RETRY, NOT_AUTHORIZED, SHORT_PAUSES, Answer, Disconnect, Edge, MockCloud, PlainCloud, Uplink,
+                   check, expect, make_certificates, mqtt, numbers, run, start, start_with_backlog)
 
 SERVER_KEEP_ALIVE, REASON_STRING, MAXIMUM_PACKET_SIZE = 0x13, 0x1F, 0x27
 
@@ -98,6 +99,83 @@ def test_subscribing_again_during_a_backlog() -> None:
     uplink.process.send_signal(signal.SIGCONT)
     expect(uplink.payloads(), numbers(20))
     check(cloud.log.lines.index('subscription commands/# is granted') < cloud.log.lines.index('home/event: 19 is accepted'), cloud.log.lines)
+
+
+def test_connack_errors_that_are_not_about_the_login() -> None:
+    edge, cloud = Edge(), MockCloud(lambda *_: ACCEPT)
+    cloud.connacks = [b'\0\x80\0', b'\0\x9c\0']
+    uplink = Uplink(edge, cloud)
+    uplink.log.await_line('connected to the cloud')
+    expect(uplink.log.having('Next attempt'), ['the cloud says: Unspecified error. Next attempt in 0.01 s\n',
+                                               'the cloud says: Use another server. Next attempt in 0.02 s\n'])
+
+
+def test_a_session_that_a_failed_attempt_may_have_begun() -> None:
+    """It would be present, but empty. A needless SUBSCRIBE can repeat retained commands."""
+    lost, present, busy, new_with_qos_0 = None, b'\1\0\0', b'\0\x89\0', b'\0\0\2\x24\0'
+    edge, cloud = Edge(), MockCloud(lambda *_: ACCEPT)
+    uplink = Uplink(edge, cloud, subscribe='commands/#')
+    uplink.log.await_line('connected to the cloud')
+    cases: list[tuple[list[bytes | None], int]] = [([lost], 1), ([], 0), ([busy], 0), ([lost, busy], 1), ([new_with_qos_0], 1)]
+    for attempts, n_subscribes in cases:
+        at_cloud, at_uplink = len(cloud.log.lines), len(uplink.log.lines)
+        cloud.connacks = [*attempts, present]
+        cloud.link.shutdown(socket.SHUT_RDWR)
+        uplink.log.await_line('connected to the cloud', at_uplink)
+        expect((attempts, len(cloud.log.having('is granted', at_cloud))), (attempts, n_subscribes))
+        expect(len(uplink.log.having('subscribing again', at_uplink)), n_subscribes)
+
+
+def test_a_closed_port_begins_no_session() -> None:
+    """A needless SUBSCRIBE would make the filter forget what it has delivered."""
+    edge, uplink, _ = start()
+    edge.stop()
+    uplink.log.await_line('Connection refused')
+    n_unanswered = sum('Connection refused' not in line for line in uplink.log.having('cannot connect'))  # while the edge was stopping
+    edge.start()
+    uplink.log.await_line('connected to the edge', times=2)
+    check(len(uplink.log.having('subscribing again')) <= n_unanswered, uplink.log.lines)
+
+
+def start_with_an_unanswered_subscribe() -> tuple[Edge, Uplink, MockCloud]:
+    edge, cloud = Edge(), MockCloud(lambda *_: ACCEPT)
+    cloud.subscription_policy = lambda topic: IGNORE if topic == 'slow/#' else ACCEPT
+    uplink = Uplink(edge, cloud, NO_RETRY | {'SUBACK_S': 0.05, 'REFUSED_PAUSE_S': 60}, {'keepalive': 3600}, keepalive=3600, subscribe='slow/#\ncommands/#')
+    edge.log.await_line('Sending SUBACK to uplink')
+    uplink.log.await_line('the cloud has not answered subscribe = slow/#. Its log may say why. Next attempt in 60 s')
+    edge.publish(*numbers(5))
+    expect(uplink.payloads(), numbers(5))
+    expect(cloud.log.having('subscription'), ['subscription slow/# is refused', 'subscription commands/# is granted'])
+    cloud.subscription_policy = lambda _topic: ACCEPT
+    return edge, uplink, cloud
+
+
+def test_an_unanswered_subscribe_is_repeated_later() -> None:
+    _, uplink, cloud = start_with_an_unanswered_subscribe()
+    uplink.skip_a_minute()
+    uplink.log.await_line('the cloud has now answered subscribe = slow/#')
+    cloud.link.sendall(mqtt.packet(mqtt.SUBACK, b'\0\1\0\1'))  # for the first one
+    expect(uplink.payloads(), [])
+    expect(len(cloud.log.having('subscription slow/#')), 2)
+
+
+def test_an_unanswered_subscribe_is_repeated_on_the_next_connection() -> None:
+    _, _, cloud = start_with_an_unanswered_subscribe()
+    cloud.link.shutdown(socket.SHUT_RDWR)
+    cloud.log.await_line('subscription slow/# is granted')
+
+
+def test_a_late_suback_is_not_taken_for_a_puback() -> None:
+    edge, uplink, cloud = start_with_an_unanswered_subscribe()
+    cloud.policy = lambda _, attempt: IGNORE if attempt == 1 else ACCEPT
+    edge.publish('leak')
+    cloud.log.await_line('leak is not accepted')
+    cloud.link.sendall(mqtt.packet(mqtt.SUBACK, b'\0\1\0\1'))
+    uplink.log.await_line('the cloud has now answered subscribe = slow/#')
+    cloud.connacks = [b'\1\0\0']
+    cloud.link.shutdown(socket.SHUT_RDWR)
+    expect(uplink.payloads(), ['leak'])
+    expect(len(cloud.log.having('subscription slow/#')), 1)
 
 
 run(globals())

@@ -9,10 +9,6 @@ from stage import (ACCEPT, CLOSE, FALL_SILENT, IGNORE, IMPLEMENTATION_ERROR, NO_
                    Broker, Disconnect, Edge, Log, MockCloud, PlainCloud, Uplink, check, expect, numbers, run, start, start_with_backlog)
 
 
-def pauses(uplink: Uplink) -> list[float]:
-    return [float(line.split()[-2]) for line in uplink.log.having('Next attempt in')]
-
-
 def test_a_rate_limit() -> None:
     _, uplink, _ = start_with_backlog(numbers(200), lambda payload, attempt: QUOTA_EXCEEDED if payload.endswith('00') and attempt < 9
                                       or payload.endswith('5') and attempt == 1 else ACCEPT)
@@ -46,6 +42,16 @@ def test_a_dropped_topic_is_escaped_and_cut() -> None:
     expect(uplink.payloads(), [])
     line = uplink.log.await_line("dropped 'home/\\u2028\\u202exxx")
     check(len(line) < 300 and line.endswith('(3 bytes), which the cloud refuses: Not authorized\n'), line)
+
+
+def test_the_advice_for_a_retained_message() -> None:
+    for retain in True, False:
+        edge, uplink, _ = start_with_backlog([], lambda *_: NOT_AUTHORIZED, constants=NO_RETRY, retain=retain)
+        for is_retained, n_drops in (False, 2), (True, 4):
+            edge.publish('on', 'off', retain=is_retained)
+            expect(uplink.payloads(), [])
+            uplink.log.await_line('dropped ', times=n_drops)
+            expect(len(uplink.log.having('set retain = false in [cloud]')), int(retain and is_retained))
 
 
 def test_messages_that_mosquitto_finds_too_large() -> None:
@@ -156,14 +162,14 @@ def test_the_pauses_in_a_row_of_messages_that_end_the_connection() -> None:
     _, uplink, _ = start_with_backlog(['bad 1', 'bad 2', 'bad 3', 'good'], lambda payload, _: CLOSE if 'bad' in payload else ACCEPT,
                                       constants=NO_RETRY | {'MAX_PAUSE_S': 60})
     uplink.log.await_line('Next attempt in', times=11)
-    expect(pauses(uplink)[:11], [0.01, 0.02, 0.04, 0.01, 0.01, 0.08, 0.01, 0.01, 0.16, 0.01, 0.02])
+    expect(uplink.pauses()[:11], [0.01, 0.02, 0.04, 0.01, 0.01, 0.08, 0.01, 0.01, 0.16, 0.01, 0.02])
 
 
 def test_a_passing_error() -> None:
     """RabbitMQ answers like this while a queue is full."""
     _, uplink, _ = start_with_backlog(numbers(20), lambda payload, attempt: IMPLEMENTATION_ERROR if '5' in payload and attempt < 4 else ACCEPT)
     expect(uplink.payloads(), numbers(20))
-    expect(pauses(uplink)[-6:], [0.01, 0.02, 0.04] * 2)
+    expect(uplink.pauses()[-6:], [0.01, 0.02, 0.04] * 2)
 
 
 def test_an_error_for_all_messages() -> None:
