@@ -125,7 +125,7 @@ EXCUSES = {
     # if it is an alarm that waits behind restored ones, after a crash or a second restart,
     'late-behind-restored': Excuse(3, client([jobs.BECOMES, ALL_CHANGES], LEAVE, RESTART, report(40), RESTART, report(41, 20, 42, 43))),
     # if it waits behind an alarm or a retained message that was queued after a start in the client's absence,
-    'late-after-restart': Excuse(3, client([jobs.BECOMES, ALL_HOT], LEAVE, RESTART, report(40, 20, 41, 42))),
+    'late-after-restart': Excuse(3, client([jobs.BECOMES, ALL_HOT], LEAVE, RESTART, report(40, 20, 41, 42)), per_seed=4),
     # if it is an alarm that waits behind one with a timer,
     'late-behind-timer': Excuse(3, client([jobs.BECOMES, replace(jobs.STAYS, topics='d/#')], LEAVE, report(40), WAIT, report(20, 41), report(40, topic='d/2'))),
     # or if it waits behind a copy that may have been dropped or denied.
