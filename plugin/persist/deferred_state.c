@@ -5,6 +5,7 @@
 #include "plugin/options/group_split.h"
 #include "plugin/persist/deferred_json.h"
 #include "plugin/persist/memory_json.h"
+#include "plugin/persist/save_order.h"
 #include "plugin/store/subscription_text.h"
 #include "util/clock.h"
 #include "util/topics.h"
@@ -14,21 +15,12 @@
 
 /* ---- saving ---- */
 
-struct item {
-    const struct schedule *schedule;
-    struct saved_deferral saved;
-    uint64_t rank; /* items are sorted by these two */
-    size_t index;
-};
-
-/* All deferred messages, in the order of publishing. The subscribers of a message are then adjacent, and the file has
- * the message only once. */
+/* What an orderly stop writes after the subscriptions. */
 struct snapshot {
     struct state_source source; /* first, so that its callbacks can cast it to the snapshot */
-    struct item *items;         /* NULL: add_item only counts */
-    size_t n, n_written;
-    const struct schedule *schedule; /* whose messages are being added */
-    bool has_queued_alarms;          /* the broker saves handed alarms now, so their journal lines must go */
+    struct save_order order;
+    const struct save_item *item; /* the next to write; NULL: all are written */
+    bool has_queued_alarms;       /* the broker saves handed alarms now, so their journal lines must go */
     const struct subscription *first_with_memory; /* NULL: no `partial` or skip:first has any */
     const struct subscription *with_memory;       /* whose memory is being written; NULL: all is written */
     struct record *next_key;                      /* of that memory */
@@ -39,16 +31,11 @@ struct snapshot {
     bool lacks_keys;   /* the seed or a line with keys is left out */
 };
 
-/* A share group's schedule counts as that of its first member. NULL: there is none. */
-static const struct schedule *schedule_of(const struct subscription *subscription) {
-    const struct section *section = subscription->section;
-    return section->shared != NULL && section->members == subscription ? section->schedule : subscription->schedule;
-}
-
 /* Go to the first subscription with memory, from `s` on. */
 static void find_memory(struct snapshot *snapshot, const struct subscription *s) {
     for (; s != NULL; s = subscription_after(s)) {
-        snapshot->next_key = schedule_of(s) == NULL ? NULL : alarm_memory_first(schedule_of(s)->throttle);
+        const struct schedule *schedule = save_order_schedule(s);
+        snapshot->next_key = schedule == NULL ? NULL : alarm_memory_first(schedule->throttle);
         if (snapshot->next_key != NULL) {
             break;
         }
@@ -56,48 +43,20 @@ static void find_memory(struct snapshot *snapshot, const struct subscription *s)
     snapshot->with_memory = s;
 }
 
-/* The order in the file: by message, and results before their message. With mean:, min: and max:, an older message can
- * be due after a newer one, and must then stay behind it. */
-static uint64_t rank_of(const struct snapshot *snapshot, const struct saved_deferral *saved) {
-    const uint64_t rank = 2 * saved->message->number + !saved->message->is_rewritten;
-    if (snapshot->n == 0 || saved->pending == NULL || sf_delivery_n_aggregates(snapshot->schedule->options) == 0) {
-        return rank;
-    }
-    const struct item *previous = &snapshot->items[snapshot->n - 1];
-    return previous->schedule == snapshot->schedule && previous->rank > rank ? previous->rank : rank;
-}
-
-static void add_item(void *user, const struct saved_deferral *saved) {
-    struct snapshot *snapshot = user;
-    if (snapshot->items != NULL) {
-        snapshot->items[snapshot->n] = (struct item){snapshot->schedule, *saved, rank_of(snapshot, saved), snapshot->n};
-    }
-    snapshot->n++;
-}
-
-static void add_items(struct snapshot *snapshot, const struct session *sessions) {
-    snapshot->n = 0;
+/* Turn the results of mean:, min: and max: into unsent copies, and look for queued alarms. */
+static void finish_schedules(struct snapshot *snapshot, const struct session *sessions) {
     for (const struct subscription *s = subscriptions_first(sessions); s != NULL; s = subscription_after(s)) {
-        snapshot->schedule = schedule_of(s);
-        if (snapshot->schedule != NULL && snapshot->items == NULL) {
-            throttle_send_results(snapshot->schedule->throttle, (uint64_t)clock_ms()); /* as unsent copies */
-        }
-        if (snapshot->schedule != NULL) {
-            schedule_save(snapshot->schedule, add_item, snapshot);
-            snapshot->has_queued_alarms |= snapshot->schedule->has_alarms && snapshot->schedule->copies.handed != NULL;
+        const struct schedule *schedule = save_order_schedule(s);
+        if (schedule != NULL) {
+            throttle_send_results(schedule->throttle, (uint64_t)clock_ms());
+            snapshot->has_queued_alarms |= schedule->has_alarms && schedule->copies.handed != NULL;
         }
     }
-}
-
-static int compare_items(const void *a, const void *b) {
-    const struct item *x = a, *y = b;
-    const int order = (x->rank > y->rank) - (x->rank < y->rank);
-    return order != 0 ? order : (x->index > y->index) - (x->index < y->index);
 }
 
 static void begin_copy(struct state_source *source) {
     struct snapshot *snapshot = (struct snapshot *)source;
-    snapshot->n_written = 0;
+    snapshot->item = save_order_first(&snapshot->order);
     snapshot->needs_seed = snapshot->first_with_memory != NULL;
     find_memory(snapshot, snapshot->first_with_memory);
 }
@@ -105,7 +64,8 @@ static void begin_copy(struct state_source *source) {
 static bool add_memory(struct snapshot *snapshot, struct json_text *text) {
     while (snapshot->with_memory != NULL && text->used < STATE_FILE_PART_BYTES) {
         const size_t before = text->used;
-        snapshot->next_key = deferred_json_write_memory(text, schedule_of(snapshot->with_memory), snapshot->next_key);
+        snapshot->next_key =
+            deferred_json_write_memory(text, save_order_schedule(snapshot->with_memory), snapshot->next_key);
         snapshot->lacks_keys |= json_text_undo_failure(text, before);
         if (snapshot->next_key == NULL) {
             find_memory(snapshot, subscription_after(snapshot->with_memory));
@@ -119,12 +79,12 @@ static bool add_copy(struct state_source *source, struct json_text *text) {
     struct deferred_lines lines = {.text = text};
     if (snapshot->needs_seed) {
         const size_t before = text->used;
-        deferred_json_write_seed(text, schedule_of(snapshot->first_with_memory));
+        deferred_json_write_seed(text, save_order_schedule(snapshot->first_with_memory));
         snapshot->lacks_keys |= json_text_undo_failure(text, before);
         snapshot->needs_seed = false;
     }
-    for (; snapshot->n_written < snapshot->n; snapshot->n_written++) {
-        const struct item *item = &snapshot->items[snapshot->n_written];
+    for (; snapshot->item != NULL; snapshot->item = save_order_next(&snapshot->order)) {
+        const struct save_item *item = snapshot->item;
         if (deferred_json_is_part(&lines, item->saved.message)) {
             return true;
         }
@@ -141,7 +101,7 @@ static void log_left_out(const struct snapshot *snapshot) {
     if (snapshot->n_left_out > 0) {
         log_error("out of memory at this stop: %zu of %zu deferred messages and watchdogs are not saved. No alarm will "
                   "come for a device among them that stays silent. Raise memory_limit, or give the broker more memory.",
-                  snapshot->n_left_out, snapshot->n);
+                  snapshot->n_left_out, snapshot->order.n_items);
     }
     if (snapshot->lacks_keys) {
         log_error("out of memory at this stop: what partial and skip:first know of some topics is not saved. Their "
@@ -154,22 +114,16 @@ void deferred_state_save(struct store *store) {
     if (store->file == NULL) {
         return;
     }
-    add_items(&snapshot, store->subscriptions.sessions);
+    finish_schedules(&snapshot, store->subscriptions.sessions);
     find_memory(&snapshot, subscriptions_first(store->subscriptions.sessions));
     snapshot.first_with_memory = snapshot.with_memory;
-    if (snapshot.n > 0 || snapshot.has_queued_alarms || snapshot.first_with_memory != NULL) {
-        snapshot.items = calloc(snapshot.n + 1, sizeof *snapshot.items);
-    }
-    if (snapshot.items != NULL) {
-        add_items(&snapshot, store->subscriptions.sessions);
-        qsort(snapshot.items, snapshot.n, sizeof *snapshot.items, compare_items);
+    save_order_init(&snapshot.order, store->subscriptions.sessions);
+    if (snapshot.order.n_items > 0 || snapshot.has_queued_alarms || snapshot.first_with_memory != NULL) {
         state_file_replace_source(store->file, &snapshot.source);
-    } else if (snapshot.n > 0 || snapshot.first_with_memory != NULL) {
-        log_error("out of memory at this stop: only watchdogs and alarms are saved, as in a crash.");
     }
-    store_close_file(store, snapshot.n);
+    store_close_file(store, snapshot.order.n_items);
     log_left_out(&snapshot);
-    free(snapshot.items);
+    save_order_deinit(&snapshot.order);
 }
 
 /* ---- restoring ---- */

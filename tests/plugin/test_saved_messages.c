@@ -3,6 +3,7 @@
  * Each allocation fails in turn while deferred messages are saved and restored: the plugin's, the broker's and jansson's.
  * A message in the state file is always whole. If one is missing, the log says so. */
 #include "plugin/broker/quirks.h"
+#include "plugin/persist/save_order.h"
 #include "plugin/store/disk_sync.h"
 #include "plugin/store/state_file.h"
 #include "tests/plugin/delivery_world.h"
@@ -303,8 +304,6 @@ static void test_a_failed_rewrite_keeps_the_last_good_file(void) {
     fail_each(rewrite, false);
 }
 
-static size_t n_failed_stops; /* where one allocation has cost the whole new file */
-
 static bool write_at_stop(void) {
     start_anew();
     publish_all();
@@ -313,11 +312,6 @@ static bool write_at_stop(void) {
     stop();
     const bool has_failed = memory_disarm();
     const size_t n = count_whole();
-    if (log_has("as in a crash")) {
-        CHECK(n == N_WATCHDOGS, "the last good file stays");
-        n_failed_stops += fails_once;
-        return has_failed;
-    }
     char loss[80];
     snprintf(loss, sizeof loss, "%zu of %d deferred messages", N_DEFERRED - n, N_DEFERRED);
     CHECK(n == N_DEFERRED || log_has(loss), "%s", loss);
@@ -332,7 +326,46 @@ static void test_a_stop_saves_the_messages_that_it_can(void) {
     begin(false);
     fail_each(write_at_stop, true);
     fail_each(write_at_stop, false);
-    CHECK(n_failed_stops <= 1, "%zu, but only the sorted list is essential", n_failed_stops);
+}
+
+enum { N_CROWD = 3 * SAVE_ORDER_SPARE_ITEMS };
+
+/* Each message of the crowd has two lines, one for each subscriber. Only the first line has its topic. */
+static void check_crowd_is_in_order(void) {
+    char *text = read_state(), topic[32];
+    int n = 0;
+    for (char *line = strtok(text, "\n"); line != NULL; line = strtok(NULL, "\n")) {
+        if (strstr(line, "\"message\":") != NULL) {
+            snprintf(topic, sizeof topic, "\"crowd/%d\"", n / 2);
+            CHECK((strstr(line, topic) != NULL) == (n % 2 == 0), "line %d: %s", n, line);
+            n++;
+        }
+    }
+    free(text);
+    CHECK(n == 2 * N_CROWD, "%d lines", n);
+}
+
+static bool write_crowd_at_stop(void) {
+    start_anew();
+    broker_subscribe(mosquitto_client("first"), "crowd/%2B?every:1h", 1, 0);
+    broker_subscribe(mosquitto_client("second"), "crowd/%2B?every:2h", 1, 0);
+    pass_seconds(1);
+    for (int i = 0; i < 2 * N_CROWD; i++) {
+        char topic[32];
+        snprintf(topic, sizeof topic, "crowd/%d", i / 2);
+        publish(topic, (struct sf_text){"on", 2}, NULL);
+    }
+    arm();
+    stop();
+    const bool has_failed = memory_disarm();
+    check_crowd_is_in_order();
+    return has_failed;
+}
+
+static void test_a_stop_needs_no_memory_to_sort_the_messages(void) {
+    begin(false);
+    fail_each(write_crowd_at_stop, true);
+    fail_each(write_crowd_at_stop, false);
 }
 
 /* What is restored shows in the file of the next stop. */
@@ -422,6 +455,7 @@ int main(int argc, char **argv) {
         TEST(test_a_failed_write_is_logged_and_tried_again),
         TEST(test_a_failed_rewrite_keeps_the_last_good_file),
         TEST(test_a_stop_saves_the_messages_that_it_can),
+        TEST(test_a_stop_needs_no_memory_to_sort_the_messages),
         TEST(test_a_start_restores_only_whole_messages),
         TEST(test_no_line_is_skipped_in_silence),
         TEST(test_a_line_is_parsed_only_if_all_of_it_fits),
