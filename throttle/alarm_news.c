@@ -3,9 +3,23 @@
 
 #include "throttle/becomes.h"
 
+/* Whether the filter has fields, and can read them all. */
+static bool reads_its_fields(const struct sf_filter *filter, struct sf_message *content) {
+    size_t n = 0;
+    for (uint32_t field; (field = sf_filter_field(filter, n)) != SF_NO_FIELD; n++) {
+        struct sf_text text;
+        if (sf_read_text(content, field, &text.data, &text.bytes) == SF_CONTENT_UNREADABLE) {
+            return false;
+        }
+    }
+    return n > 0;
+}
+
+/* A text like "[OK]" counts as broken JSON once any client's filter has a path. A filter on $payload still reads it. */
 static bool is_unreadable(const struct throttle *throttle, const struct throttle_message *message) {
     return message->payload_bytes > sf_filter_max_payload_bytes(throttle->filter) ||
-           sf_message_structure(message->content) == SF_CONTENT_UNREADABLE;
+           (sf_message_structure(message->content) == SF_CONTENT_UNREADABLE &&
+            !reads_its_fields(throttle->filter, message->content));
 }
 
 enum alarm_news alarm_news_of(const struct throttle *throttle, struct throttle_message *message,

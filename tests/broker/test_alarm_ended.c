@@ -4,11 +4,14 @@
  * offline while the alarms come. Expectations list the payloads that it gets, with * after those that are marked.
  */
 #include "tests/broker/faults.h"
+#include "tests/support/protobuf_text.h"
 
 #include <stdio.h>
 
 #define WAIT "t?becomes:1s&$payload>5"
 #define LONG "9.0000000000000000000000000000000000000000" /* beyond max_payload_bytes */
+
+#define EITHER "t?becomes:1s&sql:fault IS NOT NULL OR .a[*]>5" /* the property stays readable */
 
 #define RULE(topic, part)                                                                          \
     "{\"rules\":[{\"name\":\"r\",\"topic\":\"" topic "\",\"" part "\":\"$payload <> '8'\"}]}"
@@ -68,6 +71,7 @@ static void test_what_proves_the_end(void) {
         {"t?becomes:1s&$payload=1", "1 . nan", "1"},
         {"t?becomes:1s&sql:.a=1 OR .b=1", "{\"a\":1} . {\"b\":0}", "{\"a\":1}"},
         {"t?becomes:1s&sql:.a=1 OR .b=1", "{\"a\":1} . {\"a\":0,\"b\":0}", "{\"a\":1}*"},
+        {EITHER, "{\"a\":[9]} . {\"a\":[0]}", "{\"a\":[9]}*"},
         {"t?silent:1s", "1 .", "1"},
         {"t?silent:1s", "1 . 2", "1*"},
         {"t?silent:1s", "1 . 2 .", "1* 2"},
@@ -81,6 +85,7 @@ static void test_what_proves_the_end(void) {
         {WAIT, "9 . 0 " LONG " 0", "9*"},
         {WAIT, "9 . 0 8 . 0 " LONG, "9* 8"},
         {"t?becomes:1s&.x>5", "{\"x\":9} . {\"x\":0} {\"x\":9", "{\"x\":9}"},
+        {EITHER, "{\"a\":[9]} . {\"a\":[0]} {\"a\":[9", "{\"a\":[9]}"},
         {"t?becomes:1s&get:.n&.x>5", "{\"x\":9,\"n\":1} . {\"x\":0} {\"x\":9}", "1"},
         {"t?becomes:1s&per:.id&.x>5", "{\"x\":9} . {\"x\":0} {\"x\":9", "{\"x\":9}"},
         {"t?becomes:1s&per:.id&.x>5", "{\"x\":9} . {\"x\":9 {\"x\":0}", "{\"x\":9}*"},
@@ -100,6 +105,15 @@ static void test_a_value_within_the_hysteresis_proves_nothing(void) {
     client_disconnect(phone);
     play("t", "9 3 8 4", 0);
     CHECK_RETURN("9* 8");
+}
+
+/* The other client's filter makes the plugin parse each payload, and these look like broken JSON. */
+static void test_a_text_proves_the_end_beside_a_filter_on_json(void) {
+    begin_broker();
+    reader_of("other", "t?.x=1", 1);
+    leave_with("t?becomes:1s&sql:$payload LIKE '[ERROR]%'");
+    play("t", "[ERROR] . [OK]", 0);
+    CHECK_RETURN("[ERROR]*");
 }
 
 static void leave_with_two(const char *first, const char *second) {
@@ -140,6 +154,53 @@ static void test_another_topic_of_the_key_removes_the_mark(void) {
     play("t/a", "1 . 2", 0);
     report("t/b", "3");
     CHECK_RETURN("1");
+}
+
+#define BIRTH(value)                                                                               \
+    { "spBv1.0/g/NBIRTH/n", "2{1:'T' 2:1 4:3 10:" #value "}" }
+#define DATA(alias, value)                                                                         \
+    { "spBv1.0/g/NDATA/n", "2{2:" #alias " 10:" #value "}" }
+#define DEATH                                                                                      \
+    { "spBv1.0/g/NDEATH/n", "2{1:'bdSeq' 4:3 10:0}" }
+
+struct node_message {
+    const char *topic, *fields;
+};
+
+static void report_as_node(const struct node_message *messages) {
+    for (const struct node_message *m = messages; m->topic != NULL; m++) {
+        const struct sf_text bytes = protobuf(m->fields);
+        client_publish(writer, &(struct publish){m->topic, bytes.data, bytes.bytes, .qos = 1});
+    }
+}
+
+/* Births, data and deaths share their state, but only the alarm's own topic proves its end. */
+static void test_sparkplug(void) {
+    static const char hot[] = "spBv1.0/%23?becomes:1s&get:.metrics.T&.metrics.T>5";
+    static const char quiet[] = "spBv1.0/%23?silent:1s&get:.metrics.T";
+    static const struct node_message before[3] = {BIRTH(0), DATA(1, 9)};
+    static const struct {
+        const char *subscription;
+        struct node_message after[3];
+        const char *expected;
+    } rows[] = {
+        {hot, {DATA(1, 0)}, "9*"},
+        {hot, {BIRTH(0)}, "9"},
+        {hot, {DATA(1, 0), BIRTH(8)}, "9"},
+        {hot, {DATA(1, 0), DATA(2, 8)}, "9"}, /* an unknown alias */
+        {quiet, {DEATH}, "9"},
+        {quiet, {BIRTH(0), DATA(1, 0)}, "9*"},
+        {quiet, {DATA(1, 0), DEATH}, "9"},
+    };
+    begin_as_recommended(CONFIG "plugin_opt_per_topic device\n");
+    reload("config.json", "{\"formats\":[{\"topic\":\"spBv1.0/#\",\"format\":\"sparkplug\"}]}");
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        leave_with(rows[i].subscription);
+        report_as_node(before);
+        pass(2);
+        report_as_node(rows[i].after);
+        CHECK(strcmp(come_back(), rows[i].expected) == 0, "row %zu: '%s' arrived", i, got);
+    }
 }
 
 static void test_an_old_retained_message_proves_nothing(void) {
@@ -217,6 +278,11 @@ static void test_the_properties_of_the_publisher(void) {
     report_with("8", 257, "p"); /* every filter is false for it */
     CHECK_RETURN("9 8");
 
+    leave_with("t?becomes:1s&$payload_bytes>1");
+    play("t", "99 .", 0);
+    report_with("99", 257, "p");
+    CHECK_RETURN("99");
+
     leave_with("t?silent:1s&get:.n");
     report_with("{\"n\":1}", 254, "p");
     pass(2);
@@ -239,10 +305,12 @@ int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_what_proves_the_end),
         TEST(test_a_value_within_the_hysteresis_proves_nothing),
+        TEST(test_a_text_proves_the_end_beside_a_filter_on_json),
         TEST(test_only_the_late_copy_is_marked),
         TEST(test_each_subscription_has_its_own_end),
         TEST(test_a_doubt_reaches_an_alarm_behind_many_others),
         TEST(test_another_topic_of_the_key_removes_the_mark),
+        TEST(test_sparkplug),
         TEST(test_an_old_retained_message_proves_nothing),
         TEST(test_a_restart_keeps_marks_and_a_crash_forgets_them),
         TEST(test_a_read_rule_prevents_marks),
