@@ -29,6 +29,7 @@ static struct {
     struct example examples[MAX_EXAMPLES];
     size_t n;
     char messages[MAX_CODE];
+    char late_alarms[MAX_CODE]; /* the text of that section */
 } document;
 
 /* ---- the document ---- */
@@ -85,12 +86,17 @@ static void read_document(void) {
     memset(&document, 0, sizeof document);
     char line[MAX_LINE];
     char *block = NULL;
+    bool is_in_late_alarms = false;
     while (fgets(line, sizeof line, file)) {
         if (strncmp(line, "```", 3) == 0) {
             block = block ? NULL : open_block(line + 3);
         } else if (block) {
             bool is_output = document.n > 0 && block == document.examples[document.n - 1].output;
             append(block, is_output ? MAX_LINE : MAX_CODE, line);
+        } else if (line[0] == '#') {
+            is_in_late_alarms = strcmp(line, "## Late alarms\n") == 0;
+        } else if (is_in_late_alarms) {
+            append(document.late_alarms, MAX_CODE, line);
         }
     }
     REQUIRE(!block && document.messages[0] != '\0', "the document is not complete");
@@ -163,19 +169,26 @@ static void check_examples(const char *language, const char *interpreter, size_t
     CHECK(n >= n_expected, "%zu examples", n);
 }
 
-/* Let the first example in this language watch a sensor that dies before a restart of the broker. `changes` are pairs
- * of a text in its code and a new one. Returns whether the broker has kept the watchdog. */
-static bool keeps_its_watchdog(const char *language, const char *interpreter,
-                               const char *const *changes) {
+/* The first example in this language, with another filter. `changes` are pairs of a text in its code and a new one. */
+static struct example *changed_example(const char *language, const char *filter,
+                                       const char *const *changes) {
     struct example *example = document.examples;
     read_document();
     while (strcmp(example->language, language) != 0) {
         example++;
     }
-    replace(example->code, ".room=A&.value>25", "silent:1m");
+    replace(example->code, ".room=A&.value>25", filter);
     for (; *changes != NULL; changes += 2) {
         replace(example->code, changes[0], changes[1]);
     }
+    return example;
+}
+
+/* Let an example watch a sensor that dies before a restart of the broker. Returns whether the broker has kept the
+ * watchdog. */
+static bool keeps_its_watchdog(const char *language, const char *interpreter,
+                               const char *const *changes) {
+    const struct example *example = changed_example(language, "silent:1m", changes);
     struct broker *broker = broker_new(PLUGIN PERSISTENT);
     broker_stop_clocks(broker);
     broker_run(broker);
@@ -195,10 +208,49 @@ static bool keeps_its_watchdog(const char *language, const char *interpreter,
     return is_kept;
 }
 
+#define DOOR "becomes:1m&$payload=open"
+
+/* Two alarms wait for the client "alarms". Only the first has ended. */
+static struct broker *broker_with_late_alarms(void) {
+    static const char *const reports[] = {"open", "closed", "open", "open"};
+    struct broker *broker = broker_new(PLUGIN NO_STATE);
+    broker_stop_clocks(broker);
+    broker_run(broker);
+    configure_clients(broker);
+    struct client *reader = keep(broker, "alarms");
+    subscribe(reader, "sensor/+/temperature?" DOOR, 1);
+    client_disconnect(reader);
+    for (size_t i = 0; i < N_ROWS(reports); i++) {
+        struct client *sensor = client_open(broker, "sensor");
+        publish(sensor, "sensor/1/temperature", reports[i], 1, NULL);
+        client_disconnect(sensor);
+        broker_pass_time(broker, 61000);
+    }
+    return broker;
+}
+
+/* Run an example in which MARK stands for the code that the section "Late alarms" gives for `client`. It must print the
+ * two `expected` texts, each after the topic. */
+static void check_mark(const char *client, const char *interpreter, struct example *example,
+                       const char *const *expected) {
+    const char *item = strstr(document.late_alarms, client);
+    char code[200];
+    REQUIRE(item != NULL && sscanf(item, "%*[^`]`%199[^`]", code) == 1, "no code for %s", client);
+    replace(example->code, "MARK", code);
+    struct program *program =
+        start_code(broker_with_late_alarms(), interpreter, "example", example->code);
+    for (; *expected != NULL; expected++) {
+        const char *line = program_read_line(program), *blank = strchr(line, ' ');
+        CHECK(blank != NULL && strcmp(blank + 1, *expected) == 0, "%s prints '%s'", code, line);
+    }
+}
+
 /* ---- cases ---- */
 
 static void test_mosquitto_sub(void) {
     check_examples("sh", "sh", 1);
+    struct example *example = changed_example("sh", DOOR, USER("-v", "-q 1 -c -i alarms MARK"));
+    check_mark("mosquitto_sub", "sh", example, USER("open alarm_ended:true", "open "));
 }
 
 static void test_mqtt_js(void) {
@@ -212,6 +264,11 @@ static void test_mqtt_js(void) {
     CHECK(keeps_its_watchdog("js", "node",
                              USER("protocolVersion: 5", options, "1m')", "1m', { qos: 1 })")),
           "for alarms");
+    struct example *example =
+        changed_example("js", DOOR,
+                        USER("protocolVersion: 5", options, "payload)", "payload, packet)",
+                             "payload.toString()", "MARK"));
+    check_mark("MQTT.js", "node", example, USER("true", "false"));
 }
 
 /* Debian's package belongs to Debian's own python3, which need not be the first one in the PATH. */
@@ -226,6 +283,9 @@ static void test_paho_python(void) {
             CHECK(keeps_its_watchdog("python", interpreters[i], USER(NULL)), "as it stands");
             CHECK(!keeps_its_watchdog("python", interpreters[i], USER("clean_start=False, ", "")),
                   "Paho's default");
+            struct example *example =
+                changed_example("python", DOOR, USER("message.payload.decode()", "MARK"));
+            check_mark("Paho Python", interpreters[i], example, USER("True", "False"));
             return;
         }
     }
