@@ -53,6 +53,7 @@ FORGERIES: dict[str, list[tuple[Forgery, str, int]]] = {
     'late-behind-timer': [(lose(1, subscription=1), SWAPPED, 3), (without(Fault.AWAY), SWAPPED, 3), (alter(1, place=LAST), SWAPPED, 1), (lose(3), NO_ALARM, 3)],
     'closed-door': [(alter(1, is_marked=False), 'without a mark', 1), (alter(3, is_marked=True), 'a mark is false', 3),
                     (alter(1, subscription=1, is_marked=True), 'a mark is false', 1)],
+    'unseen-relapse': [(alter(1, is_marked=True), 'a mark stays', 1)],
     'returned-sensor': [(alter(1, is_marked=False), 'without a mark', 1), (alter(2, is_marked=True), 'a mark is false', 2)],
 }
 

@@ -228,6 +228,7 @@ def fixed_histories(store: str) -> dict[str, History]:
         'presses': one([jobs.BUTTONS], leave, report(1, 2), wait, report(3, 4, 5, action=True), ('restart',)),
         'all-clear': one([jobs.BECOMES, jobs.ALL_CLEAR], leave, report(40, 20, 40, 20)),
         'closed-door': one([jobs.STAYS, state], leave, report(40), wait, report(20), back, report(41), wait),
+        'unseen-relapse': one([jobs.STAYS, state], leave, report(40), wait, report(20), report(41, is_cut=True)),
         'returned-sensor': one([jobs.SILENT, state], leave, report(1), wait, report(2), ('restart',)),
         'queued-retained': one([jobs.EVERY], leave, report(1, 2, retain=True), wait, report(3, retain=True), wait, ('restart',)),
         'no-pubcomp': one([jobs.CHANGED], ('stall', 'client'), report(1), ('leave_midway', 'client'), report(2, retain=True), window=1),

@@ -38,10 +38,23 @@ def needs_mark(stream: Stream, alarm: Copy) -> bool:
     return bool(proofs) and not is_in_doubt(stream, alarm, proofs[-1])
 
 
+def may_hide_relapse(stream: Stream, alarm: Copy) -> bool:
+    """Whether an unreadable message has followed the last proof, while this was the newest alarm and surely waited in the plugin."""
+    job = stream.job
+    later = [o for o in stream.offers if alarm.offer.number <= o.number and o != alarm.offer and o.time <= alarm.time]
+    if job.kind != 'becomes' or not job.time or stream.subscription.role == 'group' or any(job.truth(o.message) for o in later):
+        return False
+    proofs = [o for o in later if proves_end(stream, alarm, o)]
+    return any(not o.message.is_readable and proofs[-1].number < o.number and o.time < away.end
+               for away in stream.during(alarm.offer.time, alarm.offer.time, Fault.AWAY) for o in later)
+
+
 def check_marks(stream: Stream) -> Iterator[Breach]:
     for copy in stream.copies:
         if copy.is_marked and not any(proves_end(stream, copy, offer) for offer in stream.offers):
             yield Breach(2, 'a mark is false', stream, copy.offer)
+        elif copy.is_marked and may_hide_relapse(stream, copy):
+            yield Breach(2, 'a mark stays after an unreadable message', stream, copy.offer)
         if not copy.is_marked and needs_mark(stream, copy):
             yield Breach(2, 'an ended alarm follows the recovery without a mark', stream, copy.offer)
 
