@@ -5,6 +5,7 @@ import contextlib
 import itertools
 import os
 import re
+import select
 import shlex
 import shutil
 import signal
@@ -289,6 +290,31 @@ class MockCloud:
         self.log.await_line(f'{topic}: end is accepted')
         messages, self.accepted = self.accepted, []
         return messages
+
+
+class Relay:
+    """A link to a real broker that can lose a CONNACK."""
+
+    def __init__(self, broker: Broker) -> None:
+        self.broker, self.port, self.loses_connack = broker, new_port(), False
+        self.listener = socket.create_server(('127.0.0.1', self.port))
+        to_close.extend([self.listener.close, lambda: self.listener.shutdown(socket.SHUT_RDWR)])
+        threading.Thread(target=self.listen, daemon=True).start()
+
+    def listen(self) -> None:
+        with contextlib.suppress(OSError):
+            while link := self.listener.accept()[0]:
+                with contextlib.suppress(OSError), link, socket.create_connection(('127.0.0.1', self.broker.port)) as to_broker:
+                    self.serve(link, to_broker)
+
+    def serve(self, link: socket.socket, to_broker: socket.socket) -> None:
+        loses_connack, self.loses_connack = self.loses_connack, False
+        while True:
+            source = select.select([link, to_broker], [], [])[0][0]
+            data = source.recv(1 << 16)
+            if not data or (source is to_broker and loses_connack):
+                return
+            (to_broker if source is link else link).sendall(data)
 
 
 def write_settings(path: Path, changes: dict[str, Settings]) -> None:

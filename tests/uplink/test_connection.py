@@ -5,8 +5,8 @@ import signal
 import socket
 import struct
 
-from stage import (ACCEPT, CLOSE, FALL_SILENT, IGNORE, NO_RETRY, NOT_AUTHORIZED, SHORT_PAUSES, Answer, Disconnect, Edge, MockCloud, PlainCloud, Uplink,
-                   check, expect, make_certificates, mqtt, numbers, run, start, start_with_backlog)
+from stage import (ACCEPT, CLOSE, FALL_SILENT, IGNORE, NO_RETRY, NOT_AUTHORIZED, SHORT_PAUSES, Answer, Disconnect, Edge, MockCloud, PlainCloud, Relay,
+                   Uplink, check, expect, make_certificates, mqtt, numbers, run, start, start_with_backlog)
 
 SERVER_KEEP_ALIVE, REASON_STRING, MAXIMUM_PACKET_SIZE = 0x13, 0x1F, 0x27
 
@@ -124,6 +124,30 @@ def test_a_session_that_a_failed_attempt_may_have_begun() -> None:
         uplink.log.await_line('connected to the cloud', at_uplink)
         expect((attempts, len(cloud.log.having('is granted', at_cloud))), (attempts, n_subscribes))
         expect(len(uplink.log.having('subscribing again', at_uplink)), n_subscribes)
+
+
+def test_a_lost_connack_hides_a_lost_session_at_the_edge() -> None:
+    edge = Edge()
+    relay = Relay(edge)
+    _, uplink, _ = start(edge=edge, at_edge={'port': relay.port})
+    relay.loses_connack = True
+    edge.run_client('mosquitto_pub -i uplink -u uplink -P PASSWORD -t none -n')  # ends the session
+    uplink.log.await_line('connected to the edge', times=2)
+    edge.publish('leak')
+    expect(uplink.payloads(), ['leak'])
+
+
+def test_a_deferred_message_survives_a_lost_connack() -> None:
+    edge = Edge()
+    relay = Relay(edge)
+    _, uplink, _ = start(edge=edge, at_edge={'port': relay.port})
+    edge.publish('{"power":1}', '{"power":2}', retain=True)
+    expect(uplink.payloads(), ['{"power":1}'])
+    relay.loses_connack = True
+    edge.run_client('mosquitto_pub -i uplink -c -u uplink -P PASSWORD -t none -n')  # ends only the connection
+    uplink.log.await_line('connected to the edge', times=2)
+    edge.publish('{"power":3}', '{"power":4}')
+    expect(uplink.payloads(), ['{"power":2}', '{"power":3}'])
 
 
 def test_a_closed_port_begins_no_session() -> None:
