@@ -11,6 +11,7 @@
 #include "tests/support/protobuf_text.h"
 #include "tests/support/runner.h"
 
+#include <ctype.h>
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -328,27 +329,30 @@ static void test_a_stop_saves_the_messages_that_it_can(void) {
     fail_each(write_at_stop, false);
 }
 
-enum { N_CROWD = 3 * SAVE_ORDER_SPARE_ITEMS };
+/* Each message of the crowd has three lines: for two clients and a share group. Some batches end between them. */
+enum { N_CROWD = 2 * SAVE_ORDER_SPARE_ITEMS + 3, LINES_EACH = 3 };
 
-/* Each message of the crowd has two lines, one for each subscriber. Only the first line has its topic. */
+/* Only the first line of a message has its topic. */
 static void check_crowd_is_in_order(void) {
     char *text = read_state(), topic[32];
     int n = 0;
     for (char *line = strtok(text, "\n"); line != NULL; line = strtok(NULL, "\n")) {
         if (strstr(line, "\"message\":") != NULL) {
-            snprintf(topic, sizeof topic, "\"crowd/%d\"", n / 2);
-            CHECK((strstr(line, topic) != NULL) == (n % 2 == 0), "line %d: %s", n, line);
+            snprintf(topic, sizeof topic, "\"crowd/%d\"", n / LINES_EACH);
+            CHECK((strstr(line, topic) != NULL) == (n % LINES_EACH == 0), "line %d: %s", n, line);
             n++;
         }
     }
     free(text);
-    CHECK(n == 2 * N_CROWD, "%d lines", n);
+    CHECK(n == LINES_EACH * N_CROWD, "%d lines", n);
 }
 
 static bool write_crowd_at_stop(void) {
     start_anew();
     broker_subscribe(mosquitto_client("first"), "crowd/%2B?every:1h", 1, 0);
-    broker_subscribe(mosquitto_client("second"), "crowd/%2B?every:2h", 1, 0);
+    broker_subscribe(mosquitto_client("second"), "crowd/%2B?every:1h", 1, 0);
+    broker_subscribe(mosquitto_client("member"), "$share/g/crowd/%2B?every:1h", 1, 0);
+    broker_subscribe(mosquitto_client("learner"), "$share/g/crowd/%2B?every:1h", 1, 0);
     pass_seconds(1);
     for (int i = 0; i < 2 * N_CROWD; i++) {
         char topic[32];
@@ -366,6 +370,60 @@ static void test_a_stop_needs_no_memory_to_sort_the_messages(void) {
     begin(false);
     fail_each(write_crowd_at_stop, true);
     fail_each(write_crowd_at_stop, false);
+}
+
+static void publish_number(const char *topic, int number) {
+    char payload[32];
+    snprintf(payload, sizeof payload, "{\"p\":%d}", number);
+    publish(topic, (struct sf_text){payload, strlen(payload)}, NULL);
+}
+
+/* `expected` has a letter for each saved line: its message's topic, in upper case if the line is due. */
+static void check_saved_order(const char *expected) {
+    static const char before_topic[] = "\"topic\":\"m/";
+    char *text = read_state(), order[16] = "", letter = '?';
+    size_t n = 0;
+    for (char *line = strtok(text, "\n"); line != NULL; line = strtok(NULL, "\n")) {
+        const char *waiting = strstr(line, "\"message\":");
+        if (waiting != NULL && n + 1 < sizeof order) {
+            const char *topic = strstr(waiting, before_topic);
+            if (topic != NULL) {
+                letter = topic[strlen(before_topic)];
+            }
+            order[n++] = (char)(strstr(waiting, "\"due\"") != NULL ? toupper(letter) : letter);
+        }
+    }
+    free(text);
+    CHECK(strcmp(order, expected) == 0, "%s, not %s", order, expected);
+}
+
+static void test_a_stop_saves_results_directly_before_their_message(void) {
+    begin(false);
+    start_anew();
+    broker_subscribe(mosquitto_client("first"), "m/%2B?every:1h&max:.p", 1, 0);
+    broker_subscribe(mosquitto_client("second"), "m/%2B?every:1h&mean:.p", 1, 0);
+    for (int number = 3; number > 0; number--) {
+        pass_seconds(1);
+        publish_number("m/a", number);
+        publish_number("m/b", number);
+    }
+    stop();
+    check_saved_order("AAaaBBbb");
+}
+
+static void test_a_stop_saves_due_messages_in_the_order_of_publishing(void) {
+    begin(false);
+    start_anew();
+    broker_subscribe(mosquitto_client("first"), "m/%2B?.p=1&becomes:5s", 1, 0);
+    static const char *const topics[] = {"m/b", "m/a", "m/a", "m/b"}; /* b is due first */
+    for (size_t i = 0; i < N_ROWS(topics); i++) {
+        pass_seconds(1);
+        publish_number(topics[i], 1);
+    }
+    pass_seconds(5);
+    publish_number("m/c", 0); /* raises the alarms, which this broker never sends */
+    stop();
+    check_saved_order("AB");
 }
 
 /* What is restored shows in the file of the next stop. */
@@ -456,6 +514,8 @@ int main(int argc, char **argv) {
         TEST(test_a_failed_rewrite_keeps_the_last_good_file),
         TEST(test_a_stop_saves_the_messages_that_it_can),
         TEST(test_a_stop_needs_no_memory_to_sort_the_messages),
+        TEST(test_a_stop_saves_results_directly_before_their_message),
+        TEST(test_a_stop_saves_due_messages_in_the_order_of_publishing),
         TEST(test_a_start_restores_only_whole_messages),
         TEST(test_no_line_is_skipped_in_silence),
         TEST(test_a_line_is_parsed_only_if_all_of_it_fits),
