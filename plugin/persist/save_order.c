@@ -2,6 +2,7 @@
 #include "plugin/persist/save_order.h"
 
 #include "filter/host.h"
+#include "util/clock.h"
 
 #include <stdlib.h>
 
@@ -72,7 +73,7 @@ static void run_pass(struct pass *pass, schedule_save_fn *visit) {
         pass->schedule = save_order_schedule(s);
         pass->previous_rank = 0;
         if (pass->schedule != NULL) {
-            schedule_save(pass->schedule, visit, pass);
+            schedule_save(pass->schedule, pass->order->now_ms, visit, pass);
         }
     }
 }
@@ -88,6 +89,7 @@ static const struct save_item *fill_batch(struct save_order *order, struct save_
 
 void save_order_init(struct save_order *order, const struct session *sessions) {
     order->sessions = sessions;
+    order->now_ms = (uint64_t)clock_ms();
     order->n_items = 0;
     run_pass(&(struct pass){.order = order}, count_item);
     for (order->capacity = order->n_items + 1; order->capacity > SAVE_ORDER_SPARE_ITEMS; order->capacity /= 4) {

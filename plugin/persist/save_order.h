@@ -26,6 +26,7 @@ struct save_item {
 
 struct save_order {
     const struct session *sessions;
+    uint64_t now_ms;         /* the same for all passes, or later batches would be due too early */
     size_t n_items;          /* in all batches */
     struct save_item *batch; /* allocated, or `spare` */
     size_t capacity, n_in_batch, current;

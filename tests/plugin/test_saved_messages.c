@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 enum { N_WATCHDOGS = 7, N_DEFERRED = N_WATCHDOGS + 1 };
@@ -58,6 +59,13 @@ int disk_sync_end(struct disk_sync *sync) {
 
 int disk_sync_await(struct disk_sync *sync) {
     return disk_sync_end(sync);
+}
+
+static long ms_per_write;
+
+ssize_t write(int fd, const void *buf, size_t n) {
+    world.more_ms += ms_per_write;
+    return writev(fd, &(struct iovec){(void *)(uintptr_t)buf, n}, 1);
 }
 
 static bool is_reading;
@@ -340,6 +348,7 @@ static void check_crowd_is_in_order(void) {
         if (strstr(line, "\"message\":") != NULL) {
             snprintf(topic, sizeof topic, "\"crowd/%d\"", n / LINES_EACH);
             CHECK((strstr(line, topic) != NULL) == (n % LINES_EACH == 0), "line %d: %s", n, line);
+            CHECK(strstr(line, "\"left_ms\":3600000") != NULL, "it would overtake: %s", line);
             n++;
         }
     }
@@ -360,7 +369,9 @@ static bool write_crowd_at_stop(void) {
         publish(topic, (struct sf_text){"on", 2}, NULL);
     }
     arm();
+    ms_per_write = 1;
     stop();
+    ms_per_write = 0;
     const bool has_failed = memory_disarm();
     check_crowd_is_in_order();
     return has_failed;
