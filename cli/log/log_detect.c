@@ -125,32 +125,35 @@ static bool is_overruled(const struct log_header *header, const struct log_optio
 }
 
 static bool begin_table(struct log_detector *detector) {
+    const struct log_options *options = options_of(detector);
+    const struct line *rows = &detector->held[detector->first_row];
+    const size_t n_rows = detector->n_held - detector->first_row;
     struct log_header header = detector->candidate;
-    if (is_overruled(&header, options_of(detector)) ||
-        log_header_name(&header, options_of(detector))) {
+    if (is_overruled(&header, options) || log_header_name(&header, options)) {
         return false;
     }
-    const enum cli_exit result =
-        log_columns_guess(&header, &detector->held[detector->first_row],
-                          detector->n_held - detector->first_row, options_of(detector));
+    const enum cli_exit result = log_columns_guess(&header, rows, n_rows, options);
     if (result == CLI_NOMEM) {
         detector->result = result;
         return false;
     }
-    const bool fits = options_of(detector)->naming == NAMED_BY_TITLE ||
-                      (result == CLI_OK && fits_rows(detector, &header));
-    if (!fits && options_of(detector)->naming == NOT_NAMED) {
+    const bool fits =
+        options->naming == NAMED_BY_TITLE || (result == CLI_OK && fits_rows(detector, &header));
+    if (!fits && options->naming == NOT_NAMED) {
         return false;
     }
     if (!fits || (detector->state == BELOW_LATER_HEADER && !is_sure(&header))) {
         tell(detector, NOTE_AS_HEADER);
+    } else if ((options->naming == NOT_NAMED || options->naming == NAMED_BY_NUMBER) && n_rows > 0 &&
+               log_header_read(line_content(rows)).rank >= header.rank) {
+        detector->note(detector->user, NOTE_AS_MESSAGE, rows->number);
     }
     free(detector->header_line);
     detector->header_line = detector->candidate_line;
     detector->candidate_line = NULL;
     detector->message->format.form = FORM_CSV;
     detector->message->format.header = header;
-    if (log_header_has_guess(&header) && detector->n_held > detector->first_row) {
+    if (log_header_has_guess(&header) && n_rows > 0) {
         tell(detector, NOTE_COLUMNS);
     }
     return true;
@@ -210,14 +213,21 @@ static void refuse(struct log_detector *detector) {
     struct log_header header = detector->candidate;
     if (has_candidate(detector)) {
         log_header_complain(&header, log_header_name(&header, options_of(detector)));
-    } else if (sf_text_has(line_content(&detector->held[0]), '\r')) {
-        complain(LONE_CARRIAGE_RETURN);
     } else {
-        complain("named columns need a header of words; add a first line such as time,room,t");
+        complain("named columns need a header such as time,room,t: two titles or more, no numbers, "
+                 "and a line feed at its end");
     }
     detector->result = CLI_DATA;
     detector->is_refused = true;
     release(detector, 0);
+}
+
+/* Whether the held lines end in one like value,sensor name, and no line above shows that such lines are messages. */
+static bool may_be_header_without_rows(const struct log_detector *detector) {
+    const size_t n = detector->n_held;
+    return detector->message->format.form == FORM_UNKNOWN && n > 0 && detector->first_row == n &&
+           log_fit_is_like_a_comma_topic(&detector->candidate) &&
+           (n == 1 || log_header_read(line_content(&detector->held[0])).rank < HEADER_KNOWN);
 }
 
 static void decide(struct log_detector *detector) {
@@ -239,8 +249,7 @@ static void decide(struct log_detector *detector) {
         if (detector->state == BELOW_FIRST_HEADER && detector->first_row == 1 &&
             options_of(detector)->separator && is_sure(&detector->candidate)) {
             tell(detector, NOTE_SEPARATOR);
-        } else if (detector->state == BELOW_FIRST_HEADER && detector->first_row == 1 &&
-                   detector->n_held == 1 && log_fit_is_like_a_comma_topic(&detector->candidate)) {
+        } else if (may_be_header_without_rows(detector)) {
             tell(detector, NOTE_AS_MESSAGE);
         }
         release(detector, 0);
@@ -324,7 +333,7 @@ static bool is_better(const struct log_detector *detector, const struct log_head
     if (header->rank != old->rank) {
         return header->rank > old->rank;
     }
-    /* If flags name columns, but no time, a row may have only words. */
+    /* If flags name a topic or a payload, but no time, the rows can have only words. */
     const bool may_be_row = options_of(detector)->columns[ROLE_TIME].naming <= NAMED_NONE &&
                             options_of(detector)->naming > NAMED_NONE;
     return header->n_titles > old->n_titles || (follows_directly && !may_be_row);
@@ -350,7 +359,8 @@ static bool begins_table_after_lines(const struct log_header *header, const stru
                                      const struct log_options *options) {
     const bool may_be_message = log_fit_is_like_a_message(header, options);
     if (line->number <= MAX_HELD_LINES) {
-        return may_be_message ? is_sure(header) : header->rank >= HEADER_KNOWN;
+        return !may_be_message || is_sure(header) ||
+               (!options->separator && log_fit_is_like_a_comma_topic(header));
     }
     return is_sure(header) && !may_be_message;
 }
@@ -396,63 +406,62 @@ static void take_decided(struct log_detector *detector, const struct line *line)
 static void take_at_top(struct log_detector *detector, const struct line *line) {
     const struct sf_text text = line_content(line);
     const struct log_header header = log_header_read(text);
-    if (header.rank != HEADER_NONE) {
-        hold(detector, line);
-        propose(detector, line, &header);
-    } else if (options_of(detector)->naming != NOT_NAMED) {
-        hold(detector, line);
-    } else if (detector->n_held > 0 || !log_lines_names_time_and_payload(text)) {
-        hold(detector, line);
-        if (detector->result == CLI_OK && supply_header(detector, line)) {
-            release(detector, detector->n_held - 1);
-        } else if (log_fit_is_surely_a_message(text)) {
-            decide(detector);
-        }
-    }
-}
-
-/* Zeit;0,5;2,5 was held as a row. It is the header after all if the next line begins with a time. */
-static void review_first_row(struct log_detector *detector, const struct line *next) {
-    const struct line *row = &detector->held[detector->first_row];
-    if (detector->n_held == detector->first_row + 1 && is_timed(detector, next, true) &&
-        row->number == detector->doubtful_row) {
-        const struct log_header header = log_header_read(line_content(row));
-        propose(detector, row, &header);
-    }
-}
-
-/* Take a line that looks like a header, unless the candidate is the better one. */
-static bool take_words(struct log_detector *detector, const struct line *line,
-                       const struct log_header *header) {
-    const struct log_header *old = &detector->candidate;
-    const bool is_rival =
-        detector->first_row == detector->n_held && header->rank == HEADER_WORDS &&
-        old->rank == HEADER_WORDS &&
-        (has_named_columns(detector, *old) || !has_named_columns(detector, *header));
-    const enum words_are words =
-        is_rival ? log_columns_judge_words(old, header->line) : WORDS_ARE_TITLES;
-    if (words == WORDS_ARE_UNITS) {
-        detector->note(detector->user, NOTE_UNITS, line->number);
-        return true;
-    }
-    if (!is_better(detector, header)) {
-        return false;
+    const bool needs_header = options_of(detector)->naming != NOT_NAMED;
+    if (detector->n_held == 0 && log_lines_names_time_and_payload(text)) {
+        return;
     }
     hold(detector, line);
-    if (words == WORDS_ARE_READINGS) {
-        detector->doubtful_row = line->number;
-    } else {
-        propose(detector, line, header);
+    if (header.rank != HEADER_NONE) {
+        propose(detector, line, &header);
+    } else if (!needs_header && detector->result == CLI_OK && supply_header(detector, line)) {
+        if (detector->n_held > 1) {
+            detector->note(detector->user, NOTE_ABOVE_ROWS, line->number);
+        }
+        release(detector, detector->n_held - 1);
+    } else if (!needs_header && log_fit_is_surely_a_message(text)) {
+        decide(detector);
     }
-    return true;
+}
+
+/* Whether neither line has a known title, and the flags fit `one` at least as well as `other`. */
+static bool can_rival(const struct log_detector *detector, const struct log_header *one,
+                      const struct log_header *other) {
+    return one->rank == HEADER_WORDS && other->rank == HEADER_WORDS &&
+           (has_named_columns(detector, *one) || !has_named_columns(detector, *other));
+}
+
+/* A line such as room,t,nan or Zeit;0,5;2,5 was held as a row. The next line can show that it is the header. */
+static void review_first_row(struct log_detector *detector, const struct line *next) {
+    const struct line *row = &detector->held[detector->first_row];
+    const struct log_header *old = &detector->candidate,
+                            header = log_header_read(line_content(row));
+    const bool has_titles =
+        options_of(detector)->naming <= NAMED_NONE &&
+        log_columns_judge_words(old, line_content(row), line_content(next)) == WORDS_ARE_TITLES;
+    if (can_rival(detector, &header, old) && (has_titles || is_timed(detector, next, true))) {
+        propose(detector, row, &header);
+    }
 }
 
 /* False: the line is a record or another header. It has ended the rows, and was not taken. */
 static bool take_below_header(struct log_detector *detector, const struct line *line) {
     const struct sf_text text = line_content(line);
     const struct log_header header = log_header_read(text);
-    review_first_row(detector, line);
-    if (header.rank != HEADER_NONE && take_words(detector, line, &header)) {
+    if (detector->n_held == detector->first_row + 1) {
+        review_first_row(detector, line);
+    }
+    enum words_are words = WORDS_ARE_TITLES;
+    if (detector->n_held == detector->first_row &&
+        can_rival(detector, &detector->candidate, &header)) {
+        words = log_columns_judge_words(&detector->candidate, text, (struct sf_text){"", 0});
+    }
+    if (words == WORDS_ARE_UNITS) {
+        detector->note(detector->user, NOTE_UNITS, line->number);
+        return true;
+    }
+    if (header.rank != HEADER_NONE && words == WORDS_ARE_TITLES && is_better(detector, &header)) {
+        hold(detector, line);
+        propose(detector, line, &header);
         return true;
     }
     const bool is_header = header.rank != HEADER_NONE &&

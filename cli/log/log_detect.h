@@ -28,6 +28,7 @@ enum format_note {
     NOTE_COLUMNS,    /* the roles in the format's header rest on a guess */
     NOTE_NO_HEADER,  /* the format's header was supplied */
     NOTE_CAPTIONS,   /* the lines above the header are dropped */
+    NOTE_ABOVE_ROWS, /* the lines above a table without a header are dropped */
     NOTE_UNITS,      /* a line of units is dropped */
     NOTE_AS_HEADER,  /* the header may be a row or a message */
     NOTE_AS_MESSAGE, /* a message may be a header */
@@ -36,7 +37,7 @@ enum format_note {
 };
 enum { N_FORMAT_NOTES = NOTE_SEPARATOR + 1 };
 
-/* `line` is the number of the header or of the units, or 0. */
+/* `line` is the number of the line that the note names, or 0. */
 typedef void format_note_fn(void *user, enum format_note note, size_t line);
 
 /* Begin with zeros and the first four members. */
@@ -53,7 +54,6 @@ struct log_detector {
     size_t first_row;      /* in `held`: the line after the candidate */
     int64_t held_since_ms; /* clock_ms */
     struct log_header candidate;
-    size_t doubtful_row; /* the number of a first row that may yet prove to be the header */
     char *candidate_line,
         *header_line;   /* the copies that `candidate` and the format's header borrow */
     size_t open_column; /* of the row that is being joined, and its syntax */

@@ -224,7 +224,7 @@ static enum cli_exit refuse(struct log_message *message, bool is_json) {
     message->is_cut_off = !is_json && log_record_is_cut_off(&message->record);
     message->fault = message->is_cut_off ? "the message is cut off" : faults[message->form];
     if (sf_text_has(line_content(message->line), '\r')) {
-        message->fault = LONE_CARRIAGE_RETURN;
+        message->fault = "lines end with a line feed, not with a carriage return alone";
     }
     return CLI_DATA;
 }

@@ -18,8 +18,6 @@
 #include "cli/log/table/log_csv.h"
 #include "util/json_text.h"
 
-#define LONE_CARRIAGE_RETURN "lines end with a line feed, not with a carriage return alone"
-
 enum log_form {
     FORM_UNKNOWN, /* no line could be read so far */
     FORM_RECORD,  /* a record is read in any form but FORM_PLAIN */

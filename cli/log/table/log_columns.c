@@ -42,7 +42,7 @@ static bool is_blank(struct sf_text cell) {
 
 /* Whether a cell is a number, also with commas or before a unit. 28-0000 and 0x1f are names of devices. */
 static bool is_reading(struct sf_text cell) {
-    size_t at = cell.data[0] == '-' || cell.data[0] == '+';
+    size_t at = sf_text_starts_with(cell, "-") || sf_text_starts_with(cell, "+");
     const size_t start = at;
     size_t n_points = 0;
     while (at < cell.bytes &&
@@ -157,12 +157,17 @@ static size_t find_time(const struct log_header *header, const struct column *co
     return NO_COLUMN;
 }
 
+static bool are_all_named(const struct log_header *header) {
+    return header->is_named[ROLE_TIME] && header->is_named[ROLE_TOPIC] &&
+           header->is_named[ROLE_PAYLOAD];
+}
+
 static void guess_time(struct log_header *header, const struct column *columns) {
     if (!log_header_has(header, ROLE_TIME)) {
         log_header_guess(header, ROLE_TIME, find_time(header, columns));
     }
     const size_t time = header->column_of[ROLE_TIME];
-    if (time != NO_COLUMN && !log_header_has(header, ROLE_DATE) &&
+    if (time != NO_COLUMN && !log_header_has(header, ROLE_DATE) && !are_all_named(header) &&
         (is_mostly(&columns[time], CELL_CLOCK) || is_mostly(&columns[time], CELL_MINUTE))) {
         log_header_guess(header, ROLE_DATE, find_date(header, columns, time));
     }
@@ -240,11 +245,6 @@ static bool has_readings(const struct log_header *header, const struct column *c
 
 /* ---- one row ---- */
 
-static bool are_all_named(const struct log_header *header) {
-    return header->is_named[ROLE_TIME] && header->is_named[ROLE_TOPIC] &&
-           header->is_named[ROLE_PAYLOAD];
-}
-
 void log_columns_take_date(struct log_header *header, struct sf_text row,
                            const struct log_options *options) {
     const size_t time = header->column_of[ROLE_TIME];
@@ -259,21 +259,24 @@ void log_columns_take_date(struct log_header *header, struct sf_text row,
     }
 }
 
-/* A word such as unknown can be a title, so it counts as a reading only if it is repeated. */
-enum words_are log_columns_judge_words(const struct log_header *header, struct sf_text line) {
-    struct cells cells = cells_of(&header->syntax, line);
+/* A word such as unknown is a reading only if it is repeated. An ordinary word above a number is a title. */
+enum words_are log_columns_judge_words(const struct log_header *header, struct sf_text line,
+                                       struct sf_text next) {
+    struct cells cells = cells_of(&header->syntax, line), below = cells_of(&header->syntax, next);
     struct sf_text previous = {"", 0};
-    bool has_reading = false, has_unit = false, is_wider = false;
-    for (struct cell cell; cells_next(&cells, &cell);) {
+    bool has_reading = false, has_unit = false, has_title = false;
+    for (struct cell cell, under; cells_next(&cells, &cell);) {
         const struct sf_text text = sf_text_trim(cell.inner);
         has_reading |= sf_text_is_word(text, "nan") || (sf_text_has(text, ',') && is_reading(text));
         has_reading |= text.bytes > 0 && is_blank(text) && sf_text_equal(text, previous);
         has_unit |= sf_text_is_word(text, "%") || sf_text_starts_with(text, "°");
-        is_wider |= text.bytes > 0 && cell.column > header->last_title;
+        has_title |= text.bytes > 0 && cell.column > header->last_title;
+        has_title |= cells_next(&below, &under) && is_reading(sf_text_trim(under.inner)) &&
+                     !is_blank(text) && !log_has_digit(text);
         previous = text;
     }
     has_unit &= cells_at(&header->syntax, line, 0).bytes == 0;
-    if (is_wider || cells.n_taken != header->n_columns || (!has_reading && !has_unit)) {
+    if (has_title || cells.n_taken != header->n_columns || (!has_reading && !has_unit)) {
         return WORDS_ARE_TITLES;
     }
     return has_unit ? WORDS_ARE_UNITS : WORDS_ARE_READINGS;
@@ -308,10 +311,8 @@ enum cli_exit log_columns_guess(struct log_header *header, const struct line *ro
     for (size_t i = 0; i < n_rows; i++) {
         count_cells(columns, header, line_content(&rows[i]), options);
     }
-    if (!are_all_named(header)) {
-        guess_time(header, columns);
-        guess_topic_and_payload(header, columns, options);
-    }
+    guess_time(header, columns);
+    guess_topic_and_payload(header, columns, options);
     const bool is_table =
         header->rank > HEADER_WORDS || log_header_has_time(header) || has_readings(header, columns);
     free(columns);

@@ -23,12 +23,13 @@ enum cli_exit log_columns_guess(struct log_header *header, const struct line *ro
 void log_columns_take_date(struct log_header *header, struct sf_text row,
                            const struct log_options *options);
 
-/* What a line of words is, directly below a header. */
+/* What a line of words is, directly below a header. `next` is the line after it, or empty. */
 enum words_are {
     WORDS_ARE_TITLES,   /* room,unknown,hum */
     WORDS_ARE_READINGS, /* hall,nan,nan or Flur;21,5;40,2 */
     WORDS_ARE_UNITS,    /* ;°C;% */
 };
-enum words_are log_columns_judge_words(const struct log_header *header, struct sf_text line);
+enum words_are log_columns_judge_words(const struct log_header *header, struct sf_text line,
+                                       struct sf_text next);
 
 #endif

@@ -16,7 +16,6 @@ static const char unreadable_time[] =
 struct reading {
     struct log_csv *csv;
     const struct log_header *header;
-    const struct log_options *options;
     bool may_be_cut_off; /* it has no line end */
     struct cell cell_of[N_ROLES];
     bool failed; /* out of memory */
@@ -215,7 +214,7 @@ static bool has_reading(const struct log_header *header, struct sf_text row) {
     return found;
 }
 
-static enum csv_outcome read_cells(struct reading *reading, struct sf_text row) {
+static enum csv_outcome read_cells(struct reading *reading, struct sf_text row, bool has_timer) {
     struct log_csv *csv = reading->csv;
     const struct log_header *header = reading->header;
     csv->time = header->ignores_time ? (struct sf_text){0} : join_date_and_time(reading);
@@ -227,8 +226,8 @@ static enum csv_outcome read_cells(struct reading *reading, struct sf_text row) 
     }
     /* Without a timer, the whole column may be empty. */
     csv->is_time_empty = lacks_time(header, csv->time);
-    if (csv->is_time_empty && (csv->time.data || csv->had_time_cell ||
-                               reading->options->has_timer || !has_reading(header, row))) {
+    if (csv->is_time_empty &&
+        (csv->time.data || csv->had_time_cell || has_timer || !has_reading(header, row))) {
         return refuse(csv, CSV_WRONG, unreadable_time);
     }
     if (header->is_guessed[ROLE_TIME] && !log_has_digit(csv->time)) {
@@ -257,14 +256,14 @@ enum csv_outcome log_csv_read_row(struct log_csv *csv, const struct log_header *
     sf_arena_init(&csv->arena, csv->first, sizeof csv->first, SIZE_MAX);
     csv->comma_number = (struct sf_text){0};
     struct log_header for_row = *header;
-    struct reading reading = {csv, &for_row, options, line->text[line->bytes - 1] != '\n'};
+    struct reading reading = {csv, &for_row, line->text[line->bytes - 1] != '\n'};
     if (reading.may_be_cut_off && header->syntax.quoting == QUOTES_LENIENT) {
         for_row.syntax.quoting = QUOTES_STRICT; /* it may end inside its quotes */
     }
     log_columns_take_date(&for_row, row, options);
     enum csv_outcome outcome = split_row(&reading, row);
     if (outcome == CSV_MESSAGE) {
-        outcome = read_cells(&reading, row);
+        outcome = read_cells(&reading, row, options->has_timer);
     }
     return reading.failed ? CSV_NO_MEMORY : outcome;
 }

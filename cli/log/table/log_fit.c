@@ -183,11 +183,10 @@ static enum log_fit fit_no_time(const struct log_header *header, struct sf_text 
         /* Both lines read as messages: fields id,time,payload above lamp 1,2,3. */
         const bool names_topic =
             log_header_has(header, ROLE_TOPIC) && header->rank >= HEADER_LIKELY;
-        const bool is_timed = log_header_has_time(header) && has_stamp(header, row);
         const bool has_time_in_payload =
             log_prefix_read(after(row, first_word(row).bytes + 1)).bytes > 0;
         if (begins_with_levels(header->line) || has_time_in_payload ||
-            (!names_topic && !is_timed)) {
+            (!names_topic && !has_stamp(header, row))) {
             return FIT_UNCLEAR;
         }
     }
