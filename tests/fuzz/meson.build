@@ -23,8 +23,8 @@ fuzz_targets = {
 }
 if get_option('cli')
     fuzz_targets += {
-        'jsonl': [files('fuzz.c', 'fuzz_jsonl.c') + cli_sources, [fuzz_wrap]],
-        'grep': [files('fuzz.c', 'fuzz_grep.c') + cli_sources, []],
+        'jsonl': [files('fuzz.c', 'fuzz_jsonl.c'), [fuzz_wrap]],
+        'grep': [files('fuzz.c', 'fuzz_grep.c'), []],
     }
 endif
 
@@ -42,6 +42,8 @@ foreach name, parts : fuzz_targets
             'objects': plugin_module.extract_all_objects(recursive: false),
             'dependencies': [small_broker_dep, plugin_parts_dep, threads_dep],
         }
+    elif name in ['jsonl', 'grep']
+        common += {'objects': cli_exe.extract_objects(cli_sources)}
     endif
     test('fuzz-' + name,
         executable('corpus_' + name, parts[0], 'corpus.c',
