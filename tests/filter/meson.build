@@ -17,7 +17,10 @@ reference_sources = files(
     '../support/reference_sql.c',
     '../support/reference_tokens.c',
 )
-reference_lib = static_library('reference', reference_sources, dependencies: [subfilter_dep, jansson_dep])
+# It refuses input with longjmp. The frames that this skips would fill the fake stack of gcc's address sanitizer, which then
+# becomes slow, and misses uses after return in the engine.
+reference_lib = static_library('reference', reference_sources, dependencies: [subfilter_dep, jansson_dep],
+    c_args: cc.get_id() == 'gcc' ? '--param=asan-use-after-return=0' : [])
 reference_dep = declare_dependency(
     link_with: reference_lib,
     dependencies: [subfilter_dep, m_dep, threads_dep],
