@@ -374,7 +374,7 @@ static const char *find_misuse(const struct cli *cli, const struct command *comm
         return "--topic, --subscribe, --user, --client and --write work with rules only";
     }
     bool has_message = cli->n_arguments > 1 || cli->has_attributes || cli->is_write;
-    if (is_rules && has_message && cli->subscribe) {
+    if (has_message && cli->subscribe) {
         return "--subscribe takes no message: leave out --topic, --write, --payload, --attr and "
                "NAME=VALUE";
     }

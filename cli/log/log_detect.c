@@ -199,7 +199,8 @@ static void drop_header(struct log_detector *detector) {
         tell(detector, NOTE_SEPARATOR);
     } else if (has_rows) {
         tell(detector, NOTE_MISFIT);
-    } else if (sf_text_has(detector->candidate.line, ' ')) { /* time,raw ON */
+    } else if (first > 1 || detector->message->format.form != FORM_UNKNOWN ||
+               sf_text_has(detector->candidate.line, ' ')) { /* time,raw ON */
         tell(detector, NOTE_AS_HEADER);
     }
     if (detector->message->format.form == FORM_CSV) {
@@ -553,7 +554,7 @@ static bool awaits_first_row(const struct log_detector *detector) {
         const bool has_header = has_candidate(detector) && has_named_columns(detector, *header);
         return has_header ? detector->first_row == detector->n_held : !holds_a_message(detector);
     }
-    if (!has_candidate(detector) || detector->first_row < detector->n_held ||
+    if (detector->first_row < detector->n_held ||
         log_fit_is_like_a_message(header, options_of(detector))) {
         return false;
     }

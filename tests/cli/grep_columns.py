@@ -75,6 +75,8 @@ def test_flags_choose_the_header() -> None:
     count('Export,shed\nZeit,t\n1,5\n', [*named('1', 'none', '2'), 'sql:TRUE'], 1, SKIPPED)
     count('Export,shed,March\nZeit,room,t\n08:00:00,hall,5\n', ['--topic-column', '2', 'sql:TRUE'], 1, SKIPPED)
     check('Export,shed,March\nZeit,room,t\n08:00:00,hall,5\n', ['--topic-column', 'rom', 'changed'], 65, '', '2 "room"')
+    count('Export,shed\nsize,"5\nroom,t\nhall,5\n', [*named('none', 'room', 't'), 'sql:TRUE'], 1, 'above the header in line 3')
+    check('room,t\nJan 5 08:00:00,time,payload\n', ['--payload-column', 'payload', 'changed'], 65, '', '1 "room"')
     count('name,state\ndata,ON\n', [*named('none', 'name', 'state'), 'sql:TRUE'], 1)
     count('name,state\nlamp,ON\ndoor,open\n', [*named('none', '1', '2'), 'sql:TRUE'], 2, 'line 1 is read as a header')
 
@@ -106,7 +108,8 @@ def test_wrong_flags() -> None:
 
 def test_flags_of_another_command() -> None:
     flags = '--time-column=1 -H --time --last-word --separator=; --plain -n -m1 -q -v -c --format=sparkplug --subscribe=a --write --client=a'
-    for arguments in [*(['check', flag, 'a=1'] for flag in flags.split()), ['match', '--jsonl', '--format=sparkplug'], ['match', '--jsonl', '--subscription']]:
+    for arguments in [*(['check', flag, 'a=1'] for flag in flags.split()), ['match', '--jsonl', '--format=sparkplug'], ['match', '--jsonl', '--subscription'],
+                      ['match', '--topic=a', 'a=1']]:
         assert subprocess.run([TOOL, *arguments], input=b'', capture_output=True, check=False).returncode == 64, arguments
 
 
@@ -143,7 +146,8 @@ def test_a_shell_can_run_the_flags_of_the_note() -> None:
 
 
 def test_named_columns_in_a_slow_pipe() -> None:
-    with live(*named('Taken At', 'room', 'none'), '.warmth>4') as tool:
+    with live(*named('Taken At', 'room', 'none'), '.warmth>4') as tool, live('--time-column', 'none', 'changed') as timeless:
+        send(timeless, 'Shed export\n')
         for line in 'Exported by,Ann\nShed export\n', 'Taken At,room,warmth\n':
             send(tool, line)
             for _ in range(2):  # each takes as long as a message waits
@@ -151,6 +155,7 @@ def test_named_columns_in_a_slow_pipe() -> None:
                     answer(clock, 'lamp ON\n')
         for row in '08:00:00,7,19\n', '08:00:01,hall,20\n':
             assert answer(tool, row) == row
+        assert timeless.communicate(HEADER + '1,a,5\n')[0] == '1,a,5\n'
     with live('--topic-column', 'room', 'changed') as tool:
         assert answer(tool, 'room,t\nhall,5\n') == 'hall,5\n'
     with live('--topic-column', 'room', 'changed') as tool:
@@ -203,6 +208,16 @@ def test_a_doubtful_line_gets_a_note() -> None:
     count('lamp ON\n' + HEADER + '08:00:00 a/b 5\n', ['sql:TRUE'], 1, SKIPPED)
 
 
+def test_a_header_without_rows_below_other_lines_gets_a_note() -> None:
+    said = 'line 2 is read as a header'
+    for last in 'a,time\n', 'topic,t\n':
+        count('lamp ON\n' + last, ['sql:TRUE'], 1, said)
+    assert said in grep('ON\na,time\n', 'changed').err
+    with live('changed') as tool:
+        answer(tool, 'lamp on,off\n')
+        assert said in tool.communicate('a,time\n')[1]
+
+
 def test_a_topic_with_a_comma() -> None:
     count('data,raw ON\ndata,raw 1,2\ndata,raw 5\n', ["sql:$topic = 'data,raw'"], 3)
     for log in 'a/b 5\ndata,raw ON\n', 'data,raw ON\na/b 5\n':
@@ -246,6 +261,17 @@ def test_no_note_on_what_the_filter_does_not_read() -> None:
     count('topic;payload\na;21,5\n', ['--max-payload-bytes', '2', '$topic=a'], 1)
     count('topic;payload\na;21,5\nb;5\n', ['b?$payload=5'], 1)
     count('date,topic,payload,qos\n1,a,5,0\n', ['every:1m'], 1)
+    cut = '{"topic":"a","payloadlen":2,"payload":""}\n'
+    count(cut, ['$payload=5'], 0, 'cut at its first NUL')
+    for text in '$topic=a', 'every:1m':
+        result = grep(cut, text)
+        assert result[:2] == (0, cut) and 'NUL' not in result.err, result
+
+
+def test_a_record_gets_no_note_about_the_table_above_it() -> None:
+    record = '{"topic":"a","payload":5}\n'
+    count('time,qos,payload\n' + record, ['changed'], 1)
+    says_once('time,value\n1,5\nTotal,5\n' + record, ['sql:TRUE'], 'line 3 is left out')
 
 
 def test_rows_fit_their_header() -> None:
@@ -260,13 +286,15 @@ def test_rows_fit_their_header() -> None:
         ('time,t,h\n1,5,6\nsensor name,time,u\nhall,2,7\n', '.u=7'),
     ]:
         assert grep(log, '-c', text)[:2] == (0, '1\n'), f'{text} on {log!r}'
+    count('time,payload\n2026-01-05 08:00:00,\n', ['--separator', ' ', '$payload_bytes=0'], 1)
 
 
 def test_messages_near_a_header_stay_messages() -> None:
     far = 'a/b 5\n' * 20
-    for log, n in [('lamp ON\ntopic,t\n', 1), ('value,x\n', 0), ('time,payload\n' + HEADER, 0), ('fields id,time,payload\n', 1),
+    for log, n in [('value,x\n', 0), ('sep=,\na,time\n', 0), ('time,payload\n' + HEADER, 0), ('fields id,time,payload\n', 1),
                    ('lamp ON\ntime payload\n', 2), ('a/b 5\nfields id,time\nhall,left ON\n', 3), ('fields id,topic,t\nlamp 1,2,3\n', 2),
-                   (far + 'time,raw ON\n1,raw 5\n1,raw 6\n', 23), (far + 'hall,time,raw ON\nhall,1,raw ON\n', 22), ('value,sensor name,topic\n', 0)]:
+                   (far + 'time,raw ON\n1,raw 5\n1,raw 6\n', 23), (far + 'hall,time,raw ON\nhall,1,raw ON\n', 22), ('value,sensor name,topic\n', 0),
+                   (far + 'hall,left id;time;payload\nhall,left 1;08:00:00;3\n', 22), ('a/b 5\ndata,raw ON\nlamp ON\n' + HEADER + '1,a,5\n', 4)]:
         count(log, ['sql:TRUE'], n)
     for log, n in [('lamp;ON\n', 1), ('a/b;5\ntopic;value\n', 2), ('lamp;ON\ntopic;value\n', 2), ('time;a;b\n', 1), (far.replace(' ', ';') + 'topic;value\n', 21)]:
         count(log, ['--separator', ';', 'sql:TRUE'], n)
