@@ -36,7 +36,7 @@ static void test_other_clients_and_the_retained_message_keep_the_original(void) 
 static void test_other_subscriptions_of_the_client_keep_the_original(void) {
     begin(NO_STATE);
     struct client *reader = client_open(broker, "reader");
-    const char *const topics[] = {"a/t?" PEAK, "a/%2B?every:2s", "a/#"};
+    const char *const topics[] = {("a/t?" PEAK), "a/%2B?every:2s", "a/#"};
     char got[3][32] = {""};
     for (uint32_t i = 0; i < 3; i++) {
         client_subscribe_with(reader,
@@ -612,8 +612,9 @@ static void test_replay_filter_reports_the_results_and_then_the_message(void) {
         "{'index':1,'state':'waits'}",
         "{'index':1,'state':'held back'}",
         "{'index':2,'state':'waits'}",
-        "{'index':2,'state':'delivered','arrives':1060.0,'payload':'[200]','computed':{'[0]':200.0}"
-        "}",
+        ("{'index':2,'state':'delivered','arrives':1060.0,'payload':'[200]','computed':{'[0]':200."
+         "0}"
+         "}"),
         "{'index':2,'state':'delivered','arrives':1120.0,'payload':null,'computed':null}",
     };
     struct client *admin = admin_open(start_plugin(CONTROL), "admin");

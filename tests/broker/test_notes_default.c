@@ -70,8 +70,8 @@ enum { TOLD_BYTES = 16384 };
 static void collect_notes(const char *secret, char told[TOLD_BYTES]) {
     /* With these fields in the payload, the first filter uses up the client's share of the operator's notes. */
     static const char *const filters[] = {
-        "secret/+/"
-        "a?a=1&b=1&c=1&d=1&e=1&f=1&g=1&h=1&i=1&j=1&k=1&l=1&m=1&n=1&o=1&p=1&q=1&r=1&s=1&t=1",
+        ("secret/+/"
+         "a?a=1&b=1&c=1&d=1&e=1&f=1&g=1&h=1&i=1&j=1&k=1&l=1&m=1&n=1&o=1&p=1&q=1&r=1&s=1&t=1"),
         "secret/x/a?.pin>4711",
         "secret/x/%2B?get:.pim",
         "secret/%23?pin>1",

@@ -138,8 +138,8 @@ static void publish_all(struct sf_schema *schema, struct sf_text rest) {
     must(simulator_init(&simulator, run.filter, (struct simulator_settings){0}, receiver),
          "out of memory");
     for (size_t i = 0; i < SF_MAX_AGGREGATES; i++) {
-        run.lowest[i] = INFINITY;
-        run.highest[i] = -INFINITY;
+        run.lowest[i] = HUGE_VAL;
+        run.highest[i] = -HUGE_VAL;
     }
     while (rest.bytes > 0) {
         publish(&simulator, next_part(&rest));
