@@ -159,7 +159,10 @@ static void take_message(const char *text, size_t bytes) {
     enum sf_truth truth = sf_eval(run.filter, run.message);
     size_t n_before = run.n_copies;
     enum throttle_answer answer = throttle_take(run.throttle, &message, truth, run.now_ms);
-    must(answer != THROTTLE_DELIVER || truth == SF_TRUE,
+    /* With becomes&partial, earlier messages supply the fields that this one lacks. The test throttle-model judges that. */
+    const struct sf_delivery *options = sf_filter_delivery(run.filter);
+    const bool may_be_completed = truth == SF_UNKNOWN && options->keeps_results;
+    must(answer != THROTTLE_DELIVER || truth == SF_TRUE || may_be_completed,
          "delivered although the filter does not hold");
     must(answer != THROTTLE_DEFER || run.n_copies > 0, "it waits, but there is no copy");
     must(run.n_copies <= n_before + 1, "two copies of one message");
