@@ -612,9 +612,8 @@ static void test_replay_filter_reports_the_results_and_then_the_message(void) {
         "{'index':1,'state':'waits'}",
         "{'index':1,'state':'held back'}",
         "{'index':2,'state':'waits'}",
-        ("{'index':2,'state':'delivered','arrives':1060.0,'payload':'[200]','computed':{'[0]':200."
-         "0}"
-         "}"),
+        ("{'index':2,'state':'delivered','arrives':1060.0,'payload':'[200]',"
+         "'computed':{'[0]':200.0}}"),
         "{'index':2,'state':'delivered','arrives':1120.0,'payload':null,'computed':null}",
     };
     struct client *admin = admin_open(start_plugin(CONTROL), "admin");
