@@ -28,10 +28,11 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
 
       - if: github.event_name != 'schedule'
-        run: |
-          scripts/test
-          scripts/test --lint
-          scripts/test --sanitizers
+        run: scripts/test
+      - if: github.event_name != 'schedule' && !cancelled()
+        run: scripts/test --lint
+      - if: github.event_name != 'schedule' && !cancelled()
+        run: scripts/test --sanitizers
 
       - name: Broker tests with the newest Mosquitto
         if: github.event_name == 'schedule'
