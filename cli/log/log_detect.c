@@ -209,7 +209,7 @@ static void drop_header(struct log_detector *detector) {
     release(detector, first);
 }
 
-/* A log without the named columns is not read in another way. */
+/* The log lacks the named columns. Report an error, and try no other format. */
 static void refuse(struct log_detector *detector) {
     struct log_header header = detector->candidate;
     if (has_candidate(detector)) {

@@ -36,8 +36,9 @@ static void sort_batch(struct save_order *order) {
     qsort(order->batch, order->n_in_batch, sizeof *order->batch, compare_positions);
 }
 
-/* The order in the file: by message, and results before their message. With mean:, min: and max:, an older message can
- * be due after a newer one, and must then stay behind it. */
+/* The sort key for the state file. Older messages come first, and a copy with results of mean:, min: or max: comes
+ * before its original. With these options, an older message can become due after a newer one. To keep that order, a due
+ * message of such a schedule never ranks below the one before it. */
 static uint64_t rank_of(const struct pass *pass, const struct saved_deferral *saved) {
     const uint64_t rank = 2 * saved->message->number + !saved->message->is_rewritten;
     const bool keeps_place = saved->pending != NULL && sf_delivery_n_aggregates(pass->schedule->options) > 0;

@@ -34,7 +34,8 @@ struct save_order {
     struct save_item spare[SAVE_ORDER_SPARE_ITEMS];
 };
 
-/* The schedule that is saved with a subscription. A share group's counts as its first member's. NULL: there is none. */
+/* The schedule that is saved with a subscription. A share group's schedule is saved with its first member.
+ * NULL: there is none. */
 const struct schedule *save_order_schedule(const struct subscription *subscription);
 
 /* No schedule may change until save_order_deinit. */

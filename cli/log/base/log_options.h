@@ -28,7 +28,7 @@ struct log_options {
     struct column_name columns[N_ROLES]; /* the date has no flag */
     enum naming naming;                  /* the highest of them */
     bool has_timer;                      /* the filter needs the time between messages */
-    bool reads_topic;                    /* the filter or the subscription does */
+    bool reads_topic;                    /* the filter or the subscription reads the topic */
 };
 
 #endif

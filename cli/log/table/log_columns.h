@@ -19,7 +19,7 @@
 enum cli_exit log_columns_guess(struct log_header *header, const struct line *rows, size_t n_rows,
                                 const struct log_options *options);
 
-/* With all three flags, the first rows decide nothing. Then a time of day gets the date beside it in its own row. */
+/* If all three columns are named, find the date beside a time of day in each row, not once from the first rows. */
 void log_columns_take_date(struct log_header *header, struct sf_text row,
                            const struct log_options *options);
 

@@ -25,7 +25,7 @@ struct log_csv {
         comma_number; /* a cell such as 21,5 that stays text; without data: there is none */
     const char *fault;
     bool is_time_empty;    /* the row is read although it should have a time */
-    bool had_time_cell;    /* a row had digits there */
+    bool had_time_cell;    /* a row had digits in its time column */
     bool had_time;         /* that of an earlier row was read */
     struct sf_arena arena; /* for texts that are not part of the row */
     max_align_t first[64];

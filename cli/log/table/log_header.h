@@ -52,7 +52,7 @@ size_t log_header_find(const struct log_header *header, const char *title);
 const struct column_name *log_header_name(struct log_header *header,
                                           const struct log_options *options);
 
-/* Report such a name, with the titles to choose from. */
+/* Report a name that log_header_name returned, with the titles to choose from. */
 void log_header_complain(const struct log_header *header, const struct column_name *wrong);
 
 /* N_ROLES: it has none. */
