@@ -5,7 +5,7 @@ import subprocess
 import sys
 
 from grep_csv import HEADER, TOOL, check, grep
-from grep_tables import DATA, answer, live, send
+from grep_tables import DATA, answer, live, outlast_held_lines, send
 from tap import run_tests
 
 SKIPPED = 'the lines above the header in line 2 are skipped'
@@ -150,9 +150,7 @@ def test_named_columns_in_a_slow_pipe() -> None:
         send(timeless, 'Shed export\n')
         for line in 'Exported by,Ann\nShed export\n', 'Taken At,room,warmth\n':
             send(tool, line)
-            for _ in range(2):  # each takes as long as a message waits
-                with live('changed') as clock:
-                    answer(clock, 'lamp ON\n')
+            outlast_held_lines()
         for row in '08:00:00,7,19\n', '08:00:01,hall,20\n':
             assert answer(tool, row) == row
         assert timeless.communicate(HEADER + '1,a,5\n')[0] == '1,a,5\n'

@@ -224,6 +224,20 @@ Answer = int | Disconnect  # a number is one of the above, or another reason cod
 Policy = Callable[[str, int], Answer]  # from a payload and the number of its attempt
 
 
+def listen(port: int, take_link: Callable[[socket.socket], None]) -> None:
+    """Serve one connection after the other, in a thread, until the case ends."""
+    listener = socket.create_server(('127.0.0.1', port))
+    to_close.extend([listener.close, lambda: listener.shutdown(socket.SHUT_RDWR)])
+
+    def accept() -> None:
+        with contextlib.suppress(OSError):
+            while link := listener.accept()[0]:
+                with contextlib.suppress(OSError), link:
+                    take_link(link)
+
+    threading.Thread(target=accept, daemon=True).start()
+
+
 class MockCloud:
     """It keeps no sessions, and treats each message as its `policy` says. `offer` has the properties of its CONNACK."""
 
@@ -233,15 +247,11 @@ class MockCloud:
         self.connacks: list[bytes | None] = []  # the bodies of the next ones; None closes the connection instead
         self.attempts: list[str] = []
         self.accepted: list[Received] = []
-        self.listener = socket.create_server(('127.0.0.1', self.port))
-        to_close.extend([self.listener.close, lambda: self.listener.shutdown(socket.SHUT_RDWR)])
-        threading.Thread(target=self.listen, daemon=True).start()
+        listen(self.port, self.take_link)
 
-    def listen(self) -> None:
-        with contextlib.suppress(OSError):
-            while link := self.listener.accept()[0]:
-                with contextlib.suppress(OSError), link, link.makefile('rb') as file:
-                    self.serve(link, mqtt.read_packets(file))
+    def take_link(self, link: socket.socket) -> None:
+        with link.makefile('rb') as file:
+            self.serve(link, mqtt.read_packets(file))
 
     def serve(self, link: socket.socket, packets: Iterator[tuple[int, bytes]]) -> None:
         answer: Answer = ACCEPT
@@ -297,15 +307,11 @@ class Relay:
 
     def __init__(self, broker: Broker) -> None:
         self.broker, self.port, self.loses_connack = broker, new_port(), False
-        self.listener = socket.create_server(('127.0.0.1', self.port))
-        to_close.extend([self.listener.close, lambda: self.listener.shutdown(socket.SHUT_RDWR)])
-        threading.Thread(target=self.listen, daemon=True).start()
+        listen(self.port, self.take_link)
 
-    def listen(self) -> None:
-        with contextlib.suppress(OSError):
-            while link := self.listener.accept()[0]:
-                with contextlib.suppress(OSError), link, socket.create_connection(('127.0.0.1', self.broker.port)) as to_broker:
-                    self.serve(link, to_broker)
+    def take_link(self, link: socket.socket) -> None:
+        with socket.create_connection(('127.0.0.1', self.broker.port)) as to_broker:
+            self.serve(link, to_broker)
 
     def serve(self, link: socket.socket, to_broker: socket.socket) -> None:
         loses_connack, self.loses_connack = self.loses_connack, False
