@@ -3,8 +3,10 @@
 import json
 import subprocess
 import sys
-import traceback
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'cli'))
+from tap import run_tests  # noqa: E402
 
 BAD_FILTER = 2
 
@@ -78,19 +80,5 @@ def test_match_says_why_a_payload_is_broken() -> None:
     assert 'too long' in run('match', 'spike:$payload:5', '--payload', '1' * 70000).stdout
 
 
-def main() -> int:
-    tests = [test for name, test in globals().items() if name.startswith('test_')]
-    print(f'1..{len(tests)}')
-    n_failed = 0
-    for number, test in enumerate(tests, 1):
-        try:
-            test()
-            print(f'ok {number} - {test.__name__}')
-        except AssertionError:
-            n_failed += 1
-            print(f'not ok {number} - {test.__name__}', *traceback.format_exc().splitlines(), sep='\n# ')
-    return int(n_failed > 0)
-
-
 if __name__ == '__main__':
-    sys.exit(main())
+    sys.exit(run_tests(globals()))
