@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
 //
-// For scripts/lint: the script of the page in web/, and the client of MQTT.js that a test drives. Mistakes only: how code
-// looks is for the reader.
+// For scripts/lint: the script of the page in web/, and the client of MQTT.js that a test drives. Mistakes only:
+// Prettier owns the layout.
 'use strict';
 
+// prettier-ignore
 const mistakes = [
     'array-callback-return', 'constructor-super', 'for-direction', 'getter-return', 'no-async-promise-executor',
     'no-class-assign', 'no-compare-neg-zero', 'no-cond-assign', 'no-const-assign', 'no-constant-binary-expression',
@@ -19,12 +20,13 @@ const mistakes = [
     'no-var', 'no-with', 'prefer-const', 'require-yield', 'use-isnan', 'valid-typeof',
 ];
 
+// prettier-ignore
 const globals = [
-    'TextDecoder', 'TextEncoder', 'URL', 'URLSearchParams', 'clearInterval', 'clearTimeout', 'performance', 'setInterval',
-    'setTimeout',
+    'TextDecoder', 'TextEncoder', 'URL', 'URLSearchParams', 'clearInterval', 'clearTimeout', 'performance',
+    'setInterval', 'setTimeout',
     // only in a browser
-    'Blob', 'Node', 'WebSocket', 'document', 'fetch', 'getSelection', 'history', 'innerHeight', 'location', 'onhashchange',
-    'open', 'window',
+    'Blob', 'Node', 'WebSocket', 'document', 'fetch', 'getSelection', 'history', 'innerHeight', 'location',
+    'onhashchange', 'open', 'window',
     // only in Node.js
     'module', 'process', 'require',
 ];
