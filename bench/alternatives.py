@@ -7,6 +7,7 @@ counts. Delivered copies are counted. The output is a table with tabs, which doc
 ActiveMQ and the republisher are left out unless Debian's activemq and python3-paho-mqtt are installed.
 The exit status is 1 if the plugin is beyond its limit, as a multiple of the second system of its task.
 """
+
 import argparse
 import math
 import statistics
@@ -21,30 +22,30 @@ from pathlib import Path
 
 from rig import Connection, Mosquitto, System, compact, message, prepare, reading
 
-ACTIVEMQ = Path("/usr/share/activemq")
-PYTHON = "/usr/bin/python3"  # which has Debian's packages
+ACTIVEMQ = Path('/usr/share/activemq')
+PYTHON = '/usr/bin/python3'  # which has Debian's packages
 RATE, BURST, N_KEYS = 1000, 10, 100
-LIMITS = {"throttle_shared_1000": 1.4, "mean_1000": 1}  # bench/README.md says what the first consists of
+LIMITS = {'throttle_shared_1000': 1.4, 'mean_1000': 1}  # bench/README.md says what the first consists of
 
 
 class Stomp(Connection):
     def __init__(self, port: int) -> None:
         super().__init__(port)
-        self.unread = b""
-        self.request("CONNECT\naccept-version:1.2\nhost:bench", b"CONNECTED")
+        self.unread = b''
+        self.request('CONNECT\naccept-version:1.2\nhost:bench', b'CONNECTED')
 
-    def request(self, frame: str, answer: bytes = b"RECEIPT") -> None:
-        self.socket.sendall(frame.encode() + b"\nreceipt:1\n\n\0")
+    def request(self, frame: str, answer: bytes = b'RECEIPT') -> None:
+        self.socket.sendall(frame.encode() + b'\nreceipt:1\n\n\0')
         kinds: list[bytes] = []
         while answer not in kinds:
             data = self.socket.recv(1 << 16)
-            *frames, self.unread = (self.unread + data).split(b"\0")
+            *frames, self.unread = (self.unread + data).split(b'\0')
             kinds = [frame.split(None, 1)[0] for frame in frames]
-            assert data and b"ERROR" not in kinds, f"ActiveMQ has refused: {frames}"
-            self.received += kinds.count(b"MESSAGE")
+            assert data and b'ERROR' not in kinds, f'ActiveMQ has refused: {frames}'
+            self.received += kinds.count(b'MESSAGE')
 
     def sync(self) -> None:
-        self.request("SEND\ndestination:/topic/nobody")
+        self.request('SEND\ndestination:/topic/nobody')
 
 
 class ActiveMQ(System):
@@ -52,8 +53,18 @@ class ActiveMQ(System):
 
     def __init__(self, stack: ExitStack, n: int) -> None:
         super().__init__(stack)
-        self.start(["java", "-Xmx512M", f"-Dactivemq.home={ACTIVEMQ}", f"-Dactivemq.base={self.folder}", "-jar", ACTIVEMQ / "bin/activemq.jar",
-                    "start", f"broker:(stomp://127.0.0.1:{self.port})?persistent=false&useJmx=false&advisorySupport=false"])
+        self.start(
+            [
+                'java',
+                '-Xmx512M',
+                f'-Dactivemq.home={ACTIVEMQ}',
+                f'-Dactivemq.base={self.folder}',
+                '-jar',
+                ACTIVEMQ / 'bin/activemq.jar',
+                'start',
+                f'broker:(stomp://127.0.0.1:{self.port})?persistent=false&useJmx=false&advisorySupport=false',
+            ]
+        )
         self.publisher = self.connect()
         for i in range(n):
             client = self.connect()
@@ -70,7 +81,7 @@ class ActiveMQ(System):
 
     @staticmethod
     def message(i: int) -> bytes:
-        return f"SEND\ndestination:/topic/in\ndevice:{key(i)}\n\n".encode() + compact(reading(i, id=key(i))) + b"\0"
+        return f'SEND\ndestination:/topic/in\ndevice:{key(i)}\n\n'.encode() + compact(reading(i, id=key(i))) + b'\0'
 
 
 @dataclass
@@ -88,38 +99,50 @@ class Contender:
         start, start_us = time.monotonic(), self.system.cpu_us()
         for i in range(0, len(self.messages), BURST):
             time.sleep(max(0, start + i / self.rate - time.monotonic()))
-            self.system.publisher.socket.sendall(b"".join(self.messages[i:i + BURST]))
+            self.system.publisher.socket.sendall(b''.join(self.messages[i : i + BURST]))
         self.system.publisher.sync()
         time.sleep(2.3 if self.is_throttled else 0.1)  # for the last copies, and for the interval after them
         self.costs.append((self.system.cpu_us() - start_us) / len(self.messages))
         if self.is_throttled:
             intervals = math.ceil(len(self.messages) / self.rate)
-            self.delivered += self.system.expect(self.copies * intervals, self.copies * math.ceil(time.monotonic() - start))
+            self.delivered += self.system.expect(
+                self.copies * intervals, self.copies * math.ceil(time.monotonic() - start)
+            )
         else:
             self.delivered += self.system.expect(self.copies)
 
 
 def key(i: int) -> str:
-    return f"d{i % N_KEYS}"
+    return f'd{i % N_KEYS}'
 
 
 def mosquitto(stack: ExitStack, arguments: argparse.Namespace, n: int, topic: str) -> Mosquitto:
     """With `n` subscribers, and with the plugin if they have a filter. {} stands for each one's key."""
-    return Mosquitto(stack, [arguments.mosquitto], arguments.plugin if "?" in topic else None, [[topic.format(key(i))] for i in range(n)])
+    return Mosquitto(
+        stack,
+        [arguments.mosquitto],
+        arguments.plugin if '?' in topic else None,
+        [[topic.format(key(i))] for i in range(n)],
+    )
 
 
 def floor(stack: ExitStack, arguments: argparse.Namespace, n: int, messages: list[bytes], one_in: int) -> Contender:
     """The broker's own cost: it calls an empty plugin for `n` subscribers, and delivers one copy in `one_in`."""
-    broker = Mosquitto(stack, [arguments.mosquitto], arguments.floor, [["in/#"]] * n, settings=[f"plugin_opt_one_in {one_in}"])
-    return Contender("empty plugin", broker, messages, len(messages) * n // one_in)
+    broker = Mosquitto(
+        stack, [arguments.mosquitto], arguments.floor, [['in/#']] * n, settings=[f'plugin_opt_one_in {one_in}']
+    )
+    return Contender('empty plugin', broker, messages, len(messages) * n // one_in)
 
 
 def has_paho() -> bool:
-    return Path(PYTHON).exists() and subprocess.run([PYTHON, "-c", "import paho.mqtt"], stderr=subprocess.DEVNULL).returncode == 0
+    return (
+        Path(PYTHON).exists()
+        and subprocess.run([PYTHON, '-c', 'import paho.mqtt'], stderr=subprocess.DEVNULL).returncode == 0
+    )
 
 
 def with_republisher(broker: Mosquitto, job: str) -> Mosquitto:
-    broker.start([PYTHON, Path(__file__).with_name("republisher.py"), broker.port, job], "subscribed")
+    broker.start([PYTHON, Path(__file__).with_name('republisher.py'), broker.port, job], 'subscribed')
     return broker
 
 
@@ -127,57 +150,67 @@ def select(n: int, stack: ExitStack, arguments: argparse.Namespace) -> Iterator[
     """Each message is for 1 % of `n` subscribers."""
     broker = partial(mosquitto, stack, arguments, n)
     numbers = range(100 if arguments.smoke else 1000)
-    messages = [message("in", reading(i, id=key(i))) for i in numbers]
+    messages = [message('in', reading(i, id=key(i))) for i in numbers]
     copies = len(numbers) * n // N_KEYS
-    yield Contender("plugin", broker("in?.id={}"), messages, copies)
+    yield Contender('plugin', broker('in?.id={}'), messages, copies)
     yield floor(stack, arguments, n, messages, N_KEYS)
-    yield Contender("key in the topic", broker("in/{}"), [message(f"in/{key(i)}", reading(i, id=key(i))) for i in numbers], copies)
+    yield Contender(
+        'key in the topic', broker('in/{}'), [message(f'in/{key(i)}', reading(i, id=key(i))) for i in numbers], copies
+    )
     if has_paho():
-        yield Contender("republisher", with_republisher(broker("out/{}"), "route"), messages, copies)
+        yield Contender('republisher', with_republisher(broker('out/{}'), 'route'), messages, copies)
     if ACTIVEMQ.exists() and not arguments.smoke:
-        yield Contender("ActiveMQ", ActiveMQ(stack, n), [ActiveMQ.message(i) for i in numbers], copies)
-    yield Contender("clients filter", broker("in"), messages[:100], 100 * n)
+        yield Contender('ActiveMQ', ActiveMQ(stack, n), [ActiveMQ.message(i) for i in numbers], copies)
+    yield Contender('clients filter', broker('in'), messages[:100], 100 * n)
 
 
 def throttle(n: int, shared: bool, stack: ExitStack, arguments: argparse.Namespace) -> Iterator[Contender]:
     """Subscribers want one temperature a second: each from one of 100 topics, or all from the same ten."""
     broker = partial(mosquitto, stack, arguments, n)
     n_topics, copies = (10, 10 * n) if shared else (N_KEYS, n)
-    messages = [message(f"in/{key(i % n_topics)}", reading(i)) for i in range(200 if arguments.smoke else 3900)]
-    yield Contender("plugin", broker(("in/%2B" if shared else "in/{}") + "?every:1s&get:.temperature"), messages, copies, True)
+    messages = [message(f'in/{key(i % n_topics)}', reading(i)) for i in range(200 if arguments.smoke else 3900)]
+    yield Contender(
+        'plugin', broker(('in/%2B' if shared else 'in/{}') + '?every:1s&get:.temperature'), messages, copies, True
+    )
     if shared:
         per_topic = math.ceil(len(messages) / RATE) + 1  # the first message, and one at the end of each interval
         yield floor(stack, arguments, n, messages, len(messages) // (n_topics * per_topic))
     if has_paho():
-        yield Contender("republisher", with_republisher(broker("out/+" if shared else "out/{}"), "throttle"), messages, copies, True)
+        yield Contender(
+            'republisher', with_republisher(broker('out/+' if shared else 'out/{}'), 'throttle'), messages, copies, True
+        )
 
 
 def mean(n: int, stack: ExitStack, arguments: argparse.Namespace) -> Iterator[Contender]:
     """Each subscriber wants the mean temperature of each second, from a topic of its own that has four messages in that time."""
+
     def broker(topic: str, plugin: str | None) -> Mosquitto:
         return Mosquitto(stack, [arguments.mosquitto], plugin, [[topic.format(i)] for i in range(n)])
 
     n = 50 if arguments.smoke else n
-    messages = [message(f"in/{i % n}", reading(i, temperature=20 + i % 7 / 4)) for i in range(200 if arguments.smoke else 15 * n)]
-    yield Contender("plugin", broker("in/{}?every:1s&mean:.temperature", arguments.plugin), messages, n, True, 4 * n)
+    messages = [
+        message(f'in/{i % n}', reading(i, temperature=20 + i % 7 / 4))
+        for i in range(200 if arguments.smoke else 15 * n)
+    ]
+    yield Contender('plugin', broker('in/{}?every:1s&mean:.temperature', arguments.plugin), messages, n, True, 4 * n)
     if has_paho():
-        yield Contender("republisher", with_republisher(broker("out/{}", None), "mean"), messages, n, True, 4 * n)
+        yield Contender('republisher', with_republisher(broker('out/{}', None), 'mean'), messages, n, True, 4 * n)
 
 
 TASKS: dict[str, Callable[[ExitStack, argparse.Namespace], Iterator[Contender]]] = {
-    "select_100": partial(select, 100),
-    "select_1000": partial(select, 1000),
-    "throttle_1000": partial(throttle, 1000, False),
-    "throttle_shared_1000": partial(throttle, 1000, True),
-    "mean_1000": partial(mean, 1000),
+    'select_100': partial(select, 100),
+    'select_1000': partial(select, 1000),
+    'throttle_1000': partial(throttle, 1000, False),
+    'throttle_shared_1000': partial(throttle, 1000, True),
+    'mean_1000': partial(mean, 1000),
 }
 
 
 def main() -> None:
     arguments = prepare(__doc__, list(TASKS))
     if not (ACTIVEMQ.exists() and has_paho()):
-        print("for all rows: apt install activemq python3-paho-mqtt", file=sys.stderr)
-    print("# task", "system", "µs", "least", "most", "MB", "copies", sep="\t")
+        print('for all rows: apt install activemq python3-paho-mqtt', file=sys.stderr)
+    print('# task', 'system', 'µs', 'least', 'most', 'MB', 'copies', sep='\t')
     failed = []
     for name in arguments.names:
         with ExitStack() as stack:
@@ -188,15 +221,22 @@ def main() -> None:
             for contender in contenders:
                 costs = contender.costs
                 figures = statistics.median(costs), min(costs), max(costs), contender.system.memory_mb()
-                print(name, f"{contender.name:16}", *(f"{figure:.1f}" for figure in figures), contender.delivered, sep="\t", flush=True)
+                print(
+                    name,
+                    f'{contender.name:16}',
+                    *(f'{figure:.1f}' for figure in figures),
+                    contender.delivered,
+                    sep='\t',
+                    flush=True,
+                )
             if name in LIMITS and len(contenders) > 1 and not arguments.smoke:
                 plugin, other = contenders[:2]
                 ratio = statistics.median(cost / least for cost, least in zip(plugin.costs, other.costs))
-                print(f"{name}: {ratio:.2f} times the {other.name}, limit {LIMITS[name]}", file=sys.stderr)
+                print(f'{name}: {ratio:.2f} times the {other.name}, limit {LIMITS[name]}', file=sys.stderr)
                 failed += [name] * (ratio > LIMITS[name])
     if failed:
-        sys.exit("beyond the limit: " + ", ".join(failed))
+        sys.exit('beyond the limit: ' + ', '.join(failed))
 
 
-if __name__ == "__main__":
+if __name__ == '__main__':
     main()

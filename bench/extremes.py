@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The cases of events.py that have a fixed size: the most that the limits allow. Each prints its pauses, and returns what has failed."""
+
 import argparse
 import json
 import select
@@ -15,26 +16,29 @@ from typing import Any, NamedTuple
 from probe import Counting, Probed
 from rig import PUBLISH, SUBACK, SUBSCRIBE, Client, Mosquitto, message, packet, reading, subscription
 
-LONG = "x" * 245
+LONG = 'x' * 245
 
 
-def many(n: int, part: str, between: str = "&") -> str:
+def many(n: int, part: str, between: str = '&') -> str:
     """{0} will be the number of the filter."""
-    return between.join(part.replace("@", f"{{0}}0{i}") for i in range(n))
+    return between.join(part.replace('@', f'{{0}}0{i}') for i in range(n))
 
 
 def repeated(letter: str) -> bytes:
-    return message("t", 0, [("p", letter * 250)] * 250)
+    return message('t', 0, [('p', letter * 250)] * 250)
 
 
 COSTLY = {
-    "LIKE with _": (f"sql:p LIKE '%25{'a' * 57}_b{{0}}%25'", message("t", 0, [("p", "a" * 64000)])),
-    "LOWER($payload) LIKE": (f"sql:LOWER($payload) LIKE '%25{'a' * 40}_b{{0}}%25'", message("t", "A" * 65000)),
-    "CONTAINS": (f"sql:p CONTAINS '{'a' * 60}b{{0}}'", message("t", 0, [("p", "a" * 64000)])),
-    "480 equalities, 250 properties of one name": (many(480, "p=@"), repeated("z")),
-    "10 equalities with long texts, the same": (many(10, f"p={LONG}@"), repeated("x")),
-    "400 comparisons with numbers, the same": (many(400, "p<1@"), repeated("9")),
-    "140 paths that the payload lacks": ("sql:" + many(140, ".a@.b = 1", " OR "), message("t", [{"a101": {"b": 7}}] * 3800)),
+    'LIKE with _': (f"sql:p LIKE '%25{'a' * 57}_b{{0}}%25'", message('t', 0, [('p', 'a' * 64000)])),
+    'LOWER($payload) LIKE': (f"sql:LOWER($payload) LIKE '%25{'a' * 40}_b{{0}}%25'", message('t', 'A' * 65000)),
+    'CONTAINS': (f"sql:p CONTAINS '{'a' * 60}b{{0}}'", message('t', 0, [('p', 'a' * 64000)])),
+    '480 equalities, 250 properties of one name': (many(480, 'p=@'), repeated('z')),
+    '10 equalities with long texts, the same': (many(10, f'p={LONG}@'), repeated('x')),
+    '400 comparisons with numbers, the same': (many(400, 'p<1@'), repeated('9')),
+    '140 paths that the payload lacks': (
+        'sql:' + many(140, '.a@.b = 1', ' OR '),
+        message('t', [{'a101': {'b': 7}}] * 3800),
+    ),
 }
 
 
@@ -43,34 +47,43 @@ def costly_filters(arguments: argparse.Namespace) -> list[str]:
     for description, (expression, costly) in COSTLY.items():
         with ExitStack() as stack:
             broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin)
-            client, n = broker.connect("costly"), 0
-            while n < (2 if arguments.smoke else 1000) and \
-                    client.request(SUBSCRIBE, subscription([f"$share/g{n}/t?" + expression.format(n)]), SUBACK)[3] == 0:
+            client, n = broker.connect('costly'), 0
+            while (
+                n < (2 if arguments.smoke else 1000)
+                and client.request(SUBSCRIBE, subscription([f'$share/g{n}/t?' + expression.format(n)]), SUBACK)[3] == 0
+            ):
                 n += 1
-            assert n > 0, f"refused: {description}"
-            print(f"{statistics.median(broker.publish([costly]) for _ in range(11)) / 1000:7.1f}  {n} x {description}", flush=True)
+            assert n > 0, f'refused: {description}'
+            print(
+                f'{statistics.median(broker.publish([costly]) for _ in range(11)) / 1000:7.1f}  {n} x {description}',
+                flush=True,
+            )
     return []
 
 
 def retained(arguments: argparse.Namespace) -> list[str]:
     """One SUBSCRIBE whose filter reads 100 MB of retained messages, or as much as its budget allows."""
     with ExitStack() as stack:
-        broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, config={"retained": "filter"})
+        broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, config={'retained': 'filter'})
         for description, payload, expression in [
-            ("an equality, one long string", reading(0, text="x" * 60000), ".id=d7"),
-            ("an equality, 700 readings", {"id": "none", "all": [reading(i) for i in range(700)]}, ".id=d7"),
-            ("an equality, 6,000 names", {f"f{i}": 1 for i in range(6000)}, ".id=d7"),
-            ("16 x LIKE", {"text": "a" * 60000}, "sql:" + " OR ".join(f".text LIKE '%25{'a_' * 20}{i}%25'" for i in range(16))),
-            ("16 paths with [*]", {"all": [1] * 30000}, "sql:" + " OR ".join(f".all[*].f{i} = 1" for i in range(16))),
-            ("only:, 30,000 numbers", {"all": [1] * 30000}, "every:1h&only:.id&partial&get:.all[0]"),
+            ('an equality, one long string', reading(0, text='x' * 60000), '.id=d7'),
+            ('an equality, 700 readings', {'id': 'none', 'all': [reading(i) for i in range(700)]}, '.id=d7'),
+            ('an equality, 6,000 names', {f'f{i}': 1 for i in range(6000)}, '.id=d7'),
+            (
+                '16 x LIKE',
+                {'text': 'a' * 60000},
+                'sql:' + ' OR '.join(f".text LIKE '%25{'a_' * 20}{i}%25'" for i in range(16)),
+            ),
+            ('16 paths with [*]', {'all': [1] * 30000}, 'sql:' + ' OR '.join(f'.all[*].f{i} = 1' for i in range(16))),
+            ('only:, 30,000 numbers', {'all': [1] * 30000}, 'every:1h&only:.id&partial&get:.all[0]'),
         ]:
-            first = message("t/0000", payload, retain=True)
-            broker.publish([first.replace(b"t/0000", b"t/%04d" % i, 1) for i in range(10 if arguments.smoke else 1700)])
-            client = broker.connect("reader")
+            first = message('t/0000', payload, retain=True)
+            broker.publish([first.replace(b't/0000', b't/%04d' % i, 1) for i in range(10 if arguments.smoke else 1700)])
+            client = broker.connect('reader')
             start = broker.cpu_us()
-            client.subscribe(["t/%23?" + expression])
+            client.subscribe(['t/%23?' + expression])
             client.sync()
-            print(f"{(broker.cpu_us() - start) / 1000:7.1f}  {description}; {client.received} copies", flush=True)
+            print(f'{(broker.cpu_us() - start) / 1000:7.1f}  {description}; {client.received} copies', flush=True)
             client.close()
     return []
 
@@ -79,33 +92,39 @@ def filter_changes(arguments: argparse.Namespace) -> list[str]:
     """Ten clients with 1,000 subscriptions change each of them seven times. Without the plugin, they repeat them."""
     n = 10 if arguments.smoke else 1000
     for plugin in None, arguments.plugin:
-        rounds = [[[f"{client}/{i}" + f"?r={value}" * bool(plugin) for i in range(n)] for client in range(10)] for value in range(8)]
+        rounds = [
+            [[f'{client}/{i}' + f'?r={value}' * bool(plugin) for i in range(n)] for client in range(10)]
+            for value in range(8)
+        ]
         with ExitStack() as stack:
             broker = Mosquitto(stack, [arguments.mosquitto], plugin)
-            clients = [broker.connect(f"c{i}", topics) for i, topics in enumerate(rounds[0])]
+            clients = [broker.connect(f'c{i}', topics) for i, topics in enumerate(rounds[0])]
             start = broker.cpu_us()
             for changed in rounds[1:]:
                 for client, topics in zip(clients, changed):
                     client.subscribe(topics)
-            print(f"{(broker.cpu_us() - start) / (70 * n):7.1f}  µs to {'change a filter' if plugin else 'repeat a plain subscription'}", flush=True)
+            print(
+                f"{(broker.cpu_us() - start) / (70 * n):7.1f}  µs to {'change a filter' if plugin else 'repeat a plain subscription'}",
+                flush=True,
+            )
     return []
 
 
 def peak_mb(broker: Mosquitto) -> float:
-    status = Path(f"/proc/{broker.processes[0].pid}/status").read_text()
-    return int(status.split("VmHWM:")[1].split()[0]) / 1024
+    status = Path(f'/proc/{broker.processes[0].pid}/status').read_text()
+    return int(status.split('VmHWM:')[1].split()[0]) / 1024
 
 
 def large_mean(arguments: argparse.Namespace) -> list[str]:
     """An interval ends for 4,000 subscribers, and each gets its mean in a message of 60 KB. Nobody may wait more than 60 ms."""
-    n, every = (20, "1s") if arguments.smoke else (4000, "3s")
+    n, every = (20, '1s') if arguments.smoke else (4000, '3s')
     with ExitStack() as stack:
-        broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, [[f"t?every:{every}&mean:.p"]] * n)
+        broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, [[f't?every:{every}&mean:.p']] * n)
         broker.share_core()
-        broker.subscribers = broker.subscribers[::-n // 20]  # to ask all of them could take longer than the interval
-        broker.publish([message("t", {"p": 1000})] * 2)  # the first arrives, and the second keeps the interval open
+        broker.subscribers = broker.subscribers[:: -n // 20]  # to ask all of them could take longer than the interval
+        broker.publish([message('t', {'p': 1000})] * 2)  # the first arrives, and the second keeps the interval open
         broker.expect(20)
-        waits = [broker.publish([message("t", {"p": 1, "text": "x" * 60000})])]
+        waits = [broker.publish([message('t', {'p': 1, 'text': 'x' * 60000})])]
         watched, cpu = select.poll(), broker.cpu_us()
         for subscriber in broker.subscribers:
             watched.register(subscriber.socket, select.POLLIN)
@@ -113,43 +132,55 @@ def large_mean(arguments: argparse.Namespace) -> list[str]:
             broker.publisher.sync()
             before, cpu = cpu, broker.cpu_us()
             waits.append(cpu - before)
-        print(f"{max(waits) / 1000:7.1f}  limit 60   {peak_mb(broker):3.0f} MB: {n} subscribers of a mean in 60 KB", flush=True)
-    return ["large-mean"] * (max(waits) > 60000)
+        print(
+            f'{max(waits) / 1000:7.1f}  limit 60   {peak_mb(broker):3.0f} MB: {n} subscribers of a mean in 60 KB',
+            flush=True,
+        )
+    return ['large-mean'] * (max(waits) > 60000)
 
 
 def new_rule(arguments: argparse.Namespace) -> list[str]:
     """A rule divides a share group of 160 users, which watches 10,000 topics. All alarms must arrive."""
-    n_users, n_topics, silent = (4, 20, "1s") if arguments.smoke else (160, 10000, "10s")
+    n_users, n_topics, silent = (4, 20, '1s') if arguments.smoke else (160, 10000, '10s')
     with ExitStack() as stack:
-        broker = Mosquitto(stack, [arguments.mosquitto], arguments.plugin, [[f"$share/g/t/%2B?silent:{silent}"]] * n_users, config={})
-        broker.publish([message(f"t/{i}", {"tenant": f"c{i % n_users}"}) for i in range(n_topics)])
+        broker = Mosquitto(
+            stack, [arguments.mosquitto], arguments.plugin, [[f'$share/g/t/%2B?silent:{silent}']] * n_users, config={}
+        )
+        broker.publish([message(f't/{i}', {'tenant': f'c{i % n_users}'}) for i in range(n_topics)])
         start, peak = broker.cpu_us(), peak_mb(broker)
-        broker.reload({"rules": [{"name": "tenant", "topic": "t/#", "read": ".tenant = $username"}]})
+        broker.reload({'rules': [{'name': 'tenant', 'topic': 't/#', 'read': '.tenant = $username'}]})
         pause_ms, n_alarms, end = (broker.cpu_us() - start) / 1000, 0, time.monotonic() + 60
         while n_alarms < n_topics and time.monotonic() < end:
             time.sleep(0.2)
             n_alarms += broker.delivered()
-        print(f"{pause_ms:7.1f}  {peak_mb(broker) - peak:.0f} MB more: a new rule for {n_users} users; {n_alarms} of {n_topics} alarms", flush=True)
-    return ["new-rule"] * (n_alarms != n_topics)
+        print(
+            f'{pause_ms:7.1f}  {peak_mb(broker) - peak:.0f} MB more: a new rule for {n_users} users; {n_alarms} of {n_topics} alarms',
+            flush=True,
+        )
+    return ['new-rule'] * (n_alarms != n_topics)
 
 
-def passes(arguments: argparse.Namespace, is_in_time: bool, counted_limit: float | None, count: Callable[[], float]) -> bool:
+def passes(
+    arguments: argparse.Namespace, is_in_time: bool, counted_limit: float | None, count: Callable[[], float]
+) -> bool:
     """A pause that is near its limit in ms exceeds it on a slow or busy machine. Then its limit in millions of instructions decides."""
     if counted_limit is None or arguments.smoke or (is_in_time and not arguments.count):
         return is_in_time
     millions = count()
-    print(f"{millions:7.1f}  limit {counted_limit:<4} the same in millions of instructions", flush=True)
+    print(f'{millions:7.1f}  limit {counted_limit:<4} the same in millions of instructions', flush=True)
     return millions <= counted_limit
 
 
-LONG_ID = "g" * 65535
-TENANT_RULES = {"rules": [{"name": "own", "topic": "sensors/#", "read": "tenant = $username"}],
-                "subscriptions": [{"name": "slow", "topic": "d/#", "filter": "every:1s"}]}
-GROUPS = [f"$share/{i}/t" for i in range(5000)]
+LONG_ID = 'g' * 65535
+TENANT_RULES = {
+    'rules': [{'name': 'own', 'topic': 'sensors/#', 'read': 'tenant = $username'}],
+    'subscriptions': [{'name': 'slow', 'topic': 'd/#', 'filter': 'every:1s'}],
+}
+GROUPS = [f'$share/{i}/t' for i in range(5000)]
 
 
 def arrangement(number: int) -> str:
-    return "/".join("%2B" if number >> bit & 1 else "a" for bit in range(11)) + "?x=1"
+    return '/'.join('%2B' if number >> bit & 1 else 'a' for bit in range(11)) + '?x=1'
 
 
 class Greedy(NamedTuple):
@@ -159,19 +190,22 @@ class Greedy(NamedTuple):
 
 
 GREEDY = {
-    "5,000 shared subscriptions": Greedy(None, [(LONG_ID, GROUPS)], 140),
-    "the same with rules": Greedy(TENANT_RULES, [(LONG_ID, GROUPS)], 320),
-    "2,000 times the same shared subscription": Greedy(TENANT_RULES, [(LONG_ID, GROUPS[:1] * 2000)], 275),
-    "10,000 subscriptions with a default filter": Greedy(TENANT_RULES, [(LONG_ID, [f"d/{i}" for i in range(10000)])], 600),
-    "200 changes of a filter": Greedy(TENANT_RULES, [(LONG_ID, [f"t?a={i}" for i in range(200)])], 110),
-    "63 sessions with 16 arrangements of wildcards each": Greedy(TENANT_RULES, [
-        (f"g{client}", [arrangement(1024 + 16 * client + i) for i in range(16)]) for client in range(63)]),
+    '5,000 shared subscriptions': Greedy(None, [(LONG_ID, GROUPS)], 140),
+    'the same with rules': Greedy(TENANT_RULES, [(LONG_ID, GROUPS)], 320),
+    '2,000 times the same shared subscription': Greedy(TENANT_RULES, [(LONG_ID, GROUPS[:1] * 2000)], 275),
+    '10,000 subscriptions with a default filter': Greedy(
+        TENANT_RULES, [(LONG_ID, [f'd/{i}' for i in range(10000)])], 600
+    ),
+    '200 changes of a filter': Greedy(TENANT_RULES, [(LONG_ID, [f't?a={i}' for i in range(200)])], 110),
+    '63 sessions with 16 arrangements of wildcards each': Greedy(
+        TENANT_RULES, [(f'g{client}', [arrangement(1024 + 16 * client + i) for i in range(16)]) for client in range(63)]
+    ),
 }
 
 
 def beside_greedy(broker: Mosquitto, connections: list[tuple[str, list[str]]], has_rules: bool) -> tuple[float, float]:
     """The longest wait of another tenant while the greedy client subscribes and leaves, and the largest state file in MB."""
-    acme, globex = broker.connect("acme"), broker.connect("globex")
+    acme, globex = broker.connect('acme'), broker.connect('globex')
     waits, sizes = [], []
 
     def turn(action: Callable[[], object]) -> None:
@@ -179,16 +213,16 @@ def beside_greedy(broker: Mosquitto, connections: list[tuple[str, list[str]]], h
         action()
         acme.sync()
         waits.append((broker.cpu_us() - start) / 1000)
-        sizes.append((broker.folder / "subscription-filter.jsonl").stat().st_size / 1e6)
+        sizes.append((broker.folder / 'subscription-filter.jsonl').stat().st_size / 1e6)
 
     for name, entries in connections:
-        greedy = Client(broker.port, name, name != LONG_ID, "greedy")
+        greedy = Client(broker.port, name, name != LONG_ID, 'greedy')
         broker.stack.callback(greedy.close)
         turn(partial(greedy.request, SUBSCRIBE, subscription(entries), SUBACK))
-    turn(partial(acme.subscribe, ["sensors/%2B/temp?.v>1", "$share/w/sensors/#"]))
+    turn(partial(acme.subscribe, ['sensors/%2B/temp?.v>1', '$share/w/sensors/#']))
     if has_rules:
-        globex.subscribe(["$share/w/sensors/#"])
-    broker.publish([message("sensors/1/temp", {"v": i % 2 + 1}, [("tenant", "acme")]) for i in range(20)])
+        globex.subscribe(['$share/w/sensors/#'])
+    broker.publish([message('sensors/1/temp', {'v': i % 2 + 1}, [('tenant', 'acme')]) for i in range(20)])
     broker.subscribers = [acme, globex]
     broker.expect(20 + 10)
     turn(greedy.close)
@@ -201,7 +235,7 @@ def beside_greedy(broker: Mosquitto, connections: list[tuple[str, list[str]]], h
 def without_plugin(arguments: argparse.Namespace, name: str, entries: list[str]) -> float:
     with ExitStack() as stack:
         broker = Mosquitto(stack, [arguments.mosquitto], None)
-        greedy = stack.enter_context(closing(Client(broker.port, name, False, "greedy")))
+        greedy = stack.enter_context(closing(Client(broker.port, name, False, 'greedy')))
         start = broker.cpu_us()
         greedy.request(SUBSCRIBE, subscription(entries), SUBACK)
         cost = (broker.cpu_us() - start) / 1000
@@ -225,17 +259,21 @@ def greedy_user(arguments: argparse.Namespace) -> list[str]:
             runs.append(run_greedy(arguments, greedy))
             floors.append(without_plugin(arguments, *greedy.connections[0]))
         (wait_ms, file_mb), floor_ms = statistics.median_low(runs), statistics.median(floors)
-        print(f"{wait_ms:7.1f}  {description}; state file {file_mb:.1f} MB; {floor_ms:.1f} without the plugin", flush=True)
+        print(
+            f'{wait_ms:7.1f}  {description}; state file {file_mb:.1f} MB; {floor_ms:.1f} without the plugin', flush=True
+        )
         limit_ms = max(50, 2 * floor_ms)  # the broker searches a client's subscriptions for each new one
-        if not passes(arguments, wait_ms <= limit_ms, greedy.counted_limit, lambda: run_greedy(arguments, greedy, Counting)[0]):
+        if not passes(
+            arguments, wait_ms <= limit_ms, greedy.counted_limit, lambda: run_greedy(arguments, greedy, Counting)[0]
+        ):
             failed.append(description)
     return failed
 
 
-CONTROL = "$CONTROL/subscription-filter/v1"
+CONTROL = '$CONTROL/subscription-filter/v1'
 READS = {
-    "equal": "tenant = $username",
-    "different": "$username IN ('admin', 'user{0}') OR level > {0}",
+    'equal': 'tenant = $username',
+    'different': "$username IN ('admin', 'user{0}') OR level > {0}",
 }
 
 
@@ -244,10 +282,10 @@ class RulesRun:
 
     def __init__(self, stack: ExitStack, arguments: argparse.Namespace, read: str, kind: type[Probed]) -> None:
         self.n_rules, self.n_users = (200, 5) if arguments.smoke else (10000, 300)
-        self.rules = [{"name": f"r{i}", "topic": f"z/{i}/#", "read": read.format(i)} for i in range(self.n_rules)]
-        self.broker = kind(stack, arguments, config={"rules": self.rules}, settings=["plugin_opt_control true"])
+        self.rules = [{'name': f'r{i}', 'topic': f'z/{i}/#', 'read': read.format(i)} for i in range(self.n_rules)]
+        self.broker = kind(stack, arguments, config={'rules': self.rules}, settings=['plugin_opt_control true'])
         self.broker.share_core()
-        self.client = self.broker.connect("user7", [CONTROL + "/response"])
+        self.client = self.broker.connect('user7', [CONTROL + '/response'])
         self.pause_ms = self.grown_mb = 0.0
 
     def watch(self, begin: Callable[[], Callable[[], object]]) -> None:
@@ -270,38 +308,38 @@ class RulesRun:
         return self.client.receive(answer)
 
     def ask(self, commands: list[dict[str, object]]) -> Any:
-        body = self.send(message(CONTROL, {"commands": commands}), PUBLISH)
-        return json.loads(body[body.index(b"{"):])["responses"]
+        body = self.send(message(CONTROL, {'commands': commands}), PUBLISH)
+        return json.loads(body[body.index(b'{') :])['responses']
 
     def reload(self, rules: list[dict[str, str]]) -> None:
-        self.watch(lambda: self.broker.begin_reload({"rules": rules}))
+        self.watch(lambda: self.broker.begin_reload({'rules': rules}))
 
 
 def subscribe(run: RulesRun, topic: str) -> None:
     request = packet(SUBSCRIBE, subscription([topic.format(i) for i in range(100)]))
-    assert run.send(request, SUBACK)[3:] == bytes(100), "refused"
+    assert run.send(request, SUBACK)[3:] == bytes(100), 'refused'
 
 
 def list_rules(run: RulesRun, n: int) -> None:
-    responses = run.ask([{"command": "listRules"}] * n)
-    assert len(responses) == n and len(responses[0]["data"]["rules"]) == run.n_rules
+    responses = run.ask([{'command': 'listRules'}] * n)
+    assert len(responses) == n and len(responses[0]['data']['rules']) == run.n_rules
 
 
 def search(run: RulesRun) -> None:
     for i in range(10):  # the broker limits the size of a SUBSCRIBE
         run.client.subscribe([f"{i}{'a' * 60000}?x=1"])
-    assert run.ask([{"command": "listFilters", "search": "A" * 30000 + "b"}])[0]["data"]["totalCount"] == 0
+    assert run.ask([{'command': 'listFilters', 'search': 'A' * 30000 + 'b'}])[0]['data']['totalCount'] == 0
 
 
 def set_enabled(run: RulesRun) -> None:
-    assert run.ask([{"command": "setEnabled", "enabled": "deliver"}])[0]["data"] == {"enabled": "deliver"}
+    assert run.ask([{'command': 'setEnabled', 'enabled': 'deliver'}])[0]['data'] == {'enabled': 'deliver'}
 
 
 def reload(run: RulesRun, n_changed: int, has_users: bool = False) -> None:
-    run.client.subscribe([f"$share/g{i}/z/#" for i in range(100)])
+    run.client.subscribe([f'$share/g{i}/z/#' for i in range(100)])
     for i in range(run.n_users if has_users else 0):
-        run.broker.connect(f"user{10 + i}", ["$share/g/z/#"])
-    run.reload([{**rule, "read": "owner = $username"} for rule in run.rules[:n_changed]] + run.rules[n_changed:])
+        run.broker.connect(f'user{10 + i}', ['$share/g/z/#'])
+    run.reload([{**rule, 'read': 'owner = $username'} for rule in run.rules[:n_changed]] + run.rules[n_changed:])
 
 
 class WithRules(NamedTuple):
@@ -312,15 +350,27 @@ class WithRules(NamedTuple):
 
 
 WITH_RULES = [
-    WithRules(50, lambda run: subscribe(run, "$share/g{}/z/#"), "one SUBSCRIBE of 100 share groups on all rules", {"different": 175}),
-    WithRules(200, lambda run: subscribe(run, "$share/g/z/+/t{}"), "the same with 100 topic filters", {"different": 620}),
-    WithRules(50, lambda run: list_rules(run, 1), "listRules"),
-    WithRules(50, lambda run: list_rules(run, 100), "100 listRules in one message"),
-    WithRules(50, search, "listFilters: 30 KB that nearly match ten topics of 60 KB"),
-    WithRules(50, set_enabled, "setEnabled"),
-    WithRules(50, lambda run: reload(run, 0), "SIGHUP with these share groups, the file is unchanged"),
-    WithRules(400, lambda run: reload(run, 1), "the same, a rule has changed", {"equal": 790, "different": 1320}),
-    WithRules(800, lambda run: reload(run, 1, True), "the same with 300 more members, all different users", {"different": 2270}),
+    WithRules(
+        50,
+        lambda run: subscribe(run, '$share/g{}/z/#'),
+        'one SUBSCRIBE of 100 share groups on all rules',
+        {'different': 175},
+    ),
+    WithRules(
+        200, lambda run: subscribe(run, '$share/g/z/+/t{}'), 'the same with 100 topic filters', {'different': 620}
+    ),
+    WithRules(50, lambda run: list_rules(run, 1), 'listRules'),
+    WithRules(50, lambda run: list_rules(run, 100), '100 listRules in one message'),
+    WithRules(50, search, 'listFilters: 30 KB that nearly match ten topics of 60 KB'),
+    WithRules(50, set_enabled, 'setEnabled'),
+    WithRules(50, lambda run: reload(run, 0), 'SIGHUP with these share groups, the file is unchanged'),
+    WithRules(400, lambda run: reload(run, 1), 'the same, a rule has changed', {'equal': 790, 'different': 1320}),
+    WithRules(
+        800,
+        lambda run: reload(run, 1, True),
+        'the same with 300 more members, all different users',
+        {'different': 2270},
+    ),
 ]
 
 
@@ -337,12 +387,26 @@ def many_rules(arguments: argparse.Namespace) -> list[str]:
         run = run_with_rules(arguments, case, read)
         if run.pause_ms > case.limit_ms:  # one slow turn can be the machine's
             run = run_with_rules(arguments, case, read)
-        print(f"{run.pause_ms:7.1f}  limit {case.limit_ms:<4} {run.grown_mb:3.0f} MB more, {name} rules: {case.description}", flush=True)
-        if not passes(arguments, run.pause_ms <= case.limit_ms, case.counted_limits.get(name),
-                      lambda: run_with_rules(arguments, case, read, Counting).pause_ms):
-            failed.append(f"{case.description} ({name} rules)")
+        print(
+            f'{run.pause_ms:7.1f}  limit {case.limit_ms:<4} {run.grown_mb:3.0f} MB more, {name} rules: {case.description}',
+            flush=True,
+        )
+        if not passes(
+            arguments,
+            run.pause_ms <= case.limit_ms,
+            case.counted_limits.get(name),
+            lambda: run_with_rules(arguments, case, read, Counting).pause_ms,
+        ):
+            failed.append(f'{case.description} ({name} rules)')
     return failed
 
 
-EXTREMES = {"costly-filters": costly_filters, "retained": retained, "filter-changes": filter_changes,
-            "large-mean": large_mean, "new-rule": new_rule, "greedy-user": greedy_user, "many-rules": many_rules}
+EXTREMES = {
+    'costly-filters': costly_filters,
+    'retained': retained,
+    'filter-changes': filter_changes,
+    'large-mean': large_mean,
+    'new-rule': new_rule,
+    'greedy-user': greedy_user,
+    'many-rules': many_rules,
+}

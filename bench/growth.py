@@ -4,6 +4,7 @@
 Each case runs at two sizes in callgrind, which counts the instructions in the plugin's callbacks, with the functions of the broker that they
 call. Four times the size may take MOST_GROWTH times the instructions: linear work takes 4 times as many, and quadratic work 16.
 """
+
 import argparse
 import contextlib
 import os
@@ -18,15 +19,20 @@ MOST_GROWTH = 5.5
 
 # Callgrind counts from the entry of such a function. If one of them calls another, it does not count that call.
 # That leaves out store_tick, whose work depends on the clock.
-CALLBACKS = ("on_acl_check", "on_message_in", "on_connect", "on_disconnect", "on_client_offline", "on_reload", "on_tick", "store_tick")
-BROKER_SEARCHES = ("mosquitto_subscription_add", "mosquitto_subscription_delete")
+# fmt: off
+CALLBACKS = (
+    'on_acl_check', 'on_message_in', 'on_connect', 'on_disconnect', 'on_client_offline', 'on_reload', 'on_tick',
+    'store_tick',
+)
+# fmt: on
+BROKER_SEARCHES = ('mosquitto_subscription_add', 'mosquitto_subscription_delete')
 
 Start = Callable[..., rig.CountedMosquitto]  # takes `subscriptions`, `config` and `settings`, as that class does
 
 
 def command(broker: rig.Mosquitto, texts: Sequence[str]) -> None:
     """For tests/broker/plugins/command.c."""
-    broker.publisher.socket.sendall(b"".join(rig.publication("$CONTROL/test/v1", text.encode()) for text in texts))
+    broker.publisher.socket.sendall(b''.join(rig.publication('$CONTROL/test/v1', text.encode()) for text in texts))
     broker.publisher.sync()
 
 
@@ -38,18 +44,18 @@ def turn(broker: rig.Mosquitto, n: int) -> None:
 
 def arrangement(number: int, n_levels: int) -> str:
     """A topic filter for t/t/…/t, with a wildcard for each bit of the number."""
-    return "".join("+/" if number >> level & 1 else "t/" for level in range(n_levels)) + "t"
+    return ''.join('+/' if number >> level & 1 else 't/' for level in range(n_levels)) + 't'
 
 
 def mass_disconnect(start: Start, n: int) -> float:
     """Half the clients on one topic lose their connections, and a message comes before the broker has removed their subscriptions."""
-    broker = start([[f"cmd/all?.id=d{i}"] for i in range(n)])
+    broker = start([[f'cmd/all?.id=d{i}'] for i in range(n)])
     before, pid, writer = broker.cpu_us(), broker.processes[0].pid, broker.subscribers[0]
     os.kill(pid, signal.SIGSTOP)  # so that the broker reads all of it in one turn
     os.waitpid(pid, os.WUNTRACED)
-    for client in broker.subscribers[n // 2:]:
+    for client in broker.subscribers[n // 2 :]:
         client.close()
-    writer.socket.sendall(rig.message("cmd/all", {"id": "d0"}))
+    writer.socket.sendall(rig.message('cmd/all', {'id': 'd0'}))
     os.kill(pid, signal.SIGCONT)
     writer.sync()
     assert writer.received == 1
@@ -58,20 +64,20 @@ def mass_disconnect(start: Start, n: int) -> float:
 
 def every(interval: str) -> object:
     """A config_file with this default filter."""
-    return {"subscriptions": [{"name": "slow", "topic": "t/#", "filter": f"every:{interval}"}]}
+    return {'subscriptions': [{'name': 'slow', 'topic': 't/#', 'filter': f'every:{interval}'}]}
 
 
 def default_change(start: Start, n: int) -> float:
     """A default filter has changed while clients were away, each with a deferred message. They return one by one."""
-    broker = start(config=every("1h"))
+    broker = start(config=every('1h'))
     for i in range(n):
-        client = broker.connect(f"c{i}", [f"t/{i}/{k}" for k in range(100)], persistent=True)
-        broker.publish([rig.message(f"t/{i}/0", value) for value in (1, 2)])
+        client = broker.connect(f'c{i}', [f't/{i}/{k}' for k in range(100)], persistent=True)
+        broker.publish([rig.message(f't/{i}/0', value) for value in (1, 2)])
         client.close()
-    broker.reload(every("2h"))
+    broker.reload(every('2h'))
     before = broker.cpu_us()
     for i in range(n):
-        client = broker.connect(f"c{i}", persistent=True)
+        client = broker.connect(f'c{i}', persistent=True)
         client.receive(rig.PUBLISH)
         turn(broker, 8)
     return broker.cpu_us() - before
@@ -79,11 +85,11 @@ def default_change(start: Start, n: int) -> float:
 
 def absent_client(start: Start, n: int) -> float:
     """The same for the subscriptions of a client that stays away. They cost nothing meanwhile."""
-    broker = start(config=every("1h"))
-    client = broker.connect("c", [f"t/{i}" for i in range(n)], persistent=True)
-    broker.publish([rig.message(f"t/{i}", value) for i in range(n) for value in (1, 2)])
+    broker = start(config=every('1h'))
+    client = broker.connect('c', [f't/{i}' for i in range(n)], persistent=True)
+    broker.publish([rig.message(f't/{i}', value) for i in range(n) for value in (1, 2)])
     client.close()
-    broker.reload(every("2h"))
+    broker.reload(every('2h'))
     turn(broker, 20)
     before = broker.cpu_us()
     turn(broker, 3000)
@@ -92,8 +98,8 @@ def absent_client(start: Start, n: int) -> float:
 
 def stop(start: Start, n: int) -> float:
     """The broker stops. Each topic filter has wildcards in other places, so that a few of them need many hidden sessions."""
-    filters = [f"{arrangement(i, 10)}?.a=1" for i in range(n)]
-    broker = start([filters[i:i + 10] for i in range(0, n, 10)])
+    filters = [f'{arrangement(i, 10)}?.a=1' for i in range(n)]
+    broker = start([filters[i : i + 10] for i in range(0, n, 10)])
     broker.publish([rig.message(arrangement(0, 10), {})])  # places all end markers
     broker.cpu_us()
     pid = broker.processes[0].pid
@@ -103,11 +109,11 @@ def stop(start: Start, n: int) -> float:
 
 def tenants_start(start: Start, n: int) -> float:
     """The broker starts with a share group for each user on one topic filter, and each has watchdogs."""
-    sqlite = [f"global_plugin {rig.broker_module('persist_sqlite')}", "plugin_opt_sync off"]
-    broker = start(config={"rules": [{"name": "own", "topic": "t/#", "read": ".user = $username"}]}, settings=sqlite)
+    sqlite = [f"global_plugin {rig.broker_module('persist_sqlite')}", 'plugin_opt_sync off']
+    broker = start(config={'rules': [{'name': 'own', 'topic': 't/#', 'read': '.user = $username'}]}, settings=sqlite)
     for i in range(n):
-        broker.connect(f"c{i}", ["$share/g/t/%2B?silent:1h"], persistent=True)
-    broker.publish([rig.message(f"t/{i}", {"user": f"c{i}"}) for i in range(n)])
+        broker.connect(f'c{i}', ['$share/g/t/%2B?silent:1h'], persistent=True)
+    broker.publish([rig.message(f't/{i}', {'user': f'c{i}'}) for i in range(n)])
     return broker.restart()
 
 
@@ -115,26 +121,26 @@ def role_change(start: Start, n: int) -> float:
     """All clients on one topic are kicked, and each loses another subscription."""
     broker = start()
     for i in range(n):
-        broker.connect(f"c{i}", [f"own/{i}?.a=1", f"cmd/all?.id=d{i}"], persistent=True)
+        broker.connect(f'c{i}', [f'own/{i}?.a=1', f'cmd/all?.id=d{i}'], persistent=True)
     before = broker.cpu_us()
-    command(broker, [f"kick c{i} 0 own/{i}" for i in range(n)])
+    command(broker, [f'kick c{i} 0 own/{i}' for i in range(n)])
     return broker.cpu_us() - before
 
 
 def kick_of_one(start: Start, n: int) -> float:
     """One client with many shared subscriptions is kicked."""
     broker = start(config={})
-    broker.connect("c", [f"$share/g/t/{i}" for i in range(n)], persistent=True)
+    broker.connect('c', [f'$share/g/t/{i}' for i in range(n)], persistent=True)
     before = broker.cpu_us()
-    command(broker, ["kick c 0"])
+    command(broker, ['kick c 0'])
     return broker.cpu_us() - before
 
 
 def group_alarms(start: Start, n: int) -> float:
     """A large share group gets one alarm for each member."""
-    broker = start([["$share/g/t/%2B?silent:1s"]] * n)
+    broker = start([['$share/g/t/%2B?silent:1s']] * n)
     before = broker.cpu_us()
-    broker.publish([rig.message(f"t/{i}", 1) for i in range(n)])
+    broker.publish([rig.message(f't/{i}', 1) for i in range(n)])
     broker.expect(n)
     return broker.cpu_us() - before
 
@@ -143,10 +149,10 @@ def absent_group(start: Start, n: int) -> float:
     """All members of a large share group are away while there is an alarm for each. Then one of them returns."""
     broker = start()
     for i in range(n):
-        broker.connect(f"c{i}", ["$share/g/t/%2B?becomes&.a=1"], persistent=True).close()
+        broker.connect(f'c{i}', ['$share/g/t/%2B?becomes&.a=1'], persistent=True).close()
     before = broker.cpu_us()
-    broker.publish([rig.message(f"t/{i}", {"a": 1}) for i in range(n)])
-    member = broker.connect("c0", persistent=True)
+    broker.publish([rig.message(f't/{i}', {'a': 1}) for i in range(n)])
+    member = broker.connect('c0', persistent=True)
     while member.received < n:
         member.sync()
     return broker.cpu_us() - before
@@ -154,13 +160,13 @@ def absent_group(start: Start, n: int) -> float:
 
 def nested_fields(start: Start, n: int) -> float:
     """One client has many filters on the same 30 nested objects, and all of these contain one long text."""
-    paths = ",".join(".a" * depth for depth in range(1, 31))
-    broker = start([[f"{arrangement(i, 4)}?changed:{paths},.b{i}" for i in range(n)]])
-    payload: object = "x" * 2000 * n
+    paths = ','.join('.a' * depth for depth in range(1, 31))
+    broker = start([[f'{arrangement(i, 4)}?changed:{paths},.b{i}' for i in range(n)]])
+    payload: object = 'x' * 2000 * n
     for _ in range(30):
-        payload = {"a": payload}
-    broker.publish([rig.message("t/t/t/t/t", payload)])
-    return broker.publish([rig.message("t/t/t/t/t", payload)])
+        payload = {'a': payload}
+    broker.publish([rig.message('t/t/t/t/t', payload)])
+    return broker.publish([rig.message('t/t/t/t/t', payload)])
 
 
 class Case(NamedTuple):
@@ -170,29 +176,37 @@ class Case(NamedTuple):
     most_growth: float = MOST_GROWTH
 
 
-CASES = {case.run.__name__: case for case in (
-    Case(mass_disconnect, 200),
-    Case(default_change, 5),
-    Case(absent_client, 200, ["defaults_tick"], most_growth=1.5),
-    Case(stop, 100, ["on_disconnect"]),
-    Case(tenants_start, 60, ["deferred_state_restore"]),
-    Case(role_change, 150),
-    Case(kick_of_one, 500, CALLBACKS + BROKER_SEARCHES),  # those stay quadratic (docs/broker.md, F97)
-    Case(group_alarms, 50, ["turns_enlist", "turns_receiver", "pending_publish_qos"]),
-    Case(absent_group, 50, ["turns_enlist", "turns_receiver", "turns_is_anybody_online"]),
-    Case(nested_fields, 4),
-)}
+CASES = {
+    case.run.__name__: case
+    for case in (
+        Case(mass_disconnect, 200),
+        Case(default_change, 5),
+        Case(absent_client, 200, ['defaults_tick'], most_growth=1.5),
+        Case(stop, 100, ['on_disconnect']),
+        Case(tenants_start, 60, ['deferred_state_restore']),
+        Case(role_change, 150),
+        Case(kick_of_one, 500, CALLBACKS + BROKER_SEARCHES),  # those stay quadratic (docs/broker.md, F97)
+        Case(group_alarms, 50, ['turns_enlist', 'turns_receiver', 'pending_publish_qos']),
+        Case(absent_group, 50, ['turns_enlist', 'turns_receiver', 'turns_is_anybody_online']),
+        Case(nested_fields, 4),
+    )
+}
 
 
 def count(arguments: argparse.Namespace, case: Case, size: int) -> float:
     with contextlib.ExitStack() as stack:
-        def start(subscriptions: Sequence[Sequence[str]] = (), config: object = None, settings: Sequence[str] = ()) -> rig.CountedMosquitto:
-            program = [*(f"--toggle-collect={function}" for function in case.counted), arguments.mosquitto]
-            others = [f"global_plugin {os.environ.get('COMMAND_PLUGIN', rig.ROOT / 'build/tests/broker/plugins/test_command.so')}"]
+
+        def start(
+            subscriptions: Sequence[Sequence[str]] = (), config: object = None, settings: Sequence[str] = ()
+        ) -> rig.CountedMosquitto:
+            program = [*(f'--toggle-collect={function}' for function in case.counted), arguments.mosquitto]
+            others = [
+                f"global_plugin {os.environ.get('COMMAND_PLUGIN', rig.ROOT / 'build/tests/broker/plugins/test_command.so')}"
+            ]
             return rig.CountedMosquitto(stack, program, arguments.plugin, subscriptions, config, [*settings, *others])
 
         instructions = case.run(start, size)
-    assert instructions > 10 * size, f"{case.run.__name__}: callgrind has not seen the event"
+    assert instructions > 10 * size, f'{case.run.__name__}: callgrind has not seen the event'
     return instructions
 
 
@@ -205,9 +219,12 @@ def main() -> int:
         small, large = (count(arguments, case, size) for size in (case.size, 4 * case.size))
         is_too_much = large > case.most_growth * small
         has_failed |= is_too_much
-        print(f"{name:16} {small:12,.0f} {large:12,.0f} instructions, {large / small:4.1f} times{'  too many' * is_too_much}", flush=True)
+        print(
+            f"{name:16} {small:12,.0f} {large:12,.0f} instructions, {large / small:4.1f} times{'  too many' * is_too_much}",
+            flush=True,
+        )
     return int(has_failed)
 
 
-if __name__ == "__main__":
+if __name__ == '__main__':
     sys.exit(main())

@@ -14,6 +14,7 @@ How often devices publish, from public sources:
 
 How often people switch lamps, open doors and press buttons is assumed: see DEVICES.
 """
+
 import json
 import random
 import subprocess
@@ -37,7 +38,9 @@ Event = tuple[float, str, State]
 Device = Callable[[random.Random, str], Iterator[Event]]
 
 
-def times(choose: random.Random, n_a_day: float, start_s: float = 6 * 3600, end_s: float = 23 * 3600) -> Iterator[float]:
+def times(
+    choose: random.Random, n_a_day: float, start_s: float = 6 * 3600, end_s: float = 23 * 3600
+) -> Iterator[float]:
     """Random moments while people are awake."""
     at = start_s
     while (at := at + choose.expovariate(n_a_day / (end_s - start_s))) < end_s:
@@ -63,7 +66,9 @@ def plug(choose: random.Random, name: str) -> Iterator[Event]:
 
 def lamp(choose: random.Random, name: str) -> Iterator[Event]:
     state: State = {'state': 'OFF', 'brightness': 200}
-    moments = [(at, True) for at in times(choose, 8)] + [(hour * 3600 + choose.uniform(0, 3600), False) for hour in range(24)]
+    moments = [(at, True) for at in times(choose, 8)] + [
+        (hour * 3600 + choose.uniform(0, 3600), False) for hour in range(24)
+    ]
     for at, is_switched in sorted(moments):
         if is_switched:
             state['state'] = 'OFF' if state['state'] == 'ON' else 'ON'
@@ -80,7 +85,9 @@ def climate(choose: random.Random, name: str) -> Iterator[Event]:
 
 def motion(choose: random.Random, name: str) -> Iterator[Event]:
     state: State = {'occupancy': False, 'illuminance': 0}
-    events: list[tuple[float, str, int]] = [(at, 'occupancy', value) for moment in times(choose, 40) for at, value in ((moment, True), (moment + 60, False))]
+    events: list[tuple[float, str, int]] = [
+        (at, 'occupancy', value) for moment in times(choose, 40) for at, value in ((moment, True), (moment + 60, False))
+    ]
     events += [(at, 'illuminance', choose.randint(1, 900)) for at in times(choose, 300, 7 * 3600, 20 * 3600)]
     for at, key, value in sorted(events, key=lambda event: event[0]):
         state[key] = value
@@ -113,20 +120,33 @@ def air(choose: random.Random, name: str) -> Iterator[Event]:
         yield at + choose.random(), name, {'co2': choose.randint(500, 900), 'pm25': choose.randint(1, 20)}
 
 
+# fmt: off
 DEVICES: list[tuple[Device, int]] = [
-    (plug, 20), (lamp, 25), (climate, 20), (motion, 15), (door, 10), (button, 5), (meter, 3), (air, 2)]
+    (plug, 20), (lamp, 25), (climate, 20), (motion, 15), (door, 10), (button, 5), (meter, 3), (air, 2),
+]
+# fmt: on
 
 
 def make_day(seed: int = 1) -> list[Event]:
     choose = random.Random(seed)
-    events = [event for make, n in DEVICES for i in range(n) for event in make(choose, f'zigbee2mqtt/{make.__name__} {i + 1}')]
+    events = [
+        event for make, n in DEVICES for i in range(n) for event in make(choose, f'zigbee2mqtt/{make.__name__} {i + 1}')
+    ]
     return sorted(events, key=lambda event: event[0])
 
 
 def write_day(events: list[Event]) -> str:
-    lines = [json.dumps({
-        'tst': (START + timedelta(seconds=round(at, 3))).strftime('%Y-%m-%dT%H:%M:%S.%f+0000'), 'topic': topic, 'mid': number, 'payload': state})
-        for number, (at, topic, state) in enumerate(events)]
+    lines = [
+        json.dumps(
+            {
+                'tst': (START + timedelta(seconds=round(at, 3))).strftime('%Y-%m-%dT%H:%M:%S.%f+0000'),
+                'topic': topic,
+                'mid': number,
+                'payload': state,
+            }
+        )
+        for number, (at, topic, state) in enumerate(events)
+    ]
     return '\n'.join(lines) + '\n'
 
 
@@ -172,16 +192,22 @@ def main() -> None:
     clock = Clock(OPTIONS)
     for number, (at, topic, state) in enumerate(events):
         fields: dict[str, Value] = {f'.{key}': str(value) for key, value in state.items()}
-        message = Message(number, round(round(at, 3) * 1000), topic, json.dumps(state), is_readable=True, fields=fields, verdict=True)
+        message = Message(
+            number, round(round(at, 3) * 1000), topic, json.dumps(state), is_readable=True, fields=fields, verdict=True
+        )
         clock.wake_until(message.at)
         clock.take(message)
     clock.end()
     got = subprocess.run([sys.argv[1], 'grep', FILTER], input=log, stdout=subprocess.PIPE, text=True, check=True).stdout
-    if sorted(json.loads(line)['mid'] for line in got.splitlines()) != sorted(clock.arrivals):  # what is due at once has no order
+    if sorted(json.loads(line)['mid'] for line in got.splitlines()) != sorted(
+        clock.arrivals
+    ):  # what is due at once has no order
         sys.exit('mosquitto_filter and the model do not agree')
     latest, urgent = judge(events, clock.arrivals)
-    print(f'{FILTER}\n{len(events)} messages, {len(clock.got)} arrive: {100 - 100 * len(clock.got) / len(events):.1f} % fewer\n'
-          f'a state is at most {latest:.1f} s late, a switched lamp or a pressed button {urgent:.1f} s')
+    print(
+        f'{FILTER}\n{len(events)} messages, {len(clock.got)} arrive: {100 - 100 * len(clock.got) / len(events):.1f} % fewer\n'
+        f'a state is at most {latest:.1f} s late, a switched lamp or a pressed button {urgent:.1f} s'
+    )
 
 
 if __name__ == '__main__':

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A broker beside a client that pings, which shows what an event costs and how long others wait."""
+
 import argparse
 import os
 import signal
@@ -16,26 +17,35 @@ SWEEP_S = 1.1  # the plugin cleans up once a second
 @dataclass(frozen=True, order=True)
 class Cost:
     """In ms of the broker's CPU time, or in millions of instructions."""
+
     total: float
     pause: float  # the most between two answers to a client that pings
     lost: int = 0  # alarms or watchdogs
-    remark: str = ""
+    remark: str = ''
 
 
 class Probed(Mosquitto):
-    def __init__(self, stack: ExitStack, arguments: argparse.Namespace, has_plugin: bool = True, config: object = None,
-                 settings: Sequence[str] = ()) -> None:
+    def __init__(
+        self,
+        stack: ExitStack,
+        arguments: argparse.Namespace,
+        has_plugin: bool = True,
+        config: object = None,
+        settings: Sequence[str] = (),
+    ) -> None:
         self.has_plugin = has_plugin
         self.settle_s = 0 if arguments.smoke else SWEEP_S
         self.last_us = self.pause_us = 0.0
         self.cost = Cost(0, 0)
-        super().__init__(stack, [arguments.mosquitto], arguments.plugin if has_plugin else None, config=config, settings=settings)
+        super().__init__(
+            stack, [arguments.mosquitto], arguments.plugin if has_plugin else None, config=config, settings=settings
+        )
 
     def last_cpu_us(self) -> float:
         """Stops the broker in an orderly way, and returns all the CPU time of its life."""
         self.processes[0].terminate()
         _, status, usage = os.wait4(self.processes[0].pid, 0)
-        assert status == 0, f"the broker has ended with status {status}"
+        assert status == 0, f'the broker has ended with status {status}'
         return (usage.ru_utime + usage.ru_stime) * 1e6
 
     def ping(self) -> None:

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Processes and MQTT clients for all benchmarks with a real broker. Everything listens on loopback."""
+
 import argparse
 import contextlib
 import json
@@ -18,10 +19,31 @@ from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "tests" / "support"))
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'tests' / 'support'))
 from brokers import USER_LINE, reserve_port  # noqa: E402
-from mqtt import (CONNACK, CONNECT, DISCONNECT, PINGREQ, PINGRESP, PUBACK, PUBLISH, RECEIVE_MAXIMUM, SUBACK, SUBSCRIBE,  # noqa: E402, F401
-                  UNSUBACK, UNSUBSCRIBE, Properties, connection, packet, publication, read_packets, session_expiry, subscription, text, with_length)
+from mqtt import (
+    CONNACK,
+    CONNECT,
+    DISCONNECT,
+    PINGREQ,
+    PINGRESP,
+    PUBACK,
+    PUBLISH,
+    RECEIVE_MAXIMUM,
+    SUBACK,
+    SUBSCRIBE,  # noqa: E402, F401
+    UNSUBACK,
+    UNSUBSCRIBE,
+    Properties,
+    connection,
+    packet,
+    publication,
+    read_packets,
+    session_expiry,
+    subscription,
+    text,
+    with_length,
+)
 
 ROOT = Path(__file__).resolve().parent.parent
 TIMEOUT_S = 300
@@ -34,18 +56,20 @@ def exit_in_order(*_: object) -> None:
     sys.exit(1)
 
 
-def prepare(description: str, names: Sequence[str], numbers: Mapping[str, str] | None = None, **switches: str) -> argparse.Namespace:
+def prepare(
+    description: str, names: Sequence[str], numbers: Mapping[str, str] | None = None, **switches: str
+) -> argparse.Namespace:
     """Read the command line, and let this process have many connections. `numbers` and `switches` are further flags, with their help."""
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("names", nargs="*", default=names, metavar="NAME", help="run only these: " + ", ".join(names))
-    parser.add_argument("--mosquitto", default=ROOT / ".deps/mosquitto/sbin/mosquitto")
-    parser.add_argument("--plugin", default=ROOT / "build/plugin/mosquitto_subscription_filter.so")
-    parser.add_argument("--floor", default=ROOT / "build/bench/bench_one_in.so", help="the empty plugin")
-    parser.add_argument("--smoke", action="store_true", help="a short run that checks the deliveries, but no times")
+    parser.add_argument('names', nargs='*', default=names, metavar='NAME', help='run only these: ' + ', '.join(names))
+    parser.add_argument('--mosquitto', default=ROOT / '.deps/mosquitto/sbin/mosquitto')
+    parser.add_argument('--plugin', default=ROOT / 'build/plugin/mosquitto_subscription_filter.so')
+    parser.add_argument('--floor', default=ROOT / 'build/bench/bench_one_in.so', help='the empty plugin')
+    parser.add_argument('--smoke', action='store_true', help='a short run that checks the deliveries, but no times')
     for number, explanation in (numbers or {}).items():
-        parser.add_argument("--" + number, type=int, help=explanation)
+        parser.add_argument('--' + number, type=int, help=explanation)
     for switch, explanation in switches.items():
-        parser.add_argument("--" + switch, action="store_true", help=explanation)
+        parser.add_argument('--' + switch, action='store_true', help=explanation)
     arguments = parser.parse_args()
     for name in set(arguments.names) - set(names):
         parser.error(f"{name} is not one of {', '.join(names)}")
@@ -57,11 +81,11 @@ def prepare(description: str, names: Sequence[str], numbers: Mapping[str, str] |
 
 def broker_module(name: str) -> Path:
     """A plugin that comes with the broker."""
-    return Path(os.environ.get("BROKER_PLUGIN_DIR", ROOT / ".deps/mosquitto/lib")) / f"mosquitto_{name}.so"
+    return Path(os.environ.get('BROKER_PLUGIN_DIR', ROOT / '.deps/mosquitto/lib')) / f'mosquitto_{name}.so'
 
 
 def compact(value: object) -> bytes:
-    return json.dumps(value, separators=(",", ":")).encode()
+    return json.dumps(value, separators=(',', ':')).encode()
 
 
 def message(topic: str, payload: object, properties: Properties = (), retain: bool = False) -> bytes:
@@ -71,15 +95,25 @@ def message(topic: str, payload: object, properties: Properties = (), retain: bo
 
 def reading(number: int, **fields: object) -> dict[str, object]:
     """About 85 bytes of JSON."""
-    return {"id": "none", "temperature": 21.5, "humidity": 40, "battery": 90, "state": "ON", "seq": 100000 + number, **fields}
+    return {
+        'id': 'none',
+        'temperature': 21.5,
+        'humidity': 40,
+        'battery': 90,
+        'state': 'ON',
+        'seq': 100000 + number,
+        **fields,
+    }
 
 
 class Connection:
     def __init__(self, port: int) -> None:
-        self.socket = socket.create_connection(("127.0.0.1", port), TIMEOUT_S)
+        self.socket = socket.create_connection(('127.0.0.1', port), TIMEOUT_S)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))  # leaves no port in TIME_WAIT
-        self.input = self.socket.makefile("rb")
+        self.socket.setsockopt(
+            socket.SOL_SOCKET, socket.SO_LINGER, struct.pack('ii', 1, 0)
+        )  # leaves no port in TIME_WAIT
+        self.input = self.socket.makefile('rb')
         self.received = 0
 
     def sync(self) -> None:
@@ -92,10 +126,10 @@ class Connection:
 
 
 class Client(Connection):
-    def __init__(self, port: int, name: str, persistent: bool, user: str = "", properties: bytes = b"") -> None:
+    def __init__(self, port: int, name: str, persistent: bool, user: str = '', properties: bytes = b'') -> None:
         super().__init__(port)
         body = connection(name, user or name, not persistent, session_expiry(0xFFFFFFFF) * persistent + properties)
-        assert self.request(CONNECT, body, CONNACK)[1] == 0, "connection refused"
+        assert self.request(CONNECT, body, CONNACK)[1] == 0, 'connection refused'
 
     def request(self, kind: int, body: bytes, answer: int) -> bytes:
         self.socket.sendall(packet(kind, body))
@@ -107,18 +141,21 @@ class Client(Connection):
             if first_byte == answer:
                 return body
             self.received += first_byte & 0xF0 == PUBLISH
-        raise SystemExit("the broker has closed a connection")
+        raise SystemExit('the broker has closed a connection')
 
     def subscribe(self, topics: Sequence[str], qos: int = 0) -> None:
         for i in range(0, len(topics), 100):
-            assert set(self.request(SUBSCRIBE, subscription(topics[i:i + 100], qos), SUBACK)[3:]) == {qos}, f"refused: {topics[i]}"
+            assert set(self.request(SUBSCRIBE, subscription(topics[i : i + 100], qos), SUBACK)[3:]) == {
+                qos
+            }, f'refused: {topics[i]}'
 
     def sync(self) -> None:
-        self.request(PINGREQ, b"", PINGRESP)
+        self.request(PINGREQ, b'', PINGRESP)
 
 
 class System:
     """A broker, perhaps with other processes, and its clients. They end with `stack`."""
+
     publisher: Connection
 
     def __init__(self, stack: contextlib.ExitStack) -> None:
@@ -129,43 +166,52 @@ class System:
         self.processes: list[subprocess.Popen[bytes]] = []
         self.subscribers: list[Connection] = []
 
-    def start(self, command: Sequence[object], ready: str = "") -> None:
+    def start(self, command: Sequence[object], ready: str = '') -> None:
         """Start a process, and wait until it has printed `ready` and the broker listens."""
-        log = self.folder / f"{len(self.processes)}.log"
-        with log.open("wb") as out:
-            process = self.stack.enter_context(subprocess.Popen([str(word) for word in command], stdout=out, stderr=out))
+        log = self.folder / f'{len(self.processes)}.log'
+        with log.open('wb') as out:
+            process = self.stack.enter_context(
+                subprocess.Popen([str(word) for word in command], stdout=out, stderr=out)
+            )
         self.stack.callback(process.kill)
         self.processes.append(process)
         end = time.monotonic() + TIMEOUT_S
-        while ready not in log.read_text(errors="replace") or not self.is_listening():
+        while ready not in log.read_text(errors='replace') or not self.is_listening():
             if process.poll() is not None or time.monotonic() > end:
-                raise SystemExit(f"{command[0]} does not start:\n{log.read_text()}")
+                raise SystemExit(f'{command[0]} does not start:\n{log.read_text()}')
             time.sleep(0.01)
 
     def write_config(self, lines: Sequence[str]) -> Path:
         """For a Mosquitto on this port."""
-        path = self.folder / "mosquitto.conf"
-        path.write_text("\n".join([
-            "connection_messages false", "sys_interval 0", "max_queued_messages 0", "set_tcp_nodelay true", USER_LINE,
-            *lines, f"listener {self.port} 127.0.0.1", "allow_anonymous true", ""]))
+        path = self.folder / 'mosquitto.conf'
+        # fmt: off
+        path.write_text(
+            '\n'.join(
+                [
+                    'connection_messages false', 'sys_interval 0', 'max_queued_messages 0', 'set_tcp_nodelay true',
+                    USER_LINE, *lines, f'listener {self.port} 127.0.0.1', 'allow_anonymous true', '',
+                ]
+            )
+        )
+        # fmt: on
         return path
 
     def is_listening(self) -> bool:
         with socket.socket() as probe:
-            return probe.connect_ex(("127.0.0.1", self.port)) == 0
+            return probe.connect_ex(('127.0.0.1', self.port)) == 0
 
     def cpu_us(self) -> float:
         """The clocks of the processes, as clock_getcpuclockid makes them."""
         return sum(time.clock_gettime_ns((~process.pid << 3) | 2) for process in self.processes) / 1000
 
     def memory_mb(self) -> float:
-        pages = sum(int(Path(f"/proc/{process.pid}/statm").read_text().split()[1]) for process in self.processes)
+        pages = sum(int(Path(f'/proc/{process.pid}/statm').read_text().split()[1]) for process in self.processes)
         return pages * resource.getpagesize() / 2**20
 
     def publish(self, messages: Sequence[bytes]) -> float:
         """Returns the CPU time for each message."""
         start = self.cpu_us()
-        self.publisher.socket.sendall(b"".join(messages))
+        self.publisher.socket.sendall(b''.join(messages))
         self.publisher.sync()
         return (self.cpu_us() - start) / len(messages)
 
@@ -185,30 +231,38 @@ class System:
         while total < least and time.monotonic() < end:
             time.sleep(0.05)
             total += self.delivered()
-        assert least <= total <= max(least, most), f"{total} copies instead of {least}"
+        assert least <= total <= max(least, most), f'{total} copies instead of {least}'
         return total
 
 
 class Mosquitto(System):
     """It has a subscriber for each list in `subscriptions`. `settings` are further lines of its configuration."""
+
     publisher: Client
 
-    def __init__(self, stack: contextlib.ExitStack, command: Sequence[object], plugin: str | None,
-                 subscriptions: Sequence[Sequence[str]] = (), config: object = None, settings: Sequence[str] = ()) -> None:
+    def __init__(
+        self,
+        stack: contextlib.ExitStack,
+        command: Sequence[object],
+        plugin: str | None,
+        subscriptions: Sequence[Sequence[str]] = (),
+        config: object = None,
+        settings: Sequence[str] = (),
+    ) -> None:
         super().__init__(stack)
-        lines = [f"persistence_location {self.folder}"]
+        lines = [f'persistence_location {self.folder}']
         if plugin:
-            lines += [f"global_plugin {os.path.abspath(plugin)}"]
+            lines += [f'global_plugin {os.path.abspath(plugin)}']
         if config is not None:
-            (self.folder / "config.json").write_bytes(compact(config))
-            lines += [f"plugin_opt_config_file {self.folder}/config.json"]
-        self.command = [*command, "-c", self.write_config([*lines, *settings])]
+            (self.folder / 'config.json').write_bytes(compact(config))
+            lines += [f'plugin_opt_config_file {self.folder}/config.json']
+        self.command = [*command, '-c', self.write_config([*lines, *settings])]
         self.start(self.command)
-        self.publisher = self.connect("publisher")
+        self.publisher = self.connect('publisher')
         self.add_subscribers(subscriptions)
 
     def add_subscribers(self, subscriptions: Sequence[Sequence[str]]) -> None:
-        self.subscribers += [self.connect(f"c{i}", topics) for i, topics in enumerate(subscriptions)]
+        self.subscribers += [self.connect(f'c{i}', topics) for i, topics in enumerate(subscriptions)]
 
     def close_subscribers(self) -> None:
         while self.subscribers:
@@ -216,8 +270,8 @@ class Mosquitto(System):
 
     def begin_reload(self, config: object) -> Callable[[], bool]:
         """Replace the config_file, and send SIGHUP. The result tells whether the plugin has read the file."""
-        (self.folder / "config.json").write_bytes(compact(config))
-        log = self.folder / "0.log"
+        (self.folder / 'config.json').write_bytes(compact(config))
+        log = self.folder / '0.log'
         start = log.stat().st_size
         self.processes[0].send_signal(signal.SIGHUP)
         return lambda: b"' read: " in log.read_bytes()[start:]
@@ -226,7 +280,7 @@ class Mosquitto(System):
         has_ended = self.begin_reload(config)
         end = time.monotonic() + TIMEOUT_S
         while not has_ended():
-            assert time.monotonic() < end, "the plugin has not read its config_file"
+            assert time.monotonic() < end, 'the plugin has not read its config_file'
             time.sleep(0.01)
         self.publisher.sync()
 
@@ -248,7 +302,7 @@ class Mosquitto(System):
         """Returns the CPU time until it answers again."""
         self.stop(signal.SIGKILL if crashes else signal.SIGTERM)
         self.start(self.command)
-        self.publisher = self.connect("publisher")
+        self.publisher = self.connect('publisher')
         return self.cpu_us()
 
     def connect(self, name: str, topics: Sequence[str] = (), persistent: bool = False) -> Client:
@@ -260,40 +314,58 @@ class Mosquitto(System):
 
 def instructions(report: Path) -> int:
     """The total in a file that callgrind has written."""
-    return int(re.findall(rb"^totals: (\d+)", report.read_bytes(), re.MULTILINE)[0])
+    return int(re.findall(rb'^totals: (\d+)', report.read_bytes(), re.MULTILINE)[0])
 
 
 def skip(reason: str) -> None:
-    print("skipped:", reason)
+    print('skipped:', reason)
     sys.exit(SKIPPED)
 
 
 def prepare_counting() -> None:
-    os.environ.pop("MALLOC_PERTURB_", None)  # meson sets it, and then malloc and free fill their memory
-    if shutil.which("valgrind") is None:
-        skip("valgrind is not installed")
+    os.environ.pop('MALLOC_PERTURB_', None)  # meson sets it, and then malloc and free fill their memory
+    if shutil.which('valgrind') is None:
+        skip('valgrind is not installed')
 
 
 class CountedMosquitto(Mosquitto):
     """Runs in callgrind, and reports instructions in place of µs. Options for callgrind can precede the program in `command`."""
 
-    def __init__(self, stack: contextlib.ExitStack, command: Sequence[object], plugin: str | None,
-                 subscriptions: Sequence[Sequence[str]] = (), config: object = None, settings: Sequence[str] = ()) -> None:
+    def __init__(
+        self,
+        stack: contextlib.ExitStack,
+        command: Sequence[object],
+        plugin: str | None,
+        subscriptions: Sequence[Sequence[str]] = (),
+        config: object = None,
+        settings: Sequence[str] = (),
+    ) -> None:
         self.reports = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self.totals: Counter[int] = Counter()  # by process
-        callgrind = ["valgrind", "--tool=callgrind", "--vgdb=no", "--read-inline-info=no", "--dump-line=no",
-                     "--dump-before=handle__unsubscribe", f"--callgrind-out-file={self.reports}/%p"]
-        no_timer = ["plugin_opt_sys_interval 86400"] if plugin else []  # or one load could pay for the $SYS topics of another
+        callgrind = [
+            'valgrind',
+            '--tool=callgrind',
+            '--vgdb=no',
+            '--read-inline-info=no',
+            '--dump-line=no',
+            '--dump-before=handle__unsubscribe',
+            f'--callgrind-out-file={self.reports}/%p',
+        ]
+        no_timer = (
+            ['plugin_opt_sys_interval 86400'] if plugin else []
+        )  # or one load could pay for the $SYS topics of another
         super().__init__(stack, [*callgrind, *command], plugin, subscriptions, config, [*no_timer, *settings])
 
     def cpu_us(self) -> float:
         """At each UNSUBSCRIBE, callgrind reports the instructions since the one before."""
-        self.publisher.request(UNSUBSCRIBE, b"\0\1\0" + text("count"), UNSUBACK)
+        self.publisher.request(UNSUBSCRIBE, b'\0\1\0' + text('count'), UNSUBACK)
         pid = self.processes[0].pid
-        for report in self.reports.glob(f"{pid}.*"):
-            if re.search(rb"^totals: \d+\n", report.read_bytes(), re.MULTILINE):  # else callgrind still writes it, for another client
+        for report in self.reports.glob(f'{pid}.*'):
+            if re.search(
+                rb'^totals: \d+\n', report.read_bytes(), re.MULTILINE
+            ):  # else callgrind still writes it, for another client
                 self.totals[pid] += instructions(report)
                 report.unlink()
         if pid not in self.totals:
-            skip("callgrind cannot count in a broker without symbols")
+            skip('callgrind cannot count in a broker without symbols')
         return self.totals[pid]

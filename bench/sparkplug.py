@@ -5,6 +5,7 @@
 The exit status is 1 if Sparkplug costs more than 2.2 times as much as JSON. To compare JSON with an older version,
 run "--plugin OLD.so json".
 """
+
 import struct
 import sys
 from contextlib import ExitStack
@@ -14,14 +15,16 @@ from cluster import text
 from rig import PUBLISH, CountedMosquitto, message, prepare, with_length
 
 LIMIT = 2.2
-FORMATS = {"formats": [{"topic": "spBv1.0/#", "format": "sparkplug"}]}
-NAMES = ["Temp", "Pressure", "Flow", "Level", "Current", "Voltage", "Speed", "Count", "Running", "Alarm"]
+FORMATS = {'formats': [{'topic': 'spBv1.0/#', 'format': 'sparkplug'}]}
+NAMES = ['Temp', 'Pressure', 'Flow', 'Level', 'Current', 'Voltage', 'Speed', 'Count', 'Running', 'Alarm']
 TYPES = {float: 9, int: 3, bool: 11}
 NOW_MS = 1800000000000
 
 
 def metrics(seq: int) -> dict[str, float]:
-    return dict(zip(NAMES, [*((2011 + 730 * i + 10 * (seq % 90)) / 100 for i in range(6)), 1450, 10000 + seq, True, False]))
+    return dict(
+        zip(NAMES, [*((2011 + 730 * i + 10 * (seq % 90)) / 100 for i in range(6)), 1450, 10000 + seq, True, False])
+    )
 
 
 def field(number: int, value: float | bytes) -> bytes:
@@ -29,21 +32,32 @@ def field(number: int, value: float | bytes) -> bytes:
     if isinstance(value, bytes):
         return bytes([number << 3 | 2]) + with_length(value)
     if isinstance(value, float):
-        return struct.pack("<Bf", number << 3 | 5, value)
+        return struct.pack('<Bf', number << 3 | 5, value)
     *lower, highest = [value >> shift & 127 for shift in range(0, value.bit_length() or 1, 7)]
     return bytes([number << 3, *(bits | 128 for bits in lower), highest])
 
 
-def as_sparkplug(seq: int, verb: str = "DDATA") -> bytes:
+def as_sparkplug(seq: int, verb: str = 'DDATA') -> bytes:
     payload = field(1, NOW_MS + seq)
     for alias, (name, value) in enumerate(metrics(seq).items()):
-        definition = field(1, name.encode()) + field(4, TYPES[type(value)]) if verb == "DBIRTH" else b""
-        payload += field(2, definition + field(2, alias) + field(3, NOW_MS + seq) + field({float: 12, int: 10, bool: 14}[type(value)], value))
-    return bytes([PUBLISH]) + with_length(text(f"spBv1.0/plant/{verb}/gw1/press1") + b"\0" + payload + field(3, seq % 256))
+        definition = field(1, name.encode()) + field(4, TYPES[type(value)]) if verb == 'DBIRTH' else b''
+        payload += field(
+            2,
+            definition
+            + field(2, alias)
+            + field(3, NOW_MS + seq)
+            + field({float: 12, int: 10, bool: 14}[type(value)], value),
+        )
+    return bytes([PUBLISH]) + with_length(
+        text(f'spBv1.0/plant/{verb}/gw1/press1') + b'\0' + payload + field(3, seq % 256)
+    )
 
 
 def as_json(seq: int) -> bytes:
-    return message("factory/plant/DDATA/gw1/press1", {"timestamp": NOW_MS + seq, "seq": seq % 256, "metrics": metrics(seq), "count": 10})
+    return message(
+        'factory/plant/DDATA/gw1/press1',
+        {'timestamp': NOW_MS + seq, 'seq': seq % 256, 'metrics': metrics(seq), 'count': 10},
+    )
 
 
 @dataclass
@@ -54,24 +68,26 @@ class Load:
 
     def cost(self, mosquitto: str, plugin: str, n: int) -> float:
         """Instructions for each of n messages."""
-        filters = [[f"+/plant/DDATA/%23?.metrics.Count<10000.{i + 1:03}"] for i in range(self.readers)]
+        filters = [[f'+/plant/DDATA/%23?.metrics.Count<10000.{i + 1:03}'] for i in range(self.readers)]
         messages = [as_sparkplug(i) if self.is_sparkplug else as_json(i) for i in range(10 + n)]
         with ExitStack() as stack:
-            broker = CountedMosquitto(stack, [mosquitto], plugin, filters or [["+/plant/DDATA/%23?$qos=1", "other?.a=1"]], self.config)
-            broker.publish([as_sparkplug(0, "DBIRTH"), *messages[:10]])
+            broker = CountedMosquitto(
+                stack, [mosquitto], plugin, filters or [['+/plant/DDATA/%23?$qos=1', 'other?.a=1']], self.config
+            )
+            broker.publish([as_sparkplug(0, 'DBIRTH'), *messages[:10]])
             instructions = broker.publish(messages[10:])
             broker.expect(self.readers)
         return instructions
 
 
 LOADS = {
-    "json": Load(False),
-    "json-beside-formats": Load(False, FORMATS),
-    "sparkplug": Load(True, FORMATS),
-    "json-20-filters": Load(False, readers=20),
-    "sparkplug-20-filters": Load(True, FORMATS, readers=20),
-    "json-unread": Load(False, readers=0),
-    "sparkplug-unread": Load(True, FORMATS, readers=0),
+    'json': Load(False),
+    'json-beside-formats': Load(False, FORMATS),
+    'sparkplug': Load(True, FORMATS),
+    'json-20-filters': Load(False, readers=20),
+    'sparkplug-20-filters': Load(True, FORMATS, readers=20),
+    'json-unread': Load(False, readers=0),
+    'sparkplug-unread': Load(True, FORMATS, readers=0),
 }
 
 
@@ -81,13 +97,13 @@ def main() -> int:
     costs = {}
     for name in arguments.names:
         costs[name] = LOADS[name].cost(arguments.mosquitto, arguments.plugin, n)
-        print(f"{name:22} {costs[name]:8.0f} instructions", flush=True)
-    if "json" not in costs or "sparkplug" not in costs:
+        print(f'{name:22} {costs[name]:8.0f} instructions', flush=True)
+    if 'json' not in costs or 'sparkplug' not in costs:
         return 0
-    ratio = costs["sparkplug"] / costs["json"]
-    print(f"Sparkplug costs {ratio:.2f} times as much as JSON; the limit is {LIMIT}")
+    ratio = costs['sparkplug'] / costs['json']
+    print(f'Sparkplug costs {ratio:.2f} times as much as JSON; the limit is {LIMIT}')
     return 1 if ratio > LIMIT else 0
 
 
-if __name__ == "__main__":
+if __name__ == '__main__':
     sys.exit(main())

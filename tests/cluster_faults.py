@@ -6,6 +6,7 @@ message and saves it in the next turn of its loop; with packet_buffer_size 1 it 
 
     TEST_SEED=7 TEST_SECONDS=600 meson test -C build --setup long -v cluster_faults
 """
+
 import asyncio
 import os
 import pwd
@@ -79,11 +80,14 @@ class Node:
     folder: Path
     process: asyncio.subprocess.Process | None = None
     runs: asyncio.Event = field(default_factory=asyncio.Event)  # it takes connections and signals
-    last: dict[str, str] = field(default_factory=dict)  # the last message since its start, by the node where it was published
+    last: dict[str, str] = field(
+        default_factory=dict
+    )  # the last message since its start, by the node where it was published
 
     async def start(self) -> None:
-        self.process = await asyncio.create_subprocess_exec(os.environ['MOSQUITTO'], '-c', str(self.folder / 'mosquitto.conf'),
-                                                            stderr=asyncio.subprocess.PIPE)
+        self.process = await asyncio.create_subprocess_exec(
+            os.environ['MOSQUITTO'], '-c', str(self.folder / 'mosquitto.conf'), stderr=asyncio.subprocess.PIPE
+        )
         self.log = asyncio.create_task(self.read_log(self.process))
         await asyncio.wait_for(self.runs.wait(), QUIET_S)
 
@@ -108,6 +112,7 @@ class Node:
 @dataclass
 class Publisher:
     """Sends one message after the other. What is not acknowledged is sent again."""
+
     node: Node
     acknowledged: set[str] = field(default_factory=set)
     is_done: bool = False
@@ -126,7 +131,13 @@ class Publisher:
                     while not self.is_done:
                         text = f'{self.node.name}{n}'
                         topic = f'load/{text}'.encode()
-                        body = struct.pack('>H', len(topic)) + topic + struct.pack('>H', n % 65535 + 1) + b'\0' + text.encode()
+                        body = (
+                            struct.pack('>H', len(topic))
+                            + topic
+                            + struct.pack('>H', n % 65535 + 1)
+                            + b'\0'
+                            + text.encode()
+                        )
                         writer.write(b'\x32' + bytes([len(body)]) + body)
                         if await self.read_packet(reader) == 4:  # PUBACK
                             self.acknowledged.add(text)
@@ -147,6 +158,7 @@ class Publisher:
 @dataclass
 class Reader:
     """A kept session that reads everything."""
+
     node: Node
     got: Counter[str] = field(default_factory=Counter)
     excused: set[str] = field(default_factory=set)  # the last messages of killed nodes on their way to this reader
@@ -161,8 +173,23 @@ class Reader:
     async def open(self) -> asyncio.subprocess.Process:
         program = os.path.join(os.environ['MOSQUITTO_BIN'], 'mosquitto_sub')
         return await asyncio.create_subprocess_exec(
-            program, '-V', '5', '-p', str(self.node.port), '-i', f'reader-{self.node.name}', '-c', '-x', '3600', '-q', '1', '-t', 'load/+',
-            stdout=asyncio.subprocess.PIPE, stderr=asyncio.subprocess.DEVNULL)
+            program,
+            '-V',
+            '5',
+            '-p',
+            str(self.node.port),
+            '-i',
+            f'reader-{self.node.name}',
+            '-c',
+            '-x',
+            '3600',
+            '-q',
+            '1',
+            '-t',
+            'load/+',
+            stdout=asyncio.subprocess.PIPE,
+            stderr=asyncio.subprocess.DEVNULL,
+        )
 
     async def read(self) -> None:
         while True:
@@ -198,21 +225,35 @@ class Cluster:
         """The package's and the example's configuration, with other names, ports and folders."""
         source = Path(os.environ['TEST_SOURCE_DIR'])
         head, rest = (source / 'examples/cluster/node.conf').read_text(encoding='utf-8').split('# One such part')
-        head = f'persistence_location {node.folder}/\n' + (source / 'mosquitto.conf.example').read_text(encoding='utf-8') + head
-        bridge = rest[rest.index('connection b'):].split('\n\n')[0]
+        head = (
+            f'persistence_location {node.folder}/\n'
+            + (source / 'mosquitto.conf.example').read_text(encoding='utf-8')
+            + head
+        )
+        bridge = rest[rest.index('connection b') :].split('\n\n')[0]
         persist = Path(os.environ['MOSQUITTO_PLUGINS']) / 'mosquitto_persist_sqlite.so'
         for pattern, line in (
-                ('global_plugin .*', f'global_plugin {os.environ["TEST_PLUGIN"]}'),
-                ('plugin /.*', f'plugin {persist}'),
-                ('#plugin_opt_cluster .*', f'plugin_opt_cluster {node.name}'),
-                ('listener .*', f'listener {node.port} 127.0.0.1')):
+            ('global_plugin .*', f'global_plugin {os.environ["TEST_PLUGIN"]}'),
+            ('plugin /.*', f'plugin {persist}'),
+            ('#plugin_opt_cluster .*', f'plugin_opt_cluster {node.name}'),
+            ('listener .*', f'listener {node.port} 127.0.0.1'),
+        ):
             head, n = re.subn(f'^{pattern}$', line, head, flags=re.MULTILINE)
             assert n == 1, pattern
         for other in NAMES.replace(node.name, ''):
-            head += re.sub('^address .*', f'address 127.0.0.1:{self.lines[node.name, other].port}', bridge, flags=re.MULTILINE).replace(
-                'connection b', f'connection {other}').replace('cluster.b', f'cluster.{other}').replace('node.a', f'node.{node.name}') + '\n'
+            head += (
+                re.sub(
+                    '^address .*', f'address 127.0.0.1:{self.lines[node.name, other].port}', bridge, flags=re.MULTILINE
+                )
+                .replace('connection b', f'connection {other}')
+                .replace('cluster.b', f'cluster.{other}')
+                .replace('node.a', f'node.{node.name}')
+                + '\n'
+            )
         node.folder.mkdir()
-        (node.folder / 'mosquitto.conf').write_text(f'user {pwd.getpwuid(os.getuid()).pw_name}\nlog_type all\n{head}', encoding='utf-8')
+        (node.folder / 'mosquitto.conf').write_text(
+            f'user {pwd.getpwuid(os.getuid()).pw_name}\nlog_type all\n{head}', encoding='utf-8'
+        )
 
     async def start(self) -> None:
         for node in self.nodes.values():
@@ -231,6 +272,7 @@ class Cluster:
 
 
 # ---- faults: each is over when it returns ----
+
 
 async def outage(choose: random.Random, least_s: float, most_s: float) -> None:
     """How long something is away is the fault itself: there is no event to wait for."""
@@ -340,15 +382,20 @@ async def run(folder: Path, seed: int, seconds: float) -> bool:
         await await_rest(cluster.readers, acknowledged)
     finally:
         await cluster.close()
-    print(f'# seed {seed}, {seconds:g} s: {len(acknowledged)} messages acknowledged, {faults.total()} faults: {dict(sorted(faults.items()))}')
+    print(
+        f'# seed {seed}, {seconds:g} s: {len(acknowledged)} messages acknowledged, {faults.total()} faults: {dict(sorted(faults.items()))}'
+    )
     lost = 0
     for reader in cluster.readers:
         missing = acknowledged - reader.excused - reader.got.keys()
         lost += len(missing)
         doubled = sum(reader.got.values()) - len(reader.got)
         unsaved = acknowledged & reader.excused - reader.got.keys()
-        print(f'# reader {reader.node.name}: {len(missing)} lost, {len(unsaved)} more of the {len(reader.excused)} last messages of killed nodes,',
-              f'{doubled} doubled', *sorted(missing)[:20])
+        print(
+            f'# reader {reader.node.name}: {len(missing)} lost, {len(unsaved)} more of the {len(reader.excused)} last messages of killed nodes,',
+            f'{doubled} doubled',
+            *sorted(missing)[:20],
+        )
     return len(acknowledged) > 0 and lost == 0
 
 

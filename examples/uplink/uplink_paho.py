@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Paho's client, with what its public interface lacks. Only this file uses Paho's private names."""
+
 import contextlib
 import logging
 import sys
@@ -24,7 +25,9 @@ __all__ = ['Client', 'Message', 'PacketTypes', 'Properties', 'ReasonCode', 'Subs
 def require(owner: object, *names: str) -> None:
     for name in names:
         if not hasattr(owner, name):
-            sys.exit(f"this version of Paho lacks {name}, which the uplink needs. Run: {sys.executable} -m pip install 'paho-mqtt==2.1.0'")
+            sys.exit(
+                f"this version of Paho lacks {name}, which the uplink needs. Run: {sys.executable} -m pip install 'paho-mqtt==2.1.0'"
+            )
 
 
 def read_string(data: bytes, _limit: int) -> tuple[str, int]:
@@ -32,7 +35,14 @@ def read_string(data: bytes, _limit: int) -> tuple[str, int]:
     return data[2:end].decode(errors='replace'), end
 
 
-require(mqtt.Client(CallbackAPIVersion.VERSION2), '_handle_disconnect', '_handle_pingresp', '_handle_pubackcomp', '_in_packet', '_send_simple_command')
+require(
+    mqtt.Client(CallbackAPIVersion.VERSION2),
+    '_handle_disconnect',
+    '_handle_pingresp',
+    '_handle_pubackcomp',
+    '_in_packet',
+    '_send_simple_command',
+)
 require(properties, 'readUTF')
 
 # Paho rejects a property that contains a byte order mark. MQTT allows it, and one such message would block the queue.
@@ -50,8 +60,14 @@ class Client(mqtt.Client):
     """One connection with a persistent session. It can send a ping at any time, and knows why it has ended."""
 
     def __init__(self, client_id: str, mqtt3: bool) -> None:
-        super().__init__(CallbackAPIVersion.VERSION2, client_id, clean_session=False if mqtt3 else None,
-                         protocol=mqtt.MQTTv311 if mqtt3 else mqtt.MQTTv5, manual_ack=True, reconnect_on_failure=False)
+        super().__init__(
+            CallbackAPIVersion.VERSION2,
+            client_id,
+            clean_session=False if mqtt3 else None,
+            protocol=mqtt.MQTTv311 if mqtt3 else mqtt.MQTTv5,
+            manual_ack=True,
+            reconnect_on_failure=False,
+        )
         self.awaits_pingresp = False
         self.end_code: int | None = None
         self.end_text = ''

@@ -1,13 +1,27 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Reads and checks uplink.ini."""
+
 import configparser
 import re
 import ssl
 import sys
 
-DEFAULTS = {'host': '', 'port': '', 'client_id': '', 'username': '', 'password': '', 'subscribe': '',
-            'tls': 'true', 'cafile': '', 'certfile': '', 'keyfile': '',
-            'mqtt3': 'false', 'retain': 'true', 'rate': 'inf', 'keepalive': '60'}
+DEFAULTS = {
+    'host': '',
+    'port': '',
+    'client_id': '',
+    'username': '',
+    'password': '',
+    'subscribe': '',
+    'tls': 'true',
+    'cafile': '',
+    'certfile': '',
+    'keyfile': '',
+    'mqtt3': 'false',
+    'retain': 'true',
+    'rate': 'inf',
+    'keepalive': '60',
+}
 
 
 class Settings:
@@ -58,8 +72,11 @@ class Settings:
     def topic_filters(self, key: str) -> list[str]:
         text = self.required(key) if self.name == 'edge' else self.texts[key]
         topics = [line for line in text.splitlines() if line]
-        self.require(not any(re.search(r'[^/][+#]|\+[^/]|#.', topic) for topic in topics), key,
-                     'has a misplaced wildcard. Directly before the ? and after it, write %23 for # and %2B for +')
+        self.require(
+            not any(re.search(r'[^/][+#]|\+[^/]|#.', topic) for topic in topics),
+            key,
+            'has a misplaced wildcard. Directly before the ? and after it, write %23 for # and %2B for +',
+        )
         return topics
 
     def tls_context(self) -> ssl.SSLContext:

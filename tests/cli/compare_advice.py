@@ -6,6 +6,7 @@ original gets what it literally asks for: "ON|OFF" in place of "ON", or [] in pl
 
 No message has a number or truth value as a string in another spelling, such as "1.0" or "True": SQL accepts these, and key-value does not.
 """
+
 import json
 import os
 import re
@@ -22,7 +23,12 @@ N_HISTORIES = 60
 N_FILTERS = 6  # for each mistake
 
 MISSING = ...
-VALUES: list[Any] = [MISSING, MISSING, None, 0, 1, 1.0, '1', 7, '007', True, False, 'true', 'auto', 'nan', 'unavailable', '', [1], ['auto', 0]]
+# fmt: off
+VALUES: list[Any] = [
+    MISSING, MISSING, None, 0, 1, 1.0, '1', 7, '007', True, False, 'true', 'auto', 'nan', 'unavailable', '', [1],
+    ['auto', 0],
+]
+# fmt: on
 Message = dict[str, Any]  # fields of the payload, and "room": the values of that User Property
 
 
@@ -38,43 +44,80 @@ def instead(stand_in: Any, *meant: Any) -> list[tuple[Any, Any]]:
 
 
 LITERALS = [
-    *(Mistake(f'.s{operator}{value}', instead(value, *meant)) for operator in ('=', '!=') for value, meant in [
-        ('ON|OFF', ['ON', 'OFF']), ('hall,bath', ['hall', 'bath']), ("'ON'", ['ON']), ('""', ['']), ('O*', ['ON', 'OFF']), ('*FF|ON', ['ON', 'OFF']),
-        ('*F*', ['OFF'])]),
+    *(
+        Mistake(f'.s{operator}{value}', instead(value, *meant))
+        for operator in ('=', '!=')
+        for value, meant in [
+            ('ON|OFF', ['ON', 'OFF']),
+            ('hall,bath', ['hall', 'bath']),
+            ("'ON'", ['ON']),
+            ('""', ['']),
+            ('O*', ['ON', 'OFF']),
+            ('*FF|ON', ['ON', 'OFF']),
+            ('*F*', ['OFF']),
+        ]
+    ),
     *(Mistake(f'.s{operator}True', instead('True', True, 'true')) for operator in ('=', '!=')),
     *(Mistake(f'.s{operator}5|6', instead(5, 5, 6), original=f'.s{operator}5') for operator in ('=', '!=')),
     Mistake('.s!="5"', instead(5, 5), original='.s!=5'),
     Mistake('.s[*]!=a|b', instead(['a|b'], ['a'], ['c', 'b'])),
     Mistake('.s=null', instead('null', None, MISSING)),
-    Mistake('.s=*', instead('*', *[value for value in VALUES if value not in (None, MISSING)]) + instead('other', None, MISSING)),
-    *(Mistake('sql:' + form.format(value), stand_ins) for form in (".s = '{}'", ".s <> '{}'", "NOT .s = '{}'", ".s NOT IN (7, '{}')")
-      for value, stand_ins in [('O*', instead('O*', 'ON', 'OFF')), ('True', instead('True', True, 'true'))]),
+    Mistake(
+        '.s=*',
+        instead('*', *[value for value in VALUES if value not in (None, MISSING)]) + instead('other', None, MISSING),
+    ),
+    *(
+        Mistake('sql:' + form.format(value), stand_ins)
+        for form in (".s = '{}'", ".s <> '{}'", "NOT .s = '{}'", ".s NOT IN (7, '{}')")
+        for value, stand_ins in [('O*', instead('O*', 'ON', 'OFF')), ('True', instead('True', True, 'true'))]
+    ),
     Mistake("sql:.s LIKE '*F*'", instead('*F*', 'OFF')),
 ]
-NUMBERS = [Mistake('.s=5', instead(5, '5.0', '5.00'), shown_by=('5.0',)), Mistake('$payload=5', instead(5, 5.0), shown_by=(5.0,))]
-LISTS = [Mistake(text, [*instead([], None, MISSING), *instead(['jam', 7], ['jam', 7])], shown_by=(['jam', 7], MISSING))
-         for text in ('.s[*]=jam', '.s[*]=7', '.s[*]>5', "sql:.s[*] IN ('jam', 'hot')", "sql:.s[*] LIKE 'j%'")]
+NUMBERS = [
+    Mistake('.s=5', instead(5, '5.0', '5.00'), shown_by=('5.0',)),
+    Mistake('$payload=5', instead(5, 5.0), shown_by=(5.0,)),
+]
+LISTS = [
+    Mistake(text, [*instead([], None, MISSING), *instead(['jam', 7], ['jam', 7])], shown_by=(['jam', 7], MISSING))
+    for text in ('.s[*]=jam', '.s[*]=7', '.s[*]>5', "sql:.s[*] IN ('jam', 'hot')", "sql:.s[*] LIKE 'j%'")
+]
 
 # Right conditions that stand beside the mistake.
-CLAUSES = [f'{field}{operator}{value}' for field in ('.a', '.b', '.a[*]', 'room', '$topic[1]') for operator in ('=', '!=')
-           for value in ('auto', '0', '1', '007', 'true', 'false')] + ['.a>0', '.b<=1', '.a[*]<1', 'room>0', '$qos!=1', '$retain!=true'] * 3
+CLAUSES = [
+    f'{field}{operator}{value}'
+    for field in ('.a', '.b', '.a[*]', 'room', '$topic[1]')
+    for operator in ('=', '!=')
+    for value in ('auto', '0', '1', '007', 'true', 'false')
+] + ['.a>0', '.b<=1', '.a[*]<1', 'room>0', '$qos!=1', '$retain!=true'] * 3
 CONDITIONS = ['.a <> 0', '.b = TRUE', "NOT .a = 'auto'", '.b IS NULL', "room = '1'", '(.a > 0 OR .b < 1)']
 ALARMS = ['becomes&', 'becomes&per:.b,$topic[0]&', 'becomes&refresh:1m&']
-OPTIONS = ['', '', 'changed:.a&', 'every:1m&', 'silent:1m&', 'becomes&', 'becomes:15s&', 'becomes&partial&', 'becomes&skip:first&']
+# fmt: off
+OPTIONS = [
+    '', '', 'changed:.a&', 'every:1m&', 'silent:1m&', 'becomes&', 'becomes:15s&', 'becomes&partial&',
+    'becomes&skip:first&',
+]
+# fmt: on
 
 
 def choose_message(random: Random, mistake: Mistake) -> Message:
     values = random.choice([VALUES, [meant for meant, _ in mistake.stand_ins]])
-    return {'s': random.choice(values), 'a': random.choice(VALUES), 'b': random.choice(VALUES),
-            'room': random.choices(['auto', '0', '1', 'true', 'nan'], k=random.choice([0, 1, 1, 1, 2])),
-            'level': random.choice(['auto', '0', '1', 'true'])}
+    return {
+        's': random.choice(values),
+        'a': random.choice(VALUES),
+        'b': random.choice(VALUES),
+        'room': random.choices(['auto', '0', '1', 'true', 'nan'], k=random.choice([0, 1, 1, 1, 2])),
+        'level': random.choice(['auto', '0', '1', 'true']),
+    }
 
 
 def choose_history(random: Random, mistake: Mistake) -> list[Message]:
     """Each field changes only now and then, so that alarms begin and end."""
     history = [choose_message(random, mistake)]
     for _ in range(9):
-        history.append(history[-1] | {name: value for name, value in choose_message(random, mistake).items() if random.random() < 0.4})
+        history.append(
+            history[-1]
+            | {name: value for name, value in choose_message(random, mistake).items() if random.random() < 0.4}
+        )
     return history
 
 
@@ -91,8 +134,18 @@ def write_log(histories: list[list[Message]], mistake: Mistake) -> str:
         for i, message in enumerate(history):
             fields = {name: message[name] for name in 'sab' if message[name] is not MISSING}
             payload = str(fields.get('s', '')) if '$payload' in mistake.text else json.dumps(fields)
-            lines.append(json.dumps({'tst': 1767600000 + 1000 * number + 11 * i, 'topic': f'{number}/{history[0]["level"]}', 'qos': 0, 'payload': payload,
-                                     'properties': {'user-properties': [{'room': value} for value in message['room']]}}) + '\n')
+            lines.append(
+                json.dumps(
+                    {
+                        'tst': 1767600000 + 1000 * number + 11 * i,
+                        'topic': f'{number}/{history[0]["level"]}',
+                        'qos': 0,
+                        'payload': payload,
+                        'properties': {'user-properties': [{'room': value} for value in message['room']]},
+                    }
+                )
+                + '\n'
+            )
     return ''.join(lines)
 
 
@@ -125,15 +178,21 @@ def compare(mistakes: list[Mistake], options: list[str], n_filters: int) -> None
     for mistake in mistakes:
         histories = [choose_history(random, mistake) for _ in range(N_HISTORIES)]
         log = write_log(histories, mistake)
-        literal_log = write_log([[for_the_original(message, mistake) for message in history] for history in histories], mistake)
+        literal_log = write_log(
+            [[for_the_original(message, mistake) for message in history] for history in histories], mistake
+        )
         n_offers = 0
         for _ in range(n_filters):
             form = choose_form(random, mistake, options)
             text = form.format(mistake.text.removeprefix('sql:'))
             if offer := find_offer(text, mistake, histories):
                 n_offers += 1
-                differing = set(delivered(offer, log)) ^ set(delivered(form.format(mistake.original) if mistake.original else text, literal_log))
-                assert not differing, f'{text} and {offer} differ at the last of\n' + '\n'.join(log.splitlines()[:min(differing)][-5:])
+                differing = set(delivered(offer, log)) ^ set(
+                    delivered(form.format(mistake.original) if mistake.original else text, literal_log)
+                )
+                assert not differing, f'{text} and {offer} differ at the last of\n' + '\n'.join(
+                    log.splitlines()[: min(differing)][-5:]
+                )
         assert n_offers > 0, f'{mistake.text} never gets a filter'
 
 

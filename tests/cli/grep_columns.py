@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The flags that name the columns of a table, and the notes on doubtful readings. The results in tests/data/columns.jsonl are model-labelled."""
+
 import json
 import subprocess
 import sys
@@ -29,15 +30,25 @@ def test_cases() -> None:
     for case in map(json.loads, (DATA / 'columns.jsonl').read_text('utf-8').splitlines()):
         result = grep(case['input'], '-c', *case['args'])
         wanted = (case['status'], '') if 'status' in case else (int(case['count'] == 0), f'{case["count"]}\n')
-        assert result[:2] == wanted and all(text in result.err for text in case.get('says', [])), f'{case["name"]}: {result}'
+        assert result[:2] == wanted and all(
+            text in result.err for text in case.get('says', [])
+        ), f'{case["name"]}: {result}'
         assert not (case.get('quiet') and result.err), f'{case["name"]}: {result}'
 
 
 # ---- flags ----
 
+
 def test_titles_as_people_write_them() -> None:
-    for header, title in [('Raum,x', 'raum'), ('# Raum,x', 'Raum'), ('\ufeff Raum ,x', 'Raum'), ('"a ""b"", c",x', 'a "b", c'), ('Gerät,x', 'Gerät'),
-                          ('None,x', 'None'), ('Raum,RAUM', 'raum')]:
+    for header, title in [
+        ('Raum,x', 'raum'),
+        ('# Raum,x', 'Raum'),
+        ('\ufeff Raum ,x', 'Raum'),
+        ('"a ""b"", c",x', 'a "b", c'),
+        ('Gerät,x', 'Gerät'),
+        ('None,x', 'None'),
+        ('Raum,RAUM', 'raum'),
+    ]:
         count(f'{header}\r\nhall,5\r\n', [*named('none', title, '2'), '$topic=hall'], 1)
     count('x,#a"b\n5,hall\n', [*named('none', '#a"b', 'x'), '$topic=hall'], 1)
     count('t,Temp,T\n1,2,3\n', ['--payload-column', 'T', '$payload=3'], 1)
@@ -47,7 +58,9 @@ def test_flags_overrule_titles() -> None:
     count(HEADER + 'a,5,1\n', [*named('payload', 'time', 'topic'), 'changed&$topic=a&$payload=5'], 1)
     count(HEADER + 'a,b,1\n', [*named('none', 'time', 'none'), '$topic=a&.topic=b&.payload=1'], 1)
     count(HEADER + '1,a,5\n2,,5\n', ['--topic-column', 'none', 'changed'], 1)
-    count('time,t,h\nsoon,5,6\n9.00 Uhr,5,6\n', ['--time-column', 'none', 'changed'], 1, 'no column is read as the time')
+    count(
+        'time,t,h\nsoon,5,6\n9.00 Uhr,5,6\n', ['--time-column', 'none', 'changed'], 1, 'no column is read as the time'
+    )
     count('Zeit,t,h\n08:00:00,5,6\n', [*named('none', 'none', 'none'), '.Zeit=08:00:00'], 1)
     count('time;topic;payload\n1;a;21,5\n', [*named('1', '2', '3'), '$payload=21,5'], 1, 'has a comma')
     count('topic,payload\n08:00:00,"a\nb"\n', ['--topic-column', 'topic', '$topic=08:00:00'], 1)
@@ -75,7 +88,12 @@ def test_flags_choose_the_header() -> None:
     count('Export,shed\nZeit,t\n1,5\n', [*named('1', 'none', '2'), 'sql:TRUE'], 1, SKIPPED)
     count('Export,shed,March\nZeit,room,t\n08:00:00,hall,5\n', ['--topic-column', '2', 'sql:TRUE'], 1, SKIPPED)
     check('Export,shed,March\nZeit,room,t\n08:00:00,hall,5\n', ['--topic-column', 'rom', 'changed'], 65, '', '2 "room"')
-    count('Export,shed\nsize,"5\nroom,t\nhall,5\n', [*named('none', 'room', 't'), 'sql:TRUE'], 1, 'above the header in line 3')
+    count(
+        'Export,shed\nsize,"5\nroom,t\nhall,5\n',
+        [*named('none', 'room', 't'), 'sql:TRUE'],
+        1,
+        'above the header in line 3',
+    )
     check('room,t\nJan 5 08:00:00,time,payload\n', ['--payload-column', 'payload', 'changed'], 65, '', '1 "room"')
     count('name,state\ndata,ON\n', [*named('none', 'name', 'state'), 'sql:TRUE'], 1)
     count('name,state\nlamp,ON\ndoor,open\n', [*named('none', '1', '2'), 'sql:TRUE'], 2, 'line 1 is read as a header')
@@ -83,8 +101,13 @@ def test_flags_choose_the_header() -> None:
 
 def test_wrong_flags() -> None:
     for title in 'roo', 'rooms', '4':
-        check('time,room,t\n1,a,5\n', ['-c', '--topic-column', title, 'changed'], 65, '',
-              'no such column. Write none, or one of these numbers or titles: 1 "time", 2 "room", 3 "t"\n')
+        check(
+            'time,room,t\n1,a,5\n',
+            ['-c', '--topic-column', title, 'changed'],
+            65,
+            '',
+            'no such column. Write none, or one of these numbers or titles: 1 "time", 2 "room", 3 "t"\n',
+        )
     check('title,' * 5000 + '\n1,2\n', ['--topic-column', 'x', 'changed'], 65, '', '...\n')
     check('time,room,t\n1,a,5\ntime,x,y\n2,5,6\n', [*named('time', 'room', 't'), 'changed'], 65, '1,a,5\n', '2 "x"')
     for log in 'a/b 5\n' * 30, '08:00:00,a/b,"{""t"":1}"\n':
@@ -108,9 +131,15 @@ def test_wrong_flags() -> None:
 
 def test_flags_of_another_command() -> None:
     flags = '--time-column=1 -H --time --last-word --separator=; --plain -n -m1 -q -v -c --format=sparkplug --subscribe=a --write --client=a'
-    for arguments in [*(['check', flag, 'a=1'] for flag in flags.split()), ['match', '--jsonl', '--format=sparkplug'], ['match', '--jsonl', '--subscription'],
-                      ['match', '--topic=a', 'a=1']]:
-        assert subprocess.run([TOOL, *arguments], input=b'', capture_output=True, check=False).returncode == 64, arguments
+    for arguments in [
+        *(['check', flag, 'a=1'] for flag in flags.split()),
+        ['match', '--jsonl', '--format=sparkplug'],
+        ['match', '--jsonl', '--subscription'],
+        ['match', '--topic=a', 'a=1'],
+    ]:
+        assert (
+            subprocess.run([TOOL, *arguments], input=b'', capture_output=True, check=False).returncode == 64
+        ), arguments
 
 
 def test_released_abbreviations() -> None:
@@ -118,12 +147,19 @@ def test_released_abbreviations() -> None:
         count('2190000000 5\n', [flag, '$topic=2190000000'], 0, 'no $topic')
     for flag in '--to', '--top', '--topi', '--topic':
         check('', [flag, 'a', 'changed'], 64, '', 'work with match and rules only')
-    assert subprocess.run([TOOL, 'match', '--payload-', '35', '$payload=5'], capture_output=True, check=False).returncode == 0
+    assert (
+        subprocess.run([TOOL, 'match', '--payload-', '35', '$payload=5'], capture_output=True, check=False).returncode
+        == 0
+    )
 
 
 def test_the_note_on_columns() -> None:
     log = 'time,room_1,t\n1,hall,5\n'
-    says_once(log, ['changed'], 'use --topic-column none. To confirm or change that: --time-column time --topic-column room_1 ')
+    says_once(
+        log,
+        ['changed'],
+        'use --topic-column none. To confirm or change that: --time-column time --topic-column room_1 ',
+    )
     says_once(log, ['--topic-column', '2', 'changed'], '$payload. To confirm')
     says_once('time,topic,t\n1,hall,5\n', ['changed'], '$payload. To confirm')
     says_once('time,t,h\n1,5,6\n', ['--subscription', 'a/b'], 'as fields')
@@ -132,21 +168,42 @@ def test_the_note_on_columns() -> None:
 
 
 def test_a_shell_can_run_the_flags_of_the_note() -> None:
-    titles = ['Raum', 'the room', "Ann's", '"a ""b"""', '$(echo x)', '`echo x`', 'a$HOME', '*', 'none', 'Zeit', 'Gerät', 'a\x1bb', 'x' * 200, '']
+    # fmt: off
+    titles = [
+        'Raum', 'the room', "Ann's", '"a ""b"""', '$(echo x)', '`echo x`', 'a$HOME', '*', 'none', 'Zeit', 'Gerät',
+        'a\x1bb', 'x' * 200, '',
+    ]
+    # fmt: on
     tables = [(f'Zeit;{title};Wert', '2026-01-0{} 08:00:00;{};21,5') for title in titles] + [
-        ('Datum,Uhrzeit,Raum,t,h', '0{}.01.2026,08:00,{},5,6'), ('Uhrzeit,Datum,Raum,t', '08:00:00,2026-01-0{},{},5'),
-        ('date,time,room,t', '2026-01-0{},08:00:00,{},5'), ('date,room,value,h', '2026-01-0{} 08:00:00,{},5,6'), ('t,room,h', '{},{},6')]
+        ('Datum,Uhrzeit,Raum,t,h', '0{}.01.2026,08:00,{},5,6'),
+        ('Uhrzeit,Datum,Raum,t', '08:00:00,2026-01-0{},{},5'),
+        ('date,time,room,t', '2026-01-0{},08:00:00,{},5'),
+        ('date,room,value,h', '2026-01-0{} 08:00:00,{},5,6'),
+        ('t,room,h', '{},{},6'),
+    ]
     for header, row in tables:
         log = '\n'.join([header, *(row.format(day, room) for day, room in enumerate('abaa', 1)), ''])
         for text in 'changed&get:.', 'silent:30h':
             guessed = grep(log, text)
             flags = guessed.err.partition('To confirm or change that: ')[2].partition('\n')[0]
-            done = subprocess.run(['sh', '-c', f'"$0" grep {flags} "$1"', TOOL, text], input=log, capture_output=True, encoding='utf-8', check=False)
-            assert flags and (done.returncode, done.stdout, done.stderr) == (*guessed[:2], ''), f'{header}: {guessed} {done}'
+            done = subprocess.run(
+                ['sh', '-c', f'"$0" grep {flags} "$1"', TOOL, text],
+                input=log,
+                capture_output=True,
+                encoding='utf-8',
+                check=False,
+            )
+            assert flags and (done.returncode, done.stdout, done.stderr) == (
+                *guessed[:2],
+                '',
+            ), f'{header}: {guessed} {done}'
 
 
 def test_named_columns_in_a_slow_pipe() -> None:
-    with live(*named('Taken At', 'room', 'none'), '.warmth>4') as tool, live('--time-column', 'none', 'changed') as timeless:
+    with (
+        live(*named('Taken At', 'room', 'none'), '.warmth>4') as tool,
+        live('--time-column', 'none', 'changed') as timeless,
+    ):
         send(timeless, 'Shed export\n')
         for line in 'Exported by,Ann\nShed export\n', 'Taken At,room,warmth\n':
             send(tool, line)
@@ -162,6 +219,7 @@ def test_named_columns_in_a_slow_pipe() -> None:
 
 
 # ---- without flags ----
+
 
 def test_on_and_off_are_topics_for_a_filter_that_reads_the_topic() -> None:
     log = 'time,state,payload\n1,ON,5\n2,off,5\n'
@@ -180,8 +238,17 @@ def test_a_row_does_not_replace_the_header() -> None:
 
 
 def test_a_header_replaces_a_caption() -> None:
-    for header, first in [('room;unknown;h', 'hall'), ('room;true;false', 'hall'), ('room;10 cm;20 cm', 'hall'), ('room;°C;%', 'hall'),
-                          ('room;t;t', 'hall'), ('room;t;nan', 'hall'), ('room;t;2,5', 'hall'), ('Zeit;unknown;unknown', '08:00:00'), ('Zeit;0,5;2,5', '08:00:00')]:
+    for header, first in [
+        ('room;unknown;h', 'hall'),
+        ('room;true;false', 'hall'),
+        ('room;10 cm;20 cm', 'hall'),
+        ('room;°C;%', 'hall'),
+        ('room;t;t', 'hall'),
+        ('room;t;nan', 'hall'),
+        ('room;t;2,5', 'hall'),
+        ('Zeit;unknown;unknown', '08:00:00'),
+        ('Zeit;0,5;2,5', '08:00:00'),
+    ]:
         count(f'Export;shed;March\n{header}\n{first};5;6\n', ['sql:TRUE'], 1, SKIPPED)
     for header in 'room;lamp, left;t1;t2', ';lamp;t1;t2', 'lamp;lamp;t1;t2':
         count(f'Export;of;the;shed\n{header}\nhall;ON;6;7\n', ['.t1=6'], 1, SKIPPED)
@@ -199,7 +266,12 @@ def test_a_doubtful_line_gets_a_note() -> None:
     count('value,sensor name\n', ['sql:TRUE'], 1, 'line 1 is read as a message')
     for caption in 'Shed export', 'Exported by,Ann':
         count(f'{caption}\nvalue,sensor name\n', ['sql:TRUE'], 2, 'line 2 is read as a message')
-    count('Export,shed,March\nroom,t,h\nhall,5,6\n', [*named('none', '1', 'none'), 'sql:TRUE'], 2, 'line 2 is read as a message')
+    count(
+        'Export,shed,March\nroom,t,h\nhall,5,6\n',
+        [*named('none', '1', 'none'), 'sql:TRUE'],
+        2,
+        'line 2 is read as a message',
+    )
     count('lamp ON\n08:00:00,a,"{""t"":1}"\n', ['sql:TRUE'], 1, 'the lines above line 2 are skipped')
     says_once('08:00:00,a,"{""t"":1}"\n', ['changed'], 'as time, topic and payload')
     says_once('08:00:00,"{""t"":1}"\n', ['changed'], 'as time and payload')
@@ -223,7 +295,14 @@ def test_a_topic_with_a_comma() -> None:
     count('lamp ON\ndata,raw ON\na/b 5\n', ['sql:TRUE'], 3)
     for top in '', 'shed/log export\n':
         count(top + 'value,sensor name\n5 V,hall\n', ['.value=5 V'], 1, 'as fields')
-    for header in ('value;sensor name', 'value, sensor name', 'value,"sensor name"', 'value,sensor name,time', 'topic,sensor name', '"the room",topic'):
+    for header in (
+        'value;sensor name',
+        'value, sensor name',
+        'value,"sensor name"',
+        'value,sensor name,time',
+        'topic,sensor name',
+        '"the room",topic',
+    ):
         count(header + '\n', ['sql:TRUE'], 0, 'line 1 is read as a header')
 
 
@@ -231,18 +310,35 @@ def test_the_advice_on_milliseconds_works() -> None:
     log = '2026-01-05 08:00:00,120,a/b,21\n'
     command = grep(log, 'changed').err.partition('before them: ')[2]
     count(subprocess.check_output(['sh', '-c', command], input=log, text=True), ['$topic=a/b'], 1)
-    for line in ('08:00:00,120,21', '08:00:00,120,[1,2]', '08:00:00 120 1,2', '08:00:00,rgb,1,2', '1767600000,120,1,2', '120 1,2',
-                 '08:00:00,12,1,2', 'time,qos,topic,payload\n08:00:00,0,120,1,2'):
+    for line in (
+        '08:00:00,120,21',
+        '08:00:00,120,[1,2]',
+        '08:00:00 120 1,2',
+        '08:00:00,rgb,1,2',
+        '1767600000,120,1,2',
+        '120 1,2',
+        '08:00:00,12,1,2',
+        'time,qos,topic,payload\n08:00:00,0,120,1,2',
+    ):
         assert 'milliseconds' not in grep(line + '\n', 'changed').err, line
 
 
 def test_only_timers_need_exact_times() -> None:
-    for log, said in [('date,value\n2026-01-06,5\n2026-01-05,6\n', 'is older'), ('time,value\n08:01,5\n08:02,6\n', ''),
-                      ('time;value\n;5,5\n;{"t":6}\n', 'line 2 has no time'), ('topic,payload,up\na,5,23:00:00\na,6,25:00:00\n', '"up"')]:
+    for log, said in [
+        ('date,value\n2026-01-06,5\n2026-01-05,6\n', 'is older'),
+        ('time,value\n08:01,5\n08:02,6\n', ''),
+        ('time;value\n;5,5\n;{"t":6}\n', 'line 2 has no time'),
+        ('topic,payload,up\na,5,23:00:00\na,6,25:00:00\n', '"up"'),
+    ]:
         count(log, ['changed'], 2, said)
         for timer in 'every:1m', 'silent:1m', 'becomes:1m&$payload>1', 'changed&refresh:1m':
             assert grep(log, timer).status == 65, f'{timer} on {log}'
-    for log in 'time,t,h\n1,5,6\n,55,66\n', 'time,t,h\nTotal,55,66\n1,5,6\n', 'time,t,h\n,m3,%\n1,5,6\n', 'Zeit,t\n08:00:00,5\n1 row,6\n':
+    for log in (
+        'time,t,h\n1,5,6\n,55,66\n',
+        'time,t,h\nTotal,55,66\n1,5,6\n',
+        'time,t,h\n,m3,%\n1,5,6\n',
+        'Zeit,t\n08:00:00,5\n1 row,6\n',
+    ):
         check(log, ['-c', 'changed'], 65, '1\n', 'its time cannot be read')
     count('topic,payload,received\na,25,08:00:00\na,2', ['changed'], 1, 'line 3 is left out')
     count('time,t,lamp\n,5,ON\n', ['changed'], 1, 'line 2 has no time')
@@ -250,7 +346,12 @@ def test_only_timers_need_exact_times() -> None:
 
 
 def test_a_damaged_row_is_named() -> None:
-    for log in 'topic,payload,time\na,5,1\na,6\n', 'topic,qos,value\na,0,5\na,0\n', 'topic,payload,time\na,"5"\n', 'topic,payload,time\na,5':
+    for log in (
+        'topic,payload,time\na,5,1\na,6\n',
+        'topic,qos,value\na,0,5\na,0\n',
+        'topic,payload,time\na,"5"\n',
+        'topic,payload,time\na,5',
+    ):
         assert 'fewer columns' in grep(log, 'changed').err, log
     says_once('payload,topic\n5,a\n5,a,"b"x\n', ['changed'], 'text follows a closing quote')
 
@@ -274,13 +375,25 @@ def test_a_record_gets_no_note_about_the_table_above_it() -> None:
 
 def test_rows_fit_their_header() -> None:
     for log, text in [
-        ('time,t,h\n1,-5 V,6\n', '.h=6'), ('time,t,h\n1,+5 V,6\n', '.h=6'), ('time,lamp\n1,open\n', '$payload=open'),
-        ('time,payload,x\n1,open,6\n', 'sql:$topic IS NULL'), ('time,t,h,value\n1,5,6,7\n', 'sql:$topic IS NULL'),
-        ('payload,x\n5,6\n', '$payload=5'), ('topic,payload\ntopic,5\n', '$payload=5'), ('room,t,h\nthe hall,5,6\n', '.t=5'),
-        ('sensor name,payload\nhall,5\n', '$payload=5'), ('a/b 1\nsensor name,topic,value\nthe hall,a,5\n', '$payload=5'),
-        ('topic,time,t\na/b c,1,5\n', '$payload=5'), ('name,t,h\na/b,5,6\n', '.t=5'), ('room,t,lamp\nhall,5,ON\n', '.t=5'),
-        ('date,time,t\nMonday,1767600000,5\n', '$payload=5'), (HEADER + 'soon,a,5\n', '$payload=5'), ('json,x\n{"t":1},5\n', '.x=5'),
-        ('room,note,t\nhall,"{ open",5\n', '.t=5'), ('topic|payload\na|"on"', '$payload_bytes=4'), ('time,topic, payload\n1,a, x\n', '$payload_bytes=2'),
+        ('time,t,h\n1,-5 V,6\n', '.h=6'),
+        ('time,t,h\n1,+5 V,6\n', '.h=6'),
+        ('time,lamp\n1,open\n', '$payload=open'),
+        ('time,payload,x\n1,open,6\n', 'sql:$topic IS NULL'),
+        ('time,t,h,value\n1,5,6,7\n', 'sql:$topic IS NULL'),
+        ('payload,x\n5,6\n', '$payload=5'),
+        ('topic,payload\ntopic,5\n', '$payload=5'),
+        ('room,t,h\nthe hall,5,6\n', '.t=5'),
+        ('sensor name,payload\nhall,5\n', '$payload=5'),
+        ('a/b 1\nsensor name,topic,value\nthe hall,a,5\n', '$payload=5'),
+        ('topic,time,t\na/b c,1,5\n', '$payload=5'),
+        ('name,t,h\na/b,5,6\n', '.t=5'),
+        ('room,t,lamp\nhall,5,ON\n', '.t=5'),
+        ('date,time,t\nMonday,1767600000,5\n', '$payload=5'),
+        (HEADER + 'soon,a,5\n', '$payload=5'),
+        ('json,x\n{"t":1},5\n', '.x=5'),
+        ('room,note,t\nhall,"{ open",5\n', '.t=5'),
+        ('topic|payload\na|"on"', '$payload_bytes=4'),
+        ('time,topic, payload\n1,a, x\n', '$payload_bytes=2'),
         ('time,t,h\n1,5,6\nsensor name,time,u\nhall,2,7\n', '.u=7'),
     ]:
         assert grep(log, '-c', text)[:2] == (0, '1\n'), f'{text} on {log!r}'
@@ -289,12 +402,28 @@ def test_rows_fit_their_header() -> None:
 
 def test_messages_near_a_header_stay_messages() -> None:
     far = 'a/b 5\n' * 20
-    for log, n in [('value,x\n', 0), ('sep=,\na,time\n', 0), ('time,payload\n' + HEADER, 0), ('fields id,time,payload\n', 1),
-                   ('lamp ON\ntime payload\n', 2), ('a/b 5\nfields id,time\nhall,left ON\n', 3), ('fields id,topic,t\nlamp 1,2,3\n', 2),
-                   (far + 'time,raw ON\n1,raw 5\n1,raw 6\n', 23), (far + 'hall,time,raw ON\nhall,1,raw ON\n', 22), ('value,sensor name,topic\n', 0),
-                   (far + 'hall,left id;time;payload\nhall,left 1;08:00:00;3\n', 22), ('a/b 5\ndata,raw ON\nlamp ON\n' + HEADER + '1,a,5\n', 4)]:
+    for log, n in [
+        ('value,x\n', 0),
+        ('sep=,\na,time\n', 0),
+        ('time,payload\n' + HEADER, 0),
+        ('fields id,time,payload\n', 1),
+        ('lamp ON\ntime payload\n', 2),
+        ('a/b 5\nfields id,time\nhall,left ON\n', 3),
+        ('fields id,topic,t\nlamp 1,2,3\n', 2),
+        (far + 'time,raw ON\n1,raw 5\n1,raw 6\n', 23),
+        (far + 'hall,time,raw ON\nhall,1,raw ON\n', 22),
+        ('value,sensor name,topic\n', 0),
+        (far + 'hall,left id;time;payload\nhall,left 1;08:00:00;3\n', 22),
+        ('a/b 5\ndata,raw ON\nlamp ON\n' + HEADER + '1,a,5\n', 4),
+    ]:
         count(log, ['sql:TRUE'], n)
-    for log, n in [('lamp;ON\n', 1), ('a/b;5\ntopic;value\n', 2), ('lamp;ON\ntopic;value\n', 2), ('time;a;b\n', 1), (far.replace(' ', ';') + 'topic;value\n', 21)]:
+    for log, n in [
+        ('lamp;ON\n', 1),
+        ('a/b;5\ntopic;value\n', 2),
+        ('lamp;ON\ntopic;value\n', 2),
+        ('time;a;b\n', 1),
+        (far.replace(' ', ';') + 'topic;value\n', 21),
+    ]:
         count(log, ['--separator', ';', 'sql:TRUE'], n)
     count('time;topic;value\n', ['--separator', ';', 'sql:TRUE'], 0, 'looks like a header')
     count('time;payload\nlamp;ON\n', ['--separator', ';', '$topic=lamp'], 1, 'does not fit')

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Delivery options on random nested payloads, compared with a model: [key:value], equal names in get:, except: and partial.
 
-    TEST_SEED=<number> TEST_LONG=1 scripts/test cli-nested_fields
+TEST_SEED=<number> TEST_LONG=1 scripts/test cli-nested_fields
 """
+
 import json
 import os
 import random
@@ -23,6 +24,7 @@ STEPS: list[Step] = [*NAMES, *NAMES, 0, 1, ('n', 'x'), ('n', 'y'), ('a', '1')]
 
 # ---- the model ----
 
+
 def items(value: Any) -> list[tuple[Any, Any]]:
     if isinstance(value, dict):
         return list(value.items())
@@ -38,7 +40,11 @@ def locate(value: Any, path: Path) -> tuple[Path, Any]:
     place: Path = ()
     for step in path:
         if isinstance(step, tuple):
-            found = [(key, item) for key, item in items(value) if isinstance(item, dict) and as_text(item.get(step[0])) == step[1]]
+            found = [
+                (key, item)
+                for key, item in items(value)
+                if isinstance(item, dict) and as_text(item.get(step[0])) == step[1]
+            ]
         else:
             found = [(key, item) for key, item in items(value) if key == step]
         if not found:
@@ -80,6 +86,7 @@ def shape(value: Any) -> set[Path]:
 
 # ---- random cases ----
 
+
 def choose_value(choose: random.Random, depth: int) -> Any:
     if depth == 0 or choose.random() < 0.3:
         return choose.choice(SCALARS)
@@ -97,7 +104,9 @@ def choose_object(choose: random.Random, depth: int) -> dict[str, Any]:
 def vary(choose: random.Random, value: Any) -> Any:
     """A copy with its members in another order, and now and then another or a missing value."""
     if isinstance(value, dict):
-        return {key: vary(choose, item) for key, item in choose.sample(items(value), len(value)) if choose.random() < 0.98}
+        return {
+            key: vary(choose, item) for key, item in choose.sample(items(value), len(value)) if choose.random() < 0.98
+        }
     if isinstance(value, list):
         return [vary(choose, item) for item in value]
     return value if choose.random() < 0.9 else choose.choice(SCALARS)
@@ -111,7 +120,7 @@ def choose_series(choose: random.Random, n: int) -> list[Any]:
 def choose_paths(choose: random.Random, payload: Any) -> list[Path]:
     """Those that the payload has come first."""
     paths = dict.fromkeys(tuple(choose.choices(STEPS, k=choose.randint(1, 3))) for _ in range(60))
-    return sorted(paths, key=lambda path: not locate(payload, path)[0])[:choose.randint(2, 5)]
+    return sorted(paths, key=lambda path: not locate(payload, path)[0])[: choose.randint(2, 5)]
 
 
 def write_step(step: Step) -> str:
@@ -128,7 +137,10 @@ def case_of_get(choose: random.Random) -> Case:
     payloads = choose_series(choose, 20)
     paths = choose_paths(choose, payloads[0])
     names = names_of(paths) or []  # the filter is refused, so nothing arrives
-    objects = [{name: value for name, path in zip(names, paths) if (value := locate(payload, path)[1]) is not None} for payload in payloads]
+    objects = [
+        {name: value for name, path in zip(names, paths) if (value := locate(payload, path)[1]) is not None}
+        for payload in payloads
+    ]
     return 'get:' + write_paths(paths), payloads, [values for values in objects if values]
 
 
@@ -136,21 +148,33 @@ def case_of_except(choose: random.Random) -> Case:
     payloads = choose_series(choose, 40)
     paths = choose_paths(choose, payloads[0])
     seen = [contents(without(payload, [locate(payload, path)[0] for path in paths])) for payload in payloads]
-    return 'changed&except:' + write_paths(paths), payloads, [payload for i, payload in enumerate(payloads) if i == 0 or seen[i] != seen[i - 1]]
+    return (
+        'changed&except:' + write_paths(paths),
+        payloads,
+        [payload for i, payload in enumerate(payloads) if i == 0 or seen[i] != seen[i - 1]],
+    )
 
 
 def case_of_partial(choose: random.Random) -> Case:
     payloads = choose_series(choose, 16)
     shapes = [shape(payload) for payload in payloads]
-    return 'every:1m&partial', payloads, [payload for i, payload in enumerate(payloads) if i == 0 or shapes[i] not in shapes[i + 1:]]
+    return (
+        'every:1m&partial',
+        payloads,
+        [payload for i, payload in enumerate(payloads) if i == 0 or shapes[i] not in shapes[i + 1 :]],
+    )
 
 
 # ---- the comparison ----
 
+
 def compare(program: str, case: Case) -> str | None:
     """Returns what is wrong."""
     text, payloads, expected = case
-    log = ''.join(json.dumps({'tst': '2026-01-01T00:00:00Z', 'topic': 't', 'payload': json.dumps(payload)}) + '\n' for payload in payloads)
+    log = ''.join(
+        json.dumps({'tst': '2026-01-01T00:00:00Z', 'topic': 't', 'payload': json.dumps(payload)}) + '\n'
+        for payload in payloads
+    )
     run = subprocess.run([program, 'grep', text], input=log, capture_output=True, encoding='utf-8', check=False)
     arrived = [json.loads(json.loads(line)['payload']) for line in run.stdout.splitlines()]
     if json.dumps(arrived) == json.dumps(expected):

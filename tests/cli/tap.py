@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Runs the test functions of a module, and prints their results as TAP."""
+
 from typing import Any
 
 

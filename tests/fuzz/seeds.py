@@ -5,6 +5,7 @@ a folder.
 
     seeds.py unpack tests/fuzz/seeds/json.txt FOLDER
     seeds.py pack FILE… >> tests/fuzz/seeds/json.txt"""
+
 import string
 import sys
 from pathlib import Path

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Histories for real brokers: random ones under each setting that the manual recommends, and subscriptions beyond each limit."""
+
 import os
 from collections.abc import Callable, Iterator
 from dataclasses import replace
@@ -17,14 +18,32 @@ from process import STORES
 
 USUAL = 'plugin_opt_mqtt3 filter\nplugin_opt_retained filter\n'  # as in mosquitto.conf.example
 PLAIN = Setting('persistence', USUAL)
-UPGRADE = Setting('upgrade_outgoing_qos', USUAL, 'persistence true\nautosave_interval 10\nupgrade_outgoing_qos true', store=None)
+UPGRADE = Setting(
+    'upgrade_outgoing_qos', USUAL, 'persistence true\nautosave_interval 10\nupgrade_outgoing_qos true', store=None
+)
 RECOMMENDED = Setting('recommended', USUAL, recommended.BROKER_LINES, store=None)
-SMALL_QUEUE = UPGRADE._replace(name='upgrade_outgoing_qos and a small queue', above=UPGRADE.above + '\nmax_queued_messages 20')
+SMALL_QUEUE = UPGRADE._replace(
+    name='upgrade_outgoing_qos and a small queue', above=UPGRADE.above + '\nmax_queued_messages 20'
+)
 EMPTY_FILE = Setting('empty config_file', USUAL, config_file={})
-RULE = Setting('read rule', USUAL, config_file={'rules': [{'name': 'r', 'topic': '#', 'read': "n NOT LIKE '%7' OR $username = 'admin'"}]})
-OTHER_RULES = Setting('rules that do not overlap', USUAL, config_file={'rules': [{'name': 'r', 'topic': 'other/#', 'read': 'n = $username'},
-                                                                                 {'name': 'w', 'topic': '#', 'write': 'n > 0'}]})
-DEFAULT_FILTER = Setting('default filter', USUAL, config_file={'subscriptions': [{'name': 'd', 'topic': '#', 'filter': 'changed'}]})
+RULE = Setting(
+    'read rule',
+    USUAL,
+    config_file={'rules': [{'name': 'r', 'topic': '#', 'read': "n NOT LIKE '%7' OR $username = 'admin'"}]},
+)
+OTHER_RULES = Setting(
+    'rules that do not overlap',
+    USUAL,
+    config_file={
+        'rules': [
+            {'name': 'r', 'topic': 'other/#', 'read': 'n = $username'},
+            {'name': 'w', 'topic': '#', 'write': 'n > 0'},
+        ]
+    },
+)
+DEFAULT_FILTER = Setting(
+    'default filter', USUAL, config_file={'subscriptions': [{'name': 'd', 'topic': '#', 'filter': 'changed'}]}
+)
 SETTINGS = [
     Setting('only the plugin', store=None),
     PLAIN,
@@ -32,11 +51,16 @@ SETTINGS = [
     RECOMMENDED,
     UPGRADE,
     Setting('queue_qos0_messages', USUAL, 'queue_qos0_messages true'),
-    Setting('packet_buffer_size and bridge_retained', USUAL + 'plugin_opt_bridge_retained once', 'packet_buffer_size 1'),
+    Setting(
+        'packet_buffer_size and bridge_retained', USUAL + 'plugin_opt_bridge_retained once', 'packet_buffer_size 1'
+    ),
     Setting('per_listener_settings', USUAL, 'per_listener_settings true'),
     Setting('acl_file and per_topic', USUAL + 'plugin_opt_per_topic true', 'acl_file acl'),
     Setting('mount_point', USUAL, listener='mount_point site/'),
-    Setting('publisher and control', USUAL + 'plugin_opt_publisher true\nplugin_opt_control true\nplugin_opt_control_users admin'),
+    Setting(
+        'publisher and control',
+        USUAL + 'plugin_opt_publisher true\nplugin_opt_control true\nplugin_opt_control_users admin',
+    ),
     Setting('few topics', USUAL + 'plugin_opt_max_topics_per_client 2'),
     Setting('little memory', USUAL + 'plugin_opt_max_waiting_bytes_per_client 2000'),
     EMPTY_FILE,
@@ -56,15 +80,25 @@ def choose_subscriptions(random: Random, chosen: list[jobs.Job]) -> list[Step]:
     steps: list[Step] = []
     for i, job in enumerate(chosen):
         if job.time or 'refresh' in job.filter:
-            job = replace(job, topics=random.choice(['d/0', 'd/1', 'd/2', 'd/3']))  # one timer, because those that end together have no order
+            job = replace(
+                job, topics=random.choice(['d/0', 'd/1', 'd/2', 'd/3'])
+            )  # one timer, because those that end together have no order
         share = random.choice(['', '', f'$share/g{i}/'])
         as_bridge = random.choice([0, 0, 0 if share else NO_LOCAL | RETAIN_AS_PUBLISHED])
-        steps.append(('subscribe', f'client{i}', [share + job.text(), 'log'], random.choice([0, 1, 1, 1, 2]) | as_bridge))
+        steps.append(
+            ('subscribe', f'client{i}', [share + job.text(), 'log'], random.choice([0, 1, 1, 1, 2]) | as_bridge)
+        )
     return steps
 
 
 def choose_steps(random: Random, n_values: int = 5, n_alarms: int = 4) -> Iterator[Step]:
-    chosen = [jobs.PLAIN, jobs.CHANGED, jobs.BECOMES, *random.sample(jobs.VALUES, n_values), *random.sample(ALARMS, n_alarms)]
+    chosen = [
+        jobs.PLAIN,
+        jobs.CHANGED,
+        jobs.BECOMES,
+        *random.sample(jobs.VALUES, n_values),
+        *random.sample(ALARMS, n_alarms),
+    ]
     subscriptions = choose_subscriptions(random, chosen)
     devices = Devices(random, burst=3)
     devices.states[0] = replace(devices.states[0], qos=0)
@@ -89,13 +123,26 @@ def choose_steps(random: Random, n_values: int = 5, n_alarms: int = 4) -> Iterat
 
 
 # Random histories are rarely away for two restarts.
-TWO_RESTARTS = History(UPGRADE, [('subscribe', 'c', ['t?becomes&$payload>0']), ('leave', 'c'), ('restart',),
-                                 ('publish', 't', b'1', 0), ('restart',), ('connect', 'c')])
+TWO_RESTARTS = History(
+    UPGRADE,
+    [
+        ('subscribe', 'c', ['t?becomes&$payload>0']),
+        ('leave', 'c'),
+        ('restart',),
+        ('publish', 't', b'1', 0),
+        ('restart',),
+        ('connect', 'c'),
+    ],
+)
 
 
 def long_absence() -> Iterator[Step]:
     """Devices with QoS 0 send more than a queue holds, and then a message comes that the clients must not miss. They are away all the time."""
-    texts = [share + 'd/%2B?' + text for text in ['every:10s', 'changed', 'becomes&$payload<1'] for share in ('', '$share/g/')]
+    texts = [
+        share + 'd/%2B?' + text
+        for text in ['every:10s', 'changed', 'becomes&$payload<1']
+        for share in ('', '$share/g/')
+    ]
     for text in texts:
         yield 'subscribe', text, [text, 'door']
         yield 'leave', text
@@ -120,7 +167,9 @@ def with_new_user_names(random: Random) -> Iterator[Step]:
 
 def new_user_names(old: Build, new: Build, random: Random) -> Iterator[Difference]:
     for store in STORES:
-        yield from History(RULE._replace(store=store), list(with_new_user_names(random)), 'new user names').differences(old, new)
+        yield from History(RULE._replace(store=store), list(with_new_user_names(random)), 'new user names').differences(
+            old, new
+        )
         # Rules on other topics change nothing, so the last release is the judge without them.
         history = History(OTHER_RULES._replace(store=store), list(with_new_user_names(random)), 'new user names')
         yield from history.differences(old, new, EMPTY_FILE._replace(store=store))
@@ -135,6 +184,7 @@ def settings(old: Build, new: Build, random: Random) -> Iterator[Difference]:
 
 
 # ---- beyond the limits ----
+
 
 def arrangement(number: int) -> str:
     """Each number has its wildcards in other places, and all match d/a/a/…"""
@@ -151,21 +201,39 @@ def shared(topic: str) -> str:
 
 def sets_of_subscriptions() -> Iterator[tuple[str, dict[str, list[str]]]]:
     """For each limit in docs/limits.md, what the clients subscribe to."""
-    yield 'limits of an expression', {'c': [filtered('d/0', text) for more in (0, 1) for text in [
-        '.v!=' + 'x' * (4092 + more), 'tag:' + '||'.join(['a'] * (512 + more)), 'sql:' + '(' * (200 + more) + '.v>30' + ')' * (200 + more),
-        'sql:.v IN (' + ','.join(['31'] * (256 + more)) + ')', "sql:.v LIKE '%" + '_' * (64 + more) + "%'",
-        'sql:' + ' OR '.join(f".v LIKE '%{i}%'" for i in range(16 + more)), '.v' * (32 + more) + '=1',
-        'changed:' + ','.join(f'.f{i}' for i in range(64 + more)), f'every:{30 + more}d']]}
+    yield 'limits of an expression', {
+        'c': [
+            filtered('d/0', text)
+            for more in (0, 1)
+            for text in [
+                '.v!=' + 'x' * (4092 + more),
+                'tag:' + '||'.join(['a'] * (512 + more)),
+                'sql:' + '(' * (200 + more) + '.v>30' + ')' * (200 + more),
+                'sql:.v IN (' + ','.join(['31'] * (256 + more)) + ')',
+                "sql:.v LIKE '%" + '_' * (64 + more) + "%'",
+                'sql:' + ' OR '.join(f".v LIKE '%{i}%'" for i in range(16 + more)),
+                '.v' * (32 + more) + '=1',
+                'changed:' + ','.join(f'.f{i}' for i in range(64 + more)),
+                f'every:{30 + more}d',
+            ]
+        ]
+    }
     yield 'filters of a client', {'c': [filtered(f'd/{i}') for i in range(1010)]}
     yield 'searches of a client', {'c': [filtered(f'd/{i}', f"sql:.v LIKE '%1%' OR .v = {i}") for i in range(70)]}
-    yield 'operators of a client', {'c': [filtered(f'd/{i}', '&'.join(f'.v!={i}.{k}' for k in range(300))) for i in range(40)]}
+    yield 'operators of a client', {
+        'c': [filtered(f'd/{i}', '&'.join(f'.v!={i}.{k}' for k in range(300))) for i in range(40)]
+    }
     kinds: dict[str, Callable[[str], str]] = {'filtered': filtered, 'shared': shared, 'plain': str}
     for kind, write in kinds.items():
         yield f'arrangements of a client, {kind}', {'c': [write(arrangement(i)) for i in range(1, 131)]}
-        yield f'arrangements of a user, {kind}', {f'c{c}': [write(arrangement(16 * c + i)) for i in range(1, 17)] for c in range(65)}
+        yield f'arrangements of a user, {kind}', {
+            f'c{c}': [write(arrangement(16 * c + i)) for i in range(1, 17)] for c in range(65)
+        }
         yield f'bytes of a long identifier, {kind}', {'c' * 60_000: [write(f'd/{i}') for i in range(40)]}
         if kind != 'filtered':
-            yield f'bytes of a client, {kind}', {'c': [write(f'd/{i}' + 'x' * 60_000 * (i % 10 > 0)) for i in range(170)]}
+            yield f'bytes of a client, {kind}', {
+                'c': [write(f'd/{i}' + 'x' * 60_000 * (i % 10 > 0)) for i in range(170)]
+            }
 
 
 def take_all_arrangements() -> Iterator[Step]:
@@ -178,9 +246,15 @@ def take_all_arrangements() -> Iterator[Step]:
 
 def limits(old: Build, new: Build, _: Random) -> Iterator[Difference]:
     topics = ['d/0', 'd/30', 'd/160', 'd/1005', arrangement(0)]
-    messages: list[Step] = [('publish', topic, payload) for topic in topics for payload in (b'{"v":20}', b'{"v":31}', b'{"v":31}')]
-    for (name, clients), setting in product(sets_of_subscriptions(), [PLAIN, EMPTY_FILE, OTHER_RULES, RULE, DEFAULT_FILTER]):
+    messages: list[Step] = [
+        ('publish', topic, payload) for topic in topics for payload in (b'{"v":20}', b'{"v":31}', b'{"v":31}')
+    ]
+    for (name, clients), setting in product(
+        sets_of_subscriptions(), [PLAIN, EMPTY_FILE, OTHER_RULES, RULE, DEFAULT_FILTER]
+    ):
         steps: list[Step] = [('subscribe', client, texts) for client, texts in clients.items()]
         yield from History(setting, steps + messages, name).differences(old, new)
     if 'TEST_LONG' in os.environ:  # it takes a minute
-        yield from History(EMPTY_FILE, [*take_all_arrangements(), *messages], 'arrangements of all users').differences(old, new)
+        yield from History(EMPTY_FILE, [*take_all_arrangements(), *messages], 'arrangements of all users').differences(
+            old, new
+        )

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Builds the plugin and the tool of a commit, and keeps them in .deps/commits."""
+
 import os
 import re
 import shutil
@@ -31,9 +32,13 @@ def last_release() -> str:
 def resolve(commit: str) -> str:
     if not shutil.which('git'):
         raise MissingCommit('git is not installed')
-    git = subprocess.run(['git', '-C', ROOT, 'rev-parse', '--verify', commit + '^{commit}'], capture_output=True, text=True, check=False)
+    git = subprocess.run(
+        ['git', '-C', ROOT, 'rev-parse', '--verify', commit + '^{commit}'], capture_output=True, text=True, check=False
+    )
     if git.returncode != 0:
-        raise MissingCommit(f'git does not find the commit {commit} ({git.stderr.strip().splitlines()[0]}). Use a full clone')
+        raise MissingCommit(
+            f'git does not find the commit {commit} ({git.stderr.strip().splitlines()[0]}). Use a full clone'
+        )
     return git.stdout.strip()
 
 
@@ -50,12 +55,23 @@ def compile_into(folder: Path, commit: str) -> None:
         source = Path(temporary)
         run('git', '-C', ROOT, 'archive', '-o', source / 'source.tar', commit)
         run('tar', '-C', source, '-xf', source / 'source.tar')
-        run('meson', 'setup', source / 'build', source, f'-Dmosquitto_prefix={prefix}', '--buildtype=plain',
-            '-Dtests=false', '-Dbench=false', '-Dexamples=false')
+        run(
+            'meson',
+            'setup',
+            source / 'build',
+            source,
+            f'-Dmosquitto_prefix={prefix}',
+            '--buildtype=plain',
+            '-Dtests=false',
+            '-Dbench=false',
+            '-Dexamples=false',
+        )
         run('ninja', '-C', source / 'build', *TARGETS)
         folder.mkdir(parents=True, exist_ok=True)
         for target in TARGETS:  # a file appears whole, even if this is interrupted
-            Path(shutil.copy(source / 'build' / target, folder / f'new-{os.getpid()}')).rename(folder / Path(target).name)
+            Path(shutil.copy(source / 'build' / target, folder / f'new-{os.getpid()}')).rename(
+                folder / Path(target).name
+            )
 
 
 def build(commit: str) -> Build:

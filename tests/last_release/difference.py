@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A difference between two builds, and an entry in the list of intended ones."""
+
 import re
 from typing import Literal, NamedTuple, Protocol
 
@@ -20,18 +21,20 @@ class Difference(NamedTuple):
 
 class Key(NamedTuple):
     """One effect on one shape of input. Each text is a regular expression for a whole member of Difference."""
+
     where: str
     filter: str
     situation: str
     effect: Effect
 
     def covers(self, difference: Difference) -> bool:
-        return difference.effect == self.effect and all(re.fullmatch(pattern, text) for pattern, text in zip(self[:3], difference[:3]))
+        return difference.effect == self.effect and all(
+            re.fullmatch(pattern, text) for pattern, text in zip(self[:3], difference[:3])
+        )
 
 
 class Example(Protocol):
-    def result(self, build: Build) -> str:
-        ...
+    def result(self, build: Build) -> str: ...
 
 
 REFUSED = 'refused'  # in the result of an example

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Gives the same input to the last release and to this build. Each difference must be in intended.py. Prints TAP.
 
-    scripts/test last_release
-    scripts/test last_release 'settings limits --seed 7'
-    scripts/test last_release '--old 2816e92 --new 287dcf6'
+scripts/test last_release
+scripts/test last_release 'settings limits --seed 7'
+scripts/test last_release '--old 2816e92 --new 287dcf6'
 """
+
 import argparse
 import os
 import random
@@ -25,8 +26,17 @@ from builds import Build  # noqa: E402
 from difference import REFUSED, Difference, Intended, Key  # noqa: E402
 from intended import INTENDED  # noqa: E402
 
-PARTS = {part.__name__: part for part in [broker_histories.settings, broker_histories.limits, through_grep.odd_values, through_grep.words,
-                                          means.means, log_forms.logs]}
+PARTS = {
+    part.__name__: part
+    for part in [
+        broker_histories.settings,
+        broker_histories.limits,
+        through_grep.odd_values,
+        through_grep.words,
+        means.means,
+        log_forms.logs,
+    ]
+}
 SHOWN_WHOLE = 3  # kinds of difference in each part
 
 Case = tuple[str, list[str]]  # its name, and what is wrong
@@ -77,9 +87,15 @@ def cases(old: Build, new: Build, intended: list[Intended], arguments: argparse.
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('parts', nargs='*', help='only these of: ' + ', '.join(PARTS))
-    parser.add_argument('--old', metavar='COMMIT', help='instead of the last release. Then no difference counts as intended')
+    parser.add_argument(
+        '--old', metavar='COMMIT', help='instead of the last release. Then no difference counts as intended'
+    )
     parser.add_argument('--new', metavar='COMMIT', help='instead of this build')
-    parser.add_argument('--seed', type=int, default=os.environ.get('TEST_SEED', random.randrange(10**9) if 'TEST_LONG' in os.environ else 1))
+    parser.add_argument(
+        '--seed',
+        type=int,
+        default=os.environ.get('TEST_SEED', random.randrange(10**9) if 'TEST_LONG' in os.environ else 1),
+    )
     arguments = parser.parse_args()
     if not set(arguments.parts) <= set(PARTS):
         parser.error('the parts are ' + ', '.join(PARTS))
@@ -98,7 +114,12 @@ def main() -> int:
     print(f'# seed {arguments.seed}')
     number = failed = 0
     for number, (name, faults) in enumerate(cases(old, new, [] if arguments.old else INTENDED, arguments), 1):
-        print(f'{"not ok" if faults else "ok"} {number} - {name}', *('# ' + fault for fault in faults), sep='\n', flush=True)
+        print(
+            f'{"not ok" if faults else "ok"} {number} - {name}',
+            *('# ' + fault for fault in faults),
+            sep='\n',
+            flush=True,
+        )
         failed += bool(faults)
     print(f'1..{number}')
     return int(failed > 0)

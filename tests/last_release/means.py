@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Gives the same logs to `grep` of two builds, with mean:, min: and max:. Each message that arrives differently is a difference."""
+
 from collections import defaultdict
 from collections.abc import Iterator
 from random import Random
@@ -22,11 +23,14 @@ OTHER = 'any other message'
 
 class Mean(NamedTuple):
     """A log of one topic. Its result has only the payloads."""
+
     fields: str
     payloads: dict[int, str]  # by second
 
     def result(self, build: Build) -> str:
-        output = Grep('every:1m&mean:' + self.fields, [f'{1767600000 + at} t {payload}' for at, payload in self.payloads.items()]).run(build)
+        output = Grep(
+            'every:1m&mean:' + self.fields, [f'{1767600000 + at} t {payload}' for at, payload in self.payloads.items()]
+        ).run(build)
         return ' '.join(line.split()[-1] for line in output.lines)
 
 
@@ -56,7 +60,9 @@ def effect_on(before: list[Arrival], after: list[Arrival]) -> Effect:
     return 'more repeats' if len(after) > len(before) else 'fewer repeats'
 
 
-def compare_key(options: Options, messages: dict[int, Message], before: list[Arrival], after: list[Arrival]) -> Iterator[tuple[str, Effect]]:
+def compare_key(
+    options: Options, messages: dict[int, Message], before: list[Arrival], after: list[Arrival]
+) -> Iterator[tuple[str, Effect]]:
     """`messages` are those of one key, by their lines."""
     same = set()
     for line in messages:
@@ -65,8 +71,13 @@ def compare_key(options: Options, messages: dict[int, Message], before: list[Arr
             same.add(line)
         else:
             yield shape_of(options, messages, line), effect_on(old, new)
-    for lines, shape in ({line for line in same if shape_of(options, messages, line) != NO_NUMBERS}, OTHER), (same, NO_NUMBERS):
-        if [arrival for arrival in before if arrival.line in lines] != [arrival for arrival in after if arrival.line in lines]:
+    for lines, shape in ({line for line in same if shape_of(options, messages, line) != NO_NUMBERS}, OTHER), (
+        same,
+        NO_NUMBERS,
+    ):
+        if [arrival for arrival in before if arrival.line in lines] != [
+            arrival for arrival in after if arrival.line in lines
+        ]:
             yield shape, 'order'
             return
 
@@ -83,7 +94,9 @@ def choose_log(random: Random) -> tuple[list[Message], str]:
     return messages, log
 
 
-def arrivals_by_key(build: Build, options: Options, messages: list[Message], log: str) -> dict[tuple[str, str], list[Arrival]]:
+def arrivals_by_key(
+    build: Build, options: Options, messages: list[Message], log: str
+) -> dict[tuple[str, str], list[Arrival]]:
     arrivals = defaultdict(list)
     for printed in grep(build, '-n', options.text(), log=log).lines:
         number, _, text = printed.partition(':')
@@ -97,7 +110,12 @@ def means(old: Build, new: Build, random: Random) -> Iterator[Difference]:
         before, after = (arrivals_by_key(build, options, messages, log) for build in (old, new))
         for key in sorted(key for key in before.keys() | after.keys() if before[key] != after[key]):
             own = {line: message for line, message in enumerate(messages) if options.key_of(message) == key}
-            details = [*(message.payload() for message in own.values()), 'before:', *(each.text for each in before[key]),
-                       'after:', *(each.text for each in after[key])]
+            details = [
+                *(message.payload() for message in own.values()),
+                'before:',
+                *(each.text for each in before[key]),
+                'after:',
+                *(each.text for each in after[key]),
+            ]
             for shape, effect in compare_key(options, own, before[key], after[key]):
                 yield Difference('grep', options.text(), shape, effect, details)

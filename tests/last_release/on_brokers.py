@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Plays the same history on a broker with each of two builds. Compares what each client gets, and in which step."""
+
 import json
 import os
 import select
@@ -44,11 +45,14 @@ class Setting(NamedTuple):
         lines = [self.lines, 'plugin_opt_config_file config.json' * (self.config_file is not None)]
         if self.store:
             lines.append(STORES[self.store].format(plugins=os.environ['MOSQUITTO_PLUGINS']))
-        return CONFIGURATION.format(above=self.above, folder=folder, plugin=plugin, lines='\n'.join(lines), listener=self.listener)
+        return CONFIGURATION.format(
+            above=self.above, folder=folder, plugin=plugin, lines='\n'.join(lines), listener=self.listener
+        )
 
 
 class Event(NamedTuple):
     """A message, or with only a text: a code of a SUBACK, or the end of the connection."""
+
     text: str
     topic: str = ''
     qos: int = 0
@@ -60,14 +64,20 @@ class Event(NamedTuple):
 
     def __str__(self) -> str:
         properties = ''.join(f' {name.decode()}={value.decode()}' for name, value in self.properties)
-        return f'{self.topic} {self.text:.60} (QoS {self.qos}{" retained" * self.retain}{properties})' if self.topic else self.text
+        return (
+            f'{self.topic} {self.text:.60} (QoS {self.qos}{" retained" * self.retain}{properties})'
+            if self.topic
+            else self.text
+        )
 
 
 Events = dict[str, list[Event]]  # of one step, for each client
 
 
 def event_of(received: Received) -> Event:
-    return Event(received.payload.decode(), received.topic, received.qos, received.retain, tuple(received.properties.items()))
+    return Event(
+        received.payload.decode(), received.topic, received.qos, received.retain, tuple(received.properties.items())
+    )
 
 
 class Player:
@@ -146,7 +156,9 @@ class Player:
         self.connect(client)
         self.settle()
         for text in texts:
-            code = self.connections[client].ask(mqtt.packet(mqtt.SUBSCRIBE, mqtt.subscription([text], options)), mqtt.SUBACK)[-1]
+            code = self.connections[client].ask(
+                mqtt.packet(mqtt.SUBSCRIBE, mqtt.subscription([text], options)), mqtt.SUBACK
+            )[-1]
             self.events[client].append(Event(f'{GRANTED} {code}' if code <= 2 else f'{REFUSED} {code:#x}'))
 
     def reload(self) -> None:
@@ -174,7 +186,9 @@ def summary(texts: list[str]) -> str:
 def effect_of(before: list[Event], after: list[Event]) -> Effect:
     if len(before) == len(after) and all(old in (new, new.unmarked()) for old, new in zip(before, after)):
         return 'marked'
-    changes = {(old.text.split()[0], new.text.split()[0]) for old, new in zip(before, after) if not old.topic and not new.topic}
+    changes = {
+        (old.text.split()[0], new.text.split()[0]) for old, new in zip(before, after) if not old.topic and not new.topic
+    }
     if (GRANTED, REFUSED) in changes:
         return 'refused'
     if (REFUSED, GRANTED) in changes:
@@ -190,8 +204,13 @@ def effect_of(before: list[Event], after: list[Event]) -> Effect:
 
 def describe_results(before: list[Event], after: list[Event]) -> list[str]:
     equal = sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], zip(before, after)))
-    return [f'the first {equal} events of this step are equal',
-            *(f'{when} {summary([str(event) for event in events[equal:]]):.500}' for when, events in [('before:', before), ('after: ', after)])]
+    return [
+        f'the first {equal} events of this step are equal',
+        *(
+            f'{when} {summary([str(event) for event in events[equal:]]):.500}'
+            for when, events in [('before:', before), ('after: ', after)]
+        ),
+    ]
 
 
 class History(NamedTuple):
@@ -201,21 +220,34 @@ class History(NamedTuple):
 
     def result(self, build: Build) -> str:
         played = Player(self.setting, build).play(self.steps)
-        return summary([event.text + ' (ended)' * (MARK in event.properties) for events in played for client in sorted(events) for event in events[client]])
+        return summary(
+            [
+                event.text + ' (ended)' * (MARK in event.properties)
+                for events in played
+                for client in sorted(events)
+                for event in events[client]
+            ]
+        )
 
     def first_subscription(self, client: str) -> str:
         return next(str(step[2][0]) for step in self.steps if step[:2] == ('subscribe', client))
 
     def describe(self, client: str, last: int) -> list[str]:
         """The last steps that concern a client."""
-        steps = [step for step in self.steps[:last + 1] if step[0] not in ('connect', 'leave', 'subscribe') or step[1] == client]
+        steps = [
+            step
+            for step in self.steps[: last + 1]
+            if step[0] not in ('connect', 'leave', 'subscribe') or step[1] == client
+        ]
         return [f'{" ".join(map(str, step)):.150}' for step in steps[-12:]]
 
     def situation(self, old: Build, client: str, last: int, before: set[Event], after: set[Event]) -> str:
         """After a restart, this says what the old build delivers if it is never restarted."""
-        steps = self.steps[:last + 1]
+        steps = self.steps[: last + 1]
         if ('restart',) in steps and before != after:
-            played = Player(self.setting, old).play([('leave_all',) if step == ('restart',) else step for step in steps])
+            played = Player(self.setting, old).play(
+                [('leave_all',) if step == ('restart',) else step for step in steps]
+            )
             undisturbed = {event for events in played for event in events[client]}
             loses_nothing = not (before - after) & undisturbed
             if loses_nothing and after - before <= undisturbed:
@@ -234,7 +266,9 @@ class History(NamedTuple):
                     details = self.describe(client, i) + describe_results(before[client], after[client])
                     effect = effect_of(before[client], after[client])
                     if effect == 'marked':
-                        yield Difference(self.setting.name, self.first_subscription(client), str(self.steps[i][0]), effect, details)
+                        yield Difference(
+                            self.setting.name, self.first_subscription(client), str(self.steps[i][0]), effect, details
+                        )
                         continue
                     done.add(client)
                     situation = self.situation(old, client, i, set(before[client]), set(after[client]))

@@ -31,17 +31,21 @@ const globals = [
     'module', 'process', 'require',
 ];
 
-module.exports = [{
-    ignores: ['web/vendor/'],
-}, {
-    languageOptions: {
-        ecmaVersion: 2022,
-        sourceType: 'script',
-        globals: Object.fromEntries(globals.map((name) => [name, 'writable'])),
+module.exports = [
+    {
+        ignores: ['web/vendor/'],
     },
-    rules: Object.fromEntries(mistakes.map((rule) => [rule, 'error'])),
-}, {
-    // These scripts use each other's names, which tsc checks.
-    files: ['web/js/*'],
-    rules: {'no-undef': 'off', 'no-unused-vars': 'off', 'no-unmodified-loop-condition': 'off'},
-}];
+    {
+        languageOptions: {
+            ecmaVersion: 2022,
+            sourceType: 'script',
+            globals: Object.fromEntries(globals.map((name) => [name, 'writable'])),
+        },
+        rules: Object.fromEntries(mistakes.map((rule) => [rule, 'error'])),
+    },
+    {
+        // These scripts use each other's names, which tsc checks.
+        files: ['web/js/*'],
+        rules: {'no-undef': 'off', 'no-unused-vars': 'off', 'no-unmodified-loop-condition': 'off'},
+    },
+];

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """An MQTT 5 connection that reads and acknowledges only when it is told to, which client libraries do not allow."""
+
 import socket
 import struct
 import sys
@@ -44,13 +45,13 @@ def read_varint(data: bytes, at: int) -> tuple[int, int]:
 
 def read_string(data: bytes, at: int) -> tuple[bytes, int]:
     end = at + 2 + (data[at] << 8 | data[at + 1])
-    return data[at + 2:end], end
+    return data[at + 2 : end], end
 
 
 def read_publish(flags: int, body: bytes) -> Received:
     qos = flags >> 1 & 3
     topic, at = read_string(body, 0)
-    packet_id = body[at:at + 2] if qos else b''
+    packet_id = body[at : at + 2] if qos else b''
     length, at = read_varint(body, at + len(packet_id))
     end = at + length
     subscription_id = 0
@@ -67,7 +68,15 @@ def read_publish(flags: int, body: bytes) -> Received:
 
 
 class Connection:
-    def __init__(self, path: str, name: str, user: str, window: int = 20, expiry_s: int = YEAR_S, will: tuple[str, bytes, int, int] | None = None):
+    def __init__(
+        self,
+        path: str,
+        name: str,
+        user: str,
+        window: int = 20,
+        expiry_s: int = YEAR_S,
+        will: tuple[str, bytes, int, int] | None = None,
+    ):
         self.socket = socket.socket(socket.AF_UNIX)
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, struct.pack('ll', PATIENCE_S, 0))
         self.socket.connect(path)
@@ -97,7 +106,7 @@ class Connection:
                 break
             if start + length > len(data):
                 break
-            self.handle(data[at], data[start:start + length])
+            self.handle(data[at], data[start : start + length])
             at = start + length
         self.unread = data[at:]
 
@@ -136,6 +145,8 @@ class Connection:
         return taken
 
     def disconnect(self, expiry_s: int = YEAR_S, with_will: bool = False) -> None:
-        self.socket.sendall(packet(mqtt.DISCONNECT, bytes([4 * with_will]) + mqtt.with_length(mqtt.session_expiry(expiry_s))))
+        self.socket.sendall(
+            packet(mqtt.DISCONNECT, bytes([4 * with_will]) + mqtt.with_length(mqtt.session_expiry(expiry_s)))
+        )
         while self.socket.recv(1 << 16):
             pass

@@ -4,6 +4,7 @@
 Time goes in slots, and every time in a filter ends within the tenth. A life has phases: a burst of reports, and then a pause. The pause is longer than
 two waits, because timers start again at a restart.
 """
+
 import json
 import random
 from typing import Any, NamedTuple
@@ -47,39 +48,42 @@ class Filter(NamedTuple):
         return self.has('silent:', 'becomes:')
 
 
-FILTERS = [Filter(text, fields.split()) for text, fields in [
-    ('becomes&.water_leak=true', 'water_leak'),
-    ('becomes&by:2&.battery<20', 'battery'),
-    ('becomes&refresh:95s&.temperature>30', 'temperature'),
-    ('becomes&$payload>30', PAYLOAD),
-    ("becomes&sql:.errors IS NOT NULL AND .errors[*] = 'overtemp'", 'errors'),
-    ('becomes&sql:BIT(.status, 3) = 1', 'status'),
-    ('becomes&per:.id&.temperature>30', 'temperature'),
-    ('becomes&per:.id&.state=run', 'state'),
-    ("becomes&sql:.water_leak = TRUE OR .error = 'jam'", 'water_leak error'),
-    ('becomes&.temperature>80&.state=run', 'temperature state'),
-    ('becomes:95s&.contact=false', 'contact'),
-    ('becomes:95s&.error=jam', 'error'),
-    ('becomes:95s&sql:.a = 1', 'a'),
-    ('becomes:95s&per:.id&.error=jam', 'error'),
-    ('becomes:95s&.temperature>80&.state=run', 'temperature state'),
-    ("becomes:95s&sql:.contact = FALSE OR .door = 'OPEN'", 'contact door'),
-    ("becomes:95s&sql:.error = 'jam' OR (.temperature > 80 AND .state = 'run')", 'error temperature state'),
-    ('becomes:95s&skip:first&.power<5', 'power'),
-    ('becomes&skip:first&.state=run', 'state'),
-    ('becomes&skip:first&by:2&.battery<20', 'battery'),
-    ("becomes&skip:first&sql:.a = 1 OR .error = 'jam'", 'a error'),
-    ('becomes&partial&.temperature>80&.state=run', 'temperature state'),
-    ('becomes&partial&per:.id&.temperature>80&.state=run', 'temperature state'),
-    ('becomes:95s&partial&.temperature>80&.state=run', 'temperature state'),
-    ("becomes&partial&skip:first&sql:.a = 1 OR (.temperature > 80 AND .state = 'run')", 'a temperature state'),
-    ('silent:95s', 'depth'),
-    ('silent:95s&.result=ok', 'result'),
-    ('silent:95s&per:$topic[1]', 'depth'),
-    ('silent:95s&changed:.depth', 'depth'),
-    ('silent:95s&changed:.depth,.level', 'depth level'),
-    ('silent:95s&changed:.depth&by:3', 'depth'),
-]]
+FILTERS = [
+    Filter(text, fields.split())
+    for text, fields in [
+        ('becomes&.water_leak=true', 'water_leak'),
+        ('becomes&by:2&.battery<20', 'battery'),
+        ('becomes&refresh:95s&.temperature>30', 'temperature'),
+        ('becomes&$payload>30', PAYLOAD),
+        ("becomes&sql:.errors IS NOT NULL AND .errors[*] = 'overtemp'", 'errors'),
+        ('becomes&sql:BIT(.status, 3) = 1', 'status'),
+        ('becomes&per:.id&.temperature>30', 'temperature'),
+        ('becomes&per:.id&.state=run', 'state'),
+        ("becomes&sql:.water_leak = TRUE OR .error = 'jam'", 'water_leak error'),
+        ('becomes&.temperature>80&.state=run', 'temperature state'),
+        ('becomes:95s&.contact=false', 'contact'),
+        ('becomes:95s&.error=jam', 'error'),
+        ('becomes:95s&sql:.a = 1', 'a'),
+        ('becomes:95s&per:.id&.error=jam', 'error'),
+        ('becomes:95s&.temperature>80&.state=run', 'temperature state'),
+        ("becomes:95s&sql:.contact = FALSE OR .door = 'OPEN'", 'contact door'),
+        ("becomes:95s&sql:.error = 'jam' OR (.temperature > 80 AND .state = 'run')", 'error temperature state'),
+        ('becomes:95s&skip:first&.power<5', 'power'),
+        ('becomes&skip:first&.state=run', 'state'),
+        ('becomes&skip:first&by:2&.battery<20', 'battery'),
+        ("becomes&skip:first&sql:.a = 1 OR .error = 'jam'", 'a error'),
+        ('becomes&partial&.temperature>80&.state=run', 'temperature state'),
+        ('becomes&partial&per:.id&.temperature>80&.state=run', 'temperature state'),
+        ('becomes:95s&partial&.temperature>80&.state=run', 'temperature state'),
+        ("becomes&partial&skip:first&sql:.a = 1 OR (.temperature > 80 AND .state = 'run')", 'a temperature state'),
+        ('silent:95s', 'depth'),
+        ('silent:95s&.result=ok', 'result'),
+        ('silent:95s&per:$topic[1]', 'depth'),
+        ('silent:95s&changed:.depth', 'depth'),
+        ('silent:95s&changed:.depth,.level', 'depth level'),
+        ('silent:95s&changed:.depth&by:3', 'depth'),
+    ]
+]
 
 
 class Report(NamedTuple):
@@ -107,19 +111,19 @@ class Life(NamedTuple):
 
 def random_life(chance: random.Random, its_filter: Filter) -> Life:
     """It is hard on purpose: fields are missing or odd, one filter serves several makes of device, and some say "no fault" with null or ""."""
-    odd, missing = chance.choice([0, .15, .3]), chance.choice([0, .3, .5])
-    fields = its_filter.fields if chance.random() < .8 else [chance.choice(its_filter.fields)]
+    odd, missing = chance.choice([0, 0.15, 0.3]), chance.choice([0, 0.3, 0.5])
+    fields = its_filter.fields if chance.random() < 0.8 else [chance.choice(its_filter.fields)]
     own_healthy: list[Any] = chance.choice([[], [], [], [None], [None], ['']])
 
     def value(field: str) -> Any:
         alarming, healthy = VALUES[field]
         if chance.random() < odd:
             return chance.choice(ODD)
-        return chance.choice(alarming if chance.random() < .55 else own_healthy or healthy)
+        return chance.choice(alarming if chance.random() < 0.55 else own_healthy or healthy)
 
     def report(slot: int) -> Report:
         values = {field: value(field) for field in fields if field == PAYLOAD or chance.random() >= missing}
         return Report(slot, values, chance.choice('ab') if its_filter.has('$topic') else 'a')
 
-    reports = [report(slot) for slot in range(N_PHASES * PHASE) if slot % PHASE < BURST and chance.random() < .5]
-    return Life(its_filter, chance.random() < .4 and not its_filter.has('per:.id'), reports)
+    reports = [report(slot) for slot in range(N_PHASES * PHASE) if slot % PHASE < BURST and chance.random() < 0.5]
+    return Life(its_filter, chance.random() < 0.4 and not its_filter.has('per:.id'), reports)

@@ -7,6 +7,7 @@ earlier is false, unless it repeats a standing alarm after a start.
     scripts/test interruptions
     scripts/test interruptions '--seed 7 --rounds 20'
 """
+
 import argparse
 import os
 import random
@@ -86,7 +87,11 @@ class Run:
         yield from (Difference(device, alarm, is_lost=False) for alarm in added)
 
     def interrupted(self, device: int) -> Moment:
-        return Moment(device, self.interruption.slot, sum(report.slot <= self.interruption.slot for report in self.lives[device].reports))
+        return Moment(
+            device,
+            self.interruption.slot,
+            sum(report.slot <= self.interruption.slot for report in self.lives[device].reports),
+        )
 
     def moments(self) -> set[Moment]:
         return {moment for each in self.differences for moment in (each.moment(), self.interrupted(each.device))}
@@ -97,14 +102,25 @@ class Run:
         if not self.is_start or states[difference.moment()] is not State.STANDING:
             return False
         if difference.is_lost:
-            return its_filter.has('refresh:') and any(slot - WAIT < other.slot <= slot for other in self.got[difference.device])
+            return its_filter.has('refresh:') and any(
+                slot - WAIT < other.slot <= slot for other in self.got[difference.device]
+            )
         return not its_filter.has('skip:first')
 
     def added_instead(self, lost: Difference) -> Alarm | None:
         """The added alarm that replaces the lost one. No report has followed it, so it still stands when the lost alarm's wait would begin."""
         n_reports = sum(report.slot < lost.alarm.slot - WAIT for report in self.lives[lost.device].reports)
-        return next((each.alarm for each in self.differences if each.device == lost.device and not each.is_lost
-                     and each.alarm.n_reports == n_reports and each.alarm.slot < lost.alarm.slot), None)
+        return next(
+            (
+                each.alarm
+                for each in self.differences
+                if each.device == lost.device
+                and not each.is_lost
+                and each.alarm.n_reports == n_reports
+                and each.alarm.slot < lost.alarm.slot
+            ),
+            None,
+        )
 
     def limit(self, difference: Difference, states: dict[Moment, State]) -> str | None:
         """The three limits that the manual names."""
@@ -112,10 +128,16 @@ class Run:
         before = states[self.interrupted(difference.device)]
         if kind == 'crash' and life.filter.has('partial', 'skip:first') and before is not State.WAITING:
             return 'a crash forgets partial and skip:first'
-        if life.filter.has('silent:') and life.filter.has('by:') and (kind == 'crash' or kind == 'restart' and before is State.STANDING):
+        if (
+            life.filter.has('silent:')
+            and life.filter.has('by:')
+            and (kind == 'crash' or kind == 'restart' and before is State.STANDING)
+        ):
             return 'by: gets a new base'
         added = self.added_instead(difference) if difference.is_lost else difference.alarm
-        has_null = added and any(slot < report.slot <= added.slot and None in report.values.values() for report in life.reports)
+        has_null = added and any(
+            slot < report.slot <= added.slot and None in report.values.values() for report in life.reports
+        )
         if self.is_start and life.filter.has('becomes:') and before is State.STANDING and has_null:
             return 'null in the wait for a repeat'
         return None
@@ -135,7 +157,9 @@ class Run:
 
 def random_interruption(chance: random.Random, kind: str) -> Interruption:
     """Mostly within a burst."""
-    return Interruption(kind, chance.randrange(N_PHASES - 1) * PHASE + chance.randrange(BURST if chance.random() < .75 else PHASE))
+    return Interruption(
+        kind, chance.randrange(N_PHASES - 1) * PHASE + chance.randrange(BURST if chance.random() < 0.75 else PHASE)
+    )
 
 
 def judge(plugin: str, seed: int) -> Iterator[tuple[str, list[str]]]:
@@ -144,20 +168,26 @@ def judge(plugin: str, seed: int) -> Iterator[tuple[str, list[str]]]:
     lives = [random_life(chance, each) for each in FILTERS for _ in range(LIVES_PER_FILTER)]
     wanted = Playback(plugin, lives).play(N_SLOTS)
     alarming = {life.filter.text for life, alarms in zip(lives, wanted) if alarms}
-    yield f'--seed {seed}: {sum(map(len, wanted))} alarms without an interruption', [f'none for {each.text}' for each in FILTERS if each.text not in alarming]
+    yield f'--seed {seed}: {sum(map(len, wanted))} alarms without an interruption', [
+        f'none for {each.text}' for each in FILTERS if each.text not in alarming
+    ]
     runs = [Run(plugin, lives, wanted, random_interruption(chance, kind)) for kind in KINDS]
     states = find_states(plugin, lives, sorted(set().union(*(run.moments() for run in runs))))
     for run in runs:
         verdicts = [run.verdict(difference, states) for difference in run.differences]
         faults = [difference for difference, verdict in zip(run.differences, verdicts) if verdict in ('lost', 'false')]
         counts = ''.join(f'; {verdict}: {n}' for verdict, n in sorted(Counter(verdicts).items()))
-        yield f'--seed {seed}: {run.interruption.kind} after slot {run.interruption.slot}{counts}', [line for each in faults[:SHOWN] for line in run.describe(each)]
+        yield f'--seed {seed}: {run.interruption.kind} after slot {run.interruption.slot}{counts}', [
+            line for each in faults[:SHOWN] for line in run.describe(each)
+        ]
 
 
 def main() -> int:
     is_long = 'TEST_LONG' in os.environ
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('--seed', type=int, default=os.environ.get('TEST_SEED', random.randrange(10**9) if is_long else 1))
+    parser.add_argument(
+        '--seed', type=int, default=os.environ.get('TEST_SEED', random.randrange(10**9) if is_long else 1)
+    )
     parser.add_argument('--rounds', type=int, default=100 if is_long else 2, help='how many seeds')
     parser.add_argument('--plugin', default=os.environ['TEST_PLUGIN'], help='another module')
     arguments = parser.parse_args()

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The messages of the devices, and filters with their meaning according to docs/options-reference.md. Times are in milliseconds."""
+
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Callable, Hashable
@@ -14,7 +15,9 @@ class Message:
     id: int = 0
     qos: int = 1
     retain: bool = False
-    v: int | None = 20  # the measurement; None: missing. Then "hot" and "level" have no reading, and "mode" has the state
+    v: int | None = (
+        20  # the measurement; None: missing. Then "hot" and "level" have no reading, and "mode" has the state
+    )
     state: int = 0
     action: bool = False
     rssi: int = 0
@@ -52,7 +55,11 @@ class Message:
         return False
 
     def __str__(self) -> str:
-        fields = f'id={self.id} v={self.v} state={self.state} rssi={self.rssi}' + ' action' * self.action + ' unreadable' * (not self.is_readable)
+        fields = (
+            f'id={self.id} v={self.v} state={self.state} rssi={self.rssi}'
+            + ' action' * self.action
+            + ' unreadable' * (not self.is_readable)
+        )
         return f'{self.topic} QoS {self.qos}{" retained" * self.retain}: {"empty" if self.is_empty else fields}'
 
 
@@ -74,7 +81,9 @@ class Job:
     topics: str = 'd/+'
     refresh: int = 0  # becomes: the time between reminders
     skips_first: bool = False
-    comparisons: Callable[[Message], list[bool | None]] | None = None  # becomes&partial: of an AND. `truth` then says what may arrive
+    comparisons: Callable[[Message], list[bool | None]] | None = (
+        None  # becomes&partial: of an AND. `truth` then says what may arrive
+    )
     is_null: Callable[[Message], bool] = lambda m: False  # it ends an alarm, but not its wait
 
     @property
@@ -127,11 +136,19 @@ def same_payload(old: Message, new: Message) -> bool:
 
 
 def same_fields(*names: str) -> Relation:
-    return lambda old, new: old.is_readable and new.is_readable and all(getattr(old, name) == getattr(new, name) for name in names)
+    return (
+        lambda old, new: old.is_readable
+        and new.is_readable
+        and all(getattr(old, name) == getattr(new, name) for name in names)
+    )
 
 
 def within(band: Callable[[int], float]) -> Relation:
-    return lambda old, new: old.value is not None and new.value is not None and abs(new.value - old.value) < band(old.value)
+    return (
+        lambda old, new: old.value is not None
+        and new.value is not None
+        and abs(new.value - old.value) < band(old.value)
+    )
 
 
 def differ_in(*names: str) -> Relation:
@@ -161,10 +178,21 @@ STAYS_HIGH = replace(STAYS, filter='becomes:10s&.level=high', is_null=lambda m: 
 SILENT = Job('silent:10s', 'silent', TIME)
 STUCK = replace(SILENT, filter='silent:10s&changed:.v', truth=lambda m: m.value is not None, same=same_fields('v'))
 SILENT_GATEWAYS = replace(SILENT, filter='silent:10s&per:$topic[0]&$topic[-1]>3', key=gateways, truth=is_from_gateway)
-HOT_WHILE_RUNNING = Job('becomes&partial&.v>30&.mode=0', 'becomes', truth=lambda m: any(is_hot_and_running(m)), comparisons=is_hot_and_running)
-BUTTONS = Job('every:10s&partial&unless:.action', time=TIME, shape=lambda m: m.is_readable and (m.v is None, m.action),
-              urgent=lambda old, new: new.action)
-CHANGES_AND_PRESSES = replace(CHANGED_VALUE, filter='every:10s&changed:.v&unless:.action', time=TIME, urgent=lambda old, new: new.action)
+HOT_WHILE_RUNNING = Job(
+    'becomes&partial&.v>30&.mode=0',
+    'becomes',
+    truth=lambda m: any(is_hot_and_running(m)),
+    comparisons=is_hot_and_running,
+)
+BUTTONS = Job(
+    'every:10s&partial&unless:.action',
+    time=TIME,
+    shape=lambda m: m.is_readable and (m.v is None, m.action),
+    urgent=lambda old, new: new.action,
+)
+CHANGES_AND_PRESSES = replace(
+    CHANGED_VALUE, filter='every:10s&changed:.v&unless:.action', time=TIME, urgent=lambda old, new: new.action
+)
 
 FOR_BRIDGES = [EVERY, CHANGED, EVERY_CHANGE]
 UNCOMPARED = [  # as with EVERY, no values are remembered

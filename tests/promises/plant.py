@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Histories of Sparkplug nodes that die, are born again and change their aliases (docs/sparkplug.md). Eclipse Tahu encodes
 their payloads."""
+
 import json
 import shutil
 import subprocess
@@ -25,7 +26,9 @@ NAMES = ['v', 'state', 'bdSeq']
 
 @cache
 def tahu() -> subprocess.Popen[str]:
-    return subprocess.Popen(['node', Path(__file__).with_name('tahu.js')], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    return subprocess.Popen(
+        ['node', Path(__file__).with_name('tahu.js')], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
+    )
 
 
 @cache
@@ -38,14 +41,19 @@ def encode(request: str) -> bytes:
 
 @cache
 def has_encoder() -> bool:
-    return bool(shutil.which('node')) and subprocess.run(['node', '-e', 'require("sparkplug-payload")'], capture_output=True).returncode == 0
+    return (
+        bool(shutil.which('node'))
+        and subprocess.run(['node', '-e', 'require("sparkplug-payload")'], capture_output=True).returncode == 0
+    )
 
 
 # ---- messages ----
 
+
 @dataclass(frozen=True)
 class Report(Message):
     """DATA has the metric v, or else state."""
+
     source: str = ''
     verb: str = 'DATA'
     n_births: int = 0  # of its source so far. Each birth moves the aliases on by one
@@ -69,11 +77,17 @@ class Report(Message):
     def payload(self) -> bytes:
         def metric(name: str, value: int) -> dict[str, Any]:
             alias: dict[str, Any] = {'alias': (NAMES.index(name) + self.n_births) % len(NAMES)}
-            identity: dict[str, Any] = {'name': name, **alias} if self.verb == 'BIRTH' else {'name': name} if self.is_will and self.rssi else alias
+            identity: dict[str, Any] = (
+                {'name': name, **alias}
+                if self.verb == 'BIRTH'
+                else {'name': name} if self.is_will and self.rssi else alias
+            )
             return {**identity, 'type': 'Int64' if name == 'bdSeq' else 'Int32', 'value': value}
 
         payload = {'timestamp': 1_800_000_000_000, 'metrics': [metric(*each) for each in self.metrics.items()]}
-        return encode(json.dumps({'payload': payload, 'withTypes': self.verb == 'BIRTH' or self.source.startswith('n1')}))
+        return encode(
+            json.dumps({'payload': payload, 'withTypes': self.verb == 'BIRTH' or self.source.startswith('n1')})
+        )
 
     @cached_property
     def value(self) -> int | None:
@@ -101,11 +115,12 @@ class Nodes(Devices):
         if self.chance(35):
             m = replace(m, v=self.random.choice([20, 21, 30, 31, 40]), state=m.state ^ self.chance(30), rssi=1 - m.rssi)
         self.states[i] = m
-        verb, = self.random.choices(['DATA', 'BIRTH', 'DEATH', 'CMD'], [80, 8, 8, 4])
+        (verb,) = self.random.choices(['DATA', 'BIRTH', 'DEATH', 'CMD'], [80, 8, 8, 4])
         return replace(m, v=None if verb == 'DATA' and self.chance(15) else m.v).with_verb(verb)
 
 
 # ---- filters ----
+
 
 def source(m: Message) -> Hashable:
     return (m.source, m.verb == 'CMD') if isinstance(m, Report) else m.topic
@@ -143,7 +158,9 @@ VALUES = [
     for_plant(jobs.HOT, filter='.metrics.v>30'),
     EVERY,
     replace(EVERY, filter='every:10s&get:.metrics.v', truth=has_value, payload=only_value),
-    replace(EVERY, filter='every:10s&partial&get:.metrics', payload=metrics, shape=lambda m: tuple(json.loads(metrics(m)))),
+    replace(
+        EVERY, filter='every:10s&partial&get:.metrics', payload=metrics, shape=lambda m: tuple(json.loads(metrics(m)))
+    ),
     CHANGED,
     replace(CHANGED, filter='changed&get:.metrics.v', payload=only_value),
     replace(CHANGED, filter='every:10s&changed:.metrics.v', time=jobs.TIME),
@@ -162,17 +179,28 @@ def random_history(mix: str, seed: int, store: str, upgrades: bool, largest_burs
     def subscriber(name: str, job: Job, role: str = 'client') -> Subscriber:
         return Subscriber(name, (job,), random.choice([0, 1, 1, 2]), random.choice([1, 3, 20]), role)
 
-    subscribers = [subscriber(f'client{i}', job) for i, job in enumerate(random.sample(VALUES, 5) + random.sample(ALARMS, 3))]
-    subscribers += [subscriber('group', random.choice(VALUES + ALARMS), 'group'), subscriber('plain', for_plant(jobs.PLAIN))]
+    subscribers = [
+        subscriber(f'client{i}', job) for i, job in enumerate(random.sample(VALUES, 5) + random.sample(ALARMS, 3))
+    ]
+    subscribers += [
+        subscriber('group', random.choice(VALUES + ALARMS), 'group'),
+        subscriber('plain', for_plant(jobs.PLAIN)),
+    ]
     weights = MIXES[mix]
-    steps = list(random_steps(random, weights, [name for s in subscribers for name in s.clients()], Nodes(random, largest_burst)))
-    return History(store, subscribers, steps, SMALL_QUEUE if 'noise' in weights else 1000, upgrades=upgrades, is_plant=True)
+    steps = list(
+        random_steps(random, weights, [name for s in subscribers for name in s.clients()], Nodes(random, largest_burst))
+    )
+    return History(
+        store, subscribers, steps, SMALL_QUEUE if 'noise' in weights else 1000, upgrades=upgrades, is_plant=True
+    )
 
 
 # ---- playing ----
 
+
 class Plant(World):
     """Adds the births that Sparkplug demands, so that any step can be left out."""
+
     PLUGIN_LINES = 'plugin_opt_config_file {folder}/config.json\n'
 
     def play(self) -> Record:
@@ -201,11 +229,15 @@ class Plant(World):
         super().publish(*[each for m in messages for each in (self.with_births(m) if isinstance(m, Report) else [m])])
 
     def send(self, offers: list[Offer]) -> None:
-        for is_will, run in groupby(offers, key=lambda offer: isinstance(offer.message, Report) and offer.message.is_will):
+        for is_will, run in groupby(
+            offers, key=lambda offer: isinstance(offer.message, Report) and offer.message.is_will
+        ):
             if not is_will:
                 super().send(list(run))
             for _, number, m, *_ in run if is_will else []:
-                node = Connection(self.broker.address, 'node', 'device', expiry_s=0, will=(m.topic, m.payload, m.qos, number))
+                node = Connection(
+                    self.broker.address, 'node', 'device', expiry_s=0, will=(m.topic, m.payload, m.qos, number)
+                )
                 node.disconnect(expiry_s=0, with_will=True)
                 node.socket.close()
                 self.publisher.ping()

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Plays the lives of devices.py on a real broker, with at most one interruption."""
+
 import signal
 from collections import defaultdict
 from typing import NamedTuple
@@ -73,7 +74,14 @@ class Playback:
         for device in devices:
             life, n = self.lives[device], self.n_reports[device]
             report = life.reports[n]
-            packets.append(mqtt.publication(life.topic(device, report), life.payload(device, report), [('device', str(device)), ('n', str(n))], life.retains))
+            packets.append(
+                mqtt.publication(
+                    life.topic(device, report),
+                    life.payload(device, report),
+                    [('device', str(device)), ('n', str(n))],
+                    life.retains,
+                )
+            )
             self.n_reports[device] += 1
         if packets:
             self.publisher.ping(b''.join(packets))
@@ -82,7 +90,9 @@ class Playback:
     def subscribe(self) -> None:
         self.subscriber = Connection(self.broker.address, 'alarms', 'all', window=60_000)
         for i, each in enumerate(FILTERS):
-            self.subscriber.subscribe(f'{i}/%23?' + (each.text if self.has_reminders else each.text.replace('&refresh:95s', '')), QOS, 0)
+            self.subscriber.subscribe(
+                f'{i}/%23?' + (each.text if self.has_reminders else each.text.replace('&refresh:95s', '')), QOS, 0
+            )
 
     def start(self) -> None:
         self.broker.start()

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A broker's process, files and clocks (tests/support/stopped_clocks.h)."""
+
 import mmap
 import os
 import re
@@ -39,7 +40,9 @@ class Broker:
         self.temporary = tempfile.TemporaryDirectory(prefix='subfilter-promises-')
         self.folder = Path(self.temporary.name)
         self.address = str(self.folder / 'socket')
-        self.configuration = (CONFIGURATION + lines + (store_lines or STORES[store])).format(folder=self.folder, plugins=os.environ['MOSQUITTO_PLUGINS'])
+        self.configuration = (CONFIGURATION + lines + (store_lines or STORES[store])).format(
+            folder=self.folder, plugins=os.environ['MOSQUITTO_PLUGINS']
+        )
         with open(self.folder / 'clocks', 'w+b') as file:
             file.truncate(16)
             self.clocks = memoryview(mmap.mmap(file.fileno(), 0)).cast('q')
@@ -61,7 +64,12 @@ class Broker:
         self.step_wall_clock(self.clocks[MONOTONIC] - UPTIME_MS + DOWNTIME_MS)
         self.clocks[MONOTONIC] = UPTIME_MS
         with open(self.folder / 'log', 'a') as log:
-            self.process = Mosquitto(self.folder, self.configuration + more_lines, log, {**os.environ, 'LD_PRELOAD': os.environ['TEST_PRELOAD']})
+            self.process = Mosquitto(
+                self.folder,
+                self.configuration + more_lines,
+                log,
+                {**os.environ, 'LD_PRELOAD': os.environ['TEST_PRELOAD']},
+            )
         self.process.stdout.close()  # nobody reads it after the start
         return self.process.has_started
 
@@ -94,7 +102,9 @@ class Broker:
 
     def newly_dropping(self) -> list[str]:
         """The clients for which the broker has begun to drop messages since the last call. It says so once for a connection."""
-        return re.findall(r'^Outgoing messages are being dropped for client (\w+)\.$', self.unread_log.read(), re.MULTILINE)
+        return re.findall(
+            r'^Outgoing messages are being dropped for client (\w+)\.$', self.unread_log.read(), re.MULTILINE
+        )
 
     def close(self) -> None:
         self.kill()

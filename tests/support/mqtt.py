@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Encodes and reads MQTT 5 packets, for tests and benchmarks in Python."""
+
 import struct
 from collections.abc import Iterator, Sequence
 from typing import IO
@@ -41,7 +42,9 @@ def session_expiry(seconds: int) -> bytes:
     return struct.pack('!BI', SESSION_EXPIRY, seconds)
 
 
-def connection(name: str, user: str = '', clean_start: bool = False, properties: bytes = b'', will: Will | None = None) -> bytes:
+def connection(
+    name: str, user: str = '', clean_start: bool = False, properties: bytes = b'', will: Will | None = None
+) -> bytes:
     """The body of a CONNECT without Keep Alive."""
     flags, fields = 2 * clean_start, text(name)
     if will:
@@ -60,7 +63,9 @@ def subscription(topics: Sequence[str], options: int = 0, identifier: int = 0) -
     return b'\0\1' + with_length(properties) + b''.join(text(topic) + bytes([options]) for topic in topics)
 
 
-def publication(topic: str, payload: bytes, properties: Properties = (), retain: bool = False, qos: int = 0, packet_id: int = 1) -> bytes:
+def publication(
+    topic: str, payload: bytes, properties: Properties = (), retain: bool = False, qos: int = 0, packet_id: int = 1
+) -> bytes:
     """A PUBLISH. With QoS 2 its PUBREL follows at once."""
     number = struct.pack('!H', packet_id) if qos else b''
     release = packet(PUBREL, number) if qos == 2 else b''

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """mosquitto_filter grep with options, compared with the model on random logs.
 
-    TEST_SEED=<number> TEST_LONG=1 meson test -C build --no-rebuild -v throttle-model
+TEST_SEED=<number> TEST_LONG=1 meson test -C build --no-rebuild -v throttle-model
 """
+
 import json
 import os
 import random
@@ -18,18 +19,27 @@ from model import Message, Options, replay
 
 START = datetime(2026, 1, 1, tzinfo=timezone.utc)
 # As they stand in the payload: devices write one number in several ways.
+# fmt: off
 VALUES = {
-    '.t': ['0', '18', '19.5', '20', '20.5', '20.50', '2.05e1', '"20.5"', ' 21', '22.5', 'null', 'NaN', '9999999999999999999', '99999999999999999999'],
-    '.s': ['"on"', '"off"', '"\\u006fn"', '""', 'false', 'true', '"False"', '0', '0.0', '[]', '"null"', 'null',
-           '"a text of many letters"', '"a text of many digits"', '"unavailable"', '"Unknown"'],
+    '.t': [
+        '0', '18', '19.5', '20', '20.5', '20.50', '2.05e1', '"20.5"', ' 21', '22.5', 'null', 'NaN',
+        '9999999999999999999', '99999999999999999999',
+    ],
+    '.s': [
+        '"on"', '"off"', '"\\u006fn"', '""', 'false', 'true', '"False"', '0', '0.0', '[]', '"null"', 'null',
+        '"a text of many letters"', '"a text of many digits"', '"unavailable"', '"Unknown"',
+    ],
     '.x': ['1', '2', '"a"', '"1"', '{"a":1}', '{"a": 1}', '"nan"', 'null'],
     '.id': ['"p"', '"q"', 'null'],
 }
+# fmt: on
 PROPERTIES = {'room': ['1', '1.0', '', 'null', 'hall']}
 OTHER_PAYLOADS = ['ON', '', '21.5', '[1]', '[{"a":1}]', '[{"a":1},{"a":2}]']
 LIST_NOTE = 'mosquitto_filter: note: .s is a list, and is compared as one text; .s[*] stands for its elements, which filters cannot count'
-BROKEN_NOTE = ('mosquitto_filter: note: a payload is broken JSON or longer than plugin_opt_max_payload_bytes, so spike: lets it through; '
-               'mosquitto_filter match says why')
+BROKEN_NOTE = (
+    'mosquitto_filter: note: a payload is broken JSON or longer than plugin_opt_max_payload_bytes, so spike: lets it through; '
+    'mosquitto_filter match says why'
+)
 NO_JSON_NOTE = 'mosquitto_filter: note: nothing has matched: only JSON has fields, and no payload is a JSON object'
 
 
@@ -61,7 +71,9 @@ def choose_sql(choose: random.Random, depth: int) -> Expression:
     if depth == 0 or choose.random() < 0.2:
         return choose.choice(SQL)
     word = choose.choice(['AND', 'OR', 'OR', 'NOT'])
-    return Junction(word, tuple(choose_sql(choose, depth - 1) for _ in range(1 if word == 'NOT' else choose.randint(2, 3))))
+    return Junction(
+        word, tuple(choose_sql(choose, depth - 1) for _ in range(1 if word == 'NOT' else choose.randint(2, 3)))
+    )
 
 
 def choose_expression(choose: random.Random, options: Options) -> Expression:
@@ -70,7 +82,11 @@ def choose_expression(choose: random.Random, options: Options) -> Expression:
     if options.becomes is not None and choose.random() < (0.9 if options.partial else 0.7):
         return choose_sql(choose, choose.randint(1, 3))
     expressions: list[Expression] = [*CLAUSES]
-    return choose.choice(expressions if options.becomes is not None and (options.partial or options.skips_first or not options.per) else [ALWAYS, *expressions])
+    return choose.choice(
+        expressions
+        if options.becomes is not None and (options.partial or options.skips_first or not options.per)
+        else [ALWAYS, *expressions]
+    )
 
 
 def choose_fields(choose: random.Random) -> tuple[str, ...]:
@@ -106,23 +122,36 @@ def choose_paced(choose: random.Random) -> Options:
         unless=choose.choice([(), choose_fields(choose)]),
         unless_changed=choose.choice([(), choose_fields(choose)]),
         per=choose_per(choose),
-        get=() if excepted else choose_get(choose))
+        get=() if excepted else choose_get(choose),
+    )
 
 
 def choose_becoming(choose: random.Random) -> Options:
     partial = choose.random() < 0.3
-    options = Options(per=choose_per(choose), partial=partial, skips_first=choose.random() < 0.25,
-                      refresh=choose.choice([0, 0, choose.randint(1, 60)]))
+    options = Options(
+        per=choose_per(choose),
+        partial=partial,
+        skips_first=choose.random() < 0.25,
+        refresh=choose.choice([0, 0, choose.randint(1, 60)]),
+    )
     if choose.random() < 0.15:
         return replace(options, becomes=0, by=choose.choice([0.5, 2]), threshold=('.t', 20))
-    return replace(options, becomes=choose.choice([0, choose.randint(1, 20)]), get=() if partial else choose_get(choose))
+    return replace(
+        options, becomes=choose.choice([0, choose.randint(1, 20)]), get=() if partial else choose_get(choose)
+    )
 
 
 def choose_silent(choose: random.Random) -> Options:
     changed = choose.choice([None, None, (), choose_fields(choose)])
     excepted = choose_paths(choose) if changed == () else ()
-    return Options(silent=choose.randint(1, 30), changed=changed, excepted=excepted, by=choose.choice([0, 0.5, 2]) if changed else 0,
-                   per=choose_per(choose), get=() if excepted else choose_get(choose))
+    return Options(
+        silent=choose.randint(1, 30),
+        changed=changed,
+        excepted=excepted,
+        by=choose.choice([0, 0.5, 2]) if changed else 0,
+        per=choose_per(choose),
+        get=() if excepted else choose_get(choose),
+    )
 
 
 def choose_options(choose: random.Random) -> Options:
@@ -155,8 +184,15 @@ def write_filter(options: Options, choose: random.Random) -> str:
         words.append('partial')
     if options.skips_first:
         words.append('skip:first')
-    lists = {'unless': options.unless, 'unless:changed': options.unless_changed, 'per': options.per, 'get': options.get,
-             'except': options.excepted, 'only': options.only, 'spike': tuple(f'{name}:{limit}' for name, limit in options.spike)}
+    lists = {
+        'unless': options.unless,
+        'unless:changed': options.unless_changed,
+        'per': options.per,
+        'get': options.get,
+        'except': options.excepted,
+        'only': options.only,
+        'spike': tuple(f'{name}:{limit}' for name, limit in options.spike),
+    }
     words += [f'{name}:' + ','.join(fields) for name, fields in lists.items() if fields]
     choose.shuffle(words)
     if options.expression not in (ALWAYS, *CLAUSES):
@@ -174,7 +210,9 @@ def choose_values(choose: random.Random, values: dict[str, list[str]]) -> dict[s
     return {name: choose.choice(values[name]) for name in names if choose.random() < 0.7}
 
 
-def choose_message(choose: random.Random, expression: Expression, number: int, at: float) -> tuple[Message, dict[str, str]]:
+def choose_message(
+    choose: random.Random, expression: Expression, number: int, at: float
+) -> tuple[Message, dict[str, str]]:
     """A message and its User Properties."""
     values = choose_values(choose, VALUES) if choose.random() < 0.95 else {}
     properties = choose_values(choose, PROPERTIES)
@@ -185,7 +223,18 @@ def choose_message(choose: random.Random, expression: Expression, number: int, a
     topic = choose.choice(['a', 'a/x', 'b/y'])
     parts = topic.split('/')
     levels = {f'$topic[{i}]': parts[i] for i in range(-len(parts), len(parts))}
-    return Message(number, at, topic, payload, is_readable, fields | properties | levels, verdict(expression, fields, is_readable)), properties
+    return (
+        Message(
+            number,
+            at,
+            topic,
+            payload,
+            is_readable,
+            fields | properties | levels,
+            verdict(expression, fields, is_readable),
+        ),
+        properties,
+    )
 
 
 def choose_log(choose: random.Random, expression: Expression) -> tuple[list[Message], str]:
@@ -197,9 +246,17 @@ def choose_log(choose: random.Random, expression: Expression) -> tuple[list[Mess
         message, properties = choose_message(choose, expression, number, at)
         messages.append(message)
         time = START + timedelta(seconds=round(at, 3))
-        lines.append(json.dumps({
-            'tst': time.strftime('%Y-%m-%dT%H:%M:%S.%f+0000'), 'topic': message.topic, 'mid': number,
-            'properties': {'user-properties': [{name: value} for name, value in properties.items()]}, 'payload': message.payload}))
+        lines.append(
+            json.dumps(
+                {
+                    'tst': time.strftime('%Y-%m-%dT%H:%M:%S.%f+0000'),
+                    'topic': message.topic,
+                    'mid': number,
+                    'properties': {'user-properties': [{name: value} for name, value in properties.items()]},
+                    'payload': message.payload,
+                }
+            )
+        )
     return messages, '\n'.join(lines) + '\n'
 
 
@@ -223,7 +280,9 @@ def main() -> None:
         options = replace(options, expression=choose_expression(choose, options))
         text = write_filter(options, choose)
         messages, log = choose_log(choose, options.expression)
-        run = subprocess.run([program, 'grep', text], input=log, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, check=False)
+        run = subprocess.run(
+            [program, 'grep', text], input=log, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, check=False
+        )
         got, expected = read_result(run.stdout), replay(options, messages)
         is_quiet = run.stderr in ('', LIST_NOTE + '\n', NO_JSON_NOTE + '\n', BROKEN_NOTE + '\n')
         if got != expected or not is_quiet:

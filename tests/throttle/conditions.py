@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Expressions for the model: their verdict, and what docs/options-reference.md says about the end of an alarm."""
+
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
@@ -52,7 +53,9 @@ Place = tuple[int, ...]  # of a comparison: the indexes on the way to it
 ALWAYS = Junction('AND', ())
 
 
-def comparisons(expression: Expression, place: Place = (), is_negated: bool = False) -> Iterator[tuple[Place, Comparison, bool]]:
+def comparisons(
+    expression: Expression, place: Place = (), is_negated: bool = False
+) -> Iterator[tuple[Place, Comparison, bool]]:
     if isinstance(expression, Comparison):
         yield place, expression, is_negated
         return
@@ -64,13 +67,19 @@ def join(expression: Expression, values: dict[Place, Truth], place: Place = (), 
     """`values` are those of the comparisons, with NOT moved into them."""
     if isinstance(expression, Comparison):
         return values.get(place, False)
-    truths = [join(operand, values, (*place, i), is_negated != (expression.word == 'NOT')) for i, operand in enumerate(expression.operands)]
+    truths = [
+        join(operand, values, (*place, i), is_negated != (expression.word == 'NOT'))
+        for i, operand in enumerate(expression.operands)
+    ]
     deciding = (expression.word == 'OR') != is_negated
     return deciding if deciding in truths else None if None in truths else not deciding
 
 
 def read(expression: Expression, fields: dict[str, Value], is_readable: bool) -> dict[Place, Truth]:
-    truths = {place: (comparison.truth(fields, is_readable), is_negated) for place, comparison, is_negated in comparisons(expression)}
+    truths = {
+        place: (comparison.truth(fields, is_readable), is_negated)
+        for place, comparison, is_negated in comparisons(expression)
+    }
     return {place: None if truth is None else truth != is_negated for place, (truth, is_negated) in truths.items()}
 
 
@@ -78,8 +87,13 @@ def verdict(expression: Expression, fields: dict[str, Value], is_readable: bool)
     return join(expression, read(expression, fields, is_readable))
 
 
-def news(expression: Expression, fields: dict[str, Value], is_readable: bool, is_waiting: bool = False) -> dict[Place, Truth]:
+def news(
+    expression: Expression, fields: dict[str, Value], is_readable: bool, is_waiting: bool = False
+) -> dict[Place, Truth]:
     """The values that a message gives to comparisons. The others keep theirs."""
     values = read(expression, fields, is_readable)
-    return {place: bool(values[place]) for place, comparison, _ in comparisons(expression)
-            if not comparison.keeps_its_value(fields, values[place], is_waiting)}
+    return {
+        place: bool(values[place])
+        for place, comparison, _ in comparisons(expression)
+        if not comparison.keeps_its_value(fields, values[place], is_waiting)
+    }

@@ -5,6 +5,7 @@ Each line of FILE has a "subscription", its "messages", the second at which the 
 messages to "expect", in the order of their arrival. The payloads follow those of real devices; the expectations are
 model-labelled.
 """
+
 import json
 import subprocess
 import sys
@@ -17,14 +18,19 @@ START = datetime(2026, 1, 1, tzinfo=timezone.utc)
 def write_record(message: dict[str, Any]) -> str:
     time = (START + timedelta(seconds=message['at'])).strftime('%Y-%m-%dT%H:%M:%S.%f+0000')
     payload = {'payloadHex': message['hex']} if 'hex' in message else {'payload': message['payload']}
-    return json.dumps({'tst': time, 'topic': message['topic'], 'retain': int(message.get('retain', False))} | payload) + '\n'
+    return (
+        json.dumps({'tst': time, 'topic': message['topic'], 'retain': int(message.get('retain', False))} | payload)
+        + '\n'
+    )
 
 
 def play(tool: str, life: dict[str, Any]) -> list[int]:
     clock = {'at': life['end'], 'topic': '$clock', 'payload': 'no subscription matches this'}
     log = ''.join(write_record(message) for message in [*life['messages'], clock])
     options = ['--format', life['format']] if 'format' in life else []
-    run = subprocess.run([tool, 'grep', '-n', *options, life['subscription']], input=log, capture_output=True, text=True, check=False)
+    run = subprocess.run(
+        [tool, 'grep', '-n', *options, life['subscription']], input=log, capture_output=True, text=True, check=False
+    )
     assert run.returncode == (0 if run.stdout else 1), run.stderr
     return [int(line.partition(':')[0]) - 1 for line in run.stdout.splitlines()]
 

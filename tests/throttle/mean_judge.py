@@ -2,6 +2,7 @@
 """What a subscriber of mean:, min: and max: relies on. This judge looks only at what was published and what has arrived, so it also finds a
 rule that the product and its model both get wrong. Times are in ms.
 """
+
 import re
 from collections import defaultdict
 from collections.abc import Iterator
@@ -15,6 +16,7 @@ SLACK_MS = 30  # a broker's timers are late
 
 class Event(NamedTuple):
     """A message was published, or has arrived."""
+
     at: int
     message: Message
 
@@ -29,6 +31,7 @@ def read_arrival(at: int, topic: str, payload: str) -> Event:
 
 class Judge(NamedTuple):
     """For the messages of one key."""
+
     options: Options
     published: list[Event]
     arrived: list[Event]
@@ -45,7 +48,11 @@ class Judge(NamedTuple):
         """Each arrives at most once, and no older message follows it."""
         for i, event in enumerate(self.arrived):
             if not self.options.has_numbers(event.message):
-                yield from (f'{later.message.payload()} follows {event.message.payload()}' for later in self.arrived[i + 1:] if later.serial <= event.serial)
+                yield from (
+                    f'{later.message.payload()} follows {event.message.payload()}'
+                    for later in self.arrived[i + 1 :]
+                    if later.serial <= event.serial
+                )
 
     def merged_fields(self) -> Iterator[str]:
         """Once a device is quiet, a client that merges all fields has the newest value that has arrived, and the true last numbers."""
@@ -56,13 +63,29 @@ class Judge(NamedTuple):
                 continue
             got = [event for event in self.arrived if event.serial <= last.serial]
             merged = {name: value for event in got for name, value in event.message.members.items()}
-            newest = {name: value for serial in sorted(event.serial for event in got) for name, value in originals[serial].members.items()}
-            sent = {name: event.message for event in passed if event.serial <= last.serial for name in self.options.kinds if name in event.message.members}
+            newest = {
+                name: value
+                for serial in sorted(event.serial for event in got)
+                for name, value in originals[serial].members.items()
+            }
+            sent = {
+                name: event.message
+                for event in passed
+                if event.serial <= last.serial
+                for name in self.options.kinds
+                if name in event.message.members
+            }
             newest |= {name: message.members[name] for name, message in sent.items() if message.number(name)}
             for name, value in newest.items():
                 number = Message('', merged).number(name), Message('', newest).number(name)
-                is_outdated_number = name in sent and not sent[name].number(name) and all(number)  # its gap was replaced, as with every: alone
-                if merged.get(name) != value and not (all(number) and number[0] == number[1]) and not is_outdated_number:
+                is_outdated_number = (
+                    name in sent and not sent[name].number(name) and all(number)
+                )  # its gap was replaced, as with every: alone
+                if (
+                    merged.get(name) != value
+                    and not (all(number) and number[0] == number[1])
+                    and not is_outdated_number
+                ):
                     yield f'after {last.message.payload()}, {name} stays {merged.get(name)} instead of {value}'
             if not after and (not got or got[-1].serial != last.serial):
                 yield f'{last.message.payload()} does not arrive last'
@@ -72,14 +95,19 @@ class Judge(NamedTuple):
         passed = self.passed()
         for event, after in zip(passed, [*passed[1:], None]):
             if not after or after.at > event.at + self.every + SLACK_MS:
-                if not any(got.serial == event.serial and got.at <= event.at + 2 * self.every + SLACK_MS for got in self.arrived):
+                if not any(
+                    got.serial == event.serial and got.at <= event.at + 2 * self.every + SLACK_MS
+                    for got in self.arrived
+                ):
                     yield f'{event.message.payload()} is late'
 
     def results(self) -> Iterator[str]:
         """Each number is followed within one interval by the right result of its field."""
         for name in self.options.kinds:
             for event in (event for event in self.passed() if event.message.number(name)):
-                got = next((got for got in self.arrived if got.serial >= event.serial and got.message.number(name)), None)
+                got = next(
+                    (got for got in self.arrived if got.serial >= event.serial and got.message.number(name)), None
+                )
                 if not got or got.at > event.at + self.every + SLACK_MS:
                     yield f'no result follows {name} in {event.message.payload()} in time'
                 elif got.at > event.at and not self.is_cut(name, got.at) and not self.is_result(name, got):
@@ -87,17 +115,30 @@ class Judge(NamedTuple):
 
     def is_cut(self, name: str, end: int) -> bool:
         """Whether the interval may be shorter, or the number that held at its start may be forgotten."""
-        since = [event.at for event in self.passed() if event.message.has(name) and event.at < end - self.every - SLACK_MS][-1:]
+        since = [
+            event.at for event in self.passed() if event.message.has(name) and event.at < end - self.every - SLACK_MS
+        ][-1:]
         return any(min([end - 2 * self.every, *since]) <= cut <= end for cut in self.cuts)
 
     def held(self, name: str, start: int, end: int) -> list[tuple[Fraction, int]]:
         """The numbers of a field in a time, each with the time for which it has held."""
-        def counts(message: Message) -> bool:
-            return message.has(name) and (not self.options.holds_back(message) or (name == 'p' and not message.number(name)))
 
-        values = [(event.at, event.message.number(name)) for event in self.published if event.at <= end and counts(event.message)]
+        def counts(message: Message) -> bool:
+            return message.has(name) and (
+                not self.options.holds_back(message) or (name == 'p' and not message.number(name))
+            )
+
+        values = [
+            (event.at, event.message.number(name))
+            for event in self.published
+            if event.at <= end and counts(event.message)
+        ]
         ends = [at for at, _ in values[1:]] + [end]
-        return [(number.value, until - max(at, start)) for (at, number), until in zip(values, ends) if number and until >= start]
+        return [
+            (number.value, until - max(at, start))
+            for (at, number), until in zip(values, ends)
+            if number and until >= start
+        ]
 
     def is_result(self, name: str, got: Event) -> bool:
         """A number that has held for no time at an end of the interval may count or not."""
@@ -115,11 +156,17 @@ class Judge(NamedTuple):
         return abs(error) <= Fraction(self.every, 100) + (max(perhaps) - min(perhaps)) * SLACK_MS
 
 
-def faults(options: Options, published: list[Event], arrived: list[Event], restarts: list[int], is_prompt: bool) -> Iterator[str]:
+def faults(
+    options: Options, published: list[Event], arrived: list[Event], restarts: list[int], is_prompt: bool
+) -> Iterator[str]:
     """`is_prompt`: the client has read each message at once, so the times of arrival are exact."""
     if options.has_get:
         return  # a bare value does not tell its message
-    cuts = restarts + [event.at for event in published if event.message.is_broken or (options.has_unless and event.message.has('action'))]
+    cuts = restarts + [
+        event.at
+        for event in published
+        if event.message.is_broken or (options.has_unless and event.message.has('action'))
+    ]
     judges: dict[tuple[str, str], Judge] = defaultdict(lambda: Judge(options, [], [], cuts))
     for event in published:
         judges[options.key_of(event.message)].published.append(event)

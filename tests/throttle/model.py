@@ -3,6 +3,7 @@
 
 A subscriber with options reads a log of messages. `replay` returns what arrives, in order.
 """
+
 import json
 from dataclasses import dataclass, field, replace
 
@@ -51,6 +52,7 @@ def read_payload(*lists: tuple[str, ...] | None) -> bool:
 @dataclass
 class Memory:
     """Of one topic, or of one value of `per`."""
+
     arrived: dict[str, Value] = field(default_factory=dict)  # the last value of each field
     payload: object = MISSING
     arrived_at: float = float('-inf')
@@ -71,12 +73,17 @@ def says_something(value: Value) -> bool:
 def differs(value: Value, before: Value, by: float, percent: float) -> bool:
     a, b = number_of(value), number_of(before)
     if (by or percent) and a is not None and b is not None:
-        return a != b and abs(a - b) + 2.0 ** -52 * (abs(a) + abs(b)) >= max(by, abs(b) * percent / 100)
+        return a != b and abs(a - b) + 2.0**-52 * (abs(a) + abs(b)) >= max(by, abs(b) * percent / 100)
     return value != before
 
 
-def any_changed(fields: dict[str, Value], memory: Memory, names: tuple[str, ...], by: float = 0, percent: float = 0) -> bool:
-    return any(name in fields and (name not in memory.arrived or differs(fields[name], memory.arrived[name], by, percent)) for name in names)
+def any_changed(
+    fields: dict[str, Value], memory: Memory, names: tuple[str, ...], by: float = 0, percent: float = 0
+) -> bool:
+    return any(
+        name in fields and (name not in memory.arrived or differs(fields[name], memory.arrived[name], by, percent))
+        for name in names
+    )
 
 
 def without(payload: str, names: tuple[str, ...] = ()) -> object:
@@ -84,7 +91,11 @@ def without(payload: str, names: tuple[str, ...] = ()) -> object:
     if not payload.startswith(('{', '[')):
         return payload
     document = json.loads(payload, parse_int=str, parse_float=str, parse_constant=str)
-    return {name: value for name, value in document.items() if f'.{name}' not in names} if isinstance(document, dict) else document
+    return (
+        {name: value for name, value in document.items() if f'.{name}' not in names}
+        if isinstance(document, dict)
+        else document
+    )
 
 
 def paths(value: object) -> set[tuple[str, ...]]:
@@ -148,7 +159,11 @@ class Subscriber:
     def not_replaced(self, message: Message, memory: Memory) -> list[Message]:
         if not self.options.partial:
             return []
-        return [each for each in memory.waiting if not message.is_readable or paths(without(each.payload)) != paths(without(message.payload))]
+        return [
+            each
+            for each in memory.waiting
+            if not message.is_readable or paths(without(each.payload)) != paths(without(message.payload))
+        ]
 
     def deliver_news(self, messages: list[Message], memory: Memory, at: float) -> None:
         for message in messages:
@@ -173,7 +188,12 @@ class Subscriber:
     def take(self, message: Message) -> None:
         options = self.options
         is_unknown = not message.is_readable and read_payload(options.get)
-        if message.verdict and options.get and not is_unknown and all(message.fields.get(name) is None for name in options.get):
+        if (
+            message.verdict
+            and options.get
+            and not is_unknown
+            and all(message.fields.get(name) is None for name in options.get)
+        ):
             message = replace(message, verdict=None)
         if not message.is_readable and read_payload(options.per):
             if message.verdict and not options.silent and not options.becomes:
@@ -200,7 +220,9 @@ class Subscriber:
     def release(self, unreadable: Message) -> None:
         """It may be about any value of `per` on its topic."""
         found = {key: memory for key, memory in self.memories.items() if memory.topic == unreadable.topic}
-        for memory in sorted((each for each in found.values() if each.waiting), key=lambda each: each.waiting[-1].number):
+        for memory in sorted(
+            (each for each in found.values() if each.waiting), key=lambda each: each.waiting[-1].number
+        ):
             self.deliver_news(memory.waiting, memory, unreadable.at)
         for key in found:
             del self.memories[key]
@@ -252,15 +274,22 @@ class Subscriber:
     def is_unrelated(self, fields: dict[str, Value], waiting: dict[str, Value]) -> bool:
         """A message says nothing about the fields of `changed` that wait, and contradicts no others."""
         changed, both = self.options.changed or (), fields.keys() & waiting.keys()
-        return bool(changed) and both.isdisjoint(changed) and all(fields[name] == waiting[name] for name in both & set(self.options.unless_changed))
+        return (
+            bool(changed)
+            and both.isdisjoint(changed)
+            and all(fields[name] == waiting[name] for name in both & set(self.options.unless_changed))
+        )
 
     def take_paced(self, message: Message, memory: Memory) -> None:
         options, fields = self.options, message.fields
-        is_urgent = any(says_something(fields.get(name)) for name in options.unless) or any_changed(fields, memory, options.unless_changed)
+        is_urgent = any(says_something(fields.get(name)) for name in options.unless) or any_changed(
+            fields, memory, options.unless_changed
+        )
         is_running = memory.due != float('inf')
         is_urgent = is_urgent or self.rest(message) != memory.rest or isinstance(self.rest(message), str)
         is_unrelated = not options.partial and any(
-            self.is_unrelated(fields, each.fields) and self.rest(each) == self.rest(message) for each in memory.waiting)
+            self.is_unrelated(fields, each.fields) and self.rest(each) == self.rest(message) for each in memory.waiting
+        )
         if is_urgent:
             self.deliver_news(self.not_replaced(message, memory), memory, message.at)
             memory.waiting = memory.waiting if is_unrelated else []

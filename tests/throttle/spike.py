@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """spike.py TOOL: spike: in mosquitto_filter. compare.py has the random logs."""
+
 import json
 import subprocess
 import sys
@@ -22,11 +23,17 @@ def grep(payloads: list[str], *arguments: str) -> 'subprocess.CompletedProcess[s
 def test_lives_of_sensors() -> None:
     """The expectations in this file are model-labelled. An empty payload is retained."""
     for case in map(json.loads, (Path(__file__).resolve().parent.parent / 'data/spike.jsonl').read_text().splitlines()):
-        log = ''.join(json.dumps({'tst': 1767600000 + at, 'topic': topic, 'retain': int(payload == ''), 'payload': payload}) + '\n'
-                      for at, topic, payload in case.get('messages', []))
+        log = ''.join(
+            json.dumps({'tst': 1767600000 + at, 'topic': topic, 'retain': int(payload == ''), 'payload': payload})
+            + '\n'
+            for at, topic, payload in case.get('messages', [])
+        )
         result = run('grep', case['filter'], log=log)
         got = [[each['topic'], each['payload']] for each in map(json.loads, result.stdout.splitlines())]
-        assert (result.returncode == BAD_FILTER, got) == (case.get('refused', False), case.get('expect', [])), f'{case["name"]}: {result}'
+        assert (result.returncode == BAD_FILTER, got) == (
+            case.get('refused', False),
+            case.get('expect', []),
+        ), f'{case["name"]}: {result}'
 
 
 def test_grep_v_prints_the_spikes() -> None:
@@ -44,7 +51,11 @@ def test_a_very_long_number_is_a_word() -> None:
 
 
 def test_a_path_can_have_colons() -> None:
-    for path, form in [('.switch:0.apower', '{"switch:0":{"apower":%d}}'), ('.e[n:1].v', '{"e":[{"n":1,"v":%d}]}'), ('.t%3A0', '{"t:0":%d}')]:
+    for path, form in [
+        ('.switch:0.apower', '{"switch:0":{"apower":%d}}'),
+        ('.e[n:1].v', '{"e":[{"n":1,"v":%d}]}'),
+        ('.t%3A0', '{"t:0":%d}'),
+    ]:
         assert grep([form % number for number in (1, 9, 2)], '-v', f'spike:{path}:5').stdout == f'a {form % 9}\n', path
 
 
@@ -55,10 +66,26 @@ def test_the_word_is_still_a_name() -> None:
 
 
 def test_a_refusal_names_the_way_out() -> None:
-    for text, advice in [('spike:.t:5&becomes&.t>50', 'becomes:30s&.temperature>30'), ('spike:.t:5&silent:1m', 'second connection'),
-                         ('spike:.t:0:2', '%3A'), ('spik:.t:5', ', spike'),
-                         *((text, 'spike:.temperature:5') for text in ['spike', 'spike:', 'spike:5', 'spike:.t:5%', 'spike:.t:-5', 'spike:.t:0,5',
-                                                                       'spike:.t:5,', 'spike:$topic[0]:5', 'outlier:5'])]:
+    for text, advice in [
+        ('spike:.t:5&becomes&.t>50', 'becomes:30s&.temperature>30'),
+        ('spike:.t:5&silent:1m', 'second connection'),
+        ('spike:.t:0:2', '%3A'),
+        ('spik:.t:5', ', spike'),
+        *(
+            (text, 'spike:.temperature:5')
+            for text in [
+                'spike',
+                'spike:',
+                'spike:5',
+                'spike:.t:5%',
+                'spike:.t:-5',
+                'spike:.t:0,5',
+                'spike:.t:5,',
+                'spike:$topic[0]:5',
+                'outlier:5',
+            ]
+        ),
+    ]:
         result = run('check', text)
         assert result.returncode != 0 and advice in result.stderr, result
 
@@ -74,7 +101,10 @@ def test_a_field_without_a_number_gets_a_note() -> None:
 def test_match_says_why_a_payload_is_broken() -> None:
     payload = '{"t":1,"h":nan}'
     for text in ['every:1m&mean:.t', 'spike:.t:5', 'spike:.t:5&$payload!=x']:
-        assert 'match says why' in run('grep', text, log=json.dumps({'tst': 1767600000, 'topic': 'a', 'payload': payload})).stderr, text
+        assert (
+            'match says why'
+            in run('grep', text, log=json.dumps({'tst': 1767600000, 'topic': 'a', 'payload': payload})).stderr
+        ), text
         assert 'a value is expected at offset 11' in run('match', text, '--payload', payload).stdout, text
     assert run('match', 'spike:.t:5&.t>0', '--payload', payload).stdout.count('offset 11') == 1
     assert 'too long' in run('match', 'spike:$payload:5', '--payload', '1' * 70000).stdout

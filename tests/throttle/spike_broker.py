@@ -4,6 +4,7 @@ whose topics the model has removed the spikes. Both go away and subscribe again;
 
     TEST_SEED=<number> TEST_LONG=1 meson test -C build --no-rebuild -v broker-spike_random
 """
+
 import json
 import os
 import random
@@ -20,7 +21,12 @@ from process import Broker  # noqa: E402
 
 IS_LONG = os.environ.get('TEST_LONG', '0') not in ('', '0')
 SEED = int(os.environ.get('TEST_SEED', random.SystemRandom().randrange(1 << 31) if IS_LONG else 1))
-OTHERS = ['$qos=1', '.t>21', 'get:.h', 'changed', 'changed:.t&by:2', 'every:9s', 'every:9s&partial', 'every:9s&mean:.t&max:.h', 'every:9s&min:.t&.h<50']
+# fmt: off
+OTHERS = [
+    '$qos=1', '.t>21', 'get:.h', 'changed', 'changed:.t&by:2', 'every:9s', 'every:9s&partial',
+    'every:9s&mean:.t&max:.h', 'every:9s&min:.t&.h<50',
+]
+# fmt: on
 READINGS = ['20', '20.5', '21', '22', '23', '25'] * 3 + ['0', '85', 'nan', None]
 READERS = {'first': 'raw', 'second': 'raw', 'twin': 'clean'}  # and their topics. Equal filters share their work
 TURNS = 4  # of the broker's loop, in which it sends what is due
@@ -30,9 +36,12 @@ class History:
     def __init__(self, broker: Broker, choose: random.Random, others: str) -> None:
         self.broker, self.choose = broker, choose
         has_per = others.startswith(('every', 'changed')) and choose.random() < 0.4
-        options = Options(spike=(('.t', 4), ('.h', 10))[:choose.randint(1, 2)], per=('$topic', '.id') * has_per)
+        options = Options(spike=(('.t', 4), ('.h', 10))[: choose.randint(1, 2)], per=('$topic', '.id') * has_per)
         others = 'per:$topic,.id&' * has_per + others
-        self.filters = {'clean': others, 'raw': 'spike:' + ','.join(f'{name}:{limit}' for name, limit in options.spike) + '&' + others}
+        self.filters = {
+            'clean': others,
+            'raw': 'spike:' + ','.join(f'{name}:{limit}' for name, limit in options.spike) + '&' + others,
+        }
         self.spikes = Spikes(options)
         self.n_spikes = 0
         self.got: dict[str, list[tuple[str, bytes]]] = {name: [] for name in READERS}
@@ -46,7 +55,9 @@ class History:
             self.writer.ping()
 
     def connect(self) -> None:
-        self.readers = self.readers or {name: Connection(self.broker.address, name, 'reader', window=1000) for name in READERS}
+        self.readers = self.readers or {
+            name: Connection(self.broker.address, name, 'reader', window=1000) for name in READERS
+        }
 
     def subscribe(self) -> None:
         self.connect()
@@ -60,11 +71,17 @@ class History:
 
     def publish(self) -> None:
         topic = self.choose.choice('aab')
-        fields: dict[str, Value] = {name: self.choose.choice(READINGS) for name in ('.t', '.h') if self.choose.random() < 0.8}
+        fields: dict[str, Value] = {
+            name: self.choose.choice(READINGS) for name in ('.t', '.h') if self.choose.random() < 0.8
+        }
         fields['.id'] = self.choose.choice('ppq')
         is_spike = self.spikes.drops(topic, fields)
         self.n_spikes += is_spike
-        self.send(['raw'] if is_spike else ['raw', 'clean'], topic, json.dumps({name[1:]: value for name, value in fields.items()}))
+        self.send(
+            ['raw'] if is_spike else ['raw', 'clean'],
+            topic,
+            json.dumps({name[1:]: value for name, value in fields.items()}),
+        )
 
     def retire(self) -> None:
         self.spikes.past = [each for each in self.spikes.past if each.topic != 'a']
@@ -104,7 +121,16 @@ class History:
         self.writer = Connection(self.broker.address, 'writer', 'writer', expiry_s=0)
 
     def holds(self) -> bool:
-        weights = {self.publish: 70, self.wait: 15, self.read: 4, self.leave: 3, self.subscribe: 3, self.retire: 2, self.reload: 2, self.restart: 1}
+        weights = {
+            self.publish: 70,
+            self.wait: 15,
+            self.read: 4,
+            self.leave: 3,
+            self.subscribe: 3,
+            self.retire: 2,
+            self.reload: 2,
+            self.restart: 1,
+        }
         for step in self.choose.choices(list(weights), list(weights.values()), k=100) + [self.wait, self.read] * 8:
             self.steps.append(step.__name__)
             step()

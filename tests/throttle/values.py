@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What get: delivers of random messages, compared with what Python's own reader of JSON finds: the characters of the payload.
 
-    values.py FILTER        compares mosquitto_filter grep
-    values.py --list N      prints N payloads for the test of the broker; after each, what get:.a and get:.a,.b[0],.c deliver,
-                            in hexadecimal (-: nothing arrives)
+values.py FILTER        compares mosquitto_filter grep
+values.py --list N      prints N payloads for the test of the broker; after each, what get:.a and get:.a,.b[0],.c deliver,
+                        in hexadecimal (-: nothing arrives)
 
-    TEST_SEED=<number> TEST_LONG=1 meson test -C build --no-rebuild -v throttle-values
+TEST_SEED=<number> TEST_LONG=1 meson test -C build --no-rebuild -v throttle-values
 """
+
 import json
 import os
 import random
@@ -19,10 +20,16 @@ Field = list[Step]
 
 NAMES = ['a', 'b', 'c', 'd e', 'é']
 NUMBERS = ['0', '-0', '21.50', '1E+5', '-1.5e-07', '18446744073709551617', '0.1000000000000000055', 'NaN', '-Infinity']
-LETTERS = ['a', 'é', '°', '😀', ' ', '/', '&', '\\/', '\\"', '\\\\', '\\n', '\\t', '\\u00e9', '\\ud83d\\ude00', '{', '}', ',', ':', '[1]']
+# fmt: off
+LETTERS = [
+    'a', 'é', '°', '😀', ' ', '/', '&', '\\/', '\\"', '\\\\', '\\n', '\\t', '\\u00e9', '\\ud83d\\ude00', '{', '}', ',',
+    ':', '[1]',
+]
+# fmt: on
 
 
 # ---- the reader ----
+
 
 def skip(text: str, at: int) -> int:
     while text[at] in ' \t\r\n':
@@ -53,7 +60,7 @@ def find(text: str, field: Field) -> str:
         if step not in places:
             return 'null'
         at = places[step]
-    return text[at:json.JSONDecoder().raw_decode(text, at)[1]]
+    return text[at : json.JSONDecoder().raw_decode(text, at)[1]]
 
 
 def deliver(text: str, fields: list[Field]) -> str | None:
@@ -64,11 +71,15 @@ def deliver(text: str, fields: list[Field]) -> str | None:
     found = {str(field[-1]): value for field in fields if (value := find(text, field)) != 'null'}
     if len(fields) == 1:
         return next((str(json.loads(value)) if value[0] == '"' else value for value in found.values()), None)
-    values = (f'{json.dumps(name, ensure_ascii=False)}:{"null" if value[-1] in "Ny" else value}' for name, value in found.items())
+    values = (
+        f'{json.dumps(name, ensure_ascii=False)}:{"null" if value[-1] in "Ny" else value}'
+        for name, value in found.items()
+    )
     return '{' + ','.join(values) + '}' if found else None
 
 
 # ---- random messages ----
+
 
 def choose_value(choose: random.Random, depth: int) -> str:
     kind = choose.randrange(4 if depth == 0 else 7)
@@ -87,12 +98,18 @@ def choose_value(choose: random.Random, depth: int) -> str:
 def choose_object(choose: random.Random, depth: int, blank: str) -> str:
     names = choose.sample(NAMES, choose.randint(2, len(NAMES)))
     texts = [json.dumps(name, ensure_ascii=choose.random() < 0.5) for name in names]
-    return '{' + blank + f',{blank}'.join(f'{text}{blank}:{blank}{choose_value(choose, depth)}' for text in texts) + blank + '}'
+    return (
+        '{'
+        + blank
+        + f',{blank}'.join(f'{text}{blank}:{blank}{choose_value(choose, depth)}' for text in texts)
+        + blank
+        + '}'
+    )
 
 
 def choose_payload(choose: random.Random) -> str:
     text = choose_object(choose, 3, choose.choice(['', ' ']))
-    return text if choose.random() < 0.98 else text[:choose.randint(1, len(text))]
+    return text if choose.random() < 0.98 else text[: choose.randint(1, len(text))]
 
 
 def choose_fields(choose: random.Random) -> list[Field]:
@@ -105,18 +122,26 @@ def choose_fields(choose: random.Random) -> list[Field]:
 
 
 def write_fields(fields: list[Field]) -> str:
-    texts = (''.join(f'[{step}]' if isinstance(step, int) else '.' + step.replace(' ', '%20') for step in field) for field in fields)
+    texts = (
+        ''.join(f'[{step}]' if isinstance(step, int) else '.' + step.replace(' ', '%20') for step in field)
+        for field in fields
+    )
     return 'get:' + ','.join(texts)
 
 
 # ---- the comparison ----
 
+
 def compare(program: str, choose: random.Random, n: int) -> str | None:
     """Compare n messages with one filter. Returns what is wrong."""
     fields = choose_fields(choose)
     payloads = [choose_payload(choose) for _ in range(n)]
-    log = ''.join(json.dumps({'topic': 't', 'mid': number, 'payload': payload}) + '\n' for number, payload in enumerate(payloads))
-    run = subprocess.run([program, 'grep', write_fields(fields)], input=log, capture_output=True, encoding='utf-8', check=False)
+    log = ''.join(
+        json.dumps({'topic': 't', 'mid': number, 'payload': payload}) + '\n' for number, payload in enumerate(payloads)
+    )
+    run = subprocess.run(
+        [program, 'grep', write_fields(fields)], input=log, capture_output=True, encoding='utf-8', check=False
+    )
     arrived = {line['mid']: line['payload'] for line in map(json.loads, run.stdout.splitlines())}
     for number, payload in enumerate(payloads):
         expected = deliver(payload, fields)

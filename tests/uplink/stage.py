@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """An edge with the files of examples/uplink, the uplink, and two kinds of cloud. All are on loopback, and end with the case."""
+
 import configparser
 import contextlib
 import itertools
@@ -26,9 +27,23 @@ from brokers import Mosquitto, reserve_port  # noqa: E402
 from cases import check, run_cases, to_close  # noqa: E402
 from connection import PATIENCE_S, RETAIN_AS_PUBLISHED, Connection, Received, read_publish  # noqa: E402
 
-PYTHON = next((python for python in (str(ROOT / '.deps/paho/bin/python'), '/usr/bin/python3', sys.executable)
-               if shutil.which(python) and subprocess.run([python, '-c', 'import paho.mqtt.enums'], capture_output=True).returncode == 0), '')
-SHORT_PAUSES = {'FIRST_PAUSE_S': 0.01, 'MAX_PAUSE_S': 0.05, 'REFUSED_PAUSE_S': 0.2, 'PATIENCE_S': 0.065, 'FIRST_REPORT_S': 0, 'REPORT_S': 0}
+PYTHON = next(
+    (
+        python
+        for python in (str(ROOT / '.deps/paho/bin/python'), '/usr/bin/python3', sys.executable)
+        if shutil.which(python)
+        and subprocess.run([python, '-c', 'import paho.mqtt.enums'], capture_output=True).returncode == 0
+    ),
+    '',
+)
+SHORT_PAUSES = {
+    'FIRST_PAUSE_S': 0.01,
+    'MAX_PAUSE_S': 0.05,
+    'REFUSED_PAUSE_S': 0.2,
+    'PATIENCE_S': 0.065,
+    'FIRST_REPORT_S': 0,
+    'REPORT_S': 0,
+}
 NO_RETRY = SHORT_PAUSES | {'REFUSED_PAUSE_S': 3600}
 Settings = dict[str, Any]
 VERSIONS: list[Settings] = [{}, {'mqtt3': True}]
@@ -36,7 +51,9 @@ markers = itertools.count()
 
 
 def run(names: dict[str, Any], missing: Sequence[str] = ()) -> None:
-    sys.exit(run_cases(names, list(missing) if PYTHON else ['Paho 2, which scripts/setup installs if micromamba is there']))
+    sys.exit(
+        run_cases(names, list(missing) if PYTHON else ['Paho 2, which scripts/setup installs if micromamba is there'])
+    )
 
 
 def expect(found: object, wanted: object) -> None:
@@ -68,15 +85,27 @@ def make_certificates() -> tuple[str, Settings]:
     """Lines for a cloud that asks for a certificate, and the uplink's settings for it. The folder also has `expired` and `unknown` ones."""
     folder, signer = new_folder(), '-CA ca.crt -CAkey ca.key'
     new_key = 'req -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN={0} -keyout {0}.key -out {0}.crt'
-    for command in [new_key.format('ca') + ' -x509', new_key.format('unknown') + ' -x509', new_key.format('edge') + f' -x509 {signer}',
-                    new_key.format('cloud') + f' -x509 {signer} -addext subjectAltName=IP:127.0.0.1', new_key.format('expired')]:
+    for command in [
+        new_key.format('ca') + ' -x509',
+        new_key.format('unknown') + ' -x509',
+        new_key.format('edge') + f' -x509 {signer}',
+        new_key.format('cloud') + f' -x509 {signer} -addext subjectAltName=IP:127.0.0.1',
+        new_key.format('expired'),
+    ]:
         subprocess.run(['openssl', *command.split()], cwd=folder, check=True, capture_output=True)
     (folder / 'index').touch()
     (folder / 'ca.conf').write_text('[ca]\ndatabase = index\nserial = serial\npolicy = names\n[names]\nCN = supplied\n')
-    subprocess.run('openssl ca -batch -config ca.conf -name ca -cert ca.crt -keyfile ca.key -md sha256 -rand_serial -outdir . '
-                   '-startdate 20200101000000Z -enddate 20200102000000Z -in expired.crt -out expired.crt'.split(), cwd=folder, check=True, capture_output=True)
-    return (f'certfile {folder}/cloud.crt\nkeyfile {folder}/cloud.key\ncafile {folder}/ca.crt\nrequire_certificate true\n',
-            {'tls': '', 'cafile': folder / 'ca.crt', 'certfile': folder / 'edge.crt', 'keyfile': folder / 'edge.key'})
+    subprocess.run(
+        'openssl ca -batch -config ca.conf -name ca -cert ca.crt -keyfile ca.key -md sha256 -rand_serial -outdir . '
+        '-startdate 20200101000000Z -enddate 20200102000000Z -in expired.crt -out expired.crt'.split(),
+        cwd=folder,
+        check=True,
+        capture_output=True,
+    )
+    return (
+        f'certfile {folder}/cloud.crt\nkeyfile {folder}/cloud.key\ncafile {folder}/ca.crt\nrequire_certificate true\n',
+        {'tls': '', 'cafile': folder / 'ca.crt', 'certfile': folder / 'edge.crt', 'keyfile': folder / 'edge.key'},
+    )
 
 
 class Log:
@@ -90,6 +119,7 @@ class Log:
         def read() -> None:
             for line in lines:
                 self.add(line)
+
         thread = threading.Thread(target=read, daemon=True)
         thread.start()
         return thread
@@ -104,7 +134,10 @@ class Log:
 
     def await_line(self, text: str, start: int = 0, times: int = 1) -> str:
         with self.changed:
-            check(self.changed.wait_for(lambda: len(self.having(text, start)) >= times, PATIENCE_S), f'no {text!r} in {self.lines[-20:]}')
+            check(
+                self.changed.wait_for(lambda: len(self.having(text, start)) >= times, PATIENCE_S),
+                f'no {text!r} in {self.lines[-20:]}',
+            )
         return self.having(text, start)[times - 1]
 
 
@@ -129,8 +162,10 @@ class Broker(Process):
 
     def __init__(self, lines: str, user: str, acl: str) -> None:
         self.folder, self.port, self.log = new_folder(), new_port(), Log()
-        self.lines = ('log_type all\nallow_anonymous true\npassword_file passwords\nacl_file acl\nlistener 0 socket\n'
-                      f'listener {self.port} 127.0.0.1\npersistence_location {self.folder}/\n{lines}')
+        self.lines = (
+            'log_type all\nallow_anonymous true\npassword_file passwords\nacl_file acl\nlistener 0 socket\n'
+            f'listener {self.port} 127.0.0.1\npersistence_location {self.folder}/\n{lines}'
+        )
         self.write('acl', f'topic #\n{acl}')
         self.set_password(user, f'{user} #password%')
 
@@ -140,7 +175,11 @@ class Broker(Process):
 
     def set_password(self, user: str, password: str) -> None:
         self.write('passwords', '')
-        subprocess.run([os.environ['MOSQUITTO_BIN'] + '/mosquitto_passwd', '-b', self.folder / 'passwords', user, password], check=True, capture_output=True)
+        subprocess.run(
+            [os.environ['MOSQUITTO_BIN'] + '/mosquitto_passwd', '-b', self.folder / 'passwords', user, password],
+            check=True,
+            capture_output=True,
+        )
 
     def start(self) -> None:
         broker = Mosquitto(self.folder, self.lines)
@@ -165,7 +204,14 @@ class Broker(Process):
     def save(self) -> None:
         self.signal(signal.SIGUSR1, 'Saving in-memory database')
 
-    def publish(self, *payloads: str, topic: str = 'home/event', qos: int = 1, retain: bool = False, properties: mqtt.Properties = ()) -> None:
+    def publish(
+        self,
+        *payloads: str,
+        topic: str = 'home/event',
+        qos: int = 1,
+        retain: bool = False,
+        properties: mqtt.Properties = (),
+    ) -> None:
         for payload in payloads:
             self.client.ping(mqtt.publication(topic, payload.encode(), properties, retain, qos))
 
@@ -188,7 +234,9 @@ class Broker(Process):
 
 
 class Edge(Broker):
-    PLUGIN = f'global_plugin {os.environ["TEST_PLUGIN"]}\nplugin_opt_retained filter\nplugin_opt_config_file config.json\n'
+    PLUGIN = (
+        f'global_plugin {os.environ["TEST_PLUGIN"]}\nplugin_opt_retained filter\nplugin_opt_config_file config.json\n'
+    )
 
     def __init__(self, lines: str = (EXAMPLE / 'edge.conf').read_text(), config: str = '{}') -> None:
         super().__init__(self.PLUGIN + lines, 'uplink', readme_block('conf'))
@@ -197,7 +245,10 @@ class Edge(Broker):
 
     def run_client(self, command: str) -> int:
         program, *arguments = (word.replace('PASSWORD', 'uplink #password%') for word in shlex.split(command))
-        return subprocess.run([f'{os.environ["MOSQUITTO_BIN"]}/{program}', '-h', '127.0.0.1', '-p', str(self.port), *arguments], capture_output=True).returncode
+        return subprocess.run(
+            [f'{os.environ["MOSQUITTO_BIN"]}/{program}', '-h', '127.0.0.1', '-p', str(self.port), *arguments],
+            capture_output=True,
+        ).returncode
 
 
 class PlainCloud(Broker):
@@ -275,12 +326,16 @@ class MockCloud:
                 answer = self.judge(message)
                 self.send(link, packets, answer, mqtt.PUBACK, message.packet_id)
 
-    def send(self, link: socket.socket, packets: Iterator[tuple[int, bytes]], answer: Answer, kind: int, head: bytes) -> None:
+    def send(
+        self, link: socket.socket, packets: Iterator[tuple[int, bytes]], answer: Answer, kind: int, head: bytes
+    ) -> None:
         if isinstance(answer, Disconnect):
             if answer.first is not None:
                 link.sendall(mqtt.packet(kind, head + bytes([answer.first])))
                 first_byte, _ = next(packets, (0, b''))  # as on a real link, the client has time to send one more
-                self.log.add('a message is lost in the closing connection' if first_byte & 0xF0 == mqtt.PUBLISH else 'closing')
+                self.log.add(
+                    'a message is lost in the closing connection' if first_byte & 0xF0 == mqtt.PUBLISH else 'closing'
+                )
             link.sendall(mqtt.packet(mqtt.DISCONNECT, answer.body))
         elif answer >= 0:
             link.sendall(mqtt.packet(kind, head + bytes([answer])))
@@ -350,19 +405,38 @@ uplink.main()
 class Uplink(Process):
     """The example, with `constants` in place of its own. `settings` are for the cloud."""
 
-    def __init__(self, edge: Edge, cloud: PlainCloud | MockCloud, constants: dict[str, float] = SHORT_PAUSES,
-                 at_edge: Settings | None = None, **settings: object) -> None:
+    def __init__(
+        self,
+        edge: Edge,
+        cloud: PlainCloud | MockCloud,
+        constants: dict[str, float] = SHORT_PAUSES,
+        at_edge: Settings | None = None,
+        **settings: object,
+    ) -> None:
         self.edge, self.cloud, self.constants, self.log = edge, cloud, constants, Log()
         self.file = new_folder() / 'uplink.ini'
         self.file.write_text((EXAMPLE / 'uplink.ini').read_text().replace('every:1m', 'every:1h'))
-        write_settings(self.file, {
-            'edge': {'port': edge.port, 'password': 'uplink #password%', **(at_edge or {})},
-            'cloud': {'host': '127.0.0.1', 'port': cloud.port, 'tls': False, 'username': 'edge-1', 'password': 'edge-1 #password%', **settings}})
+        write_settings(
+            self.file,
+            {
+                'edge': {'port': edge.port, 'password': 'uplink #password%', **(at_edge or {})},
+                'cloud': {
+                    'host': '127.0.0.1',
+                    'port': cloud.port,
+                    'tls': False,
+                    'username': 'edge-1',
+                    'password': 'edge-1 #password%',
+                    **settings,
+                },
+            },
+        )
         self.start()
 
     def start(self) -> None:
         start = len(self.log.lines)
-        process = subprocess.Popen([PYTHON, '-c', PROGRAM.format(self.constants), self.file], cwd=EXAMPLE, stderr=subprocess.PIPE, text=True)
+        process = subprocess.Popen(
+            [PYTHON, '-c', PROGRAM.format(self.constants), self.file], cwd=EXAMPLE, stderr=subprocess.PIPE, text=True
+        )
         self.watch(process, process.stderr or ())
         self.log.await_line('the edge', start)
 
@@ -394,7 +468,9 @@ def start(cloud_lines: str = '', edge: Edge | None = None, **settings: Any) -> t
     return edge, uplink, cloud
 
 
-def start_with_backlog(payloads: Sequence[str], policy: Policy, offer: bytes = b'', **settings: Any) -> tuple[Edge, Uplink, MockCloud]:
+def start_with_backlog(
+    payloads: Sequence[str], policy: Policy, offer: bytes = b'', **settings: Any
+) -> tuple[Edge, Uplink, MockCloud]:
     edge, cloud = Edge(), MockCloud(policy, offer)
     uplink = Uplink(edge, cloud, **settings)
     uplink.stop()

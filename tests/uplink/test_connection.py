@@ -1,12 +1,35 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The uplink keeps to the cloud's CONNACK, says why a connection ends, and uploads even if it gets no commands."""
+
 import signal
 import socket
 import struct
 
-from stage import (ACCEPT, CLOSE, FALL_SILENT, IGNORE, NO_RETRY, NOT_AUTHORIZED, SHORT_PAUSES, Answer, Disconnect, Edge, MockCloud, PlainCloud, Relay,
-                   Uplink, check, expect, make_certificates, mqtt, numbers, run, start, start_with_backlog)
+from stage import (
+    ACCEPT,
+    CLOSE,
+    FALL_SILENT,
+    IGNORE,
+    NO_RETRY,
+    NOT_AUTHORIZED,
+    SHORT_PAUSES,
+    Answer,
+    Disconnect,
+    Edge,
+    MockCloud,
+    PlainCloud,
+    Relay,
+    Uplink,
+    check,
+    expect,
+    make_certificates,
+    mqtt,
+    numbers,
+    run,
+    start,
+    start_with_backlog,
+)
 
 SERVER_KEEP_ALIVE, REASON_STRING, MAXIMUM_PACKET_SIZE = 0x13, 0x1F, 0x27
 
@@ -19,7 +42,9 @@ def test_maximum_packet_size() -> None:
         edge.publish('x' * (length + 1), 'x' * length, topic='home/küche', properties=properties)
         uplink.messages()
         expect([len(payload) for payload in cloud.attempts], [length, len('end')])
-        uplink.log.await_line(f'({length + 1} bytes), which the cloud refuses: it takes packets of at most {limit} bytes')
+        uplink.log.await_line(
+            f'({length + 1} bytes), which the cloud refuses: it takes packets of at most {limit} bytes'
+        )
 
 
 def test_server_keep_alive() -> None:
@@ -38,10 +63,17 @@ def test_server_keep_alive() -> None:
 
 def test_the_reason_of_a_disconnect() -> None:
     words = bytes([REASON_STRING]) + mqtt.text('line\n' + 'x' * 5000)
-    reasons: dict[str, Answer] = {'Administrative action. ': Disconnect(b'\x98'), 'Server moved. ': Disconnect(b'\x9d\0'),
-                                  'Normal disconnection. ': Disconnect(b''), 'reason code 0xf0. ': Disconnect(b'\xf0\0'), 'no reason was given. ': CLOSE,
-                                  "Server busy ('line\\nxxx": Disconnect(b'\x89' + mqtt.with_length(words))}
-    _, uplink, _ = start_with_backlog(list(reasons), lambda payload, attempt: reasons[payload] if attempt == 1 else ACCEPT)
+    reasons: dict[str, Answer] = {
+        'Administrative action. ': Disconnect(b'\x98'),
+        'Server moved. ': Disconnect(b'\x9d\0'),
+        'Normal disconnection. ': Disconnect(b''),
+        'reason code 0xf0. ': Disconnect(b'\xf0\0'),
+        'no reason was given. ': CLOSE,
+        "Server busy ('line\\nxxx": Disconnect(b'\x89' + mqtt.with_length(words)),
+    }
+    _, uplink, _ = start_with_backlog(
+        list(reasons), lambda payload, attempt: reasons[payload] if attempt == 1 else ACCEPT
+    )
     expect(uplink.payloads(), list(reasons))
     for reason in reasons:
         check(len(uplink.log.await_line(f'the connection to the cloud is lost: {reason}')) < 300, reason)
@@ -50,7 +82,9 @@ def test_the_reason_of_a_disconnect() -> None:
 def test_another_site_with_the_same_client_id() -> None:
     _, uplink, cloud = start()
     Uplink(Edge(), cloud)
-    uplink.log.await_line('the connection to the cloud is lost: Session taken over. Another client uses client_id = edge-1. Each site needs its own')
+    uplink.log.await_line(
+        'the connection to the cloud is lost: Session taken over. Another client uses client_id = edge-1. Each site needs its own'
+    )
 
 
 def test_a_refused_certificate() -> None:
@@ -60,8 +94,10 @@ def test_a_refused_certificate() -> None:
     for name, reason in ('expired', 'certificate expired'), ('unknown', 'unknown ca'), ('', 'certificate required'):
         wrong = {'certfile': name and folder / f'{name}.crt', 'keyfile': name and folder / f'{name}.key'}
         uplink = Uplink(edge, cloud, SHORT_PAUSES | {'REFUSED_PAUSE_S': 300}, None, **files | wrong)
-        uplink.log.await_line(f'the cloud refuses the certificate of the uplink: {reason}. '
-                              'Check certfile, and restart the uplink if you replace it. Next attempt in 300 s')
+        uplink.log.await_line(
+            f'the cloud refuses the certificate of the uplink: {reason}. '
+            'Check certfile, and restart the uplink if you replace it. Next attempt in 300 s'
+        )
         uplink.stop()
 
 
@@ -84,6 +120,7 @@ def test_a_refused_subscription_for_commands() -> None:
 
 def test_subscribing_again_during_a_backlog() -> None:
     """The pause ends while a message is on its way."""
+
     def policy(payload: str, _attempt: int) -> Answer:
         if payload == '2':
             cloud.subscription_policy = lambda _topic: ACCEPT
@@ -98,7 +135,11 @@ def test_subscribing_again_during_a_backlog() -> None:
     edge.publish(*numbers(20))
     uplink.process.send_signal(signal.SIGCONT)
     expect(uplink.payloads(), numbers(20))
-    check(cloud.log.lines.index('subscription commands/# is granted') < cloud.log.lines.index('home/event: 19 is accepted'), cloud.log.lines)
+    check(
+        cloud.log.lines.index('subscription commands/# is granted')
+        < cloud.log.lines.index('home/event: 19 is accepted'),
+        cloud.log.lines,
+    )
 
 
 def test_connack_errors_that_are_not_about_the_login() -> None:
@@ -106,8 +147,13 @@ def test_connack_errors_that_are_not_about_the_login() -> None:
     cloud.connacks = [b'\0\x80\0', b'\0\x9c\0']
     uplink = Uplink(edge, cloud)
     uplink.log.await_line('connected to the cloud')
-    expect(uplink.log.having('Next attempt'), ['the cloud says: Unspecified error. Next attempt in 0.01 s\n',
-                                               'the cloud says: Use another server. Next attempt in 0.02 s\n'])
+    expect(
+        uplink.log.having('Next attempt'),
+        [
+            'the cloud says: Unspecified error. Next attempt in 0.01 s\n',
+            'the cloud says: Use another server. Next attempt in 0.02 s\n',
+        ],
+    )
 
 
 def test_a_session_that_a_failed_attempt_may_have_begun() -> None:
@@ -116,7 +162,13 @@ def test_a_session_that_a_failed_attempt_may_have_begun() -> None:
     edge, cloud = Edge(), MockCloud(lambda *_: ACCEPT)
     uplink = Uplink(edge, cloud, subscribe='commands/#')
     uplink.log.await_line('connected to the cloud')
-    cases: list[tuple[list[bytes | None], int]] = [([lost], 1), ([], 0), ([busy], 0), ([lost, busy], 1), ([new_with_qos_0], 1)]
+    cases: list[tuple[list[bytes | None], int]] = [
+        ([lost], 1),
+        ([], 0),
+        ([busy], 0),
+        ([lost, busy], 1),
+        ([new_with_qos_0], 1),
+    ]
     for attempts, n_subscribes in cases:
         at_cloud, at_uplink = len(cloud.log.lines), len(uplink.log.lines)
         cloud.connacks = [*attempts, present]
@@ -155,7 +207,9 @@ def test_a_closed_port_begins_no_session() -> None:
     edge, uplink, _ = start()
     edge.stop()
     uplink.log.await_line('Connection refused')
-    n_unanswered = sum('Connection refused' not in line for line in uplink.log.having('cannot connect'))  # while the edge was stopping
+    n_unanswered = sum(
+        'Connection refused' not in line for line in uplink.log.having('cannot connect')
+    )  # while the edge was stopping
     edge.start()
     uplink.log.await_line('connected to the edge', times=2)
     check(len(uplink.log.having('subscribing again')) <= n_unanswered, uplink.log.lines)
@@ -164,7 +218,14 @@ def test_a_closed_port_begins_no_session() -> None:
 def start_with_an_unanswered_subscribe() -> tuple[Edge, Uplink, MockCloud]:
     edge, cloud = Edge(), MockCloud(lambda *_: ACCEPT)
     cloud.subscription_policy = lambda topic: IGNORE if topic == 'slow/#' else ACCEPT
-    uplink = Uplink(edge, cloud, NO_RETRY | {'SUBACK_S': 0.05, 'REFUSED_PAUSE_S': 60}, {'keepalive': 3600}, keepalive=3600, subscribe='slow/#\ncommands/#')
+    uplink = Uplink(
+        edge,
+        cloud,
+        NO_RETRY | {'SUBACK_S': 0.05, 'REFUSED_PAUSE_S': 60},
+        {'keepalive': 3600},
+        keepalive=3600,
+        subscribe='slow/#\ncommands/#',
+    )
     edge.log.await_line('Sending SUBACK to uplink')
     uplink.log.await_line('the cloud has not answered subscribe = slow/#. Its log may say why. Next attempt in 60 s')
     edge.publish(*numbers(5))

@@ -1,11 +1,29 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """A topic that the cloud denies does not starve the others: after three drops, its messages get one try."""
+
 import signal
 import socket
 
-from stage import (ACCEPT, CLOSE, FALL_SILENT, IMPLEMENTATION_ERROR, NO_RETRY, NOT_AUTHORIZED, QUOTA_EXCEEDED, Answer, Disconnect, Edge, MockCloud, Uplink,
-                   check, expect, markers, numbers, run)
+from stage import (
+    ACCEPT,
+    CLOSE,
+    FALL_SILENT,
+    IMPLEMENTATION_ERROR,
+    NO_RETRY,
+    NOT_AUTHORIZED,
+    QUOTA_EXCEEDED,
+    Answer,
+    Disconnect,
+    Edge,
+    MockCloud,
+    Uplink,
+    check,
+    expect,
+    markers,
+    numbers,
+    run,
+)
 
 CAMERA = 'home/camera'
 
@@ -15,7 +33,9 @@ class Site:
 
     def __init__(self, **constants: float) -> None:
         self.refusal: Answer = NOT_AUTHORIZED
-        self.edge, self.cloud = Edge(), MockCloud(lambda payload, _: self.refusal if payload.startswith('bad') else ACCEPT)
+        self.edge, self.cloud = Edge(), MockCloud(
+            lambda payload, _: self.refusal if payload.startswith('bad') else ACCEPT
+        )
         self.uplink = Uplink(self.edge, self.cloud, NO_RETRY | {'DENIED_S': 120} | constants, {'keepalive': 3600})
 
     def tries(self, n: int, topic: str = CAMERA) -> list[int]:
@@ -28,7 +48,9 @@ class Site:
     def deny(self, topic: str = CAMERA) -> None:
         start = len(self.uplink.log.lines)
         expect(self.tries(3, topic), [2, 2, 2])
-        self.uplink.log.await_line(f'messages on {topic[:200]!r} now get one try: the cloud has refused 3 in a row', start)
+        self.uplink.log.await_line(
+            f'messages on {topic[:200]!r} now get one try: the cloud has refused 3 in a row', start
+        )
 
     def skip_a_minute(self) -> None:
         self.uplink.messages()  # no ping is on its way
@@ -40,7 +62,13 @@ class Site:
 def test_one_try_for_each_kind_of_refusal() -> None:
     site = Site()
     site.deny()
-    refusals: list[Answer] = [NOT_AUTHORIZED, IMPLEMENTATION_ERROR, CLOSE, Disconnect(b'\x80'), Disconnect(b'\x87', first=NOT_AUTHORIZED)]
+    refusals: list[Answer] = [
+        NOT_AUTHORIZED,
+        IMPLEMENTATION_ERROR,
+        CLOSE,
+        Disconnect(b'\x80'),
+        Disconnect(b'\x87', first=NOT_AUTHORIZED),
+    ]
     for site.refusal in refusals:
         expect((site.refusal, site.tries(3)), (site.refusal, [1, 1, 1]))
     expect(set(site.uplink.pauses()), {0.01})
@@ -121,9 +149,16 @@ def test_the_topics_are_bounded() -> None:
 
 def test_temporary_failures_drop_nothing() -> None:
     site = Site()
-    failures: list[Answer] = [QUOTA_EXCEEDED, Disconnect(b'\x89'), Disconnect(b'\x97'), Disconnect(b'', first=QUOTA_EXCEEDED)]
+    failures: list[Answer] = [
+        QUOTA_EXCEEDED,
+        Disconnect(b'\x89'),
+        Disconnect(b'\x97'),
+        Disconnect(b'', first=QUOTA_EXCEEDED),
+    ]
     for failure in failures:
-        site.cloud.policy = lambda payload, attempt: NOT_AUTHORIZED if 'bad' in payload else failure if attempt < 5 else ACCEPT
+        site.cloud.policy = lambda payload, attempt: (
+            NOT_AUTHORIZED if 'bad' in payload else failure if attempt < 5 else ACCEPT
+        )
         site.deny()
         site.edge.publish(str(failure), topic=CAMERA)
         expect(site.uplink.payloads(), [str(failure)])

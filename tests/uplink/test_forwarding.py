@@ -1,12 +1,28 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The uplink between an edge and a plain Mosquitto: what arrives, also after outages, restarts and crashes."""
+
 import itertools
 import json
 import signal
 import time
 
-from stage import ACCEPT, IGNORE, SHORT_PAUSES, VERSIONS, Edge, PlainCloud, Uplink, check, expect, make_certificates, numbers, run, start, start_with_backlog
+from stage import (
+    ACCEPT,
+    IGNORE,
+    SHORT_PAUSES,
+    VERSIONS,
+    Edge,
+    PlainCloud,
+    Uplink,
+    check,
+    expect,
+    make_certificates,
+    numbers,
+    run,
+    start,
+    start_with_backlog,
+)
 
 
 def begin_outage(uplink: Uplink, cloud: PlainCloud) -> None:
@@ -35,13 +51,21 @@ def test_messages_arrive_unchanged() -> None:
     edge, uplink, _ = start()
     edge.publish('x' * 1_000_000, topic='home/küche', properties=[('unit', '\ufeff°C')])
     (message,) = uplink.messages()
-    expect((message.topic, message.payload, message.properties), ('home/küche', b'x' * 1_000_000, {b'unit': '\ufeff°C'.encode()}))
+    expect(
+        (message.topic, message.payload, message.properties),
+        ('home/küche', b'x' * 1_000_000, {b'unit': '\ufeff°C'.encode()}),
+    )
 
 
 def test_a_subscription_identifier_stays_behind() -> None:
     """The session can have one from an earlier client. A broker closes the connection of a client that publishes one."""
     edge = Edge()
-    expect(edge.run_client('mosquitto_sub -V 5 -c -q 1 -i uplink -u uplink -P PASSWORD -t home/old -D subscribe subscription-identifier 7 -E'), 0)
+    expect(
+        edge.run_client(
+            'mosquitto_sub -V 5 -c -q 1 -i uplink -u uplink -P PASSWORD -t home/old -D subscribe subscription-identifier 7 -E'
+        ),
+        0,
+    )
     edge, uplink, _ = start(edge=edge, at_edge={'subscribe': 'home/end/#'})
     edge.publish('on', topic='home/old')
     expect(uplink.payloads(), ['on'])
@@ -122,7 +146,9 @@ def test_a_crash_of_the_cloud() -> None:
 
 
 def test_crashes_while_a_message_is_on_its_way() -> None:
-    edge, uplink, cloud = start_with_backlog([], lambda payload, attempt: IGNORE if attempt == 1 and payload in ('10', '20') else ACCEPT)
+    edge, uplink, cloud = start_with_backlog(
+        [], lambda payload, attempt: IGNORE if attempt == 1 and payload in ('10', '20') else ACCEPT
+    )
     edge.publish(*numbers(30))
     cloud.log.await_line(': 10 is not accepted')
     uplink.stop(signal.SIGKILL)
@@ -209,8 +235,13 @@ def test_messages_do_not_come_back() -> None:
 
 
 def test_rules_and_the_acl_hold_in_both_directions() -> None:
-    rules = [{'name': 'lock', 'topic': 'home/lock', 'read': "$username <> 'uplink'"}, {'name': 'heat', 'topic': 'commands/heat', 'write': '.to < 30'}]
-    edge, uplink, cloud = start(edge=Edge(config=json.dumps({'rules': rules})), subscribe='commands/#\nadmin/#', at_edge={'subscribe': '#'})
+    rules = [
+        {'name': 'lock', 'topic': 'home/lock', 'read': "$username <> 'uplink'"},
+        {'name': 'heat', 'topic': 'commands/heat', 'write': '.to < 30'},
+    ]
+    edge, uplink, cloud = start(
+        edge=Edge(config=json.dumps({'rules': rules})), subscribe='commands/#\nadmin/#', at_edge={'subscribe': '#'}
+    )
     edge.publish('denied by a rule', topic='home/lock')
     edge.publish('denied by the ACL', topic='private')
     edge.publish('allowed')
@@ -243,7 +274,10 @@ def test_tls_with_a_private_ca() -> None:
     uplink.stop()
     for wrong in {'cafile': ''}, {'host': 'localhost'}:
         untrusting = Uplink(edge, cloud, {}, None, **files | wrong)
-        check('Check host and cafile. Next attempt in 300 s' in untrusting.log.await_line('is not trusted'), untrusting.log.lines)
+        check(
+            'Check host and cafile. Next attempt in 300 s' in untrusting.log.await_line('is not trusted'),
+            untrusting.log.lines,
+        )
         untrusting.stop()
 
 

@@ -4,6 +4,7 @@
 
 pip gets a wheel that is made from our Paho. sudo and systemctl are stand-ins; the test runs what the unit file says.
 """
+
 import configparser
 import fcntl
 import os
@@ -15,7 +16,20 @@ import tempfile
 import zipfile
 from pathlib import Path
 
-from stage import EXAMPLE, PYTHON, Edge, Log, PlainCloud, check, expect, new_folder, readme_block, run, to_close, write_settings
+from stage import (
+    EXAMPLE,
+    PYTHON,
+    Edge,
+    Log,
+    PlainCloud,
+    check,
+    expect,
+    new_folder,
+    readme_block,
+    run,
+    to_close,
+    write_settings,
+)
 
 UNSHARE = ['unshare', '--mount', '--net']
 MOUNTS = os.readlink('/proc/self/ns/mnt')
@@ -40,18 +54,33 @@ def make_scratch_system(folder: Path) -> None:
 
 
 def make_wheel(folder: Path) -> None:
-    paho = Path(subprocess.check_output([PYTHON, '-c', 'import paho.mqtt; print(paho.mqtt.__path__[0])'], text=True).strip()).parent
+    paho = Path(
+        subprocess.check_output([PYTHON, '-c', 'import paho.mqtt; print(paho.mqtt.__path__[0])'], text=True).strip()
+    ).parent
     with zipfile.ZipFile(folder / 'paho_mqtt-2.1-py3-none-any.whl', 'w') as wheel:
         for file in paho.rglob('*.py'):
             wheel.write(file, file.relative_to(paho.parent))
-        for name, text in {'METADATA': 'Metadata-Version: 2.1\nName: paho-mqtt\nVersion: 2.1\n', 'RECORD': '',
-                           'WHEEL': 'Wheel-Version: 1.0\nRoot-Is-Purelib: true\n'}.items():
+        for name, text in {
+            'METADATA': 'Metadata-Version: 2.1\nName: paho-mqtt\nVersion: 2.1\n',
+            'RECORD': '',
+            'WHEEL': 'Wheel-Version: 1.0\nRoot-Is-Purelib: true\n',
+        }.items():
             wheel.writestr(f'paho_mqtt-2.1.dist-info/{name}', text)
 
 
 def run_steps(commands: str, folder: Path) -> str:
-    environment = {'PATH': '/usr/sbin:/usr/bin:/sbin:/bin', 'HOME': str(folder), 'PIP_NO_INDEX': '1', 'PIP_FIND_LINKS': str(folder)}
-    return subprocess.check_output(['sh', '-ec', 'sudo() { "$@"; }; systemctl() { echo "$@"; }\n' + commands], cwd=EXAMPLE, env=environment, text=True)
+    environment = {
+        'PATH': '/usr/sbin:/usr/bin:/sbin:/bin',
+        'HOME': str(folder),
+        'PIP_NO_INDEX': '1',
+        'PIP_FIND_LINKS': str(folder),
+    }
+    return subprocess.check_output(
+        ['sh', '-ec', 'sudo() { "$@"; }; systemctl() { echo "$@"; }\n' + commands],
+        cwd=EXAMPLE,
+        env=environment,
+        text=True,
+    )
 
 
 def test_the_steps_of_the_readme() -> None:
@@ -65,12 +94,32 @@ def test_the_steps_of_the_readme() -> None:
     expect(run_steps(readme_block('sh', 2), folder), 'restart mosquitto\nenable --now uplink\n')
     edge, cloud = Edge('listener 1883 127.0.0.1\ninclude_dir /etc/mosquitto/conf.d\n'), PlainCloud()
     cloud.start()
-    write_settings(settings, {'edge': {'password': 'uplink #password%'},
-                              'cloud': {'host': '127.0.0.1', 'port': cloud.port, 'tls': False, 'username': 'edge-1', 'password': 'edge-1 #password%'}})
+    write_settings(
+        settings,
+        {
+            'edge': {'password': 'uplink #password%'},
+            'cloud': {
+                'host': '127.0.0.1',
+                'port': cloud.port,
+                'tls': False,
+                'username': 'edge-1',
+                'password': 'edge-1 #password%',
+            },
+        },
+    )
     unit = configparser.ConfigParser()
     unit.read('/etc/systemd/system/uplink.service')
     user = unit['Service']['User']
-    uplink = subprocess.Popen(unit['Service']['ExecStart'].split(), user=user, group=user, extra_groups=[], cwd='/', env={'LANG': 'C'}, stderr=subprocess.PIPE, text=True)
+    uplink = subprocess.Popen(
+        unit['Service']['ExecStart'].split(),
+        user=user,
+        group=user,
+        extra_groups=[],
+        cwd='/',
+        env={'LANG': 'C'},
+        stderr=subprocess.PIPE,
+        text=True,
+    )
     to_close.extend([uplink.wait, uplink.kill])
     log = Log()
     log.follow(uplink.stderr or ())

@@ -1,17 +1,48 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The uplink and a cloud that limits, refuses or ignores messages. It may drop only what the cloud refuses while it accepts others."""
+
 import os
 import signal
 import threading
 
-from stage import (ACCEPT, CLOSE, FALL_SILENT, IGNORE, IMPLEMENTATION_ERROR, NO_RETRY, NOT_AUTHORIZED, QUOTA_EXCEEDED, SHORT_PAUSES, VERSIONS, Answer,
-                   Broker, Disconnect, Edge, Log, MockCloud, PlainCloud, Uplink, check, expect, numbers, run, start, start_with_backlog)
+from stage import (
+    ACCEPT,
+    CLOSE,
+    FALL_SILENT,
+    IGNORE,
+    IMPLEMENTATION_ERROR,
+    NO_RETRY,
+    NOT_AUTHORIZED,
+    QUOTA_EXCEEDED,
+    SHORT_PAUSES,
+    VERSIONS,
+    Answer,
+    Broker,
+    Disconnect,
+    Edge,
+    Log,
+    MockCloud,
+    PlainCloud,
+    Uplink,
+    check,
+    expect,
+    numbers,
+    run,
+    start,
+    start_with_backlog,
+)
 
 
 def test_a_rate_limit() -> None:
-    _, uplink, _ = start_with_backlog(numbers(200), lambda payload, attempt: QUOTA_EXCEEDED if payload.endswith('00') and attempt < 9
-                                      or payload.endswith('5') and attempt == 1 else ACCEPT)
+    _, uplink, _ = start_with_backlog(
+        numbers(200),
+        lambda payload, attempt: (
+            QUOTA_EXCEEDED
+            if payload.endswith('00') and attempt < 9 or payload.endswith('5') and attempt == 1
+            else ACCEPT
+        ),
+    )
     expect(uplink.payloads(), numbers(200))
     uplink.log.await_line('the cloud says: Quota exceeded')
 
@@ -19,7 +50,9 @@ def test_a_rate_limit() -> None:
 def test_one_bad_message_and_five_in_a_row() -> None:
     backlog = ['0', 'bad', '1', *(f'bad {n}' for n in range(5)), '2', '3']
     for refusal in NOT_AUTHORIZED, IMPLEMENTATION_ERROR, CLOSE:
-        _, uplink, _ = start_with_backlog(backlog, lambda payload, _: refusal if 'bad' in payload else ACCEPT, constants=NO_RETRY)
+        _, uplink, _ = start_with_backlog(
+            backlog, lambda payload, _: refusal if 'bad' in payload else ACCEPT, constants=NO_RETRY
+        )
         expect(uplink.payloads(), numbers(4))
         uplink.log.await_line('to the cloud 5 messages')
         expect(len(uplink.log.having("dropped 'home/event'")), 6)
@@ -27,7 +60,9 @@ def test_one_bad_message_and_five_in_a_row() -> None:
 
 
 def test_a_bad_message_waits_for_a_later_one() -> None:
-    edge, uplink, cloud = start_with_backlog(['bad'], lambda payload, _: NOT_AUTHORIZED if payload == 'bad' else ACCEPT, constants=NO_RETRY)
+    edge, uplink, cloud = start_with_backlog(
+        ['bad'], lambda payload, _: NOT_AUTHORIZED if payload == 'bad' else ACCEPT, constants=NO_RETRY
+    )
     uplink.log.await_line('refuses every waiting message (1)')
     edge.publish('alarm')
     expect(uplink.payloads(), ['alarm'])
@@ -55,12 +90,17 @@ def test_the_advice_for_a_retained_message() -> None:
 
 
 def test_messages_that_mosquitto_finds_too_large() -> None:
-    for limit, mqtt3, reason in [('message_size_limit', False, 'the connection ends (Packet too large)'),
-                                 ('max_packet_size', False, 'it takes packets of at most 1000 bytes'), ('max_packet_size', True, 'the connection ends')]:
+    for limit, mqtt3, reason in [
+        ('message_size_limit', False, 'the connection ends (Packet too large)'),
+        ('max_packet_size', False, 'it takes packets of at most 1000 bytes'),
+        ('max_packet_size', True, 'the connection ends'),
+    ]:
         edge, uplink, _ = start(f'{limit} 1000\n', mqtt3=mqtt3)
         edge.publish('0', 'x' * 2000, '1')
         expect(uplink.payloads(), numbers(2))
-        expect(uplink.log.await_line('dropped'), f"dropped 'home/event' (2000 bytes), which the cloud refuses: {reason}\n")
+        expect(
+            uplink.log.await_line('dropped'), f"dropped 'home/event' (2000 bytes), which the cloud refuses: {reason}\n"
+        )
 
 
 def test_a_policy_that_is_corrected_later() -> None:
@@ -78,8 +118,13 @@ def test_a_policy_that_is_corrected_later() -> None:
 
 def test_a_policy_that_is_corrected_between_two_messages() -> None:
     """The last value must come last, or the cloud would retain an older one."""
-    _, uplink, _ = start_with_backlog(['0', '1', 'bad', '2', '3'], constants=NO_RETRY,
-                                      policy=lambda payload, attempt: NOT_AUTHORIZED if payload == 'bad' or payload < '2' and attempt == 1 else ACCEPT)
+    _, uplink, _ = start_with_backlog(
+        ['0', '1', 'bad', '2', '3'],
+        constants=NO_RETRY,
+        policy=lambda payload, attempt: (
+            NOT_AUTHORIZED if payload == 'bad' or payload < '2' and attempt == 1 else ACCEPT
+        ),
+    )
     expect(uplink.payloads(), ['2', *numbers(4)])
 
 
@@ -95,8 +140,11 @@ def test_an_acl_of_mosquitto_that_is_corrected_later() -> None:
 
 
 def test_discarding_as_the_log_says() -> None:
-    _, uplink, cloud = start_with_backlog([*(f'bad {n}' for n in range(100)), 'good'],
-                                          lambda payload, _: NOT_AUTHORIZED if 'bad' in payload else ACCEPT, constants=NO_RETRY)
+    _, uplink, cloud = start_with_backlog(
+        [*(f'bad {n}' for n in range(100)), 'good'],
+        lambda payload, _: NOT_AUTHORIZED if 'bad' in payload else ACCEPT,
+        constants=NO_RETRY,
+    )
     advice = uplink.log.await_line('refuses every waiting message (100)')
     expect(len(cloud.attempts), 100)
     expect(advice.split('run: ')[1], f'sudo kill -USR1 {uplink.process.pid}\n')
@@ -125,8 +173,13 @@ def test_discarding_while_the_messages_are_tried_again() -> None:
 
 def test_discarding_during_the_last_tries() -> None:
     """Each can take seconds, and later messages wait for all of them."""
-    _, uplink, _ = start_with_backlog(['bad 1', 'bad 2', 'bad 3', 'leak', 'open'], constants=NO_RETRY | {'PATIENCE_S': 3600},
-                                      policy=lambda payload, attempt: ACCEPT if 'bad' not in payload else NOT_AUTHORIZED if attempt == 1 else IMPLEMENTATION_ERROR)
+    _, uplink, _ = start_with_backlog(
+        ['bad 1', 'bad 2', 'bad 3', 'leak', 'open'],
+        constants=NO_RETRY | {'PATIENCE_S': 3600},
+        policy=lambda payload, attempt: (
+            ACCEPT if 'bad' not in payload else NOT_AUTHORIZED if attempt == 1 else IMPLEMENTATION_ERROR
+        ),
+    )
     uplink.log.await_line('the cloud says: Implementation specific error')
     uplink.process.send_signal(signal.SIGUSR1)
     uplink.log.await_line("dropped 'home/event' (5 bytes)", times=3)
@@ -137,45 +190,64 @@ def test_a_cloud_that_disconnects_after_each_refusal() -> None:
     """As HiveMQ does."""
     refusal = Disconnect(bytes([NOT_AUTHORIZED]), first=NOT_AUTHORIZED)
     for n in 3, 5:
-        _, uplink, cloud = start_with_backlog([*(f'bad {i}' for i in range(n)), 'leak', 'open', 'closed'],
-                                              lambda payload, _: refusal if 'bad' in payload else ACCEPT, constants=NO_RETRY)
+        _, uplink, cloud = start_with_backlog(
+            [*(f'bad {i}' for i in range(n)), 'leak', 'open', 'closed'],
+            lambda payload, _: refusal if 'bad' in payload else ACCEPT,
+            constants=NO_RETRY,
+        )
         expect(uplink.payloads(), ['leak', 'open', 'closed'])
         expect(cloud.log.having('lost in the closing connection'), [])
 
 
 def test_a_message_is_not_blamed_for_the_breaks_of_another() -> None:
-    _, uplink, _ = start_with_backlog(['bad', 'leak', 'open'], constants=NO_RETRY,
-                                      policy=lambda payload, attempt: CLOSE if payload == 'bad' or payload == 'leak' and attempt < 3 else ACCEPT)
+    _, uplink, _ = start_with_backlog(
+        ['bad', 'leak', 'open'],
+        constants=NO_RETRY,
+        policy=lambda payload, attempt: CLOSE if payload == 'bad' or payload == 'leak' and attempt < 3 else ACCEPT,
+    )
     expect(uplink.payloads(), ['leak', 'open'])
 
 
 def test_each_last_try_is_a_whole_one() -> None:
     """The leak is refused once, and fails twice more in its last try. The failures of the message before it do not count."""
     for failure, n_failures in (CLOSE, 5), (IMPLEMENTATION_ERROR, 3):
-        _, uplink, _ = start_with_backlog(['bad', 'leak', 'open'], constants=NO_RETRY,
-                                          policy=lambda payload, attempt: failure if payload == 'bad' or payload == 'leak' and attempt <= n_failures else ACCEPT)
+        _, uplink, _ = start_with_backlog(
+            ['bad', 'leak', 'open'],
+            constants=NO_RETRY,
+            policy=lambda payload, attempt: (
+                failure if payload == 'bad' or payload == 'leak' and attempt <= n_failures else ACCEPT
+            ),
+        )
         expect(uplink.payloads(), ['open', 'leak', 'open'])
 
 
 def test_the_pauses_in_a_row_of_messages_that_end_the_connection() -> None:
     """They grow with each message, so that a passing fault can end. They do not grow with each try, which would stall the rest."""
-    _, uplink, _ = start_with_backlog(['bad 1', 'bad 2', 'bad 3', 'good'], lambda payload, _: CLOSE if 'bad' in payload else ACCEPT,
-                                      constants=NO_RETRY | {'MAX_PAUSE_S': 60})
+    _, uplink, _ = start_with_backlog(
+        ['bad 1', 'bad 2', 'bad 3', 'good'],
+        lambda payload, _: CLOSE if 'bad' in payload else ACCEPT,
+        constants=NO_RETRY | {'MAX_PAUSE_S': 60},
+    )
     uplink.log.await_line('Next attempt in', times=11)
     expect(uplink.pauses()[:11], [0.01, 0.02, 0.04, 0.01, 0.01, 0.08, 0.01, 0.01, 0.16, 0.01, 0.02])
 
 
 def test_a_passing_error() -> None:
     """RabbitMQ answers like this while a queue is full."""
-    _, uplink, _ = start_with_backlog(numbers(20), lambda payload, attempt: IMPLEMENTATION_ERROR if '5' in payload and attempt < 4 else ACCEPT)
+    _, uplink, _ = start_with_backlog(
+        numbers(20), lambda payload, attempt: IMPLEMENTATION_ERROR if '5' in payload and attempt < 4 else ACCEPT
+    )
     expect(uplink.payloads(), numbers(20))
     expect(uplink.pauses()[-6:], [0.01, 0.02, 0.04] * 2)
 
 
 def test_an_error_for_all_messages() -> None:
     """Only the oldest waits. Otherwise a queue that drains slowly would take a later one, and the oldest would fail its last try."""
-    _, uplink, cloud = start_with_backlog(numbers(3), lambda payload, attempt: IMPLEMENTATION_ERROR if attempt < (5 if payload == '0' else 2) else ACCEPT,
-                                          constants=NO_RETRY)
+    _, uplink, cloud = start_with_backlog(
+        numbers(3),
+        lambda payload, attempt: IMPLEMENTATION_ERROR if attempt < (5 if payload == '0' else 2) else ACCEPT,
+        constants=NO_RETRY,
+    )
     cloud.log.await_line(': 2 is accepted')
     expect(uplink.payloads(), numbers(3))
     expect(cloud.attempts, [*'0000', *'12', *'012', 'end'])
@@ -183,23 +255,35 @@ def test_an_error_for_all_messages() -> None:
 
 def test_temporary_reasons_never_count() -> None:
     """Server unavailable, busy and shutting down, keep alive timeout, session taken over, message rate, quota and connection rate."""
-    answers: dict[str, Answer] = {f'{code:x} {rest.hex()}': Disconnect(bytes([code]) + rest)
-                                  for code in b'\x88\x89\x8b\x8d\x8e\x96\x97\x9f' for rest in (b'', b'\0', b'\4\x1f\0\1x')}
+    answers: dict[str, Answer] = {
+        f'{code:x} {rest.hex()}': Disconnect(bytes([code]) + rest)
+        for code in b'\x88\x89\x8b\x8d\x8e\x96\x97\x9f'
+        for rest in (b'', b'\0', b'\4\x1f\0\1x')
+    }
     answers['PUBACK'] = QUOTA_EXCEEDED
-    _, uplink, _ = start_with_backlog(list(answers), lambda payload, attempt: answers[payload] if attempt < 4 else ACCEPT,
-                                      constants=NO_RETRY | {'MAX_PAUSE_S': 0.01, 'MAX_BREAKS': 1, 'PATIENCE_S': 0})
+    _, uplink, _ = start_with_backlog(
+        list(answers),
+        lambda payload, attempt: answers[payload] if attempt < 4 else ACCEPT,
+        constants=NO_RETRY | {'MAX_PAUSE_S': 0.01, 'MAX_BREAKS': 1, 'PATIENCE_S': 0},
+    )
     expect(uplink.payloads(), list(answers))
 
 
 def test_another_disconnect_is_one_break() -> None:
     """A cloud also says "not authorized" when a token has expired."""
-    _, uplink, _ = start_with_backlog(numbers(3), lambda _, attempt: Disconnect(bytes([NOT_AUTHORIZED])) if attempt < 3 else ACCEPT, constants=NO_RETRY)
+    _, uplink, _ = start_with_backlog(
+        numbers(3),
+        lambda _, attempt: Disconnect(bytes([NOT_AUTHORIZED])) if attempt < 3 else ACCEPT,
+        constants=NO_RETRY,
+    )
     expect(uplink.payloads(), numbers(3))
 
 
 def discard_the_blocker(uplink: Uplink, reason: str) -> None:
-    expect(uplink.log.await_line('blocks the rest'),
-           f"'home/event' (5 bytes) blocks the rest: {reason}. To discard it, run: sudo kill -USR1 {uplink.process.pid}\n")
+    expect(
+        uplink.log.await_line('blocks the rest'),
+        f"'home/event' (5 bytes) blocks the rest: {reason}. To discard it, run: sudo kill -USR1 {uplink.process.pid}\n",
+    )
     uplink.process.send_signal(signal.SIGUSR1)
     uplink.log.await_line("dropped 'home/event' (5 bytes)")
 
@@ -207,7 +291,9 @@ def discard_the_blocker(uplink: Uplink, reason: str) -> None:
 def test_discarding_a_message_that_always_exceeds_a_quota() -> None:
     answers: list[Answer] = [QUOTA_EXCEEDED, Disconnect(bytes([QUOTA_EXCEEDED, 0]))]
     for answer in answers:
-        _, uplink, _ = start_with_backlog(['0', 'stuck', '1'], lambda payload, _: answer if payload == 'stuck' else ACCEPT)
+        _, uplink, _ = start_with_backlog(
+            ['0', 'stuck', '1'], lambda payload, _: answer if payload == 'stuck' else ACCEPT
+        )
         discard_the_blocker(uplink, 'Quota exceeded')
         expect(uplink.payloads(), numbers(2))
 
@@ -254,7 +340,9 @@ def test_a_cloud_without_qos_1() -> None:
 def test_tls_at_a_plain_port() -> None:
     edge, cloud = Edge(), PlainCloud()
     cloud.start()
-    Uplink(edge, cloud, tls=True).log.await_line(f'cannot connect to the cloud at 127.0.0.1, port {cloud.port}, with TLS')
+    Uplink(edge, cloud, tls=True).log.await_line(
+        f'cannot connect to the cloud at 127.0.0.1, port {cloud.port}, with TLS'
+    )
 
 
 def test_a_link_that_keeps_breaking() -> None:
@@ -263,8 +351,12 @@ def test_a_link_that_keeps_breaking() -> None:
 
 
 def test_a_silent_link_is_not_the_fault_of_the_message() -> None:
-    _, uplink, _ = start_with_backlog(numbers(2), lambda payload, attempt: FALL_SILENT if (payload, attempt) == ('0', 1) else ACCEPT,
-                                      constants=SHORT_PAUSES | {'MAX_BREAKS': 1}, keepalive=1)
+    _, uplink, _ = start_with_backlog(
+        numbers(2),
+        lambda payload, attempt: FALL_SILENT if (payload, attempt) == ('0', 1) else ACCEPT,
+        constants=SHORT_PAUSES | {'MAX_BREAKS': 1},
+        keepalive=1,
+    )
     expect(list(dict.fromkeys(uplink.payloads())), numbers(2))
 
 
@@ -283,7 +375,9 @@ def test_a_refused_login() -> None:
     cloud.start()
     for settings in VERSIONS:
         uplink = Uplink(edge, cloud, {}, None, password='new', **settings)
-        uplink.log.await_line('the cloud refuses the login: Not authorized. Check the settings in [cloud]. Next attempt in 300 s')
+        uplink.log.await_line(
+            'the cloud refuses the login: Not authorized. Check the settings in [cloud]. Next attempt in 300 s'
+        )
         uplink.stop()
     uplink = Uplink(edge, cloud, password='new')
     edge.publish(*numbers(5))
@@ -296,7 +390,9 @@ def test_a_refused_login() -> None:
 def test_the_edge_refuses_a_login_or_a_filter() -> None:
     edge, cloud = Edge(), PlainCloud()
     Uplink(edge, cloud, at_edge={'password': 'wrong'}).log.await_line('the edge refuses the login')
-    Uplink(edge, cloud, at_edge={'subscribe': 'home/a?every:often'}).log.await_line('the edge refuses subscribe = home/a?every:often')
+    Uplink(edge, cloud, at_edge={'subscribe': 'home/a?every:often'}).log.await_line(
+        'the edge refuses subscribe = home/a?every:often'
+    )
 
 
 run(globals())

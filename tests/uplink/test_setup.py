@@ -1,28 +1,58 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """What a user does with examples/uplink: try it, make mistakes in the settings, and follow the README's advice."""
+
 import json
 import os
 import re
 import subprocess
 
-from stage import EXAMPLE, NO_RETRY, PYTHON, ROOT, Edge, PlainCloud, Uplink, check, expect, new_folder, new_port, numbers, readme_block, run, start
+from stage import (
+    EXAMPLE,
+    NO_RETRY,
+    PYTHON,
+    ROOT,
+    Edge,
+    PlainCloud,
+    Uplink,
+    check,
+    expect,
+    new_folder,
+    new_port,
+    numbers,
+    readme_block,
+    run,
+    start,
+)
 
 OLD = ROOT / 'tests/data/uplink-1.5.0'
 
 
 def readme_command(part: str) -> str:
-    return next(command for command in re.findall('`(mosquitto_sub .*?)`', (EXAMPLE / 'README.md').read_text()) if part in command)
+    return next(
+        command
+        for command in re.findall('`(mosquitto_sub .*?)`', (EXAMPLE / 'README.md').read_text())
+        if part in command
+    )
 
 
 def test_try() -> None:
     ports = ' '.join(str(new_port()) for _ in range(3))
-    said = subprocess.check_output([EXAMPLE / 'try'], env=os.environ | {'PORTS': ports, 'PLUGIN': os.environ['TEST_PLUGIN']}, text=True)
-    check(re.search(r'^Saved: [1-9]', said, re.MULTILINE), said)  # on a busy machine the house is slower, and saves less
+    said = subprocess.check_output(
+        [EXAMPLE / 'try'], env=os.environ | {'PORTS': ports, 'PLUGIN': os.environ['TEST_PLUGIN']}, text=True
+    )
+    check(
+        re.search(r'^Saved: [1-9]', said, re.MULTILINE), said
+    )  # on a busy machine the house is slower, and saves less
 
 
 def test_without_paho_2() -> None:
-    result = subprocess.run([EXAMPLE / 'try'], env=os.environ | {'PYTHON': 'false', 'PLUGIN': os.environ['TEST_PLUGIN']}, capture_output=True, text=True)
+    result = subprocess.run(
+        [EXAMPLE / 'try'],
+        env=os.environ | {'PYTHON': 'false', 'PLUGIN': os.environ['TEST_PLUGIN']},
+        capture_output=True,
+        text=True,
+    )
     check(result.returncode == 1 and "pip install 'paho-mqtt" in result.stderr, result)
     result = subprocess.run([PYTHON, '-S', EXAMPLE / 'uplink.py'], capture_output=True, text=True)
     expect(result.stderr, 'this Python lacks Paho 2: see step 1 of README.md\n')
@@ -30,13 +60,25 @@ def test_without_paho_2() -> None:
 
 def test_a_paho_without_a_private_name() -> None:
     for name, removal in ('_handle_pingresp', 'client.Client._handle_pingresp'), ('readUTF', 'properties.readUTF'):
-        result = subprocess.run([PYTHON, '-c', f'from paho.mqtt import client, properties; del {removal}; import uplink'], cwd=EXAMPLE, capture_output=True, text=True)
-        check(result.returncode == 1 and result.stderr.startswith(f'this version of Paho lacks {name}, ') and result.stderr.count('\n') == 1, result)
+        result = subprocess.run(
+            [PYTHON, '-c', f'from paho.mqtt import client, properties; del {removal}; import uplink'],
+            cwd=EXAMPLE,
+            capture_output=True,
+            text=True,
+        )
+        check(
+            result.returncode == 1
+            and result.stderr.startswith(f'this version of Paho lacks {name}, ')
+            and result.stderr.count('\n') == 1,
+            result,
+        )
 
 
 def test_each_wrong_setting_gets_one_line() -> None:
     file = new_folder() / 'uplink.ini'
-    good = re.sub(r'(?m)^port = \d+', f'port = {new_port()}', (EXAMPLE / 'uplink.ini').read_text()).replace('host =\n', 'host = 127.0.0.1\n')
+    good = re.sub(r'(?m)^port = \d+', f'port = {new_port()}', (EXAMPLE / 'uplink.ini').read_text()).replace(
+        'host =\n', 'host = 127.0.0.1\n'
+    )
     for text, complaint in [
         (None, 'No such file'),
         ((EXAMPLE / 'uplink.ini').read_text(), '[cloud] host is missing'),
@@ -60,7 +102,13 @@ def test_each_wrong_setting_gets_one_line() -> None:
         if text:
             file.write_text(text)
         result = subprocess.run([PYTHON, EXAMPLE / 'uplink.py', file], capture_output=True, text=True, timeout=120)
-        check(result.returncode == 1 and result.stderr.count('\n') == 1 and complaint in result.stderr and 'secret' not in result.stderr, result)
+        check(
+            result.returncode == 1
+            and result.stderr.count('\n') == 1
+            and complaint in result.stderr
+            and 'secret' not in result.stderr,
+            result,
+        )
 
 
 def test_settings_from_another_editor() -> None:
@@ -73,8 +121,16 @@ def test_settings_from_another_editor() -> None:
 
 
 def test_no_password_is_published() -> None:
-    expect([line for file in EXAMPLE.glob('*.*') if file.suffix in ('.ini', '.conf', '.service')
-            for line in file.read_text().splitlines() if re.match(r'#?\w*password', line)], ['password ='] * 2)
+    expect(
+        [
+            line
+            for file in EXAMPLE.glob('*.*')
+            if file.suffix in ('.ini', '.conf', '.service')
+            for line in file.read_text().splitlines()
+            if re.match(r'#?\w*password', line)
+        ],
+        ['password ='] * 2,
+    )
 
 
 def test_removing_a_topic() -> None:
@@ -123,8 +179,12 @@ def start_bridges(guard: bool) -> tuple[Edge, PlainCloud]:
     cloud.start()
     edge.stop()
     bridges, config = (OLD / 'uplink.conf').read_text(), json.loads((OLD / 'uplink.json').read_text())
-    for old, new in [('127.0.0.1:1883', f'127.0.0.1:{edge.port}'), ('cloud.example.net:8883\nbridge_tls_use_os_certs true', f'127.0.0.1:{cloud.port}'),
-                     ('local-secret', 'uplink #password%'), ('cloud-secret', 'edge-1 #password%')]:
+    for old, new in [
+        ('127.0.0.1:1883', f'127.0.0.1:{edge.port}'),
+        ('cloud.example.net:8883\nbridge_tls_use_os_certs true', f'127.0.0.1:{cloud.port}'),
+        ('local-secret', 'uplink #password%'),
+        ('cloud-secret', 'edge-1 #password%'),
+    ]:
         check(old in bridges, old)
         bridges = bridges.replace(old, new)
     if guard:
@@ -157,7 +217,7 @@ def test_moving_from_the_old_bridges() -> None:
     cloud.receive_until('home/end')
     edge.log.await_line('Received PUBACK from uplink', times=2)
     edge.stop()
-    edge.lines = edge.lines[:edge.lines.index('# A filtered uplink')] + (EXAMPLE / 'edge.conf').read_text()
+    edge.lines = edge.lines[: edge.lines.index('# A filtered uplink')] + (EXAMPLE / 'edge.conf').read_text()
     edge.write('config.json', '{}')
     edge.start()
     edge.publish(*numbers(10))

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What the tests of the web console share: a browser, and the steps that a user takes in it."""
+
 import contextlib
 import os
 import sys
@@ -51,7 +52,9 @@ def prepare() -> None:
 
 
 def texts(selector: str) -> list[str]:
-    return browser.run('return [...document.querySelectorAll(arguments[0])].map(element => element.textContent)', selector)
+    return browser.run(
+        'return [...document.querySelectorAll(arguments[0])].map(element => element.textContent)', selector
+    )
 
 
 def try_filter(topic: str, filter: str) -> None:
@@ -65,8 +68,13 @@ def await_counts() -> None:
 def click_row(selector: str, text: str) -> None:
     """Point first, as a user does: until then, each new message moves the texts down by a row."""
     row = f'[...document.querySelectorAll("{selector} button")].find(row => row.textContent.includes({text!r}))'
-    box = browser.run('arguments[0].scrollIntoView({block: "nearest"}); return arguments[0].getBoundingClientRect()', browser.wait(row))
-    browser.command('Input.dispatchMouseEvent', type='mouseMoved', x=box['x'] + box['width'] / 2, y=box['y'] + box['height'] / 2)
+    box = browser.run(
+        'arguments[0].scrollIntoView({block: "nearest"}); return arguments[0].getBoundingClientRect()',
+        browser.wait(row),
+    )
+    browser.command(
+        'Input.dispatchMouseEvent', type='mouseMoved', x=box['x'] + box['width'] / 2, y=box['y'] + box['height'] / 2
+    )
     browser.send('POST', f'/element/{list(browser.wait(row).values())[0]}/click')
 
 
@@ -76,7 +84,9 @@ def has_value(selector: str, value: str) -> None:
 
 def pasted() -> str:
     """What the clipboard has."""
-    browser.run('document.body.append(Object.assign(document.createElement("textarea"), {id: "elsewhere", style: "position: fixed; top: 0"}))')
+    browser.run(
+        'document.body.append(Object.assign(document.createElement("textarea"), {id: "elsewhere", style: "position: fixed; top: 0"}))'
+    )
     browser.paste('#elsewhere')
     return browser.run('const field = document.getElementById("elsewhere"); field.remove(); return field.value')
 
@@ -122,9 +132,11 @@ def check_accessibility() -> None:
         return
     if not browser.run('return "axe" in window'):
         browser.command('Runtime.evaluate', expression=axe.read_text())
-    found = browser.run("""Object.defineProperty(document, 'hidden', {value: true, configurable: true}); // the console stops drawing
+    found = browser.run(
+        """Object.defineProperty(document, 'hidden', {value: true, configurable: true}); // the console stops drawing
         return axe.run({resultTypes: ['violations'], preload: false}).finally(() => delete document.hidden)
-            .then(({violations}) => violations.flatMap(({id, nodes}) => nodes.slice(0, 2).map(node => [id, node.html, node.failureSummary])))""")
+            .then(({violations}) => violations.flatMap(({id, nodes}) => nodes.slice(0, 2).map(node => [id, node.html, node.failureSummary])))"""
+    )
     # The filter is a text area, so that it wraps. ARIA's list of elements for the role combobox has only <input>.
     found = [fault for fault in found if not (fault[0] == 'aria-allowed-role' and 'id="filter"' in fault[1])]
     check(not found, found)

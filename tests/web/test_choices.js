@@ -17,7 +17,9 @@ const N_OF_A_KIND = 3; /* clicks with the same item, answers and lit controls, f
 const N_CHECKED = 60; /* filters that the tool is asked about */
 
 const page = Object.assign(globalThis, {setInterval() {}}); /* a context of its own would be much slower */
-for (const name of 'dom mqtt subscription fields conditions choices changes message feed history scopes menu-items boxes answers preview'.split(' ')) {
+for (const name of 'dom mqtt subscription fields conditions choices changes message feed history scopes menu-items boxes answers preview'.split(
+    ' ',
+)) {
     const filename = path.join(path.dirname(module.filename), `../../web/js/${name}.js`);
     vm.runInThisContext(fs.readFileSync(filename, 'utf8'), {filename});
 }
@@ -35,41 +37,58 @@ const HOUSE = {
     'tele/washer/SENSOR': ['{"ENERGY":{"Power":1840}}'],
     'tele/fridge/SENSOR': ['{"ENERGY":{"Power":88}}'],
     'cellar/temperature': ['18.2', 'unavailable'],
-    'rtl': ['{"id":77,"t":11.5}', '{"id":12,"t":3}', '{"id":77,"t":11.6}'],
-    'counter': ['{"id":1,"t":5}', '{"id":2,"t":5}'],
+    rtl: ['{"id":77,"t":11.5}', '{"id":12,"t":3}', '{"id":77,"t":11.6}'],
+    counter: ['{"id":1,"t":5}', '{"id":2,"t":5}'],
     'lora/all': [uplink('a1', 1), uplink('b2', 2), uplink('c3', 1)],
     'lora/one': [uplink('d4', 1), uplink('d4', 2), uplink('d4', 1)],
     'lora/first': [uplink('e5', 1)],
     'lora/flat': ['{"devEUI":"f6","channel":1}', '{"devEUI":"f6","channel":2}', '{"devEUI":"f6","channel":1}'],
     'lora/gateways': ['{"rxInfo":[{"mac":"g1"}]}', '{"rxInfo":[{"mac":"g2"}]}', '{"rxInfo":[{"mac":"g1"}]}'],
-    'analog': ['{"sensor":512}', '{"sensor":498}'],
-    'switched': ['{"channel":1}', '{"channel":2}', '{"channel":1}'],
-    'named': ['{"id":1,"device":"a"}', '{"id":2,"device":"b"}', '{"id":3,"device":"a"}', '{"id":1,"device":"a"}'],
-    'hub': ['{"device":"hub","id":1}', '{"device":"hub","id":2}', '{"device":"hub","id":1}'],
-    'pump': ['{"state":"running","fault":"E12","bar":2,"on":true,"job":"fill"}', '{"state":"running","bar":2.5}',
-        '{"state":"unavailable","fault":"none","bar":"jammed","on":"unknown","job":null}'],
-    'bms': ['{"cells":[3.3,3.1],"temp °C":20,"alarm":""}'],
+    analog: ['{"sensor":512}', '{"sensor":498}'],
+    switched: ['{"channel":1}', '{"channel":2}', '{"channel":1}'],
+    named: ['{"id":1,"device":"a"}', '{"id":2,"device":"b"}', '{"id":3,"device":"a"}', '{"id":1,"device":"a"}'],
+    hub: ['{"device":"hub","id":1}', '{"device":"hub","id":2}', '{"device":"hub","id":1}'],
+    pump: [
+        '{"state":"running","fault":"E12","bar":2,"on":true,"job":"fill"}',
+        '{"state":"running","bar":2.5}',
+        '{"state":"unavailable","fault":"none","bar":"jammed","on":"unknown","job":null}',
+    ],
+    bms: ['{"cells":[3.3,3.1],"temp °C":20,"alarm":""}'],
 };
-const publish = (topic, payload) => seen.add({topic, payload, properties: [], attributes: {}, bytes: payload.length, time: 0});
+const publish = (topic, payload) =>
+    seen.add({topic, payload, properties: [], attributes: {}, bytes: payload.length, time: 0});
 for (const [topic, payloads] of Object.entries(HOUSE)) for (const payload of payloads) publish(topic, payload);
 
 /** `place` is a topic, and perhaps a blank and a field. */
 function menuAt({topic, filter}, place) {
     const [clicked, name] = place.split(' ');
     const [editor, message] = [{topic, filter, browsed: '#'}, seen.latest.get(clicked)];
-    return name ? page.valueMenu(editor, message, page.fieldsOf(message).find(field => field.path == name)) : page.topicMenu(editor, message);
+    return name
+        ? page.valueMenu(
+              editor,
+              message,
+              page.fieldsOf(message).find((field) => field.path == name),
+          )
+        : page.topicMenu(editor, message);
 }
 
 /** The controls of a menu after some changes. `amount` is for the item's own box, and `amounts` for those of others. */
 function boxesOf(menu, {name}, {amount, amounts, ...changes}) {
     const {relation, value = '', isAny} = menu.comparison ?? {};
-    const offered = Object.fromEntries(menu.groups.flat().map(item => [item.name, item.box?.text ?? '']));
-    const isTyped = ['relation', 'value', 'isAny'].some(key => key in changes);
-    return {relation, value, isAny, isTyped, ...changes, amounts: {...offered, ...amounts, ...(amount !== undefined && {[name]: amount})}};
+    const offered = Object.fromEntries(menu.groups.flat().map((item) => [item.name, item.box?.text ?? '']));
+    const isTyped = ['relation', 'value', 'isAny'].some((key) => key in changes);
+    return {
+        relation,
+        value,
+        isAny,
+        isTyped,
+        ...changes,
+        amounts: {...offered, ...amounts, ...(amount !== undefined && {[name]: amount})},
+    };
 }
 
 function itemOf(menu, name) {
-    const item = menu.groups.flat().find(item => item.name == name);
+    const item = menu.groups.flat().find((item) => item.name == name);
     assert(item, `the menu has no ${name}`);
     return item;
 }
@@ -81,7 +100,7 @@ const click = (menu, name, changes) => page.proposalsFor(menu, itemOf(menu, name
 const point = (menu, name, changes) => page.previewFor(menu, itemOf(menu, name), boxesOf(menu, {name}, changes));
 
 const textOf = ({topic, filter}) => `${topic}?${filter}`;
-const subscriptionIn = text => ({topic: text.split('?')[0], filter: text.split('?')[1]});
+const subscriptionIn = (text) => ({topic: text.split('?')[0], filter: text.split('?')[1]});
 
 /* ---- examples ---- */
 
@@ -89,7 +108,7 @@ const subscriptionIn = text => ({topic: text.split('?')[0], filter: text.split('
 function outcomeOf(present, place, name, changes) {
     try {
         const {why, proposals} = click(menuAt(subscriptionIn(present), place), name, changes);
-        return why ? proposals.map(proposal => `${proposal.label}: ${textOf(proposal)}`) : textOf(proposals[0]);
+        return why ? proposals.map((proposal) => `${proposal.label}: ${textOf(proposal)}`) : textOf(proposals[0]);
     } catch (error) {
         if (error instanceof BadBox) return error.message;
         throw error;
@@ -115,187 +134,498 @@ function checkForEach(rows) {
     }
 }
 
-const [LEAK, POWER, T, H, BARE] = ['z/leak .water_leak', 'tele/washer/SENSOR .ENERGY.Power', 'z/climate .t', 'z/climate .h', 'cellar/temperature $payload'];
+const [LEAK, POWER, T, H, BARE] = [
+    'z/leak .water_leak',
+    'tele/washer/SENSOR .ENERGY.Power',
+    'z/climate .t',
+    'z/climate .h',
+    'cellar/temperature $payload',
+];
 const NEW_LEAK = 'New alarm: #?becomes&.water_leak=true';
 
 const cases = {
-    'a second alarm is a question': () => checkExamples([
-        ['#?becomes&.battery<20', LEAK, 'once', {}, [NEW_LEAK, 'Both at once: #?becomes&.battery<20&.water_leak=true']],
-        ['#?becomes:3m&skip:first&.ENERGY.Power<5', LEAK, 'once', {}, [NEW_LEAK]],
-        ['#?becomes:3m&skip:first&.battery<5', LEAK, 'condition', {},
-            ['New filter: #?.water_leak=true', 'Both at once: #?becomes:3m&skip:first&.battery<5&.water_leak=true']],
-        ['#?becomes&.battery<20', T, 'once', {}, ['New alarm: z/climate?becomes&.t<21.5', 'Both at once: #?becomes&.battery<20&.t<21.5']],
-        ['z/oven?becomes&.t>80', 'z/oven .mode', 'once', {}, ['New alarm: z/oven?becomes&.mode=run', 'Both at once: z/oven?becomes&partial&.t>80&.mode=run']],
-        ['z/climate?becomes&.h>90&.t<5', T, 'finished', {},
-            ['New alarm: z/climate?becomes:3m&skip:first&.t<5', 'Both at once: z/climate?becomes:3m&skip:first&.h>90&.t<5']],
-        ['#?.battery<20', POWER, 'condition', {}, ['New filter: tele/washer/SENSOR?.ENERGY.Power<1840']],
-        ['#?.battery<20', POWER, 'mean', {}, ['New filter: tele/washer/SENSOR?every:1m&mean:.ENERGY.Power']],
-        ['#?every:5m', T, 'once', {}, ['New alarm: z/climate?becomes&.t<21.5', 'Replace it: #?becomes&.t<21.5']],
-        ['z/climate?becomes:3m&skip:first&get:.t&.t<5', 'z/climate', 'quiet', {}, ['New alarm: z/climate?silent:15m', 'Replace it: z/climate?get:.t&silent:15m']],
-        ['z/climate?becomes:3m&skip:first&per:.id&.t<5', T, 'once', {}, ['Replace it: z/climate?per:.id&becomes&.t<5', 'New alarm: z/climate?becomes&.t<5']],
-    ]),
-    'editing keeps the rest': () => checkExamples([
-        ['z/door?becomes:10m&.contact!=true', 'z/door .contact', 'lasted', {amount: '5m'}, 'z/door?becomes:5m&.contact!=true'],
-        ['z/leak?becomes&.water_leak=true', LEAK, 'condition', {scope: 'z/+'}, 'z/+?becomes&.water_leak=true'],
-        ['$share/g/#?.t<9&.h=1', T, 'condition', {value: '5', scope: 'z/+'}, '$share/g/z/+?.t<5&.h=1'],
-        ["#?sql:.t <= 9 OR .s = 'a OR .t < 1'", T, 'condition', {value: '5'}, "#?sql:.t <= 5 OR .s = 'a OR .t < 1'"],
-        ['#?becomes&refresh:1h&.t<5', T, 'finished', {}, '#?becomes:3m&refresh:1h&skip:first&.t<5'],
-        ['z/climate?.t>1', T, 'condition', {relation: '<', value: '5'}, ['Replace it: z/climate?.t<5', 'Both at once: z/climate?.t>1&.t<5']],
-        ['z/climate?.t>9', T, 'condition', {relation: '<', value: '5'}, ['Replace it: z/climate?.t<5']],
-        ['z/climate?.t>9&.t<20', T, 'condition', {value: '5'}, ['Replace it: z/climate?.t<5']],
-    ]),
-    'choices add to a filter': () => checkExamples([
-        ['#?every:1m&changed:', T, 'changed', {}, '#?every:1m&changed:.t'],
-        ['#?changed&except:', T, 'ignore', {}, '#?changed&except:.t'],
-        ['#?get:.h', T, 'get', {}, '#?get:.h,.t'],
-        ['#?room=a&.t', T, 'condition', {}, '#?room=a&.t<21.5'],
-        ['#?sql:.a < 9 OR .h > 1', 'z/climate .mode', 'condition', {}, "#?sql:(.a < 9 OR .h > 1) AND .mode = 'a&b'"],
-        ['#?sql:.t BETWEEN 1 AND 99', T, 'condition', {}, '#?sql:.t BETWEEN 1 AND 99 AND .t < 21.5'],
-        ['#?tag:a', T, 'mean', {}, '#?every:1m&mean:.t&tag:a'],
-        ['z/climate?tag:a', T, 'condition', {}, ['Replace it: z/climate?.t<21.5']],
-        ['#?every:5m&max:.h&.h>0', T, 'mean', {amount: '1m'}, '#?every:1m&max:.h&mean:.t&.h>0'],
-        ['z/climate?changed:.t&by:1&refresh:1h', H, 'ignore', {}, ['Replace it: z/climate?refresh:1h&changed&except:.h', 'New filter: z/climate?changed&except:.h']],
-        ['z/climate?changed&except:.h', T, 'get', {}, ['Replace it: z/climate?changed&get:.t', 'New filter: z/climate?get:.t']],
-        ['z/climate?spike:.t:5', T, 'mean', {}, 'z/climate?spike:.t:5&every:1m&mean:.t'],
-        ['z/climate?spike:.t:5', T, 'once', {}, ['Replace it: z/climate?becomes&.t<21.5']],
-        ['z/climate?every:1m&changed:.t', T, 'mean', {}, ['Replace it: z/climate?every:1m&mean:.t']],
-    ]),
-    'a filter has one dead band': () => checkExamples([
-        ['z/climate?changed:.t&by:0.5', H, 'changed', {amount: '5'},
-            ['By 5 for all: z/climate?changed:.t,.h&by:5', 'By 0.5 for all: z/climate?changed:.t,.h&by:0.5', 'New filter: z/climate?changed:.h&by:5']],
-        ['z/climate?changed:.t&by:0.5', H, 'changed', {},
-            ['Any change for all: z/climate?changed:.t,.h', 'By 0.5 for all: z/climate?changed:.t,.h&by:0.5', 'New filter: z/climate?changed:.h']],
-        ['#?changed:.t&by:0.5', H, 'changed', {amount: '0.5'}, '#?changed:.t,.h&by:0.5'],
-        ['#?changed:.t&by:0.5', T, 'changed', {amount: ''}, '#?changed:.t'],
-        ['#?changed:.t&by:0.5', T, 'changed', {amount: '10 %'}, '#?changed:.t&by:10%'],
-        ['#?changed:.t&by:10%&by:5', T, 'changed', {amount: '2'}, '#?changed:.t&by:10%&by:2'],
-    ]),
-    'the menu starts from the field': () => checkExamples([
-        ['#?', LEAK, 'once', {}, '#?becomes&.water_leak=true'],
-        ['#?', 'z/new .water_leak', 'once', {}, '#?becomes&.water_leak=true'],
-        ['#?', 'z/new .error', 'once', {}, 'Type the value to compare with.'],
-        ['#?', 'z/new .error', 'once', {value: 'jam'}, 'z/new?becomes&.error=jam'],
-        ['#?', 'z/new .error', 'condition', {relation: '!=', value: 'null'}, 'z/new?sql:.error IS NOT NULL'],
-        ['#?', BARE, 'once', {}, 'cellar/temperature?becomes&$payload<18.2'],
-        ['#?', BARE, 'once', {relation: '=', value: 'unavailable'}, 'cellar/temperature?becomes&$payload=unavailable'],
-        ['#?', BARE, 'mean', {}, 'cellar/temperature?every:1m&mean:$payload'],
-        ['#?', 'z/door .battery', 'once', {}, '#?becomes&.battery<14'],
-        ['#?', 'z/door .battery', 'mean', {}, 'z/door?every:1m&mean:.battery'],
-        ['tele/+/SENSOR?', POWER, 'mean', {}, 'tele/+/SENSOR?every:1m&mean:.ENERGY.Power'],
-        ['#?', 'rtl .id', 'condition', {}, 'rtl?.id=77'],
-    ]),
-    'reminders, hysteresis and shared topics': () => checkExamples([
-        ['#?', LEAK, 'remind', {amount: '2h'}, '#?becomes&refresh:2h&.water_leak=true'],
-        ['#?becomes:10m&.t>30', T, 'remind', {}, '#?becomes:10m&refresh:1h&.t>30'],
-        ['#?becomes&.t>0.3', T, 'ends', {amount: '0,1'}, '#?becomes&by:0.2&.t>0.3'],
-        ['#?becomes&.t<20', T, 'ends', {amount: '18'}, 'Type a number above 20, at which all is well again.'],
-        ['#?', 'rtl .t', 'mean', {}, 'rtl?every:1m&mean:.t&per:.id'],
-        ['#?', 'rtl .t', 'changed', {amount: '1'}, 'rtl?changed:.t&by:1&per:.id'],
-        ['#?', 'rtl .t', 'mean', {per: ''}, 'rtl?every:1m&mean:.t'],
-        ['#?', 'counter', 'every', {}, 'counter?every:1m'],
-        ['#?', 'counter', 'every', {per: '.id'}, 'counter?every:1m&per:.id'],
-    ]),
-    '"For each" begins with the field that names the sensors': () => checkExamples(Object.entries({
-        'lora/all': '&per:.devEui', 'lora/one': '', 'lora/first': '', 'lora/flat': '', 'lora/gateways': '',
-        'counter': '', 'analog': '', 'rtl': '&per:.id', 'switched': '&per:.channel', 'named': '&per:.device', 'hub': '&per:.id',
-    }).map(([topic, per]) => ['#?', topic, 'quiet', {}, `${topic}?silent:15m${per}`])),
-    'a type or a gateway is not a sensor': () => checkForEach([
-        [i => ({sensor: i % 4 ? 'DS18B20' : 'DHT22', id: i % 4}), '.id', ''],
-        [i => ({device: `gw${i % 2}`, address: i % 6}), '.address', ''],
-        [i => ({Node: `gw${i % 2}`, address: i % 4, id: i % 11}), '.address', 'It mixes the 11 sensors of this topic.'],
-        [i => ({device: `gw${i % 2}`, address: i > 1 ? i % 4 : undefined}), '.address', ''],
-        [i => ({device: `gw${i % 2}`, address: i % 6}), '.device', mayMixText('.address', 6), {per: '.device'}],
-        [i => ({device: `d${i % 2}`, id: i % 3}), '.device', mayMixText('.id', 3)],
-        [i => ({device: `d${i % 2}`, id: i % 10}), '.device', mayMixText('.id', 10)],
-        [i => (i < 2 ? {device: `d${i}`} : {device: 'hub', id: i % 4}), '.device', mayMixText('.id', 4)],
-        [i => ({device: `d${i % 2}`, id: i == 3 ? null : i % 2}), '.device', mayMixText('.id', 3)],
-        [i => ({device: `d${i % 2}`, id: i}), '.device', ''],
-        [i => ({device: `d${i % 2}`, id: i % 2}), '.device', ''],
-        [i => ({sensor: `s${i % 2}`, devEui: `e${i % 2}`, id: i % 4}), '.devEui', ''],
-    ]),
-    'a channel among the readings is an input': () => checkForEach([
-        ...['data', 'payload', 'Values'].map(name => [i => ({[name]: {channel: i % 4}}), `.${name}.channel`, '']),
-        [i => ({data: {channel: i % 4}}), '', 'It mixes the 4 sensors of this topic.', {per: ''}],
-        [i => ({data: {channel: i}}), '', mayMixText('.data.channel', 12)],
-        [() => ({data: {channel: 1}}), '', '', {on: '#', filter: 'changed&per:.data.channel'}],
-        [i => ({devEui: 'a1', data: {channel: i % 4}}), '', ''],
-        [i => ({id: i % 3, data: {channel: i % 4}}), '.id', mayMixText('.data.channel', 4)],
-        [i => ({id: i % 3, data: {channel: i % 4}}), '.data.channel', 'It mixes the 3 sensors of this topic.', {per: '.data.channel'}],
-    ]),
-    'any other nested channel only gets a caution': () => checkForEach([
-        [() => ({Wifi: {Channel: 6}}), '', ''],
-        [i => ({Wifi: {Channel: i % 2 ? 6 : 11}}), '', mayMixText('.Wifi.Channel', 2)],
-        [i => ({Wifi: {Channel: i % 2 ? 6 : 11}}), '', mayMixText('.Wifi.Channel', 2), {filter: 'changed&per:.Wifi.Channel'}],
-        [i => ({mac: `m${i % 4}`, Wifi: {Channel: i % 2}}), '.mac', ''],
-        [i => ({device: `d${i % 2}`, Wifi: {Channel: i % 4}}), '.device', mayMixText('.Wifi.Channel', 4)],
-        [i => ({mac: `m${i % 3}`, adc: {channel: i % 2}}), '.mac', mayMixText('.adc.channel', 2)],
-        [i => ({mac: 'm', device: 'd', id: 1, serial: 2, adc: {channel: i % 4}}), '', mayMixText('.adc.channel', 4)],
-        [i => ({adc: {channel: i % 4}}), '.adc.channel', '', {per: '.adc.channel'}],
-        [i => ({adc: {channel: i}}), '', ''],
-        [i => ({dev_eui: 'a1', hotspots: [{channel: i % 4}]}), '', ''],
-        [i => ({rxInfo: [{channel: i % 4}]}), '', ''],
-    ]),
-    '"For each" holds for every answer': () => checkExamples([
-        ['lora/all?becomes&per:.devEui&.t>6', 'lora/all', 'quiet', {}, ['New alarm: lora/all?silent:15m&per:.devEui']],
-        ['#?becomes&.t>6', 'lora/all', 'quiet', {}, ['New alarm: lora/all?silent:15m&per:.devEui', 'Replace it: #?silent:15m&per:.devEui']],
-        ['#?becomes&per:.devEui&.t>6', 'lora/all', 'quiet', {per: ''}, ['New alarm: lora/all?silent:15m', 'Replace it: #?silent:15m']],
-        ['#?becomes&per:.devEui&.t>6', 'rtl', 'quiet', {}, ['New alarm: rtl?silent:15m&per:.id', 'Replace it: #?silent:15m&per:.id']],
-        ['lora/first?becomes&per:.devEui&.t>6', 'lora/first', 'quiet', {}, ['New alarm: lora/first?silent:15m&per:.devEui']],
-        ['#?becomes&per:$topic[0]&.battery<20', T, 'once', {},
-            ['New alarm: z/climate?becomes&.t<21.5', 'Both at once, for each $topic[0]: #?becomes&per:$topic[0]&.battery<20&.t<21.5']],
-        ['lora/all?becomes&.t>6', 'lora/all .t', 'condition', {value: '8'}, 'lora/all?becomes&.t>8'],
-        ['#?becomes:1m&.t>6', 'lora/all .t', 'once', {per: ''}, ['Replace it: #?becomes&.t>6', 'New alarm: lora/all?becomes&.t>6']],
-    ]),
-    'a new alarm gets what the user has set, and nothing of the present one': () => checkExamples([
-        ['#?becomes:1m&.t>6', 'lora/all .t', 'once', {}, ['Replace it: #?becomes&.t>6', 'New alarm, for each .devEui: lora/all?becomes&per:.devEui&.t>6']],
-        ['#?changed:.t&per:.id', 'lora/all .t', 'mean', {},
-            ['Replace it: #?every:1m&mean:.t&per:.id', 'New filter, for each .devEui: lora/all?every:1m&mean:.t&per:.devEui']],
-        ['#?becomes&per:.id&.t>6', 'counter', 'quiet', {}, ['New alarm: counter?silent:15m', 'Replace it: #?silent:15m']],
-        ['counter?becomes&per:.id&.t>6', 'counter', 'quiet', {}, ['New alarm: counter?silent:15m&per:.id']],
-        ['lora/one?becomes&per:.rxInfo[0].channel&.t>6', 'lora/one', 'quiet', {}, ['New alarm: lora/one?silent:15m']],
-        ['#?becomes&by:2&.t>6', T, 'once', {relation: '<', value: '-25'}, ['Replace it: #?becomes&by:2&.t<-25', 'New alarm: z/climate?becomes&.t<-25']],
-        ['#?becomes&by:2&.t>6', T, 'once', {relation: '<', value: '5'}, ['Replace it: #?becomes&by:2&.t<5', 'New alarm: z/climate?becomes&.t<5']],
-        ['#?becomes&by:2&.t>6', T, 'once', {relation: '<', value: '1', amounts: {ends: '2'}}, ['Replace it: #?becomes&by:1&.t<1', 'New alarm: z/climate?becomes&by:1&.t<1']],
-        ['#?becomes:3m&skip:first&.t<5', T, 'remind', {relation: '>', value: '90'},
-            ['Replace it: #?becomes:3m&skip:first&refresh:1h&.t>90', 'New alarm: z/climate?becomes&refresh:1h&.t>90']],
-    ]),
+    'a second alarm is a question': () =>
+        checkExamples([
+            [
+                '#?becomes&.battery<20',
+                LEAK,
+                'once',
+                {},
+                [NEW_LEAK, 'Both at once: #?becomes&.battery<20&.water_leak=true'],
+            ],
+            ['#?becomes:3m&skip:first&.ENERGY.Power<5', LEAK, 'once', {}, [NEW_LEAK]],
+            [
+                '#?becomes:3m&skip:first&.battery<5',
+                LEAK,
+                'condition',
+                {},
+                ['New filter: #?.water_leak=true', 'Both at once: #?becomes:3m&skip:first&.battery<5&.water_leak=true'],
+            ],
+            [
+                '#?becomes&.battery<20',
+                T,
+                'once',
+                {},
+                ['New alarm: z/climate?becomes&.t<21.5', 'Both at once: #?becomes&.battery<20&.t<21.5'],
+            ],
+            [
+                'z/oven?becomes&.t>80',
+                'z/oven .mode',
+                'once',
+                {},
+                ['New alarm: z/oven?becomes&.mode=run', 'Both at once: z/oven?becomes&partial&.t>80&.mode=run'],
+            ],
+            [
+                'z/climate?becomes&.h>90&.t<5',
+                T,
+                'finished',
+                {},
+                [
+                    'New alarm: z/climate?becomes:3m&skip:first&.t<5',
+                    'Both at once: z/climate?becomes:3m&skip:first&.h>90&.t<5',
+                ],
+            ],
+            ['#?.battery<20', POWER, 'condition', {}, ['New filter: tele/washer/SENSOR?.ENERGY.Power<1840']],
+            ['#?.battery<20', POWER, 'mean', {}, ['New filter: tele/washer/SENSOR?every:1m&mean:.ENERGY.Power']],
+            ['#?every:5m', T, 'once', {}, ['New alarm: z/climate?becomes&.t<21.5', 'Replace it: #?becomes&.t<21.5']],
+            [
+                'z/climate?becomes:3m&skip:first&get:.t&.t<5',
+                'z/climate',
+                'quiet',
+                {},
+                ['New alarm: z/climate?silent:15m', 'Replace it: z/climate?get:.t&silent:15m'],
+            ],
+            [
+                'z/climate?becomes:3m&skip:first&per:.id&.t<5',
+                T,
+                'once',
+                {},
+                ['Replace it: z/climate?per:.id&becomes&.t<5', 'New alarm: z/climate?becomes&.t<5'],
+            ],
+        ]),
+    'editing keeps the rest': () =>
+        checkExamples([
+            [
+                'z/door?becomes:10m&.contact!=true',
+                'z/door .contact',
+                'lasted',
+                {amount: '5m'},
+                'z/door?becomes:5m&.contact!=true',
+            ],
+            ['z/leak?becomes&.water_leak=true', LEAK, 'condition', {scope: 'z/+'}, 'z/+?becomes&.water_leak=true'],
+            ['$share/g/#?.t<9&.h=1', T, 'condition', {value: '5', scope: 'z/+'}, '$share/g/z/+?.t<5&.h=1'],
+            [
+                "#?sql:.t <= 9 OR .s = 'a OR .t < 1'",
+                T,
+                'condition',
+                {value: '5'},
+                "#?sql:.t <= 5 OR .s = 'a OR .t < 1'",
+            ],
+            ['#?becomes&refresh:1h&.t<5', T, 'finished', {}, '#?becomes:3m&refresh:1h&skip:first&.t<5'],
+            [
+                'z/climate?.t>1',
+                T,
+                'condition',
+                {relation: '<', value: '5'},
+                ['Replace it: z/climate?.t<5', 'Both at once: z/climate?.t>1&.t<5'],
+            ],
+            ['z/climate?.t>9', T, 'condition', {relation: '<', value: '5'}, ['Replace it: z/climate?.t<5']],
+            ['z/climate?.t>9&.t<20', T, 'condition', {value: '5'}, ['Replace it: z/climate?.t<5']],
+        ]),
+    'choices add to a filter': () =>
+        checkExamples([
+            ['#?every:1m&changed:', T, 'changed', {}, '#?every:1m&changed:.t'],
+            ['#?changed&except:', T, 'ignore', {}, '#?changed&except:.t'],
+            ['#?get:.h', T, 'get', {}, '#?get:.h,.t'],
+            ['#?room=a&.t', T, 'condition', {}, '#?room=a&.t<21.5'],
+            [
+                '#?sql:.a < 9 OR .h > 1',
+                'z/climate .mode',
+                'condition',
+                {},
+                "#?sql:(.a < 9 OR .h > 1) AND .mode = 'a&b'",
+            ],
+            ['#?sql:.t BETWEEN 1 AND 99', T, 'condition', {}, '#?sql:.t BETWEEN 1 AND 99 AND .t < 21.5'],
+            ['#?tag:a', T, 'mean', {}, '#?every:1m&mean:.t&tag:a'],
+            ['z/climate?tag:a', T, 'condition', {}, ['Replace it: z/climate?.t<21.5']],
+            ['#?every:5m&max:.h&.h>0', T, 'mean', {amount: '1m'}, '#?every:1m&max:.h&mean:.t&.h>0'],
+            [
+                'z/climate?changed:.t&by:1&refresh:1h',
+                H,
+                'ignore',
+                {},
+                ['Replace it: z/climate?refresh:1h&changed&except:.h', 'New filter: z/climate?changed&except:.h'],
+            ],
+            [
+                'z/climate?changed&except:.h',
+                T,
+                'get',
+                {},
+                ['Replace it: z/climate?changed&get:.t', 'New filter: z/climate?get:.t'],
+            ],
+            ['z/climate?spike:.t:5', T, 'mean', {}, 'z/climate?spike:.t:5&every:1m&mean:.t'],
+            ['z/climate?spike:.t:5', T, 'once', {}, ['Replace it: z/climate?becomes&.t<21.5']],
+            ['z/climate?every:1m&changed:.t', T, 'mean', {}, ['Replace it: z/climate?every:1m&mean:.t']],
+        ]),
+    'a filter has one dead band': () =>
+        checkExamples([
+            [
+                'z/climate?changed:.t&by:0.5',
+                H,
+                'changed',
+                {amount: '5'},
+                [
+                    'By 5 for all: z/climate?changed:.t,.h&by:5',
+                    'By 0.5 for all: z/climate?changed:.t,.h&by:0.5',
+                    'New filter: z/climate?changed:.h&by:5',
+                ],
+            ],
+            [
+                'z/climate?changed:.t&by:0.5',
+                H,
+                'changed',
+                {},
+                [
+                    'Any change for all: z/climate?changed:.t,.h',
+                    'By 0.5 for all: z/climate?changed:.t,.h&by:0.5',
+                    'New filter: z/climate?changed:.h',
+                ],
+            ],
+            ['#?changed:.t&by:0.5', H, 'changed', {amount: '0.5'}, '#?changed:.t,.h&by:0.5'],
+            ['#?changed:.t&by:0.5', T, 'changed', {amount: ''}, '#?changed:.t'],
+            ['#?changed:.t&by:0.5', T, 'changed', {amount: '10 %'}, '#?changed:.t&by:10%'],
+            ['#?changed:.t&by:10%&by:5', T, 'changed', {amount: '2'}, '#?changed:.t&by:10%&by:2'],
+        ]),
+    'the menu starts from the field': () =>
+        checkExamples([
+            ['#?', LEAK, 'once', {}, '#?becomes&.water_leak=true'],
+            ['#?', 'z/new .water_leak', 'once', {}, '#?becomes&.water_leak=true'],
+            ['#?', 'z/new .error', 'once', {}, 'Type the value to compare with.'],
+            ['#?', 'z/new .error', 'once', {value: 'jam'}, 'z/new?becomes&.error=jam'],
+            ['#?', 'z/new .error', 'condition', {relation: '!=', value: 'null'}, 'z/new?sql:.error IS NOT NULL'],
+            ['#?', BARE, 'once', {}, 'cellar/temperature?becomes&$payload<18.2'],
+            [
+                '#?',
+                BARE,
+                'once',
+                {relation: '=', value: 'unavailable'},
+                'cellar/temperature?becomes&$payload=unavailable',
+            ],
+            ['#?', BARE, 'mean', {}, 'cellar/temperature?every:1m&mean:$payload'],
+            ['#?', 'z/door .battery', 'once', {}, '#?becomes&.battery<14'],
+            ['#?', 'z/door .battery', 'mean', {}, 'z/door?every:1m&mean:.battery'],
+            ['tele/+/SENSOR?', POWER, 'mean', {}, 'tele/+/SENSOR?every:1m&mean:.ENERGY.Power'],
+            ['#?', 'rtl .id', 'condition', {}, 'rtl?.id=77'],
+        ]),
+    'reminders, hysteresis and shared topics': () =>
+        checkExamples([
+            ['#?', LEAK, 'remind', {amount: '2h'}, '#?becomes&refresh:2h&.water_leak=true'],
+            ['#?becomes:10m&.t>30', T, 'remind', {}, '#?becomes:10m&refresh:1h&.t>30'],
+            ['#?becomes&.t>0.3', T, 'ends', {amount: '0,1'}, '#?becomes&by:0.2&.t>0.3'],
+            ['#?becomes&.t<20', T, 'ends', {amount: '18'}, 'Type a number above 20, at which all is well again.'],
+            ['#?', 'rtl .t', 'mean', {}, 'rtl?every:1m&mean:.t&per:.id'],
+            ['#?', 'rtl .t', 'changed', {amount: '1'}, 'rtl?changed:.t&by:1&per:.id'],
+            ['#?', 'rtl .t', 'mean', {per: ''}, 'rtl?every:1m&mean:.t'],
+            ['#?', 'counter', 'every', {}, 'counter?every:1m'],
+            ['#?', 'counter', 'every', {per: '.id'}, 'counter?every:1m&per:.id'],
+        ]),
+    '"For each" begins with the field that names the sensors': () =>
+        checkExamples(
+            Object.entries({
+                'lora/all': '&per:.devEui',
+                'lora/one': '',
+                'lora/first': '',
+                'lora/flat': '',
+                'lora/gateways': '',
+                counter: '',
+                analog: '',
+                rtl: '&per:.id',
+                switched: '&per:.channel',
+                named: '&per:.device',
+                hub: '&per:.id',
+            }).map(([topic, per]) => ['#?', topic, 'quiet', {}, `${topic}?silent:15m${per}`]),
+        ),
+    'a type or a gateway is not a sensor': () =>
+        checkForEach([
+            [(i) => ({sensor: i % 4 ? 'DS18B20' : 'DHT22', id: i % 4}), '.id', ''],
+            [(i) => ({device: `gw${i % 2}`, address: i % 6}), '.address', ''],
+            [
+                (i) => ({Node: `gw${i % 2}`, address: i % 4, id: i % 11}),
+                '.address',
+                'It mixes the 11 sensors of this topic.',
+            ],
+            [(i) => ({device: `gw${i % 2}`, address: i > 1 ? i % 4 : undefined}), '.address', ''],
+            [(i) => ({device: `gw${i % 2}`, address: i % 6}), '.device', mayMixText('.address', 6), {per: '.device'}],
+            [(i) => ({device: `d${i % 2}`, id: i % 3}), '.device', mayMixText('.id', 3)],
+            [(i) => ({device: `d${i % 2}`, id: i % 10}), '.device', mayMixText('.id', 10)],
+            [(i) => (i < 2 ? {device: `d${i}`} : {device: 'hub', id: i % 4}), '.device', mayMixText('.id', 4)],
+            [(i) => ({device: `d${i % 2}`, id: i == 3 ? null : i % 2}), '.device', mayMixText('.id', 3)],
+            [(i) => ({device: `d${i % 2}`, id: i}), '.device', ''],
+            [(i) => ({device: `d${i % 2}`, id: i % 2}), '.device', ''],
+            [(i) => ({sensor: `s${i % 2}`, devEui: `e${i % 2}`, id: i % 4}), '.devEui', ''],
+        ]),
+    'a channel among the readings is an input': () =>
+        checkForEach([
+            ...['data', 'payload', 'Values'].map((name) => [
+                (i) => ({[name]: {channel: i % 4}}),
+                `.${name}.channel`,
+                '',
+            ]),
+            [(i) => ({data: {channel: i % 4}}), '', 'It mixes the 4 sensors of this topic.', {per: ''}],
+            [(i) => ({data: {channel: i}}), '', mayMixText('.data.channel', 12)],
+            [() => ({data: {channel: 1}}), '', '', {on: '#', filter: 'changed&per:.data.channel'}],
+            [(i) => ({devEui: 'a1', data: {channel: i % 4}}), '', ''],
+            [(i) => ({id: i % 3, data: {channel: i % 4}}), '.id', mayMixText('.data.channel', 4)],
+            [
+                (i) => ({id: i % 3, data: {channel: i % 4}}),
+                '.data.channel',
+                'It mixes the 3 sensors of this topic.',
+                {per: '.data.channel'},
+            ],
+        ]),
+    'any other nested channel only gets a caution': () =>
+        checkForEach([
+            [() => ({Wifi: {Channel: 6}}), '', ''],
+            [(i) => ({Wifi: {Channel: i % 2 ? 6 : 11}}), '', mayMixText('.Wifi.Channel', 2)],
+            [
+                (i) => ({Wifi: {Channel: i % 2 ? 6 : 11}}),
+                '',
+                mayMixText('.Wifi.Channel', 2),
+                {filter: 'changed&per:.Wifi.Channel'},
+            ],
+            [(i) => ({mac: `m${i % 4}`, Wifi: {Channel: i % 2}}), '.mac', ''],
+            [(i) => ({device: `d${i % 2}`, Wifi: {Channel: i % 4}}), '.device', mayMixText('.Wifi.Channel', 4)],
+            [(i) => ({mac: `m${i % 3}`, adc: {channel: i % 2}}), '.mac', mayMixText('.adc.channel', 2)],
+            [
+                (i) => ({mac: 'm', device: 'd', id: 1, serial: 2, adc: {channel: i % 4}}),
+                '',
+                mayMixText('.adc.channel', 4),
+            ],
+            [(i) => ({adc: {channel: i % 4}}), '.adc.channel', '', {per: '.adc.channel'}],
+            [(i) => ({adc: {channel: i}}), '', ''],
+            [(i) => ({dev_eui: 'a1', hotspots: [{channel: i % 4}]}), '', ''],
+            [(i) => ({rxInfo: [{channel: i % 4}]}), '', ''],
+        ]),
+    '"For each" holds for every answer': () =>
+        checkExamples([
+            [
+                'lora/all?becomes&per:.devEui&.t>6',
+                'lora/all',
+                'quiet',
+                {},
+                ['New alarm: lora/all?silent:15m&per:.devEui'],
+            ],
+            [
+                '#?becomes&.t>6',
+                'lora/all',
+                'quiet',
+                {},
+                ['New alarm: lora/all?silent:15m&per:.devEui', 'Replace it: #?silent:15m&per:.devEui'],
+            ],
+            [
+                '#?becomes&per:.devEui&.t>6',
+                'lora/all',
+                'quiet',
+                {per: ''},
+                ['New alarm: lora/all?silent:15m', 'Replace it: #?silent:15m'],
+            ],
+            [
+                '#?becomes&per:.devEui&.t>6',
+                'rtl',
+                'quiet',
+                {},
+                ['New alarm: rtl?silent:15m&per:.id', 'Replace it: #?silent:15m&per:.id'],
+            ],
+            [
+                'lora/first?becomes&per:.devEui&.t>6',
+                'lora/first',
+                'quiet',
+                {},
+                ['New alarm: lora/first?silent:15m&per:.devEui'],
+            ],
+            [
+                '#?becomes&per:$topic[0]&.battery<20',
+                T,
+                'once',
+                {},
+                [
+                    'New alarm: z/climate?becomes&.t<21.5',
+                    'Both at once, for each $topic[0]: #?becomes&per:$topic[0]&.battery<20&.t<21.5',
+                ],
+            ],
+            ['lora/all?becomes&.t>6', 'lora/all .t', 'condition', {value: '8'}, 'lora/all?becomes&.t>8'],
+            [
+                '#?becomes:1m&.t>6',
+                'lora/all .t',
+                'once',
+                {per: ''},
+                ['Replace it: #?becomes&.t>6', 'New alarm: lora/all?becomes&.t>6'],
+            ],
+        ]),
+    'a new alarm gets what the user has set, and nothing of the present one': () =>
+        checkExamples([
+            [
+                '#?becomes:1m&.t>6',
+                'lora/all .t',
+                'once',
+                {},
+                ['Replace it: #?becomes&.t>6', 'New alarm, for each .devEui: lora/all?becomes&per:.devEui&.t>6'],
+            ],
+            [
+                '#?changed:.t&per:.id',
+                'lora/all .t',
+                'mean',
+                {},
+                [
+                    'Replace it: #?every:1m&mean:.t&per:.id',
+                    'New filter, for each .devEui: lora/all?every:1m&mean:.t&per:.devEui',
+                ],
+            ],
+            [
+                '#?becomes&per:.id&.t>6',
+                'counter',
+                'quiet',
+                {},
+                ['New alarm: counter?silent:15m', 'Replace it: #?silent:15m'],
+            ],
+            ['counter?becomes&per:.id&.t>6', 'counter', 'quiet', {}, ['New alarm: counter?silent:15m&per:.id']],
+            [
+                'lora/one?becomes&per:.rxInfo[0].channel&.t>6',
+                'lora/one',
+                'quiet',
+                {},
+                ['New alarm: lora/one?silent:15m'],
+            ],
+            [
+                '#?becomes&by:2&.t>6',
+                T,
+                'once',
+                {relation: '<', value: '-25'},
+                ['Replace it: #?becomes&by:2&.t<-25', 'New alarm: z/climate?becomes&.t<-25'],
+            ],
+            [
+                '#?becomes&by:2&.t>6',
+                T,
+                'once',
+                {relation: '<', value: '5'},
+                ['Replace it: #?becomes&by:2&.t<5', 'New alarm: z/climate?becomes&.t<5'],
+            ],
+            [
+                '#?becomes&by:2&.t>6',
+                T,
+                'once',
+                {relation: '<', value: '1', amounts: {ends: '2'}},
+                ['Replace it: #?becomes&by:1&.t<1', 'New alarm: z/climate?becomes&by:1&.t<1'],
+            ],
+            [
+                '#?becomes:3m&skip:first&.t<5',
+                T,
+                'remind',
+                {relation: '>', value: '90'},
+                [
+                    'Replace it: #?becomes:3m&skip:first&refresh:1h&.t>90',
+                    'New alarm: z/climate?becomes&refresh:1h&.t>90',
+                ],
+            ],
+        ]),
     '"For each" offers its fields, and warns of mixed sensors'() {
         const menuOf = (topic, filter = '') => menuAt({topic: '#', filter}, topic);
         const labelsOf = (...place) => page.perChoices(menuOf(...place)).map(({label}) => label);
         assert.deepStrictEqual(labelsOf('lora/first'), ['none', 'devEui', 'channel']);
         assert.deepStrictEqual(labelsOf('rtl', 'silent:1m&per:$topic[0]'), ['none', 'id', '$topic[0]']);
         for (const [topic, per, caution] of [
-            ['lora/all', '', 'It mixes the 3 sensors of this topic.'], ['lora/all', '.rxInfo[0].channel', 'It mixes the 3 sensors of this topic.'],
-            ['rtl', '.devEui', 'It mixes the 2 sensors of this topic.'], ['counter', '', 'If .id names a sensor, it mixes 2 of them.'],
-            ['lora/all', '.devEui', ''], ['lora/one', '', ''], ['lora/first', '', ''], ['rtl', '.id,.t', ''],
+            ['lora/all', '', 'It mixes the 3 sensors of this topic.'],
+            ['lora/all', '.rxInfo[0].channel', 'It mixes the 3 sensors of this topic.'],
+            ['rtl', '.devEui', 'It mixes the 2 sensors of this topic.'],
+            ['counter', '', 'If .id names a sensor, it mixes 2 of them.'],
+            ['lora/all', '.devEui', ''],
+            ['lora/one', '', ''],
+            ['lora/first', '', ''],
+            ['rtl', '.id,.t', ''],
             ['named', '.device', 'If .id names a sensor, it mixes 3 of them.'],
-        ]) assert.strictEqual(point(menuOf(topic), 'quiet', {per}).caution, caution, `${topic} ${per}`);
+        ])
+            assert.strictEqual(point(menuOf(topic), 'quiet', {per}).caution, caution, `${topic} ${per}`);
     },
-    'a typed condition is not dropped without a question': () => checkExamples([
-        ['#?', T, 'every', {relation: '>', value: '6'}, ['Only if .t is above 6: z/climate?every:1m&.t>6', 'Without this condition: z/climate?every:1m']],
-        ['#?', T, 'every', {value: ' '}, 'z/climate?every:1m'],
-        ['#?', 'bms .alarm', 'every', {relation: '!='}, [`Only if .alarm is not "": bms?every:1m&sql:.alarm <> ''`, 'Without this condition: bms?every:1m']],
-        ['#?.t>6', T, 'every', {value: '6'}, '#?every:1m&.t>6'],
-        ['#?.t>6', T, 'changed', {value: '8', amount: '1'}, ['Only if .t is above 8: #?changed:.t&by:1&.t>8', 'Without this condition: #?changed:.t&by:1&.t>6']],
-        ['#?becomes&.t>6', T, 'every', {value: '8'}, [
-            'New filter, only if .t is above 8: z/climate?every:1m&.t>8', 'Replace it, only if .t is above 8: #?every:1m&.t>8',
-            'New filter, without this condition: z/climate?every:1m', 'Replace it, without this condition: #?every:1m']],
-        ['#?.battery<20', POWER, 'every', {value: '5'},
-            ['New filter, only if .ENERGY.Power is below 5: tele/washer/SENSOR?every:1m&.ENERGY.Power<5', 'Without this condition: #?every:1m&.battery<20']],
-    ]),
-    'an edit uses the boxes as they are shown': () => checkExamples([
-        ['#?becomes&by:2&.t>6', T, 'condition', {value: '8'}, '#?becomes&by:4&.t>8'],
-        ['#?becomes&by:2&.t>6', T, 'remind', {value: '8'}, '#?becomes&by:4&refresh:1h&.t>8'],
-        ['#?becomes&by:2&.t>6', T, 'condition', {value: '3'}, 'Type a number below 3, at which all is well again.'],
-        ['#?becomes&by:2&.t>6', T, 'condition', {amounts: {ends: ''}}, '#?becomes&.t>6'],
-        ['#?becomes&.t>6', T, 'condition', {amounts: {ends: '4', remind: '2h'}}, '#?becomes&by:2&refresh:2h&.t>6'],
-        ['#?becomes&refresh:15s&.t>6', T, 'condition', {amounts: {remind: '40s'}}, '#?becomes&refresh:40s&.t>6'],
-        ['#?becomes:3m&skip:first&.t<5', T, 'condition', {amounts: {finished: '9m'}}, '#?becomes:9m&skip:first&.t<5'],
-        ['#?becomes&skip:first&by:2&.t<5', T, 'condition', {value: '6'}, '#?becomes&skip:first&by:1&.t<6'],
-        ['z/climate?becomes&refresh:15s&.t>6', T, 'once', {}, ['Replace it: z/climate?becomes&.t>6']],
-        ['z/climate?becomes&by:2&.t>6', T, 'condition', {amounts: {lasted: '5m'}}, ['Replace it: z/climate?becomes:5m&.t>6']],
-        ['#?becomes&.t>6', T, 'condition', {amounts: {ends: '4', lasted: '5m'}}, 'An alarm that waits cannot end at another value.'],
-    ]),
+    'a typed condition is not dropped without a question': () =>
+        checkExamples([
+            [
+                '#?',
+                T,
+                'every',
+                {relation: '>', value: '6'},
+                ['Only if .t is above 6: z/climate?every:1m&.t>6', 'Without this condition: z/climate?every:1m'],
+            ],
+            ['#?', T, 'every', {value: ' '}, 'z/climate?every:1m'],
+            [
+                '#?',
+                'bms .alarm',
+                'every',
+                {relation: '!='},
+                [`Only if .alarm is not "": bms?every:1m&sql:.alarm <> ''`, 'Without this condition: bms?every:1m'],
+            ],
+            ['#?.t>6', T, 'every', {value: '6'}, '#?every:1m&.t>6'],
+            [
+                '#?.t>6',
+                T,
+                'changed',
+                {value: '8', amount: '1'},
+                ['Only if .t is above 8: #?changed:.t&by:1&.t>8', 'Without this condition: #?changed:.t&by:1&.t>6'],
+            ],
+            [
+                '#?becomes&.t>6',
+                T,
+                'every',
+                {value: '8'},
+                [
+                    'New filter, only if .t is above 8: z/climate?every:1m&.t>8',
+                    'Replace it, only if .t is above 8: #?every:1m&.t>8',
+                    'New filter, without this condition: z/climate?every:1m',
+                    'Replace it, without this condition: #?every:1m',
+                ],
+            ],
+            [
+                '#?.battery<20',
+                POWER,
+                'every',
+                {value: '5'},
+                [
+                    'New filter, only if .ENERGY.Power is below 5: tele/washer/SENSOR?every:1m&.ENERGY.Power<5',
+                    'Without this condition: #?every:1m&.battery<20',
+                ],
+            ],
+        ]),
+    'an edit uses the boxes as they are shown': () =>
+        checkExamples([
+            ['#?becomes&by:2&.t>6', T, 'condition', {value: '8'}, '#?becomes&by:4&.t>8'],
+            ['#?becomes&by:2&.t>6', T, 'remind', {value: '8'}, '#?becomes&by:4&refresh:1h&.t>8'],
+            ['#?becomes&by:2&.t>6', T, 'condition', {value: '3'}, 'Type a number below 3, at which all is well again.'],
+            ['#?becomes&by:2&.t>6', T, 'condition', {amounts: {ends: ''}}, '#?becomes&.t>6'],
+            ['#?becomes&.t>6', T, 'condition', {amounts: {ends: '4', remind: '2h'}}, '#?becomes&by:2&refresh:2h&.t>6'],
+            ['#?becomes&refresh:15s&.t>6', T, 'condition', {amounts: {remind: '40s'}}, '#?becomes&refresh:40s&.t>6'],
+            [
+                '#?becomes:3m&skip:first&.t<5',
+                T,
+                'condition',
+                {amounts: {finished: '9m'}},
+                '#?becomes:9m&skip:first&.t<5',
+            ],
+            ['#?becomes&skip:first&by:2&.t<5', T, 'condition', {value: '6'}, '#?becomes&skip:first&by:1&.t<6'],
+            ['z/climate?becomes&refresh:15s&.t>6', T, 'once', {}, ['Replace it: z/climate?becomes&.t>6']],
+            [
+                'z/climate?becomes&by:2&.t>6',
+                T,
+                'condition',
+                {amounts: {lasted: '5m'}},
+                ['Replace it: z/climate?becomes:5m&.t>6'],
+            ],
+            [
+                '#?becomes&.t>6',
+                T,
+                'condition',
+                {amounts: {ends: '4', lasted: '5m'}},
+                'An alarm that waits cannot end at another value.',
+            ],
+        ]),
     'a clicked word stays that word'() {
         checkExamples([
             ['#?', 'pump .state', 'once', {}, 'pump?becomes&.state=unavailable'],
@@ -305,48 +635,85 @@ const cases = {
             ['#?', 'pump .bar', 'once', {}, 'pump?becomes&.bar=jammed'],
             ['#?', 'pump .bar', 'mean', {}, 'pump?every:1m&mean:.bar'],
         ]);
-        const valuesAt = place => (menu => menu.comparison.relations.map(sign => sign + (page.valueFor(menu, sign) ?? '')))(menuAt(subscriptionIn('#?'), place));
-        assert.deepStrictEqual([BARE, 'pump .bar', 'pump .state'].map(valuesAt), [['<18.2', '>18.2', '=unavailable'], ['<2.5', '>2.5', '=jammed'], ['=', '!=']]);
+        const valuesAt = (place) =>
+            ((menu) => menu.comparison.relations.map((sign) => sign + (page.valueFor(menu, sign) ?? '')))(
+                menuAt(subscriptionIn('#?'), place),
+            );
+        assert.deepStrictEqual([BARE, 'pump .bar', 'pump .state'].map(valuesAt), [
+            ['<18.2', '>18.2', '=unavailable'],
+            ['<2.5', '>2.5', '=jammed'],
+            ['=', '!='],
+        ]);
     },
-    'any element of a list': () => checkExamples([
-        ['#?', 'bms .cells[1]', 'once', {value: '3'}, 'bms?becomes&.cells[1]<3'],
-        ['#?', 'bms .cells[1]', 'once', {value: '3', isAny: true}, 'bms?becomes&.cells[*]<3'],
-        ['bms?becomes&.cells[1]<3', 'bms .cells[1]', 'condition', {isAny: true}, 'bms?becomes&.cells[*]<3'],
-        ['bms?becomes&.cells[*]<3', 'bms .cells[0]', 'condition', {value: '2'}, 'bms?becomes&.cells[*]<2'],
-        ['bms?.cells[*]=3.3', 'bms .cells[0]', 'condition', {isAny: false}, 'bms?.cells[0]=3.3'],
-        ['bms?sql:.alarm = 1', 'bms .cells[0]', 'condition', {isAny: true}, 'bms?sql:.alarm = 1 AND .cells[*] < 3.3'],
-        ['bms?becomes&by:1&.cells[1]<3', 'bms .cells[1]', 'condition', {isAny: true}, ['Replace it: bms?becomes&.cells[*]<3']],
-        ['#?', 'bms .cells[1]', 'ends', {isAny: true, amount: '4'}, 'This needs "this element".'],
-        ['#?', 'bms .cells[1]', 'once', {isAny: true, relation: '=', value: 'null'}, 'A filter cannot compare any element with null. Choose "this element".'],
-    ]),
+    'any element of a list': () =>
+        checkExamples([
+            ['#?', 'bms .cells[1]', 'once', {value: '3'}, 'bms?becomes&.cells[1]<3'],
+            ['#?', 'bms .cells[1]', 'once', {value: '3', isAny: true}, 'bms?becomes&.cells[*]<3'],
+            ['bms?becomes&.cells[1]<3', 'bms .cells[1]', 'condition', {isAny: true}, 'bms?becomes&.cells[*]<3'],
+            ['bms?becomes&.cells[*]<3', 'bms .cells[0]', 'condition', {value: '2'}, 'bms?becomes&.cells[*]<2'],
+            ['bms?.cells[*]=3.3', 'bms .cells[0]', 'condition', {isAny: false}, 'bms?.cells[0]=3.3'],
+            [
+                'bms?sql:.alarm = 1',
+                'bms .cells[0]',
+                'condition',
+                {isAny: true},
+                'bms?sql:.alarm = 1 AND .cells[*] < 3.3',
+            ],
+            [
+                'bms?becomes&by:1&.cells[1]<3',
+                'bms .cells[1]',
+                'condition',
+                {isAny: true},
+                ['Replace it: bms?becomes&.cells[*]<3'],
+            ],
+            ['#?', 'bms .cells[1]', 'ends', {isAny: true, amount: '4'}, 'This needs "this element".'],
+            [
+                '#?',
+                'bms .cells[1]',
+                'once',
+                {isAny: true, relation: '=', value: 'null'},
+                'A filter cannot compare any element with null. Choose "this element".',
+            ],
+        ]),
     'words have names, and filters have escapes'() {
         checkExamples([['#?', 'bms .temp%20°C', 'once', {}, 'bms?becomes&.temp%20°C<20']]);
         for (const [filter, words] of [
-            ['.temp%20°C>6', '.temp °C is above 6'], ['.mode=a%26b', '.mode is a&b'], ['changed:.a%20b,.c', 'only changes of .a b, .c'],
+            ['.temp%20°C>6', '.temp °C is above 6'],
+            ['.mode=a%26b', '.mode is a&b'],
+            ['changed:.a%20b,.c', 'only changes of .a b, .c'],
             ['spike:.t:0.5,.switch:0.p:9', 'drop single jumps of .t by more than 0.5, .switch:0.p by more than 9'],
-            ['.a%0Ab%E2%80%AE=1', '.a%0Ab%E2%80%AE is 1'], ["sql:.a = '%20'", ".a is '%20'"],
+            ['.a%0Ab%E2%80%AE=1', '.a%0Ab%E2%80%AE is 1'],
+            ["sql:.a = '%20'", ".a is '%20'"],
         ]) {
             const parts = page.partsOf(filter);
             assert.strictEqual(page.inWords([...parts.options, ...parts.conditions][0], parts), words);
         }
     },
-    'numbers as people type them': () => checkExamples([
-        ['#?', T, 'changed', {amount: '0,5'}, 'z/climate?changed:.t&by:0.5'],
-        ['#?', T, 'condition', {value: ' \u221215,5 '}, 'z/climate?.t<-15.5'],
-        ['#?', T, 'condition', {relation: '=', value: ',5'}, 'z/climate?sql:.t = 0.5'],
-        ['#?', T, 'condition', {value: '1,500'}, 'Write 1500 or 1.500.'],
-        ['#?', T, 'condition', {value: '1.000,5'}, 'Type a number, such as 20 or -0.5.'],
-        ['#?', T, 'mean', {amount: '0,5h'}, 'Type a whole number. For a half, choose a smaller unit.'],
-        ['#?', LEAK, 'once', {value: 'True '}, '#?becomes&.water_leak=true'],
-        ['#?', LEAK, 'once', {value: 'yes'}, 'This field is true or false.'],
-    ]),
+    'numbers as people type them': () =>
+        checkExamples([
+            ['#?', T, 'changed', {amount: '0,5'}, 'z/climate?changed:.t&by:0.5'],
+            ['#?', T, 'condition', {value: ' \u221215,5 '}, 'z/climate?.t<-15.5'],
+            ['#?', T, 'condition', {relation: '=', value: ',5'}, 'z/climate?sql:.t = 0.5'],
+            ['#?', T, 'condition', {value: '1,500'}, 'Write 1500 or 1.500.'],
+            ['#?', T, 'condition', {value: '1.000,5'}, 'Type a number, such as 20 or -0.5.'],
+            ['#?', T, 'mean', {amount: '0,5h'}, 'Type a whole number. For a half, choose a smaller unit.'],
+            ['#?', LEAK, 'once', {value: 'True '}, '#?becomes&.water_leak=true'],
+            ['#?', LEAK, 'once', {value: 'yes'}, 'This field is true or false.'],
+        ]),
     'typed filters stay as they are'() {
         for (const [filter, place, name] of [
-            ['becomes & kv:.t <= 5', T, 'once'], ['.t<5&becomes:90s', T, 'lasted'], ['becomes&by:0.1&.t>0.3', T, 'ends'],
-            ["becomes&sql:.mode <> 'it''s' or .t>1", 'z/climate .mode', 'once'], ['becomes&sql:.water_leak = TRUE', LEAK, 'condition'],
-            ['sql:.error IS NOT NULL', 'z/new .error', 'condition'], ['.mode=K%C3%BCche', 'z/climate .mode', 'condition'],
-            ['every:1min&mean:.h,.t', T, 'mean'], ['changed:.t&by:10%', T, 'changed'], ['silent:10m&changed:.t', 'z/climate', 'quiet'],
-        ]) assert.strictEqual(outcomeOf('#?' + filter, place, name, {}), '#?' + filter);
+            ['becomes & kv:.t <= 5', T, 'once'],
+            ['.t<5&becomes:90s', T, 'lasted'],
+            ['becomes&by:0.1&.t>0.3', T, 'ends'],
+            ["becomes&sql:.mode <> 'it''s' or .t>1", 'z/climate .mode', 'once'],
+            ['becomes&sql:.water_leak = TRUE', LEAK, 'condition'],
+            ['sql:.error IS NOT NULL', 'z/new .error', 'condition'],
+            ['.mode=K%C3%BCche', 'z/climate .mode', 'condition'],
+            ['every:1min&mean:.h,.t', T, 'mean'],
+            ['changed:.t&by:10%', T, 'changed'],
+            ['silent:10m&changed:.t', 'z/climate', 'quiet'],
+        ])
+            assert.strictEqual(outcomeOf('#?' + filter, place, name, {}), '#?' + filter);
     },
     'random clicks': clickAtRandom,
 };
@@ -364,60 +731,112 @@ function pick(list) {
 function read(filter) {
     const [head, sql] = filter.split(/(?:^|&)sql:/);
     const clauses = head.split('&').filter(Boolean);
-    const conditions = [...clauses.filter(clause => /[<=>]/.test(clause)), ...(sql?.split(' AND ') ?? [])].map(text => {
-        const [, name, sign, value] = /^(.*?) ?(<>|!=|[<=>]|IS NOT|IS) ?(.*)$/.exec(text);
-        const relation = {'<>': '!=', 'IS NOT': '!=', 'IS': '='}[sign] ?? sign;
-        const plain = text => decodeURIComponent(text.replace(/['"]/g, ''));
-        const [path, constant] = [plain(name).replaceAll(' ', '%20'), plain(value).toLowerCase()];
-        return {name: path, relation, value: constant, text: path + relation + constant};
-    });
-    const options = clauses.filter(clause => !/[<=>]/.test(clause));
-    const has = word => options.some(option => option.startsWith(word));
-    return {options, conditions, has, isAlarm: has('becomes') || has('silent'), parts: [...options, ...conditions.map(({text}) => text)]};
+    const conditions = [...clauses.filter((clause) => /[<=>]/.test(clause)), ...(sql?.split(' AND ') ?? [])].map(
+        (text) => {
+            const [, name, sign, value] = /^(.*?) ?(<>|!=|[<=>]|IS NOT|IS) ?(.*)$/.exec(text);
+            const relation = {'<>': '!=', 'IS NOT': '!=', IS: '='}[sign] ?? sign;
+            const plain = (text) => decodeURIComponent(text.replace(/['"]/g, ''));
+            const [path, constant] = [plain(name).replaceAll(' ', '%20'), plain(value).toLowerCase()];
+            return {name: path, relation, value: constant, text: path + relation + constant};
+        },
+    );
+    const options = clauses.filter((clause) => !/[<=>]/.test(clause));
+    const has = (word) => options.some((option) => option.startsWith(word));
+    return {
+        options,
+        conditions,
+        has,
+        isAlarm: has('becomes') || has('silent'),
+        parts: [...options, ...conditions.map(({text}) => text)],
+    };
 }
 
-const anyPath = field => field?.path.replace(/\[\d+]/, '[*]');
+const anyPath = (field) => field?.path.replace(/\[\d+]/, '[*]');
 
 /** What a click may do without a question. */
 function checkUnasked(present, next, field, item, {amounts}) {
     const [before, after] = [read(present.filter), read(next.filter)];
-    const isKept = old => after.conditions.some(({text}) => text == old.text);
+    const isKept = (old) => after.conditions.some(({text}) => text == old.text);
     const isOwn = ({name}) => name == field?.path || name == anyPath(field);
-    const isEdit = (old, now) => isOwn(old) && isOwn(now) && now.relation == old.relation && (/[<>]/.test(old.relation) || now.value == old.value);
-    assert(before.conditions.every(old => isKept(old) || after.conditions.some(now => isEdit(old, now))), 'a condition is dropped or inverted');
-    const hasOthers = before.conditions.some(old => !item.compares || !isOwn(old));
+    const isEdit = (old, now) =>
+        isOwn(old) &&
+        isOwn(now) &&
+        now.relation == old.relation &&
+        (/[<>]/.test(old.relation) || now.value == old.value);
+    assert(
+        before.conditions.every((old) => isKept(old) || after.conditions.some((now) => isEdit(old, now))),
+        'a condition is dropped or inverted',
+    );
+    const hasOthers = before.conditions.some((old) => !item.compares || !isOwn(old));
     assert(!(before.isAlarm && after.conditions.length > before.conditions.length), 'a condition has joined an alarm');
     assert(!(hasOthers && after.isAlarm && !before.isAlarm), 'a condition has become part of an alarm');
-    assert(!(after.has('skip') && !before.has('skip') && (hasOthers || item.name != 'finished')), 'a condition is under skip:first');
-    const kinds = before.options.map(option => option.split(':')[0]).filter(kind => kind != 'per' && !(kind == 'by' && (item.name == 'changed' || amounts?.ends === '')));
+    assert(
+        !(after.has('skip') && !before.has('skip') && (hasOthers || item.name != 'finished')),
+        'a condition is under skip:first',
+    );
+    const kinds = before.options
+        .map((option) => option.split(':')[0])
+        .filter((kind) => kind != 'per' && !(kind == 'by' && (item.name == 'changed' || amounts?.ends === '')));
     assert(kinds.every(after.has), 'an option is dropped');
-    const bandOf = ({options}) => options.filter(option => option.startsWith('by:')).join();
-    assert(!(after.options.some(option => /^changed:.*,/.test(option)) && bandOf(before) != bandOf(after)), 'the dead band of another field has changed');
+    const bandOf = ({options}) => options.filter((option) => option.startsWith('by:')).join();
+    assert(
+        !(after.options.some((option) => /^changed:.*,/.test(option)) && bandOf(before) != bandOf(after)),
+        'the dead band of another field has changed',
+    );
 }
 
-const OPTION_OF_BOX = {ends: 'by', remind: 'refresh', lasted: 'becomes', finished: 'becomes', changed: 'by', every: 'every', mean: 'every', quiet: 'silent'};
+const OPTION_OF_BOX = {
+    ends: 'by',
+    remind: 'refresh',
+    lasted: 'becomes',
+    finished: 'becomes',
+    changed: 'by',
+    every: 'every',
+    mean: 'every',
+    quiet: 'silent',
+};
 
 /** The menu that has made a subscription is opened again. */
 function checkEditing(made, place, {name, box, compares, topic}) {
     const menu = menuAt(made, place);
-    const again = changes => click(menu, name, changes);
+    const again = (changes) => click(menu, name, changes);
     const changedParts = ({proposals: [next]}) => {
         const [before, after] = [read(made.filter).parts, read(next.filter).parts];
         assert.strictEqual(next.topic, made.topic, 'the topics have changed');
-        return [...before.filter(part => !after.includes(part)), ...after.filter(part => !before.includes(part))];
+        return [...before.filter((part) => !after.includes(part)), ...after.filter((part) => !before.includes(part))];
     };
     const checkOnly = (changes, ...beginnings) => {
         const parts = changedParts(again(changes));
-        assert(parts.length > 0 && parts.every(part => beginnings.some(beginning => part.startsWith(beginning))), `${JSON.stringify(changes)} has changed [${parts}]`);
+        assert(
+            parts.length > 0 && parts.every((part) => beginnings.some((beginning) => part.startsWith(beginning))),
+            `${JSON.stringify(changes)} has changed [${parts}]`,
+        );
     };
     const {why, proposals} = again({});
-    assert.deepStrictEqual([why, textOf(proposals[0])], ['', textOf(made)], `unchanged, it gives ${textOf(proposals[0])} ${why}`);
+    assert.deepStrictEqual(
+        [why, textOf(proposals[0])],
+        ['', textOf(made)],
+        `unchanged, it gives ${textOf(proposals[0])} ${why}`,
+    );
     if (topic) return;
-    assert.strictEqual(textOf(again({scope: 'x/#'}).proposals[0]), 'x/#?' + made.filter, 'a new scope has changed the filter');
+    assert.strictEqual(
+        textOf(again({scope: 'x/#'}).proposals[0]),
+        'x/#?' + made.filter,
+        'a new scope has changed the filter',
+    );
     const {field, comparison: {relation, value, isAny} = {}} = menu;
     const sign = relation == '<' ? 1 : -1;
-    if (box) checkOnly({amount: {time: '77s', band: '7.7', end: String(Number(value) + 7.7 * sign)}[box.kind]}, OPTION_OF_BOX[name]);
-    if (compares && name != 'ends' && /[<>]/.test(relation)) checkOnly({value: String(Number(value) + 0.25 * sign)}, (isAny ? anyPath(field) : field.path) + relation, 'by:');
+    if (box)
+        checkOnly(
+            {amount: {time: '77s', band: '7.7', end: String(Number(value) + 7.7 * sign)}[box.kind]},
+            OPTION_OF_BOX[name],
+        );
+    if (compares && name != 'ends' && /[<>]/.test(relation))
+        checkOnly(
+            {value: String(Number(value) + 0.25 * sign)},
+            (isAny ? anyPath(field) : field.path) + relation,
+            'by:',
+        );
 }
 
 /** Each answer has what the controls show that are not dimmed. A new filter beside the previewed edit has only what the user has set. */
@@ -431,21 +850,31 @@ function checkPreview(menu, item, changes, {outcome: {why, proposals}, scope, pe
     else assert(!hasShown(proposals[0]), 'the row "If" is dimmed');
     for (const proposal of proposals) {
         const {options, has, conditions} = read(proposal.filter);
-        const argument = kind => options.find(option => option.startsWith(kind + ':'))?.slice(kind.length + 1) ?? '';
-        const lacks = what => `"${proposal.label}" lacks ${what}: ${textOf(proposal)}`;
-        if (lit.includes('scope') && (proposal == proposals[0] || changes.scope)) assert.strictEqual(proposal.topic, scope, lacks('the topics'));
+        const argument = (kind) =>
+            options.find((option) => option.startsWith(kind + ':'))?.slice(kind.length + 1) ?? '';
+        const lacks = (what) => `"${proposal.label}" lacks ${what}: ${textOf(proposal)}`;
+        if (lit.includes('scope') && (proposal == proposals[0] || changes.scope))
+            assert.strictEqual(proposal.topic, scope, lacks('the topics'));
         const isBeside = proposal.name == 'new' && proposals[0].name != 'new';
-        const hasOwnPer = changes.per === undefined && proposal != proposals[0] && (argument('per') ? proposal.label.includes('for each') : isBeside);
-        if (['every', 'changed', 'becomes', 'silent'].some(has)) assert(lit.includes('per') && (argument('per') == per || hasOwnPer), lacks('"For each"'));
+        const hasOwnPer =
+            changes.per === undefined &&
+            proposal != proposals[0] &&
+            (argument('per') ? proposal.label.includes('for each') : isBeside);
+        if (['every', 'changed', 'becomes', 'silent'].some(has))
+            assert(lit.includes('per') && (argument('per') == per || hasOwnPer), lacks('"For each"'));
         if (item.compares || proposal.hasIf) assert(hasShown(proposal), lacks('the condition'));
-        const keepsReminder = item.edits?.length && proposal == proposals[0] && proposal.name != 'new' && has('refresh');
+        const keepsReminder =
+            item.edits?.length && proposal == proposals[0] && proposal.name != 'new' && has('refresh');
         assert(!keepsReminder || lit.includes('remind'), 'the reminder is dimmed');
-        for (const name of lit.filter(name => name in OPTION_OF_BOX)) {
+        for (const name of lit.filter((name) => name in OPTION_OF_BOX)) {
             if (isBeside && name != item.name && amounts[name] == itemOf(menu, name).box.text) continue;
             const got = argument(OPTION_OF_BOX[name]);
             const isAsked = why && (proposal.name == 'band' || (name == 'ends' && conditions.length > 1));
             const end = got && String(Number(value) + (relation == '<' ? 1 : -1) * Number(got));
-            assert(isAsked || (name == 'ends' && got ? Math.abs(end - amounts.ends) < 1e-6 : got == amounts[name]), lacks(`the box of ${name}`));
+            assert(
+                isAsked || (name == 'ends' && got ? Math.abs(end - amounts.ends) < 1e-6 : got == amounts[name]),
+                lacks(`the box of ${name}`),
+            );
         }
     }
 }
@@ -456,32 +885,51 @@ function otherSettings(menu, item, changes, {scope, per}) {
     const {relations = [], any} = menu.comparison ?? {};
     const fresh = {time: '78s', band: '7.8', end: String(Number(value) + (relation == '<' ? 7.8 : -7.8))};
     const otherValue = {true: 'false', false: 'true'}[value] ?? '7.9';
-    const inBox = ({name, box}) => (name == item.name ? {amount: fresh[box.kind]} : {amounts: {...amounts, [name]: fresh[box.kind]}});
+    const inBox = ({name, box}) =>
+        name == item.name ? {amount: fresh[box.kind]} : {amounts: {...amounts, [name]: fresh[box.kind]}};
     return [
-        ...menu.scopes.filter(({topic}) => topic != scope).slice(0, 1).map(({topic}) => ['scope', {scope: topic}]),
-        ...page.perChoices(menu).filter(other => other.per != per).map(other => ['per', {per: other.per}]),
-        ...(menu.comparison ? [['if', {value: otherValue}], ['if', {relation: relations.find(other => other != relation)}]] : []),
+        ...menu.scopes
+            .filter(({topic}) => topic != scope)
+            .slice(0, 1)
+            .map(({topic}) => ['scope', {scope: topic}]),
+        ...page
+            .perChoices(menu)
+            .filter((other) => other.per != per)
+            .map((other) => ['per', {per: other.per}]),
+        ...(menu.comparison
+            ? [
+                  ['if', {value: otherValue}],
+                  ['if', {relation: relations.find((other) => other != relation)}],
+              ]
+            : []),
         ...(any ? [['if', {isAny: !isAny}]] : []),
-        ...menu.groups.flat().filter(({box}) => box).map(other => [other.name, inBox(other)]),
+        ...menu.groups
+            .flat()
+            .filter(({box}) => box)
+            .map((other) => [other.name, inBox(other)]),
     ];
 }
 
 /** A control that is not dimmed changes the subscription, or brings a question. One that stays dimmed changes nothing. */
 function checkControls(menu, item, changes, before) {
-    const resultOf = ({outcome}) => (outcome instanceof BadBox ? outcome.message : [outcome.why, ...outcome.proposals.map(textOf)].join(' '));
+    const resultOf = ({outcome}) =>
+        outcome instanceof BadBox ? outcome.message : [outcome.why, ...outcome.proposals.map(textOf)].join(' ');
     for (const [control, setting] of otherSettings(menu, item, changes, before)) {
         const changed = {...changes, ...setting};
         const after = point(menu, item.name, changed);
         const {relation, value, isAny} = boxesOf(menu, item, changed);
         const wanted = (isAny ? anyPath(menu.field) : menu.field?.path) + relation + value;
-        const isPresent = control == 'if' && (value == '' || read(menu.filter).conditions.some(({text}) => text == wanted));
+        const isPresent =
+            control == 'if' && (value == '' || read(menu.filter).conditions.some(({text}) => text == wanted));
         const what = `${item.name} with ${JSON.stringify(changed)} gives ${resultOf(after)}`;
-        if (resultOf(after) == resultOf(before)) assert(isPresent || !after.lit.includes(control), `${control} is lit, but does not count: ${what}`);
+        if (resultOf(after) == resultOf(before))
+            assert(isPresent || !after.lit.includes(control), `${control} is lit, but does not count: ${what}`);
         else assert(after.lit.includes(control), `${control} is dimmed, but counts: ${what}`);
     }
 }
 
-const ITEMS_AND_ANSWERS = 'condition once ends remind lasted finished changed ignore unless every mean get only like below all quiet ' +
+const ITEMS_AND_ANSWERS =
+    'condition once ends remind lasted finished changed ignore unless every mean get only like below all quiet ' +
     'new add both replace band new-if add-if replace-if band-if';
 
 function randomChanges(menu, item) {
@@ -493,7 +941,11 @@ function randomChanges(menu, item) {
         ...pick([{}, types && menu.comparison && {relation: pick(menu.comparison.relations)}]),
         ...pick([{}, types && menu.comparison?.any && {isAny: pick([true, false])}]),
         ...pick([{}, {}, other != item && {amounts: {[other.name]: pick([...amounts[other.box.kind], ''])}}]),
-        ...pick([{}, types && menu.comparison && {value: pick(isNumber ? ['5', '20', '-1.5', 'null'] : ['true', 'false', 'null'])}]),
+        ...pick([
+            {},
+            types &&
+                menu.comparison && {value: pick(isNumber ? ['5', '20', '-1.5', 'null'] : ['true', 'false', 'null'])},
+        ]),
         ...pick([{}, item.box && {amount: pick(amounts[item.box.kind])}]),
         ...pick([{}, {}, {scope: pick(menu.scopes).topic}]),
         ...pick([{}, {}, {per: pick(page.perChoices(menu)).per}]),
@@ -502,7 +954,10 @@ function randomChanges(menu, item) {
 
 function clickAtRandom() {
     console.log(`# seed ${firstSeed}`);
-    const placesOf = topic => [topic, ...page.fieldsOf(seen.latest.get(topic)).map(field => `${topic} ${field.path}`)];
+    const placesOf = (topic) => [
+        topic,
+        ...page.fieldsOf(seen.latest.get(topic)).map((field) => `${topic} ${field.path}`),
+    ];
     const [made, tried, nOfKind] = [new Set(), new Set(), {}];
     let [present, topic, last] = [subscriptionIn('#?'), 'z/door', ''];
     for (let i = 0; i < Number(nClicks); i++) {
@@ -510,7 +965,10 @@ function clickAtRandom() {
         const place = pick(placesOf(topic));
         const menu = menuAt(present, place);
         const items = menu.groups.flat();
-        const item = pick([pick(items), items.find(({name}) => name == last) ?? pick(items)]); /* the second use matters most */
+        const item = pick([
+            pick(items),
+            items.find(({name}) => name == last) ?? pick(items),
+        ]); /* the second use matters most */
         last = item.name;
         const changes = randomChanges(menu, item);
         let next;
@@ -526,10 +984,14 @@ function clickAtRandom() {
             for (const name of names) tried.add(name);
             next = why ? pick(proposals) : proposals[0];
             if (!why) checkUnasked(present, next, menu.field, item, changes);
-            if (next.name == 'new') assert(read(next.filter).conditions.length <= 1, 'a new filter has an old condition');
+            if (next.name == 'new')
+                assert(read(next.filter).conditions.length <= 1, 'a new filter has an old condition');
             checkEditing(next, place, item);
         } catch (error) {
-            throw new Error(`${textOf(present)}, ${place}, ${item.name} ${JSON.stringify(changes)} gives ${next && textOf(next)}`, {cause: error});
+            throw new Error(
+                `${textOf(present)}, ${place}, ${item.name} ${JSON.stringify(changes)} gives ${next && textOf(next)}`,
+                {cause: error},
+            );
         }
         const isLeftToPlugin = read(next.filter).has('partial') && read(next.filter).has('get');
         if (next.filter && !isLeftToPlugin) made.add(next.filter);

@@ -3,13 +3,30 @@
 
 A real client then subscribes to what was copied, on a broker whose clocks the test moves.
 """
+
 import json
 from collections.abc import Callable
 
 from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Broker, Client
 from cases import check
-from page import (IS_LONG, await_counts, browser, check_accessibility, click_row, copy, has_value, main, open_page, open_snippets, pasted, says, snippet,
-                  start, texts, try_filter)
+from page import (
+    IS_LONG,
+    await_counts,
+    browser,
+    check_accessibility,
+    click_row,
+    copy,
+    has_value,
+    main,
+    open_page,
+    open_snippets,
+    pasted,
+    says,
+    snippet,
+    start,
+    texts,
+    try_filter,
+)
 from webdriver import DOWN, ENTER, ESCAPE, HOME, RIGHT, TAB
 
 Message = tuple[str, str]
@@ -40,9 +57,14 @@ def radio(number: int, temperature: float) -> Message:
     return 'rtl_433/events', json.dumps({'id': number, 'temperature_C': temperature})
 
 
-HOUSE = [door(), door(80, name='window'), plug(1840), plug(88, 'fridge'), ('tele/washer/LWT', 'Online'), ('stat/tv/POWER', 'OFF'),
-         leak(False), leak(None), climate(-19.5), climate(21, 'kitchen'), esphome(18.2), esphome(18.4), esphome('unavailable'), esphome(-59, 'wifi'),
-         radio(77, 11.5), radio(12, 3), radio(12, 3.5), radio(77, 11.6)]
+# fmt: off
+HOUSE = [
+    door(), door(80, name='window'), plug(1840), plug(88, 'fridge'), ('tele/washer/LWT', 'Online'),
+    ('stat/tv/POWER', 'OFF'), leak(False), leak(None), climate(-19.5), climate(21, 'kitchen'), esphome(18.2),
+    esphome(18.4), esphome('unavailable'), esphome(-59, 'wifi'), radio(77, 11.5), radio(12, 3), radio(12, 3.5),
+    radio(77, 11.6),
+]
+# fmt: on
 
 
 def open_house(messages: list[Message] = HOUSE, options: str = '') -> None:
@@ -57,8 +79,10 @@ def open_house(messages: list[Message] = HOUSE, options: str = '') -> None:
 
 def settle() -> None:
     """The page has caught up with its address, so that nothing moves under the pointer."""
-    browser.wait('''(given => (given.get("topic") ?? "#") == feed.topic && offered?.filter == (given.get("filter") ?? "") && offered.topic == feed.topic)
-        (new URLSearchParams(location.hash.slice(1))) && replay?.feed == feed && !replay.isCounting''')
+    browser.wait(
+        '''(given => (given.get("topic") ?? "#") == feed.topic && offered?.filter == (given.get("filter") ?? "") && offered.topic == feed.topic)
+        (new URLSearchParams(location.hash.slice(1))) && replay?.feed == feed && !replay.isCounting'''
+    )
     browser.run('showMessages()')
 
 
@@ -136,15 +160,22 @@ class Keyboard(Mouse):
 
 # ---- what the user does, and what a client then gets ----
 
+
 def low_battery(user: Mouse) -> list[Step]:
     user.value('battery=14', 'battery: 14')
     user.type('#threshold', '20')
     user.type('[data-choice=ends] input', '25')
     user.choose('ends')
     says('#parts', 'warn once × ends only at 25 × .battery is below 20')
-    return [([door(21), door(20), plug(3)], 1, []),
-            ([door(19), door(20), door(18), door(5, name='cellar/door'), door(17)], 1, [door(19), door(5, name='cellar/door')]),
-            ([door(25), door(19)], 1, [door(19)])]
+    return [
+        ([door(21), door(20), plug(3)], 1, []),
+        (
+            [door(19), door(20), door(18), door(5, name='cellar/door'), door(17)],
+            1,
+            [door(19), door(5, name='cellar/door')],
+        ),
+        ([door(25), door(19)], 1, [door(19)]),
+    ]
 
 
 def leak_with_reminder(user: Mouse) -> list[Step]:
@@ -152,10 +183,12 @@ def leak_with_reminder(user: Mouse) -> list[Step]:
     user.value('cellar/leak', 'water_leak: null')
     user.choose('remind', answer='new')
     says('#replaces', 'would replace %23?becomes&by:5&.battery<20, which you copied before')
-    return [([leak(False), leak(None), door()], 1, []),
-            ([leak(True), leak(True), leak(True, 'sink')], 3599, [leak(True), leak(True, 'sink')]),
-            ([leak(True)], 2, []),
-            ([leak(True)], 1, [leak(True)])]
+    return [
+        ([leak(False), leak(None), door()], 1, []),
+        ([leak(True), leak(True), leak(True, 'sink')], 3599, [leak(True), leak(True, 'sink')]),
+        ([leak(True)], 2, []),
+        ([leak(True)], 1, [leak(True)]),
+    ]
 
 
 def only_changes(user: Mouse) -> list[Step]:
@@ -163,9 +196,11 @@ def only_changes(user: Mouse) -> list[Step]:
     user.click('[name=scope][value="zigbee2mqtt/+"]')
     user.choose('ignore', answer='new')
     check(browser.text('#replaces') == '', 'it has other topics')
-    return [([door(), door(name='window'), plug(3)], 1, [door(), door(name='window')]),
-            ([door(linkquality=84), door(linkquality=87)], 1, []),
-            ([door(contact=False), door(13, contact=False)], 1, [door(contact=False), door(13, contact=False)])]
+    return [
+        ([door(), door(name='window'), plug(3)], 1, [door(), door(name='window')]),
+        ([door(linkquality=84), door(linkquality=87)], 1, []),
+        ([door(contact=False), door(13, contact=False)], 1, [door(contact=False), door(13, contact=False)]),
+    ]
 
 
 def washer_finished(user: Mouse) -> list[Step]:
@@ -173,11 +208,13 @@ def washer_finished(user: Mouse) -> list[Step]:
     user.value('Power=1840', 'Power: 1840')
     user.type('#threshold', '5')
     user.choose('finished')
-    return [([plug(0)], 600, []),  # it is idle
-            ([plug(1840), plug(2), plug(88, 'fridge'), plug(0, 'fridge')], 120, []),  # a pause
-            ([plug(400), plug(1)], 179, []),
-            ([], 2, [plug(1)]),
-            ([plug(0)], 600, [])]
+    return [
+        ([plug(0)], 600, []),  # it is idle
+        ([plug(1840), plug(2), plug(88, 'fridge'), plug(0, 'fridge')], 120, []),  # a pause
+        ([plug(400), plug(1)], 179, []),
+        ([], 2, [plug(1)]),
+        ([plug(0)], 600, []),
+    ]
 
 
 def plug_quiet(user: Mouse) -> list[Step]:
@@ -186,10 +223,12 @@ def plug_quiet(user: Mouse) -> list[Step]:
     user.click('#topic-menu')
     user.type('[data-choice=quiet] input', '10')
     user.choose('quiet')
-    return [([plug(88, 'fridge'), plug(0)], 599, []),
-            ([plug(89, 'fridge')], 599, []),
-            ([], 2, [plug(89, 'fridge')]),
-            ([], 3600, [])]
+    return [
+        ([plug(88, 'fridge'), plug(0)], 599, []),
+        ([plug(89, 'fridge')], 599, []),
+        ([], 2, [plug(89, 'fridge')]),
+        ([], 3600, []),
+    ]
 
 
 def mean_power(user: Mouse) -> list[Step]:
@@ -198,9 +237,11 @@ def mean_power(user: Mouse) -> list[Step]:
     says('#scopes', 'All like it 2')
     user.click('[name=scope][value="tele/+/SENSOR"]')
     user.choose('mean')
-    return [([plug(0), plug(88, 'fridge'), door()], 1000, [plug(0), plug(88, 'fridge')]),
-            ([plug(2000)], 6, []),
-            ([plug(0)], 54, [plug(200)])]
+    return [
+        ([plug(0), plug(88, 'fridge'), door()], 1000, [plug(0), plug(88, 'fridge')]),
+        ([plug(2000)], 6, []),
+        ([plug(0)], 54, [plug(200)]),
+    ]
 
 
 def door_left_open(user: Mouse) -> list[Step]:
@@ -209,12 +250,17 @@ def door_left_open(user: Mouse) -> list[Step]:
     user.click('[name=relation][value="!="]')
     user.choose('lasted')
     user.value('battery=14', 'contact')  # ten minutes are too long
-    check(texts('#menu [aria-current]') == ['Use this in the present alarm', 'Warn when it has lasted'], texts('#menu [aria-current]'))
+    check(
+        texts('#menu [aria-current]') == ['Use this in the present alarm', 'Warn when it has lasted'],
+        texts('#menu [aria-current]'),
+    )
     user.type('[data-choice=lasted] input', '5')
     user.choose('lasted')
-    return [([door(), door(contact=False, name='window')], 600, []),
-            ([door(contact=False)], 299, []),
-            ([], 2, [door(contact=False)])]
+    return [
+        ([door(), door(contact=False, name='window')], 600, []),
+        ([door(contact=False)], 299, []),
+        ([], 2, [door(contact=False)]),
+    ]
 
 
 def dead_band(user: Mouse) -> list[Step]:
@@ -223,20 +269,26 @@ def dead_band(user: Mouse) -> list[Step]:
     browser.wait('document.querySelectorAll("#plot-card:not([hidden]) circle").length == 2')
     user.type('[data-choice=changed] input', '0,5')
     user.choose('changed')
-    return [([esphome(18.2), esphome(18.6), esphome(-60, 'wifi'), door(), esphome(18.8)], 1, [esphome(18.2), esphome(18.8)])]
+    return [
+        ([esphome(18.2), esphome(18.6), esphome(-60, 'wifi'), door(), esphome(18.8)], 1, [esphome(18.2), esphome(18.8)])
+    ]
 
 
 def one_radio_sensor(user: Mouse) -> list[Step]:
     user.new_filter()
     user.value('rtl_433', 'id: 77')
     user.choose('condition')
-    line = browser.wait('document.querySelectorAll("#plot circle").length == 4 && document.querySelector("#plot .raw").getAttribute("d")')
+    line = browser.wait(
+        'document.querySelectorAll("#plot circle").length == 4 && document.querySelector("#plot .raw").getAttribute("d")'
+    )
     check(line.count('M') == 2, 'each sensor has its own line')
     user.click('#topic-menu')
     says('#each-row', 'For each none id 2')
     user.choose('every')
-    return [([radio(12, 3), radio(77, 11), radio(77, 11.5), radio(77, 12), radio(12, 4)], 59, [radio(77, 11)]),
-            ([], 2, [radio(77, 12)])]
+    return [
+        ([radio(12, 3), radio(77, 11), radio(77, 11.5), radio(77, 12), radio(12, 4)], 59, [radio(77, 11)]),
+        ([], 2, [radio(77, 12)]),
+    ]
 
 
 def warm_freezer(user: Mouse) -> list[Step]:
@@ -245,8 +297,10 @@ def warm_freezer(user: Mouse) -> list[Step]:
     user.click('[name=relation][value=">"]')
     user.type('#threshold', '-15,5')
     user.choose('once')
-    return [([climate(-19), climate(21, 'kitchen'), climate(-16)], 1, []),
-            ([climate(-15), climate(-9)], 1, [climate(-15)])]
+    return [
+        ([climate(-19), climate(21, 'kitchen'), climate(-16)], 1, []),
+        ([climate(-15), climate(-9)], 1, [climate(-15)]),
+    ]
 
 
 JOBS: dict[Callable[[Mouse], list[Step]], str] = {
@@ -287,7 +341,10 @@ def test_ten_jobs_in_one_visit() -> None:
     open_snippets()
     says('[data-name="Default filter"]', '1 has not arrived so far: zigbee2mqtt/freezer')
     says('[data-name="Node-RED"]', 'switch off "Automatically unsubscribe when disconnecting"')
-    check(snippet('Node-RED') == '$share/?becomes&.temperature>-15.5/zigbee2mqtt/freezer', 'a restart would end an alarm with a share name')
+    check(
+        snippet('Node-RED') == '$share/?becomes&.temperature>-15.5/zigbee2mqtt/freezer',
+        'a restart would end an alarm with a share name',
+    )
 
 
 # ---- radio sensors. The field names are those in the documentation of each project ----
@@ -297,22 +354,58 @@ Uplink = Callable[[int, float, int], Message]  # of a sensor, with a temperature
 
 def chirpstack(sensor: int, temperature: float, turn: int) -> Message:
     eui = f'a84041000181c0{sensor:02}'
-    return f'application/farm/device/{eui}/event/up', json.dumps({
-        'deduplicationId': f'6f1c-{sensor}-{turn}', 'deviceInfo': {'applicationName': 'farm', 'deviceName': f'store {sensor}', 'devEui': eui},
-        'devAddr': f'01ab00{sensor:02}', 'fCnt': turn, 'fPort': 2, 'object': {'temperature': temperature},
-        'rxInfo': [{'gatewayId': '7276ff0039030716', 'uplinkId': 10 * turn + sensor, 'rssi': -91, 'snr': 7.5, 'channel': (sensor + turn) % 2 + 1}]})
+    return f'application/farm/device/{eui}/event/up', json.dumps(
+        {
+            'deduplicationId': f'6f1c-{sensor}-{turn}',
+            'deviceInfo': {'applicationName': 'farm', 'deviceName': f'store {sensor}', 'devEui': eui},
+            'devAddr': f'01ab00{sensor:02}',
+            'fCnt': turn,
+            'fPort': 2,
+            'object': {'temperature': temperature},
+            'rxInfo': [
+                {
+                    'gatewayId': '7276ff0039030716',
+                    'uplinkId': 10 * turn + sensor,
+                    'rssi': -91,
+                    'snr': 7.5,
+                    'channel': (sensor + turn) % 2 + 1,
+                }
+            ],
+        }
+    )
 
 
 def things_network(sensor: int, temperature: float, turn: int) -> Message:
-    return f'v3/farm@ttn/devices/store-{sensor}/up', json.dumps({
-        'end_device_ids': {'device_id': f'store-{sensor}', 'application_ids': {'application_id': 'farm'}, 'dev_eui': f'A84041000181C1{sensor:02}'},
-        'uplink_message': {'f_port': 2, 'f_cnt': turn, 'decoded_payload': {'temperature': temperature},
-                           'rx_metadata': [{'gateway_ids': {'gateway_id': 'barn'}, 'rssi': -91, 'channel_index': (sensor + turn) % 2 + 1}]}})
+    return f'v3/farm@ttn/devices/store-{sensor}/up', json.dumps(
+        {
+            'end_device_ids': {
+                'device_id': f'store-{sensor}',
+                'application_ids': {'application_id': 'farm'},
+                'dev_eui': f'A84041000181C1{sensor:02}',
+            },
+            'uplink_message': {
+                'f_port': 2,
+                'f_cnt': turn,
+                'decoded_payload': {'temperature': temperature},
+                'rx_metadata': [
+                    {'gateway_ids': {'gateway_id': 'barn'}, 'rssi': -91, 'channel_index': (sensor + turn) % 2 + 1}
+                ],
+            },
+        }
+    )
 
 
 def rtl_433(sensor: int, temperature: float, turn: int) -> Message:
-    return 'rtl_433/barn/events', json.dumps({'time': f'2026-05-04 08:{turn:02}:00', 'model': 'Nexus-TH', 'id': 40 + sensor, 'channel': sensor % 2 + 1,
-                                              'battery_ok': 1, 'temperature_C': temperature})
+    return 'rtl_433/barn/events', json.dumps(
+        {
+            'time': f'2026-05-04 08:{turn:02}:00',
+            'model': 'Nexus-TH',
+            'id': 40 + sensor,
+            'channel': sensor % 2 + 1,
+            'battery_ok': 1,
+            'temperature_C': temperature,
+        }
+    )
 
 
 def forwarded(uplink: Uplink, topic: str) -> Uplink:
@@ -333,18 +426,32 @@ def check_alarm_and_watchdog(broker: Broker, uplink: Uplink, row: str, scope: st
     user.type('#threshold', '6')
     has_value('[name=per]:checked', per)
     user.choose('once')
-    check_steps(broker, snippet('Subscription'), [
-        (reports(uplink, 0, 3, 3, 3), 1, []),
-        (reports(uplink, 1, 7, 3, 3) + reports(uplink, 2, 8, 3, 3), 1, [uplink(0, 7, 1)]),
-        (reports(uplink, 3, 9, 3, 7) + reports(uplink, 4, 3, 3, 8) + reports(uplink, 5, 7, 3, 8), 1, [uplink(2, 7, 3), uplink(0, 7, 5)])])
+    check_steps(
+        broker,
+        snippet('Subscription'),
+        [
+            (reports(uplink, 0, 3, 3, 3), 1, []),
+            (reports(uplink, 1, 7, 3, 3) + reports(uplink, 2, 8, 3, 3), 1, [uplink(0, 7, 1)]),
+            (
+                reports(uplink, 3, 9, 3, 7) + reports(uplink, 4, 3, 3, 8) + reports(uplink, 5, 7, 3, 8),
+                1,
+                [uplink(2, 7, 3), uplink(0, 7, 5)],
+            ),
+        ],
+    )
     user.click('#topic-menu')
     user.click(f'[name=scope][value="{scope}"]')
     user.choose('quiet', answer='new')
-    check_steps(broker, snippet('Subscription'), [
-        (reports(uplink, 1, 3, 3, 3), 600, []),
-        (reports(uplink, 2, 3, 3, 3), 600, []),
-        (reports(uplink, 3, 3, 3), 600, [uplink(2, 3, 2)]),
-        (reports(uplink, 4, 3, 3), 600, [])])
+    check_steps(
+        broker,
+        snippet('Subscription'),
+        [
+            (reports(uplink, 1, 3, 3, 3), 600, []),
+            (reports(uplink, 2, 3, 3, 3), 600, []),
+            (reports(uplink, 3, 3, 3), 600, [uplink(2, 3, 2)]),
+            (reports(uplink, 4, 3, 3), 600, []),
+        ],
+    )
     user.new_filter()
 
 
@@ -353,7 +460,8 @@ def test_alarm_and_watchdog_for_each_radio_sensor() -> None:
         (chirpstack, 3, 'c000/', 'application/farm/device/+/event/up', ''),
         (forwarded(chirpstack, 'chirpstack'), 1, 'chirpstack', 'chirpstack', '.deviceInfo.devEui'),
         (forwarded(things_network, 'things'), 1, 'things', 'things', '.end_device_ids.dev_eui'),
-        (rtl_433, 2, 'rtl_433', 'rtl_433/barn/events', '.id')]
+        (rtl_433, 2, 'rtl_433', 'rtl_433/barn/events', '.id'),
+    ]
     if IS_LONG:
         setups.append((things_network, 3, 'store-0/', 'v3/farm@ttn/devices/+/up', ''))
     open_house([message for uplink, n, *_ in setups for turn in range(n) for message in reports(uplink, turn, 3, 3, 3)])
@@ -363,7 +471,9 @@ def test_alarm_and_watchdog_for_each_radio_sensor() -> None:
 
 
 def probe(sensor: int, temperature: float, _turn: int) -> Message:
-    return 'probes', json.dumps({'sensor': 'DS18B20' if sensor else 'DHT22', 'id': f'28-0{sensor}', 'temperature': temperature})
+    return 'probes', json.dumps(
+        {'sensor': 'DS18B20' if sensor else 'DHT22', 'id': f'28-0{sensor}', 'temperature': temperature}
+    )
 
 
 def thermometer(sensor: int, temperature: float, _turn: int) -> Message:
@@ -376,7 +486,11 @@ def test_alarms_for_probes_of_one_type_and_for_inputs() -> None:
     user.topic('probes')
     user.click('#topic-menu')
     user.choose('quiet')
-    check_steps(broker, user.copy(), [(reports(probe, 0, 18, 18, 18), 600, []), (reports(probe, 1, 18, 18), 600, [probe(2, 18, 0)])])
+    check_steps(
+        broker,
+        user.copy(),
+        [(reports(probe, 0, 18, 18, 18), 600, []), (reports(probe, 1, 18, 18), 600, [probe(2, 18, 0)])],
+    )
     user.new_filter()
     user.value('inputs', 'temperature')
     user.click('[name=relation][value=">"]')
@@ -387,6 +501,7 @@ def test_alarms_for_probes_of_one_type_and_for_inputs() -> None:
 
 # ---- the menu ----
 
+
 def choices() -> list[str]:
     return browser.run('return [...document.querySelectorAll("#menu[open] form")].map(row => row.dataset.choice)')
 
@@ -394,10 +509,12 @@ def choices() -> list[str]:
 def test_menu_offers_what_fits() -> None:
     open_house()
     user = Mouse()
-    for row, value, wanted in (('battery=14', 'battery', 'condition once ends remind lasted finished changed ignore every mean get'),
-                               ('battery=14', 'contact', 'condition once remind lasted finished changed ignore every get'),
-                               ('water_leak', 'water_leak', 'condition once remind lasted changed ignore every get'),
-                               ('$payload=OFF', 'OFF', 'condition once remind lasted finished changed every')):
+    for row, value, wanted in (
+        ('battery=14', 'battery', 'condition once ends remind lasted finished changed ignore every mean get'),
+        ('battery=14', 'contact', 'condition once remind lasted finished changed ignore every get'),
+        ('water_leak', 'water_leak', 'condition once remind lasted changed ignore every get'),
+        ('$payload=OFF', 'OFF', 'condition once remind lasted finished changed every'),
+    ):
         user.value(row, value)
         check(choices() == wanted.split(), choices())
         browser.press(ESCAPE)
@@ -406,7 +523,10 @@ def test_menu_offers_what_fits() -> None:
     check_accessibility()
     user.click('[name=scope][value="#"]')
     user.click('[data-choice=mean] input')
-    says('#menu-preview', 'It also delivers 11 topics without .temperature_C. %23?every:1m&mean:.temperature_C&per:.id (12 topics, 1 with this field)')
+    says(
+        '#menu-preview',
+        'It also delivers 11 topics without .temperature_C. %23?every:1m&mean:.temperature_C&per:.id (12 topics, 1 with this field)',
+    )
     user.click('[name=scope][value="rtl_433/events"]')
     user.click('[name=per][value=""]')
     user.click('[data-choice=mean] input')
@@ -426,17 +546,28 @@ def test_menu_offers_what_fits() -> None:
 
 
 def lit_while_pointing_at(name: str) -> list[str]:
-    return browser.run("""document.querySelector(`[data-choice=${arguments[0]}] button`).focus();
+    return browser.run(
+        """document.querySelector(`[data-choice=${arguments[0]}] button`).focus();
         return [...document.querySelectorAll('#menu :is([data-control], form:has(input)):not(.dimmed, [hidden])')]
-            .map(({dataset}) => dataset.control ?? dataset.choice)""", name)
+            .map(({dataset}) => dataset.control ?? dataset.choice)""",
+        name,
+    )
 
 
 def test_menu_builds_what_it_shows() -> None:
-    open_house([('store', json.dumps({'id': 7, 'temp °C': degrees, 'cells': [3.3, 3.1]})) for degrees in (3.1, 3.2, 'unavailable')])
+    open_house(
+        [
+            ('store', json.dumps({'id': 7, 'temp °C': degrees, 'cells': [3.3, 3.1]}))
+            for degrees in (3.1, 3.2, 'unavailable')
+        ]
+    )
     user = Mouse()
     says('#messages', '.temp °C=unavailable')
     user.value('store', 'temp °C')
-    check(texts('#menu-title') == ['.temp °C'] == texts('#plot-field :checked'), texts('#menu-title, #plot-field :checked'))
+    check(
+        texts('#menu-title') == ['.temp °C'] == texts('#plot-field :checked'),
+        texts('#menu-title, #plot-field :checked'),
+    )
     for name, lit in ('once', 'scope per if'), ('condition', 'scope if'), ('every', 'scope per every'):
         check(lit_while_pointing_at(name) == lit.split(), (name, lit_while_pointing_at(name)))
     user.click('[name=relation][value="="]')
@@ -453,7 +584,10 @@ def test_menu_builds_what_it_shows() -> None:
     try_filter('store', 'becomes&by:2&refresh:15s&.temp%20°C>6')
     settle()
     user.value('store', 'temp °C')
-    check(lit_while_pointing_at('condition') == ['scope', 'per', 'if', 'ends', 'remind'], lit_while_pointing_at('condition'))
+    check(
+        lit_while_pointing_at('condition') == ['scope', 'per', 'if', 'ends', 'remind'],
+        lit_while_pointing_at('condition'),
+    )
     user.type('#threshold', '8')
     user.type('[data-choice=remind] input', '40')
     user.click('[name=per][value=".id"]')
@@ -476,7 +610,10 @@ def test_enter_builds_only_what_is_previewed() -> None:
     browser.command('Input.dispatchMouseEvent', type='mouseMoved', x=box['x'] + 50, y=box['y'] + 10)
     says('#menu-result', 'every:1m')
     browser.press(ENTER)
-    check(choices() and texts('#menu-result') == ['%23?becomes&refresh:5h&.battery<14'], 'the preview returns to the row with the focus')
+    check(
+        choices() and texts('#menu-result') == ['%23?becomes&refresh:5h&.battery<14'],
+        'the preview returns to the row with the focus',
+    )
     browser.press(ENTER)
     has_value('#filter', 'becomes&refresh:5h&.battery<14')
 

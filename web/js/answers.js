@@ -15,7 +15,8 @@ function proposedScope({topic, filter, message, field, scopes}, {compares}) {
     const present = withoutGroup(topic);
     const isChosen = filter.trim() == '' && !present.endsWith('#');
     if (isChosen || !seen.latest.has(message.topic)) return present;
-    const isWide = compares && field && field.json != 'null' && (DANGER.test(field.name) || OF_ANY_DEVICE.test(field.name));
+    const isWide =
+        compares && field && field.json != 'null' && (DANGER.test(field.name) || OF_ANY_DEVICE.test(field.name));
     return scopes.find(({name}) => name == (isWide ? 'all' : 'only'))?.topic ?? present;
 }
 
@@ -23,13 +24,17 @@ function proposedScope({topic, filter, message, field, scopes}, {compares}) {
 function proposedPer({topic, filter, message, identifiers}) {
     const own = perOf(filter);
     const kind = identifiers.find(({path}) => path == own)?.kind;
-    const isDoubtful = kind == 'radio' || kind == 'channel' || ((kind == 'id' || kind == 'input') && withoutGroup(topic) != message.topic);
+    const isDoubtful =
+        kind == 'radio' ||
+        kind == 'channel' ||
+        ((kind == 'id' || kind == 'input') && withoutGroup(topic) != message.topic);
     const fits = own != '' && !isDoubtful && presenceOf(own.split(','), message).missing.length == 0;
     return fits ? own : (identifiers.find(({isProposed}) => isProposed)?.path ?? '');
 }
 
 /** What "For each" shows. Until the user touches it, an edit keeps what the filter has. @param {Menu} menu @param {Boxes} boxes @param {Answer} [first] */
-const shownPer = (menu, {per}, first) => per ?? (optionIn(menu.filter, REMEMBERS) && first?.name != 'new' ? perOf(menu.filter) : proposedPer(menu));
+const shownPer = (menu, {per}, first) =>
+    per ?? (optionIn(menu.filter, REMEMBERS) && first?.name != 'new' ? perOf(menu.filter) : proposedPer(menu));
 
 /**
  * An answer with its topics and per:. Unless the user has chosen them, a new filter gets the proposed ones, and a joined one loses no per:.
@@ -49,7 +54,9 @@ function proposalOf(menu, item, boxes, shown, answer) {
 /** The fields of a filter's simple conditions, but no elements of lists: these have several names. @param {string} filter */
 function comparedNames(filter) {
     const {conditions, dialect} = partsOf(filter);
-    return conditions.flatMap(condition => comparisonIn(condition, dialect)?.name ?? []).filter(name => /^([.[]|\$payload$)/.test(name) && !/\[[*\d]/.test(name));
+    return conditions
+        .flatMap((condition) => comparisonIn(condition, dialect)?.name ?? [])
+        .filter((name) => /^([.[]|\$payload$)/.test(name) && !/\[[*\d]/.test(name));
 }
 
 /** An alarm on fields that come in separate messages needs partial. @param {Answer} answer @param {Message} message */
@@ -62,12 +69,17 @@ function withPartial(answer, message) {
 
 /** Drop the answers that join a choice to a condition on a field that this device does not have. @param {Question} question @param {Menu} menu @param {Choice} choice @returns {Question} */
 function withoutImpossible({why, answers}, {filter, message, field}, choice) {
-    const isJoined = (/** @type {Answer} */ answer) => answer.name == 'both' || (field && !readingOf(filter)(field) && readingOf(answer.filter)(field));
-    const missingIn = (/** @type {Answer} */ answer) => (answer.name != 'new' && isJoined(answer) ? presenceOf(comparedNames(answer.filter), message).missing : []);
+    const isJoined = (/** @type {Answer} */ answer) =>
+        answer.name == 'both' || (field && !readingOf(filter)(field) && readingOf(answer.filter)(field));
+    const missingIn = (/** @type {Answer} */ answer) =>
+        answer.name != 'new' && isJoined(answer) ? presenceOf(comparedNames(answer.filter), message).missing : [];
     const missing = new Set(answers.flatMap(missingIn));
-    if (missing.size == 0) return {why, answers: answers.map(answer => withPartial(answer, message))};
-    const others = answers.filter(answer => answer.name != 'new' && missingIn(answer).length == 0);
-    return {why: `The present filter needs ${someOf([...missing].map(plainText))}, which this topic has not had. Together, both would deliver nothing from it.`, answers: [newFilterFor(choice), ...others]};
+    if (missing.size == 0) return {why, answers: answers.map((answer) => withPartial(answer, message))};
+    const others = answers.filter((answer) => answer.name != 'new' && missingIn(answer).length == 0);
+    return {
+        why: `The present filter needs ${someOf([...missing].map(plainText))}, which this topic has not had. Together, both would deliver nothing from it.`,
+        answers: [newFilterFor(choice), ...others],
+    };
 }
 
 /* ---- a click ---- */
@@ -80,16 +92,32 @@ function withTypedCondition({why, answers}, menu, condition, fresh) {
     const {field, relation} = condition;
     const choice = {options: [], condition};
     const words = `only if ${plainText(field.path)} ${RELATIONS[relation]} ${field.value.slice(0, MAX_COMPARED_LENGTH) || '""'}`;
-    const labelOf = (/** @type {unknown[]} */ ...parts) => parts.filter(Boolean).join(', ').replace(/^./, first => first.toUpperCase());
+    const labelOf = (/** @type {unknown[]} */ ...parts) =>
+        parts
+            .filter(Boolean)
+            .join(', ')
+            .replace(/^./, (first) => first.toUpperCase());
     const withIf = (/** @type {Answer} */ answer, isNamed = why != '') => {
         const joined = withoutImpossible(questionFor(answer.filter, choice), {...menu, filter: answer.filter}, choice);
         const ways = joined.answers.filter(({name}) => name != 'new');
-        return ways.map(({label, filter}) => ({...answer, filter, hasIf: true, label: labelOf(isNamed && answer.label, ways.length > 1 && label.toLowerCase(), words)}));
+        return ways.map(({label, filter}) => ({
+            ...answer,
+            filter,
+            hasIf: true,
+            label: labelOf(isNamed && answer.label, ways.length > 1 && label.toLowerCase(), words),
+        }));
     };
-    const kept = answers.flatMap(answer => withIf(answer));
-    if (kept.length == answers.length && kept.every(({filter}, i) => filter == answers[i].filter)) return {why, answers};
-    const others = answers.map(answer => ({...answer, label: labelOf(why && answer.label, 'without this condition')}));
-    return {why: `${why} Should your condition apply too? It holds back all other messages.`.trim(), answers: [...(kept.length ? kept : withIf(fresh, true)), ...others]};
+    const kept = answers.flatMap((answer) => withIf(answer));
+    if (kept.length == answers.length && kept.every(({filter}, i) => filter == answers[i].filter))
+        return {why, answers};
+    const others = answers.map((answer) => ({
+        ...answer,
+        label: labelOf(why && answer.label, 'without this condition'),
+    }));
+    return {
+        why: `${why} Should your condition apply too? It holds back all other messages.`.trim(),
+        answers: [...(kept.length ? kept : withIf(fresh, true)), ...others],
+    };
 }
 
 /**
@@ -105,13 +133,22 @@ function proposalsFor(menu, item, boxes) {
     const choice = choiceOf(menu, item, boxes);
     const condition = typedCondition(menu, item, boxes);
     /** @type {Question} */
-    const question = choice ? withoutImpossible(questionFor(menu.filter, choice), menu, choice) : {why: '', answers: [{name: 'add', label: '', filter: menu.filter}]};
+    const question = choice
+        ? withoutImpossible(questionFor(menu.filter, choice), menu, choice)
+        : {why: '', answers: [{name: 'add', label: '', filter: menu.filter}]};
     const fresh = choice && newFilterFor(choice);
-    const askAbout = (/** @type {Question} */ asked) => (fresh && condition ? withTypedCondition(asked, menu, condition, fresh) : asked);
+    const askAbout = (/** @type {Question} */ asked) =>
+        fresh && condition ? withTypedCondition(asked, menu, condition, fresh) : asked;
     const {why, answers} = askAbout(question);
     const per = shownPer(menu, boxes, answers[0]);
     const propose = (/** @type {Answer} */ answer) => proposalOf(menu, item, boxes, per, answer);
     const proposals = answers.map(propose);
-    const isFirst = (/** @type {Proposal} */ proposal) => proposal == proposals.find(({topic, filter}) => topic == proposal.topic && filter == proposal.filter);
-    return {why, proposals: proposals.filter(isFirst), per, fresh: fresh && propose(askAbout({why: '', answers: [fresh]}).answers[0])};
+    const isFirst = (/** @type {Proposal} */ proposal) =>
+        proposal == proposals.find(({topic, filter}) => topic == proposal.topic && filter == proposal.filter);
+    return {
+        why,
+        proposals: proposals.filter(isFirst),
+        per,
+        fresh: fresh && propose(askAbout({why: '', answers: [fresh]}).answers[0]),
+    };
 }

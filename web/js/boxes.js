@@ -26,8 +26,12 @@ class BadBox extends Failure {
 
 /** A number as filters write it. 0,5 is a half, and 1,500 could be two numbers. @param {string} box @param {string} typed */
 function typedNumber(box, typed) {
-    const text = typed.trim().replace(/^\+/, '').replace(/^\u2212/, '-');
-    if (/^-?[1-9]\d{0,2},\d{3}$/.test(text)) throw new BadBox(box, `Write ${text.replace(',', '')} or ${text.replace(',', '.')}.`);
+    const text = typed
+        .trim()
+        .replace(/^\+/, '')
+        .replace(/^\u2212/, '-');
+    if (/^-?[1-9]\d{0,2},\d{3}$/.test(text))
+        throw new BadBox(box, `Write ${text.replace(',', '')} or ${text.replace(',', '.')}.`);
     const value = text.replace(',', '.').replace(/^(-?)\./, (_, sign) => sign + '0.');
     if (isNaN(numberIn({value}))) throw new BadBox(box, 'Type a number, such as 20 or -0.5.');
     return value;
@@ -36,8 +40,10 @@ function typedNumber(box, typed) {
 /** @param {Field} field @param {Boxes} boxes */
 function typedValue(field, {relation, value}) {
     const text = value.trim();
-    if (isThreshold(relation) || (!isNaN(numberIn(field)) && /^[-+\u2212]?[\d.,]+$/.test(text))) return typedNumber('value', text);
-    if (isBoolean(field) && !/^(true|false|null)$/i.test(text)) throw new BadBox('value', 'This field is true or false.');
+    if (isThreshold(relation) || (!isNaN(numberIn(field)) && /^[-+\u2212]?[\d.,]+$/.test(text)))
+        return typedNumber('value', text);
+    if (isBoolean(field) && !/^(true|false|null)$/i.test(text))
+        throw new BadBox('value', 'This field is true or false.');
     if (text == '') throw new BadBox('value', 'Type the value to compare with.');
     return isBoolean(field) ? text.toLowerCase() : text;
 }
@@ -46,14 +52,21 @@ function typedValue(field, {relation, value}) {
 function conditionOf({field, comparison}, boxes) {
     if (!field || !comparison) return undefined;
     const {relation} = boxes;
-    const isAsOffered = boxes.value == comparison.value && !isThreshold(relation) && (boxes.value != '' || field.json != 'null');
+    const isAsOffered =
+        boxes.value == comparison.value && !isThreshold(relation) && (boxes.value != '' || field.json != 'null');
     const value = isAsOffered ? boxes.value : typedValue(field, boxes);
     const {json} = value == comparison.word?.value ? comparison.word : field;
     const isText = json === undefined || String(json)[0] == '"';
     const compared = {...comparedField(field, comparison, boxes.isAny), value, json: isText ? json : value};
-    if (boxes.isAny && compared.json == 'null') throw new BadBox('value', 'A filter cannot compare any element with null. Choose "this element".');
-    if (!clauseFor(compared, relation) && !comparisonFor(compared, relation)) throw new BadBox('value', 'A filter cannot compare this field with this value.');
-    const needsSql = !isNaN(numberIn(field) + numberIn(compared)) && relation == '=' && value != trimmed(field.value) && /\D/.test(value + field.value);
+    if (boxes.isAny && compared.json == 'null')
+        throw new BadBox('value', 'A filter cannot compare any element with null. Choose "this element".');
+    if (!clauseFor(compared, relation) && !comparisonFor(compared, relation))
+        throw new BadBox('value', 'A filter cannot compare this field with this value.');
+    const needsSql =
+        !isNaN(numberIn(field) + numberIn(compared)) &&
+        relation == '=' &&
+        value != trimmed(field.value) &&
+        /\D/.test(value + field.value);
     const former = boxes.isAny == comparison.isAny ? undefined : comparedField(field, comparison, comparison.isAny);
     return {field: compared, relation, needsSql, former};
 }
@@ -65,7 +78,11 @@ function distanceTo(box, typed, condition) {
     const isLow = condition.relation[0] == '<';
     const beyond = typed.trim() == '' ? 0 : Number(typedNumber(box, typed)) - Number(condition.field.value);
     const distance = rounded(isLow ? beyond : -beyond);
-    if (Number(distance) <= 0) throw new BadBox(box, `Type a number ${isLow ? 'above' : 'below'} ${condition.field.value}, at which all is well again.`);
+    if (Number(distance) <= 0)
+        throw new BadBox(
+            box,
+            `Type a number ${isLow ? 'above' : 'below'} ${condition.field.value}, at which all is well again.`,
+        );
     return distance;
 }
 
@@ -92,11 +109,14 @@ function typedTime(box, typed) {
 function editedItems({groups, comparison}, {edits = []}, {relation, isAny, amounts}) {
     const named = groups[0].filter(({name}) => edits.includes(name));
     const changed = named.filter(({name, box}) => amounts[name].trim() != box?.text);
-    const isChanged = (/** @type {string[]} */ ...names) => changed.some(({name}) => names.includes(name) && amounts[name].trim() != '');
+    const isChanged = (/** @type {string[]} */ ...names) =>
+        changed.some(({name}) => names.includes(name) && amounts[name].trim() != '');
     /* An alarm either waits or ends at another value. That value belongs to a single threshold, and to one side of it. */
     const canStay = (/** @type {Item} */ {name}) =>
-        name == 'ends' ? relation[0] == comparison?.relation[0] && !isAny && !isChanged('lasted', 'finished') : name == 'remind' || !isChanged('ends');
-    return {changed, kept: named.filter(other => !changed.includes(other) && other.box?.isSet && canStay(other))};
+        name == 'ends'
+            ? relation[0] == comparison?.relation[0] && !isAny && !isChanged('lasted', 'finished')
+            : name == 'remind' || !isChanged('ends');
+    return {changed, kept: named.filter((other) => !changed.includes(other) && other.box?.isSet && canStay(other))};
 }
 
 /** What an item's box says, for its `choice`. @param {Item} item @param {Boxes} boxes @param {Condition | undefined} condition */
@@ -113,8 +133,11 @@ function choiceOf(menu, item, boxes) {
     const filled = changed.filter(({name}) => name != 'ends' || boxes.amounts[name].trim() != '');
     const optionsOf = (/** @type {Item} */ other) => other.choice?.(amountOf(other, boxes, condition)).options ?? [];
     const further = filled.map(optionsOf);
-    if ([/^by:/, /^becomes:/].every(kind => further.flat().some(option => kind.test(option)))) throw new BadBox('ends', WAITS_OR_ENDS);
-    return choice && {...choice, condition, further, kept: kept.map(optionsOf), dropsEnd: filled.length < changed.length};
+    if ([/^by:/, /^becomes:/].every((kind) => further.flat().some((option) => kind.test(option))))
+        throw new BadBox('ends', WAITS_OR_ENDS);
+    return (
+        choice && {...choice, condition, further, kept: kept.map(optionsOf), dropsEnd: filled.length < changed.length}
+    );
 }
 
 /** The condition that the user has set, for an item that needs none. Throws BadBox. @param {Menu} menu @param {Item} item @param {Boxes} boxes */

@@ -33,7 +33,11 @@ function valuesOf(message) {
  */
 function differences(message, earlier) {
     const before = valuesOf(earlier ?? message);
-    return new Map([...valuesOf(message)].filter(([path, value]) => before.get(path) !== value).map(([path]) => [path, before.get(path)]));
+    return new Map(
+        [...valuesOf(message)]
+            .filter(([path, value]) => before.get(path) !== value)
+            .map(([path]) => [path, before.get(path)]),
+    );
 }
 
 /** By path: 2 if a field has clearly changed in the topic's recent messages, 1 if slightly. @param {Message} message @returns {Map<string, number>} */
@@ -44,8 +48,10 @@ function changesUpTo(message, depth = MAX_EARLIER) {
     if (known || depth == 0) return known ?? new Map();
     const changes = new Map(changesUpTo(earlier, depth - 1));
     for (const [path, old] of differences(message, earlier)) {
-        const isSlight = Math.abs(Number(valuesOf(message).get(path)) - Number(old)) < CLEAR_CHANGE * Math.abs(Number(old));
-        if (old !== undefined && (changes.has(path) || changes.size < MAX_CHANGING)) changes.set(path, Math.max(changes.get(path) ?? 0, isSlight ? 1 : 2));
+        const isSlight =
+            Math.abs(Number(valuesOf(message).get(path)) - Number(old)) < CLEAR_CHANGE * Math.abs(Number(old));
+        if (old !== undefined && (changes.has(path) || changes.size < MAX_CHANGING))
+            changes.set(path, Math.max(changes.get(path) ?? 0, isSlight ? 1 : 2));
     }
     knownChanges.set(message, changes);
     return changes;
@@ -58,7 +64,7 @@ function changesUpTo(message, depth = MAX_EARLIER) {
 function fieldsFor(message, filter) {
     const reading = readingOf(filter);
     const changes = changesUpTo(message);
-    const fields = fieldsOf(message).map(field => {
+    const fields = fieldsOf(message).map((field) => {
         const use = reading(field);
         const isLast = use == 'ignored' || isTimestamp(field) || NOISE.test(field.name);
         const interest = isLast ? -1 : (changes.get(field.path) ?? 0);

@@ -14,10 +14,10 @@ const MAX_COMPARED_LENGTH = 100; /* of a longer text, a condition has only the b
  * @type {Record<string, [help: string, words: string]>}
  */
 const OPTIONS = {
-    'becomes': ['once, when the condition becomes true', 'warn once'],
+    becomes: ['once, when the condition becomes true', 'warn once'],
     'becomes:': ['once, when it has been true for this time', 'warn when it has lasted …'],
     'by:': ['by at least this much, as in by:0.5', 'by at least …'],
-    'changed': ['only when the payload has changed', 'only changes'],
+    changed: ['only when the payload has changed', 'only changes'],
     'changed:': ['only when these fields have changed', 'only changes of …'],
     'every:': ['at most one message in this time, as in every:1m', 'one message in …'],
     'except:': ['fields that changed ignores', 'ignore …'],
@@ -26,7 +26,7 @@ const OPTIONS = {
     'mean:': ['the mean over the time of every:', 'the mean of …'],
     'min:': ['the lowest value in the time of every:', 'the minimum of …'],
     'only:': ['only changes of these fields wait for every:', 'only changes of … wait'],
-    'partial': ['fields come in separate messages', 'fields come separately'],
+    partial: ['fields come in separate messages', 'fields come separately'],
     'per:': ['for each value of these fields, not for each topic', 'for each …'],
     'refresh:': ['repeat an unchanged value or an alarm after this time', 'again after …'],
     'silent:': ['when no message has come for this time', 'warn when quiet for …'],
@@ -41,21 +41,28 @@ const TIMED_ALARM = /^(becomes|silent):/;
 /** @type {Record<string, string>} */
 const UNITS = {s: 'second', m: 'minute', h: 'hour', d: 'day'};
 /** @type {Record<string, string>} */
-const RELATIONS = {'<': 'is below', '>': 'is above', '=': 'is', '!=': 'is not', '<=': 'is at most', '>=': 'is at least'};
+const RELATIONS = {
+    '<': 'is below',
+    '>': 'is above',
+    '=': 'is',
+    '!=': 'is not',
+    '<=': 'is at most',
+    '>=': 'is at least',
+};
 
 /* ---- the parts of a filter ---- */
 
 /** The key of an option in OPTIONS. @param {string} option */
-const kindOf = option => option.replace(/:.*/s, ':').replace('skip:', 'skip:first');
+const kindOf = (option) => option.replace(/:.*/s, ':').replace('skip:', 'skip:first');
 
 /** What follows the colon. @param {string} option */
-const argumentOf = option => option.replace(/^[^:]*:?/, '');
+const argumentOf = (option) => option.replace(/^[^:]*:?/, '');
 
 /** @param {string} clause */
-const isOption = clause => !/[=<>]/.test(clause) && Object.hasOwn(OPTIONS, kindOf(clause));
+const isOption = (clause) => !/[=<>]/.test(clause) && Object.hasOwn(OPTIONS, kindOf(clause));
 
 /** @param {string} expression of SQL */
-const withoutStrings = expression => expression.replace(/'[^']*'|"[^"]*"/g, text => '_'.repeat(text.length));
+const withoutStrings = (expression) => expression.replace(/'[^']*'|"[^"]*"/g, (text) => '_'.repeat(text.length));
 
 /** The conditions that AND joins. An expression that is not so simple stays whole. @param {string} expression of SQL */
 function conjunctsOf(expression) {
@@ -68,10 +75,10 @@ function conjunctsOf(expression) {
 /** The filter may be unfinished. @param {string} filter @returns {Parts & {expression: string}} */
 function partsOf(filter) {
     const [, head = filter, prefix = '', expression = ''] = /^([^=<>]*?)(?:^|&)\s*(sql|tag):(.*)$/is.exec(filter) ?? [];
-    const present = (/** @type {string[]} */ texts) => texts.map(text => text.trim()).filter(Boolean);
+    const present = (/** @type {string[]} */ texts) => texts.map((text) => text.trim()).filter(Boolean);
     const clauses = present(head.split('&'));
     const dialect = prefix.toLowerCase();
-    const others = clauses.filter(clause => !isOption(clause)).map(clause => clause.replace(/^kv:/, ''));
+    const others = clauses.filter((clause) => !isOption(clause)).map((clause) => clause.replace(/^kv:/, ''));
     const conditions = present([...others, ...(dialect == 'sql' ? conjunctsOf(expression) : [expression])]);
     return {options: clauses.filter(isOption), conditions, dialect, expression};
 }
@@ -79,18 +86,21 @@ function partsOf(filter) {
 /** @param {Parts} parts */
 function filterOf({options, conditions, dialect}) {
     if (!dialect || conditions.length == 0) return [...options, ...conditions].join('&');
-    const closed = (/** @type {string} */ text) => (conditions.length > 1 && /\bOR\b/i.test(outsideParentheses(text)) ? `(${text})` : text);
+    const closed = (/** @type {string} */ text) =>
+        conditions.length > 1 && /\bOR\b/i.test(outsideParentheses(text)) ? `(${text})` : text;
     return [...options, `${dialect}:${conditions.map(closed).join(' AND ')}`].join('&');
 }
 
 /** @param {string} expression of SQL */
 function outsideParentheses(expression) {
     let depth = 0;
-    return withoutStrings(expression).replace(/./gs, c => ((depth += Number(c == '(') - Number(c == ')')) > 0 ? ' ' : c));
+    return withoutStrings(expression).replace(/./gs, (c) =>
+        (depth += Number(c == '(') - Number(c == ')')) > 0 ? ' ' : c,
+    );
 }
 
 /** The first option of a filter that matches. @param {string} filter @param {RegExp} pattern */
-const optionIn = (filter, pattern) => partsOf(filter).options.find(option => pattern.test(option));
+const optionIn = (filter, pattern) => partsOf(filter).options.find((option) => pattern.test(option));
 
 /** @param {string} option @returns {[amount: number, unit: string] | undefined} */
 function timeIn(option) {
@@ -99,24 +109,29 @@ function timeIn(option) {
 }
 
 /** @param {Relation} relation */
-const isThreshold = relation => /^[<>]/.test(relation);
+const isThreshold = (relation) => /^[<>]/.test(relation);
 
 /** A sum without the error of binary fractions. @param {number} number */
-const rounded = number => String(Number(number.toFixed(9)));
+const rounded = (number) => String(Number(number.toFixed(9)));
 
 /** A condition that compares one field with a constant. While it is typed, its end is ''. @param {string} condition @param {string} dialect */
 function comparisonIn(condition, dialect) {
-    const [, name, sign = '', value = ''] = /^\s*([^=<>!]*[^=<>!\s])\s*(?:(<>|[<>!=]=?)\s*(.*?))?\s*$/s.exec(condition) ?? [];
-    const isSimple = !dialect || (dialect == 'sql' && /^[^\s()]+$/.test(withoutStrings(name ?? '')) && /^[\w.-]*$/.test(withoutStrings(value)));
+    const [, name, sign = '', value = ''] =
+        /^\s*([^=<>!]*[^=<>!\s])\s*(?:(<>|[<>!=]=?)\s*(.*?))?\s*$/s.exec(condition) ?? [];
+    const isSimple =
+        !dialect ||
+        (dialect == 'sql' && /^[^\s()]+$/.test(withoutStrings(name ?? '')) && /^[\w.-]*$/.test(withoutStrings(value)));
     return name && isSimple ? {name, relation: sign.replace('<>', '!=').replace('==', '='), value} : undefined;
 }
 
 /** The value at which an alarm with by: ends; '' for other filters. @param {Parts} parts */
 function endOfAlarm({options, conditions, dialect}) {
-    const distance = Number(argumentOf(options.find(option => option.startsWith('by:')) ?? '') || NaN);
+    const distance = Number(argumentOf(options.find((option) => option.startsWith('by:')) ?? '') || NaN);
     const {name = '', relation = '', value} = comparisonIn(conditions[0] ?? '', dialect) ?? {};
     const end = Number(value) + (relation[0] == '<' ? distance : -distance);
-    return options.includes('becomes') && isThreshold(relation) && !name.includes('[*]') && isFinite(end) ? rounded(end) : '';
+    return options.includes('becomes') && isThreshold(relation) && !name.includes('[*]') && isFinite(end)
+        ? rounded(end)
+        : '';
 }
 
 /** An option or a condition in plain words. @param {string} part @param {Parts} parts of its filter */
@@ -130,15 +145,22 @@ function inWords(part, parts) {
     if (kindOf(part) == 'by:' && endOfAlarm(parts)) return `ends only at ${endOfAlarm(parts)}`;
     const time = timeIn(part);
     let [, words] = OPTIONS[kindOf(part)];
-    if (kindOf(part) == 'silent:' && options.some(option => option.startsWith('changed'))) words = 'warn when unchanged for …';
-    const argument = kindOf(part) == 'spike:' ? argumentOf(part).replace(/:([\d.]+)(?=,|$)/g, ' by more than $1') : argumentOf(part);
-    return words.replace('…', () => (time ? counted(time[0], UNITS[time[1]]) : plainText(argument.replace(/^changed:/, 'changes of ').replaceAll(',', ', '))));
+    if (kindOf(part) == 'silent:' && options.some((option) => option.startsWith('changed')))
+        words = 'warn when unchanged for …';
+    const argument =
+        kindOf(part) == 'spike:' ? argumentOf(part).replace(/:([\d.]+)(?=,|$)/g, ' by more than $1') : argumentOf(part);
+    return words.replace('…', () =>
+        time
+            ? counted(time[0], UNITS[time[1]])
+            : plainText(argument.replace(/^changed:/, 'changes of ').replaceAll(',', ', ')),
+    );
 }
 
 /* ---- the fields that a filter names ---- */
 
 /** Without the quotes and escapes in which spellings of a path differ. @param {string} text */
-const looseSpelling = text => text.replace(/%[0-7][\da-f]/gi, decodeURIComponent).replace(/["']|\$(payload)?(?=[.[])/g, '');
+const looseSpelling = (text) =>
+    text.replace(/%[0-7][\da-f]/gi, decodeURIComponent).replace(/["']|\$(payload)?(?=[.[])/g, '');
 
 /** @param {string} name as a filter has it @param {{path: string}} field */
 const isNameOf = (name, {path}) => looseSpelling(name) == looseSpelling(path);
@@ -151,24 +173,32 @@ function readingOf(filter) {
     const except = optionIn(filter, /^except:/) ?? '';
     const ignored = namesIn(except).map(looseSpelling);
     const text = looseSpelling(filter.replace(except, ''));
-    const inName = String.raw`\p{L}\p{M}\p{N}_` + (partsOf(filter).dialect == 'sql' ? '' : '\\-'); /* in SQL, - subtracts */
+    const inName =
+        String.raw`\p{L}\p{M}\p{N}_` + (partsOf(filter).dialect == 'sql' ? '' : '\\-'); /* in SQL, - subtracts */
     const joinsBefore = new RegExp(`[${inName}.\\]=]$`, 'u');
     const joinsAfter = new RegExp(`^[${inName}.[]`, 'u');
     return ({path}) => {
         const spellings = [path, path.replace(/\[[^\]]*]/g, '[*]')].map(looseSpelling).filter(Boolean);
-        const rests = spellings.flatMap(spelling => text.split(spelling).filter((_, i, around) => i > 0 && !joinsBefore.test(around[i - 1])));
-        if (rests.some(rest => !joinsAfter.test(rest))) return 'itself';
-        if (rests.some(rest => /^[.[]/.test(rest))) return 'inside';
+        const rests = spellings.flatMap((spelling) =>
+            text.split(spelling).filter((_, i, around) => i > 0 && !joinsBefore.test(around[i - 1])),
+        );
+        if (rests.some((rest) => !joinsAfter.test(rest))) return 'itself';
+        if (rests.some((rest) => /^[.[]/.test(rest))) return 'inside';
         const own = looseSpelling(path);
-        return ignored.some(name => own.startsWith(name) && /^($|[.[])/.test(own.slice(name.length))) ? 'ignored' : undefined;
+        return ignored.some((name) => own.startsWith(name) && /^($|[.[])/.test(own.slice(name.length)))
+            ? 'ignored'
+            : undefined;
     };
 }
 
 /** The fields after an option such as changed:. @param {string | undefined} option */
-const namesIn = option => argumentOf(option ?? '').split(',').filter(Boolean);
+const namesIn = (option) =>
+    argumentOf(option ?? '')
+        .split(',')
+        .filter(Boolean);
 
 /** What follows per: in a filter; '' if it has none. @param {string} filter */
-const perOf = filter => argumentOf(optionIn(filter, /^per:/) ?? '');
+const perOf = (filter) => argumentOf(optionIn(filter, /^per:/) ?? '');
 
 /**
  * @typedef {object} Comparison of a field with a constant
@@ -188,13 +218,22 @@ function constantIn(text, dialect) {
 
 /** The comparisons of a field, also inside an OR. @param {Parts} parts @param {{path: string}} field @returns {Comparison[]} */
 function comparisonsOf({conditions, dialect}, field) {
-    return conditions.flatMap(condition => {
+    return conditions.flatMap((condition) => {
         const bare = withoutStrings(condition);
         const isSplit = dialect == 'sql' && !/\bNOT\s*\(/i.test(bare);
-        const pieces = (isSplit ? bare.replace(/\s(AND|OR)\s|[()]/gi, joint => '\0'.repeat(joint.length)) : bare).matchAll(/[^\0\s]([^\0]*[^\0\s])?/g);
+        const pieces = (
+            isSplit ? bare.replace(/\s(AND|OR)\s|[()]/gi, (joint) => '\0'.repeat(joint.length)) : bare
+        ).matchAll(/[^\0\s]([^\0]*[^\0\s])?/g);
         return [...pieces].flatMap(({0: {length}, index = 0}) => {
-            const [before, text, after] = [condition.slice(0, index), condition.slice(index, index + length), condition.slice(index + length)];
-            const found = comparisonIn(isSplit ? text.replace(/\sIS\s+(NOT\s+)?NULL$/i, (_, not) => (not ? '<>null' : '=null')) : text, dialect);
+            const [before, text, after] = [
+                condition.slice(0, index),
+                condition.slice(index, index + length),
+                condition.slice(index + length),
+            ];
+            const found = comparisonIn(
+                isSplit ? text.replace(/\sIS\s+(NOT\s+)?NULL$/i, (_, not) => (not ? '<>null' : '=null')) : text,
+                dialect,
+            );
             const value = found && isNameOf(found.name, field) ? constantIn(found.value, dialect) : undefined;
             const isUnfinished = found?.value == '';
             if (!found || value === undefined || (isUnfinished && text != condition)) return [];
@@ -206,7 +245,7 @@ function comparisonsOf({conditions, dialect}, field) {
 /** The numbers with which a filter compares a field, or any element of its list. @param {string} filter @param {Field} field */
 const thresholdsOf = (filter, field) =>
     [field, inAnyElement(field)]
-        .flatMap(named => (named ? comparisonsOf(partsOf(filter), named) : []))
+        .flatMap((named) => (named ? comparisonsOf(partsOf(filter), named) : []))
         .filter(({relation, value}) => isThreshold(relation) && isFinite(Number(value)));
 
 /* ---- writing a condition ---- */
@@ -217,7 +256,8 @@ const hasKey = ({path}) => !/%00|^$|\.($|[.[])/.test(path);
 /** A key-value clause that compares a field with its `value`; '' if only SQL can say it. @param {Field} field @param {Relation} relation */
 function clauseFor(field, relation) {
     const {path, value, json} = field;
-    if (!hasKey(field) || json == 'null' || value == '' || value.length > MAX_COMPARED_LENGTH || value.includes('\0')) return '';
+    if (!hasKey(field) || json == 'null' || value == '' || value.length > MAX_COMPARED_LENGTH || value.includes('\0'))
+        return '';
     return path + relation + escapeKv(value, /[\p{C}\p{Z}&=<>%]/gu);
 }
 
@@ -228,7 +268,8 @@ function comparisonFor(field, relation) {
     const [beginning = ''] = /^[^\p{C}%]{1,30}/u.exec(value) ?? [];
     if (/\p{C}|(^|\.)""(?!")|%2[3b5]/iu.test(sql)) return '';
     if (json == 'null') return `${sql} IS ${not}NULL`;
-    if (/^(true|false)$/.test(String(json)) && /^(true|false)$/.test(value)) return `${sql} ${sign} ${value.toUpperCase()}`;
+    if (/^(true|false)$/.test(String(json)) && /^(true|false)$/.test(value))
+        return `${sql} ${sign} ${value.toUpperCase()}`;
     if (Math.abs(numberIn(field)) <= Number.MAX_SAFE_INTEGER) return `${sql} ${sign} ${value.trim()}`;
     if (isThreshold(relation)) return '';
     if (value.length <= MAX_COMPARED_LENGTH && !/\p{C}|%2[3b5]/iu.test(value)) return `${sql} ${sign} ${inSql(value)}`;

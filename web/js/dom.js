@@ -8,22 +8,23 @@
 /** @typedef {Record<string, string | number | boolean>} Attributes */
 
 /** @param {string} id */
-const $ = id => /** @type {HTMLElement} */ (document.getElementById(id));
+const $ = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 
 /** @param {string} id of a form control */
-const input = id => /** @type {HTMLInputElement} */ ($(id));
+const input = (id) => /** @type {HTMLInputElement} */ ($(id));
 
 /** @param {string} selector */
-const all = selector => /** @type {HTMLElement[]} */ ([...document.querySelectorAll(selector)]);
+const all = (selector) => /** @type {HTMLElement[]} */ ([...document.querySelectorAll(selector)]);
 
 /* Characters that control a terminal, are invisible or incomplete, or reverse the text around them. */
 const HIDDEN = /[\p{Cc}\p{Cs}\p{Bidi_Control}\u200b\u2028\u2029\ufeff]/gu;
 
 /** As JSON, JavaScript and Python write it. @param {string} character one of HIDDEN */
-const spelledOut = character => '\\u' + character.charCodeAt(0).toString(16).padStart(4, '0');
+const spelledOut = (character) => '\\u' + character.charCodeAt(0).toString(16).padStart(4, '0');
 
 /** @param {Child} child */
-const nodeOf = child => (typeof child == 'string' ? new Text(child.replace(HIDDEN, c => (/[\t\n\r]/.test(c) ? c : spelledOut(c)))) : child);
+const nodeOf = (child) =>
+    typeof child == 'string' ? new Text(child.replace(HIDDEN, (c) => (/[\t\n\r]/.test(c) ? c : spelledOut(c)))) : child;
 
 /**
  * A new element: make('td.number', {title: 'x'}, child, …), or make('svg:circle').
@@ -63,7 +64,7 @@ function show(parent, ...children) {
         else if (old instanceof Element) update(/** @type {HTMLElement} */ (old), /** @type {HTMLElement} */ (now));
         else if (old.nodeValue != now.nodeValue) old.nodeValue = now.nodeValue;
     });
-    before.slice(children.length).forEach(old => old.remove());
+    before.slice(children.length).forEach((old) => old.remove());
 }
 
 /** @param {HTMLElement} old @param {HTMLElement} now */
@@ -78,7 +79,7 @@ function update(old, now) {
 function showSentences(id, sentences) {
     const shown = sentences.filter(Boolean);
     $(id).hidden = shown.length == 0;
-    show($(id), ...shown.map(sentence => make('p', String(sentence))));
+    show($(id), ...shown.map((sentence) => make('p', String(sentence))));
 }
 
 /** Show a table, or the text that stands for an empty one. @param {string} id @param {Element[]} rows */
@@ -89,11 +90,13 @@ function showRows(id, rows) {
 }
 
 /** @param {string} id @param {boolean} isGood @param {string} text */
-const showVerdict = (id, isGood, text) => show($(id), ...(text.trim() ? [make(isGood ? 'span.yes' : 'span.no', text)] : []));
+const showVerdict = (id, isGood, text) =>
+    show($(id), ...(text.trim() ? [make(isGood ? 'span.yes' : 'span.no', text)] : []));
 
 /** Whether the user points at a list, or is there with the keyboard: rows should not move. @param {Element} list */
-const isInUse = list =>
-    (list.matches(':hover') && !matchMedia('(pointer: coarse)').matches) || list.querySelector(':focus-visible') != null;
+const isInUse = (list) =>
+    (list.matches(':hover') && !matchMedia('(pointer: coarse)').matches) ||
+    list.querySelector(':focus-visible') != null;
 
 /** A function that calls `action` after `ms`, once for all calls until then. @param {number} ms @param {() => void} action */
 function soon(ms, action) {
@@ -129,7 +132,7 @@ function storage(name) {
 }
 
 /** @param {number} ms */
-const sleep = ms => new Promise(resolve => setTimeout(resolve, ms));
+const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** An error that the console expects, with a text for the user. */
 class Failure extends Error {}
@@ -148,10 +151,15 @@ const clockOf = new Intl.DateTimeFormat('en-GB', {timeStyle: 'medium'}).format;
 const counted = (n, noun) => `${count(n)} ${noun}${n == 1 ? '' : 's'}`;
 
 /** "a, b, c and 7 more". @param {string[]} names */
-const someOf = (names, n = 4) => names.slice(0, n).map(name => name.slice(0, 100)).join(', ') + (names.length > n ? ` and ${count(names.length - n)} more` : '');
+const someOf = (names, n = 4) =>
+    names
+        .slice(0, n)
+        .map((name) => name.slice(0, 100))
+        .join(', ') + (names.length > n ? ` and ${count(names.length - n)} more` : '');
 
 /** The size of a list, of which a part may be shown. @param {number} shown @param {number} total @param {string} noun */
-const howMany = (shown, total, noun) => (shown < total ? `The first ${shown} of ${count(total)}` : counted(total, noun));
+const howMany = (shown, total, noun) =>
+    shown < total ? `The first ${shown} of ${count(total)}` : counted(total, noun);
 
 /** @param {number} share from 0 to 1 */
-const shareBar = share => make('span.share', make('i', {style: `width: ${100 * share}%`}));
+const shareBar = (share) => make('span.share', make('i', {style: `width: ${100 * share}%`}));

@@ -7,12 +7,15 @@
 const PAGE_ITEMS = 10;
 
 /** @param {Element} list */
-const itemsOf = list => /** @type {HTMLElement[]} */ ([...list.querySelectorAll('button')]);
+const itemsOf = (list) => /** @type {HTMLElement[]} */ ([...list.querySelectorAll('button')]);
 
 /** The stop is the item that has the focus, or else the selected one, or the first. @param {Element} list */
 function setTabStop(list) {
     const items = itemsOf(list);
-    const stop = items.find(item => item == document.activeElement) ?? items.find(item => item.ariaSelected == 'true') ?? items[0];
+    const stop =
+        items.find((item) => item == document.activeElement) ??
+        items.find((item) => item.ariaSelected == 'true') ??
+        items[0];
     for (const item of items) item.tabIndex = item == stop ? 0 : -1;
 }
 
@@ -39,12 +42,15 @@ function moveInTree(tree, row, isRight) {
 function moveFocus(event) {
     if (event.altKey || event.ctrlKey || event.metaKey) return undefined;
     const list = /** @type {Element} */ (event.currentTarget);
-    if (/^Arrow(Left|Right)$/.test(event.key)) moveInTree(list, /** @type {HTMLElement} */ (event.target), event.key == 'ArrowRight');
-    const step = {ArrowUp: -1, ArrowDown: 1, PageUp: -PAGE_ITEMS, PageDown: PAGE_ITEMS, Home: -Infinity, End: Infinity}[event.key];
+    if (/^Arrow(Left|Right)$/.test(event.key))
+        moveInTree(list, /** @type {HTMLElement} */ (event.target), event.key == 'ArrowRight');
+    const step = {ArrowUp: -1, ArrowDown: 1, PageUp: -PAGE_ITEMS, PageDown: PAGE_ITEMS, Home: -Infinity, End: Infinity}[
+        event.key
+    ];
     if (!step) return undefined;
     event.preventDefault();
     const items = itemsOf(list);
-    const item = items[Math.max(0, Math.min(items.length - 1, items.findIndex(item => item == event.target) + step))];
+    const item = items[Math.max(0, Math.min(items.length - 1, items.findIndex((item) => item == event.target) + step))];
     item.focus();
     setTabStop(list);
     return item;

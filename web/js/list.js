@@ -29,7 +29,10 @@ function resetList() {
 function showList(mayMove) {
     const isTree = input('as-tree').checked;
     const isPaused = !isTree && listed.length > 0 && (isInUse($('messages')) || $('messages').scrollTop > 0);
-    if (!isTree && (mayMove || !isPaused)) listed = candidates().slice(-nRows - 1).reverse();
+    if (!isTree && (mayMove || !isPaused))
+        listed = candidates()
+            .slice(-nRows - 1)
+            .reverse();
     const width = $('list-card').clientWidth;
     nameRoom = Math.floor((matchMedia(TWO_LINES).matches ? width - 150 : 0.5 * (width - 130)) / CHARACTER_PIXELS);
     const rows = isTree ? treeRows() : listRows();
@@ -52,25 +55,34 @@ function whyEmpty() {
 
 /** The messages that have each word of the search in their topic or payload. @param {Message[]} messages */
 function matchingSearch(messages) {
-    const words = input('topic-search').value.split(' ').filter(Boolean).map(word => new RegExp(word.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'i'));
-    return words.length ? messages.filter(message => words.every(word => word.test(message.topic) || word.test(textIn(message)))) : messages;
+    const words = input('topic-search')
+        .value.split(' ')
+        .filter(Boolean)
+        .map((word) => new RegExp(word.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'i'));
+    return words.length
+        ? messages.filter((message) => words.every((word) => word.test(message.topic) || word.test(textIn(message))))
+        : messages;
 }
 
 /** The oldest first. */
 function candidates() {
     if (input('delivered-only').checked) return matchingSearch([...(replay?.delivered.values() ?? [])]);
-    const nAnswered = Math.max(0, (replay ?? feed).end - feed.first); /* on a busy broker, the others would fill the list */
+    const nAnswered = Math.max(
+        0,
+        (replay ?? feed).end - feed.first,
+    ); /* on a busy broker, the others would fill the list */
     const older = [...feed.latest.values()].filter(({number = 0}) => number < feed.first);
     return matchingSearch(older.concat([...feed.log.values()].slice(0, nAnswered)));
 }
 
 function listRows() {
-    const rows = listed.slice(0, nRows).map(message => messageRow(message, message.topic, 0));
+    const rows = listed.slice(0, nRows).map((message) => messageRow(message, message.topic, 0));
     return listed.length > nRows ? [...rows, actionRow(() => (nRows *= 2), {}, 'Show more', '', 0)] : rows;
 }
 
 /** The previous message of a topic stays until the plugin has answered for the new one. @param {Message} message */
-const lastAnswered = message => (replay && (message.number ?? 0) >= replay.end && replay.latest.get(message.topic)) || message;
+const lastAnswered = (message) =>
+    (replay && (message.number ?? 0) >= replay.end && replay.latest.get(message.topic)) || message;
 
 /** The first `n` entries by name. Sorting thousands for each drawing is too slow. @param {Map<string, Message[]>} children @param {number} n */
 function firstByName(children, n) {
@@ -88,14 +100,25 @@ function firstByName(children, n) {
 
 /** The message that the tree shows for a topic. @param {string} topic */
 function lastOf(topic) {
-    if (input('delivered-only').checked) return [...(replay?.delivered.values() ?? [])].filter(message => message.topic == topic).at(-1);
+    if (input('delivered-only').checked)
+        return [...(replay?.delivered.values() ?? [])].filter((message) => message.topic == topic).at(-1);
     const message = feed.latest.get(topic);
     return message && lastAnswered(message);
 }
 
 function treeRows() {
     if (input('delivered-only').checked)
-        return branchOf([...new Map(candidates().filter(message => !feed.isGone(message)).map(message => [message.topic, message])).values()], '', 0);
+        return branchOf(
+            [
+                ...new Map(
+                    candidates()
+                        .filter((message) => !feed.isGone(message))
+                        .map((message) => [message.topic, message]),
+                ).values(),
+            ],
+            '',
+            0,
+        );
     return branchOf(matchingSearch([...feed.latest.values()]).map(lastAnswered), '', 0);
 }
 
@@ -106,7 +129,7 @@ const isBrowsing = () => feed.topic == '#' && input('topic-search').value.trim()
 function arrivalsAmong(messages) {
     const topics = counted(messages.length, 'topic');
     if (!replay || input('filter').value.trim() == '') return topics;
-    return `${count(messages.filter(message => replay?.hasArrived(message)).length)} of ${topics} would arrive`;
+    return `${count(messages.filter((message) => replay?.hasArrived(message)).length)} of ${topics} would arrive`;
 }
 
 /**
@@ -122,28 +145,46 @@ function branchOf(messages, prefix, depth) {
         if (!children.get(name)?.push(message)) children.set(name, [message]);
     }
     const limit = branchRows.get(prefix) ?? PAGE_ROWS;
-    const isHouse = depth == 0 && messages.filter(message => !isDiscovery(message)).length <= HOUSE_TOPICS;
-    const shown = firstByName(children, limit).map(([name, below]) => ({name, below, isAside: below.every(isDiscovery)}));
-    const rows = shown.sort((a, b) => Number(a.isAside) - Number(b.isAside)).flatMap(({name, below, isAside}) => {
-        if (below.length == 1 && !(isAside && depth == 0 && name.endsWith('/') && isBrowsing())) return [messageRow(below[0], below[0].topic.slice(prefix.length), depth)];
-        const path = prefix + name;
-        const isSmall = Math.max(children.size, below.length) <= OPEN_TOPICS || (isHouse && below.length <= PAGE_ROWS);
-        const isOpen = Boolean(branchRows.get(path) ?? (isAside && isBrowsing() ? false : children.size == 1 || isSmall));
-        const toggle = () => branchRows.set(path, isOpen ? 0 : PAGE_ROWS);
-        const row = actionRow(toggle, {'aria-expanded': isOpen}, (isOpen ? '▾ ' : '▸ ') + name, arrivalsAmong(below), depth);
-        return isOpen ? [row, ...branchOf(below, path, depth + 1)] : [row];
-    });
-    if (children.size > limit) rows.push(actionRow(() => branchRows.set(prefix, 2 * limit), {}, 'Show more', '', depth));
+    const isHouse = depth == 0 && messages.filter((message) => !isDiscovery(message)).length <= HOUSE_TOPICS;
+    const shown = firstByName(children, limit).map(([name, below]) => ({
+        name,
+        below,
+        isAside: below.every(isDiscovery),
+    }));
+    const rows = shown
+        .sort((a, b) => Number(a.isAside) - Number(b.isAside))
+        .flatMap(({name, below, isAside}) => {
+            if (below.length == 1 && !(isAside && depth == 0 && name.endsWith('/') && isBrowsing()))
+                return [messageRow(below[0], below[0].topic.slice(prefix.length), depth)];
+            const path = prefix + name;
+            const isSmall =
+                Math.max(children.size, below.length) <= OPEN_TOPICS || (isHouse && below.length <= PAGE_ROWS);
+            const isOpen = Boolean(
+                branchRows.get(path) ?? (isAside && isBrowsing() ? false : children.size == 1 || isSmall),
+            );
+            const toggle = () => branchRows.set(path, isOpen ? 0 : PAGE_ROWS);
+            const row = actionRow(
+                toggle,
+                {'aria-expanded': isOpen},
+                (isOpen ? '▾ ' : '▸ ') + name,
+                arrivalsAmong(below),
+                depth,
+            );
+            return isOpen ? [row, ...branchOf(below, path, depth + 1)] : [row];
+        });
+    if (children.size > limit)
+        rows.push(actionRow(() => branchRows.set(prefix, 2 * limit), {}, 'Show more', '', depth));
     return rows;
 }
 
 /** In characters. @param {number} depth */
-const indentOf = depth => 2 * Math.min(depth, 8);
+const indentOf = (depth) => 2 * Math.min(depth, 8);
 
 /** Topics differ at their end, so a long one loses its first levels. @param {string} name @param {number} depth */
 function nameIn(name, depth) {
     const indent = indentOf(depth);
-    const cut = name.length + indent > nameRoom ? name.slice(0, -1).indexOf('/', name.length + indent - nameRoom + 1) : -1;
+    const cut =
+        name.length + indent > nameRoom ? name.slice(0, -1).indexOf('/', name.length + indent - nameRoom + 1) : -1;
     const shown = cut < 0 ? name.slice(-200) : '…' + name.slice(cut);
     nameWidth = Math.max(nameWidth, shown.length + indent);
     return make('span.code.name', cut < 0 ? {} : {title: name}, make('bdi', {dir: 'ltr'}, shown));
@@ -165,7 +206,10 @@ function rowOf(depth, button, indented = depth) {
 function actionRow(action, attributes, name, detail, depth) {
     const cells = [nameIn(name, depth), make('span.code.soft.content', make('span', detail))];
     const button = make('button.branch', {type: 'button', ...attributes}, ...cells);
-    return rowOf(depth, clickable(() => (action(), showList(true)), button));
+    return rowOf(
+        depth,
+        clickable(() => (action(), showList(true)), button),
+    );
 }
 
 /** @param {Message} message @param {string} name @param {number} depth */
@@ -185,7 +229,11 @@ function messageRow(message, name, depth) {
         make('span.code.content', ...content),
     );
     if (isTree && fate?.ofTopic && input('filter').value.trim()) button.append(tallyOf(fate.ofTopic));
-    return rowOf(depth, clickable(() => inspect(message, 'clicked'), button), indented);
+    return rowOf(
+        depth,
+        clickable(() => inspect(message, 'clicked'), button),
+        indented,
+    );
 }
 
 /** What the client gets of a message, or the message itself. @param {Message} message @param {Fate | undefined} fate @returns {Child[]} */
@@ -198,9 +246,13 @@ function contentOf(message, fate) {
 
 /** The last message of a topic does not tell whether an earlier one was an alarm. @param {{all: number, arrived: number}} counts */
 const tallyOf = ({all, arrived}) =>
-    make(arrived ? 'span.tally.yes' : 'span.tally.soft', `${count(arrived)} of ${count(all)}`, make('span.only-heard', ' delivered'));
+    make(
+        arrived ? 'span.tally.yes' : 'span.tally.soft',
+        `${count(arrived)} of ${count(all)}`,
+        make('span.only-heard', ' delivered'),
+    );
 
-$('messages').onkeydown = event => {
+$('messages').onkeydown = (event) => {
     const row = moveFocus(event);
     if (row?.ariaSelected == 'false') row.click();
 };

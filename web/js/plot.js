@@ -20,7 +20,7 @@ const plotted = new WeakMap();
 function valueAt(message, path) {
     const known = plotted.get(message);
     if (known?.path == path) return known.value;
-    const field = fieldsOf(message).find(field => field.path == path);
+    const field = fieldsOf(message).find((field) => field.path == path);
     const value = field ? numberIn(field) : NaN;
     plotted.set(message, {path, value});
     return value;
@@ -29,9 +29,9 @@ function valueAt(message, path) {
 /** The last numbers of a field in the chosen topic. @param {Field} field @returns {Point[]} */
 function pointsOf({path}) {
     return [...feed.log.values()]
-        .filter(message => message.topic == chosen.topic && replay?.fates.has(message))
+        .filter((message) => message.topic == chosen.topic && replay?.fates.has(message))
         .slice(-MAX_POINTS)
-        .map(message => ({message, time: message.time, value: valueAt(message, path)}))
+        .map((message) => ({message, time: message.time, value: valueAt(message, path)}))
         .filter(({value}) => !isNaN(value));
 }
 
@@ -39,20 +39,30 @@ function pointsOf({path}) {
 function resultsOf(points, field) {
     return points.flatMap(({message, value}) => {
         const {state, arrives = 0, computed = {}, repeats = 0, computedLater = {}} = replay?.fates.get(message) ?? {};
-        const pointAt = (/** @type {number} */ seconds, /** @type {Record<string, number>} */ results) =>
-            ({message, time: 1000 * seconds, value: Object.entries(results).find(([name]) => isNameOf(name, field))?.[1] ?? value});
-        return state == 'delivered' ? [pointAt(arrives, computed), pointAt(repeats, computedLater)].filter(point => point.time) : [];
+        const pointAt = (/** @type {number} */ seconds, /** @type {Record<string, number>} */ results) => ({
+            message,
+            time: 1000 * seconds,
+            value: Object.entries(results).find(([name]) => isNameOf(name, field))?.[1] ?? value,
+        });
+        return state == 'delivered'
+            ? [pointAt(arrives, computed), pointAt(repeats, computedLater)].filter((point) => point.time)
+            : [];
     });
 }
 
 function showPlot() {
     const filter = input('filter').value;
-    const fields = fieldsFor(chosen, filter).filter(field => !isNaN(numberIn(field)) || (isUnknown(field) && isNumeric(field, chosen)));
-    const field = fields.find(({path}) => path == wantedPath) ?? fields.find(field => !isIdentifier(field)) ?? fields.at(0);
+    const fields = fieldsFor(chosen, filter).filter(
+        (field) => !isNaN(numberIn(field)) || (isUnknown(field) && isNumeric(field, chosen)),
+    );
+    const field =
+        fields.find(({path}) => path == wantedPath) ?? fields.find((field) => !isIdentifier(field)) ?? fields.at(0);
     const points = field ? pointsOf(field) : [];
     $('plot-card').hidden = points.length < 2;
     if (!field || points.length < 2) return;
-    const statistic = partsOf(filter).options.find(option => /^(mean|min|max):/.test(option) && namesIn(option).some(name => isNameOf(name, field)));
+    const statistic = partsOf(filter).options.find(
+        (option) => /^(mean|min|max):/.test(option) && namesIn(option).some((name) => isNameOf(name, field)),
+    );
     show($('plot-field'), ...fields.map(({path}) => make('option', {value: path}, plainText(path))));
     if (input('plot-field').value != field.path) input('plot-field').value = field.path;
     show($('plot-result'), statistic ? `◆ ${kindOf(statistic).slice(0, -1)}` : '');
@@ -62,7 +72,11 @@ function showPlot() {
 /** Maps the range of some numbers to pixels. @param {number[]} numbers @param {number} from @param {number} to */
 function scaleOf(numbers, from, to) {
     const [min, max] = [Math.min(...numbers), Math.max(...numbers)];
-    return {min, max, at: (/** @type {number} */ number) => from + (to - from) * (max > min ? (number - min) / (max - min) : 0.5)};
+    return {
+        min,
+        max,
+        at: (/** @type {number} */ number) => from + (to - from) * (max > min ? (number - min) / (max - min) : 0.5),
+    };
 }
 
 /** About `n` round numbers that span all the given ones. @param {number[]} numbers @param {number} n */
@@ -70,7 +84,7 @@ function ticksFor(numbers, n) {
     const [min, max] = [Math.min(...numbers), Math.max(...numbers)];
     if (max - min <= 1e-12 * Math.abs(max)) return [min];
     const power = 10 ** Math.floor(Math.log10((max - min) / n));
-    const step = power * ([1, 2, 5].find(factor => factor * power * n >= max - min) ?? 10);
+    const step = power * ([1, 2, 5].find((factor) => factor * power * n >= max - min) ?? 10);
     const first = Math.floor(min / step);
     return Array.from({length: Math.ceil(max / step) - first + 1}, (_, i) => (first + i) * step);
 }
@@ -80,9 +94,14 @@ function lineThrough(points, place) {
     const gaps = seen.gapEnds(chosen.topic);
     const identifier = identifiersOf(chosen).find(({isProposed}) => isProposed);
     const sensorOf = (/** @type {Point} */ {message}) => identifier && valuesOf(message).get(identifier.path);
-    const lines = [...new Set(points.map(sensorOf))].map(sensor => points.filter(point => sensorOf(point) == sensor));
-    const isJoined = (/** @type {Point[]} */ line, /** @type {number} */ i) => i > 0 && !gaps.some(end => line[i - 1].time < end && end <= line[i].time);
-    return {d: lines.flatMap(line => line.map((point, i) => (isJoined(line, i) ? 'L' : 'M') + place(point))).join('')};
+    const lines = [...new Set(points.map(sensorOf))].map((sensor) =>
+        points.filter((point) => sensorOf(point) == sensor),
+    );
+    const isJoined = (/** @type {Point[]} */ line, /** @type {number} */ i) =>
+        i > 0 && !gaps.some((end) => line[i - 1].time < end && end <= line[i].time);
+    return {
+        d: lines.flatMap((line) => line.map((point, i) => (isJoined(line, i) ? 'L' : 'M') + place(point))).join(''),
+    };
 }
 
 /** @param {Point[]} points @param {Point[]} results @param {{relation: string, value: string}[]} thresholds */
@@ -91,16 +110,24 @@ function drawPlot(points, results, thresholds) {
     const [right, bottom] = [clientWidth - MARGIN.right, clientHeight - MARGIN.bottom];
     const values = [...points, ...results, ...thresholds].map(({value}) => Number(value));
     const ticks = ticksFor(values, Math.max(2, Math.floor(bottom / TICK_PIXELS)));
-    const x = scaleOf([...points, ...results].map(({time}) => time), MARGIN.left, right);
+    const x = scaleOf(
+        [...points, ...results].map(({time}) => time),
+        MARGIN.left,
+        right,
+    );
     const y = scaleOf(ticks, bottom, MARGIN.top);
     const place = (/** @type {Point} */ {time, value}) => `${x.at(time)},${y.at(value)}`;
     const across = (/** @type {number} */ value) => ({x1: MARGIN.left, x2: right, y1: y.at(value), y2: y.at(value)});
-    const mark = (/** @type {Point} */ {message, time, value}, /** @type {string} */ text, /** @type {SVGElement | HTMLElement} */ shape) => {
+    const mark = (
+        /** @type {Point} */ {message, time, value},
+        /** @type {string} */ text,
+        /** @type {SVGElement | HTMLElement} */ shape,
+    ) => {
         shape.append(make('svg:title', `${clockOf(time)}: ${value}, ${text}`));
         return clickable(() => inspect(message, 'pinned'), shape);
     };
     return [
-        ...ticks.flatMap(value => [
+        ...ticks.flatMap((value) => [
             make('svg:line', across(value)),
             make('svg:text', {x: MARGIN.left - 8, y: y.at(value) + 4, 'text-anchor': 'end'}, axisNumber(value)),
         ]),
@@ -110,15 +137,28 @@ function drawPlot(points, results, thresholds) {
         make('svg:path.results', lineThrough(results, place)),
         ...thresholds.flatMap(({relation, value}) => [
             make('svg:line.threshold', across(Number(value))),
-            make('svg:text.threshold', {x: MARGIN.left + 6, y: y.at(Number(value)) + (y.at(Number(value)) < 24 ? 15 : -5)}, `${RELATIONS[relation].slice(3)} ${value}`),
+            make(
+                'svg:text.threshold',
+                {x: MARGIN.left + 6, y: y.at(Number(value)) + (y.at(Number(value)) < 24 ? 15 : -5)},
+                `${RELATIONS[relation].slice(3)} ${value}`,
+            ),
         ]),
-        ...points.map(point => {
+        ...points.map((point) => {
             const fate = replay?.fates.get(point.message);
-            const state = results.some(({message}) => message == point.message) ? 'held back' : (fate?.state ?? ''); /* its own number does not arrive then */
-            const shape = make('svg:circle', {cx: x.at(point.time), cy: y.at(point.value), r: state == 'held back' ? 2.5 : 4, 'data-state': state});
+            const state = results.some(({message}) => message == point.message)
+                ? 'held back'
+                : (fate?.state ?? ''); /* its own number does not arrive then */
+            const shape = make('svg:circle', {
+                cx: x.at(point.time),
+                cy: y.at(point.value),
+                r: state == 'held back' ? 2.5 : 4,
+                'data-state': state,
+            });
             return mark(point, wordsFor(fate, point.message).text, shape);
         }),
-        ...results.map(point => mark(point, 'arrives', make('svg:path.result', {d: `M${place(point)}m0,-6l6,6l-6,6l-6,-6z`}))),
+        ...results.map((point) =>
+            mark(point, 'arrives', make('svg:path.result', {d: `M${place(point)}m0,-6l6,6l-6,6l-6,-6z`})),
+        ),
     ];
 }
 

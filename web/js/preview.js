@@ -16,9 +16,17 @@
 /** The choices of "For each": none, the fields that may name a sensor, and what the filter has. @param {Menu} menu @returns {{per: string, label: string, nValues?: number}[]} */
 function perChoices({filter, identifiers}) {
     const own = perOf(filter);
-    const isUnique = (/** @type {string} */ name) => identifiers.filter(other => other.name == name).length == 1;
-    const fields = identifiers.map(({name, path, nValues}) => ({per: path, label: isUnique(name) ? name : plainText(path), nValues}));
-    return [{per: '', label: 'none'}, ...fields, ...(own && !fields.some(({per}) => per == own) ? [{per: own, label: plainText(own)}] : [])];
+    const isUnique = (/** @type {string} */ name) => identifiers.filter((other) => other.name == name).length == 1;
+    const fields = identifiers.map(({name, path, nValues}) => ({
+        per: path,
+        label: isUnique(name) ? name : plainText(path),
+        nValues,
+    }));
+    return [
+        {per: '', label: 'none'},
+        ...fields,
+        ...(own && !fields.some(({per}) => per == own) ? [{per: own, label: plainText(own)}] : []),
+    ];
 }
 
 /** @param {Identifier} identifier */
@@ -38,31 +46,41 @@ function mayMix(message, chosen, other) {
 function mixingCaution({message, identifiers}, filter) {
     const per = perOf(filter);
     const chosen = identifiers.find(({path}) => path == per);
-    const isUsersOwn = per != '' && !chosen && (per.includes('$') || presenceOf(per.split(','), message).missing.length == 0);
+    const isUsersOwn =
+        per != '' && !chosen && (per.includes('$') || presenceOf(per.split(','), message).missing.length == 0);
     if (!optionIn(filter, REMEMBERS) || isUsersOwn) return '';
-    const mixed = identifiers.find(other => mayMix(message, chosen, other));
+    const mixed = identifiers.find((other) => mayMix(message, chosen, other));
     if (!mixed) return '';
     const mayBeRight = chosen?.isProposed && (chosen.kind == 'name' || isNestedChannel(mixed));
-    return mixed.isProposed && !mayBeRight ? `It mixes the ${mixed.nValues} sensors of this topic.` : `If ${plainText(mixed.path)} names a sensor, it mixes ${mixed.nValues} of them.`;
+    return mixed.isProposed && !mayBeRight
+        ? `It mixes the ${mixed.nValues} sensors of this topic.`
+        : `If ${plainText(mixed.path)} names a sensor, it mixes ${mixed.nValues} of them.`;
 }
 
 /** What may surprise in a proposal. @param {Menu} menu @param {Item} item @param {Proposal} proposal */
 function cautionFor(menu, item, {topic, filter}) {
     const {field, comparison, scopes} = menu;
-    const {nTopics = 0, nWithField = 0} = scopes.find(scope => scope.topic == withoutGroup(topic)) ?? {};
-    const passesOthers = item.passesOthers && !optionIn(filter, /^(changed|get):/) && partsOf(filter).conditions.length == 0;
-    const excluded = comparison?.any && comparisonsOf(partsOf(filter), comparison.any).find(({relation}) => relation == '!=');
+    const {nTopics = 0, nWithField = 0} = scopes.find((scope) => scope.topic == withoutGroup(topic)) ?? {};
+    const passesOthers =
+        item.passesOthers && !optionIn(filter, /^(changed|get):/) && partsOf(filter).conditions.length == 0;
+    const excluded =
+        comparison?.any && comparisonsOf(partsOf(filter), comparison.any).find(({relation}) => relation == '!=');
     return [
-        field && passesOthers && nTopics > nWithField && `It also delivers ${counted(nTopics - nWithField, 'topic')} without ${plainText(field.path)}.`,
+        field &&
+            passesOthers &&
+            nTopics > nWithField &&
+            `It also delivers ${counted(nTopics - nWithField, 'topic')} without ${plainText(field.path)}.`,
         excluded && 'With "is not", no element may have this value.',
         mixingCaution(menu, filter),
-    ].filter(Boolean).join(' ');
+    ]
+        .filter(Boolean)
+        .join(' ');
 }
 
 /** Whether a filter has what the row "If" shows. @param {Menu} menu @param {Boxes} boxes @param {string} filter */
 function hasComparison({field, comparison}, {relation, value, isAny}, filter) {
     const own = field && comparison ? comparisonsOf(partsOf(filter), comparedField(field, comparison, isAny)) : [];
-    return own.some(old => old.relation == relation && old.value == value);
+    return own.some((old) => old.relation == relation && old.value == value);
 }
 
 /** @param {Menu} menu @param {Item} item @param {Boxes} boxes @returns {Outcome | BadBox} */

@@ -28,7 +28,7 @@ function showEditor(isOpen) {
     if (!isOpen) return;
     if (chosenAs == 'placeholder') choose(example, 'placeholder');
     input('message-topic').value = chosen.topic;
-    input('message-properties').value = chosen.properties.map(pair => pair.join('=')).join('\n');
+    input('message-properties').value = chosen.properties.map((pair) => pair.join('=')).join('\n');
     input('message-payload').value = readable(chosen.decoded ?? chosen.payload ?? '');
     input('message-payload').placeholder = payloadRemark(chosen, 16);
     show($('published'));
@@ -39,9 +39,16 @@ function editMessage({target}) {
     const {id, value} = /** @type {HTMLInputElement} */ (target);
     chosen = {...chosen};
     if (id == 'message-topic') chosen.topic = value;
-    else if (id == 'message-properties') chosen.properties = [...value.matchAll(/^(.*?)=(.*)$/gm)].map(([, name, text]) => [name, text]);
+    else if (id == 'message-properties')
+        chosen.properties = [...value.matchAll(/^(.*?)=(.*)$/gm)].map(([, name, text]) => [name, text]);
     else if (chosen.decoded !== undefined) chosen.decoded = value;
-    else Object.assign(chosen, {payload: value, payloadHex: undefined, undecodable: undefined, bytes: bytesOf(value).length});
+    else
+        Object.assign(chosen, {
+            payload: value,
+            payloadHex: undefined,
+            undecodable: undefined,
+            bytes: bytesOf(value).length,
+        });
     chosenAs = 'edited';
     show($('published'));
     refreshSoon();
@@ -49,7 +56,7 @@ function editMessage({target}) {
 
 /** @param {Message} message */
 function payloadBytes({payload = '', payloadHex}) {
-    return payloadHex ? Uint8Array.from(payloadHex.match(/../g) ?? [], pair => parseInt(pair, 16)) : bytesOf(payload);
+    return payloadHex ? Uint8Array.from(payloadHex.match(/../g) ?? [], (pair) => parseInt(pair, 16)) : bytesOf(payload);
 }
 
 /** Throws a Failure, also instead of sending what would make the broker close the connection. */
@@ -60,12 +67,18 @@ async function publishChosen() {
     if (!mqtt) throw new Failure(LOST);
     if (!isWhole(chosen)) throw new Failure('The console has not kept this payload, because it is too large.');
     if (chosen.decoded !== undefined) throw new Failure('The console does not publish Sparkplug messages.');
-    if (!isTopicFilter(topic) || /[+#]/.test(topic)) throw new Failure('Write a topic without #, + and control characters.');
-    if (!user.flat().every(isMqttString)) throw new Failure('A User Property is too long, or has a control character such as a tab.');
-    if (MAX_HEADER_BYTES + bytesOf(topic).length + publishProperties(properties).length + payload.length > mqtt.maxPacketBytes)
+    if (!isTopicFilter(topic) || /[+#]/.test(topic))
+        throw new Failure('Write a topic without #, + and control characters.');
+    if (!user.flat().every(isMqttString))
+        throw new Failure('A User Property is too long, or has a control character such as a tab.');
+    if (
+        MAX_HEADER_BYTES + bytesOf(topic).length + publishProperties(properties).length + payload.length >
+        mqtt.maxPacketBytes
+    )
         throw new Failure(REFUSALS[0x95]);
     const code = await mqtt.publish(topic, payload, properties);
-    if (code >= 128) throw new Failure(REFUSALS[code] ?? `The broker refuses the message (reason code 0x${code.toString(16)}).`);
+    if (code >= 128)
+        throw new Failure(REFUSALS[code] ?? `The broker refuses the message (reason code 0x${code.toString(16)}).`);
 }
 
 $('editor').oninput = editMessage;

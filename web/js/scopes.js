@@ -22,7 +22,13 @@
 function patternFor(topic, topics, isSimilar) {
     const levels = topic.split('/');
     const patterns = levels.map((_, i) => levels.map((level, k) => (k == i ? '+' : level)).join('/')).slice(0, 16);
-    const sizes = patterns.map(pattern => topics.filter(other => other != topic && isFor(pattern, other)).slice(0, 20).filter(isSimilar).length);
+    const sizes = patterns.map(
+        (pattern) =>
+            topics
+                .filter((other) => other != topic && isFor(pattern, other))
+                .slice(0, 20)
+                .filter(isSimilar).length,
+    );
     const usual = Math.min(1, levels.length - 1); /* as in zigbee2mqtt/door and tele/plug/SENSOR */
     return patterns[sizes[usual] == Math.max(...sizes) ? usual : sizes.indexOf(Math.max(...sizes))];
 }
@@ -30,7 +36,7 @@ function patternFor(topic, topics, isSimilar) {
 /** Whether two messages have mostly the same fields. @param {Message} message @param {Message | undefined} other */
 function isLike(message, other) {
     const [own, others] = [valuesOf(message), other && valuesOf(other)];
-    return [...own.keys()].filter(path => others?.has(path)).length >= own.size / 2;
+    return [...own.keys()].filter((path) => others?.has(path)).length >= own.size / 2;
 }
 
 /** The narrowest first, and the present one last. @param {Editor} editor @param {Message} message @param {Field} [field] @returns {Scope[]} */
@@ -39,20 +45,28 @@ function scopesOf(editor, message, field) {
     const present = withoutGroup(editor.topic);
     const topics = [...seen.latest.keys()];
     const hasName = field && /^[^$]/.test(field.path);
-    const withField = hasName ? messagesWith(field).map(other => other.topic) : topics;
+    const withField = hasName ? messagesWith(field).map((other) => other.topic) : topics;
     const everything = field && isFor(editor.browsed, topic) ? editor.browsed : '#';
     /** @type {[Scope['name'], string, string][]} */
     const offered = [
         ['only', 'This topic', topic],
-        ['like', 'All like it', patternFor(topic, topics, other => isLike(message, seen.latest.get(other)))],
+        ['like', 'All like it', patternFor(topic, topics, (other) => isLike(message, seen.latest.get(other)))],
         ['below', 'All below', field ? '' : topic.split('/')[0] + '/#'],
         ['all', hasName ? 'Any device with this field' : 'All topics', everything],
     ];
     const fitting = offered.filter(([, , filter]) => isTopicFilter(filter) && isFor(filter, topic));
     if (!fitting.some(([, , filter]) => filter == present)) fitting.push(['now', 'As now', present]);
-    const among = (/** @type {string[]} */ some, /** @type {string} */ filter) => some.filter(other => isFor(filter, other)).length;
-    return fitting.map(([name, label, filter]) => ({name, label, topic: filter, nTopics: among(topics, filter), nWithField: among(withField, filter)}));
+    const among = (/** @type {string[]} */ some, /** @type {string} */ filter) =>
+        some.filter((other) => isFor(filter, other)).length;
+    return fitting.map(([name, label, filter]) => ({
+        name,
+        label,
+        topic: filter,
+        nTopics: among(topics, filter),
+        nWithField: among(withField, filter),
+    }));
 }
 
 /** Another topic filter, in the same share group. @param {string} present @param {string} topicFilter */
-const withTopic = (present, topicFilter) => present.slice(0, present.length - withoutGroup(present).length) + topicFilter;
+const withTopic = (present, topicFilter) =>
+    present.slice(0, present.length - withoutGroup(present).length) + topicFilter;

@@ -20,7 +20,8 @@ function escapeTopic(topic) {
 }
 
 /** The broker also refuses line ends. @param {string} filter */
-const escapeFilter = filter => [...filter].map(c => (c == '+' || c == '#' ? ESCAPES[c] : c.replace(/[\t-\r]/, ' ')));
+const escapeFilter = (filter) =>
+    [...filter].map((c) => (c == '+' || c == '#' ? ESCAPES[c] : c.replace(/[\t-\r]/, ' ')));
 
 /** @typedef {ReturnType<typeof subscriptionOf>} Subscription */
 
@@ -57,15 +58,15 @@ function withFilterAtEnd(text) {
 function withFilterInFront({topic, expression}, group) {
     const [, ownGroup = group] = /^\$share\/([^/]*)\//.exec(topic) ?? [];
     /* In SQL, %2F is not an escape, so it must not become a slash. */
-    const kept = expression.replace(/(^|&)\s*sql:.*/is, sql => sql.replace(/%(?=2f)/gi, '%25'));
+    const kept = expression.replace(/(^|&)\s*sql:.*/is, (sql) => sql.replace(/%(?=2f)/gi, '%25'));
     return `$share/${ownGroup}?${kept.replaceAll('/', '%2F')}/${withoutGroup(topic).replace(/^#$/, '+/#')}`;
 }
 
 /** @param {string} topicFilter */
-const withoutGroup = topicFilter => topicFilter.replace(/^\$share\/[^/]*\//, '');
+const withoutGroup = (topicFilter) => topicFilter.replace(/^\$share\/[^/]*\//, '');
 
 /** A canonical filter as people write it: kv: is not needed. @param {string} expression */
-const readableFilter = expression => expression.replace(/^((?:(?!sql:|tag:)[^&=<>]*&)*)kv:/, '$1');
+const readableFilter = (expression) => expression.replace(/^((?:(?!sql:|tag:)[^&=<>]*&)*)kv:/, '$1');
 
 /** A link that tries a filter. @param {string} topic @param {string} filter @param {string} [client] */
 const addressOf = (topic, filter, client) => '#' + new URLSearchParams({topic, filter, ...(client && {client})});

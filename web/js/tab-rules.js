@@ -14,7 +14,12 @@ const conditionCells = (name, condition, denied) => [
 const ruleRow = ({name, topic, read, write, judged, deniedReads, deniedWrites, notes = []}) =>
     make(
         'tr',
-        make('td', name, judged ? '' : make('p.soft', 'It has judged no message yet.'), ...notes.map(note => make('p.no', note))),
+        make(
+            'td',
+            name,
+            judged ? '' : make('p.soft', 'It has judged no message yet.'),
+            ...notes.map((note) => make('p.no', note)),
+        ),
         make('td.code', topic),
         ...conditionCells('read if', read, deniedReads),
         ...conditionCells('publish if', write, deniedWrites),
@@ -22,14 +27,19 @@ const ruleRow = ({name, topic, read, write, judged, deniedReads, deniedWrites, n
 
 /** @param {Answers['getStats']} stats */
 function describeInForce({configFile, rules, defaultFilters, formats}) {
-    if (!configFile) return 'The plugin has no config_file. For rules, set plugin_opt_config_file directly below the line that loads it, and restart.';
+    if (!configFile)
+        return 'The plugin has no config_file. For rules, set plugin_opt_config_file directly below the line that loads it, and restart.';
     const where = defaultFilters ? ' The tab "Clients" shows who has got a default filter.' : '';
     return `In force: ${counted(rules, 'rule')}, ${counted(defaultFilters, 'default filter')} and ${counted(formats, 'format')}.${where}`;
 }
 
 async function showRules() {
     const search = input('rule-search').value;
-    const [{rules, totalCount}, stats] = await Promise.all([ask('listRules', {search, count: 100}), ask('getStats'), showAccess()]);
+    const [{rules, totalCount}, stats] = await Promise.all([
+        ask('listRules', {search, count: 100}),
+        ask('getStats'),
+        showAccess(),
+    ]);
     show($('in-force'), describeInForce(stats));
     showRows('rules', rules.map(ruleRow));
     $('no-rules').hidden ||= search != '';
@@ -38,9 +48,16 @@ async function showRules() {
 }
 
 async function showAccess() {
-    const [access, username, clientid, condition] = ['access', 'access-user', 'access-client', 'access-rule'].map(id => input(id).value);
+    const [access, username, clientid, condition] = ['access', 'access-user', 'access-client', 'access-rule'].map(
+        (id) => input(id).value,
+    );
     try {
-        const {allowed, rule, reason, notes = []} = await ask('testRules', {
+        const {
+            allowed,
+            rule,
+            reason,
+            notes = [],
+        } = await ask('testRules', {
             access,
             clientid,
             username: username || undefined,

@@ -29,7 +29,11 @@ function showViewer(message, filter) {
 
 /** @param {Message} message @returns {Field[]} */
 function attributeFields({attributes: {$content_type, $response_topic}, details = []}) {
-    const rows = [['Content Type', $content_type, '$content_type'], ['Response Topic', $response_topic, '$response_topic'], ...details];
+    const rows = [
+        ['Content Type', $content_type, '$content_type'],
+        ['Response Topic', $response_topic, '$response_topic'],
+        ...details,
+    ];
     return rows.flatMap(([name = '', value, path = '']) => (value === undefined ? [] : {name, value, path, sql: path}));
 }
 
@@ -46,15 +50,23 @@ function showTree(id, fields, message, filter) {
         const isRead = reading(field);
         const isOpenAtFirst = depth < 0 || isRead == 'inside' || rows.length + size <= OPEN_ROWS;
         const nShown = memberRows.get(field.path) ?? (isOpenAtFirst ? PAGE_MEMBERS : 0);
-        if (size == 0) return void rows.push(valueRow(field, depth, isRead, changed, filter === undefined ? undefined : message));
+        if (size == 0)
+            return void rows.push(valueRow(field, depth, isRead, changed, filter === undefined ? undefined : message));
         if (depth >= 0) {
             const cells = [nameCell(field), make('span.soft', nShown ? '' : previewOf(field))];
-            const attributes = {'aria-expanded': nShown > 0, 'data-read': isRead == 'itself' || (isRead == 'inside' && !nShown)};
+            const attributes = {
+                'aria-expanded': nShown > 0,
+                'data-read': isRead == 'itself' || (isRead == 'inside' && !nShown),
+            };
             rows.push(treeRow(depth, () => showMembers(field, nShown ? 0 : PAGE_MEMBERS), attributes, cells));
         }
         for (const member of membersOf(field, nShown)) add(member, depth + 1);
         if (nShown && nShown < size)
-            rows.push(treeRow(depth + 1, () => showMembers(field, 2 * nShown), {}, [make('span.late', `Show more of ${count(size)}`)]));
+            rows.push(
+                treeRow(depth + 1, () => showMembers(field, 2 * nShown), {}, [
+                    make('span.late', `Show more of ${count(size)}`),
+                ]),
+            );
     }
 
     for (const field of fields) add(field, sizeOf(field.json) ? -1 : 0);
@@ -70,7 +82,8 @@ function showMembers({path}, n) {
 }
 
 /** What stands for a folded object or list. @param {Field} field */
-const previewOf = ({json}) => (json instanceof Map ? `{${counted(json.size, 'field')}}` : `[${counted(sizeOf(json), 'element')}]`);
+const previewOf = ({json}) =>
+    json instanceof Map ? `{${counted(json.size, 'field')}}` : `[${counted(sizeOf(json), 'element')}]`;
 
 /** @param {Field} field */
 const nameCell = ({name, path}) => make('span.key', path == '$payload' ? '' : name + ': ');
@@ -85,7 +98,10 @@ function valueCell(field) {
 /** Says how a field differs from the topic's previous message. @param {Field} field @param {string | undefined} before */
 function changeCell(field, before) {
     if (before === undefined) return make('span.was', 'new');
-    return make('span.was', before.length > MAX_EARLIER_LENGTH || isTimestamp(field) ? 'changed' : `was ${before || '""'}`);
+    return make(
+        'span.was',
+        before.length > MAX_EARLIER_LENGTH || isTimestamp(field) ? 'changed' : `was ${before || '""'}`,
+    );
 }
 
 /**
@@ -93,12 +109,21 @@ function changeCell(field, before) {
  * @param {Map<string, string | undefined>} changed @param {Message | undefined} message for its menu
  */
 function valueRow(field, depth, use, changed, message) {
-    const cells = [nameCell(field), valueCell(field), make('span.only-heard', use == 'itself' ? ', read by the filter' : '')];
+    const cells = [
+        nameCell(field),
+        valueCell(field),
+        make('span.only-heard', use == 'itself' ? ', read by the filter' : ''),
+    ];
     if (use == 'ignored') cells.push(make('span.ignored', 'ignored'));
     else if (changed.has(field.path)) cells.push(changeCell(field, changed.get(field.path)));
     const attributes = {'data-read': use == 'itself'};
     if (!message || !hasMenu(field)) return treeRow(depth, () => {}, attributes, cells);
-    return treeRow(depth, row => openValueMenu(field, message, row), {...attributes, 'aria-haspopup': 'dialog'}, cells);
+    return treeRow(
+        depth,
+        (row) => openValueMenu(field, message, row),
+        {...attributes, 'aria-haspopup': 'dialog'},
+        cells,
+    );
 }
 
 /** @param {number} depth @param {(row: Element) => void} action @param {Attributes} attributes @param {Child[]} cells */
@@ -113,4 +138,4 @@ function treeRow(depth, action, attributes, cells) {
     return row;
 }
 
-$('payload').onkeydown = $('properties').onkeydown = event => void moveFocus(event);
+$('payload').onkeydown = $('properties').onkeydown = (event) => void moveFocus(event);

@@ -10,7 +10,7 @@ const BROKER_VERSION = '$SYS/broker/version';
 const closedWarnings = new Set();
 
 /** A warning comes again if its text changes, as with another version of the broker. @param {HTMLElement} warning */
-const warningKey = warning => `closed ${input('address').value} ${warning.textContent}`;
+const warningKey = (warning) => `closed ${input('address').value} ${warning.textContent}`;
 
 /** @param {string} id @param {boolean} applies */
 function showWarning(id, applies) {
@@ -28,7 +28,10 @@ function showVersion(text) {
 /** $SYS may be off, or hidden from this user. A broker that serves the console also tells its version over HTTP. */
 function askVersion() {
     mqtt?.subscribe(BROKER_VERSION, 0);
-    if (findListener('httpapi', false)) fetch('api/v1/version').then(answer => answer.text()).then(showVersion, () => {});
+    if (findListener('httpapi', false))
+        fetch('api/v1/version')
+            .then((answer) => answer.text())
+            .then(showVersion, () => {});
 }
 
 for (const warning of all('.warning')) {

@@ -35,8 +35,12 @@ const text = () => times(below(6), () => pick([...'aZ /.{["\\\n\x01\x7f°€😀
 
 // JSON.parse would round large integers, so numbers are compared as {digits}, or by a function of their digits.
 const exactly = (number) => ({digits: String(number)});
-const parse = (json) => JSON.parse(json.replace(/"(?:[^"\\]|\\.)*"|(-?\d[\d.e+-]*)/g,
-    (token, number) => number ? JSON.stringify(exactly(number)) : token));
+const parse = (json) =>
+    JSON.parse(
+        json.replace(/"(?:[^"\\]|\\.)*"|(-?\d[\d.e+-]*)/g, (token, number) =>
+            number ? JSON.stringify(exactly(number)) : token,
+        ),
+    );
 
 function integer(bits, wrap) {
     const half = 1n << BigInt(bits - 1);
@@ -45,21 +49,36 @@ function integer(bits, wrap) {
 }
 
 function real(round, anyBits, leastNormal) {
-    const value = round(pick([anyBits, anyBits, (below(200000) - 100000) / 10 ** below(6), below(1000) / 7,
-        Number(`1e${below(60) - 30}`), pick([0, NaN, Infinity, -Infinity])]));
+    const value = round(
+        pick([
+            anyBits,
+            anyBits,
+            (below(200000) - 100000) / 10 ** below(6),
+            below(1000) / 7,
+            Number(`1e${below(60) - 30}`),
+            pick([0, NaN, Infinity, -Infinity]),
+        ]),
+    );
     if (!Number.isFinite(value)) {
         return [value, String(value)];
     }
     const fewest = times(17, (i) => i + 1).find((n) => round(Number(value.toPrecision(n))) === value);
     const significant = (digits) => digits.replace(/e.*|[-.]/g, '').replace(/^0+|0+$/g, '').length;
-    return [value, (digits) => round(Number(digits)) === value && (significant(digits) <= fewest || Math.abs(value) < leastNormal)];
+    return [
+        value,
+        (digits) => round(Number(digits)) === value && (significant(digits) <= fewest || Math.abs(value) < leastNormal),
+    ];
 }
 
 const same = (value) => [value, value];
 const binary = (value) => [value, value.toString('base64')];
 const scalars = {
-    ...Object.fromEntries([8, 16, 32, 64].flatMap((bits) => [
-        [`Int${bits}`, () => integer(bits, BigInt.asIntN)], [`UInt${bits}`, () => integer(bits, BigInt.asUintN)]])),
+    ...Object.fromEntries(
+        [8, 16, 32, 64].flatMap((bits) => [
+            [`Int${bits}`, () => integer(bits, BigInt.asIntN)],
+            [`UInt${bits}`, () => integer(bits, BigInt.asUintN)],
+        ]),
+    ),
     DateTime: () => integer(64, BigInt.asUintN),
     Float: () => real(Math.fround, bytes(4).readFloatLE(), 2 ** -126),
     Double: () => real(Number, bytes(8).readDoubleLE(), 2 ** -1022),
@@ -73,19 +92,31 @@ function dataset() {
     const types = times(1 + below(4), () => pick(Object.keys(scalars)));
     const columns = types.map((_, i) => text() + i);
     const rows = times(below(4), () => types.map((type) => scalars[type]()));
-    return [{numOfColumns: types.length, types, columns, rows: rows.map((row) => row.map(([sent]) => sent))},
-        rows.map((row) => Object.fromEntries(row.map(([, seen], i) => [columns[i], seen])))];
+    return [
+        {numOfColumns: types.length, types, columns, rows: rows.map((row) => row.map(([sent]) => sent))},
+        rows.map((row) => Object.fromEntries(row.map(([, seen], i) => [columns[i], seen]))),
+    ];
 }
 
-const values = {...scalars, DataSet: dataset, Bytes: () => binary(bytes(below(9))), File: () => binary(bytes(below(40)))};
+const values = {
+    ...scalars,
+    DataSet: dataset,
+    Bytes: () => binary(bytes(below(9))),
+    File: () => binary(bytes(below(40))),
+};
 
 // ---- messages ----
 
 function define(depth) {
     const first = pick([0, 1, 2, 2 ** 40]);
     return times(1 + below(8), (i) => {
-        const type = pick([...Object.keys(values), ...depth < 3 ? ['Template'] : []]);
-        return {name: text() + i, alias: below(4) > 0 ? first + i : undefined, type, members: type === 'Template' && define(depth + 1)};
+        const type = pick([...Object.keys(values), ...(depth < 3 ? ['Template'] : [])]);
+        return {
+            name: text() + i,
+            alias: below(4) > 0 ? first + i : undefined,
+            type,
+            members: type === 'Template' && define(depth + 1),
+        };
     });
 }
 
@@ -118,18 +149,24 @@ function metric({name, alias, type, members}, verb, json) {
     let pair = same(null);
     if (members) {
         pair = template(members, verb, json);
-    } else if (type === 'DataSet' || verb === 'CMD' || below(10) > 0) { // Tahu has no null for datasets and templates
+    } else if (type === 'DataSet' || verb === 'CMD' || below(10) > 0) {
+        // Tahu has no null for datasets and templates
         pair = values[type]();
     }
-    const identity = verb === 'BIRTH' || alias === undefined ? {name, alias} : pick([{alias}, {alias}, {name}, {name, alias}]);
-    const unread = below(3) === 0 && sendsMore(verb, json) ? {metadata: {fileName: text()}} : pick([{}, {isTransient: true}]);
+    const identity =
+        verb === 'BIRTH' || alias === undefined ? {name, alias} : pick([{alias}, {alias}, {name}, {name, alias}]);
+    const unread =
+        below(3) === 0 && sendsMore(verb, json) ? {metadata: {fileName: text()}} : pick([{}, {isTransient: true}]);
     return [{...identity, ...unread, type, value: pair[0], timestamp: below(1e9)}, pair[1]];
 }
 
 function properties(quality) {
     const nested = {Quality: {type: 'Int32', value: 1}};
-    return {set: {type: 'PropertySet', value: nested}, Quality: {type: 'Int32', value: quality},
-        list: {type: 'PropertySetList', value: [nested]}};
+    return {
+        set: {type: 'PropertySet', value: nested},
+        Quality: {type: 'Int32', value: quality},
+        list: {type: 'PropertySetList', value: [nested]},
+    };
 }
 
 // Tahu always sends the type, but other nodes only do so in births.
@@ -153,7 +190,11 @@ function message(device, definitions, verb) {
         const [sent, value] = metric(definition, verb, json);
         const quality = below(3) > 0 && sendsMore(verb, json) ? pick([192, 0, 500, -2147483135]) : undefined;
         const isHistorical = verb === 'DATA' && below(8) === 0;
-        payload.metrics.push({...sent, isHistorical, properties: quality === undefined ? undefined : properties(quality)});
+        payload.metrics.push({
+            ...sent,
+            isHistorical,
+            properties: quality === undefined ? undefined : properties(quality),
+        });
         if (isHistorical) {
             (json.history ??= []).push({name: definition.name, timestamp: exactly(sent.timestamp), value});
             continue;
@@ -190,8 +231,11 @@ function agrees(seen, expected) {
     if (expected === null || typeof expected !== 'object') {
         return seen === expected;
     }
-    return seen?.constructor === expected.constructor && Object.keys(seen).length === Object.keys(expected).length &&
-        Object.keys(expected).every((key) => agrees(seen[key], expected[key]));
+    return (
+        seen?.constructor === expected.constructor &&
+        Object.keys(seen).length === Object.keys(expected).length &&
+        Object.keys(expected).every((key) => agrees(seen[key], expected[key]))
+    );
 }
 
 const devices = [];
@@ -202,10 +246,12 @@ const messages = times(isLong ? 100000 : 3000, () => {
         return message(device, devices[device], 'BIRTH');
     }
     const whole = message(device, devices[device], pick(['DATA', 'DATA', 'CMD']));
-    return [whole, ...below(5) === 0 ? cutOff(whole) : []];
+    return [whole, ...(below(5) === 0 ? cutOff(whole) : [])];
 }).flat();
 const lines = messages.map(({topic, encoded}) => `${topic} ${Buffer.from(encoded).toString('hex')}\n`);
-const answers = execFileSync(process.argv[2], {input: lines.join(''), encoding: 'utf8', maxBuffer: 2 ** 30}).split('\n');
+const answers = execFileSync(process.argv[2], {input: lines.join(''), encoding: 'utf8', maxBuffer: 2 ** 30}).split(
+    '\n',
+);
 messages.forEach(({json}, i) => {
     const refusal = json ? json.isRefused && 'which rules cannot see' : 'is not Sparkplug B';
     const isRight = refusal ? answers[i].includes(refusal) : answers[i][0] === '{' && agrees(parse(answers[i]), json);
