@@ -40,11 +40,14 @@ void traffic_expect_replays(struct scheduler *scheduler);
 /* ---- connections ---- */
 
 /* A new connection takes over the session. The broker lists its queue next (docs/broker.md, F13). The listing ends with
- * traffic_connected, traffic_disconnected or the end of the session. */
+ * traffic_connected, traffic_disconnected or traffic_end. */
 void traffic_returning(struct scheduler *scheduler, struct session *session);
 
 /* The client has connected, or its connection has ended. `is_broken`: without DISCONNECT. */
 void traffic_connected(struct session *session, const struct mosquitto *client);
 void traffic_disconnected(struct session *session, const struct mosquitto *client, bool is_broken);
+
+/* The session has ended, or has no filters any more. Free its outbox. */
+void traffic_end(struct outbox *outbox);
 
 #endif
