@@ -21,7 +21,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'tests' / 'support'))
 from brokers import USER_LINE, reserve_port  # noqa: E402
-from mqtt import (
+from mqtt import (  # noqa: E402, F401
     CONNACK,
     CONNECT,
     DISCONNECT,
@@ -31,7 +31,7 @@ from mqtt import (
     PUBLISH,
     RECEIVE_MAXIMUM,
     SUBACK,
-    SUBSCRIBE,  # noqa: E402, F401
+    SUBSCRIBE,
     UNSUBACK,
     UNSUBSCRIBE,
     Properties,
