@@ -11,6 +11,8 @@
 #define WAIT "t?becomes:1s&$payload>5"
 #define LONG "9.0000000000000000000000000000000000000000" /* beyond max_payload_bytes */
 
+#define SMOKE  "t?becomes:1s&$payload=on"
+#define DOOR   "t?becomes:1s&get:.d&.d=open&.m=away"
 #define EITHER "t?becomes:1s&sql:fault IS NOT NULL OR .a[*]>5" /* the property stays readable */
 
 #define RULE(topic, part)                                                                          \
@@ -80,6 +82,31 @@ static void test_what_proves_the_end(void) {
         {"t?silent:1s&changed", "1 . 2", "1"},
         {"t?silent:1s&per:.id&get:.id", "{\"id\":1} . {\"id\":2} . {\"id\":1}", "1* 2"},
 
+        /* The words for a missing reading prove no end, unless the filter names them. */
+        {SMOKE, "on . unavailable", "on"},
+        {SMOKE, "on . Unknown NaN", "on"},
+        {SMOKE, "on . unavailable off", "on*"},
+        {SMOKE, "on . off unavailable", "on*"},
+        {SMOKE, "on . offline", "on*"},
+        {SMOKE "&$payload!=unknown", "on . unknown", "on*"},
+        {SMOKE "&$payload!=unknown", "on . unavailable", "on"},
+        {"t?becomes:1s&$payload=0&$payload!=unavailable", "0 . unavailable", "0*"},
+        {"t?becomes:1s&$payload=unavailable", "unavailable . unknown", "unavailable"},
+        {"t?becomes:1s&$payload=unavailable", "unavailable . 21", "unavailable*"},
+        {"t?becomes:1s&sql:$payload IN ('on', 'test')", "on . unknown", "on"},
+        {"t?becomes:1s&sql:$payload NOT IN ('off', 'unknown')", "on . unknown", "on*"},
+        {"t?becomes:1s&sql:NOT $payload <> 'on'", "on . unknown", "on"},
+        {"t?becomes:1s&sql:$payload LIKE 'o%'", "on . unknown", "on"},
+        {"t?becomes:1s&sql:NOT LENGTH($payload) > 2", "on . unknown", "on"},
+        {DOOR, "{\"d\":\"open\",\"m\":\"away\"} . {\"d\":\"unknown\",\"m\":\"away\"}", "open"},
+        {DOOR, "{\"d\":\"open\",\"m\":\"away\"} . {\"d\":\"shut\",\"m\":\"unknown\"}", "open*"},
+        {"t?becomes:1s&get:.a&sql:.a <> .b", "{\"a\":1,\"b\":2} . {\"a\":\"nan\",\"b\":\"nan\"}",
+         "1"},
+        {"t?becomes:1s&.a[*]=on", "{\"a\":[\"on\"]} . {\"a\":[\"nan\",\"off\"]}",
+         "{\"a\":[\"on\"]}"},
+        {"t?silent:1s", "1 . unavailable", "1"},
+        {"t?silent:1s", "1 . offline", "1*"},
+
         /* The condition may be back, and no alarm follows. */
         {WAIT, "9 . 0 " LONG, "9"},
         {WAIT, "9 . 0 " LONG " 0", "9*"},
@@ -97,6 +124,15 @@ static void test_what_proves_the_end(void) {
         CHECK(strcmp(come_back(), rows[i].expected) == 0, "%s, %s: '%s' arrived",
               rows[i].subscription, rows[i].story, got);
     }
+}
+
+static void test_a_retained_message_ends_a_silence_only_with_another_payload(void) {
+    begin_broker();
+    leave_with("t?silent:1s");
+    play("t", "1(r) . 1(r)", 1);
+    CHECK_RETURN("1");
+    play("t", ". 2(r) . 2", 1);
+    CHECK_RETURN("1* 2*");
 }
 
 static void test_a_value_within_the_hysteresis_proves_nothing(void) {
@@ -304,6 +340,7 @@ static void test_mqtt_3_gets_the_alarm_without_a_mark(void) {
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_what_proves_the_end),
+        TEST(test_a_retained_message_ends_a_silence_only_with_another_payload),
         TEST(test_a_value_within_the_hysteresis_proves_nothing),
         TEST(test_a_text_proves_the_end_beside_a_filter_on_json),
         TEST(test_only_the_late_copy_is_marked),
