@@ -13,6 +13,12 @@
  * why. */
 bool write_file(const char *path, const char *text, size_t bytes) __attribute__((warn_unused_result));
 
+/* Make the rename of a file durable. Some file systems cannot do this, but then the text is still on disk. */
+void file_sync_folder(const char *path);
+
+/* Open the folder that contains `path`, to sync it. -1: that is not possible. */
+int file_open_folder(const char *path) __attribute__((warn_unused_result));
+
 /* The path of a file without symbolic links, because a rename would replace the link. New, for free(); NULL: out of
  * memory. */
 char *file_real_path(const char *path) __attribute__((warn_unused_result));
