@@ -170,6 +170,7 @@ CHANGED_VALUE = Job('changed:.v', counts=may_have_value, same=same_fields('v'))
 CHANGED_PER_DEVICE = replace(CHANGED_VALUE, filter='changed:.v&per:$topic,.id', key=topic_and_device)
 BECOMES = Job('becomes&.v>30', 'becomes', truth=is_hot)
 BECOMES_PER_DEVICE = replace(BECOMES, filter='becomes&per:.id&.v>30', key=device)
+WITH_HYSTERESIS = replace(BECOMES, filter='becomes&by:3&.v>30', truth=is_hot_with_hysteresis)
 SKIPS_FIRST = replace(BECOMES, filter='becomes&skip:first&.v>30', skips_first=True)
 REMINDS = replace(BECOMES, filter='becomes&refresh:10s&.v>30', refresh=TIME)
 ALL_CLEAR = Job('becomes&.v<=30', 'becomes', truth=lambda m: None if m.value is None else m.value <= 30, topics='d/#')
@@ -221,7 +222,7 @@ ALARMS = [
     STAYS,
     SILENT,
     replace(BECOMES, filter="becomes&sql:.e[n:'t'].v > 30 OR .too_hot = TRUE"),  # no device has .too_hot
-    replace(BECOMES, filter='becomes&by:3&.v>30', truth=is_hot_with_hysteresis),
+    WITH_HYSTERESIS,
     BECOMES_PER_DEVICE,
     replace(STAYS, filter='becomes:10s&get:.v&.v>30', payload=only_value),
     replace(SILENT, filter='silent:10s&.v>30', truth=is_hot),
