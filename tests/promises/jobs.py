@@ -35,7 +35,8 @@ class Message:
             text += f',"v":{self.v},"e":[{elements[self.rssi]},{elements[1 - self.rssi]}]'
             text += ',"hot":1,"level":"high"' if self.v > 30 else ',"hot":0,"level":"low"'
         else:
-            text += f',"hot":"{["nan", "Unavailable", "UNKNOWN"][self.id % 3]}","level":null,"mode":{self.state}'
+            text += f',"hot":"{["nan", "Unavailable", "UNKNOWN"][self.id % 3]}","mode":{self.state}'
+            text += ',"level":"unavailable"' if self.state else ',"level":null'
         if self.action:
             text += ',"action":"single"'
         if self.padding:
@@ -85,6 +86,7 @@ class Job:
         None  # becomes&partial: of an AND. `truth` then says what may arrive
     )
     is_null: Callable[[Message], bool] = lambda m: False  # it ends an alarm, but not its wait
+    lacks_reading: Callable[[Message], bool] = lambda m: False  # the expression is false, but that proves no end
 
     @property
     def has_changed(self) -> bool:
@@ -105,6 +107,10 @@ def is_hot(m: Message) -> bool | None:
 
 def is_hot_with_hysteresis(m: Message) -> bool | None:
     return None if m.value is None or 27 < m.value <= 30 else m.value > 30
+
+
+def is_unavailable(m: Message) -> bool:
+    return m.is_readable and m.v is None and m.state == 1
 
 
 def may_have_value(m: Message) -> bool:
@@ -175,7 +181,13 @@ SKIPS_FIRST = replace(BECOMES, filter='becomes&skip:first&.v>30', skips_first=Tr
 REMINDS = replace(BECOMES, filter='becomes&refresh:10s&.v>30', refresh=TIME)
 ALL_CLEAR = Job('becomes&.v<=30', 'becomes', truth=lambda m: None if m.value is None else m.value <= 30, topics='d/#')
 STAYS = Job('becomes:10s&.v>30', 'becomes', TIME, is_hot)
-STAYS_HIGH = replace(STAYS, filter='becomes:10s&.level=high', is_null=lambda m: m.is_readable and m.v is None)
+STAYS_HIGH = replace(
+    STAYS,
+    filter='becomes:10s&.level=high',
+    truth=lambda m: not is_unavailable(m) and is_hot(m),
+    is_null=lambda m: m.is_readable and m.v is None and not is_unavailable(m),
+    lacks_reading=is_unavailable,
+)
 SILENT = Job('silent:10s', 'silent', TIME)
 STUCK = replace(SILENT, filter='silent:10s&changed:.v', truth=lambda m: m.value is not None, same=same_fields('v'))
 SILENT_GATEWAYS = replace(SILENT, filter='silent:10s&per:$topic[0]&$topic[-1]>3', key=gateways, truth=is_from_gateway)
