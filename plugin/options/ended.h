@@ -7,6 +7,8 @@
  * end. The mark is removed whenever the condition may be back without a new alarm to follow.
  *
  * A subscription under a `read` rule has no marks: the rule could hide a relapse, or deny an alarm for its mark.
+ *
+ * The same proof ends an alarm that is kept for a crash (sent_alarms.h). There the throttle's records count too.
  */
 #ifndef PLUGIN_ENDED_H
 #define PLUGIN_ENDED_H
@@ -22,7 +24,7 @@ static inline bool ended_is_marked(const struct pending *pending) {
 /* Whether a copy is sent with ENDED_PROPERTY. */
 bool ended_needs_property(const struct pending *pending);
 
-/* Update the marks of a schedule with alarms. Call this after throttle_take, with its `truth` and its answer. */
+/* Update the marks and the sent alarms of a schedule with alarms. Call this after throttle_take, with its `truth` and its answer. */
 void ended_take(struct schedule *schedule, struct throttle_message *message, enum sf_truth truth,
                 enum throttle_answer answer);
 

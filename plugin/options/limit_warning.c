@@ -43,7 +43,7 @@ static double room_in(const struct throttle_budget *budget) {
 
 static void note_fuller_bytes(struct limit_warning *warning, const char *client, const struct throttle_budget *own,
                               const struct throttle_budget *all) {
-    if (room_in(own) <= room_in(all)) {
+    if (own != all && room_in(own) <= room_in(all)) {
         note(warning, client, "max_waiting_bytes_per_client", own->max_waiting_bytes);
     } else {
         note(warning, client, "max_waiting_bytes", all->max_waiting_bytes);
@@ -79,6 +79,15 @@ void limit_warning_alarm_not_kept(struct limit_warnings *warnings, const char *c
     note_fuller_bytes(&warnings->of[LIMIT_ALARM_NOT_KEPT], client, own, all);
 }
 
+void limit_warning_sent_not_kept(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
+                                 const struct throttle_budget *all) {
+    note_fuller_bytes(&warnings->of[LIMIT_SENT_NOT_KEPT], client, own, all);
+}
+
+void limit_warning_many_sent(struct limit_warnings *warnings, const char *client, size_t most) {
+    note(&warnings->of[LIMIT_SENT_NOT_KEPT], client, NULL, most);
+}
+
 void limit_warning_no_results(struct limit_warnings *warnings, const char *client, const char *reason) {
     struct limit_warning *warning = &warnings->of[LIMIT_NO_RESULTS];
     if (warning->n++ == 0) {
@@ -95,6 +104,15 @@ static void log_loss(enum limit_loss loss, const struct limit_warning *warning) 
     char reason[96] = "the broker is out of memory";
     if (warning->setting != NULL) {
         snprintf(reason, sizeof reason, "plugin_opt_%s allows %zu", warning->setting, warning->value);
+    } else if (loss == LIMIT_SENT_NOT_KEPT) {
+        snprintf(reason, sizeof reason, "more than %zu were sent since the broker's last save", warning->value);
+    }
+    if (loss == LIMIT_SENT_NOT_KEPT) {
+        log_warning("a crash would not repeat %" PRIu64 " sent %s client %s, because %s. %s", warning->n,
+                    warning->n == 1 ? "alarm of" : "alarms, the first of", warning->client, reason,
+                    warning->setting != NULL ? "Raise the limit."
+                                             : "Let the broker save more often, with autosave_interval.");
+        return;
     }
     if (loss == LIMIT_NOT_MERGED) {
         log_warning(

@@ -13,6 +13,7 @@ enum limit_loss {
     LIMIT_NOT_REMEMBERED,
     LIMIT_ALARM_DROPPED,
     LIMIT_ALARM_NOT_KEPT,
+    LIMIT_SENT_NOT_KEPT,
     LIMIT_NO_RESULTS,
     LIMIT_NOT_MERGED,
     N_LIMIT_LOSSES
@@ -21,8 +22,8 @@ enum limit_loss {
 struct limit_warning {
     uint64_t n;                  /* losses since the last line */
     char client[LOG_TEXT_BYTES]; /* the client that had the first of these losses */
-    const char *setting;         /* the limit that was reached; NULL: out of memory */
-    size_t value;                /* of that setting */
+    const char *setting;         /* the limit that was reached; NULL: out of memory, or too many sent alarms */
+    size_t value;                /* of that limit */
     const char *reason;          /* only for LIMIT_NO_RESULTS, which has no setting */
     uint64_t quiet_until_ms;
 };
@@ -50,6 +51,11 @@ void limit_warning_alarm_dropped(struct limit_warnings *warnings, const char *cl
 /* For the same reason, an alarm cannot be sent again if the broker has dropped it. */
 void limit_warning_alarm_not_kept(struct limit_warnings *warnings, const char *client,
                                   const struct throttle_budget *own, const struct throttle_budget *all);
+
+/* An alarm that has left is not kept for a crash (sent_alarms.h): memory is short, or more than `most` are kept. */
+void limit_warning_sent_not_kept(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
+                                 const struct throttle_budget *all);
+void limit_warning_many_sent(struct limit_warnings *warnings, const char *client, size_t most);
 
 /* A client lacks results of mean:, min: or max:. `reason` is kept, so it must be a static text (throttle/reason.h). */
 void limit_warning_no_results(struct limit_warnings *warnings, const char *client, const char *reason);

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * alarm_journal: keeps armed watchdogs and undelivered alarms in the state file, so that they survive a crash. A key is
- * written when it is armed, due or disarmed, but not when a new message replaces the armed one. So healthy sensors
- * cause no writes, and after a crash an alarm has an older payload. A wait of becomes:<time> is written again when one of
- * its comparisons gets another result.
+ * alarm_journal: keeps armed watchdogs, pending alarms and sent ones (sent_alarms.h) in the state file, so that they
+ * survive a crash.
+ *
+ * A key is written when it is armed, due or disarmed, but not when a new message replaces the armed one. So healthy
+ * sensors cause no writes, and after a crash an alarm has an older payload. A wait of becomes:<time> is written again
+ * when one of its comparisons gets another result.
  *
  * Each watchdog and each alarm is a line with a number. A TICK writes new lines, and a "forget" line for each one that
  * has ended. Every file gets the lines in the order of their numbers, so alarms come back in their order.
