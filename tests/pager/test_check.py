@@ -1,0 +1,140 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The check passes under the manual's ACL, and fails for each fault."""
+
+import re
+import signal
+import subprocess
+
+from paging import EXAMPLE, LEAKS, PASSWORD, PATH, Broker, start, together
+from stage import PATIENCE_S, check, expect, run
+
+STATES = ['OK', 'WARNING', 'CRITICAL', 'UNKNOWN']
+WATCHDOG = 'freezer/%2B?silent:1h'
+
+
+def expect_result(broker, pattern, watchdogs=0, **variables):
+    login = (EXAMPLE / 'check.conf').read_text().replace('1883', str(broker.port)).replace('PASSWORD', PASSWORD)
+    for name in 'mosquitto_sub', 'mosquitto_rr':
+        broker.write(name, login)
+    usual = {'PATH': PATH, 'XDG_CONFIG_HOME': broker.folder, 'MIN_UPTIME': '0', 'WAIT': str(PATIENCE_S)}
+    result = subprocess.run([EXAMPLE / 'check', str(watchdogs)], env=usual | variables, capture_output=True, text=True)
+    check(re.fullmatch(f'{pattern}.*\n', result.stdout), result)
+    expect((STATES[result.returncode], result.stderr), (pattern.split(':')[0], ''))
+
+
+def healthy():
+    broker, pager = start(subscribe=WATCHDOG)
+    broker.report(1, 'ok')
+    broker.report(2, 'ok')
+    expect_result(broker, 'OK: 2 watchdogs', 2)
+    pager.log.await_line('page: test pagertest/alarm')
+
+
+def a_dead_pager():
+    broker, pager = start()
+    pager.stop(signal.SIGKILL)
+    broker.publish('check-1-1 ok', topic='pagertest/done', retain=True)
+    expect_result(broker, 'CRITICAL: the test alarm', WAIT='8')
+
+
+def a_frozen_pager():
+    broker, pager = start()
+    pager.process.send_signal(signal.SIGSTOP)
+    expect_result(broker, 'CRITICAL: the test alarm: the pager does not answer', WAIT='8')
+
+
+def a_failing_command():
+    broker, pager = start()
+    pager.set('down')
+    expect_result(broker, 'CRITICAL: the test alarm: the command failed with status 1')
+    pager.clear('down')
+    expect_result(broker, 'OK')
+    expect(len(pager.log.having('begin pagertest')), 2)
+
+
+def a_command_that_fails_for_one_alarm():
+    broker, _ = start(retry=3600)
+    broker.report(1, 'bad')
+    expect_result(broker, 'CRITICAL: the test alarm: alarms whose command fails: 1')
+
+
+def filters_that_are_switched_off():
+    broker, _ = start('plugin_opt_enabled deliver\n')
+    expect_result(broker, 'CRITICAL: the test alarm', WAIT='8')
+
+
+def test_the_test_alarm():
+    together(
+        healthy,
+        a_dead_pager,
+        a_frozen_pager,
+        a_failing_command,
+        a_command_that_fails_for_one_alarm,
+        filters_that_are_switched_off,
+    )
+
+
+def a_frozen_dead_and_restarted_broker():
+    broker = Broker()
+    broker.process.send_signal(signal.SIGSTOP)
+    expect_result(broker, 'CRITICAL: the broker is down or frozen.*no answer', WAIT='1')
+    broker.stop(signal.SIGKILL)
+    expect_result(broker, 'CRITICAL: the broker is down.*Error')
+    broker.start()
+    expect_result(broker, 'CRITICAL: the broker started', MIN_UPTIME='', TEST='')
+
+
+def a_missing_plugin():
+    expect_result(Broker(plugin=''), 'CRITICAL: .*lacks the plugin', WAIT='1')
+
+
+def a_lost_file(name, pattern):
+    broker, pager = start(subscribe=WATCHDOG)
+    broker.report(1, 'ok')
+    pager.stop()
+    broker.stop()
+    (broker.folder / name).unlink()
+    broker.start()
+    expect_result(broker, pattern, 1, TEST='')
+
+
+def a_watchdog_that_has_fired():
+    broker, pager = start(subscribe=f'{WATCHDOG}\nfreezer/2?silent:1s')
+    broker.report(2, 'ok')
+    pager.log.await_line(': paged')
+    expect_result(broker, 'CRITICAL: 1 of 2 watchdogs', 2, TEST='')
+
+
+def warnings():
+    broker, _ = start('plugin_opt_max_topics_per_client 2\n', subscribe=f'{LEAKS}\n{WATCHDOG}')
+    broker.report(1, 'x' * 70_000)
+    expect_result(broker, 'WARNING: messages/payloadTooLong', TEST='')
+    for number in range(5):
+        broker.report(number, 'ok')
+    expect_result(broker, 'WARNING: messages/beyondLimit', TEST='')
+    broker.client.subscribe('door?silent:1h', 1, 0)
+    broker.client.subscribe('door?becomes&.open=true', 1, 0)
+    expect_result(broker, 'WARNING: alarms/replaced', TEST='')
+
+
+def test_the_broker_and_its_figures():
+    together(
+        a_frozen_dead_and_restarted_broker,
+        a_missing_plugin,
+        lambda: a_lost_file('mosquitto.db', 'CRITICAL: problems is 1'),
+        lambda: a_lost_file('subscription-filter.jsonl', 'CRITICAL: 0 of 1 watchdogs'),
+        a_watchdog_that_has_fired,
+        warnings,
+    )
+
+
+def test_wrong_use():
+    broker = Broker()
+    expect_result(broker, 'UNKNOWN: usage', 'many')
+    expect_result(broker, 'UNKNOWN: WAIT', WAIT='0')
+    (broker.folder / 'paste').symlink_to('/usr/bin/paste')
+    expect_result(broker, 'UNKNOWN: mosquitto_sub is missing', PATH=broker.folder)
+
+
+run(globals())

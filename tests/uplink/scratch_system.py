@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Runs installation steps in namespaces without a network, where they change only scratch copies of folders.
+
+pip gets a wheel that is made from our Paho. sudo and systemctl are stand-ins.
+"""
+
+import fcntl
+import os
+import socket
+import struct
+import subprocess
+import sys
+import tempfile
+import zipfile
+from pathlib import Path
+
+from stage import PYTHON, run, to_close
+
+UNSHARE = ['unshare', '--mount', '--net']
+MOUNTS = os.readlink('/proc/self/ns/mnt')
+SIOCSIFFLAGS, IFF_UP = 0x8914, 1
+
+
+def mount(kind: str, path: object, *options: str) -> None:
+    subprocess.run(['mount', '-t', kind, *options, 'scratch', str(path)], check=True)
+    to_close.append(lambda: subprocess.run(['umount', '--lazy', str(path)]))
+
+
+def make_scratch_system(folder: Path) -> None:
+    mount('tmpfs', folder)
+    for path in '/etc', '/opt', '/var/log':
+        changes, work = tempfile.mkdtemp(dir=folder), tempfile.mkdtemp(dir=folder)
+        os.chmod(changes, 0o755)
+        mount('overlay', path, '-o', f'lowerdir={path},upperdir={changes},workdir={work}')
+    for name in 'mosquitto/conf.d', 'systemd/system':
+        Path('/etc', name).mkdir(parents=True, exist_ok=True)
+    with socket.socket() as control:
+        fcntl.ioctl(control, SIOCSIFFLAGS, struct.pack('16sH22x', b'lo', IFF_UP))
+
+
+def make_wheel(folder: Path) -> None:
+    paho = Path(
+        subprocess.check_output([PYTHON, '-c', 'import paho.mqtt; print(paho.mqtt.__path__[0])'], text=True).strip()
+    ).parent
+    with zipfile.ZipFile(folder / 'paho_mqtt-2.1-py3-none-any.whl', 'w') as wheel:
+        for file in paho.rglob('*.py'):
+            wheel.write(file, file.relative_to(paho.parent))
+        for name, text in {
+            'METADATA': 'Metadata-Version: 2.1\nName: paho-mqtt\nVersion: 2.1\n',
+            'RECORD': '',
+            'WHEEL': 'Wheel-Version: 1.0\nRoot-Is-Purelib: true\n',
+        }.items():
+            wheel.writestr(f'paho_mqtt-2.1.dist-info/{name}', text)
+
+
+def run_steps(commands: str, example: Path, folder: Path) -> str:
+    environment = {
+        'PATH': '/usr/sbin:/usr/bin:/sbin:/bin',
+        'HOME': str(folder),
+        'PIP_NO_INDEX': '1',
+        'PIP_FIND_LINKS': str(folder),
+    }
+    return subprocess.check_output(
+        ['sh', '-ec', 'sudo() { "$@"; }; systemctl() { echo "$@"; }\n' + commands],
+        cwd=example,
+        env=environment,
+        text=True,
+    )
+
+
+def run_in_namespaces(names: dict[str, object]) -> None:
+    if os.environ.get('OUTER_MOUNTS', MOUNTS) != MOUNTS:
+        run(names)
+    elif os.getuid() != 0 or subprocess.run([*UNSHARE, 'true'], capture_output=True).returncode != 0:
+        print('1..0 # SKIP it needs root, and the right to make namespaces')
+    else:
+        os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv], os.environ | {'OUTER_MOUNTS': MOUNTS})
