@@ -6,6 +6,24 @@ changelog announces it. The test runs each example with both builds. A key hides
 one shape of input.
 """
 
-from difference import Intended
+from difference import REFUSED, Intended, Key
+from through_grep import Grep
 
-INTENDED: list[Intended] = []
+INTENDED: list[Intended] = [
+    Intended(
+        'new',
+        '--time-column takes a member of JSON',
+        Grep('silent:10m', ['{"at":0}', '{"at":3600}'], ('--time-column', 'at')),
+        REFUSED,
+        '{"at":0}',
+        [Key('grep', '.*', 'members of (JSON lines|payloads) --time-column at', 'accepted')],
+    ),
+    Intended(
+        'new',
+        '--topic-column takes a member of JSON',
+        Grep('$topic=b', ['{"id":"a"}', '{"id":"b"}'], ('--topic-column', 'id')),
+        REFUSED,
+        '{"id":"b"}',
+        [Key('grep', '.*', 'members of (JSON lines|payloads) --topic-column id', 'accepted')],
+    ),
+]

@@ -85,7 +85,23 @@ TABLES = {
     'dates without times': ['date,t,h', '2026-01-05,30,1'],
     'an empty time column': ['time,t,h', ',30,1'],
     'a topic with a comma': ['data,raw ON', 'data,raw OFF'],
+    'no header': ['08:00:00,hall,t,30', '08:00:01,hall,t,20'],
+    'spaces in numbers': ['time;t;h', '1;1 250;1', '2;1\u00a0250,5;1', '3;30,5;1'],
+    'spaces in numbers, without times': ['time;t;h', ';1 250;x', ';1\u00a0250,5;x'],
+    'leading NULs': ['time,t,h', '08:00:00,20,1', '\0' + '08:00:01,30,1'],
 }
+
+OBJECTS = ['{"at":1767600000,"id":"a","t":30}', '{"at":1767603600,"id":"b","t":30}']
+NAMED = {
+    'members of JSON lines': OBJECTS,
+    'members of payloads': [f'a/b {line}' for line in OBJECTS],
+    'other members': ['{"ts":1767600000,"t":30}'],
+    'members inside cells': ['time,topic,payload', *(f'08:00:00,a/b,{line}' for line in OBJECTS)],
+    'titles like the members': ['at,id,payload', *(f'08:00:00,c,{line}' for line in OBJECTS)],
+    'JSON above a table': [*OBJECTS, 'at,id,t,h', '1,c,30,1'],
+    'a record below a table': ['at,id,t,h', '1,c,30,1', '{"tst":2,"at":9000,"id":"d","topic":"c","payload":{"t":30}}'],
+}
+FLAGS = [(), ('--time-column', 'at'), ('--topic-column', 'id')]
 
 
 def logs(old: Build, new: Build, _: Random) -> Iterator[Difference]:
@@ -96,3 +112,5 @@ def logs(old: Build, new: Build, _: Random) -> Iterator[Difference]:
         yield from Grep(text, lines).differences(old, new, form)
     for (form, lines), text in product(TABLES.items(), ['.t>25', 'changed', 'changed&per:$topic']):
         yield from Grep(text, lines).differences(old, new, form)
+    for (form, lines), flags, text in product(NAMED.items(), FLAGS, ['.t>25', 'changed:.t', 'silent:10m']):
+        yield from Grep(text, lines, flags).differences(old, new, ' '.join([form, *flags]))

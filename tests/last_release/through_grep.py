@@ -18,14 +18,16 @@ from conditions import comparisons
 from difference import REFUSED, Difference, Effect
 
 MATCH, NO_MATCH, BAD_FILTER = range(3)  # exit status
+BAD_INPUT = 65
 
 
 class Output(NamedTuple):
     status: int
     lines: list[str]
+    is_refused: bool  # the filter, or the whole log because of the flags
 
     def __str__(self) -> str:
-        if self.status == BAD_FILTER:
+        if self.is_refused:
             return REFUSED
         return ' | '.join(self.lines + [f'exit {self.status}'] * (self.status != 0))
 
@@ -39,7 +41,9 @@ def grep(build: Build, *arguments: str, log: str = '') -> Output:
         errors='replace',
         check=False,
     )
-    return Output(done.returncode, done.stdout.splitlines())
+    names_columns = any(argument.endswith('-column') for argument in arguments)
+    is_refused = done.returncode == BAD_FILTER or (names_columns and done.returncode == BAD_INPUT and not done.stdout)
+    return Output(done.returncode, done.stdout.splitlines(), is_refused)
 
 
 def effect_of_counts(before: int, after: int) -> Effect:
@@ -49,17 +53,18 @@ def effect_of_counts(before: int, after: int) -> Effect:
 
 
 def effect_of(before: Output, after: Output) -> Effect:
-    if BAD_FILTER in (before.status, after.status):
-        return 'accepted' if before.status == BAD_FILTER else 'refused'
+    if before.is_refused != after.is_refused:
+        return 'accepted' if before.is_refused else 'refused'
     return effect_of_counts(len(before.lines), len(after.lines))
 
 
 class Grep(NamedTuple):
     filter: str
     lines: list[str]
+    flags: tuple[str, ...] = ()
 
     def run(self, build: Build) -> Output:
-        return grep(build, self.filter, log=''.join(line + '\n' for line in self.lines))
+        return grep(build, *self.flags, self.filter, log=''.join(line + '\n' for line in self.lines))
 
     def result(self, build: Build) -> str:
         return str(self.run(build))

@@ -1,0 +1,165 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The flags that name members of JSON, and notes on odd logs.
+
+The results in tests/data/members.jsonl are model-labelled.
+"""
+
+import json
+import re
+import subprocess
+import sys
+import tempfile
+from random import Random
+
+from grep_columns import count, says_once
+from grep_csv import SEED, check, grep
+from grep_tables import DATA, answer, live
+from tap import run_tests
+
+AT = ['--time-column', 'at']
+
+
+def grep_file(log, *arguments):
+    with tempfile.NamedTemporaryFile() as file:
+        file.write(log.encode(errors='surrogateescape'))
+        file.flush()
+        return grep('', *arguments, file.name)
+
+
+def hourly(line, times=(1767600000, 1767603600, 1767607200)):
+    return ''.join(line.replace('TIME', str(time)) + '\n' for time in times)
+
+
+def test_cases():
+    for case in map(json.loads, (DATA / 'members.jsonl').read_text('utf-8').splitlines()):
+        result = grep_file(case['input'], '-c', *case['args'])
+        failure = f'{case["name"]}: {result}'
+        assert result[:2] == (case.get('status', 0), f'{case["count"]}\n'), failure
+        assert all(text in result.err for text in case.get('says', [])), failure
+        assert not (case.get('quiet') and result.err), failure
+
+
+# ---- members ----
+
+
+def test_members_give_the_results_of_records():
+    random = Random(SEED)
+    times = sorted(random.sample(range(1767600000, 1767603600), 200))
+    messages = [{'t': random.randint(20, 30), 'at': at, 'dev': {'id': random.choice('abc')}} for at in times]
+    lines = '\n'.join(map(json.dumps, messages))
+    records = '\n'.join(json.dumps({'tst': m['at'], 'topic': m['dev']['id'], 'payload': m}) for m in messages)
+    for text in 'every:1m', 'silent:1m', 'becomes:30s&.t>24', 'a?changed:.t', 'every:5m&mean:.t':
+        wanted = [json.loads(line)['payload'] for line in grep(records, text).out.splitlines()]
+        got = map(json.loads, grep(lines, *AT, '--topic-column', '.dev.id', text).out.splitlines())
+        assert wanted and sorted(map(str, got)) == sorted(map(str, wanted)), f'{text}, seed {SEED}'
+
+
+def test_names_and_paths():
+    for name in '@timestamp', 'a.b', 'a[0]', 'Zeit (µs)', 'a"b', '50%25', 'a,b&c=d', '$time', '*':
+        count(hourly('{%s:TIME}' % json.dumps(name)), ['--time-column', name, 'silent:10m'], 2)
+    for path, line in [
+        ('.meta.received-at', '{"meta":{"received-at":TIME}}'),
+        ('.a.b c,d&e', '{"a":{"b c,d&e":TIME}}'),
+        ('.payload.at', '{"tst":5,"topic":"a","payload":{"at":TIME}}'),
+    ]:
+        count(hourly(line), ['--time-column', path, 'silent:10m'], 2)
+    count(hourly('{"at":TIME}'), [*AT, '--topic-column', '.at', '$topic=1767600000'], 1)
+
+
+def test_forms_of_lines():
+    count('\ufeff' + hourly(' {"at": "TIME"}\r\n'), [*AT, 'silent:10m'], 2)
+    for line in 'lamp {"s":"on","at":"TIME"}', 'z/Living room {"at":TIME}', '{"x":"%s","at":TIME}' % ('x' * 700000):
+        count(hourly(line), [*AT, 'silent:10m'], 2)
+    check('a/b {"id":"x","t":5}\n', ['--topic-column', 'id', 'x?get:.t'], 0, 'a/b 5\n')
+    count(hourly('a/TIME {"at":TIME,"t":1}'), [*AT, '--topic-column', 'none', 'changed:.t'], 1)
+    count(hourly('TIME a/b {"id":1}'), ['--topic-column', 'id', 'silent:10m'], 2)
+    count(hourly('TIME a/b {"id":1}'), ['--topic-column', 'id', '--time-column', 'none', 'silent:10m'], 0)
+    with live(*AT, 'changed') as tool:
+        assert answer(tool, '{"at":1}\n') == '{"at":1}\n'
+
+
+def test_numbers_as_times():
+    logs = [hourly('{"at":TIME%s}' % digits) for digits in ('.5', '000', '000000', '000000000')]
+    for log in *logs, hourly('{"at":TIME}', (0, 3600, 7200)):
+        count(log, [*AT, 'silent:59m'], 2)
+        count(log, [*AT, 'silent:61m'], 0)
+
+
+def test_lines_without_the_member():
+    log = 'a/LWT Online\n' * 6 + hourly('a/SENSOR {"at":TIME}')
+    check(log, ['-c', *AT, 'silent:10m'], 65, '2\n', 'line 1 is left out: the member that --time-column names')
+    count(log, [*AT, 'a/SENSOR?silent:10m'], 2)
+    for value in 'null', '""', 'true', '{}', '[1]':
+        log = hourly('{"at":TIME}', (1, value))
+        check(log, ['-c', '--topic-column', 'at', 'changed'], 65, '1\n', 'line 2 is left out: it has no topic')
+        check(log, ['-c', *AT, 'every:1m'], 65, '1\n', 'line 2 is left out')
+        count(log, [*AT, 'changed'], 2)
+
+
+def test_from_missing_times_to_the_member():
+    log = hourly('{"co2":{"ppm":NaN},"timestamp":TIME}')
+    flag = re.search(r'name that member with ([-\w]+)', grep_file(log, 'every:1m').err)[1]
+    for wrong in 'timestmp', 'Timestamp', 'co2', '.co2.ts', '.', '.a[', '.a[*]', '.a[n:1].v':
+        result = grep(log, '-c', flag, wrong, 'every:1m')
+        assert result[:2] == (65, '') and f"{flag} '{wrong}'" in result.err, result
+        assert result.err.endswith('object: "co2", "timestamp"\n'), result
+    count(log, [flag, result.err.split('"')[-2], 'every:1m'], 3)
+    says_once(log, [flag, 'timestamp', '--topic-column', 'id', 'changed'], "--topic-column 'id'")
+    says_once('a/b ON\na/b {"\\u001b":1}\n', [*AT, 'changed'], 'object: "<U+001B>"')
+    says_once(json.dumps({f'm{i}': i for i in range(1000)}), [*AT, 'changed'], '...')
+    assert flag not in grep_file('topic,payload\na,1\n', 'every:1m').err
+
+
+def test_what_only_tables_have():
+    for flags in ['--time-column', '1'], [*AT, '--topic-column', '1'], [*AT, '--payload-column', 'at']:
+        check('{"at":1}\n', [*flags, 'changed'], 65, '', 'need a header')
+    check('time,topic,payload\n08:00:00,a,{"at":1}\n', [*AT, 'changed'], 65, '', 'the header has no such column')
+
+
+# ---- notes ----
+
+
+def test_a_table_without_a_header():
+    rows = '2026-01-05 08:00:00,hall,power,40\n2026-01-05 08:01:00,hall,power,90\n'
+    for text in '$payload>50', '.w>50':
+        count(rows, [text], 0, '"power,40" is read as one payload. If these are columns, add a header')
+    count('time,room,kind,w\n' + rows, ['.w>50'], 1, 'as fields')
+    count(rows, ['$payload=power,90'], 1)
+    for payload in 'ON', '{"a":1,"b":2}':
+        assert 'header' not in grep(f'08:00:00,a/b,{payload}\n', '.w>50').err
+
+
+def test_spaces_in_a_number():
+    for log, text in ('time;w;v\n08:00:00;%s;1\n', '.w>900'), ('08:00:00;a/b;%s\n', '$payload>900'):
+        for space in ' \u00a0\u202f\udca0':
+            for number in '1_250', '-1_250.5', '12_345_678', '1_250,5':
+                result = grep_file(log % number.replace('_', space), text)
+                assert result.status == 1 and 'save numbers like 1234.5' in result.err, result
+        assert grep(log % '1250.5', text).status == 0
+        for other in '1250', '1 2', '0171 555', '1 2500', '1 250 W':
+            assert 'save numbers' not in grep(log % other, text).err, other
+
+
+def test_a_space_hides_no_other_note():
+    count('time,temp,phone\n1,5,555 123\n', ['.tmep>1'], 0, 'it has .temp')
+    count('time,temp,phone\n1,5,555 123\n2,"5,5",555 123\n', ['.temp>1'], 1, 'has a comma')
+
+
+def test_leading_nuls():
+    for log, text in [
+        ('time,t,h\n08:00:00,20,1\n\0\0' '09:00:00,35,1\n', 'becomes&.t>30'),
+        ('{"t":20}\n\0\0{"t":35}\n', '.t>30'),
+        ('a/b 20\n\0\0a/b 35\n', 'a/b?$payload>30'),
+    ]:
+        command = re.search('NUL bytes; remove them with (.*)', grep(log, text).err)[1]
+        mended = subprocess.check_output(command, shell=True, input=log, text=True)
+        assert grep(mended, '-c', text)[:2] == (0, '1\n'), log
+    count('\0a\n', ['--plain', 'changed'], 1)
+
+
+def test_a_workbook():
+    check('PK\x03\x04\x14\0[Content_Types].xml', ['changed'], 65, '', 'If it is a workbook, save it as CSV')
+
+
+if __name__ == '__main__':
+    sys.exit(run_tests(globals()))
