@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The flags that name the columns of a table, and the notes on doubtful readings. The results in tests/data/columns.jsonl are model-labelled."""
+"""The flags that name the columns of a table, and the notes on ambiguous readings. The results in tests/data/columns.jsonl are model-labelled."""
 
 import json
 import subprocess
@@ -256,7 +256,7 @@ def test_a_header_replaces_a_caption() -> None:
         count(f'{caption}\n;t;%\n0;5;6\n', ['.t=5'], 1, SKIPPED)
 
 
-def test_a_doubtful_line_gets_a_note() -> None:
+def test_an_ambiguous_line_gets_a_note() -> None:
     count('Zeit;U;I\n;V;A\n08:00:00;5;6\n', ['.V=5'], 1, SKIPPED)
     count('lamp ON\n' + HEADER + '1,a,5\n', ['sql:TRUE'], 1, SKIPPED)
     for units in ';°C;hPa', ';V;%':
