@@ -6,7 +6,7 @@
 #ifndef CLI_MISSPELT_H
 #define CLI_MISSPELT_H
 
-#include "cli/replay.h"
+#include "cli/playback.h"
 
 enum { MISSPELT_MAX_FIELDS = 8 }; /* further ones are not examined */
 
@@ -19,8 +19,8 @@ struct misspelt {
     } fields[MISSPELT_MAX_FIELDS];
 };
 
-/* Look at the message that `replay` has just read. After enough messages, this prints the notes. */
-void misspelt_watch(struct misspelt *misspelt, struct replay *replay);
+/* Look at the message that `playback` has just read. After enough messages, this prints the notes. */
+void misspelt_watch(struct misspelt *misspelt, struct playback *playback);
 
 /* Print the notes that have not been printed yet. */
 void misspelt_conclude(struct misspelt *misspelt);

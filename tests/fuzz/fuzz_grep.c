@@ -7,11 +7,11 @@
 
 #include "cli/grep_notes.h"
 #include "cli/log/log_detect.h"
-#include "cli/replay.h"
+#include "cli/playback.h"
 #include "tests/fuzz/fuzz.h"
 
 struct run {
-    struct replay replay;
+    struct playback playback;
     struct grep_notes notes;
     size_t n_messages;
     bool lacks_reason;
@@ -19,18 +19,18 @@ struct run {
 
 static enum cli_exit take_line(void *user, const struct line *line) {
     struct run *run = user;
-    enum cli_exit result = replay_line(&run->replay, line);
+    enum cli_exit result = playback_line(&run->playback, line);
     if (result == CLI_OK) {
         run->n_messages++;
-        grep_notes_watch(&run->notes, &run->replay, true);
+        grep_notes_watch(&run->notes, &run->playback, true);
     }
-    run->lacks_reason |= result == CLI_DATA && run->replay.message.fault == NULL;
+    run->lacks_reason |= result == CLI_DATA && run->playback.message.fault == NULL;
     return result == CLI_DATA || result == CLI_NO ? CLI_OK : result;
 }
 
 static void note_format(void *user, enum format_note note, size_t line) {
     struct run *run = user;
-    grep_notes_tell_format(&run->notes, note, line, &run->replay.message);
+    grep_notes_tell_format(&run->notes, note, line, &run->playback.message);
 }
 
 /* Returns what is wrong, or NULL. */
@@ -38,18 +38,18 @@ static const char *search(const struct cli *cli, const struct subject *subject, 
                           size_t bytes) {
     struct run run = {0};
     FILE *in = fmemopen(log, bytes, "r");
-    if (in == NULL || replay_begin(&run.replay, cli, subject, NULL) != CLI_OK) {
+    if (in == NULL || playback_begin(&run.playback, cli, subject, NULL) != CLI_OK) {
         abort();
     }
-    struct log_detector detector = {&run.replay.message, take_line, note_format, &run};
+    struct log_detector detector = {&run.playback.message, take_line, note_format, &run};
     (void)read_rows(in, log_detector_row_end, log_detector_take, &detector);
     (void)log_detector_end(&detector);
     fclose(in);
-    replay_end(&run.replay);
+    playback_end(&run.playback);
     if (run.lacks_reason) {
         return "a line is left out without a reason";
     }
-    return run.replay.n_selected > run.n_messages ? "a line is printed twice" : NULL;
+    return run.playback.n_selected > run.n_messages ? "a line is printed twice" : NULL;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
