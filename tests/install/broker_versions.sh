@@ -32,7 +32,7 @@ make_world() {
     PATH=$PWD/bin:$PATH
     export SUITES=$1 DOWNLOADS=$2
     export -f make_source
-    cat >> scripts/common.sh << 'SH'
+    cat >> scripts/lib/common.sh << 'SH'
 debian_mirror() { printf %s "${SUITES:+mirror}"; }
 debian_source() {
     local version
@@ -49,7 +49,7 @@ SH
     cp bin/download scripts/mosquitto-source
     stand_in cmake <<< 'echo "building $(cat "$2/config.mk")"; false'
     has_broker '' ''
-    cat >> scripts/systems.sh << 'SH'
+    cat >> scripts/lib/systems.sh << 'SH'
 install_tools() { :; }
 copy_tree() { :; }
 run_system() {
@@ -244,7 +244,7 @@ test_an_image_warns_if_it_has_such_a_listener() {
 
 # compose.yaml is checked in wrapper.sh.
 test_nothing_opens_websockets_to_the_network() {
-    expect "$(awk '/^listener / { address = $NF } /^protocol websockets/ { print address }' "$root"/examples/*/*.conf "$root/scripts/demo-web.sh" |
+    expect "$(awk '/^listener / { address = $NF } /^protocol websockets/ { print address }' "$root"/examples/*/*.conf "$root/scripts/lib/demo-web.sh" |
         sort -u)" 127.0.0.1
     grep '^ports: .*1884/tcp: null.*8884/tcp: null' "$root/addon/config.yaml"
 }

@@ -5,7 +5,7 @@
 # same names and paths. containers.sh then runs the results, in a network of their own.
 # shellcheck source=tests/install/cases.sh
 . "$(dirname "$0")/cases.sh"
-. "$root/scripts/systems.sh"
+. "$root/scripts/lib/systems.sh"
 . "$root/tests/install/small_broker.sh"
 
 [ -n "${TEST_LONG:-}" ] || skip_all 'only in long runs'

@@ -2,7 +2,7 @@
 # shellcheck shell=bash disable=SC2154 # the variables of cases.sh
 #
 # Brokers for other C libraries and processors.
-. "$root/scripts/targets.sh"
+. "$root/scripts/lib/targets.sh"
 
 # Build a broker for target $1 as file $2: with make, and without TLS, WebSockets and HTTP.
 build_small_broker() {

@@ -4,7 +4,7 @@
 # Another meson project gets the library from a git URL, and nothing else.
 # shellcheck source=tests/install/cases.sh
 . "$(dirname "$0")/cases.sh"
-. "$root/scripts/systems.sh"
+. "$root/scripts/lib/systems.sh"
 
 test_a_wrap_builds_and_installs_only_the_library() {
     copy_tree upstream
