@@ -144,6 +144,23 @@ test_a_broker_from_source() {
     expect "$(MOSQUITTO_SOURCE=given steps broker)" 2.1.4
 }
 
+test_only_the_setup_sees_the_users_choice_of_a_broker() {
+    local show='echo "${0##*/}: ${MOSQUITTO:-} ${MOSQUITTO_SOURCE:-}"'
+    install -D -t scripts "$root/scripts/test"
+    install -D /dev/null build/build.ninja
+    install -D /dev/null sbin/mosquitto
+    stand_in setup <<< "$show \$MOSQUITTO_URL"
+    stand_in meson <<< "[[ \$* = *--list ]] && echo name || $show"
+    stand_in ninja < /dev/null
+    mv bin/setup scripts
+    export PATH=$PWD/bin:$PATH MOSQUITTO=sbin/mosquitto MOSQUITTO_SOURCE=given MOSQUITTO_URL=file:///copy
+    bash scripts/test name > said
+    expect "$(xargs < said)" 'setup: sbin/mosquitto given file:///copy meson:'
+    MOSQUITTO=src/mosquitto refused 'set MOSQUITTO_SOURCE' scripts/test name
+    # Without scripts/test, as with "meson test".
+    "$root/tests/install/broker_versions.sh" a_broker_from_source | grep '^ok'
+}
+
 test_the_warning_names_its_source_and_the_origin() {
     make_source 2.1.2 old
     warn_of_websockets old 2> said
