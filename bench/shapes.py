@@ -410,6 +410,7 @@ class Shape(NamedTuple):
     counted_rounds: int = 3
 
 
+# fmt: off
 SHAPES = {
     'unused': Shape(1.3, 1.2, 21, unused, 'one subscriber, no filter anywhere: plugin / no plugin'),
     'publisher': Shape(None, 1.8, 21, messages(publisher), 'one subscriber: with / without plugin_opt_publisher'),
@@ -417,94 +418,53 @@ SHAPES = {
     'get_many': Shape(2, 1.8, 7, messages(get_many), 'one client, 2,000 subscriptions: get: / a filter that passes'),
     'get_wildcards': Shape(2, 1.8, 7, messages(partial(get_many, topic='home/d{}/+')), 'the same with wildcards'),
     'get_elsewhere': Shape(2, 1.7, 7, messages(get_elsewhere), '999 filters: with / without a get: on another topic'),
-    'get_late': Shape(
-        2,
-        20,
-        5,
-        get_late,
-        'a deferred copy with get:, 300 subscribers of ten topics: 60 KB / 100 bytes',
-        counted_rounds=1,
-    ),
+    'get_late': Shape(2, 20, 5, get_late,
+                      'a deferred copy with get:, 300 subscribers of ten topics: 60 KB / 100 bytes', counted_rounds=1),
     'lists_many': Shape(2.5, 4.7, 7, messages(lists_many), '500 filters with [*] on 5 KB: 12 paths / 1'),
     'lists_collide': Shape(1.6, 1.2, 7, messages(lists_collide), 'two paths with [*]: with / without unrelated fields'),
     'every_properties': Shape(1.6, 1.8, 7, messages(every_properties), '500 x every:, five User Properties / none'),
     'every_large': Shape(2, 3.2, 7, messages(every_large), '500 x every:, 20 KB / 85 bytes'),
-    'every_shared': Shape(
-        2, 1.8, 7, messages(every_shared), '1,000 subscribers of ten topics: every: / a filter holds the message back'
-    ),
+    'every_shared': Shape(2, 1.8, 7, messages(every_shared),
+                          '1,000 subscribers of ten topics: every: / a filter holds the message back'),
     'every_memory': Shape(3, None, 1, every_memory, 'MB for 200 deferred messages of 10 KB: 50 subscribers / 1'),
     'every_limit': Shape(1, None, 1, every_limit, '300 x every: on 1 MB of messages: copies that arrive / should'),
-    'every_late': Shape(
-        None, 1.4, 3, every_late, 'a deferred copy, two clients: 10,000 subscriptions each / 1', counted_rounds=1
-    ),
+    'every_late': Shape(None, 1.4, 3, every_late,
+                        'a deferred copy, two clients: 10,000 subscriptions each / 1', counted_rounds=1),
     'late_live': Shape(
-        None,
-        11,
-        3,
-        late_live,
-        '100 subscribers of 200 topics: a deferred copy / one that is delivered at once',
-        counted_rounds=1,
-    ),
-    'mean_own': Shape(
-        1.5,
-        1.35,
-        7,
-        messages(partial(mean_counted, n_topics=1000)),
-        '1,000 subscribers of a topic each: mean: counts / changed: holds back',
-    ),
+        None, 11, 3, late_live,
+        '100 subscribers of 200 topics: a deferred copy / one that is delivered at once', counted_rounds=1),
+    'mean_own': Shape(1.5, 1.35, 7, messages(partial(mean_counted, n_topics=1000)),
+                      '1,000 subscribers of a topic each: mean: counts / changed: holds back'),
     'mean_shared': Shape(None, 1.5, 7, messages(mean_counted), 'the same with one topic for all'),
-    'spike_shared': Shape(
-        None, 1.2, 7, messages(spike_shared), '1,000 subscribers of one topic: spike: / changed: with by:'
-    ),
+    'spike_shared': Shape(None, 1.2, 7, messages(spike_shared),
+                          '1,000 subscribers of one topic: spike: / changed: with by:'),
     'changed_object': Shape(1.6, 1.5, 7, messages(changed_object), '500 x changed:, an object of 5 KB / a number'),
-    'except_mixed': Shape(
-        1.6, 4.8, 7, messages(except_mixed), '500 different filters with four lists of except:, 5 KB / 85 bytes'
-    ),
-    'rule_readers': Shape(
-        4,
-        3.3,
-        7,
-        messages(rule_readers),
-        '1,000 readers, five User Properties: a rule denies / their filters hold back',
-    ),
-    'rule_elsewhere': Shape(
-        1.6, 1.3, 7, messages(rule_elsewhere), '500 readers of 30 KB: with / without a payload rule on another topic'
-    ),
+    'except_mixed': Shape(1.6, 4.8, 7, messages(except_mixed),
+                          '500 different filters with four lists of except:, 5 KB / 85 bytes'),
+    'rule_readers': Shape(4, 3.3, 7, messages(rule_readers),
+                          '1,000 readers, five User Properties: a rule denies / their filters hold back'),
+    'rule_elsewhere': Shape(1.6, 1.3, 7, messages(rule_elsewhere),
+                            '500 readers of 30 KB: with / without a payload rule on another topic'),
     'rules_many': Shape(3, 1.2, 7, messages(rules_many), 'one rule applies: 1,000 rules / 10'),
-    'rules_wildcards': Shape(
-        3, 1.2, 7, messages(partial(rules_many, n=10000, first='+')), 'the same with 10,000 that begin with +'
-    ),
+    'rules_wildcards': Shape(3, 1.2, 7, messages(partial(rules_many, n=10000, first='+')),
+                             'the same with 10,000 that begin with +'),
     'lower': Shape(1.6, 1.4, 7, messages(lower), '200 searches in 2 KB: with / without LOWER'),
-    'unrelated_paths': Shape(
-        1.8, 1.2, 7, messages(unrelated_paths), 'with / without 10,000 other paths on other topics'
-    ),
+    'unrelated_paths': Shape(1.8, 1.2, 7, messages(unrelated_paths),
+                             'with / without 10,000 other paths on other topics'),
     'ranges': Shape(3, 1.7, 7, messages(ranges), '500 filters: BETWEEN, OR and LIKE / equality'),
-    'reload': Shape(
-        2.5, 1.2, 5, reload, 'SIGHUP, for each entry: 10,000 rules and default filters / 1,000', counted_rounds=1
-    ),
+    'reload': Shape(2.5, 1.2, 5, reload,
+                    'SIGHUP, for each entry: 10,000 rules and default filters / 1,000', counted_rounds=1),
     'reconnect_clean': Shape(
-        None,
-        2.5,
-        1,
-        reconnect,
-        '5,000 clients reconnect and subscribe to three topics: filters / no plugin',
-        counted_rounds=1,
-    ),
-    'reconnect_status': Shape(
-        None,
-        2.5,
-        1,
-        partial(reconnect, with_status=True),
-        'the same, and each publishes a retained status',
-        counted_rounds=1,
-    ),
-    'reconnect_persistent': Shape(
-        None, 2.2, 1, partial(reconnect, persistent=True), 'the same with persistent sessions', counted_rounds=1
-    ),
-    'start_watchdogs': Shape(
-        8, 11.5, 3, start_watchdogs, 'a start with 250 messages of 60 KB: watchdogs / retained', counted_rounds=1
-    ),
+        None, 2.5, 1, reconnect,
+        '5,000 clients reconnect and subscribe to three topics: filters / no plugin', counted_rounds=1),
+    'reconnect_status': Shape(None, 2.5, 1, partial(reconnect, with_status=True),
+                              'the same, and each publishes a retained status', counted_rounds=1),
+    'reconnect_persistent': Shape(None, 2.2, 1, partial(reconnect, persistent=True),
+                                  'the same with persistent sessions', counted_rounds=1),
+    'start_watchdogs': Shape(8, 11.5, 3, start_watchdogs,
+                             'a start with 250 messages of 60 KB: watchdogs / retained', counted_rounds=1),
 }
+# fmt: on
 
 
 def clocks(broker: Mosquitto) -> tuple[float, float, float]:
