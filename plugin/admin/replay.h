@@ -2,6 +2,8 @@
  *
  * replay: the command replayFilter. It runs any number of messages through a filter, in many requests, and keeps the
  * state of delivery options between them. A client has one replay at a time.
+ *
+ * The names here follow that command. Elsewhere in the plugin, a replay is a retained message sent for a SUBSCRIBE.
  */
 #ifndef PLUGIN_REPLAY_H
 #define PLUGIN_REPLAY_H
