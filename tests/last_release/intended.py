@@ -6,10 +6,30 @@ changelog announces it. The test runs each example with both builds. A key hides
 one shape of input.
 """
 
+from broker_histories import RECOMMENDED
 from difference import REFUSED, Intended, Key
+from on_brokers import History
 from through_grep import Grep
 
 INTENDED: list[Intended] = [
+    Intended(
+        'corrected',
+        'a repeated retained message marked a silence as ended',
+        History(
+            RECOMMENDED,
+            [
+                ('subscribe', 'c', ['t?silent:10s']),
+                ('leave', 'c'),
+                ('publish', 't', b'20', 1, True),
+                ('wait', 11000),
+                ('publish', 't', b'20', 1, True),
+                ('connect', 'c'),
+            ],
+        ),
+        'granted 1 | 20 (ended)',
+        'granted 1 | 20',
+        [Key('.*', r'.*silent:.*', 'connect', 'unmarked')],
+    ),
     Intended(
         'new',
         '--time-column takes a member of JSON',

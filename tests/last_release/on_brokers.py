@@ -186,6 +186,8 @@ def summary(texts: list[str]) -> str:
 def effect_of(before: list[Event], after: list[Event]) -> Effect:
     if len(before) == len(after) and all(old in (new, new.unmarked()) for old, new in zip(before, after)):
         return 'marked'
+    if len(before) == len(after) and all(new in (old, old.unmarked()) for old, new in zip(before, after)):
+        return 'unmarked'
     changes = {
         (old.text.split()[0], new.text.split()[0]) for old, new in zip(before, after) if not old.topic and not new.topic
     }
@@ -265,7 +267,7 @@ class History(NamedTuple):
                 if before[client] != after[client]:
                     details = self.describe(client, i) + describe_results(before[client], after[client])
                     effect = effect_of(before[client], after[client])
-                    if effect == 'marked':
+                    if effect in ('marked', 'unmarked'):
                         yield Difference(
                             self.setting.name, self.first_subscription(client), str(self.steps[i][0]), effect, details
                         )
