@@ -135,6 +135,19 @@ TWO_RESTARTS = History(
     ],
 )
 
+# They rarely have a sensor that becomes unavailable while its alarm waits.
+UNAVAILABLE = History(
+    RECOMMENDED,
+    [
+        ('subscribe', 'c', ['t?becomes:1s&$payload=on']),
+        ('leave', 'c'),
+        ('publish', 't', b'on'),
+        ('wait', 2000),
+        ('publish', 't', b'unavailable'),
+        ('connect', 'c'),
+    ],
+)
+
 
 def long_absence() -> Iterator[Step]:
     """Devices with QoS 0 send more than a queue holds, and then a message comes that the clients must not miss. They are away all the time."""
@@ -177,6 +190,7 @@ def new_user_names(old: Build, new: Build, random: Random) -> Iterator[Differenc
 
 def settings(old: Build, new: Build, random: Random) -> Iterator[Difference]:
     yield from TWO_RESTARTS.differences(old, new)
+    yield from UNAVAILABLE.differences(old, new)
     yield from History(SMALL_QUEUE, list(long_absence())).differences(old, new)
     for setting in SETTINGS * 2 + [UPGRADE] * 6:  # it changes only what absent clients get
         yield from History(setting, list(choose_steps(random))).differences(old, new)

@@ -6,9 +6,9 @@ changelog announces it. The test runs each example with both builds. A key hides
 one shape of input.
 """
 
-from broker_histories import RECOMMENDED
+from broker_histories import RECOMMENDED, UNAVAILABLE
 from difference import REFUSED, Intended, Key
-from on_brokers import History
+from on_brokers import NO_READING, RETAINED_AGAIN, History
 from through_grep import Grep
 
 INTENDED: list[Intended] = [
@@ -28,7 +28,15 @@ INTENDED: list[Intended] = [
         ),
         'granted 1 | 20 (ended)',
         'granted 1 | 20',
-        [Key('.*', r'.*silent:.*', 'connect', 'unmarked')],
+        [Key('.*', r'.*silent:.*', RETAINED_AGAIN, 'unmarked')],
+    ),
+    Intended(
+        'corrected',
+        'unavailable marked a standing alarm as ended',
+        UNAVAILABLE,
+        'granted 1 | on (ended)',
+        'granted 1 | on',
+        [Key('.*', r'.*becomes.*(\.level|\$payload)\b.*', NO_READING, 'unmarked')],
     ),
     Intended(
         'new',

@@ -20,6 +20,8 @@ Step = tuple[Any, ...]  # a method of Player, and its arguments
 GRANTED = 'granted'
 MARK = (b'alarm_ended', b'true')
 AS_WITHOUT_RESTART = 'after a restart, as the last release without it'  # situations
+RETAINED_AGAIN = 'the payload of the alarm came again, retained'
+NO_READING = 'the sensor became unavailable'
 AGAIN_AFTER_RESTART = 'after a restart, on a topic that has had a message'
 CONFIGURATION = '''{above}
 log_dest stdout
@@ -258,6 +260,15 @@ class History(NamedTuple):
                 return AGAIN_AFTER_RESTART
         return self.name or str(steps[-1][0])
 
+    def what_followed(self, alarm: Event, last: int) -> str:
+        """The situation of an alarm whose mark differs: what was published on its topic afterwards."""
+        published = [step[1:] for step in self.steps[: last + 1] if step[0] == 'publish']
+        own, *later = published[int(dict(alarm.properties)[b'n']) - 1 :]
+        later = [message for message in later if message[0] == own[0]]
+        if b'silent' in dict(alarm.properties):
+            return RETAINED_AGAIN if any(m[1] == own[1] and any(m[3:]) for m in later) else 'other reports'
+        return NO_READING if any(b'unavailable' in m[1] for m in later) else 'other reports'
+
     def differences(self, old: Build, new: Build, old_setting: Setting | None = None) -> Iterator[Difference]:
         """The first of each client. What follows may be its consequence, except after a mark."""
         done: set[str] = set()
@@ -268,9 +279,11 @@ class History(NamedTuple):
                     details = self.describe(client, i) + describe_results(before[client], after[client])
                     effect = effect_of(before[client], after[client])
                     if effect in ('marked', 'unmarked'):
-                        yield Difference(
-                            self.setting.name, self.first_subscription(client), str(self.steps[i][0]), effect, details
-                        )
+                        changed = [event for event, other in zip(before[client], after[client]) if event != other]
+                        for situation in sorted({self.what_followed(alarm, i) for alarm in changed}):
+                            yield Difference(
+                                self.setting.name, self.first_subscription(client), situation, effect, details
+                            )
                         continue
                     done.add(client)
                     situation = self.situation(old, client, i, set(before[client]), set(after[client]))
