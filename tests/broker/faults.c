@@ -18,7 +18,7 @@ void begin(const char *configuration) {
 
 void begin_as_recommended(const char *more) {
     const char *const unchanged[] = {NULL};
-    const char *recommended = example_on_page("guarantees.md", "persistence true", unchanged);
+    const char *recommended = example_on_page("paging.md", "persistence true", unchanged);
     char configuration[1000];
     snprintf(configuration, sizeof configuration, "%.*spersistence_location @DIR@/\n%s",
              (int)strcspn(recommended, "`"), recommended, more);

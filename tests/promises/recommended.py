@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The recommended configuration of broker and client, as docs/guarantees.md prints it."""
+"""The recommended configuration of broker and client, as docs/paging.md prints it."""
 
 import getopt
 import re
 import shlex
 from pathlib import Path
 
-PAGE = (Path(__file__).resolve().parents[2] / 'docs/guarantees.md').read_text(encoding='utf-8')
+PAGE = (Path(__file__).resolve().parents[2] / 'docs/paging.md').read_text(encoding='utf-8')
 
 (BROKER_LINES,) = re.findall(r'^```conf\n(.*?)^```', PAGE, re.MULTILINE | re.DOTALL)
 (QUEUE,) = map(int, re.findall(r'^max_queued_messages (\d+)$', BROKER_LINES, re.MULTILINE))
