@@ -20,6 +20,9 @@ void failed_start_watch(void);
 /* Call this at the first TICK, before anything looks at the broker's sessions. */
 void failed_start_unwatch(void);
 
+/* DISCONNECT: another plugin has kicked a hidden session. The start is no longer protected if it had the will. */
+void failed_start_kicked(const char *id);
+
 /* WRITE before the first TICK. false: it is the hidden session's will, which must be denied. Does not return if the
  * broker has freed its data. */
 bool failed_start_may_write(const struct mosquitto *client) __attribute__((warn_unused_result));
