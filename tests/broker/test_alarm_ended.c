@@ -104,6 +104,8 @@ static void test_what_proves_the_end(void) {
          "1"},
         {"t?becomes:1s&.a[*]=on", "{\"a\":[\"on\"]} . {\"a\":[\"nan\",\"off\"]}",
          "{\"a\":[\"on\"]}"},
+        {"t?becomes:1s&get:.e&sql:.e IS NOT NULL", "{\"e\":7} . unavailable", "7"},
+        {"t?becomes:1s&get:.e&sql:.e IS NOT NULL", "{\"e\":7} . {}", "7*"},
         {"t?silent:1s", "1 . unavailable", "1"},
         {"t?silent:1s", "1 . offline", "1*"},
 
@@ -133,6 +135,17 @@ static void test_a_retained_message_ends_a_silence_only_with_another_payload(voi
     CHECK_RETURN("1");
     play("t", ". 2(r) . 2", 1);
     CHECK_RETURN("1* 2*");
+}
+
+static void test_a_padded_word_for_a_missing_reading_ends_no_silence(void) {
+    static const char padded[] = "\xEF\xBB\xBF unavailable\r\n";
+    begin_broker();
+    leave_with("t?silent:1s");
+    play("t", "1 .", 1);
+    client_publish(writer,
+                   &(struct publish){
+                       .topic = "t", .payload = padded, .payload_bytes = sizeof padded, .qos = 1});
+    CHECK_RETURN("1");
 }
 
 static void test_a_value_within_the_hysteresis_proves_nothing(void) {
@@ -341,6 +354,7 @@ int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_what_proves_the_end),
         TEST(test_a_retained_message_ends_a_silence_only_with_another_payload),
+        TEST(test_a_padded_word_for_a_missing_reading_ends_no_silence),
         TEST(test_a_value_within_the_hysteresis_proves_nothing),
         TEST(test_a_text_proves_the_end_beside_a_filter_on_json),
         TEST(test_only_the_late_copy_is_marked),
