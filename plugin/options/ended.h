@@ -13,6 +13,7 @@
 #ifndef PLUGIN_ENDED_H
 #define PLUGIN_ENDED_H
 
+#include "plugin/broker/broker.h"
 #include "plugin/options/pending.h"
 
 #define ENDED_PROPERTY "alarm_ended"
@@ -21,10 +22,11 @@ static inline bool ended_is_marked(const struct pending *pending) {
     return pending->mark_epoch == pending->schedule->mark_epoch;
 }
 
-/* Whether a copy is sent with ENDED_PROPERTY. */
-bool ended_needs_property(const struct pending *pending);
+/* Whether a copy is sent with ENDED_PROPERTY. `own` are the properties of its message. */
+bool ended_needs_property(const struct pending *pending, const mosquitto_property *own);
 
-/* Update the marks and the sent alarms of a schedule with alarms. Call this after throttle_take, with its `truth` and its answer. */
+/* Update the marks and the sent alarms of a schedule with alarms. Call this after throttle_take, with its `truth` and
+ * its answer. */
 void ended_take(struct schedule *schedule, struct throttle_message *message, enum sf_truth truth,
                 enum throttle_answer answer);
 
