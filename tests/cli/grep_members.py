@@ -108,6 +108,13 @@ def test_from_missing_times_to_the_member():
     says_once('a/b ON\na/b {"\\u001b":1}\n', [*AT, 'changed'], 'object: "<U+001B>"')
     says_once(json.dumps({f'm{i}': i for i in range(1000)}), [*AT, 'changed'], '...')
     assert flag not in grep_file('topic,payload\na,1\n', 'every:1m').err
+    assert flag not in grep_file('a|{"at":1}\n', '--separator', '|', 'every:1m').err
+
+
+def test_logs_that_do_not_begin_with_an_object():
+    states = 'a/LWT Online\n' * 20 + hourly('a/SENSOR {"at":TIME}')
+    for log in states, hourly('{\n  "at": TIME\n}'), '[{"at":1},{"at":2}]\n':
+        check(log, [*AT, 'silent:10m'], 65, '', 'begin with a line that has a whole object')
 
 
 def test_what_only_tables_have():
@@ -159,6 +166,8 @@ def test_leading_nuls():
 
 def test_a_workbook():
     check('PK\x03\x04\x14\0[Content_Types].xml', ['changed'], 65, '', 'If it is a workbook, save it as CSV')
+    xls = grep_file('\udcd0\udccf\x11\udce0 \0\n', '-c', 'changed')
+    assert xls[:2] == (0, '1\n') and 'save it as CSV' in xls.err, xls
 
 
 if __name__ == '__main__':
