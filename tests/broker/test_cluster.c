@@ -600,7 +600,7 @@ static void test_the_example(void) {
     snprintf(port, sizeof port, "%d", broker_port(ports, 1));
     setenv("PORT", port, 1);
     setenv("PLUGIN", TEST_PLUGIN, 1);
-    setenv("MOSQUITTO", TEST_BROKER_BIN "/..", 1);
+    setenv("MOSQUITTO", TEST_BROKER, 1);
     char script[] = TEST_SOURCE_DIR "/examples/cluster/try";
     struct program *example = program_start((char *[]){script, NULL});
     const char *line;
