@@ -120,19 +120,6 @@ void map_remove(struct map *map, const void *a, const void *b) {
     }
 }
 
-static void visit_table(const struct map_table *table, void (*visit)(void *, void *), void *user) {
-    for (size_t i = 0; i < table->capacity; i++) {
-        if (table->slots[i].a != NULL) {
-            visit(user, table->slots[i].value);
-        }
-    }
-}
-
-void map_visit(const struct map *map, void (*visit)(void *user, void *value), void *user) {
-    visit_table(&map->table, visit, user);
-    visit_table(&map->old, visit, user);
-}
-
 void map_deinit(struct map *map) {
     free(map->table.slots);
     free(map->old.slots);

@@ -71,9 +71,6 @@ bool map_reserve(struct map *map) __attribute__((warn_unused_result));
 /* Remove (a, b) if it is there. The table shrinks when it is mostly empty. */
 void map_remove(struct map *map, const void *a, const void *b);
 
-/* Call `visit` with each value, in any order. It must not change the map. */
-void map_visit(const struct map *map, void (*visit)(void *user, void *value), void *user);
-
 /* Free the tables, but not what the values point to. The map is then empty and can be used again. */
 void map_deinit(struct map *map);
 

@@ -174,22 +174,6 @@ static void test_map_reserve_makes_room_for_one_pair(void) {
     }
 }
 
-static void add_value(void *sum, void *value) {
-    *(size_t *)sum += *(size_t *)value;
-}
-
-static void test_map_visits_each_value_while_it_grows(void) {
-    test_defer(deinit_map, NULL);
-    static size_t values[500];
-    for (size_t i = 1; i < N_ROWS(values); i++) {
-        values[i] = i;
-        REQUIRE(map_put(&map, address(i * 16), NULL, &values[i]), "%zu", i);
-        size_t sum = 0;
-        map_visit(&map, add_value, &sum);
-        REQUIRE(sum == i * (i + 1) / 2, "%zu values", i);
-    }
-}
-
 /* Moving all pairs at once would stop the broker. */
 static void test_map_grows_a_few_pairs_at_a_time(void) {
     test_defer(deinit_map, NULL);
@@ -242,7 +226,6 @@ int main(int argc, char **argv) {
         TEST(test_map_replaces_a_value),
         TEST(test_map_shrinks_and_is_usable_after_deinit),
         TEST(test_map_reserve_makes_room_for_one_pair),
-        TEST(test_map_visits_each_value_while_it_grows),
         TEST(test_map_grows_a_few_pairs_at_a_time),
         TEST(test_map_spreads_heap_addresses),
     };
