@@ -6,6 +6,7 @@
  *     subscribe   subscribe all sessions to the value
  *     unsubscribe the reverse
  *     fill        use up memory_limit while the other options are carried out
+ *     block       replace the file with this path by a link to itself, which nobody can read
  *     publish     publish the value to the topic "early"; the broker delivers it just before the TICK
  *     terminate   raise SIGTERM when a message is delivered that ends with the value
  */
@@ -13,6 +14,7 @@
 
 #include <signal.h>
 #include <string.h>
+#include <unistd.h>
 
 TEST_PLUGIN_VERSION
 
@@ -71,6 +73,9 @@ EXPORT int mosquitto_plugin_init(mosquitto_plugin_id_t *id, void **user,
             rc = mosquitto_apply_on_all_clients(unsubscribe, value);
         } else if (strcmp(key, "fill") == 0) {
             blocks = fill();
+        } else if (strcmp(key, "block") == 0) {
+            rc = unlink(value) == 0 && symlink(value, value) == 0 ? MOSQ_ERR_SUCCESS
+                                                                  : MOSQ_ERR_ERRNO;
         } else if (strcmp(key, "publish") == 0) {
             rc = mosquitto_broker_publish_copy(NULL, "early", (int)strlen(value), value, 0, false,
                                                NULL);
