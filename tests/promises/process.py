@@ -17,7 +17,7 @@ STORES = {
     'mosquitto.db': 'persistence true\nautosave_interval 0\n',
     'sqlite': 'plugin {plugins}/mosquitto_persist_sqlite.so\nplugin_opt_flush_period 0\n',
 }
-# Each makes a start fail when the plugin is loaded. If a listener fails, Mosquitto 2.1.2 itself empties mosquitto.db.
+# Each makes a start fail when the plugin is loaded.
 MISTAKES = {'mosquitto.db': 'password_file missing\n', 'sqlite': 'listener 0 missing/socket\n'}
 CONFIGURATION = '''
 log_dest stdout
