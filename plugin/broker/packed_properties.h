@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * packed_properties: the properties of a message in the plugin's own memory. A list of the broker counts against
- * memory_limit, where it takes the room of other clients' messages.
+ * packed_properties: the properties of a message in the plugin's own memory. The broker's property lists count against
+ * memory_limit, and would leave less room for other clients' messages.
  */
 #ifndef PLUGIN_PACKED_PROPERTIES_H
 #define PLUGIN_PACKED_PROPERTIES_H

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The flags that name the columns of a table, and the notes on ambiguous readings. The results in tests/data/columns.jsonl are model-labelled."""
+"""The flags that name the columns of a table, and the notes on ambiguous readings.
+
+The results in tests/data/columns.jsonl are model-labelled.
+"""
 
 import json
 import subprocess

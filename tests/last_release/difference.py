@@ -7,7 +7,8 @@ from typing import Literal, NamedTuple, Protocol
 from builds import Build
 
 # What the new build does: it accepts or refuses a filter or subscription, or it delivers more, fewer or other messages.
-# It can also deliver the same messages in another order, with more or fewer repeats, or with alarm_ended=true added or removed.
+# It can also deliver the same messages in another order, with more or fewer repeats, or with alarm_ended=true
+# added or removed.
 Effect = Literal[
     'accepted', 'refused', 'more', 'fewer', 'other', 'order', 'more repeats', 'fewer repeats', 'marked', 'unmarked'
 ]

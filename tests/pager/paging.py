@@ -22,7 +22,8 @@ PASSWORD = 'pager #password%'
 PLUGIN = f'global_plugin {os.environ["TEST_PLUGIN"]}\nplugin_opt_sys_interval 1\nplugin_opt_per_topic true\n'
 LEAKS = 'freezer/%23?becomes&$payload!=ok'
 
-# It fails while the file down exists, and for the payload bad while the file mended does not. It hangs while the file slow exists.
+# The command fails while the file `down` exists, and hangs while `slow` exists. For the payload "bad", it fails until
+# `mended` exists.
 COMMAND = '''
 [ "$ALARM_TEXT" != end ] || exit 0
 echo "begin $ALARM_TOPIC as $$"
