@@ -460,6 +460,58 @@ static void test_a_start_restores_only_whole_messages(void) {
     fail_each(restore, true);
 }
 
+/* Turn the file's first line with properties into a sent alarm. A start packs these, and a stop unpacks them. */
+static void begin_with_sent_alarm(bool reads) {
+    begin(reads);
+    const char *line = strstr(good_file, "\"properties\":");
+    while (line[-1] != '\n') {
+        line--;
+    }
+    const char *rest = strstr(line, "\"message\":");
+    json_t *text = json_sprintf("%.*s\"sent\":true,%s", (int)(rest - good_file), good_file, rest);
+    put(state_path, json_string_value(text));
+    json_decref(text);
+    keep_good_file();
+    failing = SIZE_MAX;
+    REQUIRE(!restore() && state_has("\"sent\":true"), "%.3000s", good_file);
+}
+
+static bool restore_without_leak(void) {
+    broker_reset();
+    const long n_before = memory.n_living;
+    const bool has_failed = restore();
+    broker_reset();
+    CHECK(memory.n_living == n_before, "%ld blocks are not freed", memory.n_living - n_before);
+    return has_failed;
+}
+
+static void test_a_start_restores_only_whole_sent_alarms(void) {
+    begin_with_sent_alarm(true);
+    fail_each(restore_without_leak, true);
+}
+
+static bool write_restored_at_stop(void) {
+    put(state_path, good_file);
+    broker_reset();
+    const long n_before = memory.n_living;
+    restore_sessions();
+    REQUIRE(load(), "%s", broker.log);
+    pass_seconds(3);
+    arm();
+    stop();
+    const bool has_failed = memory_disarm();
+    CHECK(count_whole() == N_DEFERRED || log_has("out of memory"), "a loss is logged");
+    broker_reset();
+    CHECK(memory.n_living == n_before, "%ld blocks are not freed", memory.n_living - n_before);
+    return has_failed;
+}
+
+static void test_a_stop_saves_only_whole_sent_alarms(void) {
+    begin_with_sent_alarm(false);
+    fail_each(write_restored_at_stop, true);
+    fail_each(write_restored_at_stop, false);
+}
+
 static void count_line(void *n, const struct state_deferred *line) {
     *(int *)n += !line->is_forgotten;
 }
@@ -528,6 +580,8 @@ int main(int argc, char **argv) {
         TEST(test_a_stop_saves_results_directly_before_their_message),
         TEST(test_a_stop_saves_due_messages_in_the_order_of_publishing),
         TEST(test_a_start_restores_only_whole_messages),
+        TEST(test_a_start_restores_only_whole_sent_alarms),
+        TEST(test_a_stop_saves_only_whole_sent_alarms),
         TEST(test_no_line_is_skipped_in_silence),
         TEST(test_a_line_is_parsed_only_if_all_of_it_fits),
         TEST(test_brackets_in_a_text_need_no_more_memory_than_letters),
