@@ -137,6 +137,29 @@ static void test_measuring_leaves_nothing_in_the_database(void) {
     }
 }
 
+/* After a restart, the plugin does not know what the absent client's queue holds. Messages wait in the plugin behind
+ * a queued one, which each restart may repeat. */
+static void test_restarts_lose_no_press_and_no_change(void) {
+    static const struct {
+        const char *subscription, *before, *after, *expected;
+    } rows[] = {
+        {"t?changed", "1(r) 2 3", "4", "1(r) 2 3 4"},
+        {"t?every:1m&partial&unless:.a", "{\"v\":1}(r) {\"v\":2}(r) {\"a\":1}(r)", "{\"a\":2}(r)",
+         "{\"v\":2}(r) {\"a\":1}(r) {\"a\":2}(r)"},
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        begin(PERSISTENT UPGRADE);
+        raw_disconnect(slow_reader_of(rows[i].subscription, MIRROR));
+        stop_and_start();
+        play("t", rows[i].before, 0);
+        stop_and_start();
+        stop_and_start();
+        play("t", rows[i].after, 0);
+        const struct drained got = drain(slow_connect());
+        CHECK(strstr(got.payloads, rows[i].expected) != NULL, "'%s' arrived", got.payloads);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_an_absent_group_gets_every_change),
@@ -146,6 +169,7 @@ int main(int argc, char **argv) {
         TEST(test_a_queued_alarm_arrives_once),
         TEST(test_a_broken_connection_repeats_no_acknowledged_alarm),
         TEST(test_measuring_leaves_nothing_in_the_database),
+        TEST(test_restarts_lose_no_press_and_no_change),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
