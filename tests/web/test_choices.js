@@ -17,9 +17,10 @@ const N_OF_A_KIND = 3; /* clicks with the same item, answers and lit controls, f
 const N_CHECKED = 60; /* filters that the tool is asked about */
 
 const page = Object.assign(globalThis, {setInterval() {}}); /* a context of its own would be much slower */
-for (const name of 'dom mqtt subscription fields conditions choices changes message feed history scopes menu-items boxes answers preview'.split(
-    ' ',
-)) {
+const SCRIPTS =
+    'dom mqtt subscription fields conditions choices changes message feed history scopes ' +
+    'menu-items boxes answers preview';
+for (const name of SCRIPTS.split(' ')) {
     const filename = path.join(path.dirname(module.filename), `../../web/js/${name}.js`);
     vm.runInThisContext(fs.readFileSync(filename, 'utf8'), {filename});
 }
@@ -749,10 +750,8 @@ function clickAtRandom() {
         const place = pick(placesOf(topic));
         const menu = menuAt(present, place);
         const items = menu.groups.flat();
-        const item = pick([
-            pick(items),
-            items.find(({name}) => name == last) ?? pick(items),
-        ]); /* the second use matters most */
+        /* Prefer the previous item, because its second use edits what the first has made. */
+        const item = pick([pick(items), items.find(({name}) => name == last) ?? pick(items)]);
         last = item.name;
         const changes = randomChanges(menu, item);
         let next;

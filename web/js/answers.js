@@ -10,7 +10,11 @@ const OF_ANY_DEVICE = /batt/i; /* for these fields and those of DANGER, one alar
 
 /* ---- topics and sensors ---- */
 
-/** The topics of a new filter: the narrowest that make sense. @param {Menu} menu @param {Item} item */
+/**
+ * The topics of a new filter: the narrowest that make sense.
+ * @param {Menu} menu
+ * @param {Item} item
+ */
 function proposedScope({topic, filter, message, field, scopes}, {compares}) {
     const present = withoutGroup(topic);
     const isChosen = filter.trim() == '' && !present.endsWith('#');
@@ -20,7 +24,11 @@ function proposedScope({topic, filter, message, field, scopes}, {compares}) {
     return scopes.find(({name}) => name == (isWide ? 'all' : 'only'))?.topic ?? present;
 }
 
-/** The field for a new filter. An id in the present one may only number the messages of another topic. @param {Menu} menu */
+/**
+ * The per: field for a new filter. The present filter's id is not reused on another topic, where it may only number the
+ * messages.
+ * @param {Menu} menu
+ */
 function proposedPer({topic, filter, message, identifiers}) {
     const own = perOf(filter);
     const kind = identifiers.find(({path}) => path == own)?.kind;
@@ -32,13 +40,24 @@ function proposedPer({topic, filter, message, identifiers}) {
     return fits ? own : (identifiers.find(({isProposed}) => isProposed)?.path ?? '');
 }
 
-/** What "For each" shows. Until the user touches it, an edit keeps what the filter has. @param {Menu} menu @param {Boxes} boxes @param {Answer} [first] */
+/**
+ * What "For each" shows. Until the user touches it, an edit keeps what the filter has.
+ * @param {Menu} menu
+ * @param {Boxes} boxes
+ * @param {Answer} [first]
+ */
 const shownPer = (menu, {per}, first) =>
     per ?? (optionIn(menu.filter, REMEMBERS) && first?.name != 'new' ? perOf(menu.filter) : proposedPer(menu));
 
 /**
- * An answer with its topics and per:. Unless the user has chosen them, a new filter gets the proposed ones, and a joined one loses no per:.
- * @param {Menu} menu @param {Item} item @param {Boxes} boxes @param {string} shown in "For each" @param {Answer} answer @returns {Proposal}
+ * Add topics and per: to an answer. The user's choices come first. Otherwise a new filter gets the proposed topics and
+ * per:, and a joined filter keeps its per:.
+ * @param {Menu} menu
+ * @param {Item} item
+ * @param {Boxes} boxes
+ * @param {string} shown in "For each"
+ * @param {Answer} answer
+ * @returns {Proposal}
  */
 function proposalOf(menu, item, boxes, shown, answer) {
     const isNew = answer.name == 'new';
@@ -51,7 +70,10 @@ function proposalOf(menu, item, boxes, shown, answer) {
 
 /* ---- what could never be true ---- */
 
-/** The fields of a filter's simple conditions, but no elements of lists: these have several names. @param {string} filter */
+/**
+ * The fields of a filter's simple conditions, but no elements of lists: these have several names.
+ * @param {string} filter
+ */
 function comparedNames(filter) {
     const {conditions, dialect} = partsOf(filter);
     return conditions
@@ -59,7 +81,11 @@ function comparedNames(filter) {
         .filter((name) => /^([.[]|\$payload$)/.test(name) && !/\[[*\d]/.test(name));
 }
 
-/** An alarm on fields that come in separate messages needs partial. @param {Answer} answer @param {Message} message */
+/**
+ * An alarm on fields that come in separate messages needs partial.
+ * @param {Answer} answer
+ * @param {Message} message
+ */
 function withPartial(answer, message) {
     const {missing, isTogether} = presenceOf(comparedNames(answer.filter), message);
     if (answer.name != 'both' || missing.length || isTogether || !optionIn(answer.filter, /^becomes/)) return answer;
@@ -67,7 +93,13 @@ function withPartial(answer, message) {
     return {...answer, filter: filterOf({...parts, options: withOption(parts.options, 'partial')})};
 }
 
-/** Drop the answers that join a choice to a condition on a field that this device does not have. @param {Question} question @param {Menu} menu @param {Choice} choice @returns {Question} */
+/**
+ * Drop the answers that join a choice to a condition on a field that this device does not have.
+ * @param {Question} question
+ * @param {Menu} menu
+ * @param {Choice} choice
+ * @returns {Question}
+ */
 function withoutImpossible({why, answers}, {filter, message, field}, choice) {
     const isJoined = (/** @type {Answer} */ answer) =>
         answer.name == 'both' || (field && !readingOf(filter)(field) && readingOf(answer.filter)(field));
@@ -85,8 +117,13 @@ function withoutImpossible({why, answers}, {filter, message, field}, choice) {
 /* ---- a click ---- */
 
 /**
- * For an item that needs no condition, each answer comes with the one that the user has set, and without it.
- * @param {Question} question @param {Menu} menu @param {Condition} condition @param {Answer} fresh @returns {Question}
+ * The user has set a condition, but has clicked an item that needs none. Offer each answer with and without the
+ * condition.
+ * @param {Question} question
+ * @param {Menu} menu
+ * @param {Condition} condition
+ * @param {Answer} fresh
+ * @returns {Question}
  */
 function withTypedCondition({why, answers}, menu, condition, fresh) {
     const {field, relation} = condition;
@@ -128,7 +165,13 @@ function withTypedCondition({why, answers}, menu, condition, fresh) {
  * @property {Proposal} [fresh] the way out if the plugin refuses the others
  */
 
-/** What a click on an item can make. Throws BadBox. @param {Menu} menu @param {Item} item @param {Boxes} boxes @returns {Outcome} */
+/**
+ * What a click on an item can make. Throws BadBox.
+ * @param {Menu} menu
+ * @param {Item} item
+ * @param {Boxes} boxes
+ * @returns {Outcome}
+ */
 function proposalsFor(menu, item, boxes) {
     const choice = choiceOf(menu, item, boxes);
     const condition = typedCondition(menu, item, boxes);

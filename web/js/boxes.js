@@ -17,14 +17,21 @@
 
 /** A box has something that cannot be used. */
 class BadBox extends Failure {
-    /** @param {string} box 'value', or the name of an item @param {string} text */
+    /**
+     * @param {string} box 'value', or the name of an item
+     * @param {string} text
+     */
     constructor(box, text) {
         super(text);
         this.box = box;
     }
 }
 
-/** A number as filters write it. 0,5 is a half, and 1,500 could be two numbers. @param {string} box @param {string} typed */
+/**
+ * A number as filters write it. 0,5 is a half, and 1,500 could be two numbers.
+ * @param {string} box
+ * @param {string} typed
+ */
 function typedNumber(box, typed) {
     const text = typed
         .trim()
@@ -37,7 +44,10 @@ function typedNumber(box, typed) {
     return value;
 }
 
-/** @param {Field} field @param {Boxes} boxes */
+/**
+ * @param {Field} field
+ * @param {Boxes} boxes
+ */
 function typedValue(field, {relation, value}) {
     const text = value.trim();
     if (isThreshold(relation) || (!isNaN(numberIn(field)) && /^[-+\u2212]?[\d.,]+$/.test(text)))
@@ -48,7 +58,11 @@ function typedValue(field, {relation, value}) {
     return isBoolean(field) ? text.toLowerCase() : text;
 }
 
-/** @param {Menu} menu @param {Boxes} boxes @returns {Condition | undefined} */
+/**
+ * @param {Menu} menu
+ * @param {Boxes} boxes
+ * @returns {Condition | undefined}
+ */
 function conditionOf({field, comparison}, boxes) {
     if (!field || !comparison) return undefined;
     const {relation} = boxes;
@@ -71,7 +85,12 @@ function conditionOf({field, comparison}, boxes) {
     return {field: compared, relation, needsSql, former};
 }
 
-/** The distance for by:, from the value at which an alarm ends. @param {string} box @param {string} typed @param {Condition | undefined} condition */
+/**
+ * The distance for by:, from the value at which an alarm ends.
+ * @param {string} box
+ * @param {string} typed
+ * @param {Condition | undefined} condition
+ */
 function distanceTo(box, typed, condition) {
     if (!condition || !isThreshold(condition.relation)) throw new BadBox(box, 'This needs "below" or "above".');
     if (condition.field.path.includes('[*]')) throw new BadBox(box, 'This needs "this element".');
@@ -86,7 +105,10 @@ function distanceTo(box, typed, condition) {
     return distance;
 }
 
-/** @param {string} box @param {string} typed */
+/**
+ * @param {string} box
+ * @param {string} typed
+ */
 function typedBand(box, typed) {
     if (typed.trim() == '') return '';
     const [, amount = '', percent = ''] = /^(.*?)(%?)\s*$/s.exec(typed) ?? [];
@@ -95,7 +117,10 @@ function typedBand(box, typed) {
     return number + percent;
 }
 
-/** @param {string} box @param {string} typed with its unit */
+/**
+ * @param {string} box
+ * @param {string} typed with its unit
+ */
 function typedTime(box, typed) {
     const [, amount, unit] = /^\s*0*([1-9]\d*)\s*([smhd])$/.exec(typed) ?? [];
     if (!unit) throw new BadBox(box, 'Type a whole number. For a half, choose a smaller unit.');
@@ -104,7 +129,10 @@ function typedTime(box, typed) {
 
 /**
  * The other items whose boxes count for an edit: the user has changed them, or they show what the alarm keeps.
- * @param {Menu} menu @param {Item} item @param {Boxes} boxes @returns {{changed: Item[], kept: Item[]}}
+ * @param {Menu} menu
+ * @param {Item} item
+ * @param {Boxes} boxes
+ * @returns {{changed: Item[], kept: Item[]}}
  */
 function editedItems({groups, comparison}, {edits = []}, {relation, isAny, amounts}) {
     const named = groups[0].filter(({name}) => edits.includes(name));
@@ -119,13 +147,24 @@ function editedItems({groups, comparison}, {edits = []}, {relation, isAny, amoun
     return {changed, kept: named.filter((other) => !changed.includes(other) && other.box?.isSet && canStay(other))};
 }
 
-/** What an item's box says, for its `choice`. @param {Item} item @param {Boxes} boxes @param {Condition | undefined} condition */
+/**
+ * What an item's box says, for its `choice`.
+ * @param {Item} item
+ * @param {Boxes} boxes
+ * @param {Condition | undefined} condition
+ */
 function amountOf({name, box}, {amounts}, condition) {
     const readers = {time: typedTime, band: typedBand, end: distanceTo};
     return box ? readers[box.kind](name, amounts[name], condition) : '';
 }
 
-/** Throws BadBox. @param {Menu} menu @param {Item} item @param {Boxes} boxes @returns {Choice | undefined} */
+/**
+ * The Choice that an item makes of the menu's boxes. Throws BadBox.
+ * @param {Menu} menu
+ * @param {Item} item
+ * @param {Boxes} boxes
+ * @returns {Choice | undefined}
+ */
 function choiceOf(menu, item, boxes) {
     const condition = item.compares ? conditionOf(menu, boxes) : undefined;
     const choice = item.choice?.(amountOf(item, boxes, condition));
@@ -140,7 +179,12 @@ function choiceOf(menu, item, boxes) {
     );
 }
 
-/** The condition that the user has set, for an item that needs none. Throws BadBox. @param {Menu} menu @param {Item} item @param {Boxes} boxes */
+/**
+ * The condition that the user has set, for an item that needs none. Throws BadBox.
+ * @param {Menu} menu
+ * @param {Item} item
+ * @param {Boxes} boxes
+ */
 function typedCondition(menu, {compares}, boxes) {
     const hasValue = boxes.value.trim() != '' || menu.field?.json == '""';
     return !compares && boxes.isTyped && hasValue ? conditionOf(menu, boxes) : undefined;

@@ -28,7 +28,8 @@ function valuesOf(message) {
 
 /**
  * The fields of a message that were different in an earlier one.
- * @param {Message} message @param {Message | undefined} earlier
+ * @param {Message} message
+ * @param {Message | undefined} earlier
  * @returns {Map<string, string | undefined>} by path, the earlier value; undefined: the field is new
  */
 function differences(message, earlier) {
@@ -40,7 +41,11 @@ function differences(message, earlier) {
     );
 }
 
-/** By path: 2 if a field has clearly changed in the topic's recent messages, 1 if slightly. @param {Message} message @returns {Map<string, number>} */
+/**
+ * By path: 2 if a field has clearly changed in the topic's recent messages, 1 if slightly.
+ * @param {Message} message
+ * @returns {Map<string, number>}
+ */
 function changesUpTo(message, depth = MAX_EARLIER) {
     const earlier = message.previous?.deref();
     if (!earlier || Math.max(message.bytes, earlier.bytes) > MAX_COMPARED_BYTES) return new Map();
@@ -59,7 +64,8 @@ function changesUpTo(message, depth = MAX_EARLIER) {
 
 /**
  * The fields of a message: first those that a filter reads, then those that change. Times and noise come last.
- * @param {Message} message @param {string} filter
+ * @param {Message} message
+ * @param {string} filter
  */
 function fieldsFor(message, filter) {
     const reading = readingOf(filter);

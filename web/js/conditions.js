@@ -72,7 +72,11 @@ function conjunctsOf(expression) {
     return [-4, ...joints].map((joint, i) => expression.slice(joint + 4, joints[i]));
 }
 
-/** The filter may be unfinished. @param {string} filter @returns {Parts & {expression: string}} */
+/**
+ * The filter may be unfinished.
+ * @param {string} filter
+ * @returns {Parts & {expression: string}}
+ */
 function partsOf(filter) {
     const [, head = filter, prefix = '', expression = ''] = /^([^=<>]*?)(?:^|&)\s*(sql|tag):(.*)$/is.exec(filter) ?? [];
     const present = (/** @type {string[]} */ texts) => texts.map((text) => text.trim()).filter(Boolean);
@@ -99,10 +103,17 @@ function outsideParentheses(expression) {
     );
 }
 
-/** The first option of a filter that matches. @param {string} filter @param {RegExp} pattern */
+/**
+ * The first option of a filter that matches.
+ * @param {string} filter
+ * @param {RegExp} pattern
+ */
 const optionIn = (filter, pattern) => partsOf(filter).options.find((option) => pattern.test(option));
 
-/** @param {string} option @returns {[amount: number, unit: string] | undefined} */
+/**
+ * @param {string} option
+ * @returns {[amount: number, unit: string] | undefined}
+ */
 function timeIn(option) {
     const [, amount, unit] = /^(?:becomes|every|refresh|silent):(\d+)([smhd])/.exec(option) ?? [];
     return unit ? [Number(amount), unit] : undefined;
@@ -114,7 +125,11 @@ const isThreshold = (relation) => /^[<>]/.test(relation);
 /** A sum without the error of binary fractions. @param {number} number */
 const rounded = (number) => String(Number(number.toFixed(9)));
 
-/** A condition that compares one field with a constant. While it is typed, its end is ''. @param {string} condition @param {string} dialect */
+/**
+ * A condition that compares one field with a constant. While it is typed, its end is ''.
+ * @param {string} condition
+ * @param {string} dialect
+ */
 function comparisonIn(condition, dialect) {
     const [, name, sign = '', value = ''] =
         /^\s*([^=<>!]*[^=<>!\s])\s*(?:(<>|[<>!=]=?)\s*(.*?))?\s*$/s.exec(condition) ?? [];
@@ -134,7 +149,11 @@ function endOfAlarm({options, conditions, dialect}) {
         : '';
 }
 
-/** An option or a condition in plain words. @param {string} part @param {Parts} parts of its filter */
+/**
+ * An option or a condition in plain words.
+ * @param {string} part
+ * @param {Parts} parts of its filter
+ */
 function inWords(part, parts) {
     const {options, dialect} = parts;
     if (!options.includes(part)) {
@@ -162,19 +181,23 @@ function inWords(part, parts) {
 const looseSpelling = (text) =>
     text.replace(/%[0-7][\da-f]/gi, decodeURIComponent).replace(/["']|\$(payload)?(?=[.[])/g, '');
 
-/** @param {string} name as a filter has it @param {{path: string}} field */
+/**
+ * @param {string} name as a filter has it
+ * @param {{path: string}} field
+ */
 const isNameOf = (name, {path}) => looseSpelling(name) == looseSpelling(path);
 
 /**
  * A function that says whether a filter reads a field, or something inside it, or ignores it.
- * @param {string} filter @returns {(field: {path: string}) => 'itself' | 'inside' | 'ignored' | undefined}
+ * @param {string} filter
+ * @returns {(field: {path: string}) => 'itself' | 'inside' | 'ignored' | undefined}
  */
 function readingOf(filter) {
     const except = optionIn(filter, /^except:/) ?? '';
     const ignored = namesIn(except).map(looseSpelling);
     const text = looseSpelling(filter.replace(except, ''));
-    const inName =
-        String.raw`\p{L}\p{M}\p{N}_` + (partsOf(filter).dialect == 'sql' ? '' : '\\-'); /* in SQL, - subtracts */
+    /* In SQL, a hyphen subtracts. In other filters it can be part of a name. */
+    const inName = String.raw`\p{L}\p{M}\p{N}_` + (partsOf(filter).dialect == 'sql' ? '' : '\\-');
     const joinsBefore = new RegExp(`[${inName}.\\]=]$`, 'u');
     const joinsAfter = new RegExp(`^[${inName}.[]`, 'u');
     return ({path}) => {
@@ -209,14 +232,23 @@ const perOf = (filter) => argumentOf(optionIn(filter, /^per:/) ?? '');
  * @property {string} after
  */
 
-/** A constant as people read it. Undefined: it is none. @param {string} text @param {string} dialect */
+/**
+ * A constant as people read it. Undefined: it is none.
+ * @param {string} text
+ * @param {string} dialect
+ */
 function constantIn(text, dialect) {
     if (!dialect) return unescapeKv(text);
     if (/^'.*'$/s.test(text)) return text.slice(1, -1).replaceAll("''", "'");
     return /^(true|false|null)$/i.test(text) || isFinite(Number(text)) ? text.toLowerCase() : undefined;
 }
 
-/** The comparisons of a field, also inside an OR. @param {Parts} parts @param {{path: string}} field @returns {Comparison[]} */
+/**
+ * The comparisons of a field, also inside an OR.
+ * @param {Parts} parts
+ * @param {{path: string}} field
+ * @returns {Comparison[]}
+ */
 function comparisonsOf({conditions, dialect}, field) {
     return conditions.flatMap((condition) => {
         const bare = withoutStrings(condition);
@@ -242,7 +274,11 @@ function comparisonsOf({conditions, dialect}, field) {
     });
 }
 
-/** The numbers with which a filter compares a field, or any element of its list. @param {string} filter @param {Field} field */
+/**
+ * The numbers with which a filter compares a field, or any element of its list.
+ * @param {string} filter
+ * @param {Field} field
+ */
 const thresholdsOf = (filter, field) =>
     [field, inAnyElement(field)]
         .flatMap((named) => (named ? comparisonsOf(partsOf(filter), named) : []))
@@ -253,7 +289,11 @@ const thresholdsOf = (filter, field) =>
 /** Whether key-value clauses and options can name a field: not if a name is empty or has a NUL. @param {Field} field */
 const hasKey = ({path}) => !/%00|^$|\.($|[.[])/.test(path);
 
-/** A key-value clause that compares a field with its `value`; '' if only SQL can say it. @param {Field} field @param {Relation} relation */
+/**
+ * A key-value clause that compares a field with its `value`; '' if only SQL can say it.
+ * @param {Field} field
+ * @param {Relation} relation
+ */
 function clauseFor(field, relation) {
     const {path, value, json} = field;
     if (!hasKey(field) || json == 'null' || value == '' || value.length > MAX_COMPARED_LENGTH || value.includes('\0'))
@@ -261,7 +301,11 @@ function clauseFor(field, relation) {
     return path + relation + escapeKv(value, /[\p{C}\p{Z}&=<>%]/gu);
 }
 
-/** The same in SQL; '' if a subscription cannot have its characters. @param {Field} field @param {Relation} relation */
+/**
+ * The same in SQL; '' if a subscription cannot have its characters.
+ * @param {Field} field
+ * @param {Relation} relation
+ */
 function comparisonFor(field, relation) {
     const {sql, value, json} = field;
     const [sign, not] = relation == '!=' ? ['<>', 'NOT '] : [relation, ''];

@@ -44,7 +44,10 @@ function make(name, ...parts) {
     return element;
 }
 
-/** @param {() => void} action @param {HTMLElement | SVGElement} element */
+/**
+ * @param {() => void} action
+ * @param {HTMLElement | SVGElement} element
+ */
 function clickable(action, element) {
     element.onclick = action;
     return element;
@@ -67,7 +70,10 @@ function show(parent, ...children) {
     before.slice(children.length).forEach((old) => old.remove());
 }
 
-/** @param {HTMLElement} old @param {HTMLElement} now */
+/**
+ * @param {HTMLElement} old
+ * @param {HTMLElement} now
+ */
 function update(old, now) {
     for (const {name} of [...old.attributes]) if (!now.hasAttribute(name)) old.removeAttribute(name);
     for (const {name, value} of now.attributes) if (old.getAttribute(name) != value) old.setAttribute(name, value);
@@ -75,21 +81,33 @@ function update(old, now) {
     show(old, ...now.childNodes);
 }
 
-/** Show the sentences that apply, or hide the element. @param {string} id @param {unknown[]} sentences */
+/**
+ * Show the sentences that apply, or hide the element.
+ * @param {string} id
+ * @param {unknown[]} sentences
+ */
 function showSentences(id, sentences) {
     const shown = sentences.filter(Boolean);
     $(id).hidden = shown.length == 0;
     show($(id), ...shown.map((sentence) => make('p', String(sentence))));
 }
 
-/** Show a table, or the text that stands for an empty one. @param {string} id @param {Element[]} rows */
+/**
+ * Show a table, or the text that stands for an empty one.
+ * @param {string} id
+ * @param {Element[]} rows
+ */
 function showRows(id, rows) {
     $('no-' + id).hidden = rows.length > 0;
     $(id + '-table').hidden = rows.length == 0;
     show($(id), ...rows);
 }
 
-/** @param {string} id @param {boolean} isGood @param {string} text */
+/**
+ * @param {string} id
+ * @param {boolean} isGood
+ * @param {string} text
+ */
 const showVerdict = (id, isGood, text) =>
     show($(id), ...(text.trim() ? [make(isGood ? 'span.yes' : 'span.no', text)] : []));
 
@@ -98,7 +116,11 @@ const isInUse = (list) =>
     (list.matches(':hover') && !matchMedia('(pointer: coarse)').matches) ||
     list.querySelector(':focus-visible') != null;
 
-/** A function that calls `action` after `ms`, once for all calls until then. @param {number} ms @param {() => void} action */
+/**
+ * A function that calls `action` after `ms`, once for all calls until then.
+ * @param {number} ms
+ * @param {() => void} action
+ */
 function soon(ms, action) {
     let timer = 0;
     return () => {
@@ -109,7 +131,11 @@ function soon(ms, action) {
     };
 }
 
-/** Copy a text, and mark the button until the user leaves it. @param {HTMLElement} button @param {string} text */
+/**
+ * Copy a text, and mark the button until the user leaves it.
+ * @param {HTMLElement} button
+ * @param {string} text
+ */
 function copy(button, text) {
     /* navigator.clipboard is missing on pages that come over plain HTTP. */
     const put = (/** @type {ClipboardEvent} */ event) => {
@@ -147,7 +173,11 @@ function textOf(error) {
 const count = new Intl.NumberFormat('en').format;
 const clockOf = new Intl.DateTimeFormat('en-GB', {timeStyle: 'medium'}).format;
 
-/** "1 topic", "2,000 topics". @param {number} n @param {string} noun */
+/**
+ * "1 topic", "2,000 topics".
+ * @param {number} n
+ * @param {string} noun
+ */
 const counted = (n, noun) => `${count(n)} ${noun}${n == 1 ? '' : 's'}`;
 
 /** "a, b, c and 7 more". @param {string[]} names */
@@ -157,7 +187,12 @@ const someOf = (names, n = 4) =>
         .map((name) => name.slice(0, 100))
         .join(', ') + (names.length > n ? ` and ${count(names.length - n)} more` : '');
 
-/** The size of a list, of which a part may be shown. @param {number} shown @param {number} total @param {string} noun */
+/**
+ * The size of a list, of which a part may be shown.
+ * @param {number} shown
+ * @param {number} total
+ * @param {string} noun
+ */
 const howMany = (shown, total, noun) =>
     shown < total ? `The first ${shown} of ${count(total)}` : counted(total, noun);
 

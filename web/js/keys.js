@@ -9,7 +9,7 @@ const PAGE_ITEMS = 10;
 /** @param {Element} list */
 const itemsOf = (list) => /** @type {HTMLElement[]} */ ([...list.querySelectorAll('button')]);
 
-/** The stop is the item that has the focus, or else the selected one, or the first. @param {Element} list */
+/** Let Tab stop at the item that has the focus, or else at the selected one, or the first. @param {Element} list */
 function setTabStop(list) {
     const items = itemsOf(list);
     const stop =
@@ -19,13 +19,21 @@ function setTabStop(list) {
     for (const item of items) item.tabIndex = item == stop ? 0 : -1;
 }
 
-/** @param {Element} list @param {Element[]} children */
+/**
+ * @param {Element} list
+ * @param {Element[]} children
+ */
 function showItems(list, children) {
     show(list, ...children);
     setTabStop(list);
 }
 
-/** Right opens a branch. Left closes it, or goes to the branch above. @param {Element} tree @param {HTMLElement} row @param {boolean} isRight */
+/**
+ * Right opens a branch. Left closes it, or goes to the branch above.
+ * @param {Element} tree
+ * @param {HTMLElement} row
+ * @param {boolean} isRight
+ */
 function moveInTree(tree, row, isRight) {
     if (row.ariaExpanded == String(!isRight)) return row.click();
     const rows = itemsOf(tree);

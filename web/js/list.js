@@ -13,7 +13,7 @@ const byName = new Intl.Collator('en', {numeric: true}).compare;
 
 let nRows = PAGE_ROWS;
 let nameRoom = 0; /* characters that a topic may have in its row */
-let nameWidth = 0; /* of the longest so far: the column would jump if it also shrank */
+let nameWidth = 0; /* of the longest topic so far. It only grows, so that the column does not jump */
 /** @type {Message[]} */
 let listed = [];
 /** @type {Map<string, number>} how many children a branch shows, where the user has chosen that; 0: it is closed */
@@ -64,13 +64,11 @@ function matchingSearch(messages) {
         : messages;
 }
 
-/** The oldest first. */
+/** The messages that the list can show, the oldest first. */
 function candidates() {
     if (input('delivered-only').checked) return matchingSearch([...(replay?.delivered.values() ?? [])]);
-    const nAnswered = Math.max(
-        0,
-        (replay ?? feed).end - feed.first,
-    ); /* on a busy broker, the others would fill the list */
+    /* Leave out messages that the plugin has not judged yet. On a busy broker they would fill the list. */
+    const nAnswered = Math.max(0, (replay ?? feed).end - feed.first);
     const older = [...feed.latest.values()].filter(({number = 0}) => number < feed.first);
     return matchingSearch(older.concat([...feed.log.values()].slice(0, nAnswered)));
 }
@@ -84,7 +82,11 @@ function listRows() {
 const lastAnswered = (message) =>
     (replay && (message.number ?? 0) >= replay.end && replay.latest.get(message.topic)) || message;
 
-/** The first `n` entries by name. Sorting thousands for each drawing is too slow. @param {Map<string, Message[]>} children @param {number} n */
+/**
+ * The first `n` entries by name. Sorting thousands for each drawing is too slow.
+ * @param {Map<string, Message[]>} children
+ * @param {number} n
+ */
 function firstByName(children, n) {
     /** @type {[string, Message[]][]} */
     const first = [];
@@ -134,7 +136,8 @@ function arrivalsAmong(messages) {
 
 /**
  * @param {Message[]} messages one for each topic that begins with `prefix`
- * @param {string} prefix @param {number} depth
+ * @param {string} prefix
+ * @param {number} depth
  * @returns {Element[]}
  */
 function branchOf(messages, prefix, depth) {
@@ -177,10 +180,14 @@ function branchOf(messages, prefix, depth) {
     return rows;
 }
 
-/** In characters. @param {number} depth */
+/** The indentation of a row, in characters. @param {number} depth */
 const indentOf = (depth) => 2 * Math.min(depth, 8);
 
-/** Topics differ at their end, so a long one loses its first levels. @param {string} name @param {number} depth */
+/**
+ * Topics differ at their end, so a long one loses its first levels.
+ * @param {string} name
+ * @param {number} depth
+ */
 function nameIn(name, depth) {
     const indent = indentOf(depth);
     const cut =
@@ -190,7 +197,11 @@ function nameIn(name, depth) {
     return make('span.code.name', cut < 0 ? {} : {title: name}, make('bdi', {dir: 'ltr'}, shown));
 }
 
-/** @param {number} depth @param {Element} button @param {number} [indented] the depth that it looks like */
+/**
+ * @param {number} depth
+ * @param {Element} button
+ * @param {number} [indented] the depth that it looks like
+ */
 function rowOf(depth, button, indented = depth) {
     const isTree = input('as-tree').checked;
     button.role = isTree ? 'treeitem' : 'option';
@@ -200,8 +211,11 @@ function rowOf(depth, button, indented = depth) {
 
 /**
  * A row that changes what the list shows.
- * @param {() => void} action @param {Attributes} attributes
- * @param {string} name @param {string} detail @param {number} depth
+ * @param {() => void} action
+ * @param {Attributes} attributes
+ * @param {string} name
+ * @param {string} detail
+ * @param {number} depth
  */
 function actionRow(action, attributes, name, detail, depth) {
     const cells = [nameIn(name, depth), make('span.code.soft.content', make('span', detail))];
@@ -212,12 +226,16 @@ function actionRow(action, attributes, name, detail, depth) {
     );
 }
 
-/** @param {Message} message @param {string} name @param {number} depth */
+/**
+ * @param {Message} message
+ * @param {string} name
+ * @param {number} depth
+ */
 function messageRow(message, name, depth) {
     const fate = replay?.fates.get(message);
     const {sign, text, isLate} = wordsFor(fate, message);
     const isTree = input('as-tree').checked;
-    const indented = isTree ? depth + 1 : 0; /* by the arrow of a branch */
+    const indented = isTree ? depth + 1 : 0; /* one more, to leave room for a branch's arrow */
     const content = contentOf(message, fate);
     if (isLate) content.splice(1, 0, ' ', make('span.late', `(${text})`));
     const button = make(
@@ -236,7 +254,12 @@ function messageRow(message, name, depth) {
     );
 }
 
-/** What the client gets of a message, or the message itself. @param {Message} message @param {Fate | undefined} fate @returns {Child[]} */
+/**
+ * What the client gets of a message, or the message itself.
+ * @param {Message} message
+ * @param {Fate | undefined} fate
+ * @returns {Child[]}
+ */
 function contentOf(message, fate) {
     const filter = input('filter').value;
     const payload = fate?.state == 'held back' ? undefined : fate?.payload;
@@ -244,7 +267,10 @@ function contentOf(message, fate) {
     return optionIn(filter, /^get:/) ? [make('span', payload.slice(0, 200))] : summaryOf({...message, payload}, filter);
 }
 
-/** The last message of a topic does not tell whether an earlier one was an alarm. @param {{all: number, arrived: number}} counts */
+/**
+ * The last message of a topic does not tell whether an earlier one was an alarm.
+ * @param {{all: number, arrived: number}} counts
+ */
 const tallyOf = ({all, arrived}) =>
     make(
         arrived ? 'span.tally.yes' : 'span.tally.soft',

@@ -16,7 +16,10 @@ let wantedPath = ''; /* the user's choice */
 /** @type {WeakMap<Message, {path: string, value: number}>} so that each payload is parsed once */
 const plotted = new WeakMap();
 
-/** @param {Message} message @param {string} path */
+/**
+ * @param {Message} message
+ * @param {string} path
+ */
 function valueAt(message, path) {
     const known = plotted.get(message);
     if (known?.path == path) return known.value;
@@ -26,7 +29,11 @@ function valueAt(message, path) {
     return value;
 }
 
-/** The last numbers of a field in the chosen topic. @param {Field} field @returns {Point[]} */
+/**
+ * The last numbers of a field in the chosen topic.
+ * @param {Field} field
+ * @returns {Point[]}
+ */
 function pointsOf({path}) {
     return [...feed.log.values()]
         .filter((message) => message.topic == chosen.topic && replay?.fates.has(message))
@@ -35,7 +42,12 @@ function pointsOf({path}) {
         .filter(({value}) => !isNaN(value));
 }
 
-/** What mean:, min: or max: delivers for a field, at the time of its arrival. @param {Point[]} points @param {Field} field @returns {Point[]} */
+/**
+ * What mean:, min: or max: delivers for a field, at the time of its arrival.
+ * @param {Point[]} points
+ * @param {Field} field
+ * @returns {Point[]}
+ */
 function resultsOf(points, field) {
     return points.flatMap(({message, value}) => {
         const {state, arrives = 0, computed = {}, repeats = 0, computedLater = {}} = replay?.fates.get(message) ?? {};
@@ -69,7 +81,12 @@ function showPlot() {
     show($('plot'), ...drawPlot(points, statistic ? resultsOf(points, field) : [], thresholdsOf(filter, field)));
 }
 
-/** Maps the range of some numbers to pixels. @param {number[]} numbers @param {number} from @param {number} to */
+/**
+ * Maps the range of some numbers to pixels.
+ * @param {number[]} numbers
+ * @param {number} from
+ * @param {number} to
+ */
 function scaleOf(numbers, from, to) {
     const [min, max] = [Math.min(...numbers), Math.max(...numbers)];
     return {
@@ -79,7 +96,11 @@ function scaleOf(numbers, from, to) {
     };
 }
 
-/** About `n` round numbers that span all the given ones. @param {number[]} numbers @param {number} n */
+/**
+ * About `n` round numbers that span all the given ones.
+ * @param {number[]} numbers
+ * @param {number} n
+ */
 function ticksFor(numbers, n) {
     const [min, max] = [Math.min(...numbers), Math.max(...numbers)];
     if (max - min <= 1e-12 * Math.abs(max)) return [min];
@@ -89,7 +110,11 @@ function ticksFor(numbers, n) {
     return Array.from({length: Math.ceil(max / step) - first + 1}, (_, i) => (first + i) * step);
 }
 
-/** The line through some points, one for each sensor. It breaks where the console has not listened. @param {Point[]} points @param {(point: Point) => string} place */
+/**
+ * The line through some points, one for each sensor. It breaks where the console has not listened.
+ * @param {Point[]} points
+ * @param {(point: Point) => string} place
+ */
 function lineThrough(points, place) {
     const gaps = seen.gapEnds(chosen.topic);
     const identifier = identifiersOf(chosen).find(({isProposed}) => isProposed);
@@ -104,7 +129,11 @@ function lineThrough(points, place) {
     };
 }
 
-/** @param {Point[]} points @param {Point[]} results @param {{relation: string, value: string}[]} thresholds */
+/**
+ * @param {Point[]} points
+ * @param {Point[]} results
+ * @param {{relation: string, value: string}[]} thresholds
+ */
 function drawPlot(points, results, thresholds) {
     const {clientWidth, clientHeight} = $('plot');
     const [right, bottom] = [clientWidth - MARGIN.right, clientHeight - MARGIN.bottom];
@@ -145,9 +174,8 @@ function drawPlot(points, results, thresholds) {
         ]),
         ...points.map((point) => {
             const fate = replay?.fates.get(point.message);
-            const state = results.some(({message}) => message == point.message)
-                ? 'held back'
-                : (fate?.state ?? ''); /* its own number does not arrive then */
+            /* If a message arrives with a result, such as a mean, its own number does not arrive. */
+            const state = results.some(({message}) => message == point.message) ? 'held back' : (fate?.state ?? '');
             const shape = make('svg:circle', {
                 cx: x.at(point.time),
                 cy: y.at(point.value),

@@ -13,7 +13,11 @@
  * @property {string} caution
  */
 
-/** The choices of "For each": none, the fields that may name a sensor, and what the filter has. @param {Menu} menu @returns {{per: string, label: string, nValues?: number}[]} */
+/**
+ * The choices of "For each": none, the fields that may name a sensor, and what the filter has.
+ * @param {Menu} menu
+ * @returns {{per: string, label: string, nValues?: number}[]}
+ */
 function perChoices({filter, identifiers}) {
     const own = perOf(filter);
     const isUnique = (/** @type {string} */ name) => identifiers.filter((other) => other.name == name).length == 1;
@@ -32,7 +36,12 @@ function perChoices({filter, identifiers}) {
 /** @param {Identifier} identifier */
 const isNestedChannel = ({kind}) => kind == 'input' || kind == 'channel';
 
-/** Whether `other` may tell sensors apart that `chosen` does not. @param {Message} message @param {Identifier | undefined} chosen @param {Identifier} other */
+/**
+ * Whether `other` may tell sensors apart that `chosen` does not.
+ * @param {Message} message
+ * @param {Identifier | undefined} chosen
+ * @param {Identifier} other
+ */
 function mayMix(message, chosen, other) {
     if (other.kind == 'radio' || (other.kind == 'channel' && !other.recurs)) return false;
     if (!chosen || chosen.kind == 'radio') return other.nValues > 1;
@@ -42,7 +51,11 @@ function mayMix(message, chosen, other) {
     return !isTrusted && other.nValues > chosen.nValues;
 }
 
-/** Whether a filter has one state for several sensors of the topic. @param {Menu} menu @param {string} filter */
+/**
+ * Whether a filter has one state for several sensors of the topic.
+ * @param {Menu} menu
+ * @param {string} filter
+ */
 function mixingCaution({message, identifiers}, filter) {
     const per = perOf(filter);
     const chosen = identifiers.find(({path}) => path == per);
@@ -57,7 +70,12 @@ function mixingCaution({message, identifiers}, filter) {
         : `If ${plainText(mixed.path)} names a sensor, it mixes ${mixed.nValues} of them.`;
 }
 
-/** What may surprise in a proposal. @param {Menu} menu @param {Item} item @param {Proposal} proposal */
+/**
+ * What may surprise in a proposal.
+ * @param {Menu} menu
+ * @param {Item} item
+ * @param {Proposal} proposal
+ */
 function cautionFor(menu, item, {topic, filter}) {
     const {field, comparison, scopes} = menu;
     const {nTopics = 0, nWithField = 0} = scopes.find((scope) => scope.topic == withoutGroup(topic)) ?? {};
@@ -77,13 +95,23 @@ function cautionFor(menu, item, {topic, filter}) {
         .join(' ');
 }
 
-/** Whether a filter has what the row "If" shows. @param {Menu} menu @param {Boxes} boxes @param {string} filter */
+/**
+ * Whether a filter has what the row "If" shows.
+ * @param {Menu} menu
+ * @param {Boxes} boxes
+ * @param {string} filter
+ */
 function hasComparison({field, comparison}, {relation, value, isAny}, filter) {
     const own = field && comparison ? comparisonsOf(partsOf(filter), comparedField(field, comparison, isAny)) : [];
     return own.some((old) => old.relation == relation && old.value == value);
 }
 
-/** @param {Menu} menu @param {Item} item @param {Boxes} boxes @returns {Outcome | BadBox} */
+/**
+ * @param {Menu} menu
+ * @param {Item} item
+ * @param {Boxes} boxes
+ * @returns {Outcome | BadBox}
+ */
 function outcomeOf(menu, item, boxes) {
     try {
         return proposalsFor(menu, item, boxes);
@@ -93,7 +121,12 @@ function outcomeOf(menu, item, boxes) {
     }
 }
 
-/** @param {Menu} menu @param {Item} item @param {Boxes} boxes @returns {Preview} */
+/**
+ * @param {Menu} menu
+ * @param {Item} item
+ * @param {Boxes} boxes
+ * @returns {Preview}
+ */
 function previewFor(menu, item, boxes) {
     const outcome = outcomeOf(menu, item, boxes);
     const {changed, kept} = editedItems(menu, item, boxes);

@@ -17,7 +17,9 @@
 
 /**
  * A topic filter for the devices that are like one: + replaces the level in which most similar topics differ from it.
- * @param {string} topic @param {string[]} topics all that are known @param {(topic: string) => boolean} isSimilar
+ * @param {string} topic
+ * @param {string[]} topics all that are known
+ * @param {(topic: string) => boolean} isSimilar
  */
 function patternFor(topic, topics, isSimilar) {
     const levels = topic.split('/');
@@ -33,13 +35,23 @@ function patternFor(topic, topics, isSimilar) {
     return patterns[sizes[usual] == Math.max(...sizes) ? usual : sizes.indexOf(Math.max(...sizes))];
 }
 
-/** Whether two messages have mostly the same fields. @param {Message} message @param {Message | undefined} other */
+/**
+ * Whether two messages have mostly the same fields.
+ * @param {Message} message
+ * @param {Message | undefined} other
+ */
 function isLike(message, other) {
     const [own, others] = [valuesOf(message), other && valuesOf(other)];
     return [...own.keys()].filter((path) => others?.has(path)).length >= own.size / 2;
 }
 
-/** The narrowest first, and the present one last. @param {Editor} editor @param {Message} message @param {Field} [field] @returns {Scope[]} */
+/**
+ * The topic filters to offer: the narrowest first, and the present one last.
+ * @param {Editor} editor
+ * @param {Message} message
+ * @param {Field} [field]
+ * @returns {Scope[]}
+ */
 function scopesOf(editor, message, field) {
     const {topic} = message;
     const present = withoutGroup(editor.topic);
@@ -67,6 +79,10 @@ function scopesOf(editor, message, field) {
     }));
 }
 
-/** Another topic filter, in the same share group. @param {string} present @param {string} topicFilter */
+/**
+ * Another topic filter, in the same share group.
+ * @param {string} present
+ * @param {string} topicFilter
+ */
 const withTopic = (present, topicFilter) =>
     present.slice(0, present.length - withoutGroup(present).length) + topicFilter;

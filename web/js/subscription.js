@@ -19,7 +19,10 @@ function escapeTopic(topic) {
     });
 }
 
-/** The broker also refuses line ends. @param {string} filter */
+/**
+ * Escape the wildcards in a filter. Tabs and line ends become spaces, because the broker refuses them.
+ * @param {string} filter
+ */
 const escapeFilter = (filter) =>
     [...filter].map((c) => (c == '+' || c == '#' ? ESCAPES[c] : c.replace(/[\t-\r]/, ' ')));
 
@@ -27,7 +30,8 @@ const escapeFilter = (filter) =>
 
 /**
  * `pieces` has one item for each typed character: how it is written in the subscription string `text`.
- * @param {string} topic @param {string} filter
+ * @param {string} topic
+ * @param {string} filter
  */
 function subscriptionOf(topic, filter) {
     const isPlain = filter.trim() == '';
@@ -53,7 +57,8 @@ function withFilterAtEnd(text) {
 
 /**
  * Write topic?filter as $share/group?filter/topic.
- * @param {Subscription} subscription @param {string} group for a subscription that has none
+ * @param {Subscription} subscription
+ * @param {string} group for a subscription that has none
  */
 function withFilterInFront({topic, expression}, group) {
     const [, ownGroup = group] = /^\$share\/([^/]*)\//.exec(topic) ?? [];
@@ -68,12 +73,18 @@ const withoutGroup = (topicFilter) => topicFilter.replace(/^\$share\/[^/]*\//, '
 /** A canonical filter as people write it: kv: is not needed. @param {string} expression */
 const readableFilter = (expression) => expression.replace(/^((?:(?!sql:|tag:)[^&=<>]*&)*)kv:/, '$1');
 
-/** A link that tries a filter. @param {string} topic @param {string} filter @param {string} [client] */
+/**
+ * A link that tries a filter.
+ * @param {string} topic
+ * @param {string} filter
+ * @param {string} [client]
+ */
 const addressOf = (topic, filter, client) => '#' + new URLSearchParams({topic, filter, ...(client && {client})});
 
 /**
  * The API locates an error in bytes. Returns the index of its first piece, and of the one after its last.
- * @param {string[]} pieces @param {Spot} spot
+ * @param {string[]} pieces
+ * @param {Spot} spot
  */
 function spotOf(pieces, {offset, length}) {
     let at = 0;
@@ -88,7 +99,11 @@ function spotOf(pieces, {offset, length}) {
     return [from, Math.max(to, from + 1)];
 }
 
-/** The characters, with a wavy line under some, or after the last. @param {string[]} characters @param {number[]} spot */
+/**
+ * The characters, with a wavy line under some, or after the last.
+ * @param {string[]} characters
+ * @param {number[]} spot
+ */
 const underline = (characters, [from, to]) => [
     characters.slice(0, from).join(''),
     make('mark', characters.slice(from, to).join('') || '  '),
@@ -107,7 +122,11 @@ function isTopicFilter(topic) {
     );
 }
 
-/** Whether a topic filter matches a topic. @param {string} topicFilter @param {string} topic */
+/**
+ * Whether a topic filter matches a topic.
+ * @param {string} topicFilter
+ * @param {string} topic
+ */
 function isFor(topicFilter, topic) {
     const levels = withoutGroup(topicFilter).split('/');
     const parts = topic.split('/');
@@ -120,5 +139,9 @@ function isFor(topicFilter, topic) {
     );
 }
 
-/** Whether a topic filter matches all topics of another one. @param {string} wide @param {string} narrow */
+/**
+ * Whether a topic filter matches all topics of another one.
+ * @param {string} wide
+ * @param {string} narrow
+ */
 const covers = (wide, narrow) => isFor(wide, narrow) && (wide.endsWith('#') || !narrow.endsWith('#'));

@@ -4,7 +4,11 @@
  */
 'use strict';
 
-/** @param {string} name @param {string | undefined} condition @param {number} denied */
+/**
+ * @param {string} name
+ * @param {string | undefined} condition
+ * @param {number} denied
+ */
 const conditionCells = (name, condition, denied) => [
     make(condition ? 'td.code' : 'td.soft', {'data-name': name}, condition ?? 'always'),
     make('td.number', {'data-name': 'denied'}, condition ? count(denied) : ''),

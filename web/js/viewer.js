@@ -14,7 +14,10 @@ const memberRows = new Map();
 /** @type {{message?: Message, text?: string, filter?: string}} what the tree shows. Drawing it each second would be too slow */
 let viewed = {};
 
-/** @param {Message} message @param {string | undefined} filter undefined: values have no menu */
+/**
+ * @param {Message} message
+ * @param {string | undefined} filter undefined: values have no menu
+ */
 function showViewer(message, filter) {
     const text = textIn(message);
     if (message == viewed.message && text === viewed.text && filter === viewed.filter) return;
@@ -27,7 +30,10 @@ function showViewer(message, filter) {
     $('properties-title').hidden = $('properties').hidden;
 }
 
-/** @param {Message} message @returns {Field[]} */
+/**
+ * @param {Message} message
+ * @returns {Field[]}
+ */
 function attributeFields({attributes: {$content_type, $response_topic}, details = []}) {
     const rows = [
         ['Content Type', $content_type, '$content_type'],
@@ -37,14 +43,22 @@ function attributeFields({attributes: {$content_type, $response_topic}, details 
     return rows.flatMap(([name = '', value, path = '']) => (value === undefined ? [] : {name, value, path, sql: path}));
 }
 
-/** @param {string} id @param {Field[]} fields @param {Message} message @param {string | undefined} filter */
+/**
+ * @param {string} id
+ * @param {Field[]} fields
+ * @param {Message} message
+ * @param {string | undefined} filter
+ */
 function showTree(id, fields, message, filter) {
     const reading = readingOf(filter ?? '');
     const changed = differences(message, message.previous?.deref());
     /** @type {Element[]} */
     const rows = [];
 
-    /** @param {Field} field @param {number} depth -1 for the payload's own object or list, which has no row */
+    /**
+     * @param {Field} field
+     * @param {number} depth -1 for the payload's own object or list, which has no row
+     */
     function add(field, depth) {
         const size = sizeOf(field.json);
         const isRead = reading(field);
@@ -74,7 +88,10 @@ function showTree(id, fields, message, filter) {
     $(id).hidden = rows.length == 0;
 }
 
-/** @param {Field} field @param {number} n */
+/**
+ * @param {Field} field
+ * @param {number} n
+ */
 function showMembers({path}, n) {
     memberRows.set(path, n);
     viewed.text = undefined;
@@ -95,7 +112,11 @@ function valueCell(field) {
     return make('span.' + colourOf(field), json?.[0] == '"' ? `"${value}"` : value);
 }
 
-/** Says how a field differs from the topic's previous message. @param {Field} field @param {string | undefined} before */
+/**
+ * Says how a field differs from the topic's previous message.
+ * @param {Field} field
+ * @param {string | undefined} before
+ */
 function changeCell(field, before) {
     if (before === undefined) return make('span.was', 'new');
     return make(
@@ -105,8 +126,11 @@ function changeCell(field, before) {
 }
 
 /**
- * @param {Field} field @param {number} depth @param {string | undefined} use what the filter does with it
- * @param {Map<string, string | undefined>} changed @param {Message | undefined} message for its menu
+ * @param {Field} field
+ * @param {number} depth
+ * @param {string | undefined} use what the filter does with it
+ * @param {Map<string, string | undefined>} changed
+ * @param {Message | undefined} message for its menu
  */
 function valueRow(field, depth, use, changed, message) {
     const cells = [
@@ -126,7 +150,12 @@ function valueRow(field, depth, use, changed, message) {
     );
 }
 
-/** @param {number} depth @param {(row: Element) => void} action @param {Attributes} attributes @param {Child[]} cells */
+/**
+ * @param {number} depth
+ * @param {(row: Element) => void} action
+ * @param {Attributes} attributes
+ * @param {Child[]} cells
+ */
 function treeRow(depth, action, attributes, cells) {
     const place = {type: 'button', role: 'treeitem', 'aria-level': depth + 1, style: `--depth: ${Math.min(depth, 10)}`};
     const row = make('button', place, attributes, ...cells);

@@ -12,7 +12,10 @@ const closedWarnings = new Set();
 /** A warning comes again if its text changes, as with another version of the broker. @param {HTMLElement} warning */
 const warningKey = (warning) => `closed ${input('address').value} ${warning.textContent}`;
 
-/** @param {string} id @param {boolean} applies */
+/**
+ * @param {string} id
+ * @param {boolean} applies
+ */
 function showWarning(id, applies) {
     const key = warningKey($(id));
     $(id).hidden = !applies || closedWarnings.has(key) || storage('localStorage')?.getItem(key) == 'yes';
