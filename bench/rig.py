@@ -56,6 +56,21 @@ def exit_in_order(*_: object) -> None:
     sys.exit(1)
 
 
+def allow_many_connections() -> None:
+    most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (min(most, 20000), most))
+
+
+def cpu_us(pid: int) -> float:
+    """The clock of a process with all its threads, as clock_getcpuclockid makes it."""
+    return time.clock_gettime_ns((~pid << 3) | 2) / 1000
+
+
+def memory_mb(pid: int) -> float:
+    pages = int(Path(f'/proc/{pid}/statm').read_text().split()[1])
+    return pages * resource.getpagesize() / 2**20
+
+
 def prepare(
     description: str, names: Sequence[str], numbers: Mapping[str, str] | None = None, **switches: str
 ) -> argparse.Namespace:
@@ -73,8 +88,7 @@ def prepare(
     arguments = parser.parse_args()
     for name in set(arguments.names) - set(names):
         parser.error(f"{name} is not one of {', '.join(names)}")
-    most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (min(most, 20000), most))
+    allow_many_connections()
     signal.signal(signal.SIGTERM, exit_in_order)
     return arguments
 
@@ -201,12 +215,10 @@ class System:
             return probe.connect_ex(('127.0.0.1', self.port)) == 0
 
     def cpu_us(self) -> float:
-        """The clocks of the processes, as clock_getcpuclockid makes them."""
-        return sum(time.clock_gettime_ns((~process.pid << 3) | 2) for process in self.processes) / 1000
+        return sum(cpu_us(process.pid) for process in self.processes)
 
     def memory_mb(self) -> float:
-        pages = sum(int(Path(f'/proc/{process.pid}/statm').read_text().split()[1]) for process in self.processes)
-        return pages * resource.getpagesize() / 2**20
+        return sum(memory_mb(process.pid) for process in self.processes)
 
     def publish(self, messages: Sequence[bytes]) -> float:
         """Returns the CPU time for each message."""
