@@ -11,13 +11,10 @@ import json
 import os
 import re
 import subprocess
-import sys
 from random import Random
 from typing import Any, NamedTuple
 
-from tap import run_tests
-
-TOOL = sys.argv[1]
+TOOL = os.environ['TEST_CLI']
 SEED = int(os.environ.get('TEST_SEED', 1))
 N_HISTORIES = 60
 N_FILTERS = 6  # for each mistake
@@ -206,8 +203,3 @@ def test_numbers_that_are_compared_as_text() -> None:
 
 def test_missing_lists() -> None:
     compare(LISTS, ALARMS, 4 * N_FILTERS)
-
-
-if __name__ == '__main__':
-    print(f'# seed {SEED}')
-    sys.exit(run_tests(globals()))

@@ -6,11 +6,9 @@ The results in tests/data/columns.jsonl are model-labelled.
 
 import json
 import subprocess
-import sys
 
 from grep_csv import HEADER, TOOL, check, grep
 from grep_tables import DATA, answer, live, outlast_held_lines, send
-from tap import run_tests
 
 SKIPPED = 'the lines above the header in line 2 are skipped'
 
@@ -431,7 +429,3 @@ def test_messages_near_a_header_stay_messages() -> None:
     count('time;topic;value\n', ['--separator', ';', 'sql:TRUE'], 0, 'looks like a header')
     count('time;payload\nlamp;ON\n', ['--separator', ';', '$topic=lamp'], 1, 'does not fit')
     count('topic;value\nlamp;a"b\ndoor;"x\nhall;y"\n', ['--separator', ';', '$topic=hall'], 1, 'looks like a header')
-
-
-if __name__ == '__main__':
-    sys.exit(run_tests(globals()))

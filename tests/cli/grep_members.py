@@ -7,14 +7,12 @@ The results in tests/data/members.jsonl are model-labelled.
 import json
 import re
 import subprocess
-import sys
 import tempfile
 from random import Random
 
 from grep_columns import count, says_once
 from grep_csv import SEED, check, grep
 from grep_tables import DATA, answer, live
-from tap import run_tests
 
 AT = ['--time-column', 'at']
 
@@ -168,7 +166,3 @@ def test_a_workbook():
     check('PK\x03\x04\x14\0[Content_Types].xml', ['changed'], 65, '', 'If it is a workbook, save it as CSV')
     xls = grep_file('\udcd0\udccf\x11\udce0 \0\n', '-c', 'changed')
     assert xls[:2] == (0, '1\n') and 'save it as CSV' in xls.err, xls
-
-
-if __name__ == '__main__':
-    sys.exit(run_tests(globals()))

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The check passes under the manual's ACL, and fails for each fault."""
 
@@ -7,7 +6,7 @@ import signal
 import subprocess
 
 from paging import EXAMPLE, LEAKS, PASSWORD, PATH, Broker, start, together
-from stage import PATIENCE_S, check, expect, run
+from stage import PATIENCE_S, check, expect
 
 STATES = ['OK', 'WARNING', 'CRITICAL', 'UNKNOWN']
 WATCHDOG = 'freezer/%2B?silent:1h'
@@ -135,6 +134,3 @@ def test_wrong_use():
     expect_result(broker, 'UNKNOWN: WAIT', WAIT='0')
     (broker.folder / 'paste').symlink_to('/usr/bin/paste')
     expect_result(broker, 'UNKNOWN: mosquitto_sub is missing', PATH=broker.folder)
-
-
-run(globals())

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The installation steps of docs/paging.md, as printed. The test then runs what the unit files say."""
 
@@ -10,7 +9,7 @@ import subprocess
 from pathlib import Path
 
 from paging import EXAMPLE, PASSWORD, Broker, block, serve_pages
-from scratch_system import make_scratch_system, make_wheel, run_in_namespaces, run_steps
+from scratch_system import make_scratch_system, make_wheel, run_steps
 from stage import PATIENCE_S, Log, expect, new_folder, to_close
 
 UNITS = Path('/etc/systemd/system')
@@ -70,6 +69,3 @@ def test_the_steps_of_the_manual():
     broker.stop()
     expect(start_unit('pager-check.service', log).wait(PATIENCE_S), 2)
     service.log.await_line('/loud failure on pager-check: CRITICAL: the broker is down')
-
-
-run_in_namespaces(globals())

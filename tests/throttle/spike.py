@@ -1,19 +1,17 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""spike.py TOOL: spike: in mosquitto_filter. compare.py has the random logs."""
+"""spike: in mosquitto_filter. compare.py has the random logs."""
 
 import json
+import os
 import subprocess
-import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'cli'))
-from tap import run_tests  # noqa: E402
-
+TOOL = os.environ['TEST_CLI']
 BAD_FILTER = 2
 
 
 def run(*arguments: str, log: str = '') -> 'subprocess.CompletedProcess[str]':
-    return subprocess.run([sys.argv[1], *arguments], input=log, capture_output=True, encoding='utf-8', check=False)
+    return subprocess.run([TOOL, *arguments], input=log, capture_output=True, encoding='utf-8', check=False)
 
 
 def grep(payloads: list[str], *arguments: str) -> 'subprocess.CompletedProcess[str]':
@@ -108,7 +106,3 @@ def test_match_says_why_a_payload_is_broken() -> None:
         assert 'a value is expected at offset 11' in run('match', text, '--payload', payload).stdout, text
     assert run('match', 'spike:.t:5&.t>0', '--payload', payload).stdout.count('offset 11') == 1
     assert 'too long' in run('match', 'spike:$payload:5', '--payload', '1' * 70000).stdout
-
-
-if __name__ == '__main__':
-    sys.exit(run_tests(globals()))

@@ -4,21 +4,30 @@
 pip gets a wheel that is made from our Paho. sudo and systemctl are stand-ins.
 """
 
+import ctypes
 import fcntl
 import os
 import socket
 import struct
 import subprocess
-import sys
 import tempfile
 import zipfile
 from pathlib import Path
 
-from stage import PYTHON, run, to_close
+import pytest
+from stage import PYTHON, to_close
 
-UNSHARE = ['unshare', '--mount', '--net']
-MOUNTS = os.readlink('/proc/self/ns/mnt')
+CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
 SIOCSIFFLAGS, IFF_UP = 0x8914, 1
+
+
+def enter_namespaces() -> None:
+    """The process stays in them, so all later cases of the file run there too."""
+    if os.getuid() != 0 or ctypes.CDLL(None).unshare(CLONE_NEWNS | CLONE_NEWNET) != 0:
+        pytest.skip('it needs root, and the right to make namespaces')
+    # Otherwise our mounts would also appear outside.
+    if subprocess.run(['mount', '--make-rprivate', '/']).returncode != 0:
+        pytest.skip('it needs the right to mount')
 
 
 def mount(kind: str, path: object, *options: str) -> None:
@@ -27,6 +36,7 @@ def mount(kind: str, path: object, *options: str) -> None:
 
 
 def make_scratch_system(folder: Path) -> None:
+    enter_namespaces()
     mount('tmpfs', folder)
     for path in '/etc', '/opt', '/var/log':
         changes, work = tempfile.mkdtemp(dir=folder), tempfile.mkdtemp(dir=folder)
@@ -66,12 +76,3 @@ def run_steps(commands: str, example: Path, folder: Path) -> str:
         env=environment,
         text=True,
     )
-
-
-def run_in_namespaces(names: dict[str, object]) -> None:
-    if os.environ.get('OUTER_MOUNTS', MOUNTS) != MOUNTS:
-        run(names)
-    elif os.getuid() != 0 or subprocess.run([*UNSHARE, 'true'], capture_output=True).returncode != 0:
-        print('1..0 # SKIP it needs root, and the right to make namespaces')
-    else:
-        os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv], os.environ | {'OUTER_MOUNTS': MOUNTS})

@@ -19,12 +19,14 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
+import pytest
+
 ROOT = Path(__file__).resolve().parents[2]
 EXAMPLE = ROOT / 'examples/uplink'
-sys.path += [str(ROOT / 'tests' / folder) for folder in ('support', 'promises', 'web')]
+sys.path.append(str(ROOT / 'tests/promises'))
 import mqtt  # noqa: E402
 from brokers import Mosquitto, reserve_port  # noqa: E402
-from cases import check, run_cases, to_close  # noqa: E402
+from cases import check, to_close  # noqa: E402
 from connection import PATIENCE_S, RETAIN_AS_PUBLISHED, Connection, Received, read_publish  # noqa: E402
 
 PYTHON = next(
@@ -36,6 +38,9 @@ PYTHON = next(
     ),
     '',
 )
+if not PYTHON:
+    pytest.skip('it needs Paho 2, which scripts/setup installs if micromamba is there', allow_module_level=True)
+
 SHORT_PAUSES = {
     'FIRST_PAUSE_S': 0.01,
     'MAX_PAUSE_S': 0.05,
@@ -48,12 +53,6 @@ NO_RETRY = SHORT_PAUSES | {'REFUSED_PAUSE_S': 3600}
 Settings = dict[str, Any]
 VERSIONS: list[Settings] = [{}, {'mqtt3': True}]
 markers = itertools.count()
-
-
-def run(names: dict[str, Any], missing: Sequence[str] = ()) -> None:
-    sys.exit(
-        run_cases(names, list(missing) if PYTHON else ['Paho 2, which scripts/setup installs if micromamba is there'])
-    )
 
 
 def expect(found: object, wanted: object) -> None:

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The uplink keeps to the cloud's CONNACK, says why a connection ends, and uploads even if it gets no commands."""
 
@@ -26,7 +25,6 @@ from stage import (
     make_certificates,
     mqtt,
     numbers,
-    run,
     start,
     start_with_backlog,
 )
@@ -261,6 +259,3 @@ def test_a_late_suback_is_not_taken_for_a_puback() -> None:
     cloud.link.shutdown(socket.SHUT_RDWR)
     expect(uplink.payloads(), ['leak'])
     expect(len(cloud.log.having('subscription slow/#')), 1)
-
-
-run(globals())

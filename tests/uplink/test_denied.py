@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """A topic that the cloud denies does not starve the others: after three drops, its messages get one try."""
 
@@ -22,7 +21,6 @@ from stage import (
     expect,
     markers,
     numbers,
-    run,
 )
 
 CAMERA = 'home/camera'
@@ -189,6 +187,3 @@ def test_a_silent_link_drops_nothing() -> None:
     site.uplink.skip_a_minute()
     expect(site.uplink.payloads(), ['leak'])
     check('has accepted one' in site.uplink.log.await_line('get all tries again'), site.uplink.log.lines)
-
-
-run(globals())

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The uplink between an edge and a plain Mosquitto: what arrives, also after outages, restarts and crashes."""
 
@@ -19,7 +18,6 @@ from stage import (
     expect,
     make_certificates,
     numbers,
-    run,
     start,
     start_with_backlog,
 )
@@ -279,6 +277,3 @@ def test_tls_with_a_private_ca() -> None:
             untrusting.log.lines,
         )
         untrusting.stop()
-
-
-run(globals())

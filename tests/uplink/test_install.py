@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The README's installation steps, as printed. The test then runs what the unit file says."""
 
@@ -6,7 +5,7 @@ import configparser
 import subprocess
 from pathlib import Path
 
-from scratch_system import make_scratch_system, make_wheel, run_in_namespaces, run_steps
+from scratch_system import make_scratch_system, make_wheel, run_steps
 from stage import EXAMPLE, Edge, Log, PlainCloud, check, expect, new_folder, readme_block, to_close, write_settings
 
 
@@ -54,6 +53,3 @@ def test_the_steps_of_the_readme() -> None:
     edge.publish('on', qos=0)
     edge.publish('', topic='home/end')
     check([message.payload for message in cloud.receive_until('home/end')] == [b'on'], log.lines)
-
-
-run_in_namespaces(globals())

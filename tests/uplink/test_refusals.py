@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The uplink and a cloud that limits, refuses or ignores messages. It may drop only what the cloud refuses while it accepts others."""
 
@@ -28,7 +27,6 @@ from stage import (
     check,
     expect,
     numbers,
-    run,
     start,
     start_with_backlog,
 )
@@ -393,6 +391,3 @@ def test_the_edge_refuses_a_login_or_a_filter() -> None:
     Uplink(edge, cloud, at_edge={'subscribe': 'home/a?every:often'}).log.await_line(
         'the edge refuses subscribe = home/a?every:often'
     )
-
-
-run(globals())

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """What a user does with examples/uplink: try it, make mistakes in the settings, and follow the README's advice."""
 
@@ -21,7 +20,6 @@ from stage import (
     new_port,
     numbers,
     readme_block,
-    run,
     start,
 )
 
@@ -230,6 +228,3 @@ def test_moving_from_the_old_bridges() -> None:
     edge.run_client(readme_command('--remove-retained'))
     expect(edge.retained('$up/#'), {})
     expect(cloud.retained('home/#'), {'home/lamp': b'on'})
-
-
-run(globals())

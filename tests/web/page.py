@@ -1,28 +1,25 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What the tests of the web console share: a browser, and the steps that a user takes in it."""
 
-import contextlib
+import atexit
 import os
-import sys
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+import pytest
 from broker import Broker
-from cases import check, run_cases, to_close
-from webdriver import Browser, missing
+from cases import check, skip_without, to_close
+from webdriver import PROGRAMS, Browser
 
 SOURCE = os.environ['TEST_SOURCE_DIR']
 IS_LONG = 'TEST_LONG' in os.environ
 READY = "document.querySelector('#summary:not(:empty), #shown:not(:empty), #rules tr') != null"  # the plugin has answered, so messages come too
 
-if missing():
-    sys.exit(run_cases({}, missing()))
+skip_without(*PROGRAMS)
 browser = Browser()
+atexit.register(browser.close)
 
-
-def only_long(case: Callable[[], None]) -> Callable[[], None] | None:
-    return case if IS_LONG else None
+only_long = pytest.mark.skipif(not IS_LONG, reason='only in long runs')
 
 
 def start(*arguments: Any, **options: Any) -> Broker:
@@ -140,8 +137,3 @@ def check_accessibility() -> None:
     # The filter is a text area, so that it wraps. ARIA's list of elements for the role combobox has only <input>.
     found = [fault for fault in found if not (fault[0] == 'aria-allowed-role' and 'id="filter"' in fault[1])]
     check(not found, found)
-
-
-def main(names: dict[str, Any]) -> None:
-    with contextlib.closing(browser):
-        sys.exit(run_cases({name: case for name, case in names.items() if case}, [], prepare, finish))

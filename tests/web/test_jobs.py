@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Jobs of a household and of a farm, done in the web console with clicks and typed numbers alone. Prints TAP.
+"""Jobs of a household and of a farm, done in the web console with clicks and typed numbers alone.
 
 A real client then subscribes to what was copied, on a broker whose clocks the test moves.
 """
@@ -7,6 +7,7 @@ A real client then subscribes to what was copied, on a broker whose clocks the t
 import json
 from collections.abc import Callable
 
+import pytest
 from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Broker, Client
 from cases import check
 from page import (
@@ -17,7 +18,6 @@ from page import (
     click_row,
     copy,
     has_value,
-    main,
     open_page,
     open_snippets,
     pasted,
@@ -28,6 +28,8 @@ from page import (
     try_filter,
 )
 from webdriver import DOWN, ENTER, ESCAPE, HOME, RIGHT, TAB
+
+pytestmark = pytest.mark.usefixtures('console')
 
 Message = tuple[str, str]
 Step = tuple[list[Message], int, list[Message]]  # what is published, the seconds that then pass, and what must arrive
@@ -657,7 +659,3 @@ def test_an_option_that_is_switched_off_is_not_a_conflict() -> None:
     check(texts('.has-question #question') == [], texts('#question'))
     says('#menu-hint', 'The broker would refuse this')
     has_value('#filter', '.battery<20')
-
-
-if __name__ == '__main__':
-    main(globals())

@@ -9,6 +9,7 @@ import tempfile
 import urllib.error
 import urllib.request
 
+PROGRAMS = ['chromium', 'chromedriver']
 DEADLINE_S = 30  # only a failure waits for it
 
 # Without the background services, which look for hosts on the internet, and without /dev/shm, which is small in containers.
@@ -18,11 +19,6 @@ ARGUMENTS = ['--headless', '--disable-gpu', '--disable-dev-shm-usage', '--disabl
 
 ESCAPE = '\ue00c'
 TAB, ENTER, END, HOME, LEFT, UP, RIGHT, DOWN = list('\ue004\ue007\ue010\ue011\ue012\ue013\ue014\ue015')
-
-
-def missing():
-    """The programs that are needed and not installed."""
-    return [name for name in ('chromium', 'chromedriver') if not shutil.which(name)]
 
 
 class Browser:
