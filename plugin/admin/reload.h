@@ -32,25 +32,25 @@ struct in_force {
     size_t n_formats;
 };
 
-struct in_force reload_count(const struct reload *file);
+struct in_force reload_count(const struct reload *reload);
 
 /* Log these numbers and their file, or that there is no file. */
-void reload_log_in_force(const struct reload *file);
+void reload_log_in_force(const struct reload *reload);
 
 /* The plugin is loaded: read the file, if there is one. false: `error` says why. */
-bool reload_first(struct reload *file, char error[SETTINGS_ERROR_BYTES]) __attribute__((warn_unused_result));
+bool reload_first(struct reload *reload, char error[SETTINGS_ERROR_BYTES]) __attribute__((warn_unused_result));
 
 /* SIGHUP: read the file again. Logs what has changed, or why nothing has, what is in force, and its warnings.
  * true: the file was accepted, and the caller must check all subscriptions against it. */
-bool reload_again(struct reload *file) __attribute__((warn_unused_result));
+bool reload_again(struct reload *reload) __attribute__((warn_unused_result));
 
 /* Whether the settings can apply to all clients, with these rules (NULL: none). false: `error` says why not. */
-bool reload_can_apply(const struct reload *file, const struct rules *rules, char error[SETTINGS_ERROR_BYTES])
+bool reload_can_apply(const struct reload *reload, const struct rules *rules, char error[SETTINGS_ERROR_BYTES])
     __attribute__((warn_unused_result));
 
 /* Switch filters on or off, also in the file: the next SIGHUP would undo it otherwise. false: nothing has changed, and `error` says
  * why. */
-bool reload_set_enabled(struct reload *file, enum filtering enabled, char error[SETTINGS_ERROR_BYTES])
+bool reload_set_enabled(struct reload *reload, enum filtering enabled, char error[SETTINGS_ERROR_BYTES])
     __attribute__((warn_unused_result));
 
 #endif
