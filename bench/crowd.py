@@ -34,9 +34,8 @@ class Shape:
     property: str = ''  # the device is in this User Property too
     plugin: str | None = 'plugin'  # the argument that has its path; None: the suffix is part of the topic
     has_churn: bool = False  # a subscriber is replaced before each burst
-    is_scattered: bool = (
-        False  # clients connect in random order before they subscribe, so the broker's list jumps through memory
-    )
+    # Clients connect in random order before they subscribe, so the broker's list jumps through memory.
+    is_scattered: bool = False
     base: str = 'short text'  # the row that it is compared with
     limit: float = 1.25  # of that ratio
 
@@ -138,9 +137,8 @@ class Crowd:
                 self.replace_reader(keys[i + self.n_replaced * BURST // len(keys) % BURST])
             self.broker.publish(self.messages[i : i + BURST])
         cost = (self.broker.cpu_us() - start) / len(keys)
-        is_aimed = not (
-            self.shape.has_churn and self.shape.plugin == 'floor'
-        )  # the empty plugin picks by place, and churn moves the places
+        # The empty plugin picks subscribers by their place in the list, and churn changes the places.
+        is_aimed = not (self.shape.has_churn and self.shape.plugin == 'floor')
         for k, reader in self.readers.items():
             reader.sync()
             assert (
@@ -187,10 +185,8 @@ def filters(arguments: argparse.Namespace) -> None:
 def growth(arguments: argparse.Namespace) -> None:
     print('subscribers; then µs for a message, s to subscribe, s to start: plugin, empty plugin, key in the topic')
     for n in [20] if arguments.smoke else [100, 1000, 10000, 30000]:
-        with (
-            ExitStack() as stack,
-            ThreadPoolExecutor(2) as pool,
-        ):  # two brokers at a time, or this would take minutes more
+        # Fill two brokers at a time, which saves minutes.
+        with ExitStack() as stack, ThreadPoolExecutor(2) as pool:
             crowds = list(
                 pool.map(lambda shape: Crowd(stack, arguments, shape, n, persistent=True), (CHEAPEST, EMPTY, TOPIC))
             )

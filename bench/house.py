@@ -199,9 +199,8 @@ def main() -> None:
         clock.take(message)
     clock.end()
     got = subprocess.run([sys.argv[1], 'grep', FILTER], input=log, stdout=subprocess.PIPE, text=True, check=True).stdout
-    if sorted(json.loads(line)['mid'] for line in got.splitlines()) != sorted(
-        clock.arrivals
-    ):  # what is due at once has no order
+    # Sort, because messages that are due at the same time have no order.
+    if sorted(json.loads(line)['mid'] for line in got.splitlines()) != sorted(clock.arrivals):
         sys.exit('mosquitto_filter and the model do not agree')
     latest, urgent = judge(events, clock.arrivals)
     print(

@@ -124,9 +124,8 @@ class Connection:
     def __init__(self, port: int) -> None:
         self.socket = socket.create_connection(('127.0.0.1', port), TIMEOUT_S)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        self.socket.setsockopt(
-            socket.SOL_SOCKET, socket.SO_LINGER, struct.pack('ii', 1, 0)
-        )  # leaves no port in TIME_WAIT
+        # Leave no port in TIME_WAIT.
+        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack('ii', 1, 0))
         self.input = self.socket.makefile('rb')
         self.received = 0
 
@@ -363,9 +362,8 @@ class CountedMosquitto(Mosquitto):
             '--dump-before=handle__unsubscribe',
             f'--callgrind-out-file={self.reports}/%p',
         ]
-        no_timer = (
-            ['plugin_opt_sys_interval 86400'] if plugin else []
-        )  # or one load could pay for the $SYS topics of another
+        # With the timer, the count of one load could include the $SYS topics of another.
+        no_timer = ['plugin_opt_sys_interval 86400'] if plugin else []
         super().__init__(stack, [*callgrind, *command], plugin, subscriptions, config, [*no_timer, *settings])
 
     def cpu_us(self) -> float:
@@ -373,9 +371,8 @@ class CountedMosquitto(Mosquitto):
         self.publisher.request(UNSUBSCRIBE, b'\0\1\0' + text('count'), UNSUBACK)
         pid = self.processes[0].pid
         for report in self.reports.glob(f'{pid}.*'):
-            if re.search(
-                rb'^totals: \d+\n', report.read_bytes(), re.MULTILINE
-            ):  # else callgrind still writes it, for another client
+            # A report without totals is for another client, and callgrind is still writing it.
+            if re.search(rb'^totals: \d+\n', report.read_bytes(), re.MULTILINE):
                 self.totals[pid] += instructions(report)
                 report.unlink()
         if pid not in self.totals:

@@ -260,7 +260,7 @@ def messages(make: Callable[[Run, bool], Load]) -> Side:
         burst = load.messages[: run.scaled(len(load.messages))]
         broker = run.broker([*load.subscriptions, ['alive?a=1']], load.config, settings=load.settings)
         broker.publish([message('alive', 0, [('a', value)]) for value in '12'])
-        broker.expect(1)  # filters do let something through
+        broker.expect(1)  # the filters must not hold back everything
         broker.publish(burst)
         broker.delivered()
 
@@ -515,7 +515,8 @@ def check(name: str, limit: float | None, rounds: int, hard_run: Run, easy_run: 
     shape = SHAPES[name]
     measure_hard, measure_easy = shape.side(hard_run, True), shape.side(easy_run, False)
     pairs = [(measure_hard(), measure_easy()) for _ in range(rounds)]
-    if hard_run.is_counted:  # what a timer happens to do in a round only adds instructions
+    # A timer that fires during a round can only add instructions.
+    if hard_run.is_counted:
         pairs = [(min(hard for hard, _ in pairs), min(easy for _, easy in pairs))]
     # The clock of a process that is still running can lag, so a short round may seem to take no time.
     ratio, hard, easy = sorted((hard / easy if easy else math.inf, hard, easy) for hard, easy in pairs)[len(pairs) // 2]
@@ -542,16 +543,16 @@ def check_backlog(arguments: argparse.Namespace) -> bool:
 
 def passes(arguments: argparse.Namespace, name: str, counted: tuple[CountedRun, CountedRun]) -> bool:
     if name == 'backlog':
-        return (
-            bool(arguments.count) or check_backlog(arguments) or check_backlog(arguments)
-        )  # late_live counts such copies
+        # The shape late_live counts the instructions for such copies.
+        return bool(arguments.count) or check_backlog(arguments) or check_backlog(arguments)
     shape = SHAPES[name]
     if arguments.count and shape.counted_limit is not None:
         return check(name, shape.counted_limit, shape.counted_rounds, *counted)
     if arguments.smoke:
         return check_time(arguments, name, 1)
     if shape.limit is None:
-        check_time(arguments, name, shape.rounds)  # for the figure
+        # The time is only printed. The count of instructions decides.
+        check_time(arguments, name, shape.rounds)
         return check(name, shape.counted_limit, shape.counted_rounds, *counted)
     return check_time(arguments, name, shape.rounds) or check_time(arguments, name, 3 * shape.rounds)
 
@@ -561,9 +562,8 @@ def main() -> None:
     if not arguments.smoke:
         prepare_counting()
     with ExitStack() as stack:
-        counted = CountedRun(stack, arguments), CountedRun(
-            stack, arguments
-        )  # no hard load leaves traces on the easy side
+        # Use two brokers, so that a hard load cannot affect the count of an easy one.
+        counted = CountedRun(stack, arguments), CountedRun(stack, arguments)
         failed = [name for name in arguments.names if not passes(arguments, name, counted)]
     if failed and not arguments.smoke:
         sys.exit('beyond the limit: ' + ', '.join(failed))

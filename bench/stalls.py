@@ -100,13 +100,12 @@ def crash(broker: Probed, n: int) -> Cost:
     for number in range(n // n_devices):
         client = broker.connect(f'c{number}', [entry(broker, 't/+', 'silent:1h')], persistent=True)
         if not broker.has_plugin:
-            client.close()  # it would get all reports
+            client.close()  # this client would get all reports
         broker.publish([message(f't/{i}', reading(number, text='x' * 1400)) for i in range(n_devices)])
     save(broker)
     size = 0
-    while size != (
-        size := sum(file.stat().st_size for file in broker.folder.glob('*.jsonl'))
-    ):  # the plugin writes in small parts
+    # The plugin writes its file in small parts. Wait until the file stops growing.
+    while size != (size := sum(file.stat().st_size for file in broker.folder.glob('*.jsonl'))):
         broker.wait(SWEEP_S)
     assert not broker.has_plugin or n_waiting(broker) == n // n_devices * n_devices
     total = broker.restart(crashes=True) / 1000

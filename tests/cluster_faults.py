@@ -80,9 +80,8 @@ class Node:
     folder: Path
     process: asyncio.subprocess.Process | None = None
     runs: asyncio.Event = field(default_factory=asyncio.Event)  # it takes connections and signals
-    last: dict[str, str] = field(
-        default_factory=dict
-    )  # the last message since its start, by the node where it was published
+    # The last message since this node's start, by the node where it was published.
+    last: dict[str, str] = field(default_factory=dict)
 
     async def start(self) -> None:
         self.process = await asyncio.create_subprocess_exec(

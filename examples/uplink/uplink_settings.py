@@ -103,7 +103,7 @@ def read_settings(path: str) -> list[Settings]:
         if sorted(parser.sections()) != ['cloud', 'edge']:
             raise ValueError(f'the sections must be [edge] and [cloud], but are {parser.sections()}')
         return [Settings(parser['edge']), Settings(parser['cloud'])]
-    except configparser.ParsingError as error:  # its own text could show a password
+    except configparser.ParsingError as error:  # the error's own text could show a password
         line = getattr(error, 'lineno', None) or error.errors[0][0]
         sys.exit(f'{path}: line {line} must be "name = value", below [edge] or [cloud]')
     except (OSError, ValueError, configparser.Error) as error:

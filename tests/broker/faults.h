@@ -65,8 +65,8 @@ struct raw *stalled(const char *subscription, unsigned options, int n_queued);
 /* What has arrived, without the messages on fill/. */
 struct drained {
     size_t n, n_retained;
-    char payloads
-        [256]; /* with blanks between, and "(r)" for the retain flag; cut if there are many */
+    /* Separated by blanks, with "(r)" for the retain flag. A long list is cut. */
+    char payloads[256];
 };
 
 /* Acknowledge everything, until nothing has come for so many seconds. drain waits for five. */

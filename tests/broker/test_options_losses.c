@@ -375,8 +375,8 @@ static void expect_retained(struct raw *raw, size_t n) {
 static void test_retained_alarms_with_qos_0_wait_for_room_in_the_socket(void) {
     enum { N = 600 };
     begin(NO_STATE "plugin_opt_max_waiting_bytes_per_client 0\n" SMALL_QUEUE);
-    struct raw *raw =
-        slow_reader_of("other?changed", 0); /* from now on the queue's limit is known */
+    /* From now on the queue's limit is known. */
+    struct raw *raw = slow_reader_of("other?changed", 0);
     report_many("f", N, padded(1, 20000), true);
     raw_subscribe_granted(raw, "f/%2B?becomes&.n>0", 0);
     pass(10);

@@ -260,8 +260,8 @@ static void test_a_rule_brings_back_no_member_that_has_left(void) {
             command(a, text);
         }
         subscribe(a, "other", 1);
-        subscribe(worker("b", "globex", 5), SHARE "u/a/a/a/a/a/a/a/a/a/a/a/a/a/a/a/a/+",
-                  1); /* its arrangement */
+        /* Another client uses the arrangement of wildcards that `a` has given up. */
+        subscribe(worker("b", "globex", 5), SHARE "u/a/a/a/a/a/a/a/a/a/a/a/a/a/a/a/a/+", 1);
         reload(TENANTS);
         CHECK(count_jobs(a, NULL, deep, 16, "acme") == 0, "way %d", way);
         CHECK(broker_log_count(broker, "has lost") == 0, "way %d: the log", way);

@@ -232,8 +232,8 @@ static void test_retained_data_is_only_read_by_name(void) {
     report(BIRTH, NAMED("Pressure"));
     report(DATA, VALUE(5));
     struct client *reader = reader_of("reader", ALL_DATA "get:.metrics");
-    send_as(node, (struct publish){.topic = DATA, .qos = 1, .retain = true},
-            VALUE(5)); /* as a bridge repeats it */
+    /* Repeat the message, as a bridge does. */
+    send_as(node, (struct publish){.topic = DATA, .qos = 1, .retain = true}, VALUE(5));
     CHECK_ARRIVED(reader, node, "{\"Level\":6}");
 }
 

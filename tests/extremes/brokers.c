@@ -97,7 +97,7 @@ static void await_bridges(void) {
 void publish_over_bridge(const struct publish *publish) {
     struct publish message = *publish;
     message.topic += strlen(run.configuration.prefix);
-    message.retain = false; /* it would come again with each connection */
+    message.retain = false; /* a retained message would come again with each connection */
     publish_remotely(&message);
     await_bridges();
 }

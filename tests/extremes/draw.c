@@ -211,8 +211,8 @@ struct sent_message *draw_message(const char *topic, int least_qos) {
     draw_properties(message);
     message->publish.topic = topic;
     message->publish.qos = least_qos + (int)below((size_t)(3 - least_qos));
-    message->publish.retain =
-        !message->is_denied && often(40); /* both brokers must retain the same */
+    /* Both brokers must retain the same messages. */
+    message->publish.retain = !message->is_denied && often(40);
     return message;
 }
 

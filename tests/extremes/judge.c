@@ -86,7 +86,8 @@ static enum verdict verdict_on(const struct twin_client *client, const struct re
         (is_deletion && filter->has_options) ||
         ((filter->reads_payload || client->gets_value) && message->payload == MAYBE_READABLE) ||
         (client->gets_value && message->payload == WITHOUT_FIELDS) ||
-        (filter->is_watchdog && message->n_properties == MAX_PROPERTIES); /* it adds one */
+        /* A watchdog adds a User Property, which can exceed the limit. */
+        (filter->is_watchdog && message->n_properties == MAX_PROPERTIES);
     return is_open ? MAY_ARRIVE : MUST_ARRIVE;
 }
 
@@ -108,7 +109,8 @@ static bool has_right_payload(const struct twin_client *client, const struct rec
     const bool is_value = copy->payload.n == 1 && copy->payload.bytes[0] == '1';
     const struct sent_message *message = &run.messages[copy->message];
     const struct filter *filter = run.subscriptions[copy->subscription].filter;
-    const bool is_beyond_limit = /* a watchdog adds a User Property */
+    /* A watchdog adds a User Property. */
+    const bool is_beyond_limit =
         filter != NULL && filter->is_watchdog && message->n_properties == MAX_PROPERTIES;
     if (client->gets_value && (message->payload == MAYBE_READABLE || is_beyond_limit)) {
         return is_value || is_whole;

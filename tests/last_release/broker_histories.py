@@ -80,9 +80,8 @@ def choose_subscriptions(random: Random, chosen: list[jobs.Job]) -> list[Step]:
     steps: list[Step] = []
     for i, job in enumerate(chosen):
         if job.time or 'refresh' in job.filter:
-            job = replace(
-                job, topics=random.choice(['d/0', 'd/1', 'd/2', 'd/3'])
-            )  # one timer, because those that end together have no order
+            # Use one timer, because timers that end together have no order.
+            job = replace(job, topics=random.choice(['d/0', 'd/1', 'd/2', 'd/3']))
         share = random.choice(['', '', f'$share/g{i}/'])
         as_bridge = random.choice([0, 0, 0 if share else NO_LOCAL | RETAIN_AS_PUBLISHED])
         steps.append(
@@ -192,7 +191,7 @@ def settings(old: Build, new: Build, random: Random) -> Iterator[Difference]:
     yield from TWO_RESTARTS.differences(old, new)
     yield from UNAVAILABLE.differences(old, new)
     yield from History(SMALL_QUEUE, list(long_absence())).differences(old, new)
-    for setting in SETTINGS * 2 + [UPGRADE] * 6:  # it changes only what absent clients get
+    for setting in SETTINGS * 2 + [UPGRADE] * 6:  # UPGRADE changes only what absent clients get
         yield from History(setting, list(choose_steps(random))).differences(old, new)
     yield from new_user_names(old, new, random)
 

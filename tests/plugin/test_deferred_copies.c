@@ -19,8 +19,8 @@ static int last[N_ROWS(topics)]; /* the number of the last message */
 static int got[N_ROWS(topics)];  /* of the newest one that the reader got */
 static int number;
 static bool is_kicked; /* at the next READ for `other` or the reader */
-static bool
-    is_in_doubt; /* markers are gone: a message may arrive at once, and before an older one that waits */
+/* Markers are gone: a message may arrive at once, and before an older one that waits. */
+static bool is_in_doubt;
 
 /* What the plugin has published for the reader: the broker delivers it before the next TICK. */
 static struct deferred_message {
@@ -126,8 +126,8 @@ static bool step(void) {
         broker_connect("reader", 5, CLEAN_START | KEEP_SESSION);
         return true;
     case 6:
-        is_kicked =
-            false; /* without memory, other plugins see the broker's names of share groups */
+        /* Without memory, other plugins see the broker's names of share groups. */
+        is_kicked = false;
         memory_arm_one((size_t)world_pick(30));
         publish_next((size_t)world_pick(N_ROWS(topics)));
         turn();

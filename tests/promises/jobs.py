@@ -15,9 +15,8 @@ class Message:
     id: int = 0
     qos: int = 1
     retain: bool = False
-    v: int | None = (
-        20  # the measurement; None: missing. Then "hot" and "level" have no reading, and "mode" has the state
-    )
+    # The measurement. If it is None, "hot" and "level" have no reading, and "mode" has the state.
+    v: int | None = 20
     state: int = 0
     action: bool = False
     rssi: int = 0
@@ -82,9 +81,8 @@ class Job:
     topics: str = 'd/+'
     refresh: int = 0  # becomes: the time between reminders
     skips_first: bool = False
-    comparisons: Callable[[Message], list[bool | None]] | None = (
-        None  # becomes&partial: of an AND. `truth` then says what may arrive
-    )
+    # With becomes&partial: the comparisons of an AND. `truth` then says what may arrive.
+    comparisons: Callable[[Message], list[bool | None]] | None = None
     is_null: Callable[[Message], bool] = lambda m: False  # it ends an alarm, but not its wait
     lacks_reading: Callable[[Message], bool] = lambda m: False  # the expression is false, but that proves no end
 

@@ -78,9 +78,8 @@ class Judge(NamedTuple):
             newest |= {name: message.members[name] for name, message in sent.items() if message.number(name)}
             for name, value in newest.items():
                 number = Message('', merged).number(name), Message('', newest).number(name)
-                is_outdated_number = (
-                    name in sent and not sent[name].number(name) and all(number)
-                )  # its gap was replaced, as with every: alone
+                # A newer message has replaced the field's gap, as with every: alone.
+                is_outdated_number = name in sent and not sent[name].number(name) and all(number)
                 if (
                     merged.get(name) != value
                     and not (all(number) and number[0] == number[1])

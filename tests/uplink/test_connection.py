@@ -205,9 +205,8 @@ def test_a_closed_port_begins_no_session() -> None:
     edge, uplink, _ = start()
     edge.stop()
     uplink.log.await_line('Connection refused')
-    n_unanswered = sum(
-        'Connection refused' not in line for line in uplink.log.having('cannot connect')
-    )  # while the edge was stopping
+    # Attempts get no answer while the edge is stopping.
+    n_unanswered = sum('Connection refused' not in line for line in uplink.log.having('cannot connect'))
     edge.start()
     uplink.log.await_line('connected to the edge', times=2)
     check(len(uplink.log.having('subscribing again')) <= n_unanswered, uplink.log.lines)

@@ -39,9 +39,8 @@ def test_try() -> None:
     said = subprocess.check_output(
         [EXAMPLE / 'try'], env=os.environ | {'PORTS': ports, 'PLUGIN': os.environ['TEST_PLUGIN']}, text=True
     )
-    check(
-        re.search(r'^Saved: [1-9]', said, re.MULTILINE), said
-    )  # on a busy machine the house is slower, and saves less
+    # On a busy machine the house is slower, and saves less.
+    check(re.search(r'^Saved: [1-9]', said, re.MULTILINE), said)
 
 
 def test_without_paho_2() -> None:

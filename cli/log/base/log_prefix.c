@@ -54,7 +54,8 @@ bool log_prefix_is_number(const struct log_prefix *prefix, struct sf_text line) 
 /* ---- other text ---- */
 
 bool log_prefix_starts_with_separator(struct sf_text text) {
-    const size_t at = skip(text, 0, ":-=>"); /* alone, these can be inside a topic */
+    /* These characters can also be part of a topic, so a blank or another separator must follow them. */
+    const size_t at = skip(text, 0, ":-=>");
     return at == text.bytes || is_one_of(text.data[at], " \t,;|");
 }
 
@@ -85,7 +86,7 @@ const char *log_prefix_guess_separator(struct sf_text text) {
     const char *space = memchr(text.data, ' ', text.bytes);
     for (size_t at = 0; space && at < text.bytes && !is_one_of(text.data[at], "{[\""); at++) {
         if (!is_one_of(text.data[at], " :;,")) {
-            continue; /* each line is asked */
+            continue; /* a shortcut, because this runs for every line */
         }
         const struct sf_text rest = {text.data + at, text.bytes - at};
         for (size_t i = 0; i < sizeof separators / sizeof separators[0]; i++) {

@@ -27,7 +27,8 @@ struct log_header {
     size_t n_columns;
     size_t n_titles;   /* that are not empty */
     size_t last_title; /* the column of the last of them */
-    /* Or NO_COLUMN. In a table without a column for the payload, the columns without a role are its fields. */
+    /* The column of each role, or NO_COLUMN.
+     * In a table without a column for the payload, the columns without a role are its fields. */
     size_t column_of[N_ROLES];
     /* The role is not from its own title. That includes "value" for the payload, and a role that only a flag gives. */
     bool is_guessed[N_ROLES];
