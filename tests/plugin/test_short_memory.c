@@ -7,6 +7,7 @@
 #include "tests/support/failing_memory.h"
 #include "tests/support/runner.h"
 
+#include <stdio.h>
 #include <string.h>
 
 enum { NONE = -1 }; /* no subscription */
@@ -185,6 +186,50 @@ static void test_the_self_check_passes_at_its_second_try(void) {
     }
 }
 
+static char watched[64];
+
+static void keep_watched(const char *topic, const void *payload, size_t bytes) {
+    if (strstr(topic, "/clients/pager/watched") != NULL) {
+        snprintf(watched, sizeof watched, "%.*s", (int)bytes, (const char *)payload);
+    }
+}
+
+static void report(const char *topic) {
+    const struct mosquitto_evt_acl_check message = message_new(topic, (const char *const[]){NULL});
+    broker_publish(NULL, &message);
+    message_free(&message);
+}
+
+static void pass_sys_interval(void) {
+    world.now_s += 10;
+    world_tick();
+}
+
+static void test_the_list_of_watched_topics_is_whole_or_missing(void) {
+    bool has_failed = true;
+    for (size_t n = 0; has_failed; n++) {
+        world_load("sys_clients", "pager");
+        broker.after_read = NULL;
+        broker.on_publish = keep_watched;
+        struct mosquitto *pager = broker_connect("pager", 5, 0);
+        REQUIRE(broker_subscribe(pager, "%2B?silent:1h", 1, 0) == MOSQ_ERR_SUCCESS, "refused");
+        report("b");
+        report("a");
+        watched[0] = '\0';
+        broker.n_refused = 1000;
+        pass_sys_interval();
+        broker.n_refused = 0;
+
+        memory_arm_one(n);
+        pass_sys_interval();
+        has_failed = memory_disarm();
+        CHECK(strcmp(watched, "2") == 0 || strcmp(watched, "2\na\nb") == 0, "%zu: %s", n, watched);
+        pass_sys_interval();
+        CHECK(strcmp(watched, "2\na\nb") == 0, "after allocation %zu: %s", n, watched);
+        world_unload();
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_changes),
@@ -192,6 +237,7 @@ int main(int argc, char **argv) {
         TEST(test_a_new_session_gets_nothing_that_a_repair_left_out),
         TEST(test_a_topic_that_is_longer_than_all_before),
         TEST(test_the_self_check_passes_at_its_second_try),
+        TEST(test_the_list_of_watched_topics_is_whole_or_missing),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
