@@ -218,6 +218,48 @@ static void test_a_will_in_the_middle_of_a_delivery(void) {
     CHECK_ARRIVED(reader, writer, "will message");
 }
 
+/* ---- hidden sessions --------------------------------------------------------------------------------------------- */
+
+static void test_kicks_of_hidden_sessions_change_nothing(void) {
+    static const char *const settings[] = {PERSISTENT, SQLITE,
+                                           PERSISTENT "persistent_client_expiration 1h\n"};
+    static const char *const commands[] = {"kick-offline 0", "kick-offline 1", "kick-offline 0",
+                                           "end-offline", "kick-offline 1"};
+    for (size_t i = 0; i < N_ROWS(settings); i++) {
+        struct broker *broker = broker_new(PLUGIN "%s" OTHER("command"), settings[i]);
+        broker_stop_clocks(broker);
+        broker_run(broker);
+        struct client *reader = client_open(broker, "reader");
+        subscribe(reader, "a?x=1", 1);
+        subscribe(reader, "$share/g/b?x=2", 1);
+        subscribe(reader, "c?silent:1h", 1);
+        for (size_t k = 0; k < N_ROWS(commands); k++) {
+            command(reader, commands[k]);
+            publish_pairs(reader, "a b c");
+            broker_reload(broker);
+            broker_pass_time(broker, 2 * 3600 * 1000);
+            REQUIRE(client_await(reader, 3), "settings %zu, command %zu", i, k);
+            CHECK_ARRIVED(reader, reader, "a1 b2 c2");
+        }
+        CHECK(broker_stop(broker) == 0, "%s", settings[i]);
+    }
+}
+
+/* The broker would go on using a session that a kick has freed (docs/broker.md, F26). Only valgrind sees that. But the log
+ * names each kicked session, so it shows whether the first marker's session is still there. */
+static void test_a_kicked_hidden_session_stays_until_it_is_deleted(void) {
+    struct broker *broker = broker_start(PLUGIN NO_STATE OTHER("command"));
+    struct client *reader = client_open(broker, "reader");
+    subscribe(reader, "a?x=1", 1);
+    command(reader, "kick-offline 0");
+    command(reader, "kick-offline 0");
+    CHECK(broker_log_count(broker, "Client \001b0: ") == 2, "it has stayed");
+    command(reader, "end-offline");
+    broker_forget_log(broker);
+    command(reader, "kick-offline 0");
+    CHECK(broker_log_count(broker, "Client \001b0: ") == 0, "it has ended");
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_role_that_denies_a_topic),
@@ -229,6 +271,8 @@ int main(int argc, char **argv) {
         TEST(test_a_kick_in_the_middle_of_a_subscribe),
         TEST(test_a_kick_in_the_middle_of_a_delivery),
         TEST(test_a_will_in_the_middle_of_a_delivery),
+        TEST(test_kicks_of_hidden_sessions_change_nothing),
+        TEST(test_a_kicked_hidden_session_stays_until_it_is_deleted),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

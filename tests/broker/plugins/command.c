@@ -13,6 +13,7 @@
  *     add <client> <id> <qos> <topic filter>   subscribe the client, with this Subscription Identifier
  *     remove <client> <topic filter>           unsubscribe it
  *     end-offline                              end all sessions that have no connection
+ *     kick-offline <will>                      kick them instead
  *     freeze                                   stop the process here. After SIGCONT it reads all sockets before it looks
  *                                              for timeouts
  *
@@ -114,6 +115,13 @@ static void end_offline(void) {
     }
 }
 
+static int kick_if_offline(const struct mosquitto *client, void *will) {
+    if (mosquitto_client_address(client) != NULL) {
+        return MOSQ_ERR_SUCCESS;
+    }
+    return mosquitto_kick_client_by_clientid(mosquitto_client_id(client), *(int *)will != 0);
+}
+
 static int on_control(int event, void *event_data, void *user) {
     (void)event, (void)user;
     const struct mosquitto_evt_control *control = event_data;
@@ -130,6 +138,8 @@ static int on_control(int event, void *event_data, void *user) {
     if (sscanf(text, "kick-at %d %63s %d", &planned.n, planned.victim, &planned.will) >= 1) {
         snprintf(planned.counter, sizeof planned.counter, "%s",
                  mosquitto_client_id(control->client));
+    } else if (sscanf(text, "kick-offline %d", &number) == 1) {
+        (void)mosquitto_apply_on_all_clients(kick_if_offline, &number);
     } else if (sscanf(text, "kick %63s %d %255s", client, &number, denied) >= 2) {
         (void)mosquitto_kick_client_by_clientid(client, number != 0);
         denied[0] = '\0';
