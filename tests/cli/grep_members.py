@@ -15,6 +15,7 @@ from grep_csv import SEED, check, grep
 from grep_tables import DATA, answer, live
 
 AT = ['--time-column', 'at']
+MESSAGE = ['--payload-column', 'message']
 
 
 def grep_file(log, *arguments):
@@ -115,8 +116,52 @@ def test_logs_that_do_not_begin_with_an_object():
         check(log, [*AT, 'silent:10m'], 65, '', 'begin with a line that has a whole object')
 
 
+def test_the_advice_for_a_list_or_indented_json_works():
+    objects = [{'at': 1767600000, 'tags': ['a', 'b'], 'name': 'hall, left'}, {'at': 1767603600}]
+    lists = [json.dumps(objects, indent=indent) for indent in (None, 2, '\t')]
+    for log in *lists, '\ufeff' + lists[1].replace('\n', '\r\n'), lists[0].replace('}, ', '},\n'):
+        command = re.search('; (jq .*) splits a list', grep(log, *AT, 'silent:10m').err)[1]
+        count(subprocess.check_output(command, shell=True, input=log, text=True), [*AT, 'silent:10m'], 1)
+    check(json.dumps(objects[0], indent=2), [*AT, 'changed'], 65, '', 'as jq -c writes it')
+    assert 'jq' not in grep('[08:00:00] a/b ON\n', *AT, 'changed').err
+
+
+def test_a_payload_member_gives_the_results_of_records():
+    random = Random(SEED)
+    objects = [{'t': t, 'note': 'a "b"\n°'} for t in (20, 26, 31)]
+    payloads = [*objects, *map(json.dumps, objects), 21.5, '30', 'ON', '', None, True, [1]]
+    records = ''.join(
+        json.dumps({'tst': 1767600000 + 9 * i, 'payload': random.choice(payloads), 'topic': random.choice('ab')}) + '\n'
+        for i in range(200)
+    )
+    log = records.replace('"payload"', '"message"')
+    for text in '.t>25', 'a?changed', '$payload>25', '$payload_bytes<3', 'get:.note', 'every:1m&mean:.t':
+        wanted = grep(records, text).out
+        assert wanted and grep(log, *MESSAGE, text)[:2] == (0, wanted.replace('"payload"', '"message"')), text
+
+
+def test_a_payload_member_in_each_form_of_line():
+    line = '{"id":"tank","message":"{\\"level\\":80}","at":TIME}'
+    for form in line, f'a/b {line}', f'08:00:00 {line}\r':
+        count(hourly(form), [*AT, *MESSAGE, '--topic-column', 'id', 'tank?silent:10m&.level>50'], 2)
+    record = '{"topic":"a","payloadlen":%d,"payload":%s}\n'
+    log = record % (13, '{"d":{"t":5}}')
+    check(log, ['--payload-column', '.payload.d', 'get:.t'], 0, record % (13, '{"d":"5"}'))
+    check(log, ['--payload-column', 'payload', 'get:.d.t'], 0, record % (1, '"5"'))
+    log = hourly('{"tst":TIME,"topic":"a","properties":{"t":5}  ,"payload":1}', (0, 3600))
+    wanted = '{"tst":0,"topic":"a","properties":"5"  ,"payload":1}\n'
+    check(log, ['--payload-column', 'properties', 'silent:10m&get:.t'], 0, wanted)
+
+
+def test_lines_without_the_payload_member():
+    log = 'a/LWT Online\na/SENSOR {"message":1}\na/STATE {"t":1}\na/STATE {"message":1,\n'
+    check(log, ['-c', *MESSAGE, 'changed'], 65, '1\n', 'line 3 is left out: it lacks the member that --payload-column')
+    count(log, [*MESSAGE, 'a/SENSOR?$payload=1'], 1)
+    check('{"msg":1}\n', [*MESSAGE, 'changed'], 65, '', "'message': the first lines have no such member. Write")
+
+
 def test_what_only_tables_have():
-    for flags in ['--time-column', '1'], [*AT, '--topic-column', '1'], [*AT, '--payload-column', 'at']:
+    for flags in ['--time-column', '1'], [*AT, '--topic-column', '1'], [*AT, '--payload-column', '1']:
         check('{"at":1}\n', [*flags, 'changed'], 65, '', 'need a header')
     check('time,topic,payload\n08:00:00,a,{"at":1}\n', [*AT, 'changed'], 65, '', 'the header has no such column')
 
