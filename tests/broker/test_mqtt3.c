@@ -160,6 +160,17 @@ static void test_changes_are_for_new_subscriptions(void) {
     }
 }
 
+/* The note on $retain=false advises this. */
+static void test_a_share_name_skips_only_stored_messages(void) {
+    struct broker *broker = start_plugin("plugin_opt_mqtt3 filter\n");
+    struct client *writer = client_open(broker, "writer");
+    struct client *reader = open_old(broker, 4, "reader");
+    client_publish(writer, &(struct publish){.topic = "t/1", .payload = "stored", .retain = true});
+    subscribe(reader, "$share/name/t/#", 1);
+    client_publish(writer, &(struct publish){.topic = "t/1", .payload = "live", .retain = true});
+    CHECK_ARRIVED(reader, writer, "live");
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_it_is_literal),
@@ -168,6 +179,7 @@ int main(int argc, char **argv) {
         TEST(test_a_bad_filter_of_an_mqtt_3_client),
         TEST(test_a_session_changes_its_protocol),
         TEST(test_changes_are_for_new_subscriptions),
+        TEST(test_a_share_name_skips_only_stored_messages),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
