@@ -12,9 +12,9 @@ import socket
 import subprocess
 import sys
 import tempfile
-import textwrap
 import threading
 
+from support import manual
 from web.broker import ANONYMOUS, Broker
 
 # Of Debian's package. Those in the PATH are for root and the user rabbitmq only.
@@ -47,13 +47,6 @@ def check_requirements():
     version = core.rpartition('-')[2]
     if int(version.split('.')[0]) < 4:
         skip(f'RabbitMQ is {version}, which is older than 4')
-
-
-def read_page():
-    """The configuration of a RabbitMQ node, and the bridge of an edge."""
-    with open(os.path.join(os.environ['TEST_SOURCE_DIR'], 'docs', 'rabbitmq.md'), encoding='utf-8') as file:
-        node, bridge = re.findall(r'(?:^    .*\n)+', file.read(), re.MULTILINE)
-    return textwrap.dedent(node), textwrap.dedent(bridge)
 
 
 def free_ports(n):
@@ -156,7 +149,7 @@ def lose_node(cluster, a, b):
 def main():
     check_requirements()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that everything is stopped
-    node, bridge = read_page()
+    node, bridge = manual.example('rabbitmq-node'), manual.example('rabbitmq-bridge')
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
         cluster = Cluster(folder, node)
         edges = []

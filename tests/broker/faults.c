@@ -17,11 +17,9 @@ void begin(const char *configuration) {
 }
 
 void begin_as_recommended(const char *more) {
-    const char *const unchanged[] = {NULL};
-    const char *recommended = example_on_page("paging.md", "persistence true", unchanged);
     char configuration[1000];
-    snprintf(configuration, sizeof configuration, "%.*spersistence_location @DIR@/\n%s",
-             (int)strcspn(recommended, "`"), recommended, more);
+    snprintf(configuration, sizeof configuration, "%spersistence_location @DIR@/\n%s",
+             manual_example("recommended-configuration"), more);
     begin(configuration);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Each recipe for an alarm, a watchdog or late duplicates in docs/options.md and docs/recipes.md does its job on a broker
+ * Each recipe for an alarm, a watchdog or late duplicates in the manual does its job on a broker
  * with the recommended configuration: from an idle start, across reconnects and across restarts. Devices publish with QoS 0.
  */
 #include "tests/broker/faults.h"
@@ -222,14 +222,10 @@ static bool read_recipe(const char *at, char recipe[WORD_BYTES]) {
            strstr(recipe, "&refresh:1m") != NULL;
 }
 
-static void test_the_lives_are_the_recipes_of_the_pages(void) {
-    static const char *const pages[] = {"../docs/options.md", "../docs/recipes.md"};
-    const char *const unchanged[] = {NULL};
-    bool is_on_a_page[N_ROWS(lives)] = {false};
-    for (size_t page = 0; page < N_ROWS(pages); page++) {
-        const char *at = strstr(example(pages[page], unchanged), "## Recipes");
-        REQUIRE(at != NULL, "%s has no recipes", pages[page]);
-        for (char recipe[WORD_BYTES]; *++at != '\0';) {
+static void find_lives(const struct manual_block *block, bool is_on_a_page[]) {
+    for (; block != NULL; block = block->next) {
+        for (const char *at = block->text + 1; *at != '\0'; at++) {
+            char recipe[WORD_BYTES];
             if (!read_recipe(at, recipe)) {
                 continue;
             }
@@ -237,10 +233,16 @@ static void test_the_lives_are_the_recipes_of_the_pages(void) {
             while (i < N_ROWS(lives) && strcmp(lives[i].filter, recipe) != 0) {
                 i++;
             }
-            REQUIRE(i < N_ROWS(lives), "%s: add a life for %s", pages[page], recipe);
+            REQUIRE(i < N_ROWS(lives), "%s:%zu: add a life for %s", block->page, block->line, recipe);
             is_on_a_page[i] = true;
         }
     }
+}
+
+static void test_the_lives_are_the_recipes_of_the_pages(void) {
+    bool is_on_a_page[N_ROWS(lives)] = {false};
+    find_lives(manual_examples("option-recipes"), is_on_a_page);
+    find_lives(manual_examples("long-recipes"), is_on_a_page);
     for (size_t i = 0; i < N_ROWS(lives); i++) {
         CHECK(is_on_a_page[i], "no page has %s", lives[i].filter);
     }

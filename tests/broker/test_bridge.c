@@ -114,17 +114,17 @@ static void test_a_fleet(void) {
              broker_dir(hub), broker_port(hub, 1), broker_dir(hub));
     int status = system(command);
     REQUIRE(status == 0, "%d: %s", status, read_file(hub, "fleet.log"));
-    const char *const lines[] = {"    listener ",
+    const char *const lines[] = {"listener ",
                                  "listener @PORT@ 127.0.0.1\n",
-                                 "    certfile ",
+                                 "certfile ",
                                  "certfile @DIR@/cert.pem\n",
-                                 "    keyfile ",
+                                 "keyfile ",
                                  "keyfile @DIR@/key.pem\n",
-                                 "    password_file ",
+                                 "password_file ",
                                  "password_file @DIR@/passwords\n",
                                  NULL};
     broker_configure(hub, PLUGIN NO_STATE "%s",
-                     example_on_page("bridges.md", "listener @PORT@", lines));
+                     adapted_example("fleet-hub", lines));
     broker_run(hub);
     for (int i = 0; i < 2; i++) {
         const char *name = (const char *[]){"edge-1", "SN2"}[i];
@@ -437,9 +437,9 @@ static void test_the_hub_fetches_from_an_edge(void) {
     struct broker *source = broker_start(HUB);
     char address[64];
     snprintf(address, sizeof address, "address 127.0.0.1:%d\n" END_TOPIC, broker_port(source, 1));
-    const char *const lines[] = {"    address edge-1", address, NULL};
+    const char *const lines[] = {"address edge-1", address, NULL};
     struct broker *hub = broker_start(
-        LISTENER("") "%s", example_on_page("bridges.md", "packet_buffer_size 1\n", lines));
+        LISTENER("") "%s", adapted_example("hub-fetches", lines));
     REQUIRE(broker_await_log(source, "Sending SUBACK to hub"), "the bridge does not subscribe");
     struct client *sensor = client_open(source, "sensor");
     struct client *reader = collector(hub);

@@ -188,9 +188,9 @@ static struct broker *start_star_edge(struct broker *hub) {
     char address[64];
     snprintf(address, sizeof address, "address 127.0.0.1:%d\nrestart_timeout 1\n",
              broker_port(hub, 2));
-    const char *const lines[] = {"    address hub.example.net", address, NULL};
+    const char *const lines[] = {"address hub.example.net", address, NULL};
     return broker_start(PLUGIN NO_STATE LISTENER("") "%s",
-                        example_on_page("cluster.md", "packet_buffer_size 1\n", lines));
+                        adapted_example("star-edge", lines));
 }
 
 static struct client *star_reader(struct broker *broker) {

@@ -3,7 +3,6 @@
  * Runs the examples of docs/clients.md. A block of code is started, the messages of the document are published, and what it
  * prints must be the "output" block that follows. In the document
  *
- *     ```sh messages           publishes the messages
  *     ```js 3 subscriptions    sends this many SUBSCRIBEs; without a number it is one
  *
  * All js blocks after the first one replace its last line. The broker is localhost, port 1883, which mosquitto_sub and
@@ -28,8 +27,6 @@ struct example {
 static struct {
     struct example examples[MAX_EXAMPLES];
     size_t n;
-    char messages[MAX_CODE];
-    char late_alarms[MAX_CODE]; /* the text of that section */
 } document;
 
 /* ---- the document ---- */
@@ -53,14 +50,11 @@ static void copy_beginning(struct example *example) {
     }
 }
 
-/* Where the lines of a block belong that begins with ```info. */
-static char *open_block(const char *info) {
-    if (strcmp(info, "output\n") == 0) {
+static void take_block(const char *info, const char *text) {
+    if (strcmp(info, "output") == 0) {
         REQUIRE(document.n > 0, "output of nothing");
-        return document.examples[document.n - 1].output;
-    }
-    if (strcmp(info, "sh messages\n") == 0) {
-        return document.messages;
+        append(document.examples[document.n - 1].output, MAX_LINE, text);
+        return;
     }
     REQUIRE(document.n < MAX_EXAMPLES, "too many examples");
     struct example *example = &document.examples[document.n++];
@@ -72,34 +66,14 @@ static char *open_block(const char *info) {
     if (strcmp(example->language, "js") == 0) {
         copy_beginning(example);
     }
-    return example->code;
-}
-
-static void close_file(void *file) {
-    fclose(file);
+    append(example->code, MAX_CODE, text);
 }
 
 static void read_document(void) {
-    FILE *file = fopen(TEST_SOURCE_DIR "/docs/clients.md", "r");
-    REQUIRE(file, "docs/clients.md");
-    test_defer(close_file, file);
     memset(&document, 0, sizeof document);
-    char line[MAX_LINE];
-    char *block = NULL;
-    bool is_in_late_alarms = false;
-    while (fgets(line, sizeof line, file)) {
-        if (strncmp(line, "```", 3) == 0) {
-            block = block ? NULL : open_block(line + 3);
-        } else if (block) {
-            bool is_output = document.n > 0 && block == document.examples[document.n - 1].output;
-            append(block, is_output ? MAX_LINE : MAX_CODE, line);
-        } else if (line[0] == '#') {
-            is_in_late_alarms = strcmp(line, "## Late alarms\n") == 0;
-        } else if (is_in_late_alarms) {
-            append(document.late_alarms, MAX_CODE, line);
-        }
+    for (struct manual_block *block = manual_examples("client-examples"); block != NULL; block = block->next) {
+        take_block(block->fence, block->text);
     }
-    REQUIRE(!block && document.messages[0] != '\0', "the document is not complete");
 }
 
 /* ---- running it ---- */
@@ -145,7 +119,7 @@ static void check_example(const char *interpreter, const struct example *example
     for (unsigned i = 0; i < example->subscriptions; i++) {
         REQUIRE(broker_await_log(broker, "Sending SUBACK to "), "%s", example->code);
     }
-    struct program *publisher = start_code(broker, "sh", "messages", document.messages);
+    struct program *publisher = start_code(broker, "sh", "messages", manual_example("client-messages"));
     int status = program_end(publisher, 0);
     CHECK(status == 0, "publishing: %d", status);
 
@@ -233,7 +207,7 @@ static struct broker *broker_with_late_alarms(void) {
  * two `expected` texts, each after the topic. */
 static void check_mark(const char *client, const char *interpreter, struct example *example,
                        const char *const *expected) {
-    const char *item = strstr(document.late_alarms, client);
+    const char *item = strstr(manual_example("client-late-alarms"), client);
     char code[200];
     REQUIRE(item != NULL && sscanf(item, "%*[^`]`%199[^`]", code) == 1, "no code for %s", client);
     replace(example->code, "MARK", code);

@@ -407,9 +407,9 @@ static void test_an_existing_broker_becomes_a_node(void) {
     retain(client_open(old, "writer"), "kept", "1");
     char address[64];
     snprintf(address, sizeof address, "address 127.0.0.1:%d\n", broker_port(old, 1));
-    const char *const lines[] = {"    address localhost:1884", address, NULL};
+    const char *const lines[] = {"address localhost:1884", address, NULL};
     struct broker *node = broker_start(PLUGIN "plugin_opt_cluster a\n" SQLITE LISTENER("") "%s",
-                                       example_on_page("cluster.md", "connection old", lines));
+                                       adapted_example("cluster-old-broker", lines));
     struct client *reader = client_open(node, "reader");
     subscribe(reader, "kept", 1);
     CHECK(client_await(reader, 1) && strcmp(client_message(reader, 0)->payload, "1") == 0, "kept");

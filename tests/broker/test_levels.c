@@ -113,13 +113,8 @@ static void test_filters_see_the_mount_point(void) {
 }
 
 static void test_the_rule_in_the_manual(void) {
-    static const char *const as_it_is[] = {NULL};
-    char file[300];
-    const char *text =
-        example_on_page("rules.md", "{\"rules\": [{\"name\": \"own name\"", as_it_is);
-    snprintf(file, sizeof file, "%.*s", (int)strcspn(text, "`"), text);
     begin(NO_STATE CONFIG MOUNTED);
-    reload("config.json", file);
+    reload("config.json", manual_example("rule-own-name"));
     struct client *reader = reader_of("reader", "site/meters/#", 1);
     struct client *meter = user_of("meter", "m1", 2);
     publish(meter, "meters/m1", "{\"id\":\"m1\"}", 1, NULL);

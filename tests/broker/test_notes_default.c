@@ -165,34 +165,28 @@ static bool try_in_house(const char *text, int bytes) {
     return is_filter;
 }
 
-/* Try what a page has in quotes or as code, in the section with this heading. Returns the number of filters. */
-static int try_page(const char *path, const char *heading) {
-    FILE *file = fopen(path, "r");
-    REQUIRE(file != NULL, "%s", path);
+/* Try what commands have in quotes, and other blocks as code. Returns the number of filters. */
+static int try_examples(const struct manual_block *block) {
     int n = 0;
-    bool is_in_section = false;
-    for (char line[4096]; fgets(line, sizeof line, file) != NULL;) {
-        if (strncmp(line, "## ", 3) == 0 || strncmp(line, "# ", 2) == 0) {
-            is_in_section = strstr(line, heading) != NULL;
-        }
-        char quote = strstr(line, "mosquitto_") != NULL ? '\'' : '`';
-        const char *start = is_in_section ? strchr(line, quote) : NULL;
+    for (; block != NULL; block = block->next) {
+        char quote = strchr(block->text, '`') != NULL ? '`' : '\'';
+        const char *start = strchr(block->text, quote);
         for (const char *end; start != NULL && (end = strchr(start + 1, quote)) != NULL;
              start = strchr(end + 1, quote)) {
             n += try_in_house(start + 1, (int)(end - start - 1));
         }
     }
-    fclose(file);
     return n;
 }
 
 static void test_no_recipe_is_called_a_mistake(void) {
+    static const char *const names[] = {"readme-subscriber", "filter-recipes", "option-recipes", "long-recipes", "default-recipes"};
     begin();
-    CHECK(try_page(TEST_SOURCE_DIR "/README.md", "") > 0, "README.md");
-    CHECK(try_page(TEST_SOURCE_DIR "/docs/filters.md", "Recipes") > 0, "filters.md");
-    CHECK(try_page(TEST_SOURCE_DIR "/docs/options.md", "Recipes") > 0, "options.md");
-    CHECK(try_page(TEST_SOURCE_DIR "/docs/recipes.md", "Recipes") > 0, "recipes.md");
-    CHECK(try_page(TEST_SOURCE_DIR "/docs/subscriptions.md", "Recipes") > 0, "subscriptions.md");
+    for (size_t i = 0; i < N_ROWS(names); i++) {
+        int n = try_examples(manual_examples(names[i]));
+        test_note("%s: %d filters", names[i], n);
+        CHECK(n > 0, "%s", names[i]);
+    }
     const char *note = strstr(broker_log(broker), "note on subscription");
     CHECK(note == NULL, "%.300s", note);
 }

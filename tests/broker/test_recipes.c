@@ -93,25 +93,14 @@ static char *read_published(void) {
 
 /* ---- the document ---- */
 
-/* The text between the next two ` of a table row. */
-static const char *read_code(const char *row, char cell[MAX_CELL]) {
-    const char *begin = strchr(row, '`');
-    const char *end = begin == NULL ? NULL : strchr(begin + 1, '`');
-    REQUIRE(end != NULL && end - begin < MAX_CELL, "%s", row);
-    snprintf(cell, MAX_CELL, "%.*s", (int)(end - begin - 1), begin + 1);
-    return end + 1;
-}
-
 /* The entry that the document has for a program, for the clients of this test. */
 static void write_entry(const char *program, char *text, size_t room) {
-    char line[1000], beginning[80], topic[MAX_CELL], filter[MAX_CELL];
-    FILE *file = open_source(TEST_SOURCE_DIR "/docs/subscriptions.md");
+    char beginning[80];
     snprintf(beginning, sizeof beginning, "| %s | `", program);
-    do {
-        REQUIRE(fgets(line, sizeof line, file) != NULL, "no recipe for %s", program);
-    } while (strncmp(line, beginning, strlen(beginning)) != 0);
-    fclose(file);
-    read_code(read_code(line, topic), filter);
+    char *row = strstr(manual_example("default-recipes"), beginning);
+    REQUIRE(row != NULL, "no recipe for %s", program);
+    const char *topic = manual_code_span(&row);
+    const char *filter = manual_code_span(&row);
     snprintf(text, room,
              "{\"subscriptions\": [{\"name\": \"%s\", \"for\": \"$clientid IN ('homeassistant', "
              "'telegraf', 'node-red')\", "

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * The recipes "Several alarms on one connection", "Alarm and all-clear" and "A door left open" of docs/recipes.md, with
+ * The recipes "Several alarms on one connection", "Alarm and all-clear" and "A door left open" of docs/alarms.md, with
  * the subscriptions that the page prints. Each has its position as Subscription Identifier, from 1 on.
  */
 #include "tests/broker/faults.h"
@@ -29,10 +29,9 @@ static void subscribe_as(uint32_t id, const char *subscription) {
     REQUIRE(client_subscribe_with(reader, &request) == 1, "%s", subscription);
 }
 
-/* Subscribe like the page's command that has this text. */
-static void subscribe_as_printed(const char *command) {
-    const char *const unchanged[] = {NULL};
-    const char *at = example_on_page("recipes.md", command, unchanged);
+/* Subscribe like the command of this example. */
+static void subscribe_as_printed(const char *name) {
+    const char *at = manual_example(name);
     for (uint32_t id = 1; (at = strstr(at, "-t '")) != NULL; id++, at++) {
         char subscription[200];
         REQUIRE(sscanf(at, "-t '%199[^']", subscription) == 1, "%s", at);
@@ -81,14 +80,14 @@ static void check_three_alarms(void (*interrupt)(void)) {
 
 static void test_three_alarms_across_two_restarts(void) {
     begin_with_reader();
-    subscribe_as_printed("-i alarms");
+    subscribe_as_printed("several-alarms");
     check_three_alarms(stop_and_start);
     check_three_alarms(stop_and_start);
 }
 
 static void test_three_alarms_across_a_crash(void) {
     begin_with_reader();
-    subscribe_as_printed("-i alarms");
+    subscribe_as_printed("several-alarms");
     check_three_alarms(kill_and_start);
 }
 
@@ -105,14 +104,14 @@ static void test_it_replaces_an_unfiltered_subscription(void) {
     subscribe_as(9, "zigbee2mqtt/#");
     report("zigbee2mqtt/cellar", HEALTHY);
     CHECK_ALARMS("9@zigbee2mqtt/cellar");
-    subscribe_as_printed("-i alarms");
+    subscribe_as_printed("several-alarms");
     report("zigbee2mqtt/cellar", HEALTHY);
     CHECK_ALARMS("");
 }
 
 static void test_topics_below_a_device_can_be_excluded(void) {
     begin_with_reader();
-    subscribe_as_printed("-i alarms");
+    subscribe_as_printed("several-alarms");
     report("zigbee2mqtt/cellar/set", LOW);
     CHECK_ALARMS("2@zigbee2mqtt/cellar/set");
     subscribe_as(2, "zigbee2mqtt/+/%23?becomes&sql:.battery < 20 AND $topic[2] IS NULL");
@@ -123,7 +122,7 @@ static void test_topics_below_a_device_can_be_excluded(void) {
 
 static void test_alarm_and_all_clear_alternate_across_a_restart(void) {
     begin_with_reader();
-    subscribe_as_printed("-i air");
+    subscribe_as_printed("alarm-and-all-clear");
     play("office/air", "{\"co2\":600} {\"co2\":900} {\"co2\":1001} {\"co2\":900} {\"co2\":1100}",
          0);
     CHECK_ALARMS("2@office/air 1@office/air");
@@ -137,7 +136,7 @@ static void test_alarm_and_all_clear_alternate_across_a_restart(void) {
 static void test_the_door_ends_closed_for_a_client_that_was_away(void) {
     void (*const interruptions[])(void) = {turns, stop_and_start, kill_and_start};
     begin_with_reader();
-    subscribe_as_printed("-i door");
+    subscribe_as_printed("door-left-open");
     for (size_t i = 0; i < N_ROWS(interruptions); i++) {
         client_disconnect(reader);
         play("home/door", "{\"contact\":false}", 0);

@@ -19,23 +19,14 @@
 
 enum { MAX_EXAMPLES = 8, LINE_BYTES = 512 };
 
-static const char *const as_it_is[] = {NULL};
-
-static struct broker *with_file(struct broker *broker, const char *beginning) {
-    char file[1024];
-    const char *text = example_on_page("sparkplug.md", beginning, as_it_is);
-    snprintf(file, sizeof file, "%.*s", (int)strcspn(text, "`"), text);
-    broker_write_file(broker, "config.json", file);
+static struct broker *with_formats(struct broker *broker) {
+    broker_write_file(broker, "config.json", manual_example("sparkplug-formats"));
     return broker;
 }
 
-static struct broker *with_formats(struct broker *broker) {
-    return with_file(broker, "{\"formats\"");
-}
-
 static struct broker *with_rules(struct broker *broker) {
-    return with_file(broker,
-                     "{\"formats\": [{\"topic\": \"spBv1.0/#\", \"format\": \"sparkplug\"}],\n");
+    broker_write_file(broker, "config.json", manual_example("sparkplug-rules"));
+    return broker;
 }
 
 /* Start the command in the first line of `text` for a broker. */
@@ -82,7 +73,7 @@ static void restart_a_node(struct broker *broker) {
 }
 
 static void check_output(struct program *subscriber, const char *command) {
-    for (const char *line = strchr(command, '\n') + 1; *line != '`';
+    for (const char *line = strchr(command, '\n') + 1; *line != '\0';
          line = strchr(line, '\n') + 1) {
         const char *printed = program_read_line(subscriber);
         CHECK(strlen(printed) == strcspn(line, "\n") &&
@@ -98,12 +89,11 @@ static void test_each_subscription_prints_what_the_page_shows(void) {
     const char *commands[MAX_EXAMPLES];
     struct program *subscribers[MAX_EXAMPLES];
     size_t n = 0;
-    for (const char *at = example("../docs/sparkplug.md", as_it_is);
-         (at = strstr(at, "\n$ ")) != NULL; n++) {
+    for (struct manual_block *block = manual_examples("sparkplug-subscriptions"); block != NULL; block = block->next, n++) {
         REQUIRE(n < MAX_EXAMPLES, "too many examples");
-        commands[n] = at += strlen("\n$ ");
-        subscribers[n] = start_command(at, broker, "-k 3600 -t end");
-        REQUIRE(broker_await_log(broker, "Sending SUBACK to "), "%.100s", at);
+        commands[n] = block->text + strlen("$ ");
+        subscribers[n] = start_command(commands[n], broker, "-k 3600 -t end");
+        REQUIRE(broker_await_log(broker, "Sending SUBACK to "), "%.100s", commands[n]);
     }
     CHECK(n >= 4, "%zu examples", n);
     restart_a_node(broker);
@@ -225,12 +215,12 @@ static void test_the_rules_guard_nodes_and_devices(void) {
     CHECK(broker_log_count(broker, "without a format") == 0, "the rules have their format");
 
     char file[LINE_BYTES];
-    const char *other = example_on_page("sparkplug.md", "(.count = 1 OR", as_it_is);
+    const char *other = manual_example("sparkplug-bdseq");
     snprintf(file, sizeof file,
              "{\"formats\":[{\"topic\":\"#\",\"format\":\"sparkplug\"}],\"rules\":[{\"name\":\"r\","
              "\"topic\":\"" NCMD
              "\",\"write\":\"%.*s AND .metrics.\\\"Node Control/Rebirth\\\"\"}]}",
-             (int)strcspn(other, "`"), other);
+             (int)strcspn(other, "\n"), other);
     broker_write_file(broker, "config.json", file);
     broker_reload(broker);
     CHECK(send_with(host, NCMD, REBIRTH "2{1:'bdSeq' 4:4 11:3}", 1) != REFUSED, "with bdSeq");
@@ -273,7 +263,7 @@ static void check_rebirth(struct broker *edge, struct broker *hub, bool is_clust
 
     REQUIRE(!is_cluster || broker_await_log(hub, "Sending SUBACK to node.edge"),
             "the edge's bridge");
-    const char *command = example_on_page("sparkplug.md", "printf '", as_it_is);
+    const char *command = manual_example("sparkplug-rebirth");
     CHECK(program_end(start_command(command, hub, ""), 0) == 0, "%s", command);
     REQUIRE(client_await(node, 1), "the request");
     const struct message *request = client_message(node, 0);

@@ -297,12 +297,12 @@ static void test_the_console_on_the_edge(void) {
 }
 
 static void test_a_value_on_a_topic_of_its_own(void) {
-    const char *const lines[] = {"    address 127.0.0.1", "address 127.0.0.1:@PORT@\n", NULL};
+    const char *const lines[] = {"address 127.0.0.1", "address 127.0.0.1:@PORT@\n", NULL};
     edge =
         broker_new(PLUGIN NO_STATE "plugin_opt_config_file @DIR@/values.json\n" LISTENER("") "%s",
-                   example_on_page("bridges.md", "connection temperature", lines));
+                   adapted_example("value-bridge", lines));
     broker_write_file(edge, "values.json",
-                      example_on_page("bridges.md", "{\"subscriptions\"", lines));
+                      manual_example("value-filter"));
     broker_run(edge);
     await_count(edge, "Received SUBACK from local.temperature", 1);
     device = client_open(edge, "device");

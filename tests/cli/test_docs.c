@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Runs every example of filters and rules in the manual. Blocks between ``` have a simple form:
+ * Runs the manual's examples that are marked cli-docs, and all in this folder's documents. Blocks between ``` have a
+ * simple form:
  *
  *   filter        expression | message -> outcome. A message is name=value, separated by ", ". A name that begins with $ is
  *                 a system attribute, unless it is quoted. A JSON payload may stand first. The outcome is match, nomatch,
@@ -9,10 +10,11 @@
  *   console       commands, and exactly what they print
  *   json NAME     a file for these commands, and for those of later documents in the same test
  *
- * The table after <!-- truth: message --> or "For the payload `…`:" has expressions and their values,
+ * In this folder's documents, the table after <!-- truth: message --> has expressions and their values,
  * the one after <!-- errors --> error codes. */
 #include "cli/cli.h"
 #include "tests/cli/cli_runner.h"
+#include "tests/support/manual.h"
 #include "tests/support/runner.h"
 #include "tests/support/test_paths.h"
 
@@ -225,23 +227,11 @@ static size_t take_cells(char *line, char *cells[MAX_CELLS]) {
     return n;
 }
 
-/* Take the next text between backquotes. NULL: there is none. */
-static char *next_code(char **text) {
-    char *start = strchr(*text, '`');
-    char *end = start ? strchr(start + 1, '`') : NULL;
-    if (!end) {
-        return NULL;
-    }
-    *end = '\0';
-    *text = end + 1;
-    return start + 1;
-}
-
 /* | expressions | value | expressions | value | */
 static void check_truth_row(struct place *place, char *cells[], size_t n_cells) {
     for (size_t i = 0; i + 1 < n_cells; i += 2) {
         char *rest = cells[i];
-        for (char *code; (code = next_code(&rest)) != NULL;) {
+        for (char *code; (code = manual_code_span(&rest)) != NULL;) {
             char expression[MAX_LINE];
             snprintf(expression, sizeof expression, "sql:%s", code);
             check_expression(place, expression, place->properties, cells[i + 1]);
@@ -252,11 +242,11 @@ static void check_truth_row(struct place *place, char *cells[], size_t n_cells) 
 /* | code | when | subscription string | and perhaps: offset, length and text | */
 static void check_error_row(struct place *place, char *cells[], size_t n_cells) {
     REQUIRE(n_cells == 3 || n_cells == 4, "%s:%zu: %zu cells", place->name, place->line, n_cells);
-    char *code = next_code(&cells[0]);
+    char *code = manual_code_span(&cells[0]);
     if (!code) {
         return; /* the head of the table */
     }
-    char *subscription = next_code(&cells[2]);
+    char *subscription = manual_code_span(&cells[2]);
     REQUIRE(subscription, "%s:%zu: no example", place->name, place->line);
     struct place here = *place;
     here.options.dialects = strcmp(code, "dialect") == 0 ? SF_DIALECT_KV : SF_DIALECT_ALL;
@@ -380,8 +370,7 @@ static bool take_message(struct place *place, const char *line, const char *befo
 }
 
 static void take_text_line(struct place *place, char *line) {
-    if (take_message(place, line, "<!-- truth: ", " -->") ||
-        take_message(place, line, "For the payload `", "`:")) {
+    if (take_message(place, line, "<!-- truth: ", " -->")) {
         place->table = TRUTH;
     } else if (strcmp(line, "<!-- errors -->") == 0) {
         place->table = ERRORS;
@@ -432,44 +421,55 @@ static void check_document(const char *name, size_t min_examples) {
     CHECK(place.n_run >= min_examples, "%s: only %zu examples", name, place.n_run);
 }
 
-static void test_examples_of_the_language(void) {
-    open_files();
-    check_document("docs/language.md", 25);
-    check_document("tests/cli/language.md", 340);
+static void take_block(struct place *place, const struct manual_block *block) {
+    place->name = block->page;
+    place->line = block->line;
+    if (block->fence) {
+        place->line++;
+        take_fence(place, block->fence);
+        CHECK(place->block != OTHER, "%s:%zu: cannot be run", place->name, place->line);
+    }
+    for (char *line = block->text, *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
+        *end = '\0';
+        place->line++;
+        take_line(place, line);
+    }
+    if (block->fence) {
+        take_fence(place, "");
+    }
 }
 
-static void test_examples_for_beginners(void) {
+/* The two documents use the manual's files. */
+static void test_the_manual_and_more_commands(void) {
+    struct place place = {.options = SF_OPTIONS_INIT};
     open_files();
-    check_document("docs/filters.md", 14);
-}
-
-static void test_recipes_for_rules(void) {
-    open_files();
-    check_document("docs/rules.md", 1);
+    for (struct manual_block *block = manual_examples("cli-docs"); block; block = block->next) {
+        take_block(&place, block);
+    }
+    test_note("%zu examples", place.n_run);
+    CHECK(place.n_run >= 50, "only %zu examples", place.n_run);
     check_document("tests/cli/rules.md", 20);
-}
-
-static void test_settings_for_operators(void) {
-    open_files();
-    check_document("docs/operations.md", 1);
-}
-
-static void test_recipes_for_options(void) {
-    open_files();
-    check_document("docs/recipes.md", 7);
     check_document("tests/cli/options.md", 10);
 }
 
-static void test_filters_for_others(void) {
+static void test_the_truth_table_of_lists(void) {
+    struct place place = {.options = SF_OPTIONS_INIT, .table = TRUTH};
+    const char *payload = manual_example("list-payload");
+    snprintf(place.properties, sizeof place.properties, "%.*s", (int)strcspn(payload, "\n"), payload);
+    take_block(&place, manual_examples("list-truths"));
+    CHECK(place.n_run >= 17, "only %zu examples", place.n_run);
+}
+
+static void test_more_examples_of_the_language(void) {
     open_files();
-    check_document("docs/subscriptions.md", 1);
+    check_document("tests/cli/language.md", 340);
 }
 
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
-        TEST(test_examples_of_the_language), TEST(test_examples_for_beginners),
-        TEST(test_recipes_for_rules),        TEST(test_settings_for_operators),
-        TEST(test_recipes_for_options),      TEST(test_filters_for_others),
+        TEST(test_the_manual_and_more_commands),
+        TEST(test_the_truth_table_of_lists),
+        TEST(test_more_examples_of_the_language),
     };
     text_init();
     return run_tests(argc, argv, cases, N_ROWS(cases));

@@ -67,14 +67,14 @@ test_image_works_for_any_user_without_a_configuration() {
 # With the image, the volume and the lines that docs/install.md prints.
 test_official_image_loads_the_mounted_file() {
     local file target
-    manual_block 'The official image' yaml > compose.yaml
+    manual_example 'install-image-compose' > compose.yaml
     create "$(sed -n 's/^ *image: //p' compose.yaml)"
     IFS=: read -r file target _ < <(sed -n 's/^ *- //p' compose.yaml)
     touch "$files/$target"
     mount --bind -o ro "$TEST_BUILT/$file" "$files/$target"
     {
         printf '%s\n' 'persistence true' 'persistence_location /mosquitto/data/' 'listener 1883' 'allow_anonymous true'
-        manual_block 'The official image' conf
+        manual_example 'install-image-conf'
     } > "$files/mosquitto/config/mosquitto.conf"
     start_image
     add_filter

@@ -66,7 +66,7 @@ build_image() {
 # The command of the manual, with buildah for Docker. It finds its steps in the layers of the image.
 build_plugin_file() (
     cd "$work/clone"
-    manual_block 'The official image' sh |
+    manual_example 'install-image-build' |
         sed 's/^docker build/buildah build --layers --pull=never --build-arg MOSQUITTO_SOURCE=local-source/' | sh -e
 )
 

@@ -35,7 +35,7 @@ type_commands() {
 
 test_a_debian_package() {
     fresh_system
-    manual_block 'A Debian package' sh > commands
+    manual_example 'install-debian-plugin' > commands
     expect "$(tail -n 1 commands)" 'sudo systemctl restart mosquitto'
     sed '$d' commands | type_commands
     start_service
@@ -66,8 +66,8 @@ test_another_linux() {
     fresh_system
     {
         echo 'sudo apt update'
-        sed -n 's/^| `\(apt install\)` | `\(.*\)` |$/sudo \1 \2/p' "$root/docs/install.md"
-        manual_block 'Another Linux' sh
+        manual_example 'install-meson-packages' | sed -n 's/^| `\(apt install\)` | `\(.*\)` |$/sudo \1 \2/p'
+        manual_example 'install-meson'
     } | type_commands
     tail -n 3 said > "$system/etc/mosquitto/conf.d/filter.conf"
     start_service

@@ -22,7 +22,7 @@ make_ubuntu() {
 
 test_the_commands_of_the_manual_start_a_broker_with_filters() {
     make_ubuntu
-    manual_block Ubuntu sh > commands
+    manual_example 'install-ubuntu' > commands
     "${as_user[@]}" "export MOSQUITTO_URL=file:///mosquitto.tar.gz; $(sed '$d' commands)" 2> said || { cat said; false; }
     grep "WARNING: this builds Mosquitto $pinned" said
     "$root/scripts/hardened" "$system/opt/mosquitto/sbin/mosquitto"

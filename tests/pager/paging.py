@@ -14,9 +14,9 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / 'uplink'))
 import stage  # noqa: E402
+import manual  # noqa: E402
 
 EXAMPLE = stage.ROOT / 'examples/pager'
-PAGE = (stage.ROOT / 'docs/paging.md').read_text(encoding='utf-8')
 PATH = os.environ['MOSQUITTO_BIN'] + ':/usr/bin:/bin'
 PASSWORD = 'pager #password%'
 PLUGIN = f'global_plugin {os.environ["TEST_PLUGIN"]}\nplugin_opt_sys_interval 1\nplugin_opt_per_topic true\n'
@@ -34,10 +34,6 @@ echo "page: $ALARM_KIND $ALARM_TOPIC $ALARM_TEXT${ALARM_ENDED:+ ended}${ALARM_OV
 '''
 
 
-def block(language):
-    return re.findall(rf'```{language}\n(.*?)```', PAGE, re.DOTALL)[0]
-
-
 def together(*cases):
     """For cases that mostly wait for the broker's clock."""
     with ThreadPoolExecutor(len(cases)) as pool:
@@ -48,7 +44,7 @@ class Broker(stage.Broker):
     """It saves only when it is told to, or stops."""
 
     def __init__(self, lines='', plugin=PLUGIN):
-        super().__init__(plugin + block('conf') + 'autosave_interval 0\n' + lines, 'pager', block('acl'))
+        super().__init__(plugin + manual.example('recommended-configuration') + 'autosave_interval 0\n' + lines, 'pager', manual.example('pager-acl'))
         subprocess.run(
             ['mosquitto_passwd', '-b', self.folder / 'passwords', 'check', PASSWORD],
             env={'PATH': PATH},

@@ -8,7 +8,8 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from paging import EXAMPLE, PASSWORD, Broker, block, serve_pages
+import manual
+from paging import EXAMPLE, PASSWORD, Broker, serve_pages
 from scratch_system import make_scratch_system, make_wheel, run_steps
 from stage import PATIENCE_S, Log, expect, new_folder, to_close
 
@@ -48,7 +49,7 @@ def test_the_steps_of_the_manual():
     clients = Path(os.environ['MOSQUITTO_BIN']).parent
     for file in [*clients.glob('bin/mosquitto_*'), *clients.glob('lib/libmosquitto*')]:  # for another user
         subprocess.run(['install', '-D', file, '/opt/clients' / file.relative_to(clients)], check=True)
-    run_steps(block('sh'), EXAMPLE, folder)
+    run_steps(manual.example('pager-install'), EXAMPLE, folder)
     for file in Path('/etc/pager').iterdir():
         expect((file, file.owner(), file.stat().st_mode & 0o027), (file, 'root', 0))
     if shutil.which('systemd-analyze'):

@@ -1,18 +1,20 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The recommended configuration of broker and client, as docs/paging.md prints it."""
+"""The recommended configuration of broker and client, as docs/configuration.md prints it."""
 
 import getopt
 import re
 import shlex
+import sys
 from pathlib import Path
 
-PAGE = (Path(__file__).resolve().parents[2] / 'docs/paging.md').read_text(encoding='utf-8')
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'support'))
+import manual  # noqa: E402
 
-(BROKER_LINES,) = re.findall(r'^```conf\n(.*?)^```', PAGE, re.MULTILINE | re.DOTALL)
+BROKER_LINES = manual.example('recommended-configuration')
 (QUEUE,) = map(int, re.findall(r'^max_queued_messages (\d+)$', BROKER_LINES, re.MULTILINE))
 UPGRADES = 'upgrade_outgoing_qos true' in BROKER_LINES.splitlines()
 
-(COMMAND,) = re.findall(r'^    mosquitto_sub (.*)', PAGE, re.MULTILINE)
+COMMAND = manual.example('recommended-client').removeprefix('mosquitto_sub ')
 OPTIONS = dict(getopt.getopt(shlex.split(COMMAND), 'V:q:ci:t:')[0])
 QOS = int(OPTIONS.get('-q', 0))
 assert OPTIONS.get('-V') == '5' and {'-c', '-i'} <= set(

@@ -19,6 +19,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
+import manual
 import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -61,11 +62,6 @@ def expect(found: object, wanted: object) -> None:
 
 def numbers(end: int, start: int = 0) -> list[str]:
     return [str(number) for number in range(start, end)]
-
-
-def readme_block(language: str, index: int = 0) -> str:
-    blocks = re.findall(rf'```{language}\n(.*?) *```', (EXAMPLE / 'README.md').read_text(encoding='utf-8'), re.DOTALL)
-    return re.sub('^ +', '', blocks[index], flags=re.MULTILINE)
 
 
 def new_folder() -> Path:
@@ -238,7 +234,7 @@ class Edge(Broker):
     )
 
     def __init__(self, lines: str = (EXAMPLE / 'edge.conf').read_text(), config: str = '{}') -> None:
-        super().__init__(self.PLUGIN + lines, 'uplink', readme_block('conf'))
+        super().__init__(self.PLUGIN + lines, 'uplink', manual.example('uplink-acl'))
         self.write('config.json', config)
         self.start()
 

@@ -5,19 +5,20 @@ import configparser
 import subprocess
 from pathlib import Path
 
+import manual
 from scratch_system import make_scratch_system, make_wheel, run_steps
-from stage import EXAMPLE, Edge, Log, PlainCloud, check, expect, new_folder, readme_block, to_close, write_settings
+from stage import EXAMPLE, Edge, Log, PlainCloud, check, expect, new_folder, to_close, write_settings
 
 
 def test_the_steps_of_the_readme() -> None:
     folder = new_folder()
     make_scratch_system(folder)
     make_wheel(folder)
-    run_steps(readme_block('sh', 1), EXAMPLE, folder)
+    run_steps(manual.example('uplink-install'), EXAMPLE, folder)
     settings = Path('/etc/uplink/uplink.ini')
     expect((settings.owner(), settings.group(), settings.stat().st_mode & 0o777), ('root', 'uplink', 0o640))
 
-    expect(run_steps(readme_block('sh', 2), EXAMPLE, folder), 'restart mosquitto\nenable --now uplink\n')
+    expect(run_steps(manual.example('uplink-start'), EXAMPLE, folder), 'restart mosquitto\nenable --now uplink\n')
     edge, cloud = Edge('listener 1883 127.0.0.1\ninclude_dir /etc/mosquitto/conf.d\n'), PlainCloud()
     cloud.start()
     write_settings(

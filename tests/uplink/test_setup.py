@@ -6,6 +6,7 @@ import os
 import re
 import subprocess
 
+import manual
 from stage import (
     EXAMPLE,
     NO_RETRY,
@@ -19,19 +20,10 @@ from stage import (
     new_folder,
     new_port,
     numbers,
-    readme_block,
     start,
 )
 
 OLD = ROOT / 'tests/data/uplink-1.5.0'
-
-
-def readme_command(part: str) -> str:
-    return next(
-        command
-        for command in re.findall('`(mosquitto_sub .*?)`', (EXAMPLE / 'README.md').read_text())
-        if part in command
-    )
 
 
 def test_try() -> None:
@@ -133,7 +125,7 @@ def test_no_password_is_published() -> None:
 def test_removing_a_topic() -> None:
     edge, uplink, _ = start()
     uplink.stop()
-    expect(edge.run_client(readme_command('-E')), 0)
+    expect(edge.run_client(manual.example('uplink-end-session')), 0)
     uplink.file.write_text(uplink.file.read_text().replace('home/%23', 'home/end/%23'))
     uplink.start()
     edge.publish('removed')
@@ -163,7 +155,7 @@ def test_excluding_a_topic_as_the_log_says() -> None:
 
 def test_bare_numbers_beside_events() -> None:
     edge, uplink, _ = start()
-    first, second = readme_block('ini').replace('every:1m', 'every:1h').splitlines()
+    first, second = manual.example('uplink-bare-numbers').replace('every:1m', 'every:1h').splitlines()
     add_to_the_filter(uplink, f'{first.split("unless:.action")[1]}\n    {second}')
     edge.publish(*numbers(20), topic='home/shelly/power')
     edge.publish(*['open', 'closed', '{"contact":true}', '{"contact":false}'] * 3, topic='home/door')
@@ -186,7 +178,7 @@ def start_bridges(guard: bool) -> tuple[Edge, PlainCloud]:
         bridges = bridges.replace(old, new)
     if guard:
         bridges = bridges.replace('connection self\n', 'connection self\nlocal_username uplink\n')
-        config |= json.loads('{' + readme_block('json') + '}')
+        config |= json.loads('{' + manual.example('uplink-old-rule') + '}')
     edge.lines = edge.lines.replace((EXAMPLE / 'edge.conf').read_text(), bridges).replace('acl_file acl\n', '')
     edge.write('config.json', json.dumps(config))
     edge.start()
@@ -224,6 +216,6 @@ def test_moving_from_the_old_bridges() -> None:
     edge.publish('{"power":1}', '{"power":2}')
     expect(uplink.payloads(), [*numbers(10), '{"power":1}'])
     expect(list(edge.retained('$up/#')), ['$up/home/lamp'])
-    edge.run_client(readme_command('--remove-retained'))
+    edge.run_client(manual.example('uplink-old-copies'))
     expect(edge.retained('$up/#'), {})
     expect(cloud.retained('home/#'), {'home/lamp': b'on'})
