@@ -18,7 +18,7 @@
 
 #include <mosquitto.h>
 
-enum { MAX_MESSAGES = 16, MAX_CELL = 300 };
+enum { MAX_MESSAGES = 16 };
 
 struct sent {
     const char *topic, *payload;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * mosquitto_filter grep plays a log back for a filter with options. docs/recipes.md has more examples, which are
+ * mosquitto_filter grep plays a log back for a filter with options. The manual has more examples, which are
  * tests too. */
 #include "tests/cli/cli_runner.h"
 #include "tests/support/runner.h"
