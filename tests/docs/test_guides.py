@@ -1,0 +1,100 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Plays the manual's timelines on brokers with its complete configurations."""
+
+import os
+import re
+import shlex
+
+import manual
+import pytest
+from cases import to_close
+from connection import Connection, publish_packets
+from process import Broker
+
+
+def start(name):
+    """A broker with this configuration. Only its paths and its listener differ."""
+    broker = Broker('', 'mosquitto.db')
+    lines = manual.example(name)
+    for setting, value in (
+        ('global_plugin', os.environ['TEST_PLUGIN']),
+        ('persistence_location', broker.folder),
+        ('listener', f'0 {broker.address}'),
+    ):
+        lines = re.sub(f'(?m)^{setting} .*', f'{setting} {value}', lines)
+    broker.configuration = lines + 'log_dest stdout\n'
+    broker.start()
+    to_close.append(broker.close)
+    return broker
+
+
+def subscriber(broker, subscription):
+    client = Connection(broker.address, 'reader', 'reader')
+    client.subscribe(subscription, 1, 1)
+    return client
+
+
+def arrived(client):
+    for _ in range(3):  # the broker runs its timers between two packets
+        client.ping()
+    return [message.payload.decode() for message in client.take(set())]
+
+
+def cells(row):
+    return row.strip('|').split('|')
+
+
+def play(broker, table, column, subscription):
+    """A row has a time, the device's payload if it publishes, and in `column` the payload that arrives then."""
+    topic = subscription.partition('?')[0]
+    client = subscriber(broker, subscription)
+    now = 0
+    for row in map(cells, table.splitlines()[2:]):
+        minutes, seconds = map(int, row[0].split(':'))
+        before, now = now, 60 * minutes + seconds
+        if now > before:
+            broker.pass_time((now - before - 1) * 1000)
+            assert arrived(client) == [], f'{subscription}, a second before {row[0]}'
+            broker.pass_time(1000)
+        for payload in manual.code_spans(row[1]):
+            client.ping(publish_packets(topic, payload.encode(), 0, False, now))
+        assert arrived(client) == manual.code_spans(row[column]), f'{subscription} at {row[0]}'
+
+
+TIMELINES = [
+    pytest.param(table, column, option, id=option)
+    for table in manual.examples('option-timelines')
+    for column, title in enumerate(cells(table.splitlines()[0]))
+    for option in manual.code_spans(title)
+]
+
+
+@pytest.mark.parametrize('table, column, option', TIMELINES)
+def test_timeline(table, column, option):
+    play(start('configuration-alarms'), table, column, f'device?{option}')
+
+
+def test_a_zigbee_plug():
+    command, table = manual.examples('zigbee-plug')
+    play(start('configuration-plain'), table, 2, shlex.split(command)[-1])
+
+
+def test_an_alarm_survives_a_crash():
+    broker = start('configuration-alarms')
+    subscription = shlex.split(manual.example('recommended-client'))[-1]
+    client = subscriber(broker, subscription)
+    broker.pass_time(20_000)
+    client.ping(publish_packets('freezer/1', b'-18', 0, False, 1))
+    assert arrived(client) == []
+    broker.kill()
+    broker.start()
+    client = subscriber(broker, subscription)
+    assert arrived(client) == []
+    broker.pass_time(15 * 60_000)
+    assert arrived(client) == ['-18']
+
+
+def test_the_complete_configurations_have_the_lines_that_the_promises_are_tested_with():
+    recommended = set(manual.example('recommended-configuration').splitlines())
+    assert recommended <= set(manual.example('configuration-alarms').splitlines())
+    assert recommended <= set(''.join(manual.examples('tutorial-broker')).splitlines())

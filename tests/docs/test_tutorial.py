@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Types the commands of docs/tutorial.md, and compares their output. Only the port and the folder differ, and the
+broker's clocks stand still until the reader would wait."""
+
+import os
+import subprocess
+from pathlib import Path
+
+import manual
+import pytest
+from brokers import reserve_port
+from cases import to_close
+from process import Broker
+
+
+class Terminals:
+    def __init__(self):
+        self.clocks = Broker('', 'mosquitto.db')  # never started: the tutorial's broker uses its folder and clocks
+        self.clone = self.clocks.folder
+        (self.clone / 'scripts').symlink_to(manual.ROOT / 'scripts')
+        (self.clone / 'build').symlink_to(Path(os.environ['TEST_PLUGIN']).parents[1])
+        self.port, lock = reserve_port()
+        to_close.extend([self.clocks.temporary.cleanup, lock.close])
+        self.in_each, configure, start = manual.examples('tutorial-broker')
+        self.run(configure)
+        self.start_broker(start)
+
+    def start(self, commands):
+        script = (self.in_each + commands).replace('11883', str(self.port))
+        script = script.replace('/tmp/tutorial', f'{self.clone}/tutorial')
+        shell = subprocess.Popen(
+            ['sh', '-ec', script], cwd=self.clone, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+        )
+        to_close.append(shell.kill)
+        return shell
+
+    def run(self, commands):
+        shell = self.start(commands)
+        assert (shell.stdout.read(), shell.wait()) == ('', 0)
+
+    def await_log(self, text):
+        assert any(text in line for line in self.broker.stdout), text
+
+    def start_broker(self, command):
+        self.broker = self.start(f'exec env LD_PRELOAD="$TEST_PRELOAD" {command.strip()} -v')
+        self.await_log(' running\n')
+
+    def run_clients(self, commands):
+        self.run(commands)
+        for _ in commands.splitlines():
+            self.await_log('Received DISCONNECT')
+
+    def subscribe(self, command):
+        self.subscriber = self.start(f'exec {command.strip()} -t end')
+        self.await_log('Sending SUBACK')
+
+    def wait(self, seconds):
+        self.clocks.pass_time(seconds * 1000)
+
+    def printed(self):
+        """What the subscriber has printed since the last call."""
+        self.run_clients('mosquitto_pub -p 11883 -t end -m now')
+        lines = ''
+        while (line := self.subscriber.stdout.readline()) != 'end now\n':
+            assert line, f'the subscriber has ended after {lines}'
+            lines += line
+        return lines
+
+
+@pytest.fixture
+def terminals():
+    return Terminals()
+
+
+def test_a_filter(terminals):
+    subscribe, publish, output = manual.examples('tutorial-filter')
+    terminals.subscribe(subscribe)
+    terminals.run_clients(publish)
+    assert terminals.printed() == output
+
+
+def test_a_throttle(terminals):
+    subscribe, publish, output = manual.examples('tutorial-throttle')
+    first, newest = output.splitlines(keepends=True)
+    terminals.subscribe(subscribe)
+    terminals.run_clients(publish)
+    assert terminals.printed() == first
+    terminals.wait(5)
+    assert terminals.printed() == newest
+
+
+@pytest.mark.parametrize('is_slow_reader', [False, True])
+def test_an_alarm_survives_a_crash(terminals, is_slow_reader):
+    subscribe, publish, crash, start, come_back, output = manual.examples('tutorial-alarm')
+    terminals.run_clients(subscribe)
+    terminals.run_clients(publish)
+    terminals.wait(11)
+    terminals.await_log('Saving in-memory database')
+    if is_slow_reader:
+        terminals.wait(60)
+    terminals.run_clients('mosquitto_pub -p 11883 -t saved -n')  # the broker answers when it has saved
+    terminals.run(crash)
+    assert terminals.broker.wait() == -9
+    terminals.wait(5)
+    terminals.start_broker(start)
+    terminals.subscribe(come_back)
+    if not is_slow_reader:
+        assert terminals.printed() == ''
+        terminals.wait(60)
+    assert terminals.printed() == output
