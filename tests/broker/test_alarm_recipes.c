@@ -233,7 +233,8 @@ static void find_lives(const struct manual_block *block, bool is_on_a_page[]) {
             while (i < N_ROWS(lives) && strcmp(lives[i].filter, recipe) != 0) {
                 i++;
             }
-            REQUIRE(i < N_ROWS(lives), "%s:%zu: add a life for %s", block->page, block->line, recipe);
+            REQUIRE(i < N_ROWS(lives), "%s:%zu: add a life for %s", block->page, block->line,
+                    recipe);
             is_on_a_page[i] = true;
         }
     }

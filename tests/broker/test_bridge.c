@@ -123,8 +123,7 @@ static void test_a_fleet(void) {
                                  "password_file ",
                                  "password_file @DIR@/passwords\n",
                                  NULL};
-    broker_configure(hub, PLUGIN NO_STATE "%s",
-                     adapted_example("fleet-hub", lines));
+    broker_configure(hub, PLUGIN NO_STATE "%s", adapted_example("fleet-hub", lines));
     broker_run(hub);
     for (int i = 0; i < 2; i++) {
         const char *name = (const char *[]){"edge-1", "SN2"}[i];
@@ -438,8 +437,7 @@ static void test_the_hub_fetches_from_an_edge(void) {
     char address[64];
     snprintf(address, sizeof address, "address 127.0.0.1:%d\n" END_TOPIC, broker_port(source, 1));
     const char *const lines[] = {"address edge-1", address, NULL};
-    struct broker *hub = broker_start(
-        LISTENER("") "%s", adapted_example("hub-fetches", lines));
+    struct broker *hub = broker_start(LISTENER("") "%s", adapted_example("hub-fetches", lines));
     REQUIRE(broker_await_log(source, "Sending SUBACK to hub"), "the bridge does not subscribe");
     struct client *sensor = client_open(source, "sensor");
     struct client *reader = collector(hub);

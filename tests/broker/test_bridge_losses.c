@@ -189,8 +189,7 @@ static struct broker *start_star_edge(struct broker *hub) {
     snprintf(address, sizeof address, "address 127.0.0.1:%d\nrestart_timeout 1\n",
              broker_port(hub, 2));
     const char *const lines[] = {"address hub.example.net", address, NULL};
-    return broker_start(PLUGIN NO_STATE LISTENER("") "%s",
-                        adapted_example("star-edge", lines));
+    return broker_start(PLUGIN NO_STATE LISTENER("") "%s", adapted_example("star-edge", lines));
 }
 
 static struct client *star_reader(struct broker *broker) {

@@ -71,7 +71,8 @@ static void take_block(const char *info, const char *text) {
 
 static void read_document(void) {
     memset(&document, 0, sizeof document);
-    for (struct manual_block *block = manual_examples("client-examples"); block != NULL; block = block->next) {
+    for (struct manual_block *block = manual_examples("client-examples"); block != NULL;
+         block = block->next) {
         take_block(block->fence, block->text);
     }
 }
@@ -119,7 +120,8 @@ static void check_example(const char *interpreter, const struct example *example
     for (unsigned i = 0; i < example->subscriptions; i++) {
         REQUIRE(broker_await_log(broker, "Sending SUBACK to "), "%s", example->code);
     }
-    struct program *publisher = start_code(broker, "sh", "messages", manual_example("client-messages"));
+    struct program *publisher =
+        start_code(broker, "sh", "messages", manual_example("client-messages"));
     int status = program_end(publisher, 0);
     CHECK(status == 0, "publishing: %d", status);
 

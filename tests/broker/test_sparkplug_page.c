@@ -89,7 +89,8 @@ static void test_each_subscription_prints_what_the_page_shows(void) {
     const char *commands[MAX_EXAMPLES];
     struct program *subscribers[MAX_EXAMPLES];
     size_t n = 0;
-    for (struct manual_block *block = manual_examples("sparkplug-subscriptions"); block != NULL; block = block->next, n++) {
+    for (struct manual_block *block = manual_examples("sparkplug-subscriptions"); block != NULL;
+         block = block->next, n++) {
         REQUIRE(n < MAX_EXAMPLES, "too many examples");
         commands[n] = block->text + strlen("$ ");
         subscribers[n] = start_command(commands[n], broker, "-k 3600 -t end");

@@ -301,8 +301,7 @@ static void test_a_value_on_a_topic_of_its_own(void) {
     edge =
         broker_new(PLUGIN NO_STATE "plugin_opt_config_file @DIR@/values.json\n" LISTENER("") "%s",
                    adapted_example("value-bridge", lines));
-    broker_write_file(edge, "values.json",
-                      manual_example("value-filter"));
+    broker_write_file(edge, "values.json", manual_example("value-filter"));
     broker_run(edge);
     await_count(edge, "Received SUBACK from local.temperature", 1);
     device = client_open(edge, "device");

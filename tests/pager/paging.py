@@ -44,7 +44,11 @@ class Broker(stage.Broker):
     """It saves only when it is told to, or stops."""
 
     def __init__(self, lines='', plugin=PLUGIN):
-        super().__init__(plugin + manual.example('recommended-configuration') + 'autosave_interval 0\n' + lines, 'pager', manual.example('pager-acl'))
+        super().__init__(
+            plugin + manual.example('recommended-configuration') + 'autosave_interval 0\n' + lines,
+            'pager',
+            manual.example('pager-acl'),
+        )
         subprocess.run(
             ['mosquitto_passwd', '-b', self.folder / 'passwords', 'check', PASSWORD],
             env={'PATH': PATH},
