@@ -11,6 +11,8 @@ from cases import to_close
 from connection import Connection, publish_packets
 from process import Broker
 
+TOLERANCE_MS = 500  # the timelines show whole seconds
+
 
 def start(name):
     """A broker with this configuration. Only its paths and its listener differ."""
@@ -48,16 +50,17 @@ def play(broker, table, column, subscription):
     """A row has a time, the device's payload if it publishes, and in `column` the payload that arrives then."""
     topic = subscription.partition('?')[0]
     client = subscriber(broker, subscription)
-    now = 0
+    now_ms = -2 * TOLERANCE_MS
     for row in map(cells, table.splitlines()[2:]):
         minutes, seconds = map(int, row[0].split(':'))
-        before, now = now, 60 * minutes + seconds
-        if now > before:
-            broker.pass_time((now - before - 1) * 1000)
-            assert arrived(client) == [], f'{subscription}, a second before {row[0]}'
-            broker.pass_time(1000)
+        row_ms = (60 * minutes + seconds) * 1000
+        broker.pass_time(row_ms - TOLERANCE_MS - now_ms)
+        assert arrived(client) == [], f'{subscription} before {row[0]}'
+        broker.pass_time(TOLERANCE_MS)
         for payload in manual.code_spans(row[1]):
-            client.ping(publish_packets(topic, payload.encode(), 0, False, now))
+            client.ping(publish_packets(topic, payload.encode(), 0, False, row_ms))
+        broker.pass_time(TOLERANCE_MS)
+        now_ms = row_ms + TOLERANCE_MS
         assert arrived(client) == manual.code_spans(row[column]), f'{subscription} at {row[0]}'
 
 
@@ -90,7 +93,7 @@ def test_an_alarm_survives_a_crash():
     broker.start()
     client = subscriber(broker, subscription)
     assert arrived(client) == []
-    broker.pass_time(15 * 60_000)
+    broker.pass_time(15 * 60_000 + TOLERANCE_MS)
     assert arrived(client) == ['-18']
 
 

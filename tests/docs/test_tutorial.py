@@ -55,7 +55,8 @@ class Terminals:
         self.await_log('Sending SUBACK')
 
     def wait(self, seconds):
-        self.clocks.pass_time(seconds * 1000)
+        """A little longer, because the plugin rounds its timers up."""
+        self.clocks.pass_time(seconds * 1000 + 500)
 
     def printed(self):
         """What the subscriber has printed since the last call."""
