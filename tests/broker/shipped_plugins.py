@@ -1,0 +1,192 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Beside each plugin in Mosquitto's source, a client without a filter sees the same with and without our plugin."""
+
+import json
+import os
+import re
+import signal
+import socket
+import subprocess
+import sys
+from pathlib import Path
+
+import mqtt
+import pytest
+from brokers import reserve_port
+from cases import to_close
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / 'tests/promises'))
+from connection import PATIENCE_S, read_publish  # noqa: E402
+from process import Broker  # noqa: E402
+
+SOURCE = ROOT / '.deps/mosquitto-source'
+PLUGINS = {file.parent.name: file.parent for file in sorted(SOURCE.glob('plugins/**/*.c'))}
+if not PLUGINS and 'CI' not in os.environ:
+    pytest.skip("Mosquitto's source is missing: run scripts/broker --source", allow_module_level=True)
+
+OURS = f'global_plugin {os.environ["TEST_PLUGIN"]}\n'
+USER, PASSWORD = 'wildcard', 'secret'  # wildcard-temp lets only this user subscribe to #
+SYS_INTERVAL_MS = 10_000
+OPTIONS = {
+    'acl-file': 'plugin_opt_acl_file acl',
+    'deny-protocol-version': 'password_file passwords',
+    'dynamic-security': 'plugin_opt_config_file dynsec.json',
+    'password-file': 'plugin_opt_password_file passwords',
+    'tick-interval': 'plugin_opt_interval 1',
+}
+# delayed-auth waits for seconds, and refuses random clients. With these edits it admits each at the next tick.
+PROMPT_AUTH = {'secs > 5': 'true', 'random()': '0', 'next_s = 1': 'next_s = 0'}
+# Some plugins act only on one of these.
+TOPICS = 't/1', 'input/1', 'device/1/data/uplink', 'spBv1.0/g/NBIRTH/n'
+# These figures count hidden sessions, our own messages or the bytes of filters. Only their topics are compared.
+COUNTERS = re.compile(
+    r'\$SYS/broker/(clients/(disconnected|inactive|maximum|total)|(shared_)?subscriptions/|retained messages/'
+    r'|heap/|store/|messages/stored|plugin/events/|(load/)?bytes/|(load|messages|publish)/.*sent)'
+)
+
+
+def build(name, folder):
+    if PLUGINS[name].parent.name != 'examples':
+        return Path(os.environ['MOSQUITTO_PLUGINS'], f'mosquitto_{name.replace("-", "_")}.so')
+    module = folder / f'{name}.so'
+    files = list(PLUGINS[name].glob('*.c'))
+    if name == 'delayed-auth':
+        text = files[0].read_text()
+        for old, new in PROMPT_AUTH.items():
+            assert old in text
+            text = text.replace(old, new)
+        files = [folder / 'prompt.c']
+        files[0].write_text(text)
+    includes = [f'-I{SOURCE / part}' for part in ('.', 'include', 'deps')]
+    subprocess.run(['cc', '-shared', '-fPIC', *includes, *files, '-o', module], check=True)
+    return module
+
+
+def write_access_files(broker):
+    broker.write('acl', f'user {USER}\ntopic #\ntopic $SYS/#\n')
+    broker.write('passwords', '')
+    program = Path(os.environ['MOSQUITTO_BIN'], 'mosquitto_passwd')
+    subprocess.check_output([program, '-H', 'sha512-pbkdf2', '-b', 'passwords', USER, PASSWORD], cwd=broker.folder)
+    user = {'username': USER, 'encoded_password': (broker.folder / 'passwords').read_text().strip().split(':')[1]}
+    access = dict.fromkeys(['publishClientSend', 'publishClientReceive', 'subscribe', 'unsubscribe'], True)
+    broker.write('dynsec.json', json.dumps({'defaultACLAccess': access, 'clients': [user]}))
+
+
+def start(lines):
+    broker = Broker('', 'mosquitto.db')
+    broker.port, lock = reserve_port()
+    broker.configuration = f'''
+log_dest stdout
+log_dest stderr
+set_tcp_nodelay true
+allow_anonymous true
+listener {broker.port} 127.0.0.1
+persistence_location {broker.folder}/
+{lines}
+'''
+    write_access_files(broker)
+    to_close.extend([lock.close, broker.close])
+    assert broker.try_start(), broker.log()
+    return broker
+
+
+class Client:
+    def __init__(self, broker, name):
+        self.socket = socket.create_connection(('127.0.0.1', broker.port), PATIENCE_S)
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, True)
+        to_close.append(self.socket.close)
+        self.packets = mqtt.read_packets(self.socket.makefile('rb'))
+        self.messages = []
+        body = bytearray(mqtt.connection(name, USER, clean_start=True) + mqtt.text(PASSWORD))
+        body[7] |= 0x40  # the flag for a password
+        assert self.ask(mqtt.packet(mqtt.CONNECT, body), mqtt.CONNACK)[1] == 0
+
+    def ask(self, request, answer_type):
+        self.socket.sendall(request)
+        for first_byte, body in self.packets:
+            if first_byte == answer_type:
+                return body
+            assert first_byte & 0xF0 == mqtt.PUBLISH
+            self.messages.append(read_publish(first_byte, body))
+        raise ConnectionError('the broker has closed the connection')
+
+    def subscribe(self, *topics):
+        codes = self.ask(mqtt.packet(mqtt.SUBSCRIBE, mqtt.subscription(topics)), mqtt.SUBACK)[-len(topics) :]
+        assert not any(codes)
+
+    def turns(self):
+        """Let the broker's loop run until the plugins have sent what is due."""
+        for _ in range(8):
+            self.ask(mqtt.packet(mqtt.PINGREQ), mqtt.PINGRESP)
+
+    def leave(self):
+        self.socket.sendall(mqtt.packet(mqtt.DISCONNECT))
+        list(self.packets)
+
+    def view(self):
+        """The messages of each topic, in order."""
+        topics = {}
+        for message in self.messages:
+            if COUNTERS.match(message.topic):
+                topics[message.topic] = 'any'
+            elif not message.topic.startswith('$SYS/broker/subscription-filter/'):
+                topics.setdefault(message.topic, []).append(message)
+        return topics
+
+
+def observe(lines, subscriptions):
+    """What an early and a late subscriber see, while another client has these subscriptions."""
+    broker = start(lines)
+    early, other = Client(broker, 'early'), Client(broker, 'other')
+    early.turns()
+    early.subscribe('#', '$SYS/#')
+    other.subscribe(*subscriptions)
+    for topic in TOPICS:
+        for payload in b'1', b'22':
+            early.ask(mqtt.publication(topic, payload, retain=payload == b'1', qos=1), mqtt.PUBACK)
+    broker.pass_time(SYS_INTERVAL_MS)
+    other.turns()
+    assert any(b'22' in message.payload for message in other.messages)
+    other.leave()
+    if 'delayed-auth' not in lines:  # it would disconnect everybody
+        broker.process.send_signal(signal.SIGHUP)
+    early.turns()
+    broker.pass_time(SYS_INTERVAL_MS)
+    early.turns()
+    late = Client(broker, 'late')
+    late.subscribe('#', '$SYS/#')
+    late.turns()
+    broker.process.terminate()
+    assert broker.process.wait(PATIENCE_S) == 0, broker.log()
+    return early.view(), late.view()
+
+
+@pytest.mark.parametrize('name', PLUGINS)
+def test_a_client_without_a_filter_sees_no_difference(name, tmp_path, monkeypatch):
+    monkeypatch.setenv('MOSQUITTO_PASSWORD', PASSWORD)
+    lines = f'global_plugin {build(name, tmp_path)}\n{OPTIONS.get(name, "")}\n'
+    if name != 'persist-sqlite':
+        lines += 'persistence true\n'
+    without = observe(lines, ['#', '$share/g/u/+'])
+    beside = observe(OURS + lines, ['%23?every:1s', '$share/g/u/%2B?x=1'])
+    for wanted, seen in zip(without, beside):
+        assert {'t/1', '$SYS/broker/version'} <= wanted.keys()
+        assert seen == wanted
+
+
+def test_a_bridge_forwards_no_hidden_identifier(tmp_path):
+    remote = start('')
+    reader = Client(remote, 'reader')
+    reader.subscribe('edge/#')
+    local = start(f'''{OURS}
+global_plugin {build('connection-state', tmp_path)}
+connection up
+address 127.0.0.1:{remote.port}
+topic # out 0 $SYS/broker/connection/client/ edge/
+''')
+    for name in 'first', 'second':
+        Client(local, name).turns()
+        while read_publish(*next(reader.packets)).topic != f'edge/{name}/state':
+            pass
+    assert 'disconnected' not in remote.log()
