@@ -101,7 +101,7 @@ NAMED = {
     'JSON above a table': [*OBJECTS, 'at,id,t,h', '1,c,30,1'],
     'a record below a table': ['at,id,t,h', '1,c,30,1', '{"tst":2,"at":9000,"id":"d","topic":"c","payload":{"t":30}}'],
 }
-FLAGS = [(), ('--time-column', 'at'), ('--topic-column', 'id')]
+FLAGS = [(), ('--time-column', 'at'), ('--topic-column', 'id'), ('--payload-column', 't')]
 
 
 def logs(old: Build, new: Build, _: Random) -> Iterator[Difference]:
