@@ -145,6 +145,15 @@ const [LEAK, POWER, T, H, BARE] = [
 const NEW_LEAK = 'New alarm: #?becomes&.water_leak=true';
 
 const cases = {
+    'switches and buttons pass a throttle': () =>
+        // prettier-ignore
+        checkExamples([
+            ['z/+?every:5m', LEAK, 'quick', {}, 'z/+?every:5m&unless:changed:.water_leak'],
+            ['z/+?every:5m&unless:.action', T, 'quick', {}, 'z/+?every:5m&unless:.action&unless:changed:.t'],
+            ['z/+?every:5m&unless:changed:.h', T, 'quick', {}, 'z/+?every:5m&unless:changed:.h,.t'],
+            ['z/+?every:5m&unless:changed:.h,.t', T, 'quick', {}, 'z/+?every:5m&unless:changed:.h,.t'],
+            ['z/+?every:5m&unless:changed:.h', LEAK, 'unless', {}, 'z/+?every:5m&unless:changed:.h&unless:.water_leak'],
+        ]),
     'a second alarm is a question': () =>
         // prettier-ignore
         checkExamples([
@@ -706,15 +715,19 @@ function checkControls(menu, item, changes, before) {
         const wanted = (isAny ? anyPath(menu.field) : menu.field?.path) + relation + value;
         const isPresent =
             control == 'if' && (value == '' || read(menu.filter).conditions.some(({text}) => text == wanted));
+        /* "Both at once" keeps the filter's per: anyway, so choosing that field may change nothing. */
+        const isKept =
+            read(menu.filter).options.includes(`per:${setting.per}`) &&
+            before.outcome.proposals.some(({name}) => name == 'both');
         const what = `${item.name} with ${JSON.stringify(changed)} gives ${resultOf(after)}`;
         if (resultOf(after) == resultOf(before))
-            assert(isPresent || !after.lit.includes(control), `${control} is lit, but does not count: ${what}`);
+            assert(isPresent || isKept || !after.lit.includes(control), `${control} is lit, but does not count: ${what}`);
         else assert(after.lit.includes(control), `${control} is dimmed, but counts: ${what}`);
     }
 }
 
 const ITEMS_AND_ANSWERS =
-    'condition once ends remind lasted finished changed ignore unless every mean get only like below all quiet ' +
+    'condition once ends remind lasted finished changed ignore quick unless every mean get only like below all quiet ' +
     'new add both replace band new-if add-if replace-if band-if';
 
 function randomChanges(menu, item) {

@@ -341,7 +341,7 @@ def test_ten_jobs_in_one_visit() -> None:
         check(subscription == expected, subscription)
         check_steps(broker, subscription, steps)
     open_snippets()
-    says('[data-name="Default filter"]', '1 has not arrived so far: zigbee2mqtt/freezer')
+    says('[data-name="1. Bridge"]', 'topic zigbee2mqtt/freezer in 1')
     says('[data-name="Node-RED"]', 'switch off "Automatically unsubscribe when disconnecting"')
     check(
         snippet('Node-RED') == '$share/?becomes&.temperature>-15.5/zigbee2mqtt/freezer',

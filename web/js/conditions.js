@@ -33,8 +33,10 @@ const OPTIONS = {
     'skip:first': ['becomes raises no alarm at the start', 'not at the start'],
     'spike:': ['drop a single jump, as in spike:.temperature:5', 'drop single jumps of …'],
     'unless:': ['at once if one of these fields is set', 'always deliver …'],
+    'unless:changed:': ['at once if one of these fields has changed', 'changes of … at once'],
 };
 const TAKES_FIELDS = /^(changed|except|get|max|mean|min|only|per|spike|unless):/;
+const ALWAYS_DELIVERS = /^unless:(?!changed:)/;
 const ALARM = /^(becomes|silent)/;
 const TIMED_ALARM = /^(becomes|silent):/;
 
@@ -53,10 +55,10 @@ const RELATIONS = {
 /* ---- the parts of a filter ---- */
 
 /** The key of an option in OPTIONS. @param {string} option */
-const kindOf = (option) => option.replace(/:.*/s, ':').replace('skip:', 'skip:first');
+const kindOf = (option) => option.replace(/^(unless:changed|[^:]*):.*/s, '$1:').replace('skip:', 'skip:first');
 
 /** What follows the colon. @param {string} option */
-const argumentOf = (option) => option.replace(/^[^:]*:?/, '');
+const argumentOf = (option) => option.replace(/^(unless:changed:|[^:]*:?)/, '');
 
 /** @param {string} clause */
 const isOption = (clause) => !/[=<>]/.test(clause) && Object.hasOwn(OPTIONS, kindOf(clause));
@@ -169,9 +171,7 @@ function inWords(part, parts) {
     const argument =
         kindOf(part) == 'spike:' ? argumentOf(part).replace(/:([\d.]+)(?=,|$)/g, ' by more than $1') : argumentOf(part);
     return words.replace('…', () =>
-        time
-            ? counted(time[0], UNITS[time[1]])
-            : plainText(argument.replace(/^changed:/, 'changes of ').replaceAll(',', ', ')),
+        time ? counted(time[0], UNITS[time[1]]) : plainText(argument.replaceAll(',', ', ')),
     );
 }
 

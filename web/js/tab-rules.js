@@ -33,7 +33,7 @@ const ruleRow = ({name, topic, read, write, judged, deniedReads, deniedWrites, n
 function describeInForce({configFile, rules, defaultFilters, formats}) {
     if (!configFile)
         return 'The plugin has no config_file. For rules, set plugin_opt_config_file directly below the line that loads it, and restart.';
-    const where = defaultFilters ? ' The tab "Clients" shows who has got a default filter.' : '';
+    const where = defaultFilters ? ' The tab "Clients" shows who has got a default filter, and which are unused.' : '';
     return `In force: ${counted(rules, 'rule')}, ${counted(defaultFilters, 'default filter')} and ${counted(formats, 'format')}.${where}`;
 }
 
