@@ -1,0 +1,173 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""What the web console offers to users of Home Assistant. The copied texts then run on a real broker."""
+
+import json
+
+import pytest
+from broker import CONTROL, Client
+from home_assistant import BUTTON, CLIMATE, LEAK, PLUG, ZIGBEE, Connection, House, config_file, use_zigbee_devices
+from page import (
+    await_counts,
+    browser,
+    check_accessibility,
+    click_row,
+    copy,
+    has_value,
+    open_page,
+    open_snippets,
+    says,
+    start,
+    texts,
+    try_filter,
+)
+
+pytestmark = pytest.mark.usefixtures('console')
+
+
+def await_filter(filter):
+    """The page has caught up, so that nothing moves under the pointer."""
+    browser.wait(f'offered?.filter == {filter!r} && replay?.expression == offered.expression')
+    await_counts()
+    browser.run('showMessages()')
+
+
+def open_devices():
+    broker = start()
+    open_page(broker.address + '#topic=zigbee2mqtt/%2B', as_tree=True)
+    await_counts()
+    messages = [
+        (PLUG, '{"state":"ON","power":60}'),
+        (BUTTON, '{"action":"single"}'),
+        (BUTTON, '{"linkquality":80}'),
+        (LEAK, '{"water_leak":false}'),
+    ]
+    Client(broker).publish(messages)
+    browser.wait(f'replay.live.all == {len(messages)}')
+    await_filter('')
+    return broker
+
+
+def choose(device, field, item):
+    click_row('#messages', device)
+    browser.wait('verdict')
+    click_row('#payload', field)
+    browser.click(f'[data-choice={item}] button')
+
+
+def follow_advice(button, path):
+    click_row('#delays', button)
+    says('#filter-offers', path)
+    browser.click(f'#filter-offers > :nth-child({texts("#filter-offers .code").index(path) + 1})')
+
+
+def test_throttle_keeps_switches_and_buttons_quick():
+    open_devices()
+    choose('plug', 'power', 'every')
+    await_filter('every:1m')
+    warning = 'This throttle also delays switches, and can lose presses of a button.'
+    says('#delays', warning)
+    assert texts('[data-name="Default filter"] .caution')[0].endswith(warning)
+    check_accessibility()
+    follow_advice('Switch', '.state')
+    await_filter('every:1m&unless:changed:.state')
+    says('#delays', 'This throttle can lose presses of a button.')
+    choose('leak', 'water_leak', 'quick')
+    await_filter('every:1m&unless:changed:.state,.water_leak')
+    follow_advice('Button', '.action')
+    await_filter('every:1m&unless:changed:.state,.water_leak&unless:.action')
+    says('#parts', 'changes of .state, .water_leak at once')
+    assert browser.text('#delays') == ''
+    open_snippets()
+    house = House(config_file(copy('Default filter')), ZIGBEE)
+    use_zigbee_devices(house)
+    house.check_throttled()
+
+
+def test_advice_fits_the_filter():
+    open_devices()
+    for filter, advice in (
+        ('every:1m&only:.power', ['Button']),
+        ('every:1m&unless:.action', ['Switch']),
+        ('every:1m&get:.power', []),
+        ('spike:.power:5&every:1m', []),
+        ('changed', []),
+        ('every:1m&mean:.power&sql:.power < 9000', ['Switch', 'Button']),
+    ):
+        try_filter('zigbee2mqtt/+', filter)
+        await_filter(filter)
+        assert [text.split(':')[0] for text in texts('#delays button')] == advice, filter
+    follow_advice('Switch', '.state')
+    has_value('#filter', 'every:1m&mean:.power&unless:changed:.state&sql:.power < 9000')
+    browser.send('POST', '/back')
+    has_value('#filter', filter)
+
+
+@pytest.mark.parametrize(
+    'topic, filter, device',
+    [('#', 'becomes&.water_leak=true', LEAK), (CLIMATE, 'silent:1m', CLIMATE)],
+    ids=['all_topics', 'topic_with_a_space'],
+)
+def test_alarm_reaches_an_automation(topic, filter, device):
+    broker = open_devices()
+    try_filter(topic, filter)
+    await_filter(filter)
+    open_snippets()
+    says('#uses', 'Alarms that come while Home Assistant is down are lost')
+    assert not texts('[data-name="Default filter"]')
+    bridge = copy('1. Bridge')
+    assert f'address 127.0.0.1:{broker.port}\n' in bridge
+    browser.send('POST', '/refresh')  # the parts of two visits fit together
+    open_snippets()
+    entry, automation = copy('2. Its default filter'), copy('3. Automation')
+    house = House(config_file(entry), ZIGBEE, bridge.replace(f':{broker.port}', ':{port}'), automation)
+    use_zigbee_devices(house)
+    house.check_last_states()
+    [notification] = house.home.take_notifications()
+    assert f'/{device}: ' in notification
+
+    house.report(LEAK, {'water_leak': True}, retain=True)
+    house.restart_broker()
+    house.report(LEAK, {'water_leak': False}, retain=True)
+    house.home.take_notifications()
+    house.home.reconnect()
+    assert house.home.take_notifications() == []
+
+
+def test_bridge_names_its_obstacles():
+    open_page(start().address)
+    open_snippets()
+    for i, topic in enumerate(('a/"b c"', 'a/b?', 'a/b ', 'a/{{b}}', '$alarm/#')):
+        try_filter(topic, f'becomes&.n={i}')
+        await_filter(f'becomes&.n={i}')
+        says('#uses', 'A bridge cannot carry these topics')
+        assert not texts('[data-name="1. Bridge"]')
+    browser.run('listeners = [{protocol: "mqtt", port: 8883, tls: true}]')
+    try_filter('a', 'silent:1m')
+    says('[data-name="1. Bridge"]', 'Also add "listener 1883 127.0.0.1"')
+    says('[data-name="1. Bridge"]', 'address 127.0.0.1:1883')
+
+
+def test_default_filter_that_no_client_has():
+    entries = [
+        {'name': 'exception', 'topic': 'other/#'},
+        {'name': 'zigbee', 'for': "$username = 'ha'", 'topic': 'zigbee2mqtt/+', 'filter': 'every:1m'},
+    ]
+    files = [('config', json.dumps({'subscriptions': entries}))]
+    broker = start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/config\n', files=files)
+    Connection(broker, 'homeassistant').subscribe(PLUG)
+    open_page(broker.address + '#filters')
+    assert texts('#unused td') == ['zigbee', "$username = 'ha'", 'zigbee2mqtt/+', 'every:1m']
+    says('#unused-card', 'Default filters that no client has')
+    check_accessibility()
+    Connection(broker, 'ha').subscribe(PLUG)
+    says('#filters', 'given by zigbee')
+    browser.wait('document.querySelector("#unused-card").hidden')
+
+
+def test_older_plugin_is_asked_only_once():
+    open_page(start().address)
+    n_asked = browser.run('''const original = ask;
+        let n = 0;
+        ask = (command, ...rest) => original(command == 'listDefaultFilters' ? 'unknown' + ++n : command, ...rest);
+        return showFilters().then(showFilters).then(() => n)''')
+    assert n_asked == 1
