@@ -6,43 +6,23 @@
 # shellcheck source=tests/install/cases.sh
 . "$(dirname "$0")/cases.sh"
 . "$root/scripts/lib/systems.sh"
+. "$root/tests/install/official_image.sh"
 . "$root/tests/install/small_broker.sh"
 
 [ -n "${TEST_LONG:-}" ] || skip_all 'only in long runs'
 unshare --net --mount true 2> /dev/null || skip_all 'it needs root, and namespaces'
 
-export BUILDAH_ISOLATION=chroot CONTAINERS_STORAGE_CONF=$work/storage.conf
-printf '[storage]\ndriver = "vfs"\ngraphroot = "%s/images"\nrunroot = "%s/run"\n' "$work" "$work" > "$CONTAINERS_STORAGE_CONF"
 source=$("$root/scripts/broker" --source)
-
-# Make image $1 of folder $2.
-import_image() {
-    local container
-    container=$(buildah from scratch)
-    buildah add -q "$container" "$2" /
-    buildah config --env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$container"
-    buildah commit -q --rm "$container" "docker.io/$1"
-}
 
 make_debian() {
     unshare --mount mmdebstrap --variant=minbase --dpkgopt=force-unsafe-io trixie "$work/debian" "$(debian_mirror)"
     import_image library/debian:13-slim "$work/debian"
 }
 
-# busybox and musl, with the official entry point.
 make_official_image() {
-    local image=$work/alpine applet
-    build_small_broker musl "$image/usr/sbin/mosquitto"
-    install -D -t "$image/bin" "$(command -v busybox)"
-    for applet in $(busybox --list | grep -vx busybox); do
-        ln -s busybox "$image/bin/$applet"
-    done
-    install -D -t "$image/lib" /lib/ld-musl-*.so.1
-    install "$source/docker/2.1-alpine/docker-entrypoint.sh" "$image"
-    mkdir -p "$image"/{etc,usr/lib,mosquitto/{config,data}}
-    printf '%s\n' root:x:0:0::/: mosquitto:x:1883:1883::/: > "$image/etc/passwd"
-    printf '%s\n' root:x:0: mosquitto:x:1883: > "$image/etc/group"
-    import_image library/eclipse-mosquitto:2.1-alpine "$image"
+    build_small_broker musl "$work/alpine/usr/sbin/mosquitto"
+    install -D -t "$work/alpine/lib" /lib/ld-musl-*.so.1
+    import_official_image "$work/alpine"
 }
 
 # Debian with nginx and a broker, but without go-auth and the start scripts.

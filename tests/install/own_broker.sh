@@ -11,6 +11,7 @@
 # Each case gets a copy.
 {
     make_system testing --include=mosquitto
+    add_clone
     printf '%s\n' 'listener 0 /run/mosquitto/socket' 'allow_anonymous true' 'log_dest stderr' > "$system/etc/mosquitto/conf.d/local.conf"
     chroot "$system" install -d -o mosquitto /run/mosquitto
     mv "$system" "$work/clean"

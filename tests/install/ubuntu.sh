@@ -15,6 +15,7 @@ archive=$work/mosquitto_$pinned.orig.tar.gz
 
 make_ubuntu() {
     make_system trixie
+    add_clone
     printf '#!/bin/bash\nset -o pipefail\n/usr/bin/apt-get "$@" | sed s/Debian/Ubuntu/g\n' > "$system/usr/local/bin/apt-get"
     chmod +x "$system/usr/local/bin/apt-get"
     install -m 644 "$archive" "$system/mosquitto.tar.gz"

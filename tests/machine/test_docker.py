@@ -1,0 +1,47 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""compose.yaml in Debian's Docker engine. build.sh says how the image differs from the real one."""
+
+import manual
+import pytest
+from steps import PUBLISH, add_filter, add_rule, first_delivery, read_column
+
+
+@pytest.fixture(autouse=True)
+def container(machine):
+    machine.run('sudo systemctl disable --now mosquitto; sudo systemctl enable --now docker')
+    machine.run('docker load --input ../image.tar')
+    machine.run(manual.example('install-docker').strip() + ' --detach')
+    await_broker(machine)
+    add_filter(machine)
+
+
+def await_broker(machine):
+    assert machine.run('docker compose ps --all --format "{{.State}}"') == 'running'
+    machine.wait_for(f'{PUBLISH} -t ready -n')
+
+
+def test_docker_starts_a_reloaded_broker_at_the_next_boot(machine):
+    [conf], _, [restart], [logs] = read_column('configuration-places', 'docker')
+    [config_file], [setting, above], [reload] = read_column('config-file-steps', 'docker')
+    machine.append(config_file, '{}')
+    machine.edit(conf, f'^{above} .*', rf'&\n{setting}')
+    machine.run(restart)
+    await_broker(machine)
+    add_rule(machine, config_file)
+    machine.run(reload)
+    machine.wait_for(f'{logs} | grep "in force: 1 rule"')
+
+    machine.reboot()
+    await_broker(machine)
+    assert first_delivery(machine) == '26'
+    machine.run('curl -sS http://localhost:8080/ | cmp - web/index.html')
+
+
+def test_docker_starts_the_broker_after_the_advice_for_upgraders(machine):
+    machine.run('docker compose kill -s HUP mosquitto')
+    machine.run(manual.example('docker-after-kill'))
+    await_broker(machine)
+
+    machine.reboot()
+    await_broker(machine)
+    assert first_delivery(machine) == '26'
