@@ -236,7 +236,7 @@ static void test_mqtt_js(void) {
     }
     check_examples("js", "node", 5);
     static const char options[] = "protocolVersion: 5, clientId: 'alarms', clean: false, "
-                                  "properties: { sessionExpiryInterval: 86400 }";
+                                  "properties: { sessionExpiryInterval: 4294967295 }";
     CHECK(keeps_its_watchdog("js", "node",
                              USER("protocolVersion: 5", options, "1m')", "1m', { qos: 1 })")),
           "for alarms");
