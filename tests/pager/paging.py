@@ -20,6 +20,9 @@ EXAMPLE = stage.ROOT / 'examples/pager'
 PATH = os.environ['MOSQUITTO_BIN'] + ':/usr/bin:/bin'
 PASSWORD = 'pager #password%'
 PLUGIN = f'global_plugin {os.environ["TEST_PLUGIN"]}\nplugin_opt_sys_interval 1\nplugin_opt_per_topic true\n'
+PLUGIN += manual.example('pager-settings')
+STATES = ['OK', 'WARNING', 'CRITICAL', 'UNKNOWN']
+WATCHDOG = 'freezer/%2B?silent:1h'
 LEAKS = 'freezer/%23?becomes&$payload!=ok'
 
 # The command fails while the file `down` exists, and hangs while `slow` exists. For the payload "bad", it fails until
@@ -43,11 +46,11 @@ def together(*cases):
 class Broker(stage.Broker):
     """It saves only when it is told to, or stops."""
 
-    def __init__(self, lines='', plugin=PLUGIN):
+    def __init__(self, lines='', plugin=PLUGIN, acl=''):
         super().__init__(
             plugin + manual.example('recommended-configuration') + 'autosave_interval 0\n' + lines,
             'pager',
-            manual.example('pager-acl'),
+            acl + manual.example('pager-acl'),
         )
         subprocess.run(
             ['mosquitto_passwd', '-b', self.folder / 'passwords', 'check', PASSWORD],
@@ -106,6 +109,17 @@ class Pager(stage.Process):
 def start(lines='', **settings):
     broker = Broker(lines)
     return broker, Pager(broker, **settings)
+
+
+def expect_result(broker, pattern, watchdogs=0, **variables):
+    """Run the check."""
+    login = (EXAMPLE / 'check.conf').read_text().replace('1883', str(broker.port)).replace('PASSWORD', PASSWORD)
+    for name in 'mosquitto_sub', 'mosquitto_rr':
+        broker.write(name, login)
+    usual = {'PATH': PATH, 'XDG_CONFIG_HOME': broker.folder, 'MIN_UPTIME': '0', 'WAIT': str(stage.PATIENCE_S)}
+    result = subprocess.run([EXAMPLE / 'check', str(watchdogs)], env=usual | variables, capture_output=True, text=True)
+    stage.check(re.fullmatch(f'{pattern}.*\n', result.stdout), result)
+    stage.expect((STATES[result.returncode], result.stderr), (pattern.split(':')[0], ''))
 
 
 def serve_pages(script):

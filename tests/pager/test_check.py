@@ -1,25 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The check passes under the manual's ACL, and fails for each fault."""
 
-import re
 import signal
-import subprocess
 
-from paging import EXAMPLE, LEAKS, PASSWORD, PATH, Broker, start, together
-from stage import PATIENCE_S, check, expect
-
-STATES = ['OK', 'WARNING', 'CRITICAL', 'UNKNOWN']
-WATCHDOG = 'freezer/%2B?silent:1h'
-
-
-def expect_result(broker, pattern, watchdogs=0, **variables):
-    login = (EXAMPLE / 'check.conf').read_text().replace('1883', str(broker.port)).replace('PASSWORD', PASSWORD)
-    for name in 'mosquitto_sub', 'mosquitto_rr':
-        broker.write(name, login)
-    usual = {'PATH': PATH, 'XDG_CONFIG_HOME': broker.folder, 'MIN_UPTIME': '0', 'WAIT': str(PATIENCE_S)}
-    result = subprocess.run([EXAMPLE / 'check', str(watchdogs)], env=usual | variables, capture_output=True, text=True)
-    check(re.fullmatch(f'{pattern}.*\n', result.stdout), result)
-    expect((STATES[result.returncode], result.stderr), (pattern.split(':')[0], ''))
+from paging import LEAKS, WATCHDOG, Broker, expect_result, start, together
+from stage import expect
 
 
 def healthy():
@@ -79,7 +64,7 @@ def a_frozen_dead_and_restarted_broker():
     broker.process.send_signal(signal.SIGSTOP)
     expect_result(broker, 'CRITICAL: the broker is down or frozen.*no answer', WAIT='1')
     broker.stop(signal.SIGKILL)
-    expect_result(broker, 'CRITICAL: the broker is down.*Error')
+    expect_result(broker, 'CRITICAL: the broker is down.*Error: (cannot connect|Connection refused)$')
     broker.start()
     expect_result(broker, 'CRITICAL: the broker started', MIN_UPTIME='', TEST='')
 

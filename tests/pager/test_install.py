@@ -9,7 +9,7 @@ import subprocess
 from pathlib import Path
 
 import manual
-from paging import EXAMPLE, PASSWORD, Broker, serve_pages
+from paging import EXAMPLE, PASSWORD, PATH, Broker, expect_result, serve_pages
 from scratch_system import make_scratch_system, make_wheel, run_steps
 from stage import PATIENCE_S, Log, expect, new_folder, to_close
 
@@ -59,13 +59,21 @@ def test_the_steps_of_the_manual():
     edit('/etc/pager/pager.ini', 'becomes:5m', 'becomes:1s')
     edit('/etc/pager/check.conf', 'PASSWORD', PASSWORD)
     service, broker = serve_pages(Path('/etc/pager/page')), Broker('listener 1883 127.0.0.1\n')
+    expect(run_steps(manual.example('pager-enable'), EXAMPLE, folder), 'enable --now pager\n')
     start_unit('pager.service', log)
     log.await_line('subscribed to pagertest')
     broker.report(1, '{"temperature":-3}')
+    expect_result(broker, 'OK: 1 watchdogs', TEST='')
+    steps = f'PATH={PATH}\n' + manual.example('pager-devices') + manual.example('pager-check-enable')
+    expect(run_steps(steps, EXAMPLE, folder), 'freezer/1\nenable --now pager-check.timer\n')
     expect((start_unit('pager-check.service', log).wait(PATIENCE_S), log.lines), (0, log.lines))
     service.log.await_line('/quiet test on pagertest/alarm')
     expect(service.log.having('/loud'), ['/loud alarm on freezer/1: {"temperature":-3}'])
     expect(log.having('the broker says'), [])
+
+    Path('/etc/pager/devices').write_text(manual.example('pager-device-list'))
+    expect(start_unit('pager-check.service', log).wait(PATIENCE_S), 2)
+    service.log.await_line('/loud failure on pager-check: CRITICAL: 1 of 2 devices are not watched: freezer/2')
 
     broker.stop()
     expect(start_unit('pager-check.service', log).wait(PATIENCE_S), 2)
