@@ -68,16 +68,17 @@ def test_throttle_keeps_switches_and_buttons_quick():
     says('#delays', warning)
     assert texts('[data-name="Default filter"] .caution')[0].endswith(warning)
     check_accessibility()
-    follow_advice('Switch', '.state')
+    follow_advice('switch', '.state')
     await_filter('every:1m&unless:changed:.state')
     says('#delays', 'This throttle can lose presses of a button.')
     choose('leak', 'water_leak', 'quick')
     await_filter('every:1m&unless:changed:.state,.water_leak')
-    follow_advice('Button', '.action')
+    follow_advice('button', '.action')
     await_filter('every:1m&unless:changed:.state,.water_leak&unless:.action')
     says('#parts', 'changes of .state, .water_leak at once')
     assert browser.text('#delays') == ''
     open_snippets()
+    says('#uses', 'All fields that you have not named wait')
     house = House(config_file(copy('Default filter')), ZIGBEE)
     use_zigbee_devices(house)
     house.check_throttled()
@@ -86,17 +87,17 @@ def test_throttle_keeps_switches_and_buttons_quick():
 def test_advice_fits_the_filter():
     open_devices()
     for filter, advice in (
-        ('every:1m&only:.power', ['Button']),
-        ('every:1m&unless:.action', ['Switch']),
+        ('every:1m&only:.power', ['button']),
+        ('every:1m&unless:.action', ['switch']),
         ('every:1m&get:.power', []),
         ('spike:.power:5&every:1m', []),
         ('changed', []),
-        ('every:1m&mean:.power&sql:.power < 9000', ['Switch', 'Button']),
+        ('every:1m&mean:.power&sql:.power < 9000', ['switch', 'button']),
     ):
         try_filter('zigbee2mqtt/+', filter)
         await_filter(filter)
-        assert [text.split(':')[0] for text in texts('#delays button')] == advice, filter
-    follow_advice('Switch', '.state')
+        assert [text.split()[2] for text in texts('#delays button')] == advice, filter
+    follow_advice('switch', '.state')
     has_value('#filter', 'every:1m&mean:.power&unless:changed:.state&sql:.power < 9000')
     browser.send('POST', '/back')
     has_value('#filter', filter)

@@ -9,13 +9,13 @@ const DELAYS = [
         effect: 'also delays switches',
         preventedBy: /^(only|unless:changed):/,
         remedy: 'unless:changed:',
-        label: 'Switch: at once when it changes …',
+        label: 'Exempt a switch …',
     },
     {
         effect: 'can lose presses of a button',
         preventedBy: ALWAYS_DELIVERS,
         remedy: 'unless:',
-        label: 'Button: always deliver it …',
+        label: 'Exempt a button …',
     },
 ];
 
