@@ -55,6 +55,9 @@ struct life {
     " +50 g3@" UPLINK("a", one) " g3@" UPLINK("a", two) " ! g1@" UPLINK("b", one) " !" UPLINK("b", one) \
     " [ +61 g1@" UPLINK("a", one) " g2@" UPLINK("a", one) " ] !" UPLINK("a", one)
 
+/* As Frigate publishes it: the end of an event keeps the object's last zones. */
+#define PERSON(type, id, zones) "{'type':'" type "','after':{'id':" id ",'label':'person','current_zones':[" zones "]}}"
+
 #define NODE \
     "n5/boot@ok +600 n5/ct1@1 n6/ct1@a [ ] +600 n5/ct1@2 n6/ct1@b +600 ! n6/ct1@c [ +600 n6/ct1@d +600 n6/ct1@e ] !2"
 
@@ -85,6 +88,9 @@ static const struct life lives[] = {
      "{'co2':600} !{'co2':600} [ ] {'co2':600} !?{'co2':600} {'co2':1000} {'co2':700} ! {'co2':1001} [ {'co2':800} ] !{'co2':800}"},
     {"becomes&per:.id&.temperature_C>30",
      AT_ONCE("{'id':1,'temperature_C':20}", "{'id':1,'temperature_C':31}") " {'id':2,'temperature_C':20} {'id':1,'temperature_C':32} !"},
+    {"becomes:1m&per:.after.id&.after.label=person&.after.current_zones[*]=porch&.type!=end",
+     AFTER(PERSON("update", "1", ""), PERSON("update", "1", "'porch'"), "+40", "+61")
+     " " PERSON("new", "2", "'porch'") " " PERSON("new", "3", "'porch'") " +5 " PERSON("end", "2", "'porch'") " +61 !" PERSON("new", "3", "'porch'")},
     {"becomes&per:.after.id&.after.label=person",
      AT_ONCE("{'after':{'id':1,'label':'cat'}}", "{'after':{'id':1,'label':'person'}}")
      " {'after':{'id':2,'label':'person'}} !{'after':{'id':2,'label':'person'}}"},
