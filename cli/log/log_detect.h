@@ -68,7 +68,7 @@ enum row_end log_detector_row_end(void *detector, const struct line *line, bool 
 /* How many milliseconds the held lines may still wait for more input. -1: no message is held. */
 int log_detector_patience_ms(const struct log_detector *detector);
 
-/* That time has passed: decide by the lines so far. Returns `result`. */
+/* The time of log_detector_patience_ms has passed: decide by the lines so far. Returns `result`. */
 enum cli_exit log_detector_hurry(struct log_detector *detector);
 
 /* The log has ended: pass on what is held, and free the detector. Returns `result`. */
