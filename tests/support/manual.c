@@ -29,7 +29,7 @@ static const char *after(const struct page *page, const char *start) {
 }
 
 static bool is_marker(const struct page *page, const char *name) {
-    const char *names = after(page, "<!-- test:");
+    const char *names = strstr(page->line, "<!-- test:");
     if (names == NULL) {
         return false;
     }
@@ -75,6 +75,7 @@ static void find_pages(glob_t *paths) {
     static const char *const patterns[] = {
         TEST_SOURCE_DIR "/README.md",
         TEST_SOURCE_DIR "/docs/*.md",
+        TEST_SOURCE_DIR "/docs/*.scd",
         TEST_SOURCE_DIR "/addon/*.md",
         TEST_SOURCE_DIR "/examples/*/README.md",
     };

@@ -10,9 +10,9 @@ from itertools import takewhile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-PATTERNS = ('README.md', 'docs/*.md', 'addon/*.md', 'examples/*/README.md')
+PATTERNS = ('README.md', 'docs/*.md', 'docs/*.scd', 'addon/*.md', 'examples/*/README.md')
 PAGES = [page for pattern in PATTERNS for page in sorted(ROOT.glob(pattern))]
-MARKER = re.compile(r' *<!-- test: (.+) -->$')
+MARKER = re.compile(r';? *<!-- test: (.+) -->$')
 
 
 def is_fence(line: str) -> bool:
