@@ -97,6 +97,18 @@ def test_an_alarm_survives_a_crash():
     assert arrived(client) == ['-18']
 
 
+def test_the_reader_can_count_the_watchdogs():
+    broker = start('configuration-alarms')
+    client = subscriber(broker, shlex.split(manual.example('recommended-client'))[-1])
+    for topic in 'freezer/cellar', 'freezer/kitchen', 'freezer/garage/state':
+        client.ping(publish_packets(topic, b'-18', 0, False, 1))
+    broker.pass_time(10_000 + TOLERANCE_MS)
+    assert arrived(client) == []
+    command = shlex.split(manual.example('count-watchdogs'))
+    client.subscribe(command[command.index('-t') + 1], 1, 2)
+    assert arrived(client) == ['2']
+
+
 def test_the_complete_configurations_have_the_lines_that_the_promises_are_tested_with():
     recommended = set(manual.example('recommended-configuration').splitlines())
     assert recommended <= set(manual.example('configuration-alarms').splitlines())
