@@ -90,6 +90,10 @@ class Job:
     def has_changed(self) -> bool:
         return 'changed' in self.filter
 
+    @property
+    def has_options(self) -> bool:
+        return self.kind != 'values' or self.time > 0 or self.has_changed
+
     def covers(self, topic: str) -> bool:
         return topic.startswith(self.topics.rstrip('+#'))
 
