@@ -70,12 +70,23 @@ def test_a_refused_line_leaves_the_others(read, text, reason):
     assert reason in found.errors[0]
 
 
-def test_an_old_filter_stays_while_its_successor_is_refused(read):
-    assert read(' a?b=#\nunsubscribe = a?b=1').subscriptions.unwanted == []
+@pytest.mark.parametrize('successor', [' a?b=#', 'a?b=2', ' a/#?b=1', '\n# not indented\nc?b=1\nd?b=1'])
+def test_an_old_filter_stays_while_its_successor_is_refused(read, successor):
+    assert read(f'{successor}\nunsubscribe = a?b=1').subscriptions.unwanted == []
+
+
+@pytest.mark.parametrize(
+    'text', ['command = logger alarm\n/etc/pager/page', 'cafile =\n/etc/ssl/ca.crt\ncommand = true']
+)
+def test_it_does_not_run_with_a_part_of_a_setting(tmp_path, text):
+    """It would acknowledge alarms without a page, or send the password without TLS."""
+    (tmp_path / 'ini').write_text(f'[pager]\nsubscribe = good\n{text}\n')
+    with pytest.raises(ValueError, match='line  4'):
+        pager.read_settings(tmp_path / 'ini')
 
 
 def test_other_sections_are_ignored(read):
-    assert read(f'[old]\n{LINE}').subscriptions.errors == []
+    assert read(f'[old]\nsubscribe =\n{LINE}').subscriptions.errors == []
 
 
 @pytest.mark.parametrize(
