@@ -22,8 +22,9 @@ def freezers(n):
 class Site(Broker):
     """Anonymous clients may also use $SYS and $CONTROL."""
 
-    def __init__(self, lines='', clients='pager', acl=''):
+    def __init__(self, lines='', clients='pager', acl='', per_topic='true'):
         plugin = PLUGIN.replace('sys_clients pager', f'sys_clients {clients}')
+        plugin = plugin.replace('per_topic true', f'per_topic {per_topic}')
         super().__init__(lines, plugin, f'topic $SYS/#\ntopic $CONTROL/#\n{acl}\n')
 
     def subscribe(self, name, *lines):
@@ -225,13 +226,6 @@ def several_watchdogs_of_one_topic():
     site.expect('CRITICAL: 1 of 3 devices are not watched: gate$', devices=['gate'] * 3)
 
 
-def a_sparkplug_device_after_its_birth():
-    site = Site()
-    site.subscribe('pager', 'spBv1.0/%23?silent:1h')
-    site.send(['spBv1.0/g/DBIRTH/n/d', 'spBv1.0/g/NDATA/n'])
-    site.expect('OK', devices=['spBv1.0/g/DDATA/n/d', 'spBv1.0/g/NBIRTH/n'])
-
-
 def odd_identifiers_topics_and_files():
     site = Site(clients='pager , a/+# ,,')
     site.subscribe('a/+#', WATCHDOG)
@@ -255,9 +249,19 @@ def test_the_missing_device_is_named():
         lambda: a_lost_session(start_clean),
         lambda: a_lost_session(expire),
         several_watchdogs_of_one_topic,
-        a_sparkplug_device_after_its_birth,
         odd_identifiers_topics_and_files,
     )
+
+
+@pytest.mark.parametrize('prefix', ['spBv1.0', 'site/spBv1.0'])
+def test_a_sparkplug_device_after_its_rebirth(tmp_path, prefix):
+    config = tmp_path / 'config.json'
+    config.write_text(json.dumps({'formats': [{'topic': f'{prefix}/#', 'format': 'sparkplug'}]}))
+    site = Site(f'plugin_opt_config_file {config}\n', per_topic='device')
+    site.subscribe('pager', f'{prefix}/%23?silent:1h')
+    devices = [f'{prefix}/g/DDATA/n/d', f'{prefix}/g/NBIRTH/n']
+    site.send(devices + [f'{prefix}/g/DBIRTH/n/d', f'{prefix}/g/NDATA/n'], payload='')
+    site.expect('OK: 2 watchdogs', devices=devices)
 
 
 def unchanged_figures_are_not_repeated():
