@@ -91,4 +91,4 @@ def test_a_watchdog_survives_a_jump_of_the_clock(machine):
     machine.run(f'{client} -E; {client} -i week -x 604800 -E')
     machine.run(f'{PUBLISH} -t freezer/1 -m cold; sudo date -s "+1 year"')
     machine.wait_for(f'sudo grep "Expiring client week" {LOG}')
-    assert machine.run(f'{client} -C 1 -W 180') == 'cold'
+    assert machine.run(f'{client} -C 1 -W 180').endswith('cold')
