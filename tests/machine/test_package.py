@@ -4,6 +4,7 @@
 import re
 
 import manual
+import pytest
 from steps import (
     BUILD,
     PLUGIN_CONF,
@@ -22,7 +23,7 @@ LOG = '/var/log/mosquitto/mosquitto.log'
 
 def test_a_filter_survives_a_reload_and_a_reboot(machine):
     said = install(machine)
-    has_hole = re.search(r'version 2\.1\.[012]\b', machine.run('/usr/sbin/mosquitto -h | cat'))
+    has_hole = re.search(r'version 2\.1\.[012]\b', machine.run('/usr/sbin/mosquitto -h | grep version'))
     assert ('critical security hole' in said) == bool(has_hole)
     add_filter(machine)
 
@@ -42,6 +43,9 @@ def test_a_filter_survives_a_reload_and_a_reboot(machine):
 
 
 def test_an_upgrade_keeps_an_armed_watchdog(machine):
+    version = machine.run('. scripts/lib/common.sh; project_version')
+    if f'_{version}_' in machine.run('ls ../old'):
+        pytest.skip('this tree still has the version of the last release')
     machine.run('mkdir ../new; mv ../*.deb ../new; mv ../old/*.deb ..')
     install(machine)
     machine.append(PLUGIN_CONF, 'plugin_opt_sys_interval 1')  # dpkg must not ask about an edited file
@@ -49,7 +53,6 @@ def test_an_upgrade_keeps_an_armed_watchdog(machine):
     machine.run(f"{SUBSCRIBE} -c -i alarms -t 'freezer?silent:45s' -E; {PUBLISH} -t freezer -m cold")
 
     machine.run(re.sub(BUILD, 'mv ../new/*.deb ..', manual.example('upgrade-package')))
-    version = machine.run('. scripts/lib/common.sh; project_version')
     machine.wait_for(f'sudo grep "subscription-filter version {version} loaded" {LOG}')
     assert figure(machine, 'alarms/watchdogs') == '1'
     assert first_delivery(machine) == '26'

@@ -31,7 +31,6 @@ def act_until_cut(machine, draw, first_number):
 
 
 def test_power_cuts_lose_only_what_the_guarantees_allow(machine):
-    print(f'TEST_SEED={SEED}')
     draw = random.Random(SEED)
     install(machine)
     machine.run(f'sync; {DEVICES} subscribe; sleep {SAFE_AFTER_S["session"]}')
