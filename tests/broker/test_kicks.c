@@ -260,6 +260,15 @@ static void test_a_kicked_hidden_session_stays_until_it_is_deleted(void) {
     CHECK(broker_log_count(broker, "Client \001b0: ") == 0, "it has ended");
 }
 
+static void test_a_plugin_can_log_the_user_that_it_has_kicked(void) {
+    struct broker *broker = broker_start(PLUGIN NO_STATE OTHER("command"));
+    struct client *reader = client_open(broker, "reader");
+    subscribe(reader, "a?x=1", 1);
+    command(reader, "kick-offline 0");
+    CHECK(broker_log_count(broker, "kicked the user subscription-filter") > 0,
+          "the name is intact");
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_role_that_denies_a_topic),
@@ -273,6 +282,7 @@ int main(int argc, char **argv) {
         TEST(test_a_will_in_the_middle_of_a_delivery),
         TEST(test_kicks_of_hidden_sessions_change_nothing),
         TEST(test_a_kicked_hidden_session_stays_until_it_is_deleted),
+        TEST(test_a_plugin_can_log_the_user_that_it_has_kicked),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

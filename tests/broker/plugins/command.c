@@ -13,7 +13,7 @@
  *     add <client> <id> <qos> <topic filter>   subscribe the client, with this Subscription Identifier
  *     remove <client> <topic filter>           unsubscribe it
  *     end-offline                              end all sessions that have no connection
- *     kick-offline <will>                      kick them instead
+ *     kick-offline <will>                      kick them instead, and then log their user names
  *     freeze                                   stop the process here. After SIGCONT it reads all sockets before it looks
  *                                              for timeouts
  *
@@ -119,7 +119,10 @@ static int kick_if_offline(const struct mosquitto *client, void *will) {
     if (mosquitto_client_address(client) != NULL) {
         return MOSQ_ERR_SUCCESS;
     }
-    return mosquitto_kick_client_by_clientid(mosquitto_client_id(client), *(int *)will != 0);
+    const char *username = mosquitto_client_username(client);
+    int rc = mosquitto_kick_client_by_clientid(mosquitto_client_id(client), *(int *)will != 0);
+    mosquitto_log_printf(MOSQ_LOG_WARNING, "kicked the user %s", username == NULL ? "" : username);
+    return rc;
 }
 
 static int on_control(int event, void *event_data, void *user) {
