@@ -16,6 +16,10 @@ DEADLINE_S = 30  # only a failure waits for it
 ARGUMENTS = ['--headless', '--disable-gpu', '--disable-dev-shm-usage', '--disable-quic', '--no-first-run',
              '--disable-background-networking', '--disable-component-update', '--disable-sync', '--hide-scrollbars',
              '--host-resolver-rules=MAP *:9001 ~NOTFOUND']  # the console's default port may belong to another broker
+# These save processor time: Chromium then draws no toolbar, and starts no new process for each page.
+ARGUMENTS += ['--kiosk', '--disable-site-isolation-trials',
+              '--disable-features=BackForwardCache,SpareRendererForSitePerProcess,RenderDocument,'
+              'WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI,WebUIReloadButton']
 
 ESCAPE = '\ue00c'
 TAB, ENTER, END, HOME, LEFT, UP, RIGHT, DOWN = list('\ue004\ue007\ue010\ue011\ue012\ue013\ue014\ue015')
