@@ -125,7 +125,7 @@ test_config_lines_warn_of_the_broker_in_their_prefix() {
         has_broker '' "${row%:*}"
         "$root/scripts/config-lines" /usr/lib/mosquitto_subscription_filter.so "$PWD" > said 2>&1
         expect "$(grep -c "$warning" said)" "${row#*:}"
-        expect "$(tail -n 3 said)" "$(manual_block 'The official image' conf)"
+        expect "$(tail -n 3 said)" "$(manual_example 'install-image-conf')"
     done
 }
 
