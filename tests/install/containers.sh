@@ -5,6 +5,7 @@
 # are free.
 # shellcheck source=tests/install/cases.sh
 . "$(dirname "$0")/cases.sh"
+. "$root/tests/install/console.sh"
 
 [ -z "$(ip link show up)" ] || die 'images.sh runs this in a network of its own'
 ingress=172.30.32.2
@@ -19,27 +20,6 @@ create() {
     mkdir -p "$files/dev"
     cp -a /dev/{null,urandom} "$files/dev"
 }
-
-http() { curl --noproxy '*' --fail --silent --show-error --max-time "$deadline_s" "$@"; }
-
-# host:port $1 serves the web console, with the rendered manual.
-has_console() {
-    http "$1/" | cmp - "$root/web/index.html"
-    http "$1/manual.html" | grep -c 'id="rules.md"'
-}
-
-# Print the status with which host:port $1 answers a WebSocket request from origin $2.
-handshake() {
-    local socket status
-    exec {socket}<> "/dev/tcp/${1/://}"
-    printf '%s\r\n' 'GET /mqtt HTTP/1.1' "Host: $1" "Origin: $2" 'Connection: Upgrade' 'Upgrade: websocket' \
-        'Sec-WebSocket-Version: 13' 'Sec-WebSocket-Protocol: mqtt' 'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==' '' |
-        dd bs=4096 iflag=fullblock status=none >&"$socket" # in one piece
-    read -r -t "$deadline_s" _ status _ <&"$socket" || status=closed
-    echo "$status"
-}
-
-ask() { "$MOSQUITTO_BIN/mosquitto_rr" "${connect[@]}" -W "$deadline_s" -t "$control" -e "$control/response" -m "$1"; }
 
 # ---- the Docker image --------------------------------------------------------------------------------------------
 
@@ -83,17 +63,13 @@ test_official_image_loads_the_mounted_file() {
     check_filter
 }
 
-# The stand-in's broker has no HTTP and WebSockets. This machine's broker serves the image's files instead.
+# tests/machine serves the console, but from an image that has the Debian package's files.
 test_image_has_the_console_that_compose_serves() {
+    local folder
     create image
-    sed "s|/usr/lib/.*so|$TEST_PLUGIN|; s| /usr/share| $files/usr/share|; s|/mosquitto/data|$PWD|; \$a user root" \
-        "$root/docker/config/mosquitto.conf" > mosquitto.conf
-    start "$("$root/scripts/broker" --make)" -c mosquitto.conf
-    filters
-    ask '{"commands":[{"command":"listFilters"}]}' | grep a/reader
-    has_console 127.0.0.1:8080
-    expect "$(handshake 127.0.0.1:9001 http://localhost:8080)" 101
-    expect "$(handshake 127.0.0.1:9001 http://other.invalid)" closed
+    folder=$files$(sed -n 's/^http_dir //p' "$root/docker/config/mosquitto.conf")
+    cmp "$folder/index.html" "$root/web/index.html"
+    grep -c 'id="rules.md"' "$folder/manual.html"
 }
 
 # ---- the add-on --------------------------------------------------------------------------------------------------

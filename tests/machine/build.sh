@@ -7,12 +7,13 @@
 # its Docker image, and in old/ the package of COMMIT. If $TEST_PACKAGE names a .deb file, that replaces the clone's package.
 #
 # The parts that do not depend on this tree are kept in .deps/machine. Remove that folder to get a newer Debian.
+set -o pipefail
+
 # shellcheck source=tests/install/cases.sh
 . "$(dirname "$0")/../install/cases.sh"
 . "$root/scripts/lib/systems.sh"
 . "$root/tests/install/official_image.sh"
 . "$root/tests/machine/base.sh"
-set -o pipefail
 
 result=$1
 old_commit=$2

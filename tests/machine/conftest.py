@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The disks are built once. Each case gets a new machine, which has Debian's broker, but not the plugin."""
+"""The disks are built once for each file. Each case gets a new machine, which has Debian's broker, but not the plugin."""
 
 import os
 import platform

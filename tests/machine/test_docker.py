@@ -20,7 +20,17 @@ def await_broker(machine):
     machine.wait_for(f'{PUBLISH} -t ready -n')
 
 
+def check_console(machine):
+    tools = 'root=. deadline_s=180; . tests/install/console.sh'
+    machine.run(f'{tools}; has_console localhost:8080')
+    assert machine.run(f'{tools}; handshake 127.0.0.1:9001 http://localhost:8080') == '101'
+    assert machine.run(f'{tools}; handshake 127.0.0.1:9001 http://other.invalid').endswith('closed')
+    control, request = '$CONTROL/subscription-filter/v1', '{"commands":[{"command":"listFilters"}]}'
+    assert 'reader' in machine.run(f"mosquitto_rr -W 180 -t '{control}' -e '{control}/response' -m '{request}'")
+
+
 def test_docker_starts_a_reloaded_broker_at_the_next_boot(machine):
+    check_console(machine)
     [conf], _, [restart], [logs] = read_column('configuration-places', 'docker')
     [config_file], [setting, above], [reload] = read_column('config-file-steps', 'docker')
     machine.append(config_file, '{}')
@@ -34,7 +44,6 @@ def test_docker_starts_a_reloaded_broker_at_the_next_boot(machine):
     machine.reboot()
     await_broker(machine)
     assert first_delivery(machine) == '26'
-    machine.run('curl -sS http://localhost:8080/ | cmp - web/index.html')
 
 
 def test_docker_starts_the_broker_after_the_advice_for_upgraders(machine):
