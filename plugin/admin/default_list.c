@@ -116,7 +116,8 @@ json_t *default_list_data(const struct default_list *list, size_t *room) {
             continue;
         }
         total++;
-        bool is_listed = total > list->offset && json_array_size(rows)<list->count && * room> 0;
+        bool has_room = *room > 0 && json_array_size(rows) < list->count;
+        bool is_listed = total > list->offset && has_room;
         if (is_listed && !add_row(rows, describe(entry, n_subscriptions), room)) {
             json_decref(rows);
             return NULL;

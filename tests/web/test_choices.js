@@ -721,7 +721,10 @@ function checkControls(menu, item, changes, before) {
             before.outcome.proposals.some(({name}) => name == 'both');
         const what = `${item.name} with ${JSON.stringify(changed)} gives ${resultOf(after)}`;
         if (resultOf(after) == resultOf(before))
-            assert(isPresent || isKept || !after.lit.includes(control), `${control} is lit, but does not count: ${what}`);
+            assert(
+                isPresent || isKept || !after.lit.includes(control),
+                `${control} is lit, but does not count: ${what}`,
+            );
         else assert(after.lit.includes(control), `${control} is dimmed, but counts: ${what}`);
     }
 }
