@@ -18,8 +18,8 @@ struct notes {
 
 /* ---- topics ---- */
 
-/* Note what other programs, or subscription strings, write in a topic. No topic is suggested: a wrong one would guard
- * too little, or too much. */
+/* Add a note if a topic uses the syntax of another program, or of a subscription string. The note suggests no topic:
+ * with a wrong one, the rule would restrict too little or too much. */
 static void note_habits(json_t *list, const char *topic) {
     static const struct {
         const char *one, *other, *why;

@@ -23,7 +23,7 @@ struct log_layout {
     struct log_span length;  /* the value of "payloadlen"; 0 bytes: there is none */
     const char *name;        /* what must stand before another payload. Static */
     bool is_record;          /* a value of get: is written as a string of JSON */
-    bool is_quoted;          /* so is the payload itself; in CSV, it has quotes */
+    bool is_quoted;          /* the payload is a JSON string, or a CSV cell with quotes */
     char separator;          /* of CSV; otherwise 0 */
     bool ends_row;           /* in CSV, a separator in the payload needs no quotes */
     bool adds_column;        /* in CSV whose columns are fields, another payload follows them */

@@ -10,7 +10,7 @@
 
 enum { MAX_PLACES = 4096 };
 
-/* What a hash is of. An element adds its index to that of the list. */
+/* The kinds of things that are hashed. For an element of a list, its index is added to the list's hash. */
 enum kind { OF_MEMBER = 1, OF_CONTAINER, OF_VALUE, OF_NULL };
 
 struct digest {

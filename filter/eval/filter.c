@@ -20,8 +20,9 @@
 #include "filter/parse/parse.h"
 
 enum {
-    /* On the stack, enough for a list of 40. More comes from the heap, and leaves a hole before the filter. Such holes
-     * scatter what a broker allocates next, which slows down its loop over the subscribers. */
+    /* The arena's first block is on the stack, and holds a list of 40 values. Further blocks leave a hole in the heap
+     * when they are freed. Such holes scatter the broker's next allocations, which slows down its loop over the
+     * subscribers. */
     FIRST_BYTES = 16384,
     FIXED_BYTES = 1 << 16, /* the arena is limited to this much, plus */
     BYTES_PER_BYTE = 1024, /* this much for each byte of text */
@@ -88,7 +89,7 @@ static bool release_slots(struct sf_schema *schema, const uint32_t *slots, uint3
     return has_left;
 }
 
-/* The same for the slots of its options, which are freed. */
+/* Free a filter's delivery options, and release their slots. Returns true if a field left the schema. */
 static bool free_delivery(struct sf_schema *schema, struct sf_delivery *delivery) {
     if (delivery == NULL) {
         return false;
@@ -486,7 +487,7 @@ struct sf_node *sf_filter_parse(const struct sf_filter *filter, struct sf_arena 
         .arena = arena,
         .status = SF_OK,
         .max_payload_bytes = filter->schema->max_payload_bytes,
-        .has_client = true, /* if it reads them it is a rule */
+        .has_client = true, /* a filter with $username or $clientid was accepted as a rule */
     };
     size_t start = filter->delivery == NULL ? 0 : sf_options_bytes(parse.sent);
     struct sf_text expression = {parse.sent.data + start, parse.sent.bytes - start};

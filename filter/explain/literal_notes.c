@@ -12,8 +12,9 @@ struct choice {
     const struct sf_node *node;
     bool is_negated;
     bool is_mended;
-    bool is_unclear;           /* more than one filter can be meant, so none is given */
-    bool is_mixed, has_quoted; /* the literals include numbers and strings; 'true' or '1' */
+    bool is_unclear; /* more than one filter can be meant, so none is given */
+    bool is_mixed;   /* the literals include both numbers and strings */
+    bool has_quoted; /* they include a string such as 'true' or '1' */
     struct sf_node *literals, **literals_end;
     struct sf_node *others, **others_end;
 };
@@ -88,7 +89,7 @@ static struct sf_text find_real_stars(const struct choice *choice, struct sf_tex
     return is_topic(&choice->node->first->field) ? none : inner;
 }
 
-/* Why the character at `at` is not the wildcard that is meant. NULL: none is meant. */
+/* If the character at `at` seems meant as a wildcard, returns why it does not work as one. Otherwise NULL. */
 static const char *find_fault(const struct choice *choice, struct sf_text text, size_t at,
                               struct sf_text real_stars) {
     const char *c = text.data + at;

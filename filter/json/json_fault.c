@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Finds where a document stops being JSON. The reader (json.c) does not look for the place: programs that send such
- * payloads mostly send many. */
+ * Finds where a document stops being JSON. The reader (json.c) skips this search to stay fast, because a program
+ * that sends one broken payload usually sends many. */
 #include "filter/json/json.h"
 #include "filter/json/json_scan.h"
 

@@ -26,10 +26,11 @@ bool sf_option_is_clause(struct sf_text clause);
 /* The part of a clause before its first colon. */
 struct sf_text sf_option_name(struct sf_text clause);
 
-/* Where the first operator is. The length of the clause: it has none. */
+/* The offset of the first operator, or the length of the clause if it has none. */
 size_t sf_option_operator(struct sf_text clause);
 
-/* Whether the first operator of a clause that has one is between brackets, as in .e[n=temp], and what to write then. */
+/* Whether a clause's first operator is between brackets, as in .e[n=temp]. The clause must have an operator.
+ * SF_SELECTOR_HINT says what to write instead. */
 bool sf_operator_is_in_brackets(struct sf_text clause);
 #define SF_SELECTOR_HINT                                                                           \
     "[key:value] to choose an element, as in .e[n:temp].v, and %3D for a = in the value"

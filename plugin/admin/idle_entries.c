@@ -60,7 +60,7 @@ void idle_entries_deinit(struct idle_entries *idle) {
 
 struct matches {
     const char *topic;
-    struct idle_entry **end; /* of their list. In the tree's own order, each is quick to remove */
+    struct idle_entry **end; /* of the list of matches. It keeps the tree's order, which makes removal quick */
 };
 
 static void collect(void *user, void *candidate) {

@@ -22,7 +22,7 @@ struct idle_entries {
     size_t n_idle;
     struct topic_tree *by_topic; /* the idle ones */
     int64_t due_ms;              /* of the next line; 0: no message has come */
-    bool is_logged;              /* the first line */
+    bool is_logged;              /* the first of the two lines was logged */
 };
 
 /* Begin again with the entries of a new config_file. Both arguments are borrowed until the next call. If memory runs

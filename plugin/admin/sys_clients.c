@@ -136,9 +136,13 @@ static void publish_client(struct named_client *client, const struct session_fig
         uint64_t value;
         const char *text; /* NULL: publish the value */
     } rows[] = {
-        {"subscriptions", figures->n_subscriptions, NULL},   {"watchdogs", figures->n_watchdogs, NULL},
-        {"watched", figures->n_watchdogs, figures->watched}, {"replaced", client->n_replaced, NULL},
-        {"beyondLimit", figures->n_beyond_limit, NULL},      {"payloadTooLong", client->n_too_long, NULL},
+        {"subscriptions", figures->n_subscriptions, NULL},
+        {"watchdogs", figures->n_watchdogs, NULL},
+        /* The list of topics, or only their number if there is no list. */
+        {"watched", figures->n_watchdogs, figures->watched},
+        {"replaced", client->n_replaced, NULL},
+        {"beyondLimit", figures->n_beyond_limit, NULL},
+        {"payloadTooLong", client->n_too_long, NULL},
     };
     _Static_assert(sizeof rows / sizeof rows[0] == NAMED_CLIENT_TOPICS, "one payload is kept for each row");
     for (size_t i = 0; i < NAMED_CLIENT_TOPICS; i++) {

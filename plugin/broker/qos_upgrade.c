@@ -29,8 +29,8 @@ static int delete_copy(uint16_t packet_id, uint8_t qos) {
     return mosquitto_persist_client_msg_delete(&copy);
 }
 
-/* Only an upgraded copy has a packet identifier, the session's first. Asking for it with a wrong QoS shows whether it
- * is there. The right QoS is 0, the highest that a hidden session accepts. */
+/* Only an upgraded copy has a packet identifier, which is 1. Try to delete that packet with a wrong QoS: the broker
+ * answers MOSQ_ERR_PROTOCOL only if it exists. The right QoS is 0, the highest that a hidden session accepts. */
 static enum qos_upgrade finish(void) {
     bool is_upgraded = delete_copy(1, 2) == MOSQ_ERR_PROTOCOL;
     (void)delete_copy(is_upgraded ? 1 : 0, 0); /* otherwise a persistence plugin would keep the copy */

@@ -3,7 +3,7 @@
 
 enum { READ_MS = 5 }; /* how long a slow client takes to read a retained message */
 
-/* `read_ms` is the time at which a slow client will have read them all. */
+/* How many retained messages a slow client has yet to read, if it will finish at `read_ms`. */
 static uint64_t n_unread(const struct outboxes *outboxes, uint64_t read_ms) {
     return read_ms > outboxes->subscribed_ms ? (read_ms - outboxes->subscribed_ms) / READ_MS : 0;
 }

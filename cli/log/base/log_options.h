@@ -18,7 +18,7 @@ struct column_name {
     size_t column; /* with NAMED_BY_NUMBER; from 0 */
 };
 
-/* Zeros: nothing was said. */
+/* A zeroed struct means that no flag was given. */
 struct log_options {
     bool plain;            /* each line is a payload */
     bool last_word;        /* a payload that is not a JSON object is the last word of its line */
@@ -26,7 +26,7 @@ struct log_options {
     enum { TIMES_GUESSED, TIMES_ALWAYS, TIMES_NEVER } times; /* at the start of lines */
 
     struct column_name columns[N_ROLES]; /* the date has no flag */
-    enum naming naming;                  /* the highest of them */
+    enum naming naming;                  /* the highest `naming` in `columns` */
     bool has_timer;                      /* the filter needs the time between messages */
     bool reads_topic;                    /* the filter or the subscription reads the topic */
 };

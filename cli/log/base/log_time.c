@@ -243,8 +243,9 @@ static void spell_half_of_day(char *at, size_t room) {
     }
 }
 
-/* Copy a stamp that stands alone, in the spelling of one at the start of a line. There, pm can be a topic, and a comma
- * can end the time. False: its seconds follow a point, as in 19:13.01, and would be lost. */
+/* Copy the stamp of a member or cell, and respell it for the parser of line prefixes. That parser is stricter: in a
+ * line, pm can be a topic, and a comma can end the time. False: the seconds follow a point, as in 19:13.01, and would
+ * be lost. */
 static bool copy_member(char stamp[STAMP_BYTES], struct sf_text text) {
     if (sf_text_starts_with(text, "[") && text.data[text.bytes - 1] == ']') {
         text = (struct sf_text){text.data + 1, text.bytes - 2};

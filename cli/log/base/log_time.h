@@ -21,8 +21,8 @@ enum log_time_kind {
 struct log_time {
     enum log_time_kind kind;
     bool has_zone;
-    /* Since 1970, in two readings: 01/02/2026 with the day or the month first, and Mar 1 in a leap year or another one.
-     * Most stamps have only one, so both are equal. */
+    /* Milliseconds since 1970. An ambiguous stamp has two values: 01/02/2026 can have the day or the month first, and
+     * Mar 1 may be in a leap year. For other stamps, both values are equal. */
     int64_t ms[2];
 };
 

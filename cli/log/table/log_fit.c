@@ -99,7 +99,7 @@ bool log_fit_is_like_a_message(const struct log_header *header, const struct log
         return sf_text_has(first, ' ') ? !is_long_title(header, first)
                                        : log_fit_is_like_a_comma_topic(header);
     }
-    /* time;data and topic;value can be messages. time;topic;value is too much of a coincidence. */
+    /* time;data and topic;value can be messages. With three titles, as in time;topic;value, assume a header. */
     const bool names_columns = header->rank >= HEADER_LIKELY &&
                                (header->n_titles > 2 || !header->is_guessed[ROLE_PAYLOAD]);
     return has_given_separator(names_columns ? first : header->line, options) ||

@@ -30,7 +30,8 @@ struct log_header {
     /* The column of each role, or NO_COLUMN.
      * In a table without a column for the payload, the columns without a role are its fields. */
     size_t column_of[N_ROLES];
-    /* The role is not from its own title. That includes "value" for the payload, and a role that only a flag gives. */
+    /* No column has the role's exact title. For example, the payload's title is "value", or only a flag gives the
+     * role. */
     bool is_guessed[N_ROLES];
     bool is_named[N_ROLES]; /* by a flag, so no guess changes it */
     /* --time-column none. A column with the title time keeps its role: as a field, it would make each row a change. */
@@ -65,7 +66,8 @@ size_t log_header_n_needed(const struct log_header *header, bool needs_guessed_t
 /* The number of columns that have a role. */
 size_t log_header_n_roles(const struct log_header *header);
 
-/* Whether the reading of the table rests on a guess. "Message" beside "Topic" is none, if no other column is left. */
+/* Whether any role was guessed. Taking "Message" beside "Topic" as the payload does not count, if no other column is
+ * left. */
 bool log_header_has_guess(const struct log_header *header);
 
 static inline bool log_header_has(const struct log_header *header, enum column_role role) {
