@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * slips: a *slip* is a valid subscription that is probably a mistake, such as a filter with a misspelt field.
- * This module finds slips, and adds a note for each (note_queue.h). It does so at each SUBSCRIBE, so a client gets its
- * notes if it subscribes to them and then again to its topic.
+ * slips: finds valid subscriptions that are probably mistakes, and adds a note for each (note_queue.h): once for each
+ * SUBSCRIBE, so that a client which subscribes to its notes and then again to its topic gets them.
  *
  * slips.c judges what a SUBSCRIBE says, and slips_watch.h the messages that follow. */
 #ifndef PLUGIN_SLIPS_H
