@@ -8,14 +8,14 @@ import json
 import os
 import random
 
+import manual
 from steps import install
 
 SEED = int(os.environ.get('TEST_SEED') or random.randrange(10**6))
 CUTS = 10
 DEVICES = 'tests/machine/guest/devices'
-# The plugin begins a sync each second. The rest is for the broker's tick of 100 ms, and for the sync itself.
-STATE_FILE_S = 1.5
-SAFE_AFTER_S = {'session': 20} | dict.fromkeys(['filter', 'watchdog', 'wait', 'alarm'], STATE_FILE_S)
+STATE_FILE_S, SESSION_S = (float(row.split('|')[2]) for row in manual.example('power-failures').splitlines()[2:])
+SAFE_AFTER_S = {'session': SESSION_S} | dict.fromkeys(['filter', 'watchdog', 'wait', 'alarm'], STATE_FILE_S)
 
 
 def act_until_cut(machine, draw, first_number):
@@ -33,7 +33,7 @@ def act_until_cut(machine, draw, first_number):
 def test_power_cuts_lose_only_what_the_guarantees_allow(machine):
     draw = random.Random(SEED)
     install(machine)
-    machine.run(f'sync; {DEVICES} subscribe; sleep {SAFE_AFTER_S["session"]}')
+    machine.run(f'sync; {DEVICES} subscribe; sleep {SESSION_S}')
     for cut in range(1, CUTS + 1):
         ages = act_until_cut(machine, draw, cut * 10000)
         machine.boot()
