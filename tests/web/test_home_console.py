@@ -115,6 +115,7 @@ def test_alarm_reaches_an_automation(topic, filter, device):
     open_snippets()
     says('#uses', 'Alarms that come while Home Assistant is down are lost')
     assert not texts('[data-name="Default filter"]')
+    says('[data-name="1. Bridge"] a', 'configuration for alarms')
     bridge = copy('1. Bridge')
     assert f'address 127.0.0.1:{broker.port}\n' in bridge
     browser.send('POST', '/refresh')  # the parts of two visits fit together
