@@ -152,9 +152,9 @@ WET, DRY = '{"water_leak": true}', '{"water_leak": false}'
 LEAK_ALARM = f'$alarm/quiet/{LEAK}: {WET}'
 
 
-def house_with_alarm(filter='silent:2h', login='', **options):
+def house_with_alarm(filter='silent:2h', more='', **options):
     entry = manual.example('ha-bridge-entry').replace('silent:2h', filter)
-    bridge = manual.example('ha-bridge').replace(':1883', ':{port}') + login
+    bridge = manual.example('ha-bridge').replace(':1883', ':{port}') + more
     return House(config_file(entry), ZIGBEE, bridge, manual.example('ha-automation'), **options)
 
 
@@ -203,7 +203,7 @@ def test_alarm_with_passwords_and_an_acl(tmp_path):
     subprocess.run([os.path.join(os.environ['MOSQUITTO_BIN'], 'mosquitto_passwd'), '-U', passwords], check=True)
     house = house_with_alarm(
         'becomes&.water_leak=true',
-        login=manual.example('ha-bridge-login'),
+        more=manual.example('ha-bridge-login') + 'plugin_opt_per_topic true\n',
         access=f'password_file {passwords}\nacl_file {{folder}}/acl\n',
         files=[('acl', manual.example('ha-acl') + 'user devices\ntopic readwrite #\n')],
     )
