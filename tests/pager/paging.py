@@ -118,7 +118,7 @@ def expect_result(broker, pattern, watchdogs=0, **variables):
         broker.write(name, login)
     usual = {'PATH': PATH, 'XDG_CONFIG_HOME': broker.folder, 'MIN_UPTIME': '0', 'WAIT': str(stage.PATIENCE_S)}
     result = subprocess.run([EXAMPLE / 'check', str(watchdogs)], env=usual | variables, capture_output=True, text=True)
-    stage.check(re.fullmatch(f'{pattern}.*\n', result.stdout), result)
+    assert re.fullmatch(f'{pattern}.*\n', result.stdout), result
     stage.expect((STATES[result.returncode], result.stderr), (pattern.split(':')[0], ''))
 
 

@@ -27,7 +27,7 @@ EXAMPLE = ROOT / 'examples/uplink'
 sys.path.append(str(ROOT / 'tests/promises'))
 import mqtt  # noqa: E402
 from brokers import Mosquitto, reserve_port  # noqa: E402
-from cases import check, to_close  # noqa: E402
+from cases import to_close  # noqa: E402
 from connection import PATIENCE_S, RETAIN_AS_PUBLISHED, Connection, Received, read_publish  # noqa: E402
 
 PYTHON = next(
@@ -57,7 +57,7 @@ markers = itertools.count()
 
 
 def expect(found: object, wanted: object) -> None:
-    check(found == wanted, f'{found!r:.2000} instead of {wanted!r:.2000}')
+    assert found == wanted, f'{found!r:.2000} instead of {wanted!r:.2000}'
 
 
 def numbers(end: int, start: int = 0) -> list[str]:
@@ -129,10 +129,8 @@ class Log:
 
     def await_line(self, text: str, start: int = 0, times: int = 1) -> str:
         with self.changed:
-            check(
-                self.changed.wait_for(lambda: len(self.having(text, start)) >= times, PATIENCE_S),
-                f'no {text!r} in {self.lines[-20:]}',
-            )
+            has_come = self.changed.wait_for(lambda: len(self.having(text, start)) >= times, PATIENCE_S)
+            assert has_come, f'no {text!r} in {self.lines[-20:]}'
         return self.having(text, start)[times - 1]
 
 
@@ -179,7 +177,7 @@ class Broker(Process):
     def start(self) -> None:
         broker = Mosquitto(self.folder, self.lines)
         self.watch(broker, broker.stdout)
-        check(broker.has_started, broker.log)
+        assert broker.has_started, broker.log
         self.client = self.connect('test')
 
     def connect(self, name: str) -> Connection:

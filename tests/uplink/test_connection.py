@@ -20,7 +20,6 @@ from stage import (
     PlainCloud,
     Relay,
     Uplink,
-    check,
     expect,
     make_certificates,
     mqtt,
@@ -74,7 +73,7 @@ def test_the_reason_of_a_disconnect() -> None:
     )
     expect(uplink.payloads(), list(reasons))
     for reason in reasons:
-        check(len(uplink.log.await_line(f'the connection to the cloud is lost: {reason}')) < 300, reason)
+        assert len(uplink.log.await_line(f'the connection to the cloud is lost: {reason}')) < 300, reason
 
 
 def test_another_site_with_the_same_client_id() -> None:
@@ -133,11 +132,8 @@ def test_subscribing_again_during_a_backlog() -> None:
     edge.publish(*numbers(20))
     uplink.process.send_signal(signal.SIGCONT)
     expect(uplink.payloads(), numbers(20))
-    check(
-        cloud.log.lines.index('subscription commands/# is granted')
-        < cloud.log.lines.index('home/event: 19 is accepted'),
-        cloud.log.lines,
-    )
+    lines = cloud.log.lines
+    assert lines.index('subscription commands/# is granted') < lines.index('home/event: 19 is accepted'), lines
 
 
 def test_connack_errors_that_are_not_about_the_login() -> None:
@@ -209,7 +205,7 @@ def test_a_closed_port_begins_no_session() -> None:
     n_unanswered = sum('Connection refused' not in line for line in uplink.log.having('cannot connect'))
     edge.start()
     uplink.log.await_line('connected to the edge', times=2)
-    check(len(uplink.log.having('subscribing again')) <= n_unanswered, uplink.log.lines)
+    assert len(uplink.log.having('subscribing again')) <= n_unanswered, uplink.log.lines
 
 
 def start_with_an_unanswered_subscribe() -> tuple[Edge, Uplink, MockCloud]:

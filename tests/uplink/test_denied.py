@@ -17,7 +17,6 @@ from stage import (
     Edge,
     MockCloud,
     Uplink,
-    check,
     expect,
     markers,
     numbers,
@@ -186,4 +185,4 @@ def test_a_silent_link_drops_nothing() -> None:
     site.cloud.log.await_line('ping', start)
     site.uplink.skip_a_minute()
     expect(site.uplink.payloads(), ['leak'])
-    check('has accepted one' in site.uplink.log.await_line('get all tries again'), site.uplink.log.lines)
+    assert 'has accepted one' in site.uplink.log.await_line('get all tries again'), site.uplink.log.lines

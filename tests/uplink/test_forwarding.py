@@ -14,7 +14,6 @@ from stage import (
     Edge,
     PlainCloud,
     Uplink,
-    check,
     expect,
     make_certificates,
     numbers,
@@ -165,7 +164,7 @@ def test_the_edge_restarts_while_a_message_is_on_its_way() -> None:
     uplink.log.await_line('cannot connect to the edge')
     cloud.process.send_signal(signal.SIGCONT)
     edge.start()
-    check(uplink.payloads() in (numbers(5), ['0', *numbers(5)]), 'only the first may come twice')
+    assert uplink.payloads() in (numbers(5), ['0', *numbers(5)]), 'only the first may come twice'
 
 
 def test_an_edge_that_has_lost_the_session() -> None:
@@ -210,7 +209,7 @@ def test_rate() -> None:
     began = time.monotonic()
     edge.publish(*numbers(20))
     expect(uplink.payloads(), numbers(20))
-    check(time.monotonic() - began >= 20 / 50, 'it sends too fast')  # load can only make it slower
+    assert time.monotonic() - began >= 20 / 50, 'it sends too fast'  # load can only make it slower
 
 
 def test_commands_also_during_an_outage() -> None:
@@ -272,8 +271,5 @@ def test_tls_with_a_private_ca() -> None:
     uplink.stop()
     for wrong in {'cafile': ''}, {'host': 'localhost'}:
         untrusting = Uplink(edge, cloud, {}, None, **files | wrong)
-        check(
-            'Check host and cafile. Next attempt in 300 s' in untrusting.log.await_line('is not trusted'),
-            untrusting.log.lines,
-        )
+        assert 'Check host and cafile. Next attempt in 300 s' in untrusting.log.await_line('is not trusted')
         untrusting.stop()

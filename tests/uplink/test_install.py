@@ -7,7 +7,7 @@ from pathlib import Path
 
 import manual
 from scratch_system import make_scratch_system, make_wheel, run_steps
-from stage import EXAMPLE, Edge, Log, PlainCloud, check, expect, new_folder, to_close, write_settings
+from stage import EXAMPLE, Edge, Log, PlainCloud, expect, new_folder, to_close, write_settings
 
 
 def test_the_steps_of_the_readme() -> None:
@@ -53,4 +53,4 @@ def test_the_steps_of_the_readme() -> None:
     log.await_line('connected to the cloud')
     edge.publish('on', qos=0)
     edge.publish('', topic='home/end')
-    check([message.payload for message in cloud.receive_until('home/end')] == [b'on'], log.lines)
+    assert [message.payload for message in cloud.receive_until('home/end')] == [b'on'], log.lines

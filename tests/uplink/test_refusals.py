@@ -24,7 +24,6 @@ from stage import (
     MockCloud,
     PlainCloud,
     Uplink,
-    check,
     expect,
     numbers,
     start,
@@ -74,7 +73,7 @@ def test_a_dropped_topic_is_escaped_and_cut() -> None:
     edge.publish('bad', topic='home/\u2028\u202e' + 'x' * 5000)
     expect(uplink.payloads(), [])
     line = uplink.log.await_line("dropped 'home/\\u2028\\u202exxx")
-    check(len(line) < 300 and line.endswith('(3 bytes), which the cloud refuses: Not authorized\n'), line)
+    assert len(line) < 300 and line.endswith('(3 bytes), which the cloud refuses: Not authorized\n'), line
 
 
 def test_the_advice_for_a_retained_message() -> None:
@@ -134,7 +133,7 @@ def test_an_acl_of_mosquitto_that_is_corrected_later() -> None:
         if access == 'read':
             edge.publish(*numbers(120))
             uplink.log.await_line('refuses every waiting message (100)')
-    check(uplink.payloads()[-120:] == numbers(120), 'messages are missing')
+    assert uplink.payloads()[-120:] == numbers(120), 'messages are missing'
 
 
 def test_discarding_as_the_log_says() -> None:

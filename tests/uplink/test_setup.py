@@ -15,7 +15,6 @@ from stage import (
     Edge,
     PlainCloud,
     Uplink,
-    check,
     expect,
     new_folder,
     new_port,
@@ -32,7 +31,7 @@ def test_try() -> None:
         [EXAMPLE / 'try'], env=os.environ | {'PORTS': ports, 'PLUGIN': os.environ['TEST_PLUGIN']}, text=True
     )
     # On a busy machine the house is slower, and saves less.
-    check(re.search(r'^Saved: [1-9]', said, re.MULTILINE), said)
+    assert re.search(r'^Saved: [1-9]', said, re.MULTILINE), said
 
 
 def test_without_paho_2() -> None:
@@ -42,7 +41,7 @@ def test_without_paho_2() -> None:
         capture_output=True,
         text=True,
     )
-    check(result.returncode == 1 and "pip install 'paho-mqtt" in result.stderr, result)
+    assert result.returncode == 1 and "pip install 'paho-mqtt" in result.stderr, result
     result = subprocess.run([PYTHON, '-S', EXAMPLE / 'uplink.py'], capture_output=True, text=True)
     expect(result.stderr, 'this Python lacks Paho 2: see step 1 of README.md\n')
 
@@ -55,12 +54,11 @@ def test_a_paho_without_a_private_name() -> None:
             capture_output=True,
             text=True,
         )
-        check(
+        assert (
             result.returncode == 1
             and result.stderr.startswith(f'this version of Paho lacks {name}, ')
-            and result.stderr.count('\n') == 1,
-            result,
-        )
+            and result.stderr.count('\n') == 1
+        ), result
 
 
 def test_each_wrong_setting_gets_one_line() -> None:
@@ -91,13 +89,12 @@ def test_each_wrong_setting_gets_one_line() -> None:
         if text:
             file.write_text(text)
         result = subprocess.run([PYTHON, EXAMPLE / 'uplink.py', file], capture_output=True, text=True, timeout=120)
-        check(
+        assert (
             result.returncode == 1
             and result.stderr.count('\n') == 1
             and complaint in result.stderr
-            and 'secret' not in result.stderr,
-            result,
-        )
+            and 'secret' not in result.stderr
+        ), result
 
 
 def test_settings_from_another_editor() -> None:
@@ -174,7 +171,7 @@ def start_bridges(guard: bool) -> tuple[Edge, PlainCloud]:
         ('local-secret', 'uplink #password%'),
         ('cloud-secret', 'edge-1 #password%'),
     ]:
-        check(old in bridges, old)
+        assert old in bridges, old
         bridges = bridges.replace(old, new)
     if guard:
         bridges = bridges.replace('connection self\n', 'connection self\nlocal_username uplink\n')
