@@ -128,7 +128,8 @@ function typedTime(box, typed) {
 }
 
 /**
- * The other items whose boxes count for an edit: the user has changed them, or they show what the alarm keeps.
+ * The other menu items that an edit includes. The user has `changed` the boxes of some. The `kept` ones show options
+ * that the alarm already has.
  * @param {Menu} menu
  * @param {Item} item
  * @param {Boxes} boxes
