@@ -11,6 +11,7 @@ to_close: list[Callable[[], object]] = []
 
 
 def check(value: object, what: object) -> None:
+    """For web/test_page.py. New cases use assert, whose values pytest can show."""
     __tracebackhide__ = True
     if not value:
         raise AssertionError(what)

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from broker import Broker
-from cases import check, skip_without, to_close
+from cases import skip_without, to_close
 from webdriver import PROGRAMS, Browser
 
 SOURCE = os.environ['TEST_SOURCE_DIR']
@@ -97,7 +97,7 @@ def copy(name: str) -> str:
 
 def check_errors(but: str | None = None) -> None:
     errors = browser.errors(but)
-    check(not errors, errors)
+    assert not errors, errors
 
 
 def finish() -> None:
@@ -136,4 +136,4 @@ def check_accessibility() -> None:
     )
     # The filter is a text area, so that it wraps. ARIA's list of elements for the role combobox has only <input>.
     found = [fault for fault in found if not (fault[0] == 'aria-allowed-role' and 'id="filter"' in fault[1])]
-    check(not found, found)
+    assert not found, found

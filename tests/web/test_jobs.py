@@ -9,7 +9,6 @@ from collections.abc import Callable
 
 import pytest
 from broker import ANONYMOUS, CONTROL, WEBSOCKETS, Broker, Client
-from cases import check
 from page import (
     IS_LONG,
     await_counts,
@@ -113,12 +112,12 @@ class Mouse:
         [shown] = texts('#menu-result')
         if answer:
             browser.find('.has-question')
-            check(texts('#answers code')[0] == shown, 'the question begins with the preview')
+            assert texts('#answers code')[0] == shown, 'the question begins with the preview'
             [shown] = texts(f'[data-answer={answer}] code')
             self.click(f'[data-answer={answer}]')
         browser.wait('!document.querySelector("#menu").open')
         settle()
-        check(snippet('Subscription') == shown, f'the menu has shown {shown}')
+        assert snippet('Subscription') == shown, f'the menu has shown {shown}'
 
     def new_filter(self) -> None:
         self.click('#new-filter')
@@ -197,7 +196,7 @@ def only_changes(user: Mouse) -> list[Step]:
     user.value('battery=14', 'linkquality')
     user.click('[name=scope][value="zigbee2mqtt/+"]')
     user.choose('ignore', answer='new')
-    check(browser.text('#replaces') == '', 'it has other topics')
+    assert browser.text('#replaces') == '', 'it has other topics'
     return [
         ([door(), door(name='window'), plug(3)], 1, [door(), door(name='window')]),
         ([door(linkquality=84), door(linkquality=87)], 1, []),
@@ -252,10 +251,7 @@ def door_left_open(user: Mouse) -> list[Step]:
     user.click('[name=relation][value="!="]')
     user.choose('lasted')
     user.value('battery=14', 'contact')  # ten minutes are too long
-    check(
-        texts('#menu [aria-current]') == ['Use this in the present alarm', 'Warn when it has lasted'],
-        texts('#menu [aria-current]'),
-    )
+    assert texts('#menu [aria-current]') == ['Use this in the present alarm', 'Warn when it has lasted']
     user.type('[data-choice=lasted] input', '5')
     user.choose('lasted')
     return [
@@ -283,7 +279,7 @@ def one_radio_sensor(user: Mouse) -> list[Step]:
     line = browser.wait(
         'document.querySelectorAll("#plot circle").length == 4 && document.querySelector("#plot .raw").getAttribute("d")'
     )
-    check(line.count('M') == 2, 'each sensor has its own line')
+    assert line.count('M') == 2, 'each sensor has its own line'
     user.click('#topic-menu')
     says('#each-row', 'For each none id 2')
     user.choose('every')
@@ -326,7 +322,7 @@ def check_steps(broker: Broker, subscription: str, steps: list[Step]) -> None:
         devices.publish(published)
         client.wait(seconds)
         got = client.received()
-        check(got == wanted, (subscription, number, got))
+        assert got == wanted, (subscription, number, got)
     for each in devices, client:
         each.socket.close()
 
@@ -338,15 +334,14 @@ def test_ten_jobs_in_one_visit() -> None:
         user = Keyboard() if job in (washer_finished, plug_quiet) else Mouse()  # each menu once by keyboard
         steps = job(user)
         subscription = user.copy()
-        check(subscription == expected, subscription)
+        assert subscription == expected, subscription
         check_steps(broker, subscription, steps)
     open_snippets()
     says('[data-name="1. Bridge"]', 'topic zigbee2mqtt/freezer in 1')
     says('[data-name="Node-RED"]', 'switch off "Automatically unsubscribe when disconnecting"')
-    check(
-        snippet('Node-RED') == '$share/?becomes&.temperature>-15.5/zigbee2mqtt/freezer',
-        'a restart would end an alarm with a share name',
-    )
+    assert (
+        snippet('Node-RED') == '$share/?becomes&.temperature>-15.5/zigbee2mqtt/freezer'
+    ), 'a restart would end an alarm with a share name'
 
 
 # ---- radio sensors. The field names are those in the documentation of each project ----
@@ -518,9 +513,9 @@ def test_menu_offers_what_fits() -> None:
         ('$payload=OFF', 'OFF', 'condition once remind lasted finished changed every'),
     ):
         user.value(row, value)
-        check(choices() == wanted.split(), choices())
+        assert choices() == wanted.split(), choices()
         browser.press(ESCAPE)
-        check(value in browser.run('return document.activeElement.textContent'), 'the focus returns to the value')
+        assert value in browser.run('return document.activeElement.textContent'), 'the focus returns to the value'
     user.value('rtl_433', 'temperature_C')
     check_accessibility()
     user.click('[name=scope][value="#"]')
@@ -543,7 +538,7 @@ def test_menu_offers_what_fits() -> None:
     user.topic('$payload=OFF')
     browser.look(375, 740, 'dark')
     browser.run('document.querySelector("#topic-menu").click()')
-    check(texts('#choices .code') == ['stat/tv/POWER', 'stat/+/POWER', 'stat/#', '#'], texts('#choices .code'))
+    assert texts('#choices .code') == ['stat/tv/POWER', 'stat/+/POWER', 'stat/#', '#'], texts('#choices .code')
     check_accessibility()
 
 
@@ -566,12 +561,9 @@ def test_menu_builds_what_it_shows() -> None:
     user = Mouse()
     says('#messages', '.temp °C=unavailable')
     user.value('store', 'temp °C')
-    check(
-        texts('#menu-title') == ['.temp °C'] == texts('#plot-field :checked'),
-        texts('#menu-title, #plot-field :checked'),
-    )
+    assert texts('#menu-title') == ['.temp °C'] == texts('#plot-field :checked')
     for name, lit in ('once', 'scope per if'), ('condition', 'scope if'), ('every', 'scope per every'):
-        check(lit_while_pointing_at(name) == lit.split(), (name, lit_while_pointing_at(name)))
+        assert lit_while_pointing_at(name) == lit.split(), (name, lit_while_pointing_at(name))
     user.click('[name=relation][value="="]')
     has_value('#threshold', 'unavailable')
     user.click('[name=relation][value=">"]')
@@ -586,10 +578,7 @@ def test_menu_builds_what_it_shows() -> None:
     try_filter('store', 'becomes&by:2&refresh:15s&.temp%20°C>6')
     settle()
     user.value('store', 'temp °C')
-    check(
-        lit_while_pointing_at('condition') == ['scope', 'per', 'if', 'ends', 'remind'],
-        lit_while_pointing_at('condition'),
-    )
+    assert lit_while_pointing_at('condition') == ['scope', 'per', 'if', 'ends', 'remind']
     user.type('#threshold', '8')
     user.type('[data-choice=remind] input', '40')
     user.click('[name=per][value=".id"]')
@@ -612,10 +601,8 @@ def test_enter_builds_only_what_is_previewed() -> None:
     browser.command('Input.dispatchMouseEvent', type='mouseMoved', x=box['x'] + 50, y=box['y'] + 10)
     says('#menu-result', 'every:1m')
     browser.press(ENTER)
-    check(
-        choices() and texts('#menu-result') == ['%23?becomes&refresh:5h&.battery<14'],
-        'the preview returns to the row with the focus',
-    )
+    # The preview returns to the row with the focus.
+    assert choices() and texts('#menu-result') == ['%23?becomes&refresh:5h&.battery<14']
     browser.press(ENTER)
     has_value('#filter', 'becomes&refresh:5h&.battery<14')
 
@@ -645,7 +632,7 @@ def test_choice_asks_before_it_joins_or_replaces() -> None:
     user.value('battery=14', 'battery')
     user.click('[data-choice=mean] button')
     says('.has-question #question', 'The broker would refuse both together')
-    check(texts('#answers code') == ['zigbee2mqtt/door?every:1m&mean:.battery'], texts('#answers code'))
+    assert texts('#answers code') == ['zigbee2mqtt/door?every:1m&mean:.battery'], texts('#answers code')
 
 
 def test_an_option_that_is_switched_off_is_not_a_conflict() -> None:
@@ -656,6 +643,6 @@ def test_an_option_that_is_switched_off_is_not_a_conflict() -> None:
     user.value('battery=14', 'battery')
     user.click('[data-choice=once] button')
     says('#menu', 'plugin_opt_delivery_options stateless')
-    check(texts('.has-question #question') == [], texts('#question'))
+    assert texts('.has-question #question') == [], texts('#question')
     says('#menu-hint', 'The broker would refuse this')
     has_value('#filter', '.battery<20')
