@@ -3,6 +3,7 @@
 
 import json
 
+import manual
 import pytest
 from broker import CONTROL, Client
 from home_assistant import BUTTON, CLIMATE, LEAK, PLUG, ZIGBEE, Connection, House, config_file, use_zigbee_devices
@@ -16,6 +17,7 @@ from page import (
     open_page,
     open_snippets,
     says,
+    snippet,
     start,
     texts,
     try_filter,
@@ -79,6 +81,7 @@ def test_throttle_keeps_switches_and_buttons_quick():
     assert browser.text('#delays') == ''
     open_snippets()
     says('#uses', 'All fields that you have not named wait')
+    says('#uses', 'If a device confirms its switch on another topic')
     house = House(config_file(copy('Default filter')), ZIGBEE)
     use_zigbee_devices(house)
     house.check_throttled()
@@ -135,6 +138,22 @@ def test_alarm_reaches_an_automation(topic, filter, device):
     assert house.home.take_notifications() == []
 
 
+def test_alarm_has_the_texts_of_the_manual():
+    broker = start()
+    open_page(broker.address)
+    try_filter('zigbee2mqtt/+', 'silent:2h')
+    await_filter('silent:2h')
+    open_snippets()
+    name = json.loads(snippet('2. Its default filter'))['name']
+    for part, example in (
+        ('1. Bridge', 'ha-bridge'),
+        ('2. Its default filter', 'ha-bridge-entry'),
+        ('3. Automation', 'ha-automation'),
+    ):
+        wanted = manual.example(example).replace('quiet', name).replace(':1883', f':{broker.port}')
+        assert snippet(part) == wanted.strip()
+
+
 def test_bridge_names_its_obstacles():
     open_page(start().address)
     open_snippets()
@@ -149,13 +168,17 @@ def test_bridge_names_its_obstacles():
     says('[data-name="1. Bridge"]', 'address 127.0.0.1:1883')
 
 
+def start_with_entries(entries):
+    files = [('config', json.dumps({'subscriptions': entries}))]
+    return start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/config\n', files=files)
+
+
 def test_default_filter_that_no_client_has():
     entries = [
         {'name': 'exception', 'topic': 'other/#'},
         {'name': 'zigbee', 'for': "$username = 'ha'", 'topic': 'zigbee2mqtt/+', 'filter': 'every:1m'},
     ]
-    files = [('config', json.dumps({'subscriptions': entries}))]
-    broker = start(plugin_options=CONTROL + 'plugin_opt_config_file {folder}/config\n', files=files)
+    broker = start_with_entries(entries)
     Connection(broker, 'homeassistant').subscribe(PLUG)
     open_page(broker.address + '#filters')
     assert texts('#unused td') == ['zigbee', "$username = 'ha'", 'zigbee2mqtt/+', 'every:1m']
@@ -164,6 +187,12 @@ def test_default_filter_that_no_client_has():
     Connection(broker, 'ha').subscribe(PLUG)
     says('#filters', 'given by zigbee')
     browser.wait('document.querySelector("#unused-card").hidden')
+
+
+def test_unused_default_filter_shows_its_note():
+    entries = [{'name': name, 'topic': 'a', 'filter': 'changed'} for name in ('first', 'second')]
+    open_page(start_with_entries(entries).address + '#filters')
+    says('#unused', 'it is never used, because "first" stands before it')
 
 
 def test_older_plugin_is_asked_only_once():
