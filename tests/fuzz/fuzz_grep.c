@@ -45,7 +45,9 @@ static const char *search(const struct cli *cli, const struct subject *subject, 
     (void)read_rows(in, log_detector_row_end, log_detector_take, &detector);
     (void)log_detector_end(&detector);
     fclose(in);
-    playback_end(&run.playback);
+    if (playback_end(&run.playback) != CLI_OK) {
+        return "a line is lost for lack of memory";
+    }
     if (run.lacks_reason) {
         return "a line is left out without a reason";
     }
