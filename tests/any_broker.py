@@ -25,7 +25,7 @@ def broker(folder, settings=PLUGIN):
     listener = f'connection_messages false\nset_tcp_nodelay true\nlistener {port} 127.0.0.1\nallow_anonymous true\n'
     with lock, Mosquitto(folder, listener + settings) as process:
         try:
-            assert process.has_started, process.log
+            assert process.has_started, ''.join(process.log)
             yield port, process.pid
         finally:
             process.kill()

@@ -177,7 +177,7 @@ class Broker(Process):
     def start(self) -> None:
         broker = Mosquitto(self.folder, self.lines)
         self.watch(broker, broker.stdout)
-        assert broker.has_started, broker.log
+        assert broker.has_started, ''.join(broker.log)
         self.client = self.connect('test')
 
     def connect(self, name: str) -> Connection:
