@@ -9,6 +9,8 @@ import tempfile
 import urllib.error
 import urllib.request
 
+from brokers import reserve_port
+
 PROGRAMS = ['chromium', 'chromedriver']
 DEADLINE_S = 30  # only a failure waits for it
 
@@ -28,11 +30,11 @@ TAB, ENTER, END, HOME, LEFT, UP, RIGHT, DOWN = list('\ue004\ue007\ue010\ue011\ue
 class Browser:
     def __init__(self):
         self.profile = tempfile.TemporaryDirectory(prefix='subfilter-browser-')
-        self.driver = subprocess.Popen(['chromedriver', '--port=0'], stdout=subprocess.PIPE, text=True)
-        for line in self.driver.stdout:
-            if 'started successfully on port' in line:
-                self.url = 'http://127.0.0.1:%d' % int(line.rstrip('.\n').rsplit(' ', 1)[1])
-                break
+        port, lock = reserve_port()
+        with lock:
+            self.driver = subprocess.Popen(['chromedriver', f'--port={port}'], stdout=subprocess.PIPE, text=True)
+            assert any('started successfully' in line for line in self.driver.stdout), 'chromedriver does not start'
+        self.url = f'http://127.0.0.1:{port}'
         # Chromium's sandbox does not start as root.
         arguments = ARGUMENTS + ['--user-data-dir=' + self.profile.name] + ['--no-sandbox'] * (os.geteuid() == 0)
         options = {'binary': shutil.which('chromium'), 'args': arguments}
