@@ -21,14 +21,11 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from support.brokers import reserve_port
+
 NAMES = 'abc'
 PACE_S = 0.05  # between two messages of one publisher
 QUIET_S = 60  # nothing happens for so long: it never will
-
-
-def free_ports(n: int) -> list[int]:
-    # Below the ports of outgoing connections.
-    return [*range(start := random.SystemRandom().randrange(10240, 32000 - n), start + n)]
 
 
 class Relay:
@@ -214,7 +211,8 @@ class Reader:
 
 class Cluster:
     def __init__(self, folder: Path) -> None:
-        ports = free_ports(len(NAMES) * (len(NAMES) + 1))
+        self.port_locks = dict(reserve_port() for _ in range(len(NAMES) * (len(NAMES) + 1)))
+        ports = list(self.port_locks)
         self.nodes = {name: Node(name, ports.pop(), folder / name) for name in NAMES}
         self.lines = {(a, b): Relay(ports.pop(), self.nodes[b].port) for a in NAMES for b in NAMES if a != b}
         self.publishers = [Publisher(node) for node in self.nodes.values()]

@@ -8,13 +8,13 @@ import os
 import re
 import secrets
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 import threading
 
 from support import manual
+from support.brokers import reserve_port
 from web.broker import ANONYMOUS, Broker
 
 # Of Debian's package. Those in the PATH are for root and the user rabbitmq only.
@@ -49,19 +49,12 @@ def check_requirements():
         skip(f'RabbitMQ is {version}, which is older than 4')
 
 
-def free_ports(n):
-    sockets = [socket.create_server(('127.0.0.1', 0)) for _ in range(n)]
-    ports = [each.getsockname()[1] for each in sockets]
-    for each in sockets:
-        each.close()
-    return ports
-
-
 class Cluster:
     """Three nodes of RabbitMQ. Everything they write is in `folder`."""
 
     def __init__(self, folder, config):
-        epmd, *ports = free_ports(1 + 2 * len(NODES))
+        self.port_locks = dict(reserve_port() for _ in range(1 + 2 * len(NODES)))
+        epmd, *ports = self.port_locks
         self.ports = ports[:len(NODES)]
         self.environment = {**os.environ, 'HOME': folder, 'ERL_EPMD_PORT': str(epmd), 'ERL_CRASH_DUMP': f'{folder}/erl_crash.dump'}
         # Where the nodes find each other. They start one that stays, if it does not listen yet.
