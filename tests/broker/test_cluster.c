@@ -602,11 +602,12 @@ static void test_the_example(void) {
     setenv("PLUGIN", TEST_PLUGIN, 1);
     setenv("MOSQUITTO", TEST_BROKER, 1);
     char script[] = TEST_SOURCE_DIR "/examples/cluster/try";
-    /* On Debian, HAProxy is in /usr/sbin, which only root has in the PATH. */
+    /* Remove /usr/sbin and /sbin from the PATH: ordinary users on Debian lack them, and the
+     * example must still find HAProxy. */
     char shell[] = "/bin/sh", option[] = "-c";
-    char as_a_user[] = "PATH=$(echo \"$PATH\" | tr : '\\n' | grep -vxE '(/usr)?/sbin' | paste -sd:)"
-                       " exec \"$0\"";
-    struct program *example = program_start((char *[]){shell, option, as_a_user, script, NULL});
+    char without_sbin[] =
+        "PATH=$(echo \"$PATH\" | tr : '\\n' | grep -vxE '(/usr)?/sbin' | paste -sd:) exec \"$0\"";
+    struct program *example = program_start((char *[]){shell, option, without_sbin, script, NULL});
     const char *line;
     for (size_t i = 0; i < N_NODES; i++) {
         char expected[64];
