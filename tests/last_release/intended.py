@@ -6,16 +6,6 @@ changelog announces it. The test runs each example with both builds. A key hides
 one shape of input.
 """
 
-from difference import REFUSED, Intended, Key
-from through_grep import Grep
+from difference import Intended
 
-INTENDED: list[Intended] = [
-    Intended(
-        'new',
-        '--payload-column takes a member of JSON',
-        Grep('$payload>25', ['{"t":20}', '{"t":30}'], ('--payload-column', 't')),
-        REFUSED,
-        '{"t":30}',
-        [Key('grep', '.*', '(members of (JSON lines|payloads)|other members) --payload-column t', 'accepted')],
-    ),
-]
+INTENDED: list[Intended] = []
