@@ -127,7 +127,7 @@ static void test_denials_in_a_queue_that_the_filter_has_kept_short(void) {
 }
 
 /* Another plugin changes the QoS and the identifier of one subscription, and removes another one. Those that the client asked for
- * may come back (docs/options-reference.md), but the filter stays, and nothing is lost. */
+ * may come back (docs/options.md), but the filter stays, and nothing is lost. */
 static void test_options_that_a_plugin_has_set(void) {
     struct broker *broker = broker_start(PLUGIN NO_STATE OTHER("command"));
     struct client *writer = client_open(broker, "writer");
