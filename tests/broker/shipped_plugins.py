@@ -5,21 +5,17 @@ import json
 import os
 import re
 import signal
-import socket
 import subprocess
-import sys
 from pathlib import Path
 
 import mqtt
 import pytest
 from brokers import reserve_port
 from cases import to_close
+from connection import PATIENCE_S, Connection
+from process import Broker
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / 'tests/promises'))
-from connection import PATIENCE_S, read_publish  # noqa: E402
-from process import Broker  # noqa: E402
-
 SOURCE = ROOT / '.deps/mosquitto-source'
 PLUGINS = {file.parent.name: file.parent for file in sorted(SOURCE.glob('plugins/**/*.c'))}
 if not PLUGINS and 'CI' not in os.environ:
@@ -91,75 +87,59 @@ persistence_location {broker.folder}/
     return broker
 
 
-class Client:
-    def __init__(self, broker, name):
-        self.socket = socket.create_connection(('127.0.0.1', broker.port), PATIENCE_S)
-        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, True)
-        to_close.append(self.socket.close)
-        self.packets = mqtt.read_packets(self.socket.makefile('rb'))
-        self.messages = []
-        body = bytearray(mqtt.connection(name, USER, clean_start=True) + mqtt.text(PASSWORD))
-        body[7] |= 0x40  # the flag for a password
-        assert self.ask(mqtt.packet(mqtt.CONNECT, body), mqtt.CONNACK)[1] == 0
+def connect(broker, name):
+    client = Connection(broker.port, name, USER, expiry_s=0, password=PASSWORD)
+    to_close.append(client.socket.close)
+    return client
 
-    def ask(self, request, answer_type):
-        self.socket.sendall(request)
-        for first_byte, body in self.packets:
-            if first_byte == answer_type:
-                return body
-            assert first_byte & 0xF0 == mqtt.PUBLISH
-            self.messages.append(read_publish(first_byte, body))
-        raise ConnectionError('the broker has closed the connection')
 
-    def subscribe(self, *topics):
-        codes = self.ask(mqtt.packet(mqtt.SUBSCRIBE, mqtt.subscription(topics)), mqtt.SUBACK)[-len(topics) :]
-        assert not any(codes)
+def subscribe(client, *topics):
+    codes = client.ask(mqtt.packet(mqtt.SUBSCRIBE, mqtt.subscription(topics)), mqtt.SUBACK)[-len(topics) :]
+    assert not any(codes)
 
-    def turns(self):
-        """Let the broker's loop run until the plugins have sent what is due."""
-        for _ in range(8):
-            self.ask(mqtt.packet(mqtt.PINGREQ), mqtt.PINGRESP)
 
-    def leave(self):
-        self.socket.sendall(mqtt.packet(mqtt.DISCONNECT))
-        list(self.packets)
+def turn_loop(client):
+    """Let the broker's loop run until the plugins have sent what is due."""
+    for _ in range(8):
+        client.ping()
 
-    def view(self):
-        """The messages of each topic, in order."""
-        topics = {}
-        for message in self.messages:
-            if COUNTERS.match(message.topic):
-                topics[message.topic] = 'any'
-            elif not message.topic.startswith('$SYS/broker/subscription-filter/'):
-                topics.setdefault(message.topic, []).append(message)
-        return topics
+
+def view(client):
+    """The messages of each topic, in order."""
+    topics = {}
+    for message in client.inbox:
+        if COUNTERS.match(message.topic):
+            topics[message.topic] = 'any'
+        elif not message.topic.startswith('$SYS/broker/subscription-filter/'):
+            topics.setdefault(message.topic, []).append(message)
+    return topics
 
 
 def observe(lines, subscriptions):
     """What an early and a late subscriber see, while another client has these subscriptions."""
     broker = start(lines)
-    early, other = Client(broker, 'early'), Client(broker, 'other')
-    early.turns()
-    early.subscribe('#', '$SYS/#')
-    other.subscribe(*subscriptions)
+    early, other = connect(broker, 'early'), connect(broker, 'other')
+    turn_loop(early)
+    subscribe(early, '#', '$SYS/#')
+    subscribe(other, *subscriptions)
     for topic in TOPICS:
         for payload in b'1', b'22':
             early.ask(mqtt.publication(topic, payload, retain=payload == b'1', qos=1), mqtt.PUBACK)
     broker.pass_time(SYS_INTERVAL_MS)
-    other.turns()
-    assert any(b'22' in message.payload for message in other.messages)
-    other.leave()
+    turn_loop(other)
+    assert any(b'22' in message.payload for message in other.inbox)
+    other.disconnect(expiry_s=0)
     if 'delayed-auth' not in lines:  # it would disconnect everybody
         broker.process.send_signal(signal.SIGHUP)
-    early.turns()
+    turn_loop(early)
     broker.pass_time(SYS_INTERVAL_MS)
-    early.turns()
-    late = Client(broker, 'late')
-    late.subscribe('#', '$SYS/#')
-    late.turns()
+    turn_loop(early)
+    late = connect(broker, 'late')
+    subscribe(late, '#', '$SYS/#')
+    turn_loop(late)
     broker.process.terminate()
     assert broker.process.wait(PATIENCE_S) == 0, broker.log()
-    return early.view(), late.view()
+    return view(early), view(late)
 
 
 @pytest.mark.parametrize('name', PLUGINS)
@@ -177,8 +157,8 @@ def test_a_client_without_a_filter_sees_no_difference(name, tmp_path, monkeypatc
 
 def test_a_bridge_forwards_no_hidden_identifier(tmp_path):
     remote = start('')
-    reader = Client(remote, 'reader')
-    reader.subscribe('edge/#')
+    reader = connect(remote, 'reader')
+    subscribe(reader, 'edge/#')
     local = start(f'''{OURS}
 global_plugin {build('connection-state', tmp_path)}
 connection up
@@ -186,7 +166,7 @@ address 127.0.0.1:{remote.port}
 topic # out 0 $SYS/broker/connection/client/ edge/
 ''')
     for name in 'first', 'second':
-        Client(local, name).turns()
-        while read_publish(*next(reader.packets)).topic != f'edge/{name}/state':
-            pass
+        turn_loop(connect(local, name))
+        while not any(message.topic == f'edge/{name}/state' for message in reader.inbox):
+            reader.read()
     assert 'disconnected' not in remote.log()

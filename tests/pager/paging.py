@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A broker and a pager as docs/paging.md sets them up. Importing this makes the uplink's `stage` available."""
+"""A broker and a pager as docs/paging.md sets them up."""
 
 import http.server
 import os
@@ -7,14 +7,13 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / 'uplink'))
-import stage  # noqa: E402
-import manual  # noqa: E402
+import manual
+import stage
+from paho_python import PYTHON
 
 EXAMPLE = stage.ROOT / 'examples/pager'
 PATH = os.environ['MOSQUITTO_BIN'] + ':/usr/bin:/bin'
@@ -79,7 +78,7 @@ class Pager(stage.Process):
     def start(self, until='subscribed to pagertest'):
         start = len(self.log.lines)
         process = subprocess.Popen(
-            [stage.PYTHON, EXAMPLE / 'pager', self.file],
+            [PYTHON, EXAMPLE / 'pager', self.file],
             cwd=self.folder,
             env={'PATH': PATH},
             stdout=subprocess.PIPE,

@@ -6,9 +6,10 @@ import os
 import subprocess
 
 import manual
+import mqtt
 import pytest
 from paging import PATH, PLUGIN, WATCHDOG, Broker, Pager, expect_result, together
-from stage import markers, mqtt
+from stage import markers
 
 SYS = '$SYS/broker/subscription-filter/'
 WITHOUT_RETAINED = 2 << 4

@@ -9,9 +9,11 @@ import subprocess
 from pathlib import Path
 
 import manual
+from cases import to_close
+from connection import PATIENCE_S
 from paging import EXAMPLE, PASSWORD, PATH, Broker, expect_result, serve_pages
 from scratch_system import make_scratch_system, make_wheel, run_steps
-from stage import PATIENCE_S, Log, expect, new_folder, to_close
+from stage import Log, expect, new_folder
 
 UNITS = Path('/etc/systemd/system')
 

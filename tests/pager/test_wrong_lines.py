@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """One wrong line in pager.ini never stops the other alarms, and never fails in silence."""
 
+import mqtt
+from connection import PATIENCE_S, read_publish
+from mock_cloud import MockCloud
 from paging import LEAKS, WATCHDOG, Broker, Pager, expect_result, start, together
-from stage import PATIENCE_S, MockCloud, mqtt, read_publish
 
 
 def a_quoted_line_pages():

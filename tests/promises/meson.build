@@ -13,6 +13,7 @@ foreach name, script : {'promises': 'judge.py', 'interruptions': 'interruptions.
             'TEST_PRELOAD': broker_preload + ' ' + stopped_clocks.full_path(),
             'LSAN_OPTIONS': 'print_suppressions=0:suppressions=' + meson.project_source_root() / 'tests/support/broker-leaks.supp',
             'NODE_PATH': meson.project_source_root() / '.deps/sparkplug/node_modules',
+            'PYTHONPATH': meson.project_source_root() / 'tests/support',
             'PYTHONDONTWRITEBYTECODE': '1',
         },
         suite: 'broker',

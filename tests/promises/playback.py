@@ -5,7 +5,8 @@ import signal
 from collections import defaultdict
 from typing import NamedTuple
 
-from connection import Connection, mqtt
+import mqtt
+from connection import Connection
 from devices import FILTERS, SLOT_MS, Life
 from process import Broker
 

@@ -4,11 +4,8 @@
 import getopt
 import re
 import shlex
-import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'support'))
-import manual  # noqa: E402
+import manual
 
 BROKER_LINES = manual.example('recommended-configuration')
 (QUEUE,) = map(int, re.findall(r'^max_queued_messages (\d+)$', BROKER_LINES, re.MULTILINE))

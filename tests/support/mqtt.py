@@ -43,7 +43,12 @@ def session_expiry(seconds: int) -> bytes:
 
 
 def connection(
-    name: str, user: str = '', clean_start: bool = False, properties: bytes = b'', will: Will | None = None
+    name: str,
+    user: str = '',
+    clean_start: bool = False,
+    properties: bytes = b'',
+    will: Will | None = None,
+    password: str = '',
 ) -> bytes:
     """The body of a CONNECT without Keep Alive."""
     flags, fields = 2 * clean_start, text(name)
@@ -54,6 +59,9 @@ def connection(
     if user:
         flags |= 0x80
         fields += text(user)
+    if password:
+        flags |= 0x40
+        fields += text(password)
     return text('MQTT') + bytes([5, flags, 0, 0]) + with_length(properties) + fields
 
 

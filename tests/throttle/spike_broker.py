@@ -10,14 +10,11 @@ import os
 import random
 import signal
 import sys
-from pathlib import Path
 
 from conditions import Value
+from connection import Connection, publish_packets
 from model import Options, Spikes
-
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'promises'))
-from connection import Connection, publish_packets  # noqa: E402
-from process import Broker  # noqa: E402
+from process import Broker
 
 IS_LONG = os.environ.get('TEST_LONG', '0') not in ('', '0')
 SEED = int(os.environ.get('TEST_SEED', random.SystemRandom().randrange(1 << 31) if IS_LONG else 1))

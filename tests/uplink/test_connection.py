@@ -5,28 +5,10 @@ import signal
 import socket
 import struct
 
-from stage import (
-    ACCEPT,
-    CLOSE,
-    FALL_SILENT,
-    IGNORE,
-    NO_RETRY,
-    NOT_AUTHORIZED,
-    SHORT_PAUSES,
-    Answer,
-    Disconnect,
-    Edge,
-    MockCloud,
-    PlainCloud,
-    Relay,
-    Uplink,
-    expect,
-    make_certificates,
-    mqtt,
-    numbers,
-    start,
-    start_with_backlog,
-)
+import mqtt
+from edge import NO_RETRY, SHORT_PAUSES, Edge, PlainCloud, Relay, Uplink, start, start_with_backlog
+from mock_cloud import ACCEPT, CLOSE, FALL_SILENT, IGNORE, NOT_AUTHORIZED, Answer, Disconnect, MockCloud
+from stage import expect, make_certificates, numbers
 
 SERVER_KEEP_ALIVE, REASON_STRING, MAXIMUM_PACKET_SIZE = 0x13, 0x1F, 0x27
 

@@ -4,23 +4,19 @@
 import signal
 import socket
 
-from stage import (
+from edge import NO_RETRY, Edge, Uplink
+from mock_cloud import (
     ACCEPT,
     CLOSE,
     FALL_SILENT,
     IMPLEMENTATION_ERROR,
-    NO_RETRY,
     NOT_AUTHORIZED,
     QUOTA_EXCEEDED,
     Answer,
     Disconnect,
-    Edge,
     MockCloud,
-    Uplink,
-    expect,
-    markers,
-    numbers,
 )
+from stage import expect, markers, numbers
 
 CAMERA = 'home/camera'
 

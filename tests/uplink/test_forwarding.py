@@ -6,20 +6,9 @@ import json
 import signal
 import time
 
-from stage import (
-    ACCEPT,
-    IGNORE,
-    SHORT_PAUSES,
-    VERSIONS,
-    Edge,
-    PlainCloud,
-    Uplink,
-    expect,
-    make_certificates,
-    numbers,
-    start,
-    start_with_backlog,
-)
+from edge import SHORT_PAUSES, VERSIONS, Edge, PlainCloud, Uplink, start, start_with_backlog
+from mock_cloud import ACCEPT, IGNORE
+from stage import expect, make_certificates, numbers
 
 
 def begin_outage(uplink: Uplink, cloud: PlainCloud) -> None:

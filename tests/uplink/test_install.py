@@ -6,8 +6,10 @@ import subprocess
 from pathlib import Path
 
 import manual
+from cases import to_close
+from edge import EXAMPLE, Edge, PlainCloud
 from scratch_system import make_scratch_system, make_wheel, run_steps
-from stage import EXAMPLE, Edge, Log, PlainCloud, expect, new_folder, to_close, write_settings
+from stage import Log, expect, new_folder, write_settings
 
 
 def test_the_steps_of_the_readme() -> None:

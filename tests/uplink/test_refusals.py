@@ -5,30 +5,20 @@ import os
 import signal
 import threading
 
-from stage import (
+from edge import NO_RETRY, SHORT_PAUSES, VERSIONS, Edge, PlainCloud, Uplink, start, start_with_backlog
+from mock_cloud import (
     ACCEPT,
     CLOSE,
     FALL_SILENT,
     IGNORE,
     IMPLEMENTATION_ERROR,
-    NO_RETRY,
     NOT_AUTHORIZED,
     QUOTA_EXCEEDED,
-    SHORT_PAUSES,
-    VERSIONS,
     Answer,
-    Broker,
     Disconnect,
-    Edge,
-    Log,
     MockCloud,
-    PlainCloud,
-    Uplink,
-    expect,
-    numbers,
-    start,
-    start_with_backlog,
 )
+from stage import Broker, Log, expect, numbers
 
 
 def test_a_rate_limit() -> None:

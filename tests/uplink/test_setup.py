@@ -7,20 +7,9 @@ import re
 import subprocess
 
 import manual
-from stage import (
-    EXAMPLE,
-    NO_RETRY,
-    PYTHON,
-    ROOT,
-    Edge,
-    PlainCloud,
-    Uplink,
-    expect,
-    new_folder,
-    new_port,
-    numbers,
-    start,
-)
+from edge import EXAMPLE, NO_RETRY, Edge, PlainCloud, Uplink, start
+from paho_python import PYTHON
+from stage import ROOT, expect, new_folder, new_port, numbers
 
 OLD = ROOT / 'tests/data/uplink-1.5.0'
 

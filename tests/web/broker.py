@@ -7,15 +7,14 @@ import shutil
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 import threading
 import uuid
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'support'))
-import mqtt  # noqa: E402
-from brokers import Mosquitto, reserve_port  # noqa: E402
+import mqtt
+from brokers import Mosquitto, reserve_port
+from connection import Connection
 
 LISTENERS = '''
 listener {port} 127.0.0.1
@@ -130,45 +129,33 @@ class Broker:
         self.run('mosquitto_pub', '-q', '1', '-t', topic, *(['-f', path] if payload else ['-n']), *options)
 
 
-class Client:
-    """An anonymous client of MQTT 5 for thousands of messages. Each call returns when the broker has dealt with it."""
+class Client(Connection):
+    """An anonymous connection for thousands of messages. Each call returns when the broker has dealt with it."""
 
     def __init__(self, broker: Broker, persistent: bool = False) -> None:
-        self.socket = socket.create_connection(('127.0.0.1', broker.port), timeout=60)
-        self.file = self.socket.makefile('rb')
+        super().__init__(broker.port, uuid.uuid4().hex, '', expiry_s=256 * persistent)
         self.broker = broker
-        self.n_retained = self.n_live = 0  # messages received
-        self.packets: list[bytes] = []  # the bodies of the live ones
-        self.send(mqtt.packet(mqtt.CONNECT, mqtt.connection(uuid.uuid4().hex, properties=mqtt.session_expiry(256 * persistent))))
 
-    def send(self, packets: bytes = b'') -> None:
-        """Send them and a PINGREQ, and read up to the PINGRESP or the end of the connection."""
-        self.socket.sendall(packets + mqtt.packet(mqtt.PINGREQ))
-        with contextlib.suppress(ConnectionResetError):
-            for first_byte, body in mqtt.read_packets(self.file):
-                if first_byte == mqtt.PINGRESP:
-                    return
-                self.n_live += first_byte == mqtt.PUBLISH
-                self.packets += [body] * (first_byte == mqtt.PUBLISH)
-                self.n_retained += first_byte == mqtt.PUBLISH | 1
+    @property
+    def n_retained(self) -> int:
+        return sum(message.retain for message in self.inbox)
+
+    @property
+    def n_live(self) -> int:
+        return len(self.inbox) - self.n_retained
 
     def wait(self, seconds: int) -> None:
         """Move the broker's stopped clocks. A deferred message needs one turn of its loop to become due, and one to be sent."""
         self.broker.clocks[0] += 1000 * seconds
         for _ in range(3):
-            self.send()
+            self.ping()
 
     def received(self) -> list[tuple[str, str]]:
-        """The topics and payloads of the live messages since the last call. Their properties must be short."""
-        self.send()
-        bodies, self.packets = self.packets, []
-        ends = [2 + int.from_bytes(body[:2], 'big') for body in bodies]
-        return [(body[2:end].decode(), body[end + 1 + body[end]:].decode()) for body, end in zip(bodies, ends)]
-
-    def subscribe(self, subscription: str) -> None:
-        self.send(mqtt.packet(mqtt.SUBSCRIBE, mqtt.subscription([subscription])))
+        """The topics and payloads of the live messages since the last call."""
+        self.ping()
+        return [(message.topic, message.payload.decode()) for message in self.take(set()) if not message.retain]
 
     def publish(self, messages: list[tuple[str, str]], retain: bool = False, qos: int = 0) -> None:
         for start in range(0, len(messages), 500):
-            self.send(b''.join(mqtt.publication(topic, payload.encode(), (), retain, qos, i)
+            self.ping(b''.join(mqtt.publication(topic, payload.encode(), (), retain, qos, i)
                                for i, (topic, payload) in enumerate(messages[start:start + 500], 1)))

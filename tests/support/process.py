@@ -1,17 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A broker's process, files and clocks (tests/support/stopped_clocks.h)."""
+"""A broker's process, files and clocks (stopped_clocks.h)."""
 
 import mmap
 import os
 import re
-import sys
 import tempfile
 from pathlib import Path
 
+from brokers import Mosquitto
 from connection import PATIENCE_S
-
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'support'))
-from brokers import Mosquitto  # noqa: E402
 
 STORES = {
     'mosquitto.db': 'persistence true\nautosave_interval 0\n',
@@ -37,7 +34,7 @@ class Broker:
     def __init__(self, lines: str, store: str, store_lines: str = ''):
         """`store_lines` replace those of STORES."""
         self.store = store
-        self.temporary = tempfile.TemporaryDirectory(prefix='subfilter-promises-')
+        self.temporary = tempfile.TemporaryDirectory(prefix='subfilter-broker-')
         self.folder = Path(self.temporary.name)
         self.address = str(self.folder / 'socket')
         self.configuration = (CONFIGURATION + lines + (store_lines or STORES[store])).format(

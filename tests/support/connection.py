@@ -3,15 +3,13 @@
 
 import socket
 import struct
-import sys
-from pathlib import Path
 from typing import NamedTuple
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'support'))
-import mqtt  # noqa: E402
-from mqtt import PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, SUBSCRIPTION_ID, USER_PROPERTY, packet  # noqa: E402
+import mqtt
+from mqtt import PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, SUBSCRIPTION_ID, USER_PROPERTY, packet
 
 PROPERTY_BYTES = {0x01: 1, 0x02: 4}  # Payload Format Indicator, Message Expiry Interval
+STRING_PROPERTIES = {0x03, 0x08, 0x09}  # Content Type, Response Topic, Correlation Data
 NO_LOCAL, RETAIN_AS_PUBLISHED = 4, 8
 YEAR_S = 365 * 86400
 PATIENCE_S = 120  # only a failure waits this long
@@ -62,30 +60,44 @@ def read_publish(flags: int, body: bytes) -> Received:
         elif body[at] == USER_PROPERTY:
             name, at = read_string(body, at + 1)
             properties[name], at = read_string(body, at)
+        elif body[at] in STRING_PROPERTIES:
+            _, at = read_string(body, at + 1)
         else:
             at += 1 + PROPERTY_BYTES[body[at]]
     return Received(topic.decode(), body[end:], qos, bool(flags & 1), packet_id, subscription_id, properties)
 
 
+def open_socket(address: str | int) -> socket.socket:
+    """To the path of a Unix socket, or to a port on loopback."""
+    if isinstance(address, int):
+        link = socket.create_connection(('127.0.0.1', address))
+        link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, True)
+    else:
+        link = socket.socket(socket.AF_UNIX)
+        link.connect(address)
+    link.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, struct.pack('ll', PATIENCE_S, 0))
+    return link
+
+
 class Connection:
     def __init__(
         self,
-        path: str,
+        address: str | int,
         name: str,
         user: str,
         window: int = 20,
         expiry_s: int = YEAR_S,
         will: tuple[str, bytes, int, int] | None = None,
+        password: str = '',
     ):
-        self.socket = socket.socket(socket.AF_UNIX)
-        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, struct.pack('ll', PATIENCE_S, 0))
-        self.socket.connect(path)
+        self.socket = open_socket(address)
         self.unread = b''
         self.answers: dict[int, bytes] = {}  # the last of each type
         self.inbox: list[Received] = []
         self.releases: list[bytes] = []  # the packet identifiers of unanswered PUBRELs
         properties = mqtt.session_expiry(expiry_s) + struct.pack('!BH', mqtt.RECEIVE_MAXIMUM, window)
-        body = mqtt.connection(name, user, properties=properties, will=(*will[:3], numbered(will[3])) if will else None)
+        numbered_will = (*will[:3], numbered(will[3])) if will else None
+        body = mqtt.connection(name, user, properties=properties, will=numbered_will, password=password)
         answer = self.ask(packet(mqtt.CONNECT, body), mqtt.CONNACK)
         if answer[1] != 0:
             raise ConnectionError(f'{name} is refused with {answer[1]:#x}')
@@ -127,7 +139,7 @@ class Connection:
     def ping(self, packets_before: bytes = b'') -> None:
         self.ask(packets_before + packet(mqtt.PINGREQ), mqtt.PINGRESP)
 
-    def subscribe(self, text: str, options: int, identifier: int) -> None:
+    def subscribe(self, text: str, options: int = 0, identifier: int = 0) -> None:
         if self.ask(packet(mqtt.SUBSCRIBE, mqtt.subscription([text], options, identifier)), mqtt.SUBACK)[-1] > 2:
             raise ConnectionError(f'{text} is refused')
 

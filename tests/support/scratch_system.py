@@ -15,7 +15,8 @@ import zipfile
 from pathlib import Path
 
 import pytest
-from stage import PYTHON, to_close
+from cases import to_close
+from paho_python import PYTHON
 
 CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
 SIOCSIFFLAGS, IFF_UP = 0x8914, 1
