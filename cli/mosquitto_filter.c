@@ -108,7 +108,7 @@ static bool take_attribute(struct cli *cli, const char *name, size_t bytes, cons
         return true;
     }
     for (size_t i = 0; i < N_ATTRIBUTES; i++) {
-        const char *candidate = attributes[i].name + 1;
+        const char *candidate = attribute_name(&attributes[i]) + 1;
         if (strlen(candidate) == bytes && memcmp(candidate, name, bytes) == 0) {
             cli->attributes[i] = value;
             return true;
@@ -124,9 +124,8 @@ static bool set_attribute(struct cli *cli, const char *text) {
     if (name[bytes] == '=' && take_attribute(cli, name, bytes, name + bytes + 1)) {
         return true;
     }
-    complain("--attr: '%s' is not topic=…, qos=…, retain=…, payload_bytes=…, content_type=… or "
-             "response_topic=…",
-             text);
+    complain("--attr: '%s' is not NAME=VALUE with one of these names: %s", text,
+             sf_attribute_list(SF_TYPE_ANY, "").text);
     return false;
 }
 

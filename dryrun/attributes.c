@@ -16,18 +16,24 @@ static void set_payload(struct sf_message *message, const char *text, size_t byt
 }
 
 const struct attribute attributes[N_ATTRIBUTES] = {
-    {.name = "$topic", .set_text = sf_message_set_topic},
-    {.name = "$qos", .set_number = set_qos, .max = MAX_QOS},
-    {.name = "$retain", .set_flag = sf_message_set_retain},
-    {.name = "$payload_bytes", .set_number = sf_message_set_payload_bytes, .max = INT64_MAX},
-    {.name = "$payload", .set_text = set_payload},
-    {.name = "$content_type", .set_text = sf_message_set_content_type},
-    {.name = "$response_topic", .set_text = sf_message_set_response_topic},
+    [SF_ATTRIBUTE_TOPIC] = {.set_text = sf_message_set_topic},
+    [SF_ATTRIBUTE_CONTENT_TYPE] = {.set_text = sf_message_set_content_type},
+    [SF_ATTRIBUTE_RESPONSE_TOPIC] = {.set_text = sf_message_set_response_topic},
+    [SF_ATTRIBUTE_CORRELATION_DATA] = {.set_text = sf_message_set_correlation_data},
+    [SF_ATTRIBUTE_QOS] = {.set_number = set_qos, .max = MAX_QOS},
+    [SF_ATTRIBUTE_PAYLOAD_BYTES] = {.set_number = sf_message_set_payload_bytes, .max = INT64_MAX},
+    [SF_ATTRIBUTE_RETAIN] = {.set_flag = sf_message_set_retain},
+    [ATTRIBUTE_PAYLOAD] = {.set_text = set_payload},
 };
+
+const char *attribute_name(const struct attribute *attribute) {
+    const ptrdiff_t index = attribute - attributes;
+    return index == ATTRIBUTE_PAYLOAD ? "$payload" : sf_attribute_name((enum sf_attribute)index);
+}
 
 const struct attribute *attribute_find(const char *name) {
     for (size_t i = 0; i < N_ATTRIBUTES; i++) {
-        if (strcmp(attributes[i].name, name) == 0) {
+        if (strcmp(attribute_name(&attributes[i]), name) == 0) {
             return &attributes[i];
         }
     }

@@ -6,6 +6,7 @@
 #ifndef DRYRUN_ATTRIBUTES_H
 #define DRYRUN_ATTRIBUTES_H
 
+#include "filter/base/attribute.h"
 #include "filter/subfilter.h"
 
 #include <stdbool.h>
@@ -16,15 +17,18 @@
 
 /* Exactly one setter is not NULL. It also says what kind of value the attribute takes. */
 struct attribute {
-    const char *name; /* with the $ */
     void (*set_text)(struct sf_message *message, const char *text, size_t bytes);
     void (*set_number)(struct sf_message *message, uint64_t number);
     void (*set_flag)(struct sf_message *message, bool flag);
     uint64_t max; /* the largest number */
 };
 
-enum { N_ATTRIBUTES = 7 };
+/* The index is an enum sf_attribute, or ATTRIBUTE_PAYLOAD. */
+enum { ATTRIBUTE_PAYLOAD = SF_N_MESSAGE_ATTRIBUTES, N_ATTRIBUTES };
 extern const struct attribute attributes[N_ATTRIBUTES];
+
+/* The name includes the $. */
+const char *attribute_name(const struct attribute *attribute);
 
 /* The attribute with this name, which includes the $. NULL: there is none. */
 const struct attribute *attribute_find(const char *name);

@@ -75,7 +75,7 @@ static bool compile(struct consumer *consumer, char *text) {
 
 /* The texts of the present message. libmosquitto returns copies, and the engine keeps pointers to some of them. */
 struct texts {
-    char *texts[MAX_TEXTS + 2]; /* values of User Properties, content type, response topic */
+    char *texts[MAX_TEXTS + 3]; /* values of User Properties, and three other properties */
     size_t n;
 };
 
@@ -120,6 +120,17 @@ static void bind_text(struct sf_message *message, const mosquitto_property *prop
     }
 }
 
+static void bind_correlation_data(struct sf_message *message, const mosquitto_property *properties,
+                                  struct texts *texts) {
+    void *data = NULL;
+    uint16_t bytes = 0;
+    if (mosquitto_property_read_binary(properties, MQTT_PROP_CORRELATION_DATA, &data, &bytes,
+                                       false)) {
+        sf_message_set_correlation_data(message, data ? data : "", bytes);
+        texts->texts[texts->n++] = data;
+    }
+}
+
 /* QoS and the retain flag are those of the delivery. A client does not know how the message was published. */
 static bool bind(struct sf_message *message, const struct mosquitto_message *received,
                  const mosquitto_property *properties, struct texts *texts) {
@@ -133,6 +144,7 @@ static bool bind(struct sf_message *message, const struct mosquitto_message *rec
     sf_message_set_payload(message, received->payload, (size_t)received->payloadlen);
     bind_text(message, properties, MQTT_PROP_CONTENT_TYPE, sf_message_set_content_type, texts);
     bind_text(message, properties, MQTT_PROP_RESPONSE_TOPIC, sf_message_set_response_topic, texts);
+    bind_correlation_data(message, properties, texts);
     return true;
 }
 

@@ -10,6 +10,7 @@ subfilter_version = meson.project_version()
 
 subfilter_sources = files(
     'base/arena.c',
+    'base/attribute.c',
     'base/buffer.c',
     'base/error.c',
     'base/escape.c',
@@ -56,6 +57,7 @@ subfilter_sources = files(
     'eval/message.c',
     'eval/message_read.c',
     'eval/projection.c',
+    'eval/sorted_text.c',
     'explain/advice.c',
     'explain/alarm_notes.c',
     'explain/explain.c',

@@ -282,6 +282,9 @@ SF_PUBLIC void sf_message_set_content_type(struct sf_message *message, const cha
                                            size_t bytes);
 SF_PUBLIC void sf_message_set_response_topic(struct sf_message *message, const char *text,
                                              size_t bytes);
+/* Since version 1.11.0. Correlation Data can have any bytes, also NUL. */
+SF_PUBLIC void sf_message_set_correlation_data(struct sf_message *message, const char *data,
+                                               size_t bytes);
 SF_PUBLIC void sf_message_set_qos(struct sf_message *message, int qos);
 SF_PUBLIC void sf_message_set_retain(struct sf_message *message, bool retain);
 SF_PUBLIC void sf_message_set_payload_bytes(struct sf_message *message, uint64_t bytes);

@@ -8,12 +8,8 @@
 #include "filter/eval/elements.h"
 #include "filter/eval/filter.h"
 
-#define ABSENT                                                                                     \
-    { .bytes = SF_ABSENT, .state = SF_VALUE_ABSENT | SF_VALUE_NOT_NUMBER }
-static const struct sf_value absent_attributes[] = {ABSENT, ABSENT, ABSENT, ABSENT,
-                                                    ABSENT, ABSENT, ABSENT, ABSENT};
-_Static_assert(sizeof absent_attributes == SF_N_ATTRIBUTES * sizeof(struct sf_value),
-               "one for each attribute");
+static const struct sf_value absent = {.bytes = SF_ABSENT,
+                                       .state = SF_VALUE_ABSENT | SF_VALUE_NOT_NUMBER};
 
 void sf_message_free(struct sf_message *message) {
     if (message != NULL) {
@@ -115,10 +111,15 @@ static void clear_payload(struct sf_message *message) {
 }
 
 enum sf_status sf_message_reset(struct sf_message *message) {
+    struct sf_value *values = message->values;
     for (uint32_t i = 0; i < message->n_touched; i++) {
-        memcpy(&message->values[message->touched[i]], absent_attributes, sizeof(struct sf_value));
+        memcpy(&values[message->touched[i]], &absent, sizeof absent);
     }
-    memcpy(message->values, absent_attributes, sizeof absent_attributes);
+    /* One memcpy for all would be slower: beyond 256 bytes, gcc uses rep movs. */
+#pragma GCC unroll 16
+    for (unsigned i = 0; i < SF_N_ATTRIBUTES; i++) {
+        memcpy(&values[i], &absent, sizeof absent);
+    }
     message->n_touched = 0;
     message->n_earlier = 0;
     message->kept_folded_bytes = 0;
@@ -304,6 +305,14 @@ void sf_message_set_content_type(struct sf_message *message, const char *text, s
 
 void sf_message_set_response_topic(struct sf_message *message, const char *text, size_t bytes) {
     set_text_attribute(message, SF_ATTRIBUTE_RESPONSE_TOPIC, text, bytes);
+}
+
+void sf_message_set_correlation_data(struct sf_message *message, const char *data, size_t bytes) {
+    set_text_attribute(message, SF_ATTRIBUTE_CORRELATION_DATA, data, bytes);
+}
+
+bool sf_message_needs_correlation_data(const struct sf_message *message) {
+    return message->schema->n_correlation_readers > 0;
 }
 
 /* stored as a text, because conditions read fields as texts */

@@ -5,22 +5,8 @@
 
 #include "filter/model/function.h"
 
-static const struct {
-    const char *name;
-    enum sf_kind kind;
-} attributes[SF_N_ATTRIBUTES] = {
-    [SF_ATTRIBUTE_TOPIC] = {"$topic", SF_KIND_NAME},
-    [SF_ATTRIBUTE_CONTENT_TYPE] = {"$content_type", SF_KIND_NAME},
-    [SF_ATTRIBUTE_RESPONSE_TOPIC] = {"$response_topic", SF_KIND_NAME},
-    [SF_ATTRIBUTE_QOS] = {"$qos", SF_KIND_NUMBER},
-    [SF_ATTRIBUTE_PAYLOAD_BYTES] = {"$payload_bytes", SF_KIND_NUMBER},
-    [SF_ATTRIBUTE_RETAIN] = {"$retain", SF_KIND_CONDITION},
-    [SF_ATTRIBUTE_USERNAME] = {"$username", SF_KIND_NAME},
-    [SF_ATTRIBUTE_CLIENTID] = {"$clientid", SF_KIND_NAME},
-};
-
 static struct sf_field field_of_attribute(enum sf_attribute attribute) {
-    const char *name = attributes[attribute].name;
+    const char *name = sf_attribute_name(attribute);
     return (struct sf_field){
         .source = SF_SOURCE_ATTRIBUTE, .name = {name, strlen(name)}, .attribute = attribute};
 }
@@ -35,10 +21,18 @@ bool sf_field_find_attribute(struct sf_text name, bool has_client, struct sf_fie
     return false;
 }
 
+static enum sf_kind kind_of_attribute(enum sf_attribute attribute) {
+    const enum sf_attribute_type type = sf_attribute_type(attribute);
+    if (type == SF_TYPE_FLAG) {
+        return SF_KIND_CONDITION;
+    }
+    return type == SF_TYPE_NUMBER ? SF_KIND_NUMBER : SF_KIND_NAME;
+}
+
 enum sf_kind sf_field_kind(const struct sf_field *field) {
     switch (field->source) {
     case SF_SOURCE_ATTRIBUTE:
-        return attributes[field->attribute].kind;
+        return kind_of_attribute(field->attribute);
     case SF_SOURCE_FUNCTION:
         return sf_function_find(field->name)->number_of != NULL ? SF_KIND_NUMBER : SF_KIND_NAME;
     case SF_SOURCE_PROPERTY:

@@ -8,6 +8,7 @@
 #ifndef SUBFILTER_FIELD_H
 #define SUBFILTER_FIELD_H
 
+#include "filter/base/attribute.h"
 #include "filter/host.h"
 #include "filter/json/path.h"
 
@@ -19,23 +20,6 @@ enum sf_source {
     SF_SOURCE_ELEMENTS, /* a path with [*]: a value for each element of another field (elements.h) */
     SF_SOURCE_LEVEL,    /* $topic[0]: cut from the topic when a filter needs it */
 };
-
-enum sf_attribute {
-    SF_ATTRIBUTE_TOPIC,
-    SF_ATTRIBUTE_CONTENT_TYPE,
-    SF_ATTRIBUTE_RESPONSE_TOPIC,
-    SF_ATTRIBUTE_QOS,
-    SF_ATTRIBUTE_PAYLOAD_BYTES,
-    SF_ATTRIBUTE_RETAIN,
-    /* of the client that reads or writes the message: for rules only */
-    SF_ATTRIBUTE_USERNAME,
-    SF_ATTRIBUTE_CLIENTID,
-    SF_N_ATTRIBUTES,
-};
-
-static inline bool sf_attribute_is_of_client(enum sf_attribute attribute) {
-    return attribute >= SF_ATTRIBUTE_USERNAME;
-}
 
 struct sf_field {
     enum sf_source source;

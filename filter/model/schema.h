@@ -12,6 +12,7 @@ struct sf_schema {
     size_t max_payload_bytes;
     struct sf_intern filters; /* by key, see filter.c */
     uint64_t generation;
+    uint32_t n_correlation_readers; /* filters that read $correlation_data */
 };
 
 /* The longest text that LOWER, UPPER and LENGTH can take: any property, and any payload that filters can read. */

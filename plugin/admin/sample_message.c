@@ -49,6 +49,16 @@ static bool set_attributes(struct sf_message *message, json_t *values) {
     return good;
 }
 
+/* The error for "attributes" that set_attributes refuses. */
+static const char *describe_attributes(void) {
+    static char text[3 * sizeof(struct sf_attribute_list) + 100];
+    snprintf(text, sizeof text,
+             "attributes is an object of %s, $payload (strings), %s (numbers) and %s (true or false)",
+             sf_attribute_list(SF_TYPE_TEXT, "$").text, sf_attribute_list(SF_TYPE_NUMBER, "$").text,
+             sf_attribute_list(SF_TYPE_FLAG, "$").text);
+    return text;
+}
+
 /* Free `text`, and return it as a JSON string. NULL: out of memory. */
 static json_t *take_string(struct json_text *text) {
     json_t *string = text->failed ? NULL : json_stringn(text->used == 0 ? "" : text->bytes, text->used);
@@ -195,8 +205,7 @@ bool sample_message_bind(struct sf_message *message, json_t *described, bool is_
         return false;
     }
     if (!set_attributes(message, json_object_get(described, "attributes"))) {
-        *error = "attributes is an object of $topic, $content_type, $response_topic, $payload (strings), $qos, "
-                 "$payload_bytes (numbers) and $retain (true or false)";
+        *error = describe_attributes();
         return false;
     }
     return true;

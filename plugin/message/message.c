@@ -5,6 +5,7 @@
  */
 #include "plugin/message/message.h"
 
+#include "filter/host.h"
 #include "plugin/broker/text_property.h"
 
 #include <stdlib.h>
@@ -14,7 +15,7 @@ enum { MIN_CAPACITY = 4096 }; /* for text, in bytes */
 
 /* Bind a property if its text fits after the first `used` bytes. Returns the new number of used bytes, also if it does
  * not fit. */
-static size_t bind_text(struct message *message, int identifier, const struct text_property *text, size_t used) {
+static inline size_t bind_text(struct message *message, int identifier, const struct text_property *text, size_t used) {
     size_t end = used + text->value_bytes;
     if (end > message->text_capacity) {
         return end;
@@ -27,10 +28,26 @@ static size_t bind_text(struct message *message, int identifier, const struct te
         sf_message_set_content_type(message->bound, copy, text->value_bytes);
     } else if (identifier == MQTT_PROP_RESPONSE_TOPIC) {
         sf_message_set_response_topic(message->bound, copy, text->value_bytes);
+    } else if (identifier == MQTT_PROP_CORRELATION_DATA) {
+        sf_message_set_correlation_data(message->bound, copy, text->value_bytes);
     } else if (!sf_message_add(message->bound, text->name, text->name_bytes, copy, text->value_bytes)) {
         return used; /* no filter reads it: its copy may be overwritten */
     }
     return end;
+}
+
+/* The same for Correlation Data, which the broker only returns as a copy. SIZE_MAX: out of memory. */
+__attribute__((noinline)) static size_t bind_correlation_data(struct message *message,
+                                                              const mosquitto_property *property, size_t used) {
+    void *data = NULL;
+    uint16_t bytes = 0;
+    if (mosquitto_property_read_binary(property, MQTT_PROP_CORRELATION_DATA, &data, &bytes, false) == NULL) {
+        return SIZE_MAX;
+    }
+    const struct text_property text = {.value = data, .value_bytes = bytes};
+    used = bind_text(message, MQTT_PROP_CORRELATION_DATA, &text, used);
+    mosquitto_free(data);
+    return used;
 }
 
 /* Bind all texts that fit. Returns the bytes that all of them need; SIZE_MAX: out of memory. */
@@ -59,6 +76,11 @@ static size_t bind_all(struct message *message, const struct mosquitto_evt_acl_c
             }
             used = bind_text(message, identifier, &text, used);
             text_property_release(&text);
+        } else if (identifier == MQTT_PROP_CORRELATION_DATA && sf_message_needs_correlation_data(message->bound)) {
+            used = bind_correlation_data(message, p, used);
+            if (used == SIZE_MAX) {
+                return SIZE_MAX;
+            }
         }
     }
     return used;
