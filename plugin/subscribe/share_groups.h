@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * share_groups: who shares a group. The broker gives each message to one member of a share group, so members take turns only if
- * all of them get the same messages: they have the same filter, and the rules let them read the same (sections.h).
+ * all of them get the same messages: their filters have the same sorted text (filter/host.h), and the rules let them read
+ * the same (sections.h).
  *
  * With a config_file, the plugin holds the members without a filter too, so that a new rule can move them. A member beyond
  * a limit is *plain* instead: it stays in the group that it has named, which needs no markers. Then all other members
@@ -23,11 +24,11 @@ struct mosquitto;
  * shared subscription. */
 const struct rule *share_groups_find_rule(const struct permissions *permissions, const char *text);
 
-/* A text that says which messages a client gets as a member of a share group: its `filter`, and what the rules let it
- * read. Members with equal texts take turns (section_for_group). `plain` is the subscription without its filter.
+/* A text that says which messages a client gets as a member of a share group: its `filter` (may be NULL), and what the
+ * rules let it read. Members with equal texts take turns (section_for_group). `plain` is the subscription without its filter.
  * *rule_out: see rules_describe_member; NULL is allowed. The caller frees the text. NULL: out of memory. */
 char *share_groups_describe_member(const struct permissions *permissions, const struct mosquitto *client,
-                                   const char *plain, const char *filter, const struct rule **rule_out);
+                                   const char *plain, struct sf_filter *filter, const struct rule **rule_out);
 
 /* Move a client to the groups that it belongs to now. Call this when the client's user may have changed.
  * `is_new_user`: it has changed, so the new groups do not get what alarms have learnt. */
