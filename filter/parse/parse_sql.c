@@ -2,6 +2,8 @@
  *
  * The SQL dialect (LANGUAGE, sql), parsed by precedence climbing. Each open parenthesis, NOT or sign needs two stack
  * frames; SF_MAX_NESTING limits them. */
+#include <stdio.h>
+
 #include "filter/base/error.h"
 #include "filter/base/like.h"
 #include "filter/model/function.h"
@@ -48,8 +50,10 @@ static struct sf_node *refuse_token(struct parser *parser, enum sf_status code, 
                            what);
 }
 
-/* What else to say about an unexpected token. "": nothing. */
-static const char *hint(const struct parser *parser) {
+enum { HINT_BYTES = 256 };
+
+/* What else to say about an unexpected token. It may be written to `room`. "": nothing. */
+static const char *hint(const struct parser *parser, char room[HINT_BYTES]) {
     if (is_next(parser, SF_TOKEN_NULL)) {
         return "IS NULL and IS NOT NULL ask whether a value is missing";
     }
@@ -63,8 +67,11 @@ static const char *hint(const struct parser *parser) {
         return foreign;
     }
     if (is_call || next_operator(parser) == SF_NODE_TEXT) {
-        return "the only functions are LOWER, UPPER, LENGTH and BIT; CONTAINS, STARTSWITH and "
-               "ENDSWITH stand between a text and a string; .a[*] = 'x' searches a list";
+        snprintf(room, HINT_BYTES,
+                 "the only functions are %s; CONTAINS, STARTSWITH and ENDSWITH stand between a "
+                 "text and a string; .a[*] = 'x' searches a list",
+                 sf_function_names().text);
+        return room;
     }
     bool is_after_string = parser->end > 0 && parser->end == parser->token.start &&
                            parser->lexer.text.data[parser->end - 1] == '\'';
@@ -80,7 +87,8 @@ static struct sf_node *refuse_unexpected(struct parser *parser, const char *expe
         return sf_parse_refuse(parser->parse, SF_E_SYNTAX, parser->token.start, 0,
                                "the expression ends, but %s is expected", expected);
     }
-    const char *more = hint(parser);
+    char room[HINT_BYTES];
+    const char *more = hint(parser, room);
     return sf_parse_refuse(parser->parse, SF_E_SYNTAX, parser->token.start, parser->token.bytes,
                            "unexpected %s; expected %s%s%s", sf_quote(&quoted, token_text(parser)),
                            expected, more[0] == '\0' ? "" : "; ", more);
