@@ -60,9 +60,9 @@ void sf_parse_refuse_attribute(struct sf_parse *parse, size_t start, struct sf_t
     }
     sf_parse_refuse(
         parse, SF_E_NAME, start, name.bytes,
-        "%s is not a system attribute; %sthe message has $topic, $payload, $payload_bytes, $qos, "
-        "$retain, $content_type, $response_topic, and fields as in .temp",
-        quoted.text, parse->has_client ? "the client has $username and $clientid; " : "");
+        "%s is not a system attribute; %sthe message has %s, $payload, and fields as in .temp",
+        quoted.text, parse->has_client ? "the client has $username and $clientid; " : "",
+        sf_attribute_list(SF_TYPE_ANY, "$").text);
 }
 
 bool sf_parse_level(struct sf_parse *parse, struct sf_text text, size_t start,
