@@ -231,37 +231,46 @@ static void write_dialects(unsigned dialects, char out[VALUE_BYTES]) {
     }
 }
 
-static void describe(char text[SETTINGS_ERROR_BYTES], const char *name, const char *old, const char *new) {
-    if (strcmp(old, new) != 0) {
-        size_t used = strlen(text);
-        snprintf(text + used, SETTINGS_ERROR_BYTES - used, "%s%s %s -> %s", used == 0 ? "" : ", ", name, old, new);
-    }
+/* One of the two words in option->takes, which is "<word> or <word>". */
+static void write_word(const struct option *option, bool is_second, char out[VALUE_BYTES]) {
+    const char *word = is_second ? strrchr(option->takes, ' ') + 1 : option->takes;
+    snprintf(out, VALUE_BYTES, "%.*s", (int)strcspn(word, " "), word);
 }
 
-static void describe_number(char text[SETTINGS_ERROR_BYTES], const char *name, size_t old, size_t new) {
-    char before[VALUE_BYTES], after[VALUE_BYTES];
-    snprintf(before, sizeof before, "%zu", old);
-    snprintf(after, sizeof after, "%zu", new);
-    describe(text, name, before, after);
+/* The value of an option as mosquitto.conf would have it. Empty if a reload cannot change it. */
+static void write_value(const struct option *option, const struct settings *settings, char out[VALUE_BYTES]) {
+    const void *member = (const char *)settings + option->offset;
+    switch (option->kind) {
+    case OPTION_LIVE_ENABLED:
+        snprintf(out, VALUE_BYTES, "%s", name_enabled(*(const enum filtering *)member));
+        break;
+    case OPTION_LIVE_NUMBER:
+        snprintf(out, VALUE_BYTES, "%zu", *(const size_t *)member);
+        break;
+    case OPTION_LIVE_TEXT:
+        write_word(option, *(const bool *)member, out);
+        break;
+    case OPTION_LIVE_LIST:
+        write_dialects(*(const unsigned *)member, out);
+        break;
+    case OPTION_FIXED:
+        out[0] = '\0';
+        break;
+    }
 }
 
 void settings_describe_change(const struct live_settings *old, const struct live_settings *new,
                               char text[SETTINGS_ERROR_BYTES]) {
-    char before[VALUE_BYTES], after[VALUE_BYTES];
+    const struct settings old_settings = {.live = *old}, new_settings = {.live = *new};
     text[0] = '\0';
-    describe(text, "enabled", name_enabled(old->enabled), name_enabled(new->enabled));
-    write_dialects(old->dialects, before);
-    write_dialects(new->dialects, after);
-    describe(text, "dialects", before, after);
-    describe(text, "delivery_options", old->only_stateless ? "stateless" : "all",
-             new->only_stateless ? "stateless" : "all");
-    describe(text, "retained", old->filter_retained ? "filter" : "deliver",
-             new->filter_retained ? "filter" : "deliver");
-    describe(text, "bridge_retained", old->bridge_retained_once ? "once" : "always",
-             new->bridge_retained_once ? "once" : "always");
-    describe(text, "mqtt3", old->mqtt3_filter ? "filter" : "literal", new->mqtt3_filter ? "filter" : "literal");
-    describe_number(text, "max_expression_bytes", old->max_expression_bytes, new->max_expression_bytes);
-    describe_number(text, "max_filters_per_client", old->max_filters_per_client, new->max_filters_per_client);
-    describe_number(text, "max_searches_per_client", old->max_searches_per_client, new->max_searches_per_client);
-    describe_number(text, "max_operators_per_client", old->max_operators_per_client, new->max_operators_per_client);
+    for (const struct option *option = settings_options; option->name != NULL; option++) {
+        char before[VALUE_BYTES], after[VALUE_BYTES];
+        write_value(option, &old_settings, before);
+        write_value(option, &new_settings, after);
+        if (strcmp(before, after) != 0) {
+            size_t used = strlen(text);
+            snprintf(text + used, SETTINGS_ERROR_BYTES - used, "%s%s %s -> %s", used == 0 ? "" : ", ", option->name,
+                     before, after);
+        }
+    }
 }

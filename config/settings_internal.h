@@ -12,8 +12,8 @@ enum option_kind {
     OPTION_FIXED,        /* only in mosquitto.conf */
     OPTION_LIVE_ENABLED, /* true, false or a text */
     OPTION_LIVE_NUMBER,
-    OPTION_LIVE_TEXT,
-    OPTION_LIVE_LIST, /* of texts, or one text with commas */
+    OPTION_LIVE_TEXT, /* one of two words; its member is a bool */
+    OPTION_LIVE_LIST, /* of dialects: texts, or one text with commas */
 };
 
 enum value_outcome { VALUE_OK, VALUE_INVALID /* it is not what option->takes says */, VALUE_NO_MEMORY };
