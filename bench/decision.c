@@ -157,8 +157,8 @@ static void teardown(void) {
 }
 
 /* A function of its own, so that budget.py finds it: delivery_read is inline. */
-__attribute__((noinline)) static int read_copy(const struct mosquitto_evt_acl_check *check) {
-    return delivery_read(&bench.delivery, check, true);
+__attribute__((noinline)) static bool read_copy(const struct mosquitto_evt_acl_check *check) {
+    return delivery_read(&bench.delivery, check, true).is_delivered;
 }
 
 /* The fan-out of one message. Returns how many copies pass. */
@@ -170,7 +170,7 @@ static size_t deliver(size_t m) {
     for (size_t i = 0; i < bench.n_readers; i++) {
         check.client = (struct mosquitto *)(uintptr_t)bench.readers[i];
         passed += bench.permissions.has_read ? permissions_may_read(&bench.permissions, &check)
-                                             : read_copy(&check) == MOSQ_ERR_PLUGIN_IGNORE;
+                                             : read_copy(&check);
     }
     return passed;
 }

@@ -57,7 +57,7 @@ enum throttle_answer silent_take(struct throttle *throttle, struct throttle_mess
     if (record != NULL && defer_until(throttle, record, message, sample, due_ms) == THROTTLE_OK) {
         return THROTTLE_DEFER;
     }
-    COUNT(&throttle->records, beyond_limit, 1);
+    records_count_beyond_limit(&throttle->records);
     if (record != NULL && record->deferral != NULL) {
         /* Keep the older message, with the new time and values: the alarm must come. */
         record->deferral->due_ms = due_ms;

@@ -88,7 +88,9 @@ static struct record *add_record(struct throttle *throttle, uint64_t key, uint64
         records_remove(table, table->oldest);
     }
     struct record *record = records_have_room(table) ? records_add(table, key, topic) : NULL;
-    COUNT(&throttle->records, beyond_limit, is_full || record == NULL);
+    if (is_full || record == NULL) {
+        records_count_beyond_limit(&throttle->records);
+    }
     return record;
 }
 

@@ -158,7 +158,7 @@ static void take_message(const char *text, size_t bytes) {
     (void)sf_message_set_payload(run.message, message.payload, message.payload_bytes);
     enum sf_truth truth = sf_eval(run.filter, run.message);
     size_t n_before = run.n_copies;
-    enum throttle_answer answer = throttle_take(run.throttle, &message, truth, run.now_ms);
+    enum throttle_answer answer = throttle_take(run.throttle, &message, truth, run.now_ms).answer;
     /* With becomes&partial, earlier messages supply the fields that this one lacks. The test throttle-model judges that. */
     const struct sf_delivery *options = sf_filter_delivery(run.filter);
     const bool may_be_completed = truth == SF_UNKNOWN && options->keeps_results;

@@ -90,8 +90,8 @@ static enum throttle_answer publish(struct subscription *to, size_t topic, const
         return THROTTLE_DROP;
     }
     (void)sf_message_set_payload(world.content, payload, strlen(payload));
-    return throttle_take(to->throttle, &message, sf_eval(world.filter, world.content),
-                         world.now_ms);
+    return throttle_take(to->throttle, &message, sf_eval(world.filter, world.content), world.now_ms)
+        .answer;
 }
 
 static bool is_unused(const struct throttle_budget *budget) {

@@ -160,7 +160,7 @@ static void offer(struct subscriber *subscriber, int i, struct throttle_message 
     message->is_losable = message->number % 6 == 0 || subscriber->is_qos0;
     message->is_mirrored = message->is_retained && subscriber->is_mirror;
     enum sf_truth truth = sf_eval(subscriber->filter, world.content);
-    if (throttle_take(side->throttle, message, truth, world.now_ms) == THROTTLE_DELIVER) {
+    if (throttle_take(side->throttle, message, truth, world.now_ms).answer == THROTTLE_DELIVER) {
         write_down(side, throttle_ticket(side->throttle), message->own);
     }
 }

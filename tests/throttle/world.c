@@ -121,7 +121,7 @@ static struct throttle_message *make_message(const char *topic, const char *payl
 enum throttle_answer world_send(struct world *w, const char *topic, const char *payload) {
     struct throttle_message *message = make_message(topic, payload);
     enum throttle_answer answer =
-        throttle_take(w->throttle, message, sf_eval(w->filter, w->message), w->now_ms);
+        throttle_take(w->throttle, message, sf_eval(w->filter, w->message), w->now_ms).answer;
     if (answer == THROTTLE_DELIVER) {
         write_down(message->own);
     }
