@@ -72,9 +72,13 @@ def memory_mb(pid: int) -> float:
 
 
 def prepare(
-    description: str, names: Sequence[str], numbers: Mapping[str, str] | None = None, **switches: str
+    description: str,
+    names: Sequence[str],
+    numbers: Mapping[str, str] | None = None,
+    paths: Mapping[str, str] | None = None,
+    **switches: str,
 ) -> argparse.Namespace:
-    """Read the command line, and let this process have many connections. `numbers` and `switches` are further flags, with their help."""
+    """Read the command line, and let this process have many connections. `numbers`, `paths` and `switches` are further flags, with their help."""
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('names', nargs='*', default=names, metavar='NAME', help='run only these: ' + ', '.join(names))
     parser.add_argument('--mosquitto', default=ROOT / '.deps/mosquitto/sbin/mosquitto')
@@ -83,6 +87,8 @@ def prepare(
     parser.add_argument('--smoke', action='store_true', help='a short run that checks the deliveries, but no times')
     for number, explanation in (numbers or {}).items():
         parser.add_argument('--' + number, type=int, help=explanation)
+    for path, explanation in (paths or {}).items():
+        parser.add_argument('--' + path, help=explanation)
     for switch, explanation in switches.items():
         parser.add_argument('--' + switch, action='store_true', help=explanation)
     arguments = parser.parse_args()
