@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Runs the examples of docs/clients.md. A block of code is started, the messages of the document are published, and what it
- * prints must be the "output" block that follows. In the document
+ * Runs the examples of docs/client-examples.md and docs/clients.md. A block of code is started, the example messages are
+ * published, and what it prints must be the "output" block that follows. In these pages
  *
  *     ```js 3 subscriptions    sends this many SUBSCRIBEs; without a number it is one
  *
- * All js blocks after the first one replace its last line. The broker is localhost, port 1883, which mosquitto_sub and
+ * All js blocks after the first one replace its last line. The broker is 127.0.0.1, port 1883, which mosquitto_sub and
  * mosquitto_pub need not be told.
  */
 #include "tests/broker/program.h"
@@ -16,6 +16,9 @@
 #include <string.h>
 
 enum { MAX_CODE = 4096, MAX_LINE = 1024, MAX_EXAMPLES = 20 };
+
+#define FILTER    "room=A&.value>25"
+#define OWN_TOPIC "sensor/9/temperature" /* the complete programs publish there */
 
 struct example {
     char language[16];
@@ -98,7 +101,6 @@ static struct program *start_code(struct broker *broker, const char *interpreter
     snprintf(program, sizeof program, "%s", interpreter);
     snprintf(path, sizeof path, "%s/%s", broker_dir(broker), name);
     snprintf(text, sizeof text, "%s", code);
-    replace(text, "localhost", "127.0.0.1");
     replace(text, "1883", port);
     broker_write_file(broker, name, text);
     return program_start((char *[]){program, path, NULL});
@@ -119,6 +121,9 @@ static void check_example(const char *interpreter, const struct example *example
     struct program *program = start_code(broker, interpreter, "example", example->code);
     for (unsigned i = 0; i < example->subscriptions; i++) {
         REQUIRE(broker_await_log(broker, "Sending SUBACK to "), "%s", example->code);
+    }
+    if (strstr(example->output, OWN_TOPIC) != NULL) {
+        REQUIRE(broker_await_log(broker, "Received PUBLISH from "), "%s", example->code);
     }
     struct program *publisher =
         start_code(broker, "sh", "messages", manual_example("client-messages"));
@@ -145,7 +150,8 @@ static void check_examples(const char *language, const char *interpreter, size_t
     CHECK(n >= n_expected, "%zu examples", n);
 }
 
-/* The first example in this language, with another filter. `changes` are pairs of a text in its code and a new one. */
+/* The first example in this language, with another filter, which its own message does not reach. `changes` are pairs of a
+ * text in its code and a new one. */
 static struct example *changed_example(const char *language, const char *filter,
                                        const char *const *changes) {
     struct example *example = document.examples;
@@ -153,11 +159,20 @@ static struct example *changed_example(const char *language, const char *filter,
     while (strcmp(example->language, language) != 0) {
         example++;
     }
-    replace(example->code, ".room=A&.value>25", filter);
+    replace(example->code, FILTER, filter);
+    replace(example->code, OWN_TOPIC, "elsewhere");
     for (; *changes != NULL; changes += 2) {
         replace(example->code, changes[0], changes[1]);
     }
     return example;
+}
+
+static void check_refusal(const char *language, const char *interpreter) {
+    const struct example *example = changed_example(language, ".value=>25", USER(NULL));
+    struct program *program =
+        start_code(broker_start(PLUGIN NO_STATE), interpreter, "example", example->code);
+    int status = program_end(program, 0);
+    CHECK(status == 1, "an invalid filter ends it with %d", status);
 }
 
 /* Let an example watch a sensor that dies before a restart of the broker. Returns whether the broker has kept the
@@ -234,12 +249,11 @@ static void test_mqtt_js(void) {
         test_skip("scripts/setup installs MQTT.js where node and npm are");
         return;
     }
-    check_examples("js", "node", 5);
+    check_examples("js", "node", 4);
+    check_refusal("js", "node");
     static const char options[] = "protocolVersion: 5, clientId: 'alarms', clean: false, "
                                   "properties: { sessionExpiryInterval: 4294967295 }";
-    CHECK(keeps_its_watchdog("js", "node",
-                             USER("protocolVersion: 5", options, "1m')", "1m', { qos: 1 })")),
-          "for alarms");
+    CHECK(keeps_its_watchdog("js", "node", USER("protocolVersion: 5", options)), "for alarms");
     struct example *example =
         changed_example("js", DOOR,
                         USER("protocolVersion: 5", options, "payload)", "payload, packet)",
@@ -256,6 +270,7 @@ static void test_paho_python(void) {
                  interpreters[i]);
         if (system(command) == 0) {
             check_examples("python", interpreters[i], 2);
+            check_refusal("python", interpreters[i]);
             CHECK(keeps_its_watchdog("python", interpreters[i], USER(NULL)), "as it stands");
             CHECK(!keeps_its_watchdog("python", interpreters[i], USER("clean_start=False, ", "")),
                   "Paho's default");
