@@ -8,6 +8,7 @@ Start the broker yourself. It must listen on 127.0.0.1, ask for no password, and
 import argparse
 import contextlib
 import itertools
+import math
 import os
 import selectors
 import statistics
@@ -23,6 +24,8 @@ PAYLOAD_BYTES = 64
 ROUNDS = 3
 MAX_UNDELIVERED = 100  # messages. Far fewer than a broker's default queue holds, so it has no reason to drop any.
 MAX_UNACKNOWLEDGED = 20  # Mosquitto's default Receive Maximum
+IDLE_S = 0.25  # a broker is idle once it has used less than IDLE_LOAD of one core for this long
+IDLE_LOAD = 0.1
 
 
 class Failure(Exception):
@@ -243,6 +246,16 @@ def check_filtering(port: int, timeout_s: float) -> None:
         raise Failure(f'the broker does not filter: {TOPIC}?k=1 got {got}. Switch filters on, or run only topics_1000')
 
 
+def await_idle(pid: int, timeout_s: float) -> None:
+    """A broker can still be removing the clients of the load before. Nothing tells when it has finished."""
+    for _ in range(math.ceil(timeout_s / IDLE_S)):
+        start = rig.cpu_us(pid)
+        time.sleep(IDLE_S)
+        if rig.cpu_us(pid) - start < IDLE_LOAD * IDLE_S * 1e6:
+            return
+    raise Failure(f'process {pid} is still busy after {timeout_s:g} s. Stop its other clients, or raise --timeout')
+
+
 def measure_round(traffic: Traffic, pid: int, seconds: float) -> Figures:
     start = time.monotonic()
     own_start = time.process_time()
@@ -255,6 +268,7 @@ def measure_round(traffic: Traffic, pid: int, seconds: float) -> Figures:
 
 def measure(name: str, arguments: argparse.Namespace) -> None:
     load = LOADS[name]
+    await_idle(arguments.pid, arguments.timeout)
     start = rig.cpu_us(arguments.pid)
     if load.selects_by != 'topic':
         check_filtering(arguments.port, arguments.timeout)
@@ -276,13 +290,22 @@ def read_arguments() -> argparse.Namespace:
     parser.add_argument('names', nargs='*', default=LOADS, metavar='NAME', help='run only these: ' + ', '.join(LOADS))
     parser.add_argument('--port', type=int, required=True, help="the broker's port")
     parser.add_argument('--pid', type=int, required=True, help="the broker's process. Its children are not measured")
-    parser.add_argument('--seconds', type=float, default=3, help='the length of a round (default: %(default)s)')
-    parser.add_argument('--timeout', type=float, default=30, help='seconds to wait for a packet (default: %(default)s)')
+    parser.add_argument(
+        '--seconds',
+        type=float,
+        default=3,
+        help='how long a round publishes. It ends when all messages have arrived (default: %(default)s)',
+    )
+    parser.add_argument(
+        '--timeout', type=float, default=30, help='seconds to wait for the broker (default: %(default)s)'
+    )
     arguments = parser.parse_args()
     for name in set(arguments.names) - set(LOADS):
         parser.error(f"{name} is not one of {', '.join(LOADS)}")
     if not 0 < arguments.port < 65536:
         parser.error('--port must be from 1 to 65535')
+    if not 0 <= arguments.seconds <= 3600:
+        parser.error('--seconds must be from 0 to 3600')
     if not 0 < arguments.timeout <= 3600:
         parser.error('--timeout must be above 0, and at most 3600')
     if not Path(f'/proc/{arguments.pid}').exists():

@@ -2,13 +2,16 @@
 """bench/any_broker.py prints figures for a correct broker, and none for a broker that delivers wrongly."""
 
 import contextlib
+import itertools
 import os
+import runpy
 import signal
 import socket
 import socketserver
 import subprocess
 import sys
 import threading
+import types
 from pathlib import Path
 
 import pytest
@@ -131,3 +134,22 @@ def test_an_idle_process_is_not_taken_for_the_broker(tmp_path):
         os.kill(other, signal.SIGSTOP)
         os.waitpid(other, os.WUNTRACED)
         assert 'Check --pid' in complaint(port, other)
+
+
+@pytest.mark.parametrize('seconds', ['-1', 'nan', 'inf'])
+def test_an_impossible_length_is_refused(tmp_path, seconds):
+    with broker(tmp_path, '') as (port, pid):
+        assert '--seconds must be' in complaint(port, pid, f'--seconds={seconds}')
+
+
+@pytest.mark.parametrize('busy_readings, expected', [(4, 'does not filter'), (100, 'still busy after 2 s')])
+def test_a_load_begins_only_when_the_broker_is_idle(tmp_path, monkeypatch, busy_readings, expected):
+    """The broker has no plugin, so a load that begins fails at once."""
+    monkeypatch.syspath_prepend(ROOT / 'bench')
+    program = runpy.run_path(str(ROOT / 'bench/any_broker.py'))
+    readings = itertools.count()
+    monkeypatch.setattr('rig.cpu_us', lambda pid: min(next(readings), busy_readings) * 1e6)
+    monkeypatch.setattr('time.sleep', lambda seconds: None)
+    with broker(tmp_path, '') as (port, pid), pytest.raises(program['Failure'], match=expected):
+        program['measure']('select_1', types.SimpleNamespace(port=port, pid=pid, timeout=2))
+    assert next(readings) > min(busy_readings, 8)
