@@ -180,8 +180,8 @@ static int try_examples(const struct manual_block *block) {
 }
 
 static void test_no_recipe_is_called_a_mistake(void) {
-    static const char *const names[] = {"readme-escapes", "readme-subscriber", "filter-recipes",
-                                        "option-recipes", "long-recipes",      "default-recipes"};
+    static const char *const names[] = {"readme-escapes", "filter-recipes", "option-recipes",
+                                        "long-recipes", "default-recipes"};
     begin();
     for (size_t i = 0; i < N_ROWS(names); i++) {
         int n = try_examples(manual_examples(names[i]));

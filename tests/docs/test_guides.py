@@ -112,4 +112,4 @@ def test_the_reader_can_count_the_watchdogs():
 def test_the_complete_configurations_have_the_lines_that_the_promises_are_tested_with():
     recommended = set(manual.example('recommended-configuration').splitlines())
     assert recommended <= set(manual.example('configuration-alarms').splitlines())
-    assert recommended <= set(''.join(manual.examples('tutorial-broker')).splitlines())
+    assert recommended <= set(''.join(manual.examples('tutorial-saving')).splitlines())

@@ -3,6 +3,7 @@
 broker's clocks stand still until the reader would wait."""
 
 import os
+import signal
 import subprocess
 from pathlib import Path
 
@@ -22,6 +23,7 @@ class Terminals:
         self.port, lock = reserve_port()
         to_close.extend([self.clocks.temporary.cleanup, lock.close])
         self.in_each, configure, start = manual.examples('tutorial-broker')
+        self.subscriber = None
         self.run(configure)
         self.start_broker(start)
 
@@ -50,7 +52,14 @@ class Terminals:
         for _ in commands.splitlines():
             self.await_log('Received DISCONNECT')
 
+    def reload(self, commands):
+        self.run(commands)
+        self.await_log('Reloading config')
+
     def subscribe(self, command):
+        if self.subscriber:
+            self.subscriber.kill()
+            self.subscriber.wait()
         self.subscriber = self.start(f'exec {command.strip()} -t end')
         self.await_log('Sending SUBACK')
 
@@ -73,11 +82,32 @@ def terminals():
     return Terminals()
 
 
-def test_a_filter(terminals):
-    subscribe, publish, output = manual.examples('tutorial-filter')
+@pytest.mark.parametrize('name', ['tutorial-property', 'tutorial-payload'])
+def test_a_filter(terminals, name):
+    subscribe, publish, output = manual.examples(name)
     terminals.subscribe(subscribe)
     terminals.run_clients(publish)
     assert terminals.printed() == output
+
+
+def test_an_acl_also_in_a_share_group(terminals):
+    allow, subscribe, publish, output, join = manual.examples('tutorial-acl')
+    terminals.run('echo pattern read end >> /tmp/tutorial/acl')
+    terminals.reload(allow)
+    for command in subscribe, join:
+        terminals.subscribe(command)
+        terminals.run_clients(publish)
+        assert terminals.printed() == output
+
+
+def test_the_switch(terminals):
+    subscribe, publish, filtered = manual.examples('tutorial-property')
+    switch_off, unfiltered, switch_on = manual.examples('tutorial-switch')
+    for switch, output in (switch_off, unfiltered), (switch_on, filtered):
+        terminals.reload(switch)
+        terminals.subscribe(subscribe)
+        terminals.run_clients(publish)
+        assert terminals.printed() == output
 
 
 def test_a_throttle(terminals):
@@ -93,6 +123,12 @@ def test_a_throttle(terminals):
 @pytest.mark.parametrize('is_slow_reader', [False, True])
 def test_an_alarm_survives_a_crash(terminals, is_slow_reader):
     subscribe, publish, crash, start, come_back, output = manual.examples('tutorial-alarm')
+    configure, restart = manual.examples('tutorial-saving')
+    terminals.run_clients('mosquitto_pub -p 11883 -t ready -n')  # a broker that has just started ignores Ctrl-C
+    terminals.broker.send_signal(signal.SIGINT)
+    assert terminals.broker.wait() == 0
+    terminals.run(configure)
+    terminals.start_broker(restart)
     terminals.run_clients(subscribe)
     terminals.run_clients(publish)
     terminals.wait(11)

@@ -1,0 +1,147 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The filters of README.md and those for RocketMQ's consumers deliver what the text beside them says."""
+
+import json
+import os
+import re
+import shlex
+import subprocess
+from pathlib import Path
+
+import manual
+import mqtt
+import pytest
+from cases import to_close
+from connection import Connection
+from process import Broker
+
+
+@pytest.fixture
+def broker():
+    broker = Broker(f'global_plugin {os.environ["TEST_PLUGIN"]}\n', 'mosquitto.db')
+    broker.write('acl', 'topic readwrite #\n')
+    broker.start()
+    to_close.append(broker.close)
+    return broker
+
+
+def subscriber(broker, subscription, name='reader'):
+    client = Connection(broker.address, name, '')
+    client.subscribe(subscription, 1)
+    return client
+
+
+def arrived(client):
+    for _ in range(3):  # the broker runs its timers between two packets
+        client.ping()
+    return [message.payload.decode() for message in client.take(set())]
+
+
+def publish(client, topic, payload, properties=''):
+    """`properties` is like 'a=1 b=2'."""
+    client.ping(mqtt.publication(topic, payload.encode(), [pair.split('=') for pair in properties.split()]))
+
+
+def columns(name):
+    return [re.split(' {2,}', line) for line in manual.example(name).splitlines()]
+
+
+README = {words: subscription for subscription, words in columns('readme-filters')}
+
+
+def readme_filter(beginning):
+    [subscription] = [subscription for words, subscription in README.items() if words.startswith(beginning)]
+    return subscription
+
+
+# The beginning of a filter's description, a topic, the User Properties that match, and those that do not.
+README_PROPERTIES = [
+    ('two User', 'sensor/1/temperature', ['location=roomA value=26'], ['location=roomA value=25', 'value=26']),
+    ('SQL', 'orders/new', ['amount=101 region=US', 'amount=1 region=EU'], ['amount=100 region=US', '']),
+    ('the User Property TAGS', 'orders/new', ['TAGS=PAID', 'TAGS=SHIPPED'], ['TAGS=NEW', '']),
+    ('a share group', 'orders/new', ['amount=101'], ['amount=100', '']),
+]
+
+
+@pytest.mark.parametrize('words, topic, matching, others', README_PROPERTIES, ids=[r[0] for r in README_PROPERTIES])
+def test_readme_properties(broker, words, topic, matching, others):
+    client = subscriber(broker, readme_filter(words))
+    for properties in others + matching:
+        publish(client, topic, properties, properties)
+    assert arrived(client) == matching
+
+
+def test_readme_payload(broker):
+    client = subscriber(broker, readme_filter('a field'))
+    for payload in '{"humidity":80}', '{"humidity":81}':
+        publish(client, 'home/bath/climate', payload)
+    assert arrived(client) == ['{"humidity":81}']
+
+
+def test_readme_throttle(broker):
+    client = subscriber(broker, readme_filter('a throttle'))
+    for watts in 100, 200:
+        publish(client, 'tele/plug/SENSOR', f'{{"ENERGY":{{"Power":{watts}}}}}')
+        broker.pass_time(30_000)
+    broker.pass_time(500)
+    assert [round(json.loads(payload)['ENERGY']['Power']) for payload in arrived(client)] == [100, 150]
+
+
+def test_readme_alarm(broker):
+    client = subscriber(broker, readme_filter('an alarm'))
+    publish(client, 'freezer/cellar/state', '-18')
+    broker.pass_time(15 * 60_000 - 500)
+    assert arrived(client) == []
+    broker.pass_time(1000)
+    assert arrived(client) == ['-18']
+
+
+# The User Properties of each order. Its payload has its number, and all but the second have items.
+ORDERS = [
+    'TAGS=PAID amount=250 region=EU',
+    'TAGS=PAID amount=100 region=US',
+    'TAGS=SHIPPED amount=600 region=EU',
+    'TAGS=NEW amount=500 region=EU',
+    'amount=20',
+    'TAGS=PAID TAGS=GIFT amount=250',
+]
+WANTED_ORDERS = {
+    'one of two tags': [0, 1, 2, 5],
+    'every message': [0, 1, 2, 3, 4, 5],
+    'an SQL condition': [0, 3],
+    'a tag and a condition': [0, 5],
+    'a tag and a field of the payload': [0, 5],
+    'one of two tags, and a condition': [0, 2],  # SQL reads only the last tag
+}
+
+
+def delivered_orders(client):
+    payloads = [f'{{"number":{n},"items":{0 if n == 1 else 3}}}' for n in range(len(ORDERS))]
+    for payload, properties in zip(payloads, ORDERS):
+        publish(client, 'orders', payload, properties)
+    return [payloads.index(payload) for payload in arrived(client)]
+
+
+@pytest.mark.parametrize('words, subscription', columns('rocketmq-filters')[1:])
+def test_rocketmq_filters(broker, words, subscription):
+    assert delivered_orders(subscriber(broker, subscription)) == WANTED_ORDERS[words]
+
+
+@pytest.mark.parametrize('subscription', manual.code_spans(manual.example('rocketmq-mistakes')))
+def test_rocketmq_mistakes_deliver_nothing_and_get_a_note(broker, subscription):
+    client = subscriber(broker, subscription)
+    assert delivered_orders(client) == []
+    broker.pass_time(1000)
+    assert arrived(client) == []
+    assert 'note on subscription' in broker.log()
+
+
+def test_a_rocketmq_consumer_group_gets_each_order_once(broker):
+    subscription = shlex.split(manual.example('rocketmq-consumer'))[-1]
+    members = [subscriber(broker, subscription, name) for name in ('a', 'b')]
+    program, *arguments = shlex.split(manual.example('rocketmq-publisher'))
+    path = f'{Path(os.environ["MOSQUITTO"]).parents[1]}/bin:{os.environ["PATH"]}'
+    for _ in members:
+        subprocess.run([program, '--unix', broker.address, *arguments], env={**os.environ, 'PATH': path}, check=True)
+    publish(members[0], 'orders', 'order 18', 'TAGS=NEW')
+    assert [arrived(member) for member in members] == [['order 17'], ['order 17']]
