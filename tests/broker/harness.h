@@ -159,6 +159,8 @@ struct publish {
     const char *const *user; /* USER(…) */
     const char *content_type;
     const char *response_topic;
+    const char *correlation_data; /* NULL: none */
+    uint16_t correlation_bytes;
     uint32_t expiry_s; /* Message Expiry Interval; 0: none */
 };
 
@@ -184,6 +186,8 @@ struct message {
     size_t n_user; /* pairs */
     char *content_type;
     char *response_topic;
+    void *correlation_data;
+    uint16_t correlation_bytes;
     struct message *next;
 };
 

@@ -29,6 +29,11 @@ mosquitto_property *message_properties(const struct publish *publish) {
         failed |= mosquitto_property_add_string(&properties, MQTT_PROP_RESPONSE_TOPIC,
                                                 publish->response_topic);
     }
+    if (publish->correlation_data != NULL) {
+        failed |=
+            mosquitto_property_add_binary(&properties, MQTT_PROP_CORRELATION_DATA,
+                                          publish->correlation_data, publish->correlation_bytes);
+    }
     if (publish->expiry_s > 0) {
         failed |= mosquitto_property_add_int32(&properties, MQTT_PROP_MESSAGE_EXPIRY_INTERVAL,
                                                publish->expiry_s);
@@ -61,6 +66,7 @@ static void message_free(struct message *message) {
     free(message->ids);
     free(message->content_type);
     free(message->response_topic);
+    free(message->correlation_data);
     free(message->topic);
     free(message->payload);
     free(message);
@@ -95,6 +101,11 @@ static void read_properties(struct message *message, const mosquitto_property *p
             break;
         case MQTT_PROP_CONTENT_TYPE:
             mosquitto_property_read_string(at, MQTT_PROP_CONTENT_TYPE, &message->content_type,
+                                           false);
+            break;
+        case MQTT_PROP_CORRELATION_DATA:
+            mosquitto_property_read_binary(at, MQTT_PROP_CORRELATION_DATA,
+                                           &message->correlation_data, &message->correlation_bytes,
                                            false);
             break;
         case MQTT_PROP_RESPONSE_TOPIC:

@@ -29,6 +29,7 @@ static void put_message_properties(struct fields *properties, const struct publi
         put_byte(properties, PROP_RESPONSE_TOPIC);
         put_string(properties, publish->response_topic);
     }
+    REQUIRE(publish->correlation_data == NULL, "a raw client sends no Correlation Data");
     for (const char *const *at = publish->user; at != NULL && *at != NULL; at += 2) {
         put_user_property(properties, at[0], at[1]);
     }

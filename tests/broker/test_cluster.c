@@ -706,6 +706,19 @@ static void test_a_node_recovers_only_once(void) {
     }
 }
 
+static void test_the_order_of_clauses_splits_no_group_of_a_node(void) {
+    struct cluster cluster = {0};
+    start_cluster(&cluster, 2);
+    struct client *one = client_open(cluster.nodes[1], "one");
+    struct client *two = client_open(cluster.nodes[1], "two");
+    subscribe(one, "$share/w/t?x=1&x>0", 1);
+    subscribe(two, "$share/w/t?x>0&x=1", 1);
+    publish(cluster.writers[0], "t", "job1", 1, "1");
+    publish(cluster.writers[0], "t", "job2", 1, "1");
+    await_all(&cluster);
+    CHECK(count_arrived(one, one) == 1 && count_arrived(two, two) == 1, "one job each");
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_messages),
@@ -725,6 +738,7 @@ int main(int argc, char **argv) {
         TEST(test_retained_messages_outlive_their_node),
         TEST(test_retained_messages_outlive_a_node_with_a_long_name),
         TEST(test_a_node_recovers_only_once),
+        TEST(test_the_order_of_clauses_splits_no_group_of_a_node),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -89,7 +89,8 @@ static void test_all_that_a_message_carries_is_read(void) {
     start_consumer(
         broker,
         "t?sql:$topic = 't' AND $qos = 1 AND NOT $retain AND $payload_bytes = 11 AND .temp > 20"
-        " AND $content_type = 'text/plain' AND $response_topic = 'r' AND empty = '' AND n = '2'",
+        " AND $content_type = 'text/plain' AND $response_topic = 'r' AND empty = '' AND n = '2'"
+        " AND $correlation_data LIKE 'a_b'",
         true);
     await_line("subscribed");
     client_publish(writer, &(struct publish){.topic = "t",
@@ -97,7 +98,9 @@ static void test_all_that_a_message_carries_is_read(void) {
                                              .qos = 1,
                                              .user = USER("n", "1", "empty", "", "n", "2"),
                                              .content_type = "text/plain",
-                                             .response_topic = "r"});
+                                             .response_topic = "r",
+                                             .correlation_data = "a\0b",
+                                             .correlation_bytes = 3});
     await_line("match t {\"temp\":21}");
     int status = program_end(consumer, SIGTERM);
     CHECK(status == 0, "status %d", status);

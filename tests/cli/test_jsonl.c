@@ -28,6 +28,9 @@ static const struct row {
      "{\"expr\": \"sql:$topic = 'a' AND $qos = 2 AND $retain AND $payload_bytes = 7 AND $content_type = 'c'"
      " AND $response_topic = 'r'\", \"props\": [], \"attrs\": {\"$topic\": \"a\", \"$qos\": 2, \"$retain\": true,"
      " \"$payload_bytes\": 7, \"$content_type\": \"c\", \"$response_topic\": \"r\"}}\n", 0, "match\n", ""},
+    {"Correlation Data with a NUL",
+     "{\"expr\": \"$correlation_data=a\", \"attrs\": {\"$correlation_data\": \"a\"}}\n"
+     "{\"expr\": \"$correlation_data=a\", \"attrs\": {\"$correlation_data\": \"a\\u0000\"}}\n", 0, "match\nnomatch\n", ""},
     {"attributes do not last",
      "{\"expr\": \"sql:$qos = 1\", \"props\": [], \"attrs\": {\"$qos\": 1}}\n"
      "{\"expr\": \"sql:$qos IS NULL\", \"props\": []}\n", 0, "match\nmatch\n", ""},

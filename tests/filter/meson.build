@@ -67,6 +67,7 @@ internal_tests = [
     'like',
     'number',
     'program',
+    'sorted_text',
     'words',
 ]
 

@@ -167,6 +167,8 @@ static void note_message(const struct ref_message *message) {
               message->response_topic.text != NULL ? message->response_topic.text : "missing",
               message->has_qos ? message->qos : -1, message->has_retain ? message->retain : -1,
               message->has_payload_bytes ? message->payload_bytes : 0);
+    test_note("    correlation data of %zu bytes: %s", message->correlation_data.bytes,
+              message->correlation_data.text != NULL ? message->correlation_data.text : "missing");
     test_note("    payload %.*s", (int)message->payload.bytes,
               message->payload.text != NULL ? message->payload.text : "");
 }

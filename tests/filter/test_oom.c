@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "filter/host.h"
 #include "tests/support/engine.h"
 #include "tests/support/failing_memory.h"
 #include "tests/support/runner.h"
@@ -365,6 +366,26 @@ static void test_oom_listings(void) {
     close_fixture("listings");
 }
 
+/* A reload asks for the text of each member of a share group, so only the first call may do any work. */
+static void test_oom_sorted_text(void) {
+    open_fixture();
+    for (size_t i = 0; i < N_ROWS(expressions); i++) {
+        struct sf_filter *filter = compile(expressions[i]);
+        const char *text = NULL;
+        for (size_t n = 0; filter != NULL && text == NULL && n < MAX_FAILURES; n++) {
+            memory_arm(n);
+            text = sf_filter_sorted_text(filter);
+            CHECK(memory_disarm() == (text == NULL), "%s: allocation %zu", expressions[i], n);
+        }
+        memory_arm(0);
+        CHECK(filter == NULL || (text != NULL && sf_filter_sorted_text(filter) == text), "%s",
+              expressions[i]);
+        memory_disarm();
+        sf_filter_unref(filter);
+    }
+    close_fixture("sorted text");
+}
+
 /* ---- what may not ---------------------------------------------------------------------------- */
 
 static void test_evaluation_and_binding_never_allocate(void) {
@@ -426,6 +447,7 @@ int main(int argc, char **argv) {
         TEST(test_oom_message_new),
         TEST(test_oom_message_reset),
         TEST(test_oom_listings),
+        TEST(test_oom_sorted_text),
         TEST(test_evaluation_and_binding_never_allocate),
         TEST(test_subscription_strings_never_allocate),
     };

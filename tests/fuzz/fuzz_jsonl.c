@@ -66,6 +66,7 @@ static bool read_attribute(struct ref_message *message, const char *name, const 
     } texts[] = {{"$topic", &message->topic},
                  {"$content_type", &message->content_type},
                  {"$response_topic", &message->response_topic},
+                 {"$correlation_data", &message->correlation_data},
                  {"$payload", &message->payload}};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         if (strcmp(name, texts[i].name) == 0) {

@@ -51,6 +51,8 @@ static void set_attribute(struct ref_message *message, struct ref_text name,
         message->content_type = value;
     } else if (is(name, "$response_topic")) {
         message->response_topic = value;
+    } else if (is(name, "$correlation_data")) {
+        message->correlation_data = value;
     } else if (is(name, "$payload")) {
         message->payload = value;
     } else if (is(name, "$qos")) {

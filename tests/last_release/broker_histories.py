@@ -148,6 +148,32 @@ UNAVAILABLE = History(
 )
 
 
+def two_members(one: str, two: str) -> History:
+    """Two jobs for two members of one share name."""
+    steps: list[Step] = [
+        ('subscribe', 'one', ['$share/g/t?' + one]),
+        ('subscribe', 'two', ['$share/g/t?' + two]),
+        ('publish', 't', b'{"a":1,"b":2,"job":1}'),
+        ('publish', 't', b'{"a":1,"b":2,"job":2}'),
+    ]
+    return History(PLAIN, steps, f'members with {one} and {two}')
+
+
+# Random histories have one member in each share group, and read no new attribute.
+REORDERED = two_members('.a=1&.b=2', '.b=2&.a=1')
+CORRELATION = History(PLAIN, [('subscribe', 'c', ['t?$correlation_data=a'])], 'a new attribute')
+RARE = [
+    TWO_RESTARTS,
+    UNAVAILABLE,
+    REORDERED,
+    two_members('sql:.a IN (1, 3) OR .b = 1', 'sql:.b = 1 OR .a IN (3, 1)'),
+    two_members('.a=1&.b=2', 'sql:.b = 2 AND .a = 1'),
+    two_members('changed&.a=1&.b=2', 'changed&.b=2&.a=1'),
+    two_members('get:.job&.a=1&.b=2', 'get:.job&.b=2&.a=1'),
+    CORRELATION,
+]
+
+
 def long_absence() -> Iterator[Step]:
     """Devices with QoS 0 send more than a queue holds, and then a message comes that the clients must not miss. They are away all the time."""
     texts = [
@@ -188,8 +214,8 @@ def new_user_names(old: Build, new: Build, random: Random) -> Iterator[Differenc
 
 
 def settings(old: Build, new: Build, random: Random) -> Iterator[Difference]:
-    yield from TWO_RESTARTS.differences(old, new)
-    yield from UNAVAILABLE.differences(old, new)
+    for history in RARE:
+        yield from history.differences(old, new)
     yield from History(SMALL_QUEUE, list(long_absence())).differences(old, new)
     for setting in SETTINGS * 2 + [UPGRADE] * 6:  # UPGRADE changes only what absent clients get
         yield from History(setting, list(choose_steps(random))).differences(old, new)

@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""An operator goes back to 1.5.0, and forward again. That version skips the lines with what alarms have learnt."""
+"""An operator goes back, and forward again. 1.5.0 skips the lines with what alarms have learnt. 1.10.0 has other names for
+share groups, and no $correlation_data."""
 
 from collections.abc import Iterator
 
 import builds
-from broker_histories import RECOMMENDED
+from broker_histories import PLAIN, RECOMMENDED
 from builds import Build
 from on_brokers import History, Step
 
-VERSION_1_5_0 = '92079e5d'
+VERSION_1_5_0, VERSION_1_10_0 = '92079e5d', 'd16ed0f4'
 SUBSCRIPTIONS = [
     'washer?becomes&skip:first&$payload<5',
     'motor?becomes&partial&.t>80&.mode=run',
@@ -27,7 +28,7 @@ LEARN: list[Step] = [
 END: list[Step] = [('connect', 'c'), ('wait', 11_000)]
 
 
-def faults(new: Build) -> Iterator[str]:
+def faults_of_alarms(new: Build) -> Iterator[str]:
     old = builds.build(VERSION_1_5_0)
     back, forward = ('restart', old.plugin), ('restart', new.plugin)
     rows: list[tuple[str, list[Step], set[str]]] = [
@@ -58,3 +59,34 @@ def faults(new: Build) -> Iterator[str]:
         granted, *alarms = History(RECOMMENDED, LEARN + steps + END).result(new).split(' | ')
         if granted != f'{len(SUBSCRIPTIONS)} times granted 1' or sorted(alarms) != sorted(expected):
             yield f'{name}: {granted}, and then {alarms}'
+
+
+def faults_of_filters(new: Build) -> Iterator[str]:
+    back, forward = ('restart', builds.build(VERSION_1_10_0).plugin), ('restart', new.plugin)
+    members: list[Step] = [('subscribe', 'c', ['$share/g/t?n>0&n<9']), ('subscribe', 'd', ['$share/g/t?n<9&n>0'])]
+    job: list[Step] = [('connect', 'c'), ('connect', 'd'), ('publish', 't', b'job')]
+    deferred: list[Step] = [
+        ('subscribe', 'c', ['$share/g/t?every:1h&n<9&n>0']),
+        ('publish', 't', b'first'),
+        ('publish', 't', b'deferred'),
+    ]
+    due: list[Step] = [('connect', 'c'), ('wait', 3_600_000)]
+    rows: list[tuple[str, list[Step], str]] = [
+        ('1.10.0 splits the group', [*members, back, *job], '2 times granted 1 | 2 times job'),
+        ('the upgrade joins it', [back, *members, forward, *job], '2 times granted 1 | job'),
+        ('1.10.0 finds a deferred message', [*deferred, back, *due], 'granted 1 | first | deferred'),
+        ('the upgrade finds one', [back, *deferred, forward, *due], 'granted 1 | first | deferred'),
+        (
+            '1.10.0 delivers nothing for $correlation_data',
+            [('subscribe', 'c', ['t?$correlation_data=a']), back, *job],
+            'granted 1',
+        ),
+    ]
+    for name, steps, expected in rows:
+        if (result := History(PLAIN._replace(store='sqlite'), steps).result(new)) != expected:
+            yield f'{name}: {result}'
+
+
+def faults(new: Build) -> Iterator[str]:
+    yield from faults_of_alarms(new)
+    yield from faults_of_filters(new)

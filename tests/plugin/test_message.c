@@ -70,7 +70,7 @@ static void test_message_holds_properties_and_attributes(void) {
                                         "text/plain",
                                         "$response_topic",
                                         "r/t",
-                                        "$other",
+                                        "$correlation_data",
                                         "x",
                                         "",
                                         "empty",
@@ -103,6 +103,8 @@ static void test_message_holds_properties_and_attributes(void) {
         {"sql:$payload_bytes = 4294967295", SF_TRUE},
         {"sql:$content_type = 'text/plain'", SF_TRUE},
         {"sql:$response_topic = 'r/t'", SF_TRUE},
+        {"sql:$correlation_data = 'x'", SF_TRUE},
+        {"sql:UPPER($correlation_data) = 'X'", SF_TRUE},
     };
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         enum sf_truth truth = eval(rows[i].expression, &check);
@@ -235,6 +237,37 @@ static void test_message_that_cannot_be_copied(void) {
     CHECK(eval("a=1&b=2", &check) == SF_TRUE, "afterwards");
 }
 
+/* The broker must copy Correlation Data. If it cannot, only filters that read the data are affected. */
+static void test_message_fetches_correlation_data_only_for_a_reader(void) {
+    start();
+    static const char expression[] = "$correlation_data=x";
+    const struct mosquitto_evt_acl_check check =
+        put("t", (const char *const[]){"$correlation_data", "x", NULL});
+    message_copies_left = 0;
+    CHECK(message_bind(&message, &check), "before the first reader");
+    struct sf_filter *filter = NULL;
+    REQUIRE(sf_compile(schema, NULL, expression, strlen(expression), &filter, NULL) == SF_OK,
+            "memory");
+    CHECK(!message_bind(&message, &check), "with a reader");
+    sf_filter_unref(filter);
+    CHECK(message_bind(&message, &check), "after the last reader");
+}
+
+static void test_message_without_its_correlation_data_is_not_judged(void) {
+    start();
+    static const char expression[] = "sql:$correlation_data IS NULL";
+    const struct mosquitto_evt_acl_check check =
+        put("t", (const char *const[]){"$correlation_data", "x", NULL});
+    REQUIRE(message_bind(&message, &check), "memory");
+    struct sf_filter *filter = NULL;
+    REQUIRE(sf_compile(schema, NULL, expression, strlen(expression), &filter, NULL) == SF_OK,
+            "memory");
+    CHECK(sf_eval(filter, message.bound) == SF_UNKNOWN, "it was bound before the first reader");
+    CHECK(message_bind(&message, &check) && sf_eval(filter, message.bound) == SF_FALSE,
+          "bound again");
+    sf_filter_unref(filter);
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_message_holds_properties_and_attributes),
@@ -244,6 +277,8 @@ int main(int argc, char **argv) {
         TEST(test_message_with_the_largest_texts),
         TEST(test_message_with_too_many_properties),
         TEST(test_message_that_cannot_be_copied),
+        TEST(test_message_fetches_correlation_data_only_for_a_reader),
+        TEST(test_message_without_its_correlation_data_is_not_judged),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

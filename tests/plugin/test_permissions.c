@@ -102,14 +102,18 @@ static void test_other_things_that_differ(void) {
     }
 }
 
-/* No rule reads these values yet. One that does must not be given the message before. */
+/* A rule that reads one of these values must not be given the message before. */
 static void test_properties_that_are_not_texts(void) {
     static const struct {
         const char *name, *first, *second;
         bool is_same;
     } rows[] = {
-        {"$format", "1", "1", true},  {"$format", "1", "0", false},  {"$other", "ab", "ab", true},
-        {"$other", "", "", true},     {"$other", "ab", "ac", false}, {"$other", "ab", "a", false},
+        {"$format", "1", "1", true},
+        {"$format", "1", "0", false},
+        {"$correlation_data", "ab", "ab", true},
+        {"$correlation_data", "", "", true},
+        {"$correlation_data", "ab", "ac", false},
+        {"$correlation_data", "ab", "a", false},
         {"$expiry", "1", "2", false},
     };
     start("tenant = $username");

@@ -133,7 +133,7 @@ static void change(struct generated_message *generated) {
     static const struct ref_text texts[] = {{"x", 1}, {"5", 1}, {"true", 4}, {"", 0}};
     struct ref_text text = texts[pick(N_ROWS(texts))];
     size_t n = model->n_properties;
-    switch (pick(8)) {
+    switch (pick(9)) {
     case 0:
         model->qos = (model->qos + 1) % 3;
         break;
@@ -159,6 +159,9 @@ static void change(struct generated_message *generated) {
             generated->properties[pick(n)].name = (struct ref_text){"b", 1};
         }
         break;
+    case 7:
+        model->correlation_data = text;
+        break;
     default:
         if (n > 0) {
             generated->properties[pick(n)].value = text;
@@ -176,13 +179,14 @@ static void add_pair(const char **pairs, size_t *n, const char *name, struct ref
 
 /* What the broker hands out for a message of the model. */
 static struct mosquitto_evt_acl_check make_packet(const struct ref_message *model, int topic) {
-    static const char *pairs[2 * GENERATOR_MAX_PROPERTIES + 5];
+    static const char *pairs[2 * GENERATOR_MAX_PROPERTIES + 7];
     size_t n = 0;
     add_pair(pairs, &n, "$content_type", model->content_type);
     for (size_t i = 0; i < model->n_properties; i++) {
         add_pair(pairs, &n, model->properties[i].name.text, model->properties[i].value);
     }
     add_pair(pairs, &n, "$response_topic", model->response_topic);
+    add_pair(pairs, &n, "$correlation_data", model->correlation_data);
     pairs[n] = NULL;
     struct mosquitto_evt_acl_check message = message_new(topics[topic], pairs);
     free((void *)(uintptr_t)message.payload);
@@ -216,6 +220,9 @@ static void replace(struct live *live, struct generated_message *generated) {
     model->has_qos = model->has_retain = model->has_payload_bytes = true;
     model->payload.text = model->payload.text == NULL ? "" : model->payload.text;
     model->payload_bytes = model->payload.bytes;
+    if (model->correlation_data.text != NULL) { /* message_new ends it at the first NUL */
+        model->correlation_data.bytes = strlen(model->correlation_data.text);
+    }
     live->message = make_packet(model, live->topic);
     live->model = *model;
     if (model->payload.bytes > MAX_PAYLOAD) {
@@ -261,6 +268,7 @@ static void note_message(const struct ref_message *model) {
     }
     note_text("$content_type", model->content_type);
     note_text("$response_topic", model->response_topic);
+    note_text("$correlation_data", model->correlation_data);
     note_text("$payload", model->payload);
 }
 

@@ -25,12 +25,12 @@ static void *check(void *memory) {
 }
 
 static int identifier_of(const char *name) {
-    return strcmp(name, "$content_type") == 0     ? MQTT_PROP_CONTENT_TYPE
-           : strcmp(name, "$response_topic") == 0 ? MQTT_PROP_RESPONSE_TOPIC
-           : strcmp(name, "$other") == 0          ? MQTT_PROP_CORRELATION_DATA
-           : strcmp(name, "$format") == 0         ? MQTT_PROP_PAYLOAD_FORMAT_INDICATOR
-           : strcmp(name, "$expiry") == 0         ? MQTT_PROP_MESSAGE_EXPIRY_INTERVAL
-                                                  : MQTT_PROP_USER_PROPERTY;
+    return strcmp(name, "$content_type") == 0       ? MQTT_PROP_CONTENT_TYPE
+           : strcmp(name, "$response_topic") == 0   ? MQTT_PROP_RESPONSE_TOPIC
+           : strcmp(name, "$correlation_data") == 0 ? MQTT_PROP_CORRELATION_DATA
+           : strcmp(name, "$format") == 0           ? MQTT_PROP_PAYLOAD_FORMAT_INDICATOR
+           : strcmp(name, "$expiry") == 0           ? MQTT_PROP_MESSAGE_EXPIRY_INTERVAL
+                                                    : MQTT_PROP_USER_PROPERTY;
 }
 
 /* NULL: out of memory. */
@@ -175,8 +175,10 @@ const mosquitto_property *mosquitto_property_read_binary(const mosquitto_propert
         return NULL;
     }
     *bytes = (uint16_t)strlen(property->binary);
-    *value = *bytes == 0 ? NULL : mosquitto_strdup(property->binary);
-    return *bytes > 0 && *value == NULL ? NULL : property;
+    char *data = NULL;
+    const bool is_copied = copy(*bytes == 0 ? NULL : property->binary, &data);
+    *value = data;
+    return is_copied ? property : NULL;
 }
 
 const mosquitto_property *mosquitto_property_read_byte(const mosquitto_property *property,

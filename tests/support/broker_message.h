@@ -17,7 +17,7 @@
 #include <mosquitto/mqtt_protocol.h>
 
 /* A new message with 8 bytes of payload. `pairs` are name, value, name, value …, up to NULL: User Properties, and
- * "$content_type", "$response_topic", "$other" (Correlation Data), "$format" (Payload Format Indicator, a digit) and
+ * "$content_type", "$response_topic", "$correlation_data", "$format" (Payload Format Indicator, a digit) and
  * "$expiry", whose value cannot be read. What else a message has is for the caller to set. */
 struct mosquitto_evt_acl_check message_new(const char *topic, const char *const *pairs);
 

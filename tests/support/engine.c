@@ -97,6 +97,10 @@ bool engine_bind(struct sf_message *message, const struct ref_message *source) {
         sf_message_set_response_topic(message, source->response_topic.text,
                                       source->response_topic.bytes);
     }
+    if (source->correlation_data.text != NULL) {
+        sf_message_set_correlation_data(message, source->correlation_data.text,
+                                        source->correlation_data.bytes);
+    }
     if (source->has_qos) {
         sf_message_set_qos(message, source->qos);
     }

@@ -316,6 +316,15 @@ static struct ref_text maybe_text(uint64_t *state) {
     return test_random(state) % 2 == 0 ? random_value(state) : (struct ref_text){NULL, 0};
 }
 
+/* Sometimes with a NUL, or not UTF-8. */
+static struct ref_text maybe_binary(uint64_t *state) {
+    static const struct ref_text binary[] = {{"x\0", 2},    {"\0", 1},     {"5\0", 2},
+                                             {"true\0", 5}, {"abc\0x", 5}, {"\xFF", 1},
+                                             {"x\xFF", 2},  {"5\xC3", 2}};
+    return test_random(state) % 4 == 0 ? binary[test_random(state) % COUNT(binary)]
+                                       : maybe_text(state);
+}
+
 /* Mostly with levels that expressions compare with. */
 static struct ref_text maybe_topic(uint64_t *state) {
     static const char *const topics[] = {"x/5/abc",
@@ -352,6 +361,7 @@ void generate_message(uint64_t *state, struct generated_message *message_out) {
         .topic = maybe_topic(state),
         .content_type = maybe_text(state),
         .response_topic = maybe_text(state),
+        .correlation_data = maybe_binary(state),
         .payload = generate_payload(state, message_out->payload),
         .has_qos = (bits & 1) != 0,
         .has_retain = (bits & 2) != 0,

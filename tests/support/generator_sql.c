@@ -118,7 +118,8 @@ static void close(struct generator *g, size_t n) {
 
 /* Without parentheses. */
 static void put_field(struct generator *g) {
-    static const char *const attributes[] = {"$topic", "$content_type", "$response_topic"};
+    static const char *const attributes[] = {"$topic", "$content_type", "$response_topic",
+                                             "$correlation_data"};
     const char *name = gen_names[gen_chance(g, 70) ? gen_pick(g, 3) : gen_pick(g, GEN_N_NAMES)];
     if (g->is_rule && gen_chance(g, 35)) {
         put_token(g, gen_chance(g, 75) ? "$username" : "$clientid");

@@ -31,6 +31,7 @@ struct ref_message {
     struct ref_text topic;
     struct ref_text content_type;
     struct ref_text response_topic;
+    struct ref_text correlation_data;
     struct ref_text username; /* of the client, for rules */
     struct ref_text clientid;
     struct ref_text payload;

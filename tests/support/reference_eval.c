@@ -95,6 +95,8 @@ static struct ref_text text_of(const struct context *context, const struct ref_n
         return message->content_type;
     case REF_OP_RESPONSE_TOPIC:
         return message->response_topic;
+    case REF_OP_CORRELATION_DATA:
+        return message->correlation_data;
     case REF_OP_USERNAME:
         return message->username;
     case REF_OP_CLIENTID:

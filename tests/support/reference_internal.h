@@ -21,6 +21,7 @@ enum ref_op {
     REF_OP_LEVEL, /* level */
     REF_OP_CONTENT_TYPE,
     REF_OP_RESPONSE_TOPIC,
+    REF_OP_CORRELATION_DATA,
     REF_OP_USERNAME,
     REF_OP_CLIENTID,
     REF_OP_QOS,

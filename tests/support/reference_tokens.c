@@ -215,6 +215,7 @@ struct ref_node *ref_attribute(struct ref_filter *filter, struct ref_text name) 
         {"$topic", REF_OP_TOPIC, REF_NAME},
         {"$content_type", REF_OP_CONTENT_TYPE, REF_NAME},
         {"$response_topic", REF_OP_RESPONSE_TOPIC, REF_NAME},
+        {"$correlation_data", REF_OP_CORRELATION_DATA, REF_NAME},
         {"$qos", REF_OP_QOS, REF_NUMBER},
         {"$payload_bytes", REF_OP_PAYLOAD_BYTES, REF_NUMBER},
         {"$retain", REF_OP_RETAIN, REF_CONDITION},
