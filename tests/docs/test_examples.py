@@ -71,6 +71,16 @@ def test_readme_properties(broker, words, topic, matching, others):
     assert arrived(client) == matching
 
 
+def test_the_first_example_is_not_called_a_mistake(broker):
+    client = subscriber(broker, shlex.split(manual.example('readme-subscriber'))[-1])
+    for _ in range(30):
+        publish(client, 'sensor/1/temperature', '21', 'location=roomA')
+        publish(client, 'sensor/2/temperature', '25', 'location=roomB')
+        broker.pass_time(1000)
+        assert arrived(client) == ['21']
+    assert 'note on subscription' not in broker.log()
+
+
 def test_readme_payload(broker):
     client = subscriber(broker, readme_filter('a field'))
     for payload in '{"humidity":80}', '{"humidity":81}':
