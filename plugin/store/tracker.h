@@ -32,7 +32,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { MAX_NESTED = 4 };
+enum {
+    MAX_NESTED = 4,
+    LARGE_SECTION = 2000, /* members. In a smaller section, prefetching clients gains too little */
+    PREFETCH_AHEAD = 8,   /* members */
+};
 
 /* A message on its way to its subscribers. Its addresses are the broker's: they are compared, never read. */
 struct fan_out {
@@ -48,8 +52,9 @@ struct fan_out {
     struct recipient *first; /* READ was about the members from here on, in their order … */
     struct recipient *next;  /* … and is probably for this one next. `end`: nobody is expected */
     struct recipient *end;
-    struct section *next_group; /* the share group after this one; NULL: none */
-    bool is_group;              /* `section` is a share group: the next READ is for one of its members */
+    struct recipient *prefetch_end; /* PREFETCH_AHEAD before `end` in a large section; otherwise its first recipient */
+    struct section *next_group;     /* the share group after this one; NULL: none */
+    bool is_group;                  /* `section` is a share group: the next READ is for one of its members */
 
     /* for delivery.c */
     bool bound;         /* `message` has the values of this message */

@@ -14,7 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define MAX_DEFERRED 256 /* fixtures of one case */
+#define MAX_DEFERRED 4096 /* fixtures of one case */
 
 static struct {
     void (*undo)(void *user);

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * client_layout: where the members of struct mosquitto lie that are read for each copy of a message (docs/broker.md,
+ * F106). The offsets are hints for the processor's cache. Nothing is read or written through them, so a wrong one only
+ * costs time. The test broker-client_layout compares them with the broker's source.
+ */
+#ifndef PLUGIN_CLIENT_LAYOUT_H
+#define PLUGIN_CLIENT_LAYOUT_H
+
+#include <stdint.h>
+
+struct mosquitto;
+
+/* On 64-bit Linux. */
+enum {
+    CLIENT_ID_OFFSET = 96,
+    CLIENT_ID_HASHV_OFFSET = 120,
+    CLIENT_BRIDGE_OFFSET = 440,
+    CLIENT_ADNS_SHIFT = 8, /* WITH_ADNS, as in Debian, moves them all by this many bytes */
+};
+
+/* Prefetch those members, for a broker with or without WITH_ADNS. `client` may be NULL, or freed. */
+static inline void client_prefetch(const struct mosquitto *client) {
+    const uintptr_t start = (uintptr_t)client;
+    /* `id` and `id_hashv` lie within 64 bytes, so the first and the last offset cover them. */
+    __builtin_prefetch((const void *)(start + CLIENT_ID_OFFSET));
+    __builtin_prefetch((const void *)(start + CLIENT_ID_HASHV_OFFSET + CLIENT_ADNS_SHIFT));
+    __builtin_prefetch((const void *)(start + CLIENT_BRIDGE_OFFSET));
+    __builtin_prefetch((const void *)(start + CLIENT_BRIDGE_OFFSET + CLIENT_ADNS_SHIFT));
+}
+
+#endif
