@@ -67,6 +67,15 @@ static bool translate_clause(struct sf_node *clause, bool is_alarm) {
     return is_word || !(is_alarm || sf_field_is_path(field));
 }
 
+/* Whether a mended condition compares the value of a User Property. */
+static bool compares_property(const struct sf_node *node) {
+    bool found = node->type == SF_NODE_FIELD && node->field.source == SF_SOURCE_PROPERTY;
+    for (const struct sf_node *child = node->first; child != NULL; child = child->next) {
+        found = found || (node->type != SF_NODE_IS_NULL && compares_property(child));
+    }
+    return found;
+}
+
 /* Turn a key-value tree into an SQL tree. Mended clauses without `any` are SQL already. */
 static struct sf_node *translate(struct sf_advice *advice, struct sf_node *root) {
     root->op = find_operator("AND");
@@ -75,6 +84,8 @@ static struct sf_node *translate(struct sf_advice *advice, struct sf_node *root)
             sf_advice_add_reason(advice, "that needs sql:, which changes the meaning of your "
                                          "other conditions (docs/language.md)");
             advice->is_incomplete = true;
+        } else if (!clause->any && compares_property(clause)) {
+            sf_advice_add_reason(advice, SF_LAST_PROPERTY);
         }
         if (clause->op == NULL) {
             clause->op = find_operator(sf_relation_name(clause->relation));

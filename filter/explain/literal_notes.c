@@ -176,13 +176,40 @@ static void add_text(struct choice *choice, struct sf_text value) {
     }
 }
 
+static bool is_capital(char c) {
+    return c != sf_to_lower(c);
+}
+
+/* Whether the message shows that `value`, such as True, is spelt as the field's own values are. */
+static bool is_spelt_as_sent(struct choice *choice, struct sf_text value) {
+    struct sf_advice *advice = choice->advice;
+    const struct sf_field *field = &choice->node->first->field;
+    const uint32_t slot = sf_fields_find(&advice->filter->schema->fields, field);
+    struct sf_text sent = {0};
+    if (field->source != SF_SOURCE_PAYLOAD || slot == SF_NO_SLOT) {
+        return false;
+    }
+    if (advice->message != NULL) {
+        (void)sf_read_text(advice->message, slot, &sent.data, &sent.bytes);
+    }
+    if (!sf_text_is_word(sent, "true") && !sf_text_is_word(sent, "false")) {
+        advice->needs_message = true;
+        return false;
+    }
+    return is_capital(sent.data[0]) == is_capital(value.data[0]) &&
+           is_capital(sent.data[1]) == is_capital(value.data[1]);
+}
+
 static void add_value(struct choice *choice, struct sf_text value) {
     const bool is_json = sf_field_is_path(&choice->node->first->field);
     const char *truth = sf_text_is_word(value, "true") ? "true" : "false";
     if (is_json && sf_text_is_word(value, "null") && !choice->is_negated) {
         blame(choice, "a field that is null counts as missing");
+        /* With [*], IS NULL means that no element has a value, not that one lacks it. */
+        choice->is_unclear |= sf_node_has_elements(choice->node->first);
         add_other(choice, new_condition(choice, "IS", value, false));
-    } else if (is_json && sf_text_is_word(value, truth) && !sf_text_starts_with(value, truth)) {
+    } else if (is_json && sf_text_is_word(value, truth) && !sf_text_starts_with(value, truth) &&
+               !is_spelt_as_sent(choice, value)) {
         blame(choice, "JSON has true and false in lower case");
         if (is_kv(choice) && !choice->is_negated) { /* <> TRUE would hold back every word */
             add_comparison(choice, &(struct sf_node){SF_NODE_TRUTH, .is_true = truth[0] == 't'});

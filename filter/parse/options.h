@@ -33,7 +33,8 @@ size_t sf_option_operator(struct sf_text clause);
  * SF_SELECTOR_HINT says what to write instead. */
 bool sf_operator_is_in_brackets(struct sf_text clause);
 #define SF_SELECTOR_HINT                                                                           \
-    "[key:value] to choose an element, as in .e[n:temp].v, and %3D for a = in the value"
+    "[key:value] to choose an element by a unique key, as in .e[n:temp].v, and %3D for a = in "    \
+    "the value"
 
 /* The seconds of a unit of time: d, h, m or s. 0: it is something else. */
 uint32_t sf_option_unit(char letter);

@@ -57,6 +57,13 @@ void slips_note_value(struct slips_watch *watch, const struct subscription *subs
 void slips_watch(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
                  const struct mosquitto_evt_acl_check *check);
 
+/* The filter of a subscription that `is_examined` has given `truth`. If it is false because it compares a list as one text,
+ * or has [*] on an object, add a note after twenty messages. The first message that matches, or has the right forms, ends
+ * the examination. A guard (host.h) hides copies from this function, but not those of the first member that compares a
+ * field. It can be called in the middle of a delivery. */
+void slips_watch_fit(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
+                     const struct mosquitto_evt_acl_check *check, enum sf_truth truth);
+
 /* The filter of a subscription delivers its first message. Add a note if it matched only because of the form of a
  * value, as a list does in .tags!=a: then all other messages will match too. It can be called in the middle of a
  * delivery. */
