@@ -50,8 +50,13 @@ static bool read_filter(const struct entry_reader *reader, struct sf_schema *sch
     if (text[0] == '?') {
         return entry_refuse(reader, "\"filter\" begins after the ? of a subscription: leave it out");
     }
-    return sf_compile_delivery(schema, options, text, json_string_length(value), out, &why) == SF_OK ||
-           entry_refuse(reader, "\"filter\", offset %zu: %s", why.offset, why.text);
+    if (sf_compile_delivery(schema, options, text, json_string_length(value), out, &why) == SF_OK) {
+        return true;
+    }
+    if (rule_lint_has_topic(text)) {
+        return entry_refuse(reader, "\"filter\" looks like a whole subscription; " RULE_LINT_TOPIC_APART);
+    }
+    return entry_refuse(reader, "\"filter\", offset %zu: %s", why.offset, why.text);
 }
 
 static bool read_default_filter(struct entry_reader *reader, struct default_filters *default_filters,
@@ -192,8 +197,11 @@ static void write_notes(const struct default_filters *default_filters, struct de
     const json_t *filter = json_object_get(entry->source, "filter");
     entry->notes = json_array();
     rule_lint_topic(entry->notes, json_string_value(json_object_get(entry->source, "topic")), entry->topic,
-                    "\"filter\"");
-    if (entry->filter != NULL) {
+                    "\"filter\"", "none of them gets this filter");
+    if (entry->filter != NULL && rule_lint_has_topic(json_string_value(filter))) {
+        entry_note(entry->notes, "\"filter\" looks like a whole subscription. Its start is read as the name of a User "
+                                 "Property, so no message arrives; " RULE_LINT_TOPIC_APART);
+    } else if (entry->filter != NULL) {
         sf_filter_write_notes(entry->filter, json_string_value(filter), json_string_length(filter), false, note_filter,
                               entry->notes);
     }

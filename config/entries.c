@@ -125,6 +125,14 @@ json_t *entry_begin(struct entry_reader *reader) {
     return object;
 }
 
+/* What else to say about a topic that is not valid. */
+static const char *topic_hint(const char *topic) {
+    if (strchr(topic, '?') != NULL) {
+        return ". What follows the ? belongs in \"filter\" of an entry in \"subscriptions\"";
+    }
+    return strchr(topic, ',') == NULL ? "" : ". Commas do not separate topics, so give each an entry of its own";
+}
+
 char *entry_read_topic(const struct entry_reader *reader) {
     const char *sent = json_string_value(json_object_get(json_array_get(reader->list, reader->index), "topic"));
     char *topic = topic_clean(sent == NULL ? "" : sent);
@@ -137,9 +145,7 @@ char *entry_read_topic(const struct entry_reader *reader) {
         entry_refuse(reader, "out of memory");
     } else if (!topic_is_filter(topic)) {
         entry_refuse(reader, "it needs a \"topic\", one topic filter such as sensors/+/temperature or sensors/#%s",
-                     strchr(topic, '?') == NULL
-                         ? ""
-                         : ". What follows the ? belongs in \"filter\" of an entry in \"subscriptions\"");
+                     topic_hint(topic));
         free(topic);
         topic = NULL;
     }

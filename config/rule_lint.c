@@ -18,9 +18,19 @@ struct notes {
 
 /* ---- topics ---- */
 
+/* Whether a comma may separate topics. Between two digits, as in geo/52.5,13.4, it is part of a number. */
+static bool has_list_comma(const char *topic) {
+    for (const char *comma = topic; (comma = strchr(comma, ',')) != NULL; comma++) {
+        if (comma == topic || !sf_is_digit(comma[-1]) || !sf_is_digit(comma[1])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Add a note if a topic uses the syntax of another program, or of a subscription string. The note suggests no topic:
  * with a wrong one, the rule would restrict too little or too much. */
-static void note_habits(json_t *list, const char *topic) {
+static void note_habits(json_t *list, const char *topic, const char *without_match) {
     static const struct {
         const char *one, *other, *why;
     } habits[] = {
@@ -34,13 +44,18 @@ static void note_habits(json_t *list, const char *topic) {
             entry_note(list, "%s", habits[i].why);
         }
     }
+    if (has_list_comma(topic)) {
+        entry_note(list,
+                   "a comma is plain text in a topic. If these are several topics, %s; give each an entry of its own",
+                   without_match);
+    }
     if (topic[0] == '/' || topic[strlen(topic) - 1] == '/') {
         entry_note(list,
                    "a slash at either end makes an empty level, which is right only if your publishers write it too");
     }
 }
 
-void rule_lint_topic(json_t *list, const char *sent, const char *topic, const char *place) {
+void rule_lint_topic(json_t *list, const char *sent, const char *topic, const char *place, const char *without_match) {
     if (strcmp(sent, topic) != 0) {
         entry_note(list,
                    "its topic has spaces at the ends or characters that cannot be seen, and is read without them");
@@ -53,11 +68,25 @@ void rule_lint_topic(json_t *list, const char *sent, const char *topic, const ch
     if (strchr(topic, '?') != NULL) {
         entry_note(list, "a ? is plain text in a topic, and conditions belong in %s", place);
     } else {
-        note_habits(list, topic);
+        note_habits(list, topic, without_match);
     }
 }
 
 /* ---- expressions ---- */
+
+bool rule_lint_has_topic(const char *expression) {
+    const size_t mark = strcspn(expression, "?=<>'\"&");
+    if (mark == 0 || expression[mark] != '?' || strchr(".[", expression[0]) != NULL) {
+        return false;
+    }
+    const char *filter = expression + mark + 1;
+    if (strchr("=!<>,)*", filter[strspn(filter, " ")]) != NULL) {
+        return false; /* no filter follows in ready?=true or in a IN (?) */
+    }
+    /* In tag:what?x and $payload.ok?x=1, the ? is part of a name. A topic has a slash, as in shelly/switch:0?.on=true. */
+    const size_t sign = strcspn(expression, ":$");
+    return sign > mark || strcspn(expression, "/") < (sign == 0 ? mark : sign);
+}
 
 static void note_if_possible(void *user, const char *text, size_t bytes) {
     bool is_never = (bytes == strlen("sql:FALSE") && memcmp(text, "sql:FALSE", bytes) == 0) ||
@@ -129,7 +158,7 @@ static void note_part(struct notes *notes, const char *part, const struct sf_fil
 json_t *rule_lint(const struct rule *rule, struct sf_message *empty) {
     struct notes notes = {.empty = empty, .rule = rule, .list = json_array()};
     const char *sent = json_string_value(json_object_get(rule->source, "topic"));
-    rule_lint_topic(notes.list, sent, rule->topic, "\"read\" or \"write\"");
+    rule_lint_topic(notes.list, sent, rule->topic, "\"read\" or \"write\"", "this rule protects none of them");
     note_part(&notes, "read", rule->read);
     note_part(&notes, "write", rule->write);
     return notes.list;
@@ -299,7 +328,7 @@ void rule_lint_visit(const struct rules *rules, const struct default_filters *de
         const struct config_note note = {
             .kind = "format", .name = FORMAT_SPARKPLUG, .topic = rules->formats.filters[i]};
         json_t *list = json_array();
-        note_habits(list, note.topic);
+        note_habits(list, note.topic, "none of them is decoded");
         visit_notes(note, list, 0, visit, user);
         json_decref(list);
     }

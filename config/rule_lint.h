@@ -20,8 +20,12 @@ bool rule_lint_publisher(struct rules *rules, bool is_on, char error[RULES_ERROR
     __attribute__((warn_unused_result));
 
 /* Add notes about the topic filter of a rule or another entry (entries.h). `sent`: as its author wrote it. `place`: where
- * conditions belong. */
-void rule_lint_topic(json_t *list, const char *sent, const char *topic, const char *place);
+ * conditions belong. `without_match`: what happens to topics that the entry was meant for, and does not match. */
+void rule_lint_topic(json_t *list, const char *sent, const char *topic, const char *place, const char *without_match);
+
+/* Whether an expression seems to be a whole subscription, such as plant/+/data?.power>10. */
+bool rule_lint_has_topic(const char *expression);
+#define RULE_LINT_TOPIC_APART "the topic belongs in \"topic\", and only what follows the ? belongs here"
 
 /* A note about an entry of the config_file. */
 struct config_note {

@@ -27,6 +27,9 @@ static bool read_expression(const struct entry_reader *reader, struct rules *rul
         rules->has_clientid |= strstr(sf_filter_text(*out, NULL), "$clientid") != NULL;
         return true;
     }
+    if (rule_lint_has_topic(json_string_value(value))) {
+        return entry_refuse(reader, "\"%s\" looks like a whole subscription; " RULE_LINT_TOPIC_APART ", in SQL", key);
+    }
     return entry_refuse(reader, "\"%s\", offset %zu: %s", key, why.offset, why.text);
 }
 
