@@ -181,7 +181,9 @@ static void test_the_number_of_places_of_wildcards_is_limited(void) {
         subscribe(client, topic, 1);
     }
     subscribe(client, "b/b/b/%2B?x=1", 1); /* the same place */
-    subscribe_refused(broker, client, "+/+/%2B?x=1", "wildcards in too many different places");
+    subscribe_refused(broker, client, "+/+/%2B?x=1",
+                      "wildcards in too many different places; the limit is 16 new arrangements. "
+                      "Use a second connection, or put + and # at the same levels");
     subscribe(client, "+/+/+", 1);
     subscribe(client_open(broker, "other"), "+/+/%2B?x=1", 1);
     subscribe(client, "+/+/%2B?x=1", 1); /* now it is another client's */

@@ -542,7 +542,7 @@ static void test_errors_say_what_is_wrong(void) {
         const char *words[4];
     } words[] = {
         {"sql:device-type = 'x'", {"\"device-type\"", "minus"}},
-        {"sql:$colour = 'x'", {"$colour", "$topic, $payload"}},
+        {"sql:$colour = 'x'", {"$colour", "$topic, ", "$payload, "}},
         {"sql:a = 5AND b", {"5AND", "blank"}},
         {"sql:a = 1e400", {"1e400", "range"}},
         {"sql:a = NULL", {"= does not take NULL", "IS NULL"}},
