@@ -11,6 +11,7 @@ import random
 import statistics
 import sys
 from contextlib import ExitStack
+from itertools import cycle, islice
 from typing import NamedTuple
 
 from rig import Mosquitto, message, prepare
@@ -55,10 +56,17 @@ def reload_ms(broker: Mosquitto, load: Load) -> float:
     return (broker.cpu_us() - before) / 2000
 
 
+def take_turns(brokers: list[Mosquitto], load: Load, n_rounds: int) -> list[list[float]]:
+    """The times of all brokers for each round. Every second round begins with the last broker."""
+    return [
+        [reload_ms(broker, load) for broker in brokers[::step]][::step] for step in islice(cycle([1, -1]), n_rounds)
+    ]
+
+
 def is_within_limit(arguments: argparse.Namespace, load: Load) -> bool:
     with ExitStack() as stack:
         brokers = [start(stack, arguments, plugin, load) for plugin in (arguments.plugin, arguments.old) if plugin]
-        rounds = [[reload_ms(broker, load) for broker in brokers] for _ in range(1 if arguments.smoke else 9)]
+        rounds = take_turns(brokers, load, 1 if arguments.smoke else 21)
         brokers[0].publish([message('t', 0, [('a', '1')])] * 10)
         brokers[0].expect(10)  # each job runs once
     medians = ' '.join(f'{statistics.median(times):7.1f}' for times in zip(*rounds))
