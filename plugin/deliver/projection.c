@@ -2,6 +2,7 @@
 #include "plugin/deliver/projection.h"
 
 #include "filter/base/hash.h"
+#include "plugin/broker/quirks.h"
 #include "util/topics.h"
 
 #include <stdlib.h>
@@ -153,12 +154,6 @@ bool projection_may_read(struct projection *projection, const struct mosquitto_e
 
 /* ---- MESSAGE_OUT ---- */
 
-/* Whether the client is one of the broker's own bridges, which can inherit the session of a client. Of all connected
- * clients, only bridges have no address. */
-static bool is_bridge(const struct mosquitto *client) {
-    return mosquitto_client_address(client) == NULL;
-}
-
 /* Get the payload that `filter` delivers, from the cache if possible. false: the message has no such value. */
 static bool find_value(struct projection *projection, const struct sf_filter *filter,
                        const struct mosquitto_evt_acl_check *check, struct sf_text *value_out) {
@@ -193,7 +188,7 @@ void projection_replace(struct projection *projection, struct mosquitto_evt_mess
     struct sf_text value;
     /* A message without the value is sent unchanged. It was queued before the client asked for get:, and MESSAGE_OUT
      * cannot drop it (F10). */
-    if (applying == NULL || is_bridge(event->client) ||
+    if (applying == NULL || quirk_is_bridge(event->client) ||
         !find_value(projection, applying->terms.filter, &check, &value)) {
         return;
     }

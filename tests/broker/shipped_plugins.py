@@ -6,6 +6,7 @@ import os
 import re
 import signal
 import subprocess
+import time
 from pathlib import Path
 
 import mqtt
@@ -24,6 +25,8 @@ if not PLUGINS and 'CI' not in os.environ:
 OURS = f'global_plugin {os.environ["TEST_PLUGIN"]}\n'
 USER, PASSWORD = 'wildcard', 'secret'  # wildcard-temp lets only this user subscribe to #
 SYS_INTERVAL_MS = 10_000
+DISCARDED = '$subscription-filter/discarded'
+WINDOW = 20  # the unacknowledged messages of a bridge
 OPTIONS = {
     'acl-file': 'plugin_opt_acl_file acl',
     'deny-protocol-version': 'password_file passwords',
@@ -170,3 +173,47 @@ topic # out 0 $SYS/broker/connection/client/ edge/
         while not any(message.topic == f'edge/{name}/state' for message in reader.inbox):
             reader.read()
     assert 'disconnected' not in remote.log()
+
+
+# The remote ACL denies DISCARDED. With MQTT 5 and QoS 2, each denial would keep a place in the window (docs/broker.md, F36).
+@pytest.mark.parametrize(
+    'qos, protocol, acl',
+    [(1, 'mqttv311', ''), (2, 'mqttv50', ''), (2, 'mqttv311', 'acl_file acl'), (1, 'mqttv50', 'acl_file acl')],
+)
+def test_hidden_identifiers_do_not_stall_a_bridge(qos, protocol, acl, tmp_path):
+    remote = start(f'log_type all\n{acl}')
+    reader = connect(remote, 'reader')
+    subscribe(reader, '#')
+    local = start(f'''{OURS}
+global_plugin {build('connection-state', tmp_path)}
+upgrade_outgoing_qos true
+connection up
+address 127.0.0.1:{remote.port}
+remote_clientid up
+remote_username {USER}
+bridge_protocol_version {protocol}
+notifications false
+topic # out {qos} $SYS/broker/connection/client/ edge/
+topic data out {qos}
+''')
+    # Each arrangement of wildcards has a hidden session. More of them end than the bridge's window has places.
+    device = connect(local, 'device')
+    for depth in range(WINDOW + 1):
+        other = connect(local, 'other')
+        subscribe(other, 'a/' * depth + '+/t?x=1')
+        other.disconnect(expiry_s=0)
+    deadline = time.monotonic() + PATIENCE_S
+    while (log := remote.log()).count(DISCARDED) <= WINDOW:
+        assert 'disconnected' not in log and time.monotonic() < deadline, log[-2000:]
+        local.pass_time(100)
+        turn_loop(device)
+    device.ask(mqtt.publication('data', b'x', qos=1), mqtt.PUBACK)
+    while not any(message.topic == 'data' for message in reader.inbox):
+        reader.read()
+
+    # A copy that got the prefix would leak its topic in the local broker (docs/broker.md, F39).
+    assert {message.topic for message in reader.inbox} <= {'data', 'edge/device/state', 'edge/other/state'}
+    late = connect(remote, 'late')
+    subscribe(late, DISCARDED)
+    late.ping()
+    assert late.inbox == []
