@@ -433,6 +433,37 @@ static void test_the_control_api_names_the_entry(void) {
           "search");
 }
 
+#define DOORS         "{\"name\": \"doors\", \"topic\": \"door\", \"filter\": \"x=1\"}"
+#define PLUGS(filter) "{\"name\": \"plugs\", \"topic\": \"plug\", \"filter\": \"" filter "\"}"
+
+static const json_t *name_of_only_filter(struct client *admin) {
+    const json_t *filters =
+        json_object_get(admin_data(admin, "{'command': 'listFilters'}"), "filters");
+    REQUIRE(json_array_size(filters) == 1, "one filter");
+    return json_object_get(json_array_get(filters, 0), "given");
+}
+
+/* The old filter stays until its absent client has the deferred message. Another entry takes its place in the file. */
+static void test_a_filter_that_is_about_to_end_names_no_other_entry(void) {
+    struct broker *broker = run_with(NO_STATE CONTROL, PLUGS("every:30d") "," DOORS);
+    struct client *admin = admin_open(broker, "admin");
+    struct client *reader = keep(broker, "reader");
+    struct client *writer = client_open(broker, "writer");
+    subscribe(reader, "plug", 0);
+    publish(writer, "plug", "1", 1, NULL);
+    publish(writer, "plug", "2", 1, NULL);
+    CHECK_ARRIVED(reader, writer, "1");
+    client_disconnect(reader);
+    reload(broker, DOORS);
+    CHECK(name_of_only_filter(admin) == NULL, "the entry is removed");
+    reload(broker, DOORS "," PLUGS("every:1d"));
+    CHECK(name_of_only_filter(admin) == NULL, "the entry has moved, and has another filter");
+    client_reconnect(reader);
+    REQUIRE(broker_await_log(broker, "1 were changed"), "the change");
+    const char *name = json_string_value(name_of_only_filter(admin));
+    CHECK(name != NULL && strcmp(name, "plugs") == 0, "the new filter has its name");
+}
+
 static void test_another_user_resumes_the_session(void) {
     static const char *const users[] = {"ann", "bob", "eve"};
     static const char *const expected[] = {"a1", "a2", "a1 a2"};
@@ -471,6 +502,7 @@ int main(int argc, char **argv) {
         TEST(test_restarts),
         TEST(test_what_waits_arrives_after_a_restart_without_the_filter),
         TEST(test_the_control_api_names_the_entry),
+        TEST(test_a_filter_that_is_about_to_end_names_no_other_entry),
         TEST(test_another_user_resumes_the_session),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
