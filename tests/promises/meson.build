@@ -2,20 +2,23 @@
 #
 #   promises        the five promises of docs/guarantees.md under faults: see judge.py
 #   interruptions   alarms with and without a reconnect, SIGHUP, restart or crash
+#   known_failures  seeds that these two judges reject, with their causes
+
+promises_env = {
+    'MOSQUITTO': broker_path,
+    'MOSQUITTO_PLUGINS': broker_plugin_dir,
+    'TEST_PLUGIN': plugin_module.full_path(),
+    'TEST_PRELOAD': broker_preload + ' ' + stopped_clocks.full_path(),
+    'LSAN_OPTIONS': 'print_suppressions=0:suppressions=' + meson.project_source_root() / 'tests/support/broker-leaks.supp',
+    'NODE_PATH': meson.project_source_root() / '.deps/sparkplug/node_modules',
+    'PYTHONPATH': meson.project_source_root() / 'tests/support',
+    'PYTHONDONTWRITEBYTECODE': '1',
+}
 
 foreach name, script : {'promises': 'judge.py', 'interruptions': 'interruptions.py'}
     test(name, import('python').find_installation('python3'),
         args: files(script),
-        env: {
-            'MOSQUITTO': broker_path,
-            'MOSQUITTO_PLUGINS': broker_plugin_dir,
-            'TEST_PLUGIN': plugin_module.full_path(),
-            'TEST_PRELOAD': broker_preload + ' ' + stopped_clocks.full_path(),
-            'LSAN_OPTIONS': 'print_suppressions=0:suppressions=' + meson.project_source_root() / 'tests/support/broker-leaks.supp',
-            'NODE_PATH': meson.project_source_root() / '.deps/sparkplug/node_modules',
-            'PYTHONPATH': meson.project_source_root() / 'tests/support',
-            'PYTHONDONTWRITEBYTECODE': '1',
-        },
+        env: promises_env,
         suite: 'broker',
         protocol: 'tap',
         depends: [plugin_module, stopped_clocks],
@@ -23,3 +26,12 @@ foreach name, script : {'promises': 'judge.py', 'interruptions': 'interruptions.
         priority: name == 'promises' ? 1 : 0,
     )
 endforeach
+
+test('known_failures', pytest,
+    args: files('known_failures.py'),
+    env: promises_env,
+    suite: ['broker', 'extra'],
+    protocol: 'tap',
+    depends: [plugin_module, stopped_clocks],
+    timeout: 600,
+)
