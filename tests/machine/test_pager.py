@@ -83,3 +83,11 @@ def test_the_pager_and_its_check_run_as_units(machine):
     machine.append('/etc/pager/devices', 'freezer/4')
     machine.run('sudo systemctl start --no-block pager-check')
     await_page(machine, 'failure on pager-check: .*not watched: freezer/4')
+
+    # A line without a unit. The check names the reason, and the same process goes on paging.
+    machine.edit('/etc/pager/pager.ini', '^subscribe =', r'&\n    freezer/door?silent:15')
+    machine.run('sudo systemctl restart pager')
+    await_page(machine, 'failure on pager-check: .*refuses freezer/door?silent:15: .*unit')
+    report(machine, 4, -4)
+    await_page(machine, 'alarm on freezer/4')
+    assert machine.run('systemctl show --value -p NRestarts pager').strip() == '0'

@@ -68,7 +68,8 @@ class Broker(stage.Broker):
 
 
 class Pager(stage.Process):
-    def __init__(self, broker, until='subscribed to pagertest', **settings):
+    def __init__(self, broker, until='subscribed to pagertest', program=EXAMPLE / 'pager', **settings):
+        self.program = program
         self.broker, self.folder, self.log, self.seen = broker, stage.new_folder(), stage.Log(), 0
         self.file = Path(shutil.copy(EXAMPLE / 'pager.ini', self.folder))
         usual = {'port': broker.port, 'password': PASSWORD, 'subscribe': LEAKS, 'command': COMMAND, 'retry': 0.05}
@@ -78,7 +79,7 @@ class Pager(stage.Process):
     def start(self, until='subscribed to pagertest'):
         start = len(self.log.lines)
         process = subprocess.Popen(
-            [PYTHON, EXAMPLE / 'pager', self.file],
+            [PYTHON, self.program, self.file],
             cwd=self.folder,
             env={'PATH': PATH},
             stdout=subprocess.PIPE,

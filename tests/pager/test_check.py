@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The check passes under the manual's ACL, and fails for each fault."""
 
+import shutil
 import signal
 
 from paging import LEAKS, WATCHDOG, Broker, expect_result, start, together
@@ -113,9 +114,20 @@ def test_the_broker_and_its_figures():
     )
 
 
+def test_the_result_has_no_bar():
+    """Nagios takes all that follows a | for performance data."""
+    broker, _ = start(subscribe=WATCHDOG)
+    broker.write('devices', 'freezer/hall|left\nfreezer/cellar\n')
+    variables = {'CLIENT': 'pager', 'TEST': ''}
+    expect_result(broker, 'UNKNOWN: cannot read the list of devices, a%7Cb%7Cc', DEVICES='a|b|c', **variables)
+    names = 'freezer/hall%7Cleft, freezer/cellar'
+    expect_result(broker, f'CRITICAL: 2 of 2 .*: {names}$', DEVICES=broker.folder / 'devices', **variables)
+
+
 def test_wrong_use():
     broker = Broker()
     expect_result(broker, 'UNKNOWN: usage', 'many')
     expect_result(broker, 'UNKNOWN: WAIT', WAIT='0')
-    (broker.folder / 'paste').symlink_to('/usr/bin/paste')
+    for tool in 'paste', 'sed':
+        (broker.folder / tool).symlink_to(shutil.which(tool))
     expect_result(broker, 'UNKNOWN: mosquitto_sub is missing', PATH=broker.folder)

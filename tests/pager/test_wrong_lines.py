@@ -2,9 +2,10 @@
 """One wrong line in pager.ini never stops the other alarms, and never fails in silence."""
 
 import mqtt
-from connection import PATIENCE_S, read_publish
-from mock_cloud import MockCloud
-from paging import LEAKS, WATCHDOG, Broker, Pager, expect_result, start, together
+from connection import read_publish
+from mock_cloud import NOT_AUTHORIZED, MockCloud
+from paging import EXAMPLE, LEAKS, WATCHDOG, Broker, Pager, expect_result, start, together
+from stage import new_folder
 
 
 def a_quoted_line_pages():
@@ -21,26 +22,33 @@ def a_pasted_line_fails_the_check():
     expect_result(broker, r'CRITICAL: the test alarm: - a\?b=1 looks pasted.* write a\?b=1$')
 
 
-def each_start_pages_beside(wrong, reason):
-    """The unit restarts the pager. An alarm is paged once, although its message is retained."""
-    broker, pager = start(subscribe=f'{wrong}\n{LEAKS}')
-    assert pager.process.wait(PATIENCE_S) == 1
-    broker.client.subscribe('pagertest/done', 1, 0)
-    broker.client.subscribe('pagertest/alarm?silent:3s', 1, 0)
-    broker.publish('token', topic='pagertest/alarm')
-    broker.report(1, 'bad')
-    broker.publish('leak', topic='freezer/2', retain=True)
-    broker.receive_until('pagertest/alarm')
-    for _ in range(2):
-        pager.start()
-        assert pager.process.wait(PATIENCE_S) == 1
-        pager.stop()
-        pager.set('mended')
-    assert pager.log.having('page: alarm') == ['page: alarm freezer/2 leak\n', 'page: alarm freezer/1 bad\n']
-    assert pager.log.having('the connection has ended') == []
-    broker.client.ping()
-    (answer,) = broker.client.inbox
-    assert reason in answer.payload.decode()
+def it_pages_beside(wrong, reason):
+    """It keeps its connection, so a plain filter pages a retained message only once."""
+    broker = Broker()
+    broker.publish('open', topic='freezer/door', retain=True)
+    pager = Pager(broker, subscribe=f'{wrong}\nfreezer/door?$payload=open\nfreezer/1\nfreezer/end/#')
+    expect_result(broker, f'CRITICAL: the test alarm: {reason}')
+    broker.report(1, 'leak')
+    assert [page for page in pager.pages(3) if 'pagertest' not in page] == [
+        'alarm freezer/door open',
+        'alarm freezer/1 leak',
+    ]
+    assert len(pager.log.having('connected')) == 1
+
+
+def a_refused_successor_keeps_the_old_watchdogs():
+    old = 'freezer/1?silent:1h'
+    broker, pager = start(subscribe=old)
+    broker.report(1, 'ok')
+    pager.stop()
+    pager = Pager(broker, subscribe='freezer/%2B?silent:1', unsubscribe=old)
+    expect_result(broker, 'CRITICAL: the test alarm: the broker refuses')
+    assert broker.log.having('UNSUBSCRIBE') == []
+    expect_result(broker, 'OK: 1 watchdogs', 1, TEST='', CLIENT='pager')
+
+    pager.stop()
+    Pager(broker, subscribe=WATCHDOG, unsubscribe=old)
+    broker.log.await_line('Sending UNSUBACK')
 
 
 def a_second_line_for_a_topic_filter_keeps_the_watchdogs():
@@ -51,22 +59,15 @@ def a_second_line_for_a_topic_filter_keeps_the_watchdogs():
     expect_result(broker, 'OK: 1 watchdogs', 1, TEST='')
 
 
-def it_exits_without_a_broker():
-    broker = Broker()
-    broker.stop()
-    pager = Pager(broker, until='is invalid', subscribe=f'{LEAKS}\na/+?b=1')
-    assert pager.process.wait(PATIENCE_S) == 1
-
-
 def test_wrong_lines():
     closing_the_connection = ['a/+?b=1', 'a?b=\t1', 'a?b=\uffff', 'a' + '/' * 201, 'a' * 65536]
     together(
         a_quoted_line_pages,
         a_pasted_line_fails_the_check,
-        lambda: each_start_pages_beside('b?silent:15', 'the broker refuses b?silent:15'),
-        lambda: each_start_pages_beside('\n'.join(closing_the_connection), 'a/+?b=1 is invalid'),
+        lambda: it_pages_beside('b?silent:15', r'the broker refuses b\?silent:15: .*unit'),
+        lambda: it_pages_beside('\n'.join(closing_the_connection), r'a/\+\?b=1 is invalid'),
         a_second_line_for_a_topic_filter_keeps_the_watchdogs,
-        it_exits_without_a_broker,
+        a_refused_successor_keeps_the_old_watchdogs,
     )
 
 
@@ -86,3 +87,71 @@ def test_a_test_alarm_that_is_paged_before_the_refusal_arrives():
     Pager(broker, until=': paged')
     broker.log.add('paged')
     assert broker.log.await_line('token').startswith('token the broker refuses')
+
+
+class Refuser(MockCloud):
+    """It grants QoS 1, except to the lines in `codes`."""
+
+    def __init__(self, codes):
+        super().__init__(None)
+        self.codes = codes
+
+    def serve(self, link, packets):
+        self.link = link
+        link.sendall(mqtt.packet(mqtt.CONNACK, bytes(3)))
+        for first_byte, body in packets:
+            if first_byte == mqtt.SUBSCRIBE:
+                line = body[5:-1].decode()
+                link.sendall(mqtt.packet(mqtt.SUBACK, body[:2] + bytes([0, self.codes.get(line, 1)])))
+                self.log.add(f'subscribe {line}')
+            elif first_byte == mqtt.UNSUBSCRIBE:
+                self.log.add(f'remove {body[5:].decode()}')
+            elif first_byte == mqtt.PUBLISH:
+                self.log.add(read_publish(first_byte, body).payload.decode())
+
+    def answer_to_test(self):
+        start = len(self.log.lines)
+        self.link.sendall(mqtt.publication('pagertest/alarm', b'token', [('silent', '3')]))
+        return self.log.await_line('token', start).removeprefix('token ')
+
+
+def impatient_pager():
+    program = new_folder() / 'pager'
+    program.write_text((EXAMPLE / 'pager').read_text().replace('RESEND_PAUSE_S = 60', 'RESEND_PAUSE_S = 0.05'))
+    return program
+
+
+def test_a_refused_line_is_sent_again_until_the_broker_accepts_it():
+    broker = Refuser({'new': NOT_AUTHORIZED})
+    Pager(broker, program=impatient_pager(), subscribe='good\nnew', unsubscribe='old')
+    broker.log.await_line('subscribe new', times=3)
+    assert broker.answer_to_test() == 'the broker refuses new with QoS 1: Not authorized'
+    assert broker.log.having('remove') == []
+    broker.codes.clear()
+    broker.log.await_line('remove old')
+    assert broker.answer_to_test() == 'ok'
+    assert len(broker.log.having('subscribe good')) == 1
+
+
+def test_a_line_that_has_got_qos_0_is_not_sent_again():
+    """Each time, it would page its retained messages."""
+    broker = Refuser({'weak': 0, 'refused': NOT_AUTHORIZED})
+    Pager(broker, program=impatient_pager(), subscribe='weak\nrefused')
+    broker.log.await_line('subscribe refused', times=3)
+    assert broker.answer_to_test() == 'the broker refuses weak with QoS 1: Granted QoS 0'
+    assert len(broker.log.having('subscribe weak')) == 1
+
+
+def test_only_a_readable_report_about_the_line_gives_the_reason():
+    broker = Refuser({'a': NOT_AUTHORIZED})
+    Pager(broker, subscribe='a')
+
+    def report(kind, payload):
+        broker.link.sendall(mqtt.publication(f'$SYS/broker/subscription-filter/{kind}/pager', payload))
+
+    for payload in b'', b'\xff', b'null', b'[]', b'{"subscription":"a"}', b'{"subscription":"b","text":"other"}':
+        report('refused', payload)
+    report('notes', b'{"subscription":"a","text":"a note"}')
+    assert broker.answer_to_test() == 'the broker refuses a with QoS 1: Not authorized'
+    report('refused', b'{"subscription":"a","text":"the reason"}')
+    assert broker.answer_to_test() == 'the broker refuses a: the reason'

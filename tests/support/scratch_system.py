@@ -53,15 +53,17 @@ def make_wheel(folder: Path) -> None:
     paho = Path(
         subprocess.check_output([PYTHON, '-c', 'import paho.mqtt; print(paho.mqtt.__path__[0])'], text=True).strip()
     ).parent
-    with zipfile.ZipFile(folder / 'paho_mqtt-2.1-py3-none-any.whl', 'w') as wheel:
-        for file in paho.rglob('*.py'):
-            wheel.write(file, file.relative_to(paho.parent))
-        for name, text in {
-            'METADATA': 'Metadata-Version: 2.1\nName: paho-mqtt\nVersion: 2.1\n',
-            'RECORD': '',
-            'WHEEL': 'Wheel-Version: 1.0\nRoot-Is-Purelib: true\n',
-        }.items():
-            wheel.writestr(f'paho_mqtt-2.1.dist-info/{name}', text)
+    # pip would prefer the newer version. It is empty, so a command that admits an untested Paho installs one that fails.
+    for version, files in {'2.1.0': paho.rglob('*.py'), '2.2.0': []}.items():
+        with zipfile.ZipFile(folder / f'paho_mqtt-{version}-py3-none-any.whl', 'w') as wheel:
+            for file in files:
+                wheel.write(file, file.relative_to(paho.parent))
+            for name, text in {
+                'METADATA': f'Metadata-Version: 2.1\nName: paho-mqtt\nVersion: {version}\n',
+                'RECORD': '',
+                'WHEEL': 'Wheel-Version: 1.0\nRoot-Is-Purelib: true\n',
+            }.items():
+                wheel.writestr(f'paho_mqtt-{version}.dist-info/{name}', text)
 
 
 def run_steps(commands: str, example: Path, folder: Path) -> str:
