@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""RabbitMQ 4 in the middle, with the configuration of docs/rabbitmq.md: when one of its nodes is lost, no message is.
+"""RabbitMQ 4 in the middle, with the configuration of docs/cluster.md: restarts and outages lose and invent no message.
 
 RABBITMQ names the folder of its programs, if it is not where Debian's package has them. Their Erlang must be in the PATH.
 """
 import glob
 import os
+import queue
 import re
 import secrets
 import signal
@@ -13,17 +14,18 @@ import sys
 import tempfile
 import threading
 
-from support import manual
-from support.brokers import reserve_port
-from web.broker import ANONYMOUS, Broker
+import manual
+from brokers import reserve_port
+from web.broker import ANONYMOUS, Broker, Client
 
 # Of Debian's package. Those in the PATH are for root and the user rabbitmq only.
 PROGRAMS = os.environ.get('RABBITMQ', '/usr/lib/rabbitmq/bin')
 SERVER = os.path.join(PROGRAMS, 'rabbitmq-server')
 CONTROL = os.path.join(PROGRAMS, 'rabbitmqctl')
 NODES = ['r1@localhost', 'r2@localhost', 'r3@localhost']
-TOPIC = 'load?kind=counted'
-N_MESSAGES = 900  # an edge queues 1000 for its bridge
+TOPIC = 'edge-a/load?kind=counted'
+N_MESSAGES = 900
+N_IN_OUTAGE = 1100  # more than the default of max_queued_messages
 CLUSTER = '''
 listeners.tcp = none
 distribution.listener.interface = 127.0.0.1
@@ -61,16 +63,19 @@ class Cluster:
         self.epmd = subprocess.Popen(['epmd', '-d', '-d', '-address', '127.0.0.1', '-port', str(epmd)], stderr=subprocess.PIPE)
         assert any(b'select() loop' in line for line in self.epmd.stderr), 'epmd does not start'
         threading.Thread(target=self.epmd.stderr.read).start()
-        self.nodes = []
+        self.cluster_ports = ports[len(NODES):]
         with open(f'{folder}/.erlang.cookie', 'x', encoding='ascii') as file:  # or each node makes one, and reads that of another half-written
             file.write(secrets.token_hex())
             os.chmod(file.name, 0o600)
         with open(f'{folder}/plugins', 'w', encoding='ascii') as file:
             file.write('[rabbitmq_mqtt].\n')
-        for node, port, cluster_port in zip(NODES, self.ports, ports[len(NODES):]):
+        for node, port in zip(NODES, self.ports):
             with open(f'{folder}/{node}.conf', 'w', encoding='ascii') as file:
                 file.write(config + CLUSTER.format(port=port))
-            self.nodes.append(self.start(folder, node, cluster_port))
+        self.start_all(folder)
+
+    def start_all(self, folder):
+        self.nodes = [self.start(folder, node, port) for node, port in zip(NODES, self.cluster_ports)]
 
     def start(self, folder, node, cluster_port):
         environment = {
@@ -93,37 +98,117 @@ class Cluster:
         os.killpg(node.pid, signal.SIGKILL)  # the server is a child of a shell script
         node.wait()
 
-    def close(self):
+    def kill_all(self):
         for node in self.nodes:
             if node.returncode is None:
                 self.kill(node)
+
+    def close(self):
+        self.kill_all()
         self.epmd.kill()
         self.epmd.wait()
 
 
 class Edge(Broker):
-    def __init__(self, name, bridge, ports):
-        self.is_subscribed = threading.Event()  # at RabbitMQ
+    def __init__(self, name, ports):
+        self.name = name
+        self.news = queue.Queue()  # the lines of the log that await_log has not read
+        bridge = manual.example('rabbitmq-bridge') + manual.example('rabbitmq-sparkplug')
         bridge = re.sub(r'rabbit-(\d)\.example\.net:1883', lambda match: f'127.0.0.1:{ports[int(match[1]) - 1]}', bridge)
-        super().__init__(options=ANONYMOUS + 'log_type debug\n' + bridge.replace('edge-a', name), plugin_options='',
+        if name == 'edge-b':
+            bridge = re.sub('edge-[ab]', lambda match: 'edge-a' if match[0] == name else name, bridge)
+        self.n_subscriptions = len(re.findall(r'^topic \S+ (in|both) ', bridge, re.M))
+        saving = manual.example('recommended-configuration') + 'persistence_location {folder}/\n'
+        super().__init__(options=ANONYMOUS + 'log_type debug\n' + saving + bridge, plugin_options='',
                          listeners='listener {port} 127.0.0.1\n')
 
     def read_log(self):
         for line in self.process.stdout:
             self.log.append(line)
-            if 'Received SUBACK' in line:
-                self.is_subscribed.set()
+            self.news.put(line)
+
+    def await_log(self, text):
+        try:
+            while text not in self.news.get(timeout=120):
+                pass
+        except queue.Empty:
+            sys.exit(f'{self.name} does not log "{text}":\n' + ''.join(self.log[-50:]))
+
+    def await_bridge(self):
+        for _ in range(self.n_subscriptions):
+            self.await_log('Received SUBACK')
+
+    def client(self, *subscriptions):
+        client = Client(self)
+        for subscription in subscriptions:
+            client.subscribe(subscription)
+        return client
 
     def open(self, program, *arguments, **pipes):
         command = [os.path.join(os.environ['MOSQUITTO_BIN'], program), '-V', '5', '-p', str(self.port), '-q', '1', *arguments]
         return subprocess.Popen(command, text=True, **pipes)
 
 
+def crossed(source, target, topic_filter, messages=()):
+    """Publish at one edge. Returns what arrives at the other, until it has all that the first has sent."""
+    end = (f'{source.name}/end', secrets.token_hex())
+    reader = target.client(topic_filter, end[0])
+    source.client().publish([*messages, end], qos=1)
+    return read_until(reader, end)
+
+
+def read_until(reader, end):
+    got = reader.received()
+    while end not in got:
+        reader.read()
+        got += reader.received()
+    return [message for message in got if message[0] != end[0]]
+
+
+def check_sparkplug(a, b):
+    messages = [('spBv1.0/g/NDATA/n', 'node'), ('spBv1.0/g/DDATA/n/d', 'device')]
+    got = crossed(a, b, '+/g/#', messages)
+    assert got == messages, got
+
+
+def check_restart(a, b, old, new):
+    """A leak at one edge begins or ends while the other is away with the old value."""
+    sensor = a.client()
+    sensor.publish([('edge-a/leak', old)], retain=True, qos=1)
+    crossed(a, b, 'nothing')
+    b.stop()
+    sensor.publish([('edge-a/leak', new)], retain=True, qos=1)
+    alarms = a.client('+/leak?becomes&$payload=wet')
+    b.start()
+    b.await_bridge()
+    crossed(b, a, 'nothing')
+    crossed(a, b, 'nothing')
+    assert alarms.received() == [], f'a false alarm after {old} and {new}'
+    for edge in a, b:
+        retained = edge.run('mosquitto_sub', '-t', 'edge-a/leak', '-C', '1')
+        assert retained == new + '\n', f'{edge.name} retains {retained!r} after {old} and {new}'
+
+
+def check_outage(cluster, folder, a, b):
+    """Publish with QoS 0 while all nodes are down."""
+    reader = b.client('edge-a/data?$payload>=0', 'edge-a/end')
+    a.news = queue.Queue()
+    cluster.kill_all()
+    a.await_log('Connecting bridge')
+    messages, end = [('edge-a/data', str(i)) for i in range(N_IN_OUTAGE)], ('edge-a/end', 'of the outage')
+    a.client().publish(messages, qos=0)
+    a.client().publish([end], qos=1)
+    cluster.start_all(folder)
+    cluster.await_nodes(folder)
+    missing = set(messages) - set(read_until(reader, end))
+    assert not missing, f'{len(missing)} messages with QoS 0 were lost'
+
+
 def lose_node(cluster, a, b):
     """Publish at one edge while the node that both use is killed. Returns what has not arrived at the other."""
     b.subscribe('reader', TOPIC)
     reader = b.open('mosquitto_sub', '-i', 'reader', '-c', '-x', '3600', '-t', TOPIC, '-W', '300', stdout=subprocess.PIPE)
-    publisher = a.open('mosquitto_pub', '-t', 'load', '-l', '-D', 'publish', 'user-property', 'kind', 'counted', stdin=subprocess.PIPE)
+    publisher = a.open('mosquitto_pub', '-t', 'edge-a/load', '-l', '-D', 'publish', 'user-property', 'kind', 'counted', stdin=subprocess.PIPE)
     missing = set(range(N_MESSAGES))
     print(*range(N_MESSAGES // 2), sep='\n', file=publisher.stdin, flush=True)
     for _ in range(50):
@@ -142,16 +227,19 @@ def lose_node(cluster, a, b):
 def main():
     check_requirements()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that everything is stopped
-    node, bridge = manual.example('rabbitmq-node'), manual.example('rabbitmq-bridge')
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
-        cluster = Cluster(folder, node)
+        cluster = Cluster(folder, manual.example('rabbitmq-node'))
         edges = []
         try:
             cluster.await_nodes(folder)
             for name in 'edge-a', 'edge-b':
-                edges.append(Edge(name, bridge, cluster.ports))
-                assert edges[-1].is_subscribed.wait(60), f'{name} does not reach RabbitMQ:\n' + ''.join(edges[-1].log)
+                edges.append(Edge(name, cluster.ports))
+                edges[-1].await_bridge()
+            check_sparkplug(*edges)
+            check_restart(*edges, 'wet', 'dry')
+            check_restart(*edges, 'dry', 'wet')
             missing = lose_node(cluster, *edges)
+            check_outage(cluster, folder, *edges)
         finally:
             for edge in edges:
                 edge.close()

@@ -4,6 +4,7 @@
  */
 #include "tests/broker/relay.h"
 #include "tests/broker/scenario.h"
+#include "tests/support/manual.h"
 
 #include <stdio.h>
 
@@ -44,8 +45,8 @@ static void await_everything(void) {
     client_clear(reader);
 }
 
-static void start(void) {
-    old = broker_start(SQLITE LISTENER(""));
+static void start(const char *old_settings) {
+    old = broker_start(SQLITE LISTENER("") "%s", old_settings);
     new = broker_new(" ");
     open_line();
     char address[64];
@@ -77,7 +78,7 @@ static void check_retained(struct broker *broker, const char *topic, const char 
 }
 
 static void test_filters_and_commands(void) {
-    start();
+    start("");
     struct client *display = client_open(new, "display");
     subscribe(display, "home/+/temp?x=1", 1);
     struct client *lamp = client_open(old, "lamp");
@@ -93,7 +94,7 @@ static void test_filters_and_commands(void) {
 
 /* While the line is cut a state changes, and another one is deleted. */
 static void test_the_line_is_cut(void) {
-    start();
+    start("");
     struct client *display = client_open(new, "display");
     subscribe(display, "home/+/temp?x=1", 1);
     retain("home/lamp", "on");
@@ -114,7 +115,7 @@ static void test_the_line_is_cut(void) {
 }
 
 static void test_the_new_broker_is_killed(void) {
-    start();
+    start("");
     struct client *display = keep(new, "display");
     subscribe(display, "home/+/temp?x=1", 1);
     client_ping(display);
@@ -130,9 +131,29 @@ static void test_the_new_broker_is_killed(void) {
     CHECK_ARRIVED(display, display, "missed");
 }
 
+/* It waits only with the line that README.md names. */
+static void test_qos_0_while_the_new_broker_is_away(void) {
+    for (int has_line = 0; has_line <= 1; has_line++) {
+        start(has_line ? manual_example("beside-qos-0") : "");
+        struct client *display = keep(new, "display");
+        subscribe(display, "home/+/temp?x=1", 1);
+        client_disconnect(display);
+        broker_stop(new);
+        REQUIRE(broker_await_log(old, "Client filters "), "the old broker does not notice");
+        publish(device, "home/hall/temp", "missed", 0, "1");
+        client_ping(device);
+        broker_run(new);
+        await_bridge(2);
+        client_reconnect(reader);
+        await_everything();
+        client_reconnect(display);
+        CHECK_ARRIVED(display, display, has_line ? "missed" : "");
+    }
+}
+
 /* The new broker has missed a change and a deletion when both crash. */
 static void test_both_brokers_are_killed(void) {
-    start();
+    start("");
     retain("home/lamp", "on");
     retain("home/old", "there");
     await_everything();
@@ -154,9 +175,8 @@ static void test_both_brokers_are_killed(void) {
 
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
-        TEST(test_filters_and_commands),
-        TEST(test_the_line_is_cut),
-        TEST(test_the_new_broker_is_killed),
+        TEST(test_filters_and_commands),     TEST(test_the_line_is_cut),
+        TEST(test_the_new_broker_is_killed), TEST(test_qos_0_while_the_new_broker_is_away),
         TEST(test_both_brokers_are_killed),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));

@@ -5,6 +5,7 @@
  */
 #include "tests/broker/edge.h"
 #include "tests/broker/relay.h"
+#include "tests/support/manual.h"
 
 #include <stdio.h>
 
@@ -183,13 +184,26 @@ static void test_qos_0_waits_for_a_bridge(void) {
 
 /* ---- the star ---------------------------------------------------------------------------------------------------- */
 
-/* An edge with the lines of docs/cluster.md. It finds the hub at the hub's second port. */
-static struct broker *start_star_edge(struct broker *hub) {
-    char address[64];
+/* An edge with the lines of docs/cluster.md, and then `more`. Edge a finds the hub at the hub's second port. */
+static struct broker *start_star_edge(struct broker *hub, char name, const char *more) {
+    char address[64], id[32], out[32], in[32];
     snprintf(address, sizeof address, "address 127.0.0.1:%d\nrestart_timeout 1\n",
-             broker_port(hub, 2));
-    const char *const lines[] = {"address hub.example.net", address, NULL};
-    return broker_start(PLUGIN NO_STATE LISTENER("") "%s", adapted_example("star-edge", lines));
+             broker_port(hub, name == 'a' ? 2 : 1));
+    snprintf(id, sizeof id, "remote_clientid edge-%c\n", name);
+    snprintf(out, sizeof out, "topic edge-%c/# out 1\n", name);
+    snprintf(in, sizeof in, "topic edge-%c/# in 1\n", name == 'a' ? 'b' : 'a');
+    const char *const lines[] = {"address hub.example.net",
+                                 address,
+                                 "remote_clientid edge-a",
+                                 id,
+                                 "topic edge-a/# out 1",
+                                 out,
+                                 "topic edge-b/# in 1",
+                                 in,
+                                 NULL};
+    return broker_start(PLUGIN PERSISTENT LISTENER("") "%s%s%s",
+                        manual_example("recommended-configuration"),
+                        adapted_example("star-edge", lines), more);
 }
 
 static struct client *star_reader(struct broker *broker) {
@@ -216,7 +230,7 @@ static const char *publish_100(struct client *writer, char name, char text[512])
 static void test_the_line_of_a_star_is_cut(void) {
     struct broker *hub = broker_start(PLUGIN NO_STATE);
     pid_t line = relay_open(broker_port(hub, 2), broker_port(hub, 1));
-    struct broker *edge = start_star_edge(hub);
+    struct broker *edge = start_star_edge(hub, 'a', "topic t both 1\ntopic end both 1\n");
     REQUIRE(broker_await_log(hub, "Sending SUBACK to edge-a"), "the edge does not subscribe");
     struct client *at_hub = star_reader(hub), *at_edge = star_reader(edge);
     struct client *hub_writer = client_open(hub, "writer"),
@@ -236,6 +250,83 @@ static void test_the_line_of_a_star_is_cut(void) {
     CHECK_CROSSED(at_edge, hub_writer, from_hub);
     client_ping(at_hub); /* it has the hub's own end, too */
     CHECK_CROSSED(at_hub, edge_writer, from_edge);
+}
+
+struct star {
+    struct broker *hub, *a, *b;
+    pid_t line; /* from a to the hub */
+};
+
+static struct star start_star(void) {
+    struct star star = {.hub = broker_start(PERSISTENT LISTENER("") "%s",
+                                            manual_example("recommended-configuration"))};
+    star.line = relay_open(broker_port(star.hub, 2), broker_port(star.hub, 1));
+    star.a = start_star_edge(star.hub, 'a', "");
+    REQUIRE(broker_await_log(star.hub, "Sending SUBACK to edge-a"), "a does not subscribe");
+    star.b = start_star_edge(star.hub, 'b', "");
+    REQUIRE(broker_await_log(star.hub, "Sending SUBACK to edge-b"), "b does not subscribe");
+    return star;
+}
+
+/* Return when `to` has what the bridge of `from` has sent so far. */
+static void await_edge(struct broker *from, const char *topic, struct broker *to) {
+    struct client *writer = client_open(from, "end-writer"),
+                  *reader = client_open(to, "end-reader");
+    subscribe(reader, topic, 1);
+    publish(writer, topic, "end", 1, NULL);
+    REQUIRE(client_await(reader, 1), "%s does not cross", topic);
+    client_disconnect(writer);
+    client_disconnect(reader);
+}
+
+static void retain_leak(struct client *sensor, const char *payload) {
+    client_publish(
+        sensor,
+        &(struct publish){.topic = "edge-a/leak", .payload = payload, .qos = 1, .retain = true});
+}
+
+/* A leak at one edge begins or ends while the other is away with the old value. */
+static void test_an_edge_of_a_star_restarts(void) {
+    static const struct { const char *old, *new; } rows[] = {{"wet", "dry"}, {"dry", "wet"}};
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        const struct star star = start_star();
+        struct client *sensor = client_open(star.a, "sensor");
+        retain_leak(sensor, rows[i].old);
+        await_edge(star.a, "edge-a/end", star.b);
+        broker_stop(star.b);
+        retain_leak(sensor, rows[i].new);
+        struct client *alarms = client_open(star.a, "alarms");
+        subscribe(alarms, "+/leak?becomes&$payload=wet", 1);
+        client_ping(alarms);
+        client_clear(alarms);
+
+        broker_run(star.b);
+        REQUIRE(broker_await_log(star.hub, "Sending SUBACK to edge-b"), "b does not come back");
+        await_edge(star.b, "edge-b/end", star.a);
+        await_edge(star.a, "edge-a/end", star.b);
+        CHECK_ARRIVED(alarms, alarms, "");
+        struct broker *const edges[] = {star.a, star.b};
+        for (size_t j = 0; j < N_ROWS(edges); j++) {
+            struct client *late = client_open(edges[j], "late");
+            subscribe(late, "edge-a/leak", 1);
+            CHECK_ARRIVED(late, late, rows[i].new);
+        }
+    }
+}
+
+static void test_a_star_keeps_qos_0(void) {
+    enum { N = 1100 }; /* more than the default of max_queued_messages */
+    const struct star star = start_star();
+    struct client *sensor = client_open(star.a, "sensor"), *reader = client_open(star.b, "reader");
+    subscribe(reader, "edge-a/t?x=1", 1);
+    relay_cut(star.line);
+    REQUIRE(broker_await_log(star.a, "Client local.edge-a "), "a does not notice the cut");
+    for (int i = 0; i < N; i++) {
+        publish(sensor, "edge-a/t", "data", 0, "1");
+    }
+    client_ping(sensor);
+    relay_open(broker_port(star.hub, 2), broker_port(star.hub, 1));
+    CHECK(client_await(reader, N), "%zu of %d", client_count(reader), N);
 }
 
 /* Two edges with the same filter: one goes away for good, and the other one sends many messages at once. */
@@ -276,6 +367,8 @@ int main(int argc, char **argv) {
         TEST(test_a_bridge_that_returns),
         TEST(test_qos_0_waits_for_a_bridge),
         TEST(test_the_line_of_a_star_is_cut),
+        TEST(test_an_edge_of_a_star_restarts),
+        TEST(test_a_star_keeps_qos_0),
         TEST(test_a_burst_after_an_edge_has_expired),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
