@@ -154,6 +154,24 @@ const cases = {
             ['z/+?every:5m&unless:changed:.h,.t', T, 'quick', {}, 'z/+?every:5m&unless:changed:.h,.t'],
             ['z/+?every:5m&unless:changed:.h', LEAK, 'unless', {}, 'z/+?every:5m&unless:changed:.h&unless:.water_leak'],
         ]),
+    'the user names the fields that may wait'() {
+        // prettier-ignore
+        checkExamples([
+            ['z/+?every:5m', T, 'waits', {}, 'z/+?every:5m&only:.t'],
+            ['z/+?every:5m&mean:.t&only:.t', H, 'waits', {}, 'z/+?every:5m&mean:.t&only:.t,.h'],
+            ['z/+?every:5m&mean:.t&only:.t', H, 'mean', {}, 'z/+?every:5m&mean:.t,.h&only:.t,.h'],
+            ['z/+?get:.t', T, 'mean', {}, 'z/+?get:.t&every:1m&mean:.t'],
+            ['z/+?every:5m&mean:.t&only:.t', T, 'get', {},
+                ['Replace it: z/+?every:5m&mean:.t&get:.t', 'New filter: z/climate?get:.t']],
+        ]);
+        for (const [filter, place] of [
+            ['', T],
+            ['every:5m', LEAK],
+            ['every:5m', BARE],
+            ['spike:.t:5&every:5m', T],
+        ])
+            assert.throws(() => itemOf(menuAt({topic: '#', filter}, place), 'waits'), /the menu has no/);
+    },
     'a second alarm is a question': () =>
         // prettier-ignore
         checkExamples([
@@ -170,7 +188,7 @@ const cases = {
                 ['New alarm: z/climate?becomes:3m&skip:first&.t<5',
                  'Both at once: z/climate?becomes:3m&skip:first&.h>90&.t<5']],
             ['#?.battery<20', POWER, 'condition', {}, ['New filter: tele/washer/SENSOR?.ENERGY.Power<1840']],
-            ['#?.battery<20', POWER, 'mean', {}, ['New filter: tele/washer/SENSOR?every:1m&mean:.ENERGY.Power']],
+            ['#?.battery<20', POWER, 'mean', {}, ['New filter: tele/washer/SENSOR?every:1m&mean:.ENERGY.Power&only:.ENERGY.Power']],
             ['#?every:5m', T, 'once', {}, ['New alarm: z/climate?becomes&.t<21.5', 'Replace it: #?becomes&.t<21.5']],
             ['z/climate?becomes:3m&skip:first&get:.t&.t<5', 'z/climate', 'quiet', {},
                 ['New alarm: z/climate?silent:15m', 'Replace it: z/climate?get:.t&silent:15m']],
@@ -202,16 +220,16 @@ const cases = {
             ['#?sql:.a < 9 OR .h > 1', 'z/climate .mode', 'condition', {},
                 "#?sql:(.a < 9 OR .h > 1) AND .mode = 'a&b'"],
             ['#?sql:.t BETWEEN 1 AND 99', T, 'condition', {}, '#?sql:.t BETWEEN 1 AND 99 AND .t < 21.5'],
-            ['#?tag:a', T, 'mean', {}, '#?every:1m&mean:.t&tag:a'],
+            ['#?tag:a', T, 'mean', {}, '#?every:1m&mean:.t&only:.t&tag:a'],
             ['z/climate?tag:a', T, 'condition', {}, ['Replace it: z/climate?.t<21.5']],
-            ['#?every:5m&max:.h&.h>0', T, 'mean', {amount: '1m'}, '#?every:1m&max:.h&mean:.t&.h>0'],
+            ['#?every:5m&max:.h&.h>0', T, 'mean', {amount: '1m'}, '#?every:1m&max:.h&mean:.t&only:.h,.t&.h>0'],
             ['z/climate?changed:.t&by:1&refresh:1h', H, 'ignore', {},
                 ['Replace it: z/climate?refresh:1h&changed&except:.h', 'New filter: z/climate?changed&except:.h']],
             ['z/climate?changed&except:.h', T, 'get', {},
                 ['Replace it: z/climate?changed&get:.t', 'New filter: z/climate?get:.t']],
             ['z/climate?spike:.t:5', T, 'mean', {}, 'z/climate?spike:.t:5&every:1m&mean:.t'],
             ['z/climate?spike:.t:5', T, 'once', {}, ['Replace it: z/climate?becomes&.t<21.5']],
-            ['z/climate?every:1m&changed:.t', T, 'mean', {}, ['Replace it: z/climate?every:1m&mean:.t']],
+            ['z/climate?every:1m&changed:.t', T, 'mean', {}, ['Replace it: z/climate?every:1m&mean:.t&only:.t']],
         ]),
     'a filter has one dead band': () =>
         // prettier-ignore
@@ -242,8 +260,8 @@ const cases = {
                 'cellar/temperature?becomes&$payload=unavailable'],
             ['#?', BARE, 'mean', {}, 'cellar/temperature?every:1m&mean:$payload'],
             ['#?', 'z/door .battery', 'once', {}, '#?becomes&.battery<14'],
-            ['#?', 'z/door .battery', 'mean', {}, 'z/door?every:1m&mean:.battery'],
-            ['tele/+/SENSOR?', POWER, 'mean', {}, 'tele/+/SENSOR?every:1m&mean:.ENERGY.Power'],
+            ['#?', 'z/door .battery', 'mean', {}, 'z/door?every:1m&mean:.battery&only:.battery'],
+            ['tele/+/SENSOR?', POWER, 'mean', {}, 'tele/+/SENSOR?every:1m&mean:.ENERGY.Power&only:.ENERGY.Power'],
             ['#?', 'rtl .id', 'condition', {}, 'rtl?.id=77'],
         ]),
     'reminders, hysteresis and shared topics': () =>
@@ -252,9 +270,9 @@ const cases = {
             ['#?becomes:10m&.t>30', T, 'remind', {}, '#?becomes:10m&refresh:1h&.t>30'],
             ['#?becomes&.t>0.3', T, 'ends', {amount: '0,1'}, '#?becomes&by:0.2&.t>0.3'],
             ['#?becomes&.t<20', T, 'ends', {amount: '18'}, 'Type a number above 20, at which all is well again.'],
-            ['#?', 'rtl .t', 'mean', {}, 'rtl?every:1m&mean:.t&per:.id'],
+            ['#?', 'rtl .t', 'mean', {}, 'rtl?every:1m&mean:.t&only:.t&per:.id'],
             ['#?', 'rtl .t', 'changed', {amount: '1'}, 'rtl?changed:.t&by:1&per:.id'],
-            ['#?', 'rtl .t', 'mean', {per: ''}, 'rtl?every:1m&mean:.t'],
+            ['#?', 'rtl .t', 'mean', {per: ''}, 'rtl?every:1m&mean:.t&only:.t'],
             ['#?', 'counter', 'every', {}, 'counter?every:1m'],
             ['#?', 'counter', 'every', {per: '.id'}, 'counter?every:1m&per:.id'],
         ]),
@@ -361,8 +379,8 @@ const cases = {
             ['#?becomes:1m&.t>6', 'lora/all .t', 'once', {},
                 ['Replace it: #?becomes&.t>6', 'New alarm, for each .devEui: lora/all?becomes&per:.devEui&.t>6']],
             ['#?changed:.t&per:.id', 'lora/all .t', 'mean', {},
-                ['Replace it: #?every:1m&mean:.t&per:.id',
-                 'New filter, for each .devEui: lora/all?every:1m&mean:.t&per:.devEui']],
+                ['Replace it: #?every:1m&mean:.t&only:.t&per:.id',
+                 'New filter, for each .devEui: lora/all?every:1m&mean:.t&only:.t&per:.devEui']],
             ['#?becomes&per:.id&.t>6', 'counter', 'quiet', {},
                 ['New alarm: counter?silent:15m', 'Replace it: #?silent:15m']],
             ['counter?becomes&per:.id&.t>6', 'counter', 'quiet', {}, ['New alarm: counter?silent:15m&per:.id']],
@@ -441,7 +459,7 @@ const cases = {
             ['#?', 'pump .on', 'once', {}, 'pump?becomes&.on=unknown'],
             ['#?', 'pump .job', 'once', {}, 'Type the value to compare with.'],
             ['#?', 'pump .bar', 'once', {}, 'pump?becomes&.bar=jammed'],
-            ['#?', 'pump .bar', 'mean', {}, 'pump?every:1m&mean:.bar'],
+            ['#?', 'pump .bar', 'mean', {}, 'pump?every:1m&mean:.bar&only:.bar'],
         ]);
         const valuesAt = (place) =>
             ((menu) => menu.comparison.relations.map((sign) => sign + (page.valueFor(menu, sign) ?? '')))(
@@ -730,7 +748,7 @@ function checkControls(menu, item, changes, before) {
 }
 
 const ITEMS_AND_ANSWERS =
-    'condition once ends remind lasted finished changed ignore quick unless every mean get only like below all quiet ' +
+    'condition once ends remind lasted finished changed ignore quick waits unless every mean get only like below all quiet ' +
     'new add both replace band new-if add-if replace-if band-if';
 
 function randomChanges(menu, item) {

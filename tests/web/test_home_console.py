@@ -6,12 +6,24 @@ import json
 import manual
 import pytest
 from broker import CONTROL, Client
-from home_assistant import BUTTON, CLIMATE, LEAK, PLUG, ZIGBEE, Connection, House, config_file, use_zigbee_devices
+from home_assistant import (
+    BUTTON,
+    CLIMATE,
+    LEAK,
+    PLUG,
+    ZIGBEE,
+    Connection,
+    Entity,
+    House,
+    config_file,
+    use_zigbee_devices,
+)
 from page import (
     await_counts,
     browser,
     check_accessibility,
     click_row,
+    close_snippets,
     copy,
     has_value,
     open_page,
@@ -24,6 +36,8 @@ from page import (
 )
 
 pytestmark = pytest.mark.usefixtures('console')
+
+SMOKE = 'zigbee2mqtt/smoke'
 
 
 def await_filter(filter):
@@ -62,40 +76,132 @@ def follow_advice(button, path):
     browser.click(f'#filter-offers > :nth-child({texts("#filter-offers .code").index(path) + 1})')
 
 
+def report(broker, messages):
+    n_before = browser.run('return replay.live.all')
+    Client(broker).publish([(topic, json.dumps(payload)) for topic, payload in messages])
+    browser.wait(f'replay.live.all == {n_before + len(messages)}')
+    browser.run('showMessages()')
+
+
+def let_changes_wait(paths):
+    says('#unnamed', f'Each change of {paths} arrives at once.')
+    browser.click('#unnamed button')
+    browser.wait('document.querySelector("#unnamed").hidden')
+
+
 def test_throttle_keeps_switches_and_buttons_quick():
-    open_devices()
+    broker = open_devices()
     choose('plug', 'power', 'every')
     await_filter('every:1m')
-    warning = 'This throttle also delays switches, and can lose presses of a button.'
-    says('#delays', warning)
-    assert texts('[data-name="Default filter"] .caution')[0].endswith(warning)
+    says('#delays', 'This throttle can hide a short leak or smoke alarm, delay switches, and lose presses of a button.')
     check_accessibility()
     follow_advice('switch', '.state')
     await_filter('every:1m&unless:changed:.state')
-    says('#delays', 'This throttle can lose presses of a button.')
+    says('#delays', 'This throttle can hide a short leak or smoke alarm and lose presses of a button.')
     choose('leak', 'water_leak', 'quick')
     await_filter('every:1m&unless:changed:.state,.water_leak')
     follow_advice('button', '.action')
     await_filter('every:1m&unless:changed:.state,.water_leak&unless:.action')
     says('#parts', 'changes of .state, .water_leak at once')
+    assert not texts('[data-name="Default filter"] pre'), 'a smoke alarm would still wait'
+    follow_advice('may wait', '.power')
+    await_filter('every:1m&unless:changed:.state,.water_leak&unless:.action&only:.power')
     assert browser.text('#delays') == ''
+    report(broker, [(CLIMATE, {'temperature': 20 + i, 'linkquality': 80 + i}) for i in range(2)])
+    let_changes_wait('.linkquality, .temperature')
     open_snippets()
-    says('#uses', 'All fields that you have not named wait')
     says('#uses', 'If a device confirms its switch on another topic')
     house = House(config_file(copy('Default filter')), ZIGBEE)
     use_zigbee_devices(house)
     house.check_throttled()
 
 
+def check_short_leak(entry):
+    """With this default filter, Home Assistant sees a leak of two seconds. Returns the house."""
+    house = House(config_file(entry), [*ZIGBEE, Entity('state', 'smoke', (SMOKE,))])
+    for is_wet in False, True, False:
+        house.report(LEAK, {'water_leak': is_wet, 'battery': 90, 'linkquality': 80})
+        house.report(SMOKE, {'smoke': int(is_wet), 'power': 3})
+        house.wait(2)
+    return house
+
+
+def test_mean_hides_no_leak():
+    """The recipe of the manual, for a plug whose other readings change too."""
+
+    def plug(i, power):
+        seen = f'2026-12-17T08:00:{i:02}Z'
+        return {'state': 'ON', 'power': power, 'voltage': 230 + i, 'linkquality': 80 + i, 'last_seen': seen}
+
+    broker = open_devices()
+    report(broker, [(PLUG, plug(i, 60)) for i in range(2)])
+    report(broker, [('zigbee2mqtt/siren', {'alarm': i, 'gas': 5 + i, 'mode': f'm{i}'}) for i in range(2)])
+    choose('plug', 'power', 'mean')
+    await_filter('every:1m&mean:.power&only:.power')
+    open_snippets()
+    check_short_leak(copy('Default filter'))
+    close_snippets()
+    says('#unnamed', 'Each change of .last_seen, .linkquality, .voltage arrives at once.')
+    check_accessibility()
+    choose('plug', 'voltage', 'waits')
+    await_filter('every:1m&mean:.power&only:.power,.voltage')
+    let_changes_wait('.last_seen, .linkquality')
+    open_snippets()
+    house = check_short_leak(copy('Default filter'))
+    for i, (power, seconds) in enumerate([(0, 1000), (2000, 6), (0, 54)]):
+        house.report(PLUG, plug(i, power))
+        house.wait(seconds)
+    assert house.home.history[ZIGBEE[1]] == [0, 200]
+
+
+def test_no_offered_throttle_hides_a_leak():
+    open_devices()
+    examples = [text for text in texts('#examples button') if 'every:' in text]
+    endings = ['', '&changed', '&partial', '&per:.id', '&unless:.action', '&changed&except:.water_leak', '&get:.power']
+    endings += ['&changed:.battery', '&.battery>95', '&sql:.power > 1', ',.water_leak']
+    others = ['every:1m&mean:.power', 'every:1m&unless:changed:.water_leak', 'spike:.power:5&every:1m']
+    open_snippets()
+    n_offered = 0
+    for filter in *examples, *others, *('every:1m&only:.power' + ending for ending in endings):
+        try_filter('zigbee2mqtt/+', filter)
+        await_filter(filter)
+        entries = texts('[data-name="Default filter"] pre')
+        print(filter, entries)
+        if entries:
+            n_offered += 1
+            check_short_leak(entries[0])
+        else:
+            says('[data-name="Default filter"]', 'This throttle could hide a leak or smoke alarm')
+    assert n_offered == 7
+    try_filter('zigbee2mqtt/+', 'changed:.battery')
+    says('[data-name="Default filter"]', 'This filter can hold back a leak or smoke alarm')
+
+
+@pytest.mark.parametrize(
+    'topic, payload', [('home/hall/door', 'OFF'), ('home/hall/water', '0'), ('home/hall/smoke', '7')]
+)
+def test_bare_numbers_are_throttled_only_by_themselves(topic, payload):
+    broker = start()
+    open_page(broker.address + '#topic=home/%23&filter=every:1m')
+    await_filter('every:1m')
+    assert not texts('[data-name="Default filter"] pre'), 'nothing is known of these topics'
+    Client(broker).publish([('home/hall/temperature', '21.5')])
+    open_snippets()
+    says('[data-name="Default filter"]', 'Make sure that no leak or smoke sensor uses them')
+    assert json.loads(snippet('Default filter'))['filter'] == 'every:1m'
+    Client(broker).publish([(topic, payload)])
+    says('[data-name="Default filter"]', 'there is nothing to copy yet')
+
+
 def test_advice_fits_the_filter():
     open_devices()
     for filter, advice in (
         ('every:1m&only:.power', ['button']),
-        ('every:1m&unless:.action', ['switch']),
+        ('every:1m&unless:.action', ['may', 'switch']),
         ('every:1m&get:.power', []),
         ('spike:.power:5&every:1m', []),
         ('changed', []),
-        ('every:1m&mean:.power&sql:.power < 9000', ['switch', 'button']),
+        ('every:1m&mean:.power&sql:.power < 9000', ['may', 'switch', 'button']),
     ):
         try_filter('zigbee2mqtt/+', filter)
         await_filter(filter)

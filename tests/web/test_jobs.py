@@ -307,7 +307,7 @@ JOBS: dict[Callable[[Mouse], list[Step]], str] = {
     only_changes: 'zigbee2mqtt/%2B?changed&except:.linkquality',
     washer_finished: 'tele/washer/SENSOR?becomes:3m&skip:first&.ENERGY.Power<5',
     plug_quiet: 'tele/fridge/SENSOR?silent:10m',
-    mean_power: 'tele/+/SENSOR?every:1m&mean:.ENERGY.Power',
+    mean_power: 'tele/+/SENSOR?every:1m&mean:.ENERGY.Power&only:.ENERGY.Power',
     door_left_open: 'zigbee2mqtt/door?becomes:5m&.contact!=true',
     dead_band: 'attic/sensor/temperature/state?changed:$payload&by:0.5',
     one_radio_sensor: 'rtl_433/events?every:1m&per:.id&.id=77',
@@ -522,7 +522,7 @@ def test_menu_offers_what_fits() -> None:
     user.click('[data-choice=mean] input')
     says(
         '#menu-preview',
-        'It also delivers 11 topics without .temperature_C. %23?every:1m&mean:.temperature_C&per:.id (12 topics, 1 with this field)',
+        'It also delivers 11 topics without .temperature_C. %23?every:1m&mean:.temperature_C&only:.temperature_C&per:.id (12 topics, 1 with this field)',
     )
     user.click('[name=scope][value="rtl_433/events"]')
     user.click('[name=per][value=""]')
@@ -632,7 +632,7 @@ def test_choice_asks_before_it_joins_or_replaces() -> None:
     user.value('battery=14', 'battery')
     user.click('[data-choice=mean] button')
     says('.has-question #question', 'The broker would refuse both together')
-    assert texts('#answers code') == ['zigbee2mqtt/door?every:1m&mean:.battery'], texts('#answers code')
+    assert texts('#answers code') == ['zigbee2mqtt/door?every:1m&mean:.battery&only:.battery'], texts('#answers code')
 
 
 def test_an_option_that_is_switched_off_is_not_a_conflict() -> None:

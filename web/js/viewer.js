@@ -34,10 +34,16 @@ function showViewer(message, filter) {
  * @param {Message} message
  * @returns {Field[]}
  */
-function attributeFields({attributes: {$content_type, $response_topic}, details = []}) {
+function attributeFields({
+    attributes: {$content_type, $response_topic, $correlation_data},
+    correlationDataHex,
+    details = [],
+}) {
     const rows = [
         ['Content Type', $content_type, '$content_type'],
         ['Response Topic', $response_topic, '$response_topic'],
+        ['Correlation Data', $correlation_data, '$correlation_data'],
+        ['Correlation Data', correlationDataHex && binaryRemark(correlationDataHex, MAX_HEX_BYTES)],
         ...details,
     ];
     return rows.flatMap(([name = '', value, path = '']) => (value === undefined ? [] : {name, value, path, sql: path}));
