@@ -169,8 +169,9 @@ static struct example *changed_example(const char *language, const char *filter,
 
 static void check_refusal(const char *language, const char *interpreter) {
     const struct example *example = changed_example(language, ".value=>25", USER(NULL));
-    struct program *program =
-        start_code(broker_start(PLUGIN NO_STATE), interpreter, "example", example->code);
+    struct broker *broker = broker_start(PLUGIN NO_STATE);
+    struct program *program = start_code(broker, interpreter, "example", example->code);
+    REQUIRE(broker_await_log(broker, "connection closed by client"), "it ignores the refusal");
     int status = program_end(program, 0);
     CHECK(status == 1, "an invalid filter ends it with %d", status);
 }
