@@ -36,7 +36,7 @@ class Load:
 def kinds(prefix: str, load: Load) -> dict[str, Load]:
     return {
         prefix + 'guard': replace(load, cold_limit=COLD),
-        prefix + 'scattered': replace(load, is_scattered=True),
+        prefix + 'scattered': replace(load, is_scattered=True, cold_limit=COLD),
         prefix + 'no-guard': replace(load, filter='sql:.device * 2 = {} * 2'.format),
         prefix + 'every': replace(load, filter=lambda k: 'every:1h', copies='none'),
     }
@@ -116,12 +116,14 @@ class Crowd:
 
 def measure(arguments: argparse.Namespace, name: str, load: Load) -> bool:
     """Print one row, and return whether it is within its limit."""
+    n_rounds = 1 if arguments.smoke else 15 if load.n_subscribers > 3000 or load.copies == 'all' else 150
     with ExitStack() as stack, ThreadPoolExecutor(1 if load.is_scattered else 2) as pool:
         plugins = arguments.old or arguments.plugin, arguments.plugin
         crowds = list(pool.map(lambda plugin: Crowd(stack, arguments.mosquitto, plugin, load), plugins))
-        rounds = [[crowd.round() for crowd in crowds] for _ in range(1 if arguments.smoke else 15)]
-    old, new = map(statistics.median, zip(*rounds))
-    low, ratio, high = statistics.quantiles([after / max(before, 1e-9) for before, after in rounds] * 2, n=4)
+        rounds = [[crowd.round() for crowd in crowds] for _ in range(n_rounds)]
+    old, new = (statistics.median(costs[i] for costs in rounds) for i in (0, 1))
+    ratios = sorted(after / max(before, 1e-9) for before, after in rounds)
+    low, ratio, high = (ratios[len(ratios) * quarter // 4] for quarter in (1, 2, 3))
     old_ns = 1000 * old / load.n_subscribers
     limit = load.cold_limit if old_ns > COLD_NS else SAME
     print(f'{name:15} {old:9.1f} {old_ns:6.0f} {new:9.1f}  {ratio:.2f} ({low:.2f} to {high:.2f})   {limit}', flush=True)

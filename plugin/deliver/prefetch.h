@@ -11,6 +11,7 @@
 #define PLUGIN_PREFETCH_H
 
 #include "plugin/broker/client_layout.h"
+#include "plugin/options/scheduler.h"
 #include "plugin/store/tracker.h"
 
 /* The Bloom filter of a later recipient's guard: Bloom filters lie outside the array of recipients. That guard probably
@@ -22,27 +23,29 @@ __attribute__((always_inline)) static inline void prefetch_list(const struct fan
     }
 }
 
-/* In a large section: what the broker will read of a later client. */
-__attribute__((always_inline)) static inline void prefetch_client(const struct fan_out *now) {
-    if (now->next < now->prefetch_end) {
-        client_prefetch(now->next[PREFETCH_AHEAD].client);
-    }
+/* A later subscription, and the filter of a nearer one, whose subscription an earlier call has prefetched. */
+__attribute__((always_inline)) static inline void prefetch_filter(const struct fan_out *now) {
+    const uintptr_t line_bytes = 64;
+    struct subscription *const *members = &now->section->listed[now->next - now->section->recipients];
+    __builtin_prefetch(&members[PREFETCH_AHEAD]->filter_id);
+    __builtin_prefetch(&members[PREFETCH_AHEAD]->dropped);
+    __builtin_prefetch(&members[PREFETCH_AHEAD]->terms);
+    /* A filter's program begins about one cache line into its memory. */
+    const uintptr_t filter = (uintptr_t)members[PREFETCH_AHEAD / 2]->terms.filter;
+    __builtin_prefetch((const void *)(filter + line_bytes));
+    __builtin_prefetch((const void *)(filter + 2 * line_bytes));
+    __builtin_prefetch((const void *)(filter + 3 * line_bytes));
 }
 
-/* In a large section: a later subscription, and the filter of a nearer one, which an earlier call has prefetched. Call
- * this when a guard has not sufficed: the next members probably need their filters too. */
-__attribute__((always_inline)) static inline void prefetch_filter(const struct fan_out *now) {
-    enum { LINE_BYTES = 64 };
+/* In a large section, prefetch a later client. If this member needs its filter, the next ones probably need theirs too.
+ * It does not if it has a guard, or if the message only replaces what every: has deferred. */
+__attribute__((always_inline)) static inline void prefetch_members(const struct fan_out *now,
+                                                                   const struct scheduler *scheduler) {
     if (now->next < now->prefetch_end) {
-        struct subscription *const *members = &now->section->listed[now->next - now->section->recipients];
-        __builtin_prefetch(&members[PREFETCH_AHEAD]->filter_id);
-        __builtin_prefetch(&members[PREFETCH_AHEAD]->dropped);
-        __builtin_prefetch(&members[PREFETCH_AHEAD]->terms);
-        /* The program begins about one line into the filter's memory. */
-        const uintptr_t filter = (uintptr_t)members[PREFETCH_AHEAD / 2]->terms.filter;
-        __builtin_prefetch((const void *)(filter + LINE_BYTES));
-        __builtin_prefetch((const void *)(filter + 2 * LINE_BYTES));
-        __builtin_prefetch((const void *)(filter + 3 * LINE_BYTES));
+        client_prefetch(now->next[PREFETCH_AHEAD].client);
+        if (now->next->guard.key_id == 0 && !scheduler_may_replace(scheduler, now->number)) {
+            prefetch_filter(now);
+        }
     }
 }
 
