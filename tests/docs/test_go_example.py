@@ -90,8 +90,11 @@ def test_it_gets_only_matching_messages_also_after_a_restart(tmp_path, port):
     check_deliveries(program, port)
 
 
-def test_it_notices_a_refused_filter(tmp_path, port):
+@pytest.mark.parametrize('prefix', ['', '$share/workers/'])
+def test_it_notices_a_refused_filter(tmp_path, port, prefix):
+    """Newer versions of the library report the result of a shared subscription without its prefix."""
     start_broker(tmp_path, port)
-    program = start_example(tmp_path, port, manual.example('go-example').replace('>25', '=>25'))
+    code = manual.example('go-example').replace('>25', '=>25').replace('"sensor/', f'"{prefix}sensor/')
+    program = start_example(tmp_path, port, code)
     assert program.wait(PATIENCE_S) == 1
     assert b'The filter was refused' in program.stderr.read()
