@@ -2,6 +2,7 @@
 #include "plugin/persist/memory_json.h"
 
 #include "filter/base/hash.h"
+#include "plugin/options/schedule_restore.h"
 
 #include <inttypes.h>
 #include <stdio.h>
