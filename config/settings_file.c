@@ -263,7 +263,8 @@ void settings_describe_change(const struct live_settings *old, const struct live
                               char text[SETTINGS_ERROR_BYTES]) {
     const struct settings old_settings = {.live = *old}, new_settings = {.live = *new};
     text[0] = '\0';
-    for (const struct option *option = settings_options; option->name != NULL; option++) {
+    for (size_t i = 0; i < settings_n_options; i++) {
+        const struct option *option = &settings_options[i];
         char before[VALUE_BYTES], after[VALUE_BYTES];
         write_value(option, &old_settings, before);
         write_value(option, &new_settings, after);

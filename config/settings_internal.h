@@ -29,6 +29,7 @@ struct option {
 };
 
 extern const struct option settings_options[];
+extern const size_t settings_n_options;
 
 /* The option of this name, or NULL. */
 const struct option *settings_find(const char *name);
