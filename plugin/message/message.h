@@ -27,8 +27,8 @@ bool message_init(struct message *message, struct sf_schema *schema) __attribute
 void message_deinit(struct message *message);
 
 /* Bind the properties and attributes of the message that `check` is about. Allocates memory only if the message has
- * more text, or the schema more names, than any before. false: out of memory, so no filter can decide about the
- * message. */
+ * more text, or the schema more names, than any before, or if a filter reads its Correlation Data. false: out of memory,
+ * so no filter can decide about the message. */
 bool message_bind(struct message *message, const struct mosquitto_evt_acl_check *check)
     __attribute__((warn_unused_result));
 

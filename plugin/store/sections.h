@@ -4,7 +4,7 @@
  * markers. They belong to one topic filter, or to one share group on it. Subscribers without a filter may be among
  * them.
  *
- * The broker delivers a message to only one member of a share group, so all members must have the same filter. For this
+ * The broker delivers a message to only one member of a share group, so all members must get the same messages. For this
  * we change the name of the group in the broker:
  *
  *     $share/workers/orders?amount>5       as the client writes it
