@@ -110,59 +110,27 @@ static struct sf_text text_of(const json_t *string) {
     return (struct sf_text){json_string_value(string), json_string_length(string)};
 }
 
-/* Replace the member `hex_key` of `described` by the member `key` of `target`, with its bytes. These need not be UTF-8.
- * false: out of memory, or it is not hexadecimal, and then *error is `if_wrong`. */
-static bool move_hex(json_t *described, const char *hex_key, json_t *target, const char *key, const char *if_wrong,
-                     const char **error) {
-    const json_t *hex = json_object_get(described, hex_key);
+/* Replace "payloadHex" by a "payload" with its bytes, which need not be UTF-8. */
+static bool read_hex(json_t *described, const char **error) {
+    const json_t *hex = json_object_get(described, "payloadHex");
+    if (hex == NULL) {
+        return true;
+    }
     const size_t n = json_string_length(hex) / 2;
     char *bytes = malloc(n + 1);
     if (bytes == NULL) {
         return false;
     }
-    bool done = json_is_string(hex) && hex_decode(text_of(hex), bytes);
+    bool done =
+        json_is_string(hex) && sample_message_text(described, "payload") == NULL && hex_decode(text_of(hex), bytes);
     if (done) {
-        done = json_object_set_new(target, key, json_stringn_nocheck(bytes, n)) == 0 &&
-               json_object_del(described, hex_key) == 0;
+        done = json_object_set_new(described, "payload", json_stringn_nocheck(bytes, n)) == 0 &&
+               json_object_del(described, "payloadHex") == 0;
     } else {
-        *error = if_wrong;
+        *error = "payloadHex is a string with two hexadecimal digits for each byte, and is given instead of payload";
     }
     free(bytes);
     return done;
-}
-
-static bool read_payload_hex(json_t *described, const char **error) {
-    static const char wrong[] =
-        "payloadHex is a string with two hexadecimal digits for each byte, and is given instead of payload";
-    if (json_object_get(described, "payloadHex") == NULL) {
-        return true;
-    }
-    if (sample_message_text(described, "payload") != NULL) {
-        *error = wrong;
-        return false;
-    }
-    return move_hex(described, "payloadHex", described, "payload", wrong, error);
-}
-
-static bool read_correlation_hex(json_t *described, const char **error) {
-    static const char wrong[] = "correlationDataHex is a string with two hexadecimal digits for each byte, and is "
-                                "given instead of the attribute $correlation_data";
-    if (json_object_get(described, "correlationDataHex") == NULL) {
-        return true;
-    }
-    if (json_object_get(described, "attributes") == NULL &&
-        json_object_set_new(described, "attributes", json_object()) != 0) {
-        return false;
-    }
-    json_t *values = json_object_get(described, "attributes");
-    if (!json_is_object(values)) {
-        return true; /* set_attributes refuses it */
-    }
-    if (json_object_get(values, "$correlation_data") != NULL) {
-        *error = wrong;
-        return false;
-    }
-    return move_hex(described, "correlationDataHex", values, "$correlation_data", wrong, error);
 }
 
 static bool has_decoded(const json_t *described) {
@@ -220,8 +188,7 @@ static bool set_texts(struct sf_message *message, json_t *described) {
 }
 
 bool sample_message_bind(struct sf_message *message, json_t *described, bool is_whole, const char **error) {
-    if (message == NULL || sf_message_reset(message) != SF_OK || !read_payload_hex(described, error) ||
-        !read_correlation_hex(described, error) || !decode(described)) {
+    if (message == NULL || sf_message_reset(message) != SF_OK || !read_hex(described, error) || !decode(described)) {
         return false;
     }
     sf_message_set_decoder(message, has_decoded(described) ? give_decoded : NULL, described);

@@ -5,8 +5,6 @@
  *     {"topic": "a/b", "payload": "…", "properties": {"name": "value"}, "attributes": {"$qos": 1}}
  *
  * Each part can be missing. "properties" is a list of [name, value] pairs if a name occurs more than once.
- * Binary Correlation Data is given as "correlationDataHex".
- *
  * A binary payload is given as "payloadHex". If the topic has a format, binding adds "decoded" (JSON, as a string) or
  * "undecodable" (the reason), unless the client has given one of them from an earlier answer.
  */
@@ -21,7 +19,7 @@
 
 #include <jansson.h>
 
-#define SAMPLE_MESSAGE_KEYS "topic payload payloadHex decoded undecodable properties attributes correlationDataHex"
+#define SAMPLE_MESSAGE_KEYS "topic payload payloadHex decoded undecodable properties attributes"
 
 /* Bind the message that `described` (borrowed) describes. If it has no "payload", `is_whole` gives it an empty one, as
  * a real message has; otherwise the payload is missing. false: *error (a static text) says what is wrong, or stays NULL

@@ -205,14 +205,7 @@ static void test_the_control_api(void) {
         {"'attributes':{'$correlation_data':'a'}", "true", ""},
         {"'attributes':{'$correlation_data':'a\\u0000'}", "false", ""},
         {"'attributes':{}", "unknown", ""},
-        {"'correlationDataHex':'61'", "true", ""},
-        {"'correlationDataHex':'61','attributes':{'$qos':1}", "true", ""},
-        {"'correlationDataHex':'61ff00'", "false", ""},
-        {"'correlationDataHex':''", "false", ""},
-        {"'correlationDataHex':'6'", "", "correlationDataHex is a string"},
-        {"'correlationDataHex':61", "", "correlationDataHex is a string"},
-        {"'correlationDataHex':'61','attributes':{'$correlation_data':'a'}", "", "instead of"},
-        {"'correlationDataHex':'61','attributes':[]", "", "attributes is an object"},
+        {"'attributes':{'$correlation_data':''}", "false", ""},
         {"'attributes':{'$correlation_data':1}", "",
          "$topic, $content_type, $response_topic, $correlation_data, $payload (strings), $qos, "
          "$payload_bytes (numbers) and $retain (true or false)"},
@@ -238,13 +231,13 @@ static void test_the_control_api_tries_rules_and_subscriptions(void) {
     struct client *admin = admin_open(broker, "admin");
     subscribe(client_open(broker, "reader"), "t?sql:$correlation_data ENDSWITH 'b'", 1);
     static const char *const rows[][2] = {
-        {"61ff62", "delivered"}, {"61ff", "held back"}, {"ff62", "denied"}};
+        {"a\\u0000b", "delivered"}, {"a\\u0000", "held back"}, {"\\u0000b", "denied"}};
     for (size_t i = 0; i < N_ROWS(rows); i++) {
         char command[256];
-        snprintf(
-            command, sizeof command,
-            "{'command':'testDelivery','clientid':'reader','topic':'t','correlationDataHex':'%s'}",
-            rows[i][0]);
+        snprintf(command, sizeof command,
+                 "{'command':'testDelivery','clientid':'reader','topic':'t',"
+                 "'attributes':{'$correlation_data':'%s'}}",
+                 rows[i][0]);
         const char *result = text_in(admin_data(admin, command), "result");
         CHECK(strcmp(result, rows[i][1]) == 0, "%s: %s", rows[i][0], result);
     }

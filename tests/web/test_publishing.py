@@ -97,7 +97,7 @@ def request(client, topic, data):
     client.ping(mqtt.packet(mqtt.PUBLISH, head + mqtt.with_length(properties) + b'ask'))
 
 
-# Data that is not UTF-8 is neither missing, nor the text that a lenient decoder makes of it.
+# Data that is not UTF-8 is neither missing nor empty, and its parts that are text can be compared.
 DATA = [None, b'', b'req-1', b'req-1\0', b'req-1\xff', 'req-1\ufffd'.encode(), b'\xef\xbb\xbfreq-1', b'\xe2\x82']
 
 
@@ -105,7 +105,7 @@ def test_verdicts_on_correlation_data_are_those_of_the_broker():
     broker = start()
     open_page(broker.address)
     await_counts()
-    conditions = ["= 'req-1'", "<> 'req-1'", "= 'req-1\ufffd'", "= ''", 'IS NULL', "STARTSWITH 'req'", "LIKE 'req-1_'"]
+    conditions = ["= 'req-1'", "<> 'req-1'", "ENDSWITH '1'", "= ''", 'IS NULL', "STARTSWITH 'req'", "LIKE 'req-1_'"]
     filters = [f'sql:$correlation_data {condition}' for condition in conditions]
     subscribers = [Client(broker) for _ in filters]
     for subscriber, filter in zip(subscribers, filters):

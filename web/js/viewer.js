@@ -42,8 +42,9 @@ function attributeFields({
     const rows = [
         ['Content Type', $content_type, '$content_type'],
         ['Response Topic', $response_topic, '$response_topic'],
-        ['Correlation Data', $correlation_data, '$correlation_data'],
-        ['Correlation Data', correlationDataHex && binaryRemark(correlationDataHex, MAX_HEX_BYTES)],
+        correlationDataHex
+            ? ['Correlation Data', binaryRemark(correlationDataHex, MAX_HEX_BYTES)]
+            : ['Correlation Data', $correlation_data, '$correlation_data'],
         ...details,
     ];
     return rows.flatMap(([name = '', value, path = '']) => (value === undefined ? [] : {name, value, path, sql: path}));
