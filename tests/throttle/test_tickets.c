@@ -110,6 +110,43 @@ static void test_retained_state_stays_that_in_a_restart(void) {
     CHECK(!world_restore_due(world, "a", "2").is_mirrored, "another one");
 }
 
+/* The host writes to the state file for each such message, so it must learn of these and of no others. */
+static void test_the_host_learns_when_to_save_a_key(void) {
+    static const struct {
+        const char *filter, *script;
+        bool must_save; /* after the last message */
+    } rows[] = {
+        {"silent:1m", "0 a 1", true},
+        {"silent:1m", "0 a 1; 1 a 2", false},
+        {"silent:1m", "0 a 1; 90 a 2", true},
+        {"becomes&.t>5", "0 a 9", false},
+        {"becomes:1m&.t>5", "0 a 9", true},
+        {"becomes:1m&.t>5", "0 a 9; 1 a 8", false},
+        {"becomes:1m&.t>5", "0 a 9; 1 a 1", true},
+        {"becomes:1m&.t>5", "0 a 9; 90 a 9", false},
+        {"becomes:1m&.s=on", "0 a {\"s\":\"on\"}; 1 a {\"s\":null}", true}, /* the wait goes on */
+        {"becomes:1m&.t>5", "0 !forget; 0 *a 9; 1 a 9", true}, /* one wait ends, and one begins */
+    };
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        struct world *world = world_open(rows[i].filter);
+        (void)world_run(world, rows[i].script);
+        CHECK(world->effects.changes_deferred == rows[i].must_save, "%s: %s", rows[i].filter,
+              rows[i].script);
+    }
+}
+
+static void test_the_host_learns_which_message_is_beyond_a_limit(void) {
+    static const char *const filters[] = {"silent:1m", "becomes:1m&.t>5", "every:1m"};
+    for (size_t i = 0; i < N_ROWS(filters); i++) {
+        struct world *world = world_open(filters[i]);
+        world->budget.max_waiting_bytes = 10;
+        (void)world_run(world, "0 a 9; 1 a 9; 2 b 123456789; 3 b 123456789");
+        CHECK(world->effects.is_beyond_limit, "%s: a long message", filters[i]);
+        (void)world_run(world, "4 a 8");
+        CHECK(!world->effects.is_beyond_limit, "%s: the next one", filters[i]);
+    }
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_no_newer_message_replaces_an_event),
@@ -118,6 +155,8 @@ int main(int argc, char **argv) {
         TEST(test_deletions_and_unreadable_messages_have_the_key_of_their_topic),
         TEST(test_a_restored_alarm_that_cannot_be_read_takes_no_topic),
         TEST(test_retained_state_stays_that_in_a_restart),
+        TEST(test_the_host_learns_when_to_save_a_key),
+        TEST(test_the_host_learns_which_message_is_beyond_a_limit),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

@@ -120,12 +120,18 @@ static struct throttle_message *make_message(const char *topic, const char *payl
 
 enum throttle_answer world_send(struct world *w, const char *topic, const char *payload) {
     struct throttle_message *message = make_message(topic, payload);
-    enum throttle_answer answer =
-        throttle_take(w->throttle, message, sf_eval(w->filter, w->message), w->now_ms).answer;
-    if (answer == THROTTLE_DELIVER) {
+    const struct throttle_counts before = w->budget.counts;
+    const struct throttle_result result =
+        throttle_take(w->throttle, message, sf_eval(w->filter, w->message), w->now_ms);
+    w->effects = result.effects;
+    CHECK(w->effects.is_beyond_limit == (w->budget.counts.beyond_limit != before.beyond_limit),
+          "%s %s: is_beyond_limit disagrees with the counter", topic, payload);
+    CHECK(w->effects.changes_deferred || w->budget.counts.waiting == before.waiting,
+          "%s %s: a deferred message has come or gone unreported", topic, payload);
+    if (result.answer == THROTTLE_DELIVER) {
         write_down(message->own);
     }
-    return answer;
+    return result.answer;
 }
 
 bool world_restore(struct world *w, const char *topic, const char *payload, uint64_t left_ms) {

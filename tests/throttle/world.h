@@ -30,7 +30,8 @@ struct world {
     struct throttle *throttle;
     uint64_t now_ms;
     char got[4096];
-    size_t n_copies; /* that live now */
+    struct throttle_effects effects; /* of the last message */
+    size_t n_copies;                 /* that live now */
     bool is_mirror, is_qos0;
 };
 
