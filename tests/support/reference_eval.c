@@ -487,11 +487,11 @@ static const struct ref_node *list_of(const struct ref_node *node) {
 }
 
 static enum sf_truth any(const struct context *context, const struct ref_node *node,
+                         const struct ref_node *list,
                          enum sf_truth (*ask)(const struct context *, const struct ref_node *)) {
-    struct question question = {
-        .context = *context, .node = node, .list = list_of(node), .ask = ask};
+    struct question question = {.context = *context, .node = node, .list = list, .ask = ask};
     question.context.has_element = true;
-    return any_from(&question, question.list->steps);
+    return any_from(&question, list->steps);
 }
 
 static enum sf_truth is_there(const struct context *context, const struct ref_node *node) {
@@ -499,20 +499,21 @@ static enum sf_truth is_there(const struct context *context, const struct ref_no
 }
 
 /* <> and IS NULL say what no element does. */
-static enum sf_truth truth_for_lists(const struct context *context, const struct ref_node *node) {
+static enum sf_truth truth_for_lists(const struct context *context, const struct ref_node *node,
+                                     const struct ref_node *list) {
     if (node->op == REF_OP_IS_NULL) {
-        return not(any(context, node, is_there));
+        return not(any(context, node, list, is_there));
     }
     struct ref_node equality = *node;
     equality.op = REF_OP_EQ;
-    return node->op == REF_OP_NE ? not(any(context, &equality, plain_truth_of))
-                                 : any(context, node, plain_truth_of);
+    return node->op == REF_OP_NE ? not(any(context, &equality, list, plain_truth_of))
+                                 : any(context, node, list, plain_truth_of);
 }
 
 static enum sf_truth truth_of(const struct context *context, const struct ref_node *node) {
-    bool is_about_list = !context->has_element && list_of(node) != NULL;
+    const struct ref_node *list = context->has_element ? NULL : list_of(node);
     enum sf_truth answer =
-        is_about_list ? truth_for_lists(context, node) : plain_truth_of(context, node);
+        list != NULL ? truth_for_lists(context, node, list) : plain_truth_of(context, node);
     return node->negated ? not(answer) : answer;
 }
 
@@ -579,9 +580,10 @@ static enum sf_truth property_truth(const struct context *context, const struct 
 }
 
 static enum sf_truth kv_truth(const struct context *context, const struct ref_node *clause) {
-    enum sf_truth answer = clause->left == NULL         ? property_truth(context, clause)
-                           : ref_has_list(clause->left) ? any(context, clause, clause_truth)
-                                                        : clause_truth(context, clause);
+    enum sf_truth answer = clause->left == NULL ? property_truth(context, clause)
+                           : ref_has_list(clause->left)
+                               ? any(context, clause, clause->left, clause_truth)
+                               : clause_truth(context, clause);
     return clause->negated ? not(answer) : answer;
 }
 
@@ -643,7 +645,7 @@ static bool is_repeated(const struct ref_node *node, const struct ref_message *m
     if (node->op == REF_OP_PAYLOAD) {
         struct ref_kept kept = {.next = 0};
         struct context context = {NULL, message, &kept, false};
-        is_twice = (ref_has_list(node) ? any(&context, node, is_path_repeated)
+        is_twice = (ref_has_list(node) ? any(&context, node, node, is_path_repeated)
                                        : is_path_repeated(&context, node)) == SF_TRUE;
         forget(&kept);
     }
