@@ -3,8 +3,9 @@
 """Crowds on one topic, beside another build of the plugin: shows what prefetching the broker's clients gains.
 
 Prefetching pays only if the processor's cache does not hold the crowd. In the rows cold-…, a broker therefore has 16
-topics with 10,000 subscribers each, and each message goes to another topic. Figures are CPU time, from the median
-round. The exit status is 1 if a ratio is above its limit.
+topics with 10,000 subscribers each, and each message goes to another topic. Only 160 of these clients are online.
+Figures are CPU time, from the median round. The exit status is 1 if a ratio is above its limit. Without --old, both
+brokers have the same build, which shows the noise.
 """
 
 import argparse
@@ -125,7 +126,7 @@ def measure(arguments: argparse.Namespace, name: str, load: Load) -> bool:
     ratios = sorted(after / max(before, 1e-9) for before, after in rounds)
     low, ratio, high = (ratios[len(ratios) * quarter // 4] for quarter in (1, 2, 3))
     old_ns = 1000 * old / load.n_subscribers
-    limit = load.cold_limit if old_ns > COLD_NS else SAME
+    limit = load.cold_limit if arguments.old and old_ns > COLD_NS else SAME
     print(f'{name:15} {old:9.1f} {old_ns:6.0f} {new:9.1f}  {ratio:.2f} ({low:.2f} to {high:.2f})   {limit}', flush=True)
     return ratio <= limit
 
