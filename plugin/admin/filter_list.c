@@ -7,7 +7,6 @@
 
 #include "plugin/admin/search.h"
 #include "plugin/broker/broker.h"
-#include "plugin/options/schedule.h"
 #include "plugin/store/sections.h"
 #include "plugin/store/subscription_text.h"
 #include "plugin/subscribe/defaults.h"
@@ -205,12 +204,6 @@ static bool is_found(struct filter_list *list, const struct row *row) {
     return found;
 }
 
-/* A filter that is about to end has no name, because its number refers to an earlier config_file. */
-static const char *default_name_of(const struct filter_list *list, const struct subscription *subscription) {
-    const bool is_ending = subscription->schedule != NULL && subscription->schedule->is_ending;
-    return is_ending ? NULL : defaults_name(list->defaults, subscription->terms.default_number);
-}
-
 /* false: out of memory. */
 static bool look_at(struct filter_list *list, const struct subscription *subscription) {
     bool has_search = list->search.part_bytes > 0;
@@ -229,7 +222,7 @@ static bool look_at(struct filter_list *list, const struct subscription *subscri
         .passed = subscription->passed,
         .dropped = subscription_dropped(subscription),
         .throttle_counts = scheduler_counts(subscription),
-        .default_name = default_name_of(list, subscription),
+        .default_name = defaults_name(list->defaults, subscription),
     };
     subscription_write_plain(subscription->section->text, list->topic.text);
     if (has_search && !is_found(list, &row)) {

@@ -54,7 +54,8 @@ void defaults_connected(struct defaults *defaults, const struct mosquitto *clien
 
 void defaults_tick(struct defaults *defaults);
 
-/* The name of the list's entry with this number. NULL: there is none, as for a filter that the client wrote. */
-const char *defaults_name(const struct defaults *defaults, uint16_t default_number);
+/* The name of the entry that gave a subscription its filter. NULL: the client wrote the filter, or it is about to end and
+ * the entry has left its place in the list. */
+const char *defaults_name(const struct defaults *defaults, const struct subscription *subscription);
 
 #endif

@@ -434,13 +434,16 @@ static void test_the_control_api_names_the_entry(void) {
 }
 
 #define DOORS         "{\"name\": \"doors\", \"topic\": \"door\", \"filter\": \"x=1\"}"
+#define EVERYTHING    "{\"name\": \"everything\", \"topic\": \"#\", \"filter\": \"every:5d\"}"
 #define PLUGS(filter) "{\"name\": \"plugs\", \"topic\": \"plug\", \"filter\": \"" filter "\"}"
 
-static const json_t *name_of_only_filter(struct client *admin) {
+/* "" if it has none. */
+static const char *name_of_only_filter(struct client *admin) {
     const json_t *filters =
         json_object_get(admin_data(admin, "{'command': 'listFilters'}"), "filters");
     REQUIRE(json_array_size(filters) == 1, "one filter");
-    return json_object_get(json_array_get(filters, 0), "given");
+    const char *name = json_string_value(json_object_get(json_array_get(filters, 0), "given"));
+    return name == NULL ? "" : name;
 }
 
 /* The old filter stays until its absent client has the deferred message. Another entry takes its place in the file. */
@@ -454,14 +457,23 @@ static void test_a_filter_that_is_about_to_end_names_no_other_entry(void) {
     publish(writer, "plug", "2", 1, NULL);
     CHECK_ARRIVED(reader, writer, "1");
     client_disconnect(reader);
+    reload(broker, PLUGS("every:20d") "," DOORS);
+    CHECK(strcmp(name_of_only_filter(admin), "plugs") == 0, "the entry has another filter");
+    reload(broker, PLUGS("every:10d"));
+    CHECK(strcmp(name_of_only_filter(admin), "plugs") == 0, "and a third one");
+    reload(broker, EVERYTHING);
+    CHECK(strcmp(name_of_only_filter(admin), "") == 0,
+          "the entry is removed, and its successor fits too");
+    reload(broker, EVERYTHING "," DOORS);
+    CHECK(strcmp(name_of_only_filter(admin), "") == 0, "the successor keeps its place");
     reload(broker, DOORS);
-    CHECK(name_of_only_filter(admin) == NULL, "the entry is removed");
+    CHECK(strcmp(name_of_only_filter(admin), "") == 0, "no entry fits");
     reload(broker, DOORS "," PLUGS("every:1d"));
-    CHECK(name_of_only_filter(admin) == NULL, "the entry has moved, and has another filter");
+    CHECK(strcmp(name_of_only_filter(admin), "") == 0,
+          "the entry has moved, and has another filter");
     client_reconnect(reader);
     REQUIRE(broker_await_log(broker, "1 were changed"), "the change");
-    const char *name = json_string_value(name_of_only_filter(admin));
-    CHECK(name != NULL && strcmp(name, "plugs") == 0, "the new filter has its name");
+    CHECK(strcmp(name_of_only_filter(admin), "plugs") == 0, "the new filter has its name");
 }
 
 static void test_another_user_resumes_the_session(void) {
