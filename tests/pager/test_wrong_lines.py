@@ -36,13 +36,13 @@ def it_pages_beside(wrong, reason):
     assert len(pager.log.having('connected')) == 1
 
 
-def a_refused_successor_keeps_the_old_watchdogs():
+def a_wrong_successor_keeps_the_old_watchdogs(wrong, reason):
     old = 'freezer/1?silent:1h'
     broker, pager = start(subscribe=old)
     broker.report(1, 'ok')
     pager.stop()
-    pager = Pager(broker, subscribe='freezer/%2B?silent:1', unsubscribe=old)
-    expect_result(broker, 'CRITICAL: the test alarm: the broker refuses')
+    pager = Pager(broker, subscribe=wrong, unsubscribe=old)
+    expect_result(broker, f'CRITICAL: the test alarm: {reason}')
     assert broker.log.having('UNSUBSCRIBE') == []
     expect_result(broker, 'OK: 1 watchdogs', 1, TEST='', CLIENT='pager')
 
@@ -67,7 +67,8 @@ def test_wrong_lines():
         lambda: it_pages_beside('b?silent:15', r'the broker refuses b\?silent:15: .*unit'),
         lambda: it_pages_beside('\n'.join(closing_the_connection), r'a/\+\?b=1 is invalid'),
         a_second_line_for_a_topic_filter_keeps_the_watchdogs,
-        a_refused_successor_keeps_the_old_watchdogs,
+        lambda: a_wrong_successor_keeps_the_old_watchdogs('freezer/%2B?silent:1', 'the broker refuses'),
+        lambda: a_wrong_successor_keeps_the_old_watchdogs(f'- {WATCHDOG}', '.* looks pasted'),
     )
 
 
