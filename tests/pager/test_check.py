@@ -131,3 +131,9 @@ def test_wrong_use():
     for tool in 'paste', 'sed':
         (broker.folder / tool).symlink_to(shutil.which(tool))
     expect_result(broker, 'UNKNOWN: mosquitto_sub is missing', PATH=broker.folder)
+
+
+def test_a_broker_with_a_low_max_keepalive():
+    """It refuses an MQTT 3 client that asks for more, and mosquitto_sub asks for 60 seconds."""
+    broker, _pager = start('max_keepalive 10\n')
+    expect_result(broker, 'OK')
