@@ -80,8 +80,11 @@ bool rule_lint_has_topic(const char *expression) {
         return false;
     }
     const char *filter = expression + mark + 1;
-    if (strchr("=!<>,)*", filter[strspn(filter, " ")]) != NULL) {
+    if (strchr("=!<>,)*&", filter[strspn(filter, " ")]) != NULL) {
         return false; /* no filter follows in ready?=true or in a IN (?) */
+    }
+    if (filter[0] == ' ' && strstr(filter, " : ") != NULL) {
+        return false; /* the conditional of C: a ? b : c */
     }
     /* In tag:what?x and $payload.ok?x=1, the ? is part of a name. A topic has a slash, as in shelly/switch:0?.on=true. */
     const size_t sign = strcspn(expression, ":$");

@@ -35,7 +35,8 @@ struct slips_watch {
     struct newcomer newcomers[SLIPS_NEWCOMERS]; /* a ring; each TICK looks at one */
     unsigned next_newcomer;
     unsigned looked_at;
-    size_t work; /* bytes of payloads since the last TICK, about */
+    size_t work;     /* bytes of payloads since the last TICK, about */
+    size_t fit_work; /* the same for sf_filter_fit, which also examines right filters and must not crowd out notes */
 };
 
 /* A subscription has been made. */
@@ -60,7 +61,7 @@ void slips_watch(struct slips_watch *watch, struct subscription *subscription, s
 /* The filter of a subscription that `is_examined` has given `truth`. If it is false because it compares a list as one text,
  * or has [*] on an object, add a note after twenty messages. The first message that matches, or has the right forms, ends
  * the examination. A guard (host.h) hides copies from this function, but not those of the first member that compares a
- * field. It can be called in the middle of a delivery. */
+ * field. The work between two TICKs is limited. It can be called in the middle of a delivery. */
 void slips_watch_fit(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
                      const struct mosquitto_evt_acl_check *check, enum sf_truth truth);
 

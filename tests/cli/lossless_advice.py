@@ -34,8 +34,9 @@ def test_changed_gets_an_error_that_returns():
 
 
 def test_changed_gets_a_list_that_returns():
-    advice = find('can lack the list, use (.*)', run('check', 'changed:.errors[*].type'))
-    assert grep(advice, [JAM, ABSENT, JAM, JAM])[0] == [0, 1, 2], advice
+    advice = find('can be missing or null, use (.*)', run('check', 'changed:.errors[*].type'))
+    for between in ABSENT, '{"errors":null,"t":1}':
+        assert grep(advice, [JAM, between, JAM, JAM])[0] == [0, 1, 2], advice
 
 
 def test_the_whole_list_is_spelt_for_an_option():
@@ -129,6 +130,13 @@ def test_a_tag_with_a_condition():
         assert matches(advice, *(f'TAGS={tag}' for tag in tags), payload='{"b":6}'), f'{advice} on {tags}'
     assert not matches(advice, 'TAGS=B', payload='{"b":6}') and not matches(advice, payload='{"b":6}')
     assert find('as in (.*)', run('check', '--tag-key', 'label', 'tag:scan&.n>0')) == 'label=A&.b>5'
+
+
+def test_two_values_of_a_property_in_sql():
+    advice = find('to require both, .* as in (.*)', run('match', "sql:k = 'x' AND k = 'y'", 'k=x', 'k=y'))
+    assert matches(advice, 'k=x', 'k=y') and matches(advice, 'k=y', 'k=x') and not matches(advice, 'k=x'), advice
+    said = rules({'rules': [{'name': 'a', 'topic': 't', 'read': "k = 'x' AND k = 'y'"}]}).stderr
+    assert 'only the last User Property' in said and 'key-value' not in said, said
 
 
 def test_advice_reads_each_property_or_says_that_it_does_not():

@@ -33,8 +33,9 @@ def test_other_question_marks():
     for text in 'ready?=true', 'ready? != no', '.a/b?c=1', '$payload.a?b=1', 'a=b?c', 'tag:a?b', "sql:a = 'b/c?d'":
         result = rules(default_filter(text))
         assert (result.returncode, result.stderr) == (0, ''), result
-    for text in 'a IN (?, ?)', 'a LIKE ?', '/* why? */ a =':
+    for text in 'a IN (?, ?)', 'a LIKE ?', '/* why? */ a =', 'admin ? TRUE : FALSE':
         assert 'subscription' not in rules({'rules': [{'name': 'a', 'topic': 't', 'read': text}]}).stderr, text
+    assert 'has no operator' in rules(default_filter('ready?&a=1')).stderr
 
 
 def with_topic(topic):
@@ -96,6 +97,7 @@ def test_an_object_beside_lists():
     for text in 'sql:.parts[*].want IS NOT NULL', '.parts[*].want>0':
         for parts in [], [{'want': 1}]:
             assert said(text, PARTS, {'parts': parts}) == '', text
+    assert 'object' not in said('sql:.e[*].v = 1 OR .e.v = 1', {'e': {'v': 2}})
     assert 'object' not in said('[*].v>1', {'device': {'id': 1}, 'state': 'ON'}, {})
 
 
@@ -113,6 +115,7 @@ def test_a_point_beside_decimal_commas():
     for text, rows, count, line in (
         ('.power>1000', [('950', '21,5'), ('1.250', '21,5'), ('1.300', '21,5')], 0, 3),
         ('.power>900', [('1.250', '21'), ('950', '21,5')], 1, 2),
+        ('.power>1000', [('" 1.250"', '21,5')], 0, 2),
         ('changed:.power&by:100', [('950', '21,5'), ('1.250', '21')], 2, 3),
     ):
         n, notes = table(text, *rows)
@@ -129,6 +132,12 @@ def test_points_that_are_no_separators():
         assert table(text, *rows) == (len(rows), []), rows
     result = run('grep', '.ip!=x', text='topic;ip;temp\na;192.168.100.200;21,5\n')
     assert result.returncode == 0 and 'point' not in result.stderr, result
+
+
+def test_a_decimal_comma_whose_digits_are_in_the_time():
+    for row in '04.03.2026 08:00:00;3,202;21,5', '2026-03-04 08:00:01.250;1,250;21,5':
+        result = run('grep', '.volts>1', text=f'time;volts;temp\n{row}\n')
+        assert result.returncode == 0 and 'point' not in result.stderr, result
 
 
 def test_a_point_in_another_file(tmp_path):

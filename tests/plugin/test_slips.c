@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * slips_watch: many new subscriptions do not make a message costly. The notes themselves are tested in
+ * tests/broker/test_notes.c. */
+#include "plugin/report/slips_watch.h"
+#include "plugin/store/subscriptions.h"
+#include "tests/support/runner.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { N_SUBSCRIPTIONS = 1000 };
+
+/* Show one message to all subscriptions. Returns how many of them were examined. */
+static unsigned examine_all(struct slips_watch *watch, struct subscription *all,
+                            struct sf_message *message) {
+    const enum sf_truth truth = sf_eval(all->terms.filter, message);
+    unsigned n = 0;
+    for (struct subscription *s = all; s < all + N_SUBSCRIPTIONS; s++) {
+        const unsigned before = s->n_examined;
+        if (s->is_examined) {
+            slips_watch_fit(watch, s, message, NULL, truth);
+        }
+        n += s->n_examined - before;
+    }
+    return n;
+}
+
+/* Check how many new subscriptions with this filter are examined from one TICK to the next. */
+static void check_examined(const char *expression, const char *payload, unsigned least,
+                           unsigned most) {
+    static struct subscription all[N_SUBSCRIPTIONS];
+    static const struct settings settings;
+    struct slips_watch watch = {.settings = &settings};
+    struct sf_schema *schema = sf_schema_new();
+    struct sf_filter *filter = NULL;
+    REQUIRE(sf_compile(schema, NULL, expression, strlen(expression), &filter, NULL) == SF_OK, "%s",
+            expression);
+    struct sf_message *message = sf_message_new(schema);
+    REQUIRE(message != NULL && sf_message_set_payload(message, payload, strlen(payload)), "memory");
+    for (size_t i = 0; i < N_SUBSCRIPTIONS; i++) {
+        all[i] = (struct subscription){.terms.filter = filter, .is_examined = true};
+    }
+    for (int tick = 0; tick < 2; tick++) {
+        const unsigned n = examine_all(&watch, all, message);
+        CHECK(n >= least && n <= most, "%.40s: %u in TICK %d", expression, n, tick);
+        slips_watch_tick(&watch);
+    }
+    sf_message_free(message);
+    sf_filter_unref(filter);
+    sf_schema_free(schema);
+}
+
+static void test_ordinary_filters_are_all_examined(void) {
+    check_examined(".to=billing", "{\"to\":[\"billing\"]}", N_SUBSCRIPTIONS, N_SUBSCRIPTIONS);
+}
+
+static void test_a_long_payload_is_read_for_few(void) {
+    static char payload[50000];
+    snprintf(payload, sizeof payload, "{\"pump\":{\"text\":\"%40000s\"}}", "");
+    check_examined("[*].v>1", payload, 1, 5);
+}
+
+static void test_many_fields_are_read_for_some(void) {
+    char expression[4096] = ".n=1";
+    for (int i = 0; i < 200; i++) {
+        const size_t bytes = strlen(expression);
+        snprintf(expression + bytes, sizeof expression - bytes, "&.f%d=1", i);
+    }
+    check_examined(expression, "{\"n\":2}", 1, N_SUBSCRIPTIONS / 2);
+}
+
+int main(int argc, char **argv) {
+    static const struct test_case cases[] = {
+        TEST(test_ordinary_filters_are_all_examined),
+        TEST(test_a_long_payload_is_read_for_few),
+        TEST(test_many_fields_are_read_for_some),
+    };
+    return run_tests(argc, argv, cases, N_ROWS(cases));
+}
