@@ -173,23 +173,74 @@ def test_no_offered_throttle_hides_a_leak():
         else:
             says('[data-name="Default filter"]', 'This throttle could hide a leak or smoke alarm')
     assert n_offered == 7
-    try_filter('zigbee2mqtt/+', 'changed:.battery')
+    try_filter('zigbee2mqtt/+', '.battery<20')
     says('[data-name="Default filter"]', 'This filter can hold back a leak or smoke alarm')
 
 
-@pytest.mark.parametrize(
-    'topic, payload', [('home/hall/door', 'OFF'), ('home/hall/water', '0'), ('home/hall/smoke', '7')]
-)
-def test_bare_numbers_are_throttled_only_by_themselves(topic, payload):
+def offers(topic, filter):
+    """Whether the console has a default filter to copy for this subscription."""
+    try_filter(topic, filter)
+    browser.wait(f'offered?.topic == {topic!r}')
+    await_filter(filter)
+    return bool(texts('[data-name="Default filter"] pre'))
+
+
+def open_retained(messages):
     broker = start()
-    open_page(broker.address + '#topic=home/%23&filter=every:1m')
-    await_filter('every:1m')
-    assert not texts('[data-name="Default filter"] pre'), 'nothing is known of these topics'
-    Client(broker).publish([('home/hall/temperature', '21.5')])
+    Client(broker).publish(messages, retain=True)
+    open_page(broker.address)
     open_snippets()
-    says('[data-name="Default filter"]', 'Make sure that no leak or smoke sensor uses them')
-    assert json.loads(snippet('Default filter'))['filter'] == 'every:1m'
-    Client(broker).publish([(topic, payload)])
+    return broker
+
+
+def await_offer(topic, filter):
+    try_filter(topic, filter)
+    says('[data-name="Default filter"]', f'"topic": "{topic}", "filter": "{filter}"')
+
+
+def test_only_changes_hides_no_leak():
+    """A leak sensor seldom reports, so the console has not seen it."""
+    broker = open_retained([(PLUG, '{"state":"ON","power":60}')])
+    for filter in 'changed', 'changed:$payload', 'changed&except:.power,.linkquality':
+        await_offer('zigbee2mqtt/+', filter)
+        assert 'leak' not in browser.text('[data-name="Default filter"]')
+        check_short_leak(snippet('Default filter'))
+    for filter in (
+        'changed:.power',
+        'changed:$payload&by:5',
+        'changed&.power>5',
+        'changed&get:.power',
+        'changed&except:.smoke',
+        'changed&except:.state',
+    ):
+        assert not offers('zigbee2mqtt/+', filter), filter
+    await_offer(PLUG, 'changed:.power,.state&by:20')
+    Client(broker).publish([(PLUG, '{"power":60,"smoke":false}')])
+    says('[data-name="Default filter"]', 'there is nothing to copy yet')
+
+
+def test_field_that_any_sensor_can_have():
+    open_retained([('zwave/kitchen/temperature', '{"value":21.5}')])
+    mean = 'every:1m&mean:.value&only:.value'
+    await_offer('zwave/+/temperature', mean)
+    assert not offers('zwave/kitchen/+', mean)
+    says('[data-name="Default filter"]', 'A leak sensor can report in .value too')
+
+
+def test_bare_numbers_are_throttled_only_where_no_leak_sensor_can_appear():
+    open_retained([('home/hall/temperature', '21.5'), ('home/hall/co2', '600')])
+    for topic in 'home/hall/co2', 'home/+/temperature':
+        await_offer(topic, 'every:1m')
+        says('[data-name="Default filter"]', 'Make sure that no leak or smoke sensor uses them')
+    for topic in 'home/#', 'home/hall/+', 'home/cellar/unseen':
+        assert not offers(topic, 'every:1m'), topic
+
+
+@pytest.mark.parametrize('device, payload', [('lamp', 'OFF'), ('pump', '0'), ('smoke', '7')])
+def test_bare_numbers_are_throttled_only_by_themselves(device, payload):
+    broker = open_retained([('home/plug/power', '21.5')])
+    await_offer('home/+/power', 'every:1m')
+    Client(broker).publish([(f'home/{device}/power', payload)])
     says('[data-name="Default filter"]', 'there is nothing to copy yet')
 
 
