@@ -113,10 +113,12 @@ class Edge(Broker):
     def __init__(self, name, ports):
         self.name = name
         self.news = queue.Queue()  # the lines of the log that await_log has not read
-        bridge = manual.example('rabbitmq-bridge') + manual.example('rabbitmq-sparkplug')
+        bridge = manual.example('rabbitmq-bridge') + manual.example('star-sparkplug')
         bridge = re.sub(r'rabbit-(\d)\.example\.net:1883', lambda match: f'127.0.0.1:{ports[int(match[1]) - 1]}', bridge)
         if name == 'edge-b':
             bridge = re.sub('edge-[ab]', lambda match: 'edge-a' if match[0] == name else name, bridge)
+        else:  # the edge of the Sparkplug host
+            bridge = bridge.replace('STATE/+ in', 'STATE/+ out')
         self.n_subscriptions = len(re.findall(r'^topic \S+ (in|both) ', bridge, re.M))
         saving = manual.example('recommended-configuration') + 'persistence_location {folder}/\n'
         super().__init__(options=ANONYMOUS + 'log_type debug\n' + saving + bridge, plugin_options='',
@@ -166,8 +168,8 @@ def read_until(reader, end):
 
 
 def check_sparkplug(a, b):
-    messages = [('spBv1.0/g/NDATA/n', 'node'), ('spBv1.0/g/DDATA/n/d', 'device')]
-    got = crossed(a, b, '+/g/#', messages)
+    messages = [('spBv1.0/g/NDATA/n', 'node'), ('spBv1.0/g/DDATA/n/d', 'device'), ('spBv1.0/STATE/host', 'online')]
+    got = crossed(a, b, 'spBv1.0/#', messages)
     assert got == messages, got
 
 

@@ -329,6 +329,30 @@ static void test_a_star_keeps_qos_0(void) {
     CHECK(client_await(reader, N), "%zu of %d", client_count(reader), N);
 }
 
+/* The host is at edge a, and the node at edge b. */
+static void test_sparkplug_crosses_a_star(void) {
+    struct broker *hub = broker_start("allow_anonymous true\n" LISTENER(""));
+    relay_open(broker_port(hub, 2), broker_port(hub, 1));
+    const char *const for_host[] = {"topic spBv1.0/STATE/+ in 1", "topic spBv1.0/STATE/+ out 1\n",
+                                    NULL};
+    struct broker *a = start_star_edge(hub, 'a', adapted_example("star-sparkplug", for_host));
+    struct broker *b = start_star_edge(hub, 'b', manual_example("star-sparkplug"));
+    /* A bridge subscribes before it sends. */
+    struct client *at_hub = client_open(hub, "reader");
+    subscribe(at_hub, "+/up", 1);
+    client_publish(
+        client_open(a, "up"),
+        &(struct publish){.topic = "edge-a/up", .payload = "1", .qos = 1, .retain = true});
+    client_publish(
+        client_open(b, "up"),
+        &(struct publish){.topic = "edge-b/up", .payload = "1", .qos = 1, .retain = true});
+    REQUIRE(client_await(at_hub, 2), "the edges do not connect");
+
+    await_edge(a, "spBv1.0/STATE/host", b);
+    await_edge(a, "spBv1.0/plant/NCMD/node", b);
+    await_edge(b, "spBv1.0/plant/DDATA/node/device", a);
+}
+
 /* Two edges with the same filter: one goes away for good, and the other one sends many messages at once. */
 static void test_a_burst_after_an_edge_has_expired(void) {
     enum { N = 150 };
@@ -361,15 +385,11 @@ static void test_a_burst_after_an_edge_has_expired(void) {
 
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
-        TEST(test_loss_of_the_edge),
-        TEST(test_loss_of_the_hub),
-        TEST(test_retained_messages),
-        TEST(test_a_bridge_that_returns),
-        TEST(test_qos_0_waits_for_a_bridge),
-        TEST(test_the_line_of_a_star_is_cut),
-        TEST(test_an_edge_of_a_star_restarts),
-        TEST(test_a_star_keeps_qos_0),
-        TEST(test_a_burst_after_an_edge_has_expired),
+        TEST(test_loss_of_the_edge),           TEST(test_loss_of_the_hub),
+        TEST(test_retained_messages),          TEST(test_a_bridge_that_returns),
+        TEST(test_qos_0_waits_for_a_bridge),   TEST(test_the_line_of_a_star_is_cut),
+        TEST(test_an_edge_of_a_star_restarts), TEST(test_a_star_keeps_qos_0),
+        TEST(test_sparkplug_crosses_a_star),   TEST(test_a_burst_after_an_edge_has_expired),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
