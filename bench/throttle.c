@@ -5,7 +5,7 @@
  * processes disturb all of them.
  *
  * "--count NAME" measures nothing: it sends each topic of the row with this name two messages, for budget.py. */
-#include "throttle/throttle.h"
+#include "common/throttle/throttle.h"
 #include "filter/base/hash.h"
 
 #include <stdio.h>

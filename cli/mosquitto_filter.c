@@ -4,9 +4,9 @@
  * file reads the command line. */
 #include "cli/cli.h"
 
-#include "config/settings.h"
-#include "util/hex.h"
-#include "util/parse_number.h"
+#include "common/config/settings.h"
+#include "common/util/hex.h"
+#include "common/util/parse_number.h"
 
 #include <getopt.h>
 #include <stdlib.h>

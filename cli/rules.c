@@ -4,9 +4,9 @@
  * which rule decides; or which filter its "subscriptions" give to a client. Without a topic it only checks the file, with its
  * settings, as the broker does. */
 #include "cli/cli.h"
-#include "config/rule_lint.h"
-#include "config/settings.h"
-#include "util/topics.h"
+#include "common/config/rule_lint.h"
+#include "common/config/settings.h"
+#include "common/util/topics.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "cli/log/log_clock.h"
 
-#include "util/clock.h"
+#include "common/util/clock.h"
 
 enum { PRESENT_MS = 60000 }; /* mosquitto_sub may run on another machine */
 

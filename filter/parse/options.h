@@ -2,7 +2,7 @@
  *
  * The options that can stand before an expression (docs/options.md): every:1m&changed:.t&.t>20. They say which of the
  * messages that satisfy the expression are delivered, when, and with which payload. The engine only reads them;
- * throttle/ carries them out. */
+ * common/throttle/ carries them out. */
 #ifndef SUBFILTER_OPTIONS_H
 #define SUBFILTER_OPTIONS_H
 

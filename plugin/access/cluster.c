@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/access/cluster.h"
 
+#include "common/util/text_buffer.h"
+#include "common/util/text_hash.h"
 #include "plugin/broker/broker.h"
 #include "plugin/broker/log.h"
 #include "plugin/broker/user_property.h"
-#include "util/text_buffer.h"
-#include "util/text_hash.h"
 
 #include <string.h>
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/access/provenance.h"
 
-#include "config/rules.h"
+#include "common/config/rules.h"
+#include "common/util/clock.h"
 #include "plugin/broker/log.h"
 #include "plugin/broker/user_property.h"
 #include "plugin/message/content.h"
-#include "util/clock.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -10,7 +10,7 @@
 #ifndef PLUGIN_CONTROL_ACCESS_H
 #define PLUGIN_CONTROL_ACCESS_H
 
-#include "config/settings.h"
+#include "common/config/settings.h"
 #include "plugin/broker/broker.h"
 
 #include <stdbool.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/admin/control_try.h"
 
-#include "config/rule_lint.h"
-#include "dryrun/as_sent.h"
-#include "dryrun/format_lint.h"
-#include "dryrun/topic_lint.h"
+#include "common/config/rule_lint.h"
+#include "common/dryrun/as_sent.h"
+#include "common/dryrun/format_lint.h"
+#include "common/dryrun/topic_lint.h"
 #include "filter/host.h"
 #include "plugin/admin/sample_message.h"
 #include "plugin/admin/timeline.h"

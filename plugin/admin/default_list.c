@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/admin/default_list.h"
 
-#include "plugin/options/schedule.h"
-#include "util/clock.h"
+#include "common/util/clock.h"
+#include "plugin/outbox/schedule.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,13 +5,13 @@
  */
 #include "plugin/admin/filter_list.h"
 
+#include "common/util/clock.h"
+#include "common/util/text_buffer.h"
 #include "plugin/admin/search.h"
 #include "plugin/broker/broker.h"
 #include "plugin/store/sections.h"
 #include "plugin/store/subscription_text.h"
 #include "plugin/subscribe/defaults.h"
-#include "util/clock.h"
-#include "util/text_buffer.h"
 
 #include <stdlib.h>
 #include <string.h>

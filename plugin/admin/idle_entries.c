@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/admin/idle_entries.h"
 
+#include "common/util/clock.h"
 #include "plugin/broker/log.h"
-#include "util/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>

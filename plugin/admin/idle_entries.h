@@ -9,7 +9,7 @@
 #ifndef PLUGIN_IDLE_ENTRIES_H
 #define PLUGIN_IDLE_ENTRIES_H
 
-#include "config/default_filters.h"
+#include "common/config/default_filters.h"
 #include "plugin/access/permissions.h"
 
 #include <stdbool.h>

@@ -6,7 +6,7 @@
 #ifndef PLUGIN_RELOAD_H
 #define PLUGIN_RELOAD_H
 
-#include "config/settings.h"
+#include "common/config/settings.h"
 #include "plugin/access/permissions.h"
 #include "plugin/admin/idle_entries.h"
 #include "plugin/subscribe/defaults.h"

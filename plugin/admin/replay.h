@@ -8,7 +8,7 @@
 #ifndef PLUGIN_REPLAY_H
 #define PLUGIN_REPLAY_H
 
-#include "config/settings.h"
+#include "common/config/settings.h"
 
 #include <jansson.h>
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/admin/rule_list.h"
 
-#include "config/rule_readers.h"
+#include "common/config/rule_readers.h"
+#include "common/util/clock.h"
 #include "plugin/admin/search.h"
-#include "util/clock.h"
 
 #include <stdlib.h>
 

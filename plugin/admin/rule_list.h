@@ -6,8 +6,8 @@
 #ifndef PLUGIN_RULE_LIST_H
 #define PLUGIN_RULE_LIST_H
 
+#include "common/util/json_text.h"
 #include "plugin/access/permissions.h"
-#include "util/json_text.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/admin/sample_message.h"
 
-#include "dryrun/attributes.h"
+#include "common/dryrun/attributes.h"
+#include "common/util/hex.h"
+#include "common/util/json_text.h"
 #include "filter/base/utf8.h"
 #include "plugin/broker/log.h"
 #include "plugin/message/decoding.h"
-#include "util/hex.h"
-#include "util/json_text.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #ifndef PLUGIN_SEARCH_H
 #define PLUGIN_SEARCH_H
 
-#include "util/text_buffer.h"
+#include "common/util/text_buffer.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,7 +2,7 @@
 #include "plugin/admin/sys_clients.h"
 
 #include "plugin/broker/broker.h"
-#include "plugin/options/scheduler.h"
+#include "plugin/outbox/scheduler.h"
 #include "plugin/report/named_clients.h"
 
 #include <inttypes.h>

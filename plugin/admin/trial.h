@@ -5,8 +5,8 @@
 #ifndef PLUGIN_TRIAL_H
 #define PLUGIN_TRIAL_H
 
-#include "config/settings.h"
-#include "dryrun/simulator.h"
+#include "common/config/settings.h"
+#include "common/dryrun/simulator.h"
 
 #include <jansson.h>
 

@@ -6,7 +6,7 @@
 #ifndef PLUGIN_LOAD_ORDER_H
 #define PLUGIN_LOAD_ORDER_H
 
-#include "config/settings.h"
+#include "common/config/settings.h"
 #include "plugin/broker/log.h"
 
 #include <stdbool.h>

@@ -5,9 +5,9 @@
 #ifndef PLUGIN_LOG_H
 #define PLUGIN_LOG_H
 
+#include "common/util/log_text.h"
 #include "plugin/broker/broker.h"
 #include "plugin/broker/invariant.h"
-#include "util/log_text.h"
 
 #define PLUGIN_NAME "subscription-filter"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/broker/self_check.h"
 
+#include "common/util/clock.h"
 #include "plugin/broker/log.h"
 #include "plugin/broker/quirks.h"
-#include "util/clock.h"
 
 #define TOPIC SELF_CHECK_TOPICS "a"
 

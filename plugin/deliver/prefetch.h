@@ -11,7 +11,7 @@
 #define PLUGIN_PREFETCH_H
 
 #include "plugin/broker/client_layout.h"
-#include "plugin/options/scheduler.h"
+#include "plugin/outbox/scheduler.h"
 #include "plugin/store/tracker.h"
 
 /* The Bloom filter of a later recipient's guard: Bloom filters lie outside the array of recipients. That guard probably

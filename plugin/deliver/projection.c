@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/deliver/projection.h"
 
+#include "common/util/topics.h"
 #include "filter/base/hash.h"
 #include "plugin/broker/quirks.h"
-#include "util/topics.h"
 
 #include <stdlib.h>
 #include <string.h>

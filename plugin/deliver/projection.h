@@ -10,13 +10,13 @@
 #ifndef PLUGIN_PROJECTION_H
 #define PLUGIN_PROJECTION_H
 
+#include "common/util/json_text.h"
 #include "plugin/broker/broker.h"
 #include "plugin/deliver/projection_cache.h"
 #include "plugin/message/content.h"
 #include "plugin/message/message.h"
 #include "plugin/report/slips.h"
 #include "plugin/store/subscriptions.h"
-#include "util/json_text.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -9,9 +9,9 @@
 #ifndef PLUGIN_PROJECTION_CACHE_H
 #define PLUGIN_PROJECTION_CACHE_H
 
+#include "common/util/map.h"
 #include "filter/base/text.h"
 #include "plugin/message/message.h"
-#include "util/map.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -6,10 +6,10 @@
 #ifndef PLUGIN_CONTENT_H
 #define PLUGIN_CONTENT_H
 
+#include "common/util/text_buffer.h"
 #include "filter/base/text.h"
 #include "filter/subfilter.h"
 #include "plugin/broker/quirks.h"
-#include "util/text_buffer.h"
 
 #include <stdbool.h>
 #include <stddef.h>

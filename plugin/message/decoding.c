@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/message/decoding.h"
 
+#include "common/util/clock.h"
+#include "common/util/map.h"
 #include "plugin/broker/load_order.h"
 #include "plugin/broker/log.h"
-#include "util/clock.h"
-#include "util/map.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

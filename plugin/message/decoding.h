@@ -12,7 +12,7 @@
 #ifndef PLUGIN_DECODING_H
 #define PLUGIN_DECODING_H
 
-#include "formats/formats.h"
+#include "common/formats/formats.h"
 #include "plugin/broker/broker.h"
 
 #include <time.h>

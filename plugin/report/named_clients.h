@@ -7,10 +7,10 @@
 #ifndef PLUGIN_NAMED_CLIENTS_H
 #define PLUGIN_NAMED_CLIENTS_H
 
-#include "config/settings.h"
+#include "common/config/settings.h"
+#include "common/util/text_buffer.h"
 #include "filter/subfilter.h"
 #include "plugin/report/client_topics.h"
-#include "util/text_buffer.h"
 
 #include <stdint.h>
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/report/refusals.h"
 
+#include "common/util/clock.h"
+#include "common/util/text_hash.h"
 #include "filter/base/utf8.h"
 #include "plugin/report/client_topics.h"
-#include "util/clock.h"
-#include "util/text_hash.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
 #ifndef PLUGIN_SLIPS_WATCH_H
 #define PLUGIN_SLIPS_WATCH_H
 
-#include "config/settings.h"
+#include "common/config/settings.h"
 #include "filter/subfilter.h"
 #include "plugin/report/note_queue.h"
 

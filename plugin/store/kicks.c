@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/store/kicks.h"
 
+#include "common/util/table.h"
 #include "plugin/broker/broker.h"
 #include "plugin/broker/quirks.h"
 #include "plugin/store/broker_tree.h"
 #include "plugin/store/subscription_text.h"
-#include "util/table.h"
 
 #include <stdlib.h>
 #include <string.h>

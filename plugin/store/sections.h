@@ -22,9 +22,9 @@
 #ifndef PLUGIN_SECTIONS_H
 #define PLUGIN_SECTIONS_H
 
+#include "common/util/map.h"
 #include "plugin/store/markers.h"
 #include "plugin/store/subscriptions.h"
-#include "util/map.h"
 
 #include <stdbool.h>
 #include <stddef.h>

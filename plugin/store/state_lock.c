@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/store/state_lock.h"
 
-#include "util/write_file.h"
+#include "common/util/write_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "plugin/store/subscriptions.h"
 
+#include "common/util/text_hash.h"
 #include "filter/host.h"
 #include "plugin/broker/broker.h"
 #include "plugin/store/subscription_text.h"
-#include "util/text_hash.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -23,11 +23,11 @@
 #ifndef PLUGIN_TRACKER_H
 #define PLUGIN_TRACKER_H
 
+#include "common/util/text_buffer.h"
 #include "plugin/broker/broker.h"
 #include "plugin/message/message.h"
 #include "plugin/store/sections.h"
 #include "plugin/store/subscriptions.h"
-#include "util/text_buffer.h"
 
 #include <stdbool.h>
 #include <stdint.h>

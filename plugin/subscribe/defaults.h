@@ -12,7 +12,7 @@
 #ifndef PLUGIN_DEFAULTS_H
 #define PLUGIN_DEFAULTS_H
 
-#include "config/settings.h"
+#include "common/config/settings.h"
 #include "plugin/deliver/delivery.h"
 #include "plugin/store/store.h"
 

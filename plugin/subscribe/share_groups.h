@@ -14,7 +14,7 @@
 #ifndef PLUGIN_SHARE_GROUPS_H
 #define PLUGIN_SHARE_GROUPS_H
 
-#include "config/settings.h"
+#include "common/config/settings.h"
 #include "plugin/access/permissions.h"
 #include "plugin/store/store.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * How the plugin tells lost copies from queued ones (plugin/options/confirm.h), also at its limits of memory. What it can know,
+ * How the plugin tells lost copies from queued ones (plugin/outbox/confirm.h), also at its limits of memory. What it can know,
  * it knows without waiting, and it sends nothing twice.
  */
 #include "tests/broker/faults.h"

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# Tests of config/: <name> stands for test_<name>.c.
+# Tests of common/config/: <name> stands for test_<name>.c.
 
 foreach name : [
     'default_filters',

@@ -2,7 +2,7 @@
  *
  * The entries of "subscriptions": what is refused, what is noted, which one is for a subscription, and how a change is described
  * in the log. */
-#include "config/default_filters.h"
+#include "common/config/default_filters.h"
 #include "tests/support/runner.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Which rules and default filters are found for a topic: random lists, against a linear search. */
-#include "config/default_filters.h"
+#include "common/config/default_filters.h"
 #include "tests/support/runner.h"
 
 #include <mosquitto.h>

@@ -2,8 +2,8 @@
  *
  * How rules are read: what is refused, what is read as it was meant, and the notes for their author. Advice is taken out of the
  * notes and tried. */
-#include "config/rule_lint.h"
-#include "config/rules.h"
+#include "common/config/rule_lint.h"
+#include "common/config/rules.h"
 #include "tests/support/runner.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
  *
  * settings_file: what config_file may hold, what is said about the rest, that setEnabled changes nothing else in it, and how a
  * change is described in the log. */
-#include "config/settings.h"
+#include "common/config/settings.h"
 #include "plugin/broker/broker.h"
 #include "tests/support/runner.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * For peer/compare.js: reads lines of "TOPIC HEX", and prints for each its JSON or the reason why there is none. */
-#include "formats/formats.h"
-#include "util/hex.h"
+#include "common/formats/formats.h"
+#include "common/util/hex.h"
 
 #include <stdio.h>
 #include <stdlib.h>

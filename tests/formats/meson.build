@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# Tests of formats/.
+# Tests of common/formats/.
 
 test('formats-sparkplug',
     executable('test_sparkplug', 'test_sparkplug.c', dependencies: [test_support_dep, failing_memory_dep, formats_dep]),

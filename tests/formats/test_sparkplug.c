@@ -5,7 +5,7 @@
  * A payload has 1 timestamp and 2 metrics. A metric has 1 name, 2 alias, 3 timestamp, 4 type, 5 historical, 7 null,
  * 9 properties, and its value in 10 int, 11 long, 12 float, 13 double, 14 boolean, 15 string, 16 bytes, 17 dataset or
  * 18 template. */
-#include "formats/formats.h"
+#include "common/formats/formats.h"
 #include "tests/support/failing_memory.h"
 #include "tests/support/protobuf_text.h"
 #include "tests/support/runner.h"

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dryrun/simulator.h"
+#include "common/dryrun/simulator.h"
 #include "filter/base/number.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/json_reference.h"

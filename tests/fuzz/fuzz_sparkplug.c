@@ -3,9 +3,9 @@
  * Fuzz target: Sparkplug B messages, separated by "~~". The first byte of each chooses its topic, flags and publisher.
  * What is decoded must be JSON for jansson, and an earlier message must keep its meaning or lose it, whatever births
  * follow. */
+#include "common/formats/formats.h"
+#include "common/formats/protobuf.h"
 #include "filter/base/utf8.h"
-#include "formats/formats.h"
-#include "formats/protobuf.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <jansson.h>

@@ -9,10 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/throttle/throttle.h"
 #include "filter/parse/options.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/engine.h"
-#include "throttle/throttle.h"
 
 enum { MAX_TOPICS = 3, MAX_WAITING_BYTES = 40, MS_PER_S = 1000 };
 

@@ -2,7 +2,7 @@
  *
  * permissions: each answer is right whatever was asked before: about messages whose memory has been used again, messages that
  * come in the middle of others, and when memory runs out. Built twice, like test_message. */
-#include "config/rule_readers.h"
+#include "common/config/rule_readers.h"
 #include "plugin/access/permissions.h"
 #include "plugin/admin/rule_list.h"
 #include "tests/support/failing_memory.h"

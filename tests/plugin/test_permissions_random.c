@@ -6,7 +6,7 @@
  * only.
  *
  * TEST_SEED=<number> repeats a run. */
-#include "config/rule_readers.h"
+#include "common/config/rule_readers.h"
 #include "plugin/access/permissions.h"
 #include "tests/support/engine.h"
 #include "tests/support/generator.h"

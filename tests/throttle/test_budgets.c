@@ -2,11 +2,11 @@
  *
  * Several clients with several subscriptions each share the limits of one host. Subscriptions end, merge and move to another
  * client, and memory runs out. The limits hold, each client is charged exactly what it keeps, and all memory returns. */
+#include "common/throttle/throttle.h"
 #include "filter/base/hash.h"
 #include "filter/parse/options.h"
 #include "tests/support/failing_memory.h"
 #include "tests/support/runner.h"
-#include "throttle/throttle.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * Limits: a message too many rather than one too few, and no more memory or work than they allow. */
+#include "common/throttle/records.h"
 #include "tests/support/runner.h"
 #include "tests/throttle/world.h"
-#include "throttle/records.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -3,11 +3,11 @@
  * Two hosts have the same subscribers and get the same random messages. Only one uses throttle_replace, and always a cache. Each
  * subscriber must get the same messages from both, in the same order, even when subscribers are skipped, reordered, added or
  * removed. */
+#include "common/throttle/peers.h"
+#include "common/throttle/sample.h"
 #include "filter/base/hash.h"
 #include "filter/parse/options.h"
 #include "tests/support/runner.h"
-#include "throttle/peers.h"
-#include "throttle/sample.h"
 
 #include <inttypes.h>
 #include <stdio.h>

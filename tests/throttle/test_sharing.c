@@ -2,9 +2,9 @@
  *
  * Subscribers share what they calculate from a message. Otherwise many of them could stop the broker with one large payload.
  * The linker sends the throttle's calls of the engine to this file, which counts them. */
+#include "common/throttle/sample.h"
 #include "tests/support/runner.h"
 #include "tests/throttle/world.h"
-#include "throttle/sample.h"
 
 #include <stdio.h>
 #include <string.h>

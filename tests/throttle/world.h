@@ -18,8 +18,8 @@
 #ifndef TEST_WORLD_H
 #define TEST_WORLD_H
 
+#include "common/throttle/throttle.h"
 #include "filter/parse/options.h"
-#include "throttle/throttle.h"
 
 struct world {
     struct sf_schema *schema;

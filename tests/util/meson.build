@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 #
-# Tests of util/: <name> stands for test_<name>.c.
+# Tests of common/util/: <name> stands for test_<name>.c.
 
 foreach name, more : {
     'log': [],

@@ -2,8 +2,8 @@
  *
  * map against a table that is searched from end to end. Keys are made so that their searches start near the end of the
  * slots: runs that wrap around are where removal by moving back goes wrong first. */
+#include "common/util/map.h"
 #include "tests/support/runner.h"
-#include "util/map.h"
 
 #include <stdlib.h>
 

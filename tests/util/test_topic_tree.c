@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * topic_tree against a linear search, with random topic filters that come and go. */
+#include "common/util/topic_tree.h"
+#include "common/util/topics.h"
 #include "tests/support/failing_memory.h"
 #include "tests/support/runner.h"
-#include "util/topic_tree.h"
-#include "util/topics.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  * Which topics a rule is for: the same as the client library says of a subscription with that topic filter. And two topic
  * filters overlap exactly if some topic matches both.
  */
-#include "config/rules.h"
+#include "common/config/rules.h"
 #include "tests/support/runner.h"
 
 #include <stdio.h>

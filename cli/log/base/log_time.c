@@ -3,7 +3,7 @@
 
 #include "cli/log/base/log_time.h"
 
-#include "util/clock.h"
+#include "common/util/clock.h"
 
 #include <stddef.h>
 #include <stdio.h>

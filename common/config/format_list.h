@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * format_list: the topics in config_file whose payloads are binary (docs/sparkplug.md):
+ *
+ *     "formats": [{"topic": "spBv1.0/#", "format": "sparkplug"}, …] */
+#ifndef CONFIG_FORMAT_LIST_H
+#define CONFIG_FORMAT_LIST_H
+
+#include "common/config/rules.h"
+
+enum { FORMATS_MAX = 100 };
+
+/* Read the value of "formats" (borrowed; NULL: there are none) into rules->formats. false: `error` says what is wrong. */
+bool format_list_read(struct rules *rules, const json_t *value, char error[RULES_ERROR_BYTES])
+    __attribute__((warn_unused_result));
+
+/* Whether both have the same formats. `old` can be NULL. */
+bool format_list_is_same(const struct rules *old, const struct rules *new);
+
+#endif

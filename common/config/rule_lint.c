@@ -1,0 +1,338 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "common/config/rule_lint.h"
+
+#include "common/config/entries.h"
+#include "common/util/topics.h"
+#include "filter/host.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* About one rule. */
+struct notes {
+    json_t *list;
+    struct sf_message *empty;
+    const struct rule *rule;
+    const char *part; /* "read" or "write" */
+};
+
+/* ---- topics ---- */
+
+/* Whether a comma may separate topics. Between two digits, as in geo/52.5,13.4, it is part of a number. */
+static bool has_list_comma(const char *topic) {
+    for (const char *comma = topic; (comma = strchr(comma, ',')) != NULL; comma++) {
+        if (comma == topic || !sf_is_digit(comma[-1]) || !sf_is_digit(comma[1])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Add a note if a topic uses the syntax of another program, or of a subscription string. The note suggests no topic:
+ * with a wrong one, the rule would restrict too little or too much. */
+static void note_habits(json_t *list, const char *topic, const char *without_match) {
+    static const struct {
+        const char *one, *other, *why;
+    } habits[] = {
+        {"%u", "%c", "only an acl_file replaces %u and %c; here they are plain text"},
+        {"{", "$username", "a topic has no placeholders, so ${...} and $username are plain text"},
+        {"*", ">", "* and > are plain text in a topic, whose wildcards are + for one level and # for all the rest"},
+        {"%23", "%2B", "%23 and %2B are plain text here, where # and + need no escape"},
+    };
+    for (size_t i = 0; i < sizeof habits / sizeof habits[0]; i++) {
+        if (strstr(topic, habits[i].one) != NULL || strstr(topic, habits[i].other) != NULL) {
+            entry_note(list, "%s", habits[i].why);
+        }
+    }
+    if (has_list_comma(topic)) {
+        entry_note(list,
+                   "a comma is plain text in a topic. If these are several topics, %s; give each an entry of its own",
+                   without_match);
+    }
+    if (topic[0] == '/' || topic[strlen(topic) - 1] == '/') {
+        entry_note(list,
+                   "a slash at either end makes an empty level, which is right only if your publishers write it too");
+    }
+}
+
+void rule_lint_topic(json_t *list, const char *sent, const char *topic, const char *place, const char *without_match) {
+    if (strcmp(sent, topic) != 0) {
+        entry_note(list,
+                   "its topic has spaces at the ends or characters that cannot be seen, and is read without them");
+    }
+    /* The combining accents from U+0300 on begin with this byte. MQTT compares bytes, and most publishers write none. */
+    if (strchr(topic, '\xCC') != NULL) {
+        entry_note(list, "an accent in its topic is written as a separate character, so it does not match topics that "
+                         "write letter and accent as one");
+    }
+    if (strchr(topic, '?') != NULL) {
+        entry_note(list, "a ? is plain text in a topic, and conditions belong in %s", place);
+    } else {
+        note_habits(list, topic, without_match);
+    }
+}
+
+/* ---- expressions ---- */
+
+bool rule_lint_has_topic(const char *expression) {
+    const size_t mark = strcspn(expression, "?=<>'\"&");
+    if (mark == 0 || expression[mark] != '?' || strchr(".[", expression[0]) != NULL) {
+        return false;
+    }
+    const char *filter = expression + mark + 1;
+    if (strchr("=!<>,)*&", filter[strspn(filter, " ")]) != NULL) {
+        return false; /* no filter follows in ready?=true or in a IN (?) */
+    }
+    if (filter[0] == ' ' && strstr(filter, " : ") != NULL) {
+        return false; /* the conditional of C: a ? b : c */
+    }
+    /* In tag:what?x and $payload.ok?x=1, the ? is part of a name. A topic has a slash, as in shelly/switch:0?.on=true. */
+    const size_t sign = strcspn(expression, ":$");
+    return sign > mark || strcspn(expression, "/") < (sign == 0 ? mark : sign);
+}
+
+static void note_if_possible(void *user, const char *text, size_t bytes) {
+    bool is_never = (bytes == strlen("sql:FALSE") && memcmp(text, "sql:FALSE", bytes) == 0) ||
+                    (bytes == strlen("sql:NULL") && memcmp(text, "sql:NULL", bytes) == 0);
+    *(bool *)user = !is_never;
+}
+
+/* Whether no message can satisfy `filter` if the client has no user name. */
+static bool needs_username(const struct sf_filter *filter) {
+    bool is_possible = true;
+    bool has_clientid = false;
+    return strstr(sf_filter_text(filter, NULL), "$username") != NULL &&
+           sf_rule_write_for(filter, NULL, "", note_if_possible, &is_possible, &has_clientid) == SF_OK && !is_possible;
+}
+
+/* Whether `filter` needs User Properties: it is not true for a message without them. */
+static bool needs_properties(struct sf_message *empty, const struct sf_filter *filter) {
+    sf_message_set_username(empty, "user", strlen("user"));
+    sf_message_set_clientid(empty, "client", strlen("client"));
+    return sf_filter_property(filter, 0, NULL) != NULL && sf_eval(filter, empty) != SF_TRUE;
+}
+
+static void pass_on(void *user, const char *text, size_t bytes) {
+    const struct notes *notes = user;
+    entry_note(notes->list, "\"%s\": %.*s", notes->part, (int)bytes, text);
+}
+
+/* Note two wrong ways to name the client: username = 'staff' reads a User Property, and owner = '%u' compares with
+ * plain text. */
+static void note_client(const struct notes *notes, const struct sf_filter *filter) {
+    static const char *const variables[] = {"'%u'",          "'%c'",          "'$username'", "'$clientid'",
+                                            "\"$username\"", "\"$clientid\"", "${",          "/%u/",
+                                            "/%c/",          "/$username",    "/$clientid"};
+    for (size_t i = 0; i < sizeof variables / sizeof variables[0]; i++) {
+        if (strstr(sf_filter_text(filter, NULL), variables[i]) != NULL) {
+            entry_note(
+                notes->list,
+                "\"%s\": nothing in quotes is replaced, and texts cannot be joined; the client has $username and "
+                "$clientid, without quotes",
+                notes->part);
+            break;
+        }
+    }
+    const char *name;
+    for (size_t i = 0; (name = sf_filter_property(filter, i, NULL)) != NULL; i++) {
+        if (strcmp(name, "username") == 0 || strcmp(name, "clientid") == 0) {
+            entry_note(notes->list, "\"%s\": %s is a User Property of the message; that of the client is $%s",
+                       notes->part, name, name);
+        }
+    }
+}
+
+static void note_part(struct notes *notes, const char *part, const struct sf_filter *filter) {
+    const json_t *source = json_object_get(notes->rule->source, part);
+    if (filter == NULL) {
+        return;
+    }
+    bool is_write = strcmp(part, "write") == 0; /* by name: equal "read" and "write" are one filter object */
+    notes->part = part;
+    sf_filter_write_notes(filter, json_string_value(source), json_string_length(source), false, pass_on, notes);
+    note_client(notes, filter);
+    if (needs_username(filter)) {
+        entry_note(notes->list, "clients without a user name can %s nothing there", is_write ? "publish" : "read");
+    } else if (is_write && needs_properties(notes->empty, filter)) {
+        entry_note(notes->list, "MQTT 3 clients can publish nothing there: their messages have no User Properties");
+    }
+}
+
+json_t *rule_lint(const struct rule *rule, struct sf_message *empty) {
+    struct notes notes = {.empty = empty, .rule = rule, .list = json_array()};
+    const char *sent = json_string_value(json_object_get(rule->source, "topic"));
+    rule_lint_topic(notes.list, sent, rule->topic, "\"read\" or \"write\"", "this rule protects none of them");
+    note_part(&notes, "read", rule->read);
+    note_part(&notes, "write", rule->write);
+    return notes.list;
+}
+
+/* ---- formats ---- */
+
+static bool reads_field(const struct sf_filter *filter, const char *start) {
+    uint32_t slot;
+    for (size_t i = 0; filter != NULL && (slot = sf_filter_field(filter, i)) != SF_NO_SLOT; i++) {
+        bool is_property;
+        if (sf_text_starts_with(sf_filter_field_name(filter, slot, &is_property), start) && !is_property) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether a filter has IS NULL, other than for $username. */
+static bool asks_for_missing(const struct sf_filter *filter) {
+    static const char username[] = "$username";
+    const char *text = filter == NULL ? "" : sf_filter_text(filter, NULL);
+    for (const char *at = text; (at = strstr(at, " IS NULL")) != NULL; at++) {
+        if ((size_t)(at - text) < strlen(username) || memcmp(at - strlen(username), username, strlen(username)) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The Sparkplug topics among those of a rule, as a new string. If the rule does not name them, they begin at its first
+ * wildcard: the levels before that may be a mount point. NULL: there are none, or out of memory. */
+static json_t *sparkplug_topics(const char *topic) {
+    const char *name = strstr(topic, "spBv1.0/");
+    if (name != NULL) {
+        return strstr(name, "/STATE/") == NULL ? json_string(topic) : NULL;
+    }
+    int start = (int)strcspn(topic, "+#");
+    const char *rest = topic + start;
+    if (rest[0] == '#') {
+        return json_sprintf("%.*sspBv1.0/#", start, topic);
+    }
+    const bool has_some = rest[0] == '+' && (strstr(rest, "DATA/") != NULL || strstr(rest, "BIRTH/") != NULL ||
+                                             strstr(rest, "CMD/") != NULL || rest[strspn(rest, "+/#")] == '\0');
+    return has_some ? json_sprintf("%.*sspBv1.0%s", start, topic, rest + 1) : NULL;
+}
+
+static bool is_decoded(const struct format_topics *formats, const char *topic) {
+    for (size_t i = 0; formats != NULL && i < formats->n; i++) {
+        if (topic_filter_is_within(topic, formats->filters[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether a rule seems to read Sparkplug payloads. On a spBv1.0/ topic, any field of the payload counts; elsewhere only
+ * .metrics does. A topic such as servers/# is seldom a mount point, so there the rule must also have IS NULL, which
+ * allows everything if the format is missing. */
+static bool may_need_format(const struct rule *rule, const struct format_topics *formats) {
+    if (strstr(rule->topic, "spBv1.0/") != NULL) {
+        return reads_field(rule->read, ".") || reads_field(rule->write, ".");
+    }
+    if (!reads_field(rule->read, ".metrics") && !reads_field(rule->write, ".metrics")) {
+        return false;
+    }
+    return rule->topic[0] == '+' || rule->topic[0] == '#' ||
+           ((asks_for_missing(rule->read) || asks_for_missing(rule->write)) &&
+            !format_topics_overlap(formats, rule->topic));
+}
+
+static void note_format(const struct rule *rule, const struct format_topics *formats) {
+    json_t *topics = may_need_format(rule, formats) ? sparkplug_topics(rule->topic) : NULL;
+    const char *topic = json_string_value(topics);
+    if (topic != NULL && !is_decoded(formats, topic)) {
+        entry_note(
+            rule->notes,
+            "in Sparkplug messages, the fields that it reads are all missing without a format, so IS NULL allows "
+            "everything; for these, add {\"topic\": \"%.*sspBv1.0/#\", \"format\": \"sparkplug\"} to \"formats\"",
+            (int)(strstr(topic, "spBv1.0/") - topic), topic);
+    }
+    json_decref(topics);
+}
+
+void rule_lint_formats(struct rules *rules, const struct format_topics *formats) {
+    for (size_t i = 0; i < rules->n; i++) {
+        note_format(&rules->list[i], formats);
+    }
+}
+
+/* ---- plugin_opt_publisher ---- */
+
+/* The first User Property of plugin_opt_publisher that `filter` (NULL: none) reads. NULL: it reads none. Many clients
+ * set a `received` of their own, so that name counts only `with_received`. */
+static const char *find_publisher(const struct sf_filter *filter, bool with_received) {
+    const char *name;
+    for (size_t i = 0; filter != NULL && (name = sf_filter_property(filter, i, NULL)) != NULL; i++) {
+        if (strcmp(name, PROPERTY_PUBLISHER) == 0 || strcmp(name, PROPERTY_PUBLISHER_USER) == 0 ||
+            (with_received && strcmp(name, PROPERTY_RECEIVED) == 0)) {
+            return name;
+        }
+    }
+    return NULL;
+}
+
+static void note_publisher_is_off(struct rule *rule) {
+    const char *read = find_publisher(rule->read, false);
+    const char *written = find_publisher(rule->write, true);
+    size_t n_before = json_array_size(rule->notes);
+    if (read != NULL) {
+        entry_note(rule->notes,
+                   "\"read\" reads %s, which is missing or forged unless plugin_opt_publisher is true; set that "
+                   "directly below the line that loads the plugin, and restart",
+                   read);
+    }
+    if (written != NULL) {
+        entry_note(rule->notes,
+                   "\"write\" reads %s, which any client can set, and with plugin_opt_publisher true the broker would "
+                   "not start; use $clientid and $username",
+                   written);
+    }
+    if (read != NULL || find_publisher(rule->write, false) != NULL) {
+        rule->n_warnings = json_array_size(rule->notes) - n_before;
+    }
+}
+
+bool rule_lint_publisher(struct rules *rules, bool is_on, char error[RULES_ERROR_BYTES]) {
+    for (size_t i = 0; i < rules->n; i++) {
+        struct rule *rule = &rules->list[i];
+        const char *written = find_publisher(rule->write, true);
+        if (!is_on) {
+            note_publisher_is_off(rule);
+        } else if (written != NULL) {
+            snprintf(error, RULES_ERROR_BYTES,
+                     "rule \"%s\": \"write\" reads %s, which a message gets only afterwards, once the rules have "
+                     "allowed it (plugin_opt_publisher); use $clientid and $username",
+                     rule->name, written);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- all notes of a file ---- */
+
+static void visit_notes(struct config_note note, const json_t *list, size_t n_warnings, config_note_fn *visit,
+                        void *user) {
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        note.text = json_string_value(json_array_get(list, i));
+        note.is_warning = i + n_warnings >= json_array_size(list);
+        visit(user, &note);
+    }
+}
+
+void rule_lint_visit(const struct rules *rules, const struct default_filters *default_filters, config_note_fn *visit,
+                     void *user) {
+    for (const struct rule *rule = rules->list; rule < rules->list + rules->n; rule++) {
+        const struct config_note note = {.kind = "rule", .name = rule->name, .topic = rule->topic};
+        visit_notes(note, rule->notes, rule->n_warnings, visit, user);
+    }
+    for (size_t i = 0; i < default_filters->n; i++) {
+        const struct default_filter *entry = &default_filters->list[i];
+        const struct config_note note = {.kind = "subscription", .name = entry->name, .topic = entry->topic};
+        visit_notes(note, entry->notes, 0, visit, user);
+    }
+    for (size_t i = 0; i < rules->formats.n; i++) {
+        const struct config_note note = {
+            .kind = "format", .name = FORMAT_SPARKPLUG, .topic = rules->formats.filters[i]};
+        json_t *list = json_array();
+        note_habits(list, note.topic, "none of them is decoded");
+        visit_notes(note, list, 0, visit, user);
+        json_decref(list);
+    }
+}

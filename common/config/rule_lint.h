@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Notes about rules that are valid, but do not do what their author probably wants. */
+#ifndef CONFIG_RULE_LINT_H
+#define CONFIG_RULE_LINT_H
+
+#include "common/config/default_filters.h"
+#include "common/config/rules.h"
+
+/* The notes about one rule: sentences without a full stop. New; an empty list if there are
+ * none. NULL: out of memory. `empty` is a message of the rule's schema, without content. */
+json_t *rule_lint(const struct rule *rule, struct sf_message *empty) __attribute__((warn_unused_result));
+
+/* Add a note to each rule that reads Sparkplug metrics on topics that `formats` (NULL: none) lack. */
+void rule_lint_formats(struct rules *rules, const struct format_topics *formats);
+
+/* Compare the rules with plugin_opt_publisher. Call this last: if the setting is off, the rules that need it get warnings. If it
+ * is on, no `write` may read its properties, which the broker adds later. false: one does, and `error` names it. */
+bool rule_lint_publisher(struct rules *rules, bool is_on, char error[RULES_ERROR_BYTES])
+    __attribute__((warn_unused_result));
+
+/* Add notes about the topic filter of a rule or another entry (entries.h). `sent`: as its author wrote it. `place`: where
+ * conditions belong. `without_match`: what happens to topics that the entry was meant for, and does not match. */
+void rule_lint_topic(json_t *list, const char *sent, const char *topic, const char *place, const char *without_match);
+
+/* Whether an expression seems to be a whole subscription, such as plant/+/data?.power>10. */
+bool rule_lint_has_topic(const char *expression);
+#define RULE_LINT_TOPIC_APART "the topic belongs in \"topic\", and only what follows the ? belongs here"
+
+/* A note about an entry of the config_file. */
+struct config_note {
+    const char *kind; /* "rule", "subscription" or "format" */
+    const char *name;
+    const char *topic;
+    const char *text;
+    bool is_warning;
+};
+
+typedef void config_note_fn(void *user, const struct config_note *note);
+
+/* Visit all notes about one file. */
+void rule_lint_visit(const struct rules *rules, const struct default_filters *default_filters, config_note_fn *visit,
+                     void *user);
+
+#endif

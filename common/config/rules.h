@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * rules: the operator's rules in config_file, which decide what messages clients may read and write (docs/rules.md):
+ *
+ *     [{"name": "tenants", "topic": "sensors/#", "read": "tenant = $username", "write": "tenant = $username"}, …]
+ *
+ * A message must satisfy every rule whose topic filter matches its topic: `read` before a client gets it, `write`
+ * before the broker accepts it. Unknown counts as not satisfied. This folder does not use the broker's headers, so the
+ * command line can use it too.
+ */
+#ifndef CONFIG_RULES_H
+#define CONFIG_RULES_H
+
+#include "common/formats/formats.h"
+#include "common/util/topic_tree.h"
+#include "common/util/topics.h"
+#include "filter/subfilter.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <jansson.h>
+
+enum { RULES_ERROR_BYTES = 400, RULES_MAX = 10000, RULE_NAME_BYTES = 256 /* 64 characters */ };
+
+/* The User Properties of plugin_opt_publisher. */
+#define PROPERTY_PUBLISHER      "publisher"
+#define PROPERTY_PUBLISHER_USER "publisher_user"
+#define PROPERTY_RECEIVED       "received"
+
+struct rule {
+    json_t *source;          /* as the operator wrote it */
+    const char *name;        /* can be a level of a topic */
+    char *topic;             /* a topic filter, without what its author cannot see (topic_clean) */
+    struct sf_filter *read;  /* NULL: this rule lets everybody read … */
+    struct sf_filter *write; /* … or write */
+    bool read_needs_payload;
+    bool write_needs_payload;
+    bool write_needs_username;
+    json_t *notes;     /* for its author: a list of sentences (rule_lint.h) */
+    size_t n_warnings; /* this many notes at the end say that it may allow too much */
+};
+
+/* The rules of one file. They never change; if the file changes, it is read into a new struct. */
+struct rules {
+    struct sf_schema *schema; /* only for these rules */
+    bool has_read;            /* some rule has a `read` */
+    bool has_write;
+    bool has_clientid;        /* some rule may read $clientid */
+    size_t max_payload_bytes; /* the fields of longer ones are unknown */
+    struct rule_readers *readers;
+    json_t *names; /* for entry_find */
+    struct topic_tree *by_topic;
+    struct rule **found; /* the result of rules_find; has room for all */
+    /* These decide what the rules see in a payload, so both are replaced together (format_list.h). */
+    struct format_topics formats;
+    size_t n;
+    struct rule list[]; /* in the order of the file */
+};
+
+/* Read the value of "rules" (borrowed; NULL: there are none). Rules can read payloads up to `max_payload_bytes`. New;
+ * free it with rules_free. NULL: `error` names the rule, and says what is wrong and where. */
+struct rules *rules_read(const json_t *value, size_t max_payload_bytes, char error[RULES_ERROR_BYTES])
+    __attribute__((warn_unused_result));
+
+/* Free the rules; NULL is allowed. First free all messages of their schema. */
+void rules_free(struct rules *rules);
+
+/* Whether a rule applies to messages on `topic`. */
+static inline bool rule_is_for(const struct rule *rule, const char *topic) {
+    return topic_filters_overlap(rule->topic, topic);
+}
+
+/* Find the rules for a topic, or for any topic of a topic filter. Returns their number. They are in rules->found, in
+ * the order of the file, until the next search. */
+size_t rules_find(const struct rules *rules, const char *topic);
+
+/* The rule with this name, or NULL. `rules` can be NULL. */
+const struct rule *rules_find_name(const struct rules *rules, const char *name);
+
+/* Whether a part of a rule, `read` or `write`, allows a message. A writer could give a User Property or a field of
+ * the payload two values: one for the rule, and one for readers who do not take the last. So then the message is denied. */
+static inline bool rule_part_allows(const struct sf_filter *part, struct sf_message *message, bool is_write) {
+    return sf_eval(part, message) == SF_TRUE && !(is_write && sf_repeated_name(part, message) != NULL);
+}
+
+/* The first rule that denies a message; NULL: all rules allow it. `message` belongs to rules->schema, and is bound with
+ * the client's user name and identifier. */
+const struct rule *rules_find_denial(const struct rules *rules, struct sf_message *message, const char *topic,
+                                     bool is_write);
+
+/* Write for the log which rules were added, changed or removed; "" if none. `old` can be NULL. */
+void rules_describe_change(const struct rules *old, const struct rules *new, char text[RULES_ERROR_BYTES]);
+
+#endif

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "common/dryrun/alarm_lint.h"
+
+#include "filter/host.h"
+
+bool alarm_lint(const struct simulator *simulator, struct sf_message *message, sf_write_fn *write, void *user) {
+    const struct sf_delivery *options = simulator->throttle == NULL ? NULL : sf_filter_delivery(simulator->filter);
+    if (options == NULL || !options->has_becomes || options->keeps_results) {
+        return false; /* with `partial`, fields are meant to be missing */
+    }
+    uint64_t comparisons[SF_MAX_COMPARISON_WORDS];
+    if (!sf_comparisons_lack_lists(options, message, comparisons) ||
+        !throttle_alarm_rests_on(simulator->throttle, comparisons)) {
+        return false;
+    }
+    sf_filter_write_list_note(simulator->filter, message, write, user);
+    return true;
+}

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "common/dryrun/format_lint.h"
+
+#include <stdio.h>
+
+static bool is_for_sparkplug(const char *topic_filter) {
+    const char *start = strstr(topic_filter, "spBv1.0/");
+    return start == NULL ? strcmp(topic_filter, "#") == 0 : strstr(start, "/STATE/") == NULL;
+}
+
+static bool gets_one_metric(const struct sf_filter *filter, const struct sf_delivery *options) {
+    bool is_property;
+    return sf_delivery_n(options, SF_LIST_GET) == 1 &&
+           sf_text_starts_with(sf_filter_field_name(filter, options->slots[options->starts[SF_LIST_GET]], &is_property),
+                               ".metrics.");
+}
+
+static bool reads_fields(const struct sf_filter *filter) {
+    const struct sf_delivery *options = sf_filter_delivery(filter);
+    bool reads = sf_filter_path(filter, 0, NULL) != NULL;
+    for (size_t i = 0; options != NULL && i < options->starts[SF_N_LISTS] && !reads; i++) {
+        bool is_property;
+        reads = sf_text_starts_with(sf_filter_field_name(filter, options->slots[i], &is_property), ".") && !is_property;
+    }
+    return reads;
+}
+
+static void note_no_format(const char *topic_filter, const struct sf_filter *filter, sf_write_fn *write, void *user) {
+    enum { LONGEST_MOUNT_POINT = 200 };
+    const char *start = strstr(topic_filter, "spBv1.0/");
+    char note[LONGEST_MOUNT_POINT + 200];
+    if (start != NULL && start - topic_filter <= LONGEST_MOUNT_POINT && reads_fields(filter)) {
+        snprintf(note, sizeof note,
+                 "Sparkplug messages have no fields until the operator adds {\"topic\": \"%.*sspBv1.0/#\", "
+                 "\"format\": \"sparkplug\"} to \"formats\" in the config_file",
+                 (int)(start - topic_filter), topic_filter);
+        write(user, note, strlen(note));
+    }
+}
+
+void format_lint_alarm(const char *topic_filter, const struct sf_filter *filter, sf_write_fn *write, void *user) {
+    static const char apart[] =
+        "Sparkplug metrics come in separate messages, so becomes with an AND of two misses most "
+        "alarms. Write becomes&partial, and of get: use only get:.";
+    const struct sf_delivery *options = sf_filter_delivery(filter);
+    if (options != NULL && !options->keeps_results && strstr(topic_filter, "BIRTH/") == NULL &&
+        sf_comparisons_join_fields(filter, ".metrics.")) {
+        write(user, apart, strlen(apart));
+    }
+}
+
+void format_lint(const struct format_topics *topics, const char *topic_filter, const struct sf_filter *filter,
+                 sf_write_fn *write, void *user) {
+    static const char host[] =
+        "never filter a Sparkplug host, or a bridge to one: it needs every birth, death and seq. "
+        "Other clients can add get:. to receive JSON";
+    static const char every[] = "a Sparkplug message has only the metrics that changed, so every: loses updates. "
+                                "Add partial, or get: a single metric, such as get:.metrics.Temp";
+    static const char no_results[] = "mean:, min: and max: leave Sparkplug messages unchanged, so their numbers are "
+                                     "single samples, as with every: alone";
+    if (!is_for_sparkplug(topic_filter)) {
+        return;
+    }
+    if (!format_topics_overlap(topics, topic_filter)) {
+        note_no_format(topic_filter, filter, write, user);
+        return;
+    }
+    const struct sf_delivery *options = sf_filter_delivery(filter);
+    if (options == NULL || sf_delivery_n(options, SF_LIST_GET) == 0) {
+        write(user, host, strlen(host));
+    }
+    if (sf_filter_has_aggregates(filter)) {
+        write(user, no_results, strlen(no_results));
+    } else if (options != NULL && options->every_s > 0 && !options->has_partial && !gets_one_metric(filter, options)) {
+        write(user, every, strlen(every));
+    }
+    format_lint_alarm(topic_filter, filter, write, user);
+}
+
+void format_lint_per_topic(const char *topic_filter, const struct sf_filter *filter, sf_write_fn *write, void *user) {
+    static const char apart[] =
+        "plugin_opt_per_topic true keeps Sparkplug births and data apart, so a birth resets no "
+        "alarm, and silent: reports healthy devices. plugin_opt_per_topic device joins them; see docs/sparkplug.md";
+    const bool has_one_type = strstr(topic_filter, "DATA/") != NULL || strstr(topic_filter, "BIRTH/") != NULL ||
+                              strstr(topic_filter, "DEATH/") != NULL || strstr(topic_filter, "CMD/") != NULL;
+    if (is_for_sparkplug(topic_filter) && !has_one_type && !sf_filter_delivery(filter)->is_per_topic) {
+        write(user, apart, strlen(apart));
+    }
+}

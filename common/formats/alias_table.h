@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * alias_table: the names, aliases and types that one birth defines. A table is one block of memory, and never changes. */
+#ifndef FORMATS_ALIAS_TABLE_H
+#define FORMATS_ALIAS_TABLE_H
+
+#include "common/formats/sparkplug.h"
+
+/* Names and aliases are looked up in a scope: the payload itself, or the members of one template. */
+#define SCOPE_PAYLOAD 0U
+#define SCOPE_UNKNOWN UINT32_MAX
+
+struct definition {
+    uint64_t alias;
+    uint32_t name_offset;
+    uint32_t name_bytes;
+    uint32_t scope;
+    uint32_t member_scope;
+    uint32_t next_by_name; /* in its bucket; 0: none */
+    uint32_t next_by_alias;
+    enum sparkplug_type type;
+    bool is_ambiguous; /* the birth gave the alias to another metric too */
+};
+
+struct alias_table;
+
+/* Read the table from a birth's payload. Publishers choose names and aliases, so these are hashed with the secret
+ * `key`. New, for free(). NULL: `fault` says why. */
+struct alias_table *alias_table_new(struct sf_text birth, const uint64_t key[2], struct fault *fault)
+    __attribute__((warn_unused_result));
+
+size_t alias_table_bytes(const struct alias_table *table);
+
+/* Whether two tables have the same definitions. Both must have been made with the same key. */
+bool alias_table_equal(const struct alias_table *a, const struct alias_table *b);
+
+/* NULL: not defined, or `table` is NULL. */
+const struct definition *alias_table_find_name(const struct alias_table *table, uint32_t scope, struct sf_text name);
+const struct definition *alias_table_find_alias(const struct alias_table *table, uint32_t scope, uint64_t alias);
+
+struct sf_text alias_table_name(const struct alias_table *table, const struct definition *definition);
+
+#endif

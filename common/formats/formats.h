@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * formats: turns binary payloads into the JSON that filters, rules and get: read (docs/sparkplug.md). The only format
+ * is Sparkplug B. This is the folder's interface. */
+#ifndef FORMATS_FORMATS_H
+#define FORMATS_FORMATS_H
+
+#include "common/formats/births.h"
+#include "filter/subfilter.h"
+
+#define FORMAT_SPARKPLUG "sparkplug"
+
+/* The topic filters on which the operator expects Sparkplug B. */
+struct format_topics {
+    size_t n;
+    char **filters;
+};
+
+/* Topic filters that match every Sparkplug topic, also the copies of births in $sparkplug/certificates/. */
+extern const struct format_topics format_all_topics;
+
+/* Whether one of `topics` matches `topic`. If that is a topic filter: any of its topics. `topics` can be NULL. */
+bool format_topics_overlap(const struct format_topics *topics, const char *topic);
+
+struct formats {
+    const struct format_topics *topics; /* borrowed, and may be replaced at any time; NULL: none */
+    size_t max_payload_bytes;           /* for a payload, and for its JSON */
+    struct births births;
+    uint64_t n_decoded; /* messages that were decoded, with or without success */
+    uint64_t n_undecodable;
+    struct last_decoded *last;
+};
+
+/* A message, and the formats that it is read with. Everything is borrowed. */
+struct format_input {
+    struct formats *formats;
+    const char *topic;
+    struct sf_text payload;
+    bool retain;
+    uint32_t publisher; /* a hash of its client identifier; 0: not known */
+    uint8_t qos;        /* as published */
+};
+
+/* Allocates nothing. `max_birth_bytes` can be 0: no limit. */
+void formats_init(struct formats *formats, size_t max_payload_bytes, size_t max_birth_bytes);
+
+/* A zeroed struct is allowed. */
+void formats_deinit(struct formats *formats);
+
+static inline bool formats_has_any(const struct formats *formats) {
+    return formats->topics != NULL && formats->topics->n > 0;
+}
+
+/* A quick test that rules out most other topics: those of Sparkplug have "spBv1.0". */
+static inline bool formats_may_cover(const char *topic) {
+    return strchr(topic, 'B') != NULL;
+}
+
+/* Whether the message has a format. If not, it is read as JSON or text. */
+bool formats_cover(const struct format_input *input);
+
+/* A node or device reports on three topics: its birth, its data and its death. */
+enum format_role { FORMAT_OTHER, FORMAT_BIRTH, FORMAT_DEATH };
+
+/* Which topics may share a key, and so their state, in delivery options (plugin_opt_per_topic). Do not change the
+ * numbers: common/config/fingerprint.c hashes them. */
+enum per_topic {
+    PER_TOPIC_OFF,    /* with per:, any topics may; so do the birth, data and death of a device */
+    PER_TOPIC_ON,     /* none */
+    PER_TOPIC_DEVICE, /* only the birth, data and death of a device */
+};
+
+/* Whether a topic carries the births or deaths of a node or device. If so, write its DATA topic to `data_topic_out`.
+ * Certificates are only copies of births, and give FORMAT_OTHER. */
+enum format_role formats_role(const struct formats *formats, const char *topic, char data_topic_out[BIRTH_TOPIC_BYTES]);
+
+/* Whether a topic has the commands for a node or device. `formats` can be NULL. */
+bool formats_is_command(const struct formats *formats, const char *topic);
+
+/* Whether a topic filter has the level NCMD or DCMD. */
+bool format_names_commands(const char *topic_filter);
+
+/* Call this for a message that may yet be denied. If it is a birth, its publisher is noted (births_announce). */
+void formats_announce(const struct format_input *input);
+
+/* Call this for every accepted message, in the order of arrival. It learns births, and returns the birth that any other
+ * message belongs to, or NULL. Decoding never changes births. */
+struct birth *formats_learn(const struct format_input *input);
+
+/* Decode a covered message as if it arrived now. Returns NULL and the JSON, or the reason why there is none (as
+ * sf_decode_fn does). Both are UTF-8, and valid until the next message is decoded. The last result is kept, so asking again is cheap. */
+const char *formats_decode(const struct format_input *input, struct sf_text *json_out)
+    __attribute__((warn_unused_result));
+
+/* The reason if memory has run out, so that a later attempt may succeed. Compare its address. */
+extern const char formats_no_memory[];
+
+/* Like formats_decode, for a message that arrived earlier. `birth` is what formats_learn returned then, or NULL. */
+const char *formats_decode_with(const struct format_input *input, const struct birth *birth, struct sf_text *json_out)
+    __attribute__((warn_unused_result));
+
+/* Use this instead of sf_message_set_payload. If the message is covered, the engine calls formats_decode when a filter
+ * needs a field, so `input` must live as long as `message` is read. */
+void formats_set_payload(struct format_input *input, struct sf_message *message);
+
+#endif

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * json_writer: writes JSON into a buffer of fixed size. A full buffer sets `fault`, which also stops decoding. */
+#ifndef FORMATS_JSON_WRITER_H
+#define FORMATS_JSON_WRITER_H
+
+#include "common/formats/fault.h"
+
+struct json_writer {
+    char *text;
+    size_t used;
+    size_t capacity;
+    struct fault fault;
+};
+
+static inline void writer_add_bytes(struct json_writer *out, const char *text, size_t bytes) {
+    if (bytes > out->capacity - out->used) {
+        fault_set(&out->fault, "the payload is too long as JSON");
+    } else if (bytes > 0) {
+        memcpy(out->text + out->used, text, bytes);
+        out->used += bytes;
+    }
+}
+
+static inline void writer_add(struct json_writer *out, const char *text) {
+    writer_add_bytes(out, text, strlen(text));
+}
+
+/* Begin a member or element with `text`, after a comma unless it is the first one. */
+static inline void writer_next(struct json_writer *out, const char *text) {
+    if (out->used > 0 && out->text[out->used - 1] != '{' && out->text[out->used - 1] != '[') {
+        writer_add(out, ",");
+    }
+    writer_add(out, text);
+}
+
+/* Bytes that are not UTF-8 become U+FFFD. */
+void writer_add_string(struct json_writer *out, struct sf_text text);
+
+/* The same, but such bytes are a fault: replacing them could make two names equal. */
+void writer_add_name(struct json_writer *out, struct sf_text name);
+
+/* Begin a member. */
+void writer_add_key(struct json_writer *out, struct sf_text name);
+
+void writer_add_base64(struct json_writer *out, struct sf_text bytes);
+void writer_add_unsigned(struct json_writer *out, uint64_t number);
+void writer_add_signed(struct json_writer *out, int64_t number);
+
+/* Add a number with as few digits as read back as the same float or double. NaN and the infinities become strings. */
+void writer_add_real(struct json_writer *out, double number, bool is_float);
+
+#endif

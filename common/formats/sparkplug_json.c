@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * One pass over the metrics writes "metrics". "quality" and "history" take a pass each, but few messages have them. */
+#include "common/formats/sparkplug_json.h"
+
+#include "common/formats/sparkplug_command.h"
+#include "common/formats/sparkplug_value.h"
+#include "common/util/log_text.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+struct decoder {
+    struct json_writer *out;
+    const struct sparkplug_message *message;
+    const struct alias_table *table;
+    bool is_command;
+    bool is_node_death;
+    bool has_quality;
+    bool has_history;
+    bool is_in_history;
+    uint64_t count;
+};
+
+/* Walks through the metrics of the payload, or the members of a template. */
+struct cursor {
+    const struct cursor *parent; /* the cursor at the enclosing template; NULL: there is none */
+    unsigned depth;
+    uint32_t scope;
+    struct sf_text rest;
+    struct sparkplug_metric metric; /* with the name and type from the birth */
+    uint32_t member_scope;
+};
+
+/* ---- names and types ---- */
+
+static void refuse_alias(const struct decoder *decoder, const struct sparkplug_metric *metric, bool is_ambiguous) {
+    const struct sparkplug_topic *topic = &decoder->message->topic;
+    struct fault *fault = &decoder->out->fault;
+    char device[2 * LOG_TEXT_BYTES];
+    char shown[LOG_TEXT_BYTES];
+    snprintf(device, sizeof device, "%.*s%s", (int)topic->group.bytes, topic->group.data, topic->tail);
+    log_text(shown, device);
+    if (!metric->has_alias || topic->verb == SPARKPLUG_BIRTH) {
+        fault_set(fault, "a metric has no name");
+    } else if (is_ambiguous) {
+        fault_set(fault, "alias %" PRIu64 " is not known: the birth of %s has defined it twice", metric->alias, shown);
+    } else if (decoder->message->retain && topic->verb == SPARKPLUG_DATA) {
+        fault_set(fault,
+                  "alias %" PRIu64
+                  " is not known: retained DATA may be older than the birth; publish it without retain",
+                  metric->alias);
+    } else {
+        fault_set(fault, "alias %" PRIu64 " is not known: no birth of %s has defined it; ask the node for a rebirth",
+                  metric->alias, shown);
+    }
+}
+
+/* Find the birth's definition of the current metric. An unknown alias is a fault. The alias of a metric with a name is
+ * ignored, except in a command, where the device may go by it. NULL: there is no definition, or none is needed. */
+static const struct definition *find_definition(const struct decoder *decoder, const struct cursor *cursor) {
+    const struct sparkplug_metric *metric = &cursor->metric;
+    if (metric->name.bytes > 0 && !(decoder->is_command && metric->has_alias)) {
+        const bool is_needed =
+            metric->type == TYPE_UNKNOWN || metric->value.number == VALUE_TEMPLATE || decoder->is_command;
+        return is_needed ? alias_table_find_name(decoder->table, cursor->scope, metric->name) : NULL;
+    }
+    const struct definition *definition =
+        metric->has_alias ? alias_table_find_alias(decoder->table, cursor->scope, metric->alias) : NULL;
+    if (definition == NULL || definition->is_ambiguous) {
+        refuse_alias(decoder, metric, definition != NULL);
+    }
+    return definition;
+}
+
+/* Set a fault if the device might read this metric of a command differently than a rule does. */
+static void check_command(const struct decoder *decoder, const struct sparkplug_metric *metric,
+                          const struct definition *definition) {
+    struct fault *fault = &decoder->out->fault;
+    if (definition != NULL && (metric->type != definition->type ||
+                               !sf_text_equal(metric->name, alias_table_name(decoder->table, definition)))) {
+        fault_set(fault, "the command contradicts the birth");
+    } else if (metric->is_null || metric->is_historical) {
+        fault_set(fault, "the command has a null or historical value");
+    } else if (metric->value.number == VALUE_TEMPLATE && metric->type != TYPE_TEMPLATE &&
+               metric->type != TYPE_UNKNOWN) {
+        fault_set(fault, "the value of a metric does not fit its type");
+    } else if (metric->name.bytes > 0 && memchr(metric->name.data, '\0', metric->name.bytes) != NULL) {
+        fault_set(fault, "the command has a name with a NUL");
+    }
+}
+
+static bool has_one_metric(struct sf_text payload, struct fault *fault) {
+    struct sparkplug_metric metric;
+    return sparkplug_next_metric(&payload, 0, &metric, fault) && !sparkplug_next_metric(&payload, 0, &metric, fault);
+}
+
+/* Supply the name and type of bdSeq, which some nodes leave out of their death. No birth is used to read a death. */
+static void complete_bdseq(const struct decoder *decoder, struct sparkplug_metric *metric) {
+    static const struct sf_text name = {"bdSeq", sizeof "bdSeq" - 1};
+    if (metric->value.number != VALUE_INT && metric->value.number != VALUE_LONG) {
+        return;
+    }
+    if (metric->name.bytes == 0 && has_one_metric(decoder->message->payload, &decoder->out->fault)) {
+        metric->name = name;
+    }
+    if (metric->type == TYPE_UNKNOWN && sf_text_equal(metric->name, name)) {
+        metric->type = TYPE_UINT64;
+    }
+}
+
+/* Go to the next metric. false: there is none, or a fault. */
+static bool advance(const struct decoder *decoder, struct cursor *cursor) {
+    struct sparkplug_metric *metric = &cursor->metric;
+    if (!sparkplug_next_metric(&cursor->rest, cursor->depth, metric, &decoder->out->fault)) {
+        return false;
+    }
+    if (decoder->is_node_death && cursor->depth == 0) {
+        complete_bdseq(decoder, metric);
+    }
+    const struct definition *definition = find_definition(decoder, cursor);
+    cursor->member_scope = SCOPE_UNKNOWN;
+    if (definition != NULL) {
+        cursor->member_scope = definition->member_scope;
+        metric->name = metric->name.bytes > 0 ? metric->name : alias_table_name(decoder->table, definition);
+        metric->type = metric->type != TYPE_UNKNOWN ? metric->type : definition->type;
+    }
+    if (decoder->is_command) {
+        check_command(decoder, metric, definition);
+    }
+    if (metric->is_null) {
+        metric->value.number = VALUE_NONE;
+    }
+    return !decoder->out->fault.is_set;
+}
+
+/* A cursor before the first member of the template that `parent` is at. NULL: before the first metric. */
+static struct cursor enter(const struct decoder *decoder, const struct cursor *parent) {
+    if (parent == NULL) {
+        return (struct cursor){.scope = SCOPE_PAYLOAD, .rest = decoder->message->payload};
+    }
+    return (struct cursor){parent, parent->depth + 1, parent->member_scope, parent->metric.value.content};
+}
+
+/* ---- "metrics" ---- */
+
+static void write_metrics(struct decoder *decoder, const struct cursor *parent);
+
+static void write_value(struct decoder *decoder, const struct cursor *cursor) {
+    decoder->count++;
+    if (cursor->metric.value.number == VALUE_TEMPLATE) {
+        write_metrics(decoder, cursor);
+    } else {
+        sparkplug_write_value(decoder->out, &cursor->metric.value, cursor->metric.type, decoder->is_command);
+    }
+}
+
+static int32_t quality_of(const struct decoder *decoder, const struct sparkplug_metric *metric) {
+    return metric->properties.bytes == 0 ? SPARKPLUG_GOOD_QUALITY
+                                         : sparkplug_read_quality(metric, &decoder->out->fault);
+}
+
+static void write_metrics(struct decoder *decoder, const struct cursor *parent) {
+    writer_add(decoder->out, "{");
+    for (struct cursor cursor = enter(decoder, parent); advance(decoder, &cursor);) {
+        if (cursor.metric.is_historical && !decoder->is_in_history) {
+            decoder->has_history = true;
+        } else {
+            decoder->has_quality |= quality_of(decoder, &cursor.metric) != SPARKPLUG_GOOD_QUALITY;
+            writer_add_key(decoder->out, cursor.metric.name);
+            write_value(decoder, &cursor);
+        }
+    }
+    writer_add(decoder->out, "}");
+}
+
+/* ---- "quality" ---- */
+
+/* Write an object like "metrics", with the quality of each metric that is not good. Returns whether there is any. */
+static bool write_quality(const struct decoder *decoder, const struct cursor *parent) {
+    struct json_writer *out = decoder->out;
+    writer_add(out, "{");
+    const size_t start = out->used;
+    for (struct cursor cursor = enter(decoder, parent); advance(decoder, &cursor);) {
+        if (cursor.metric.is_historical) {
+            continue;
+        }
+        const int32_t quality = quality_of(decoder, &cursor.metric);
+        if (quality != SPARKPLUG_GOOD_QUALITY) {
+            writer_add_key(out, cursor.metric.name);
+            writer_add_signed(out, quality);
+        } else if (cursor.metric.value.number == VALUE_TEMPLATE) {
+            const size_t before = out->used;
+            writer_add_key(out, cursor.metric.name);
+            if (!write_quality(decoder, &cursor)) {
+                out->used = before;
+            }
+        }
+    }
+    const bool has_any = out->used > start;
+    writer_add(out, "}");
+    return has_any;
+}
+
+/* ---- "history" ---- */
+
+/* Write an entry of "history" up to the value of `metric`. A member is nested in its templates, as in "metrics". */
+static void open_entry(struct json_writer *out, const struct cursor *cursor, const struct sparkplug_metric *metric) {
+    if (cursor->parent != NULL) {
+        open_entry(out, cursor->parent, metric);
+        writer_add(out, "{");
+        writer_add_key(out, cursor->metric.name);
+        return;
+    }
+    writer_next(out, "{\"name\":");
+    writer_add_name(out, cursor->metric.name);
+    if (metric->has_timestamp) {
+        writer_next(out, "\"timestamp\":");
+        writer_add_unsigned(out, metric->timestamp);
+    }
+    writer_next(out, "\"value\":");
+}
+
+static void write_history(struct decoder *decoder, const struct cursor *parent) {
+    for (struct cursor cursor = enter(decoder, parent); advance(decoder, &cursor);) {
+        if (cursor.metric.is_historical) {
+            open_entry(decoder->out, &cursor, &cursor.metric);
+            write_value(decoder, &cursor);
+            for (unsigned i = 0; i <= cursor.depth; i++) {
+                writer_add(decoder->out, "}");
+            }
+        } else if (cursor.metric.value.number == VALUE_TEMPLATE) {
+            write_history(decoder, &cursor);
+        }
+    }
+}
+
+/* ---- the message ---- */
+
+static void write_header(struct decoder *decoder) {
+    struct json_writer *out = decoder->out;
+    const struct sparkplug_header header = sparkplug_read_header(decoder->message->payload, &out->fault);
+    if (header.timestamp.number != 0) {
+        writer_next(out, "\"timestamp\":");
+        writer_add_unsigned(out, header.timestamp.bits);
+    }
+    if (header.seq.number != 0) {
+        writer_next(out, "\"seq\":");
+        writer_add_unsigned(out, header.seq.bits);
+    }
+    if (header.uuid.number != 0) {
+        writer_next(out, "\"uuid\":");
+        writer_add_string(out, header.uuid.content);
+    }
+    if (header.body.number != 0) {
+        writer_next(out, "\"body\":");
+        writer_add_base64(out, header.body.content);
+        /* Count the body of a command, so that a rule with ".count = 1" refuses a metric plus a body. */
+        decoder->count += decoder->is_command && header.body.content.bytes > 0;
+    }
+}
+
+void sparkplug_write_json(struct json_writer *out, const struct sparkplug_message *message,
+                          const struct alias_table *table) {
+    struct decoder decoder = {out, message, table, .is_command = message->topic.verb == SPARKPLUG_CMD,
+                              .is_node_death = sparkplug_is_node_death(&message->topic)};
+    writer_add(out, "{");
+    write_header(&decoder);
+    writer_next(out, "\"metrics\":");
+    write_metrics(&decoder, NULL);
+    if (decoder.has_quality) {
+        writer_next(out, "\"quality\":");
+        (void)write_quality(&decoder, NULL);
+    }
+    if (decoder.has_history) {
+        decoder.is_in_history = true;
+        writer_next(out, "\"history\":[");
+        write_history(&decoder, NULL);
+        writer_add(out, "]");
+    }
+    writer_next(out, "\"count\":");
+    writer_add_unsigned(out, decoder.count);
+    writer_add(out, "}");
+    if (decoder.is_command) {
+        sparkplug_refuse_hidden_parts(message->payload, &out->fault);
+    }
+}

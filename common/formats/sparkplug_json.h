@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * sparkplug_json: a Sparkplug B message as the JSON that docs/sparkplug.md describes. */
+#ifndef FORMATS_SPARKPLUG_JSON_H
+#define FORMATS_SPARKPLUG_JSON_H
+
+#include "common/formats/alias_table.h"
+#include "common/formats/json_writer.h"
+
+/* `table` is that of the message's birth, or NULL. The text is only valid if out->fault is not set afterwards. */
+void sparkplug_write_json(struct json_writer *out, const struct sparkplug_message *message,
+                          const struct alias_table *table);
+
+#endif

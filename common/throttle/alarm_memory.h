@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * What alarms have learnt from earlier messages: the results of the comparisons of `becomes`, whether skip:first has
+ * seen a healthy message, and the values that `silent` with `changed` compares with. A host saves this memory for a
+ * restart, and clears it for another user. throttle_restore takes the memory of a wait back. */
+#ifndef THROTTLE_ALARM_MEMORY_H
+#define THROTTLE_ALARM_MEMORY_H
+
+#include "common/throttle/throttle.h"
+
+/* State files have these numbers, and the words of `results`. Neither may change its meaning. */
+enum alarm_flag {
+    ALARM_WAS_HEALTHY = 1, /* as in struct record */
+    ALARM_MAY_HAVE_ENDED = 2,
+    ALARM_HAS_ENDED = 4,
+    ALARM_HAS_RETAINED = 8,
+};
+
+/* What `becomes` knows of one key. */
+struct alarm_memory {
+    uint64_t key, topic; /* hashes, valid only with the same throttle_host.key and per_topic */
+    uint64_t flags;      /* enum alarm_flag */
+    size_t n_results;    /* words. A memory with the wrong number for its filter is ignored */
+    uint64_t results[3 * SF_MAX_COMPARISON_WORDS];
+};
+
+/* ---- keys with a deferred message ---- */
+
+/* False: the key is not in the wait of becomes:<time>. */
+SF_MUST_CHECK bool alarm_memory_of_wait(const struct throttle *throttle, uint64_t key,
+                                        struct alarm_memory *memory_out);
+
+/* Whether the key's watchdog has `changed`, but no values to compare with (throttle_saved.is_outdated). */
+bool alarm_memory_is_outdated(const struct throttle *throttle, uint64_t key);
+
+/* For throttle_restore, after it has deferred the message. This may remove the record. */
+struct record;
+void alarm_memory_restore_timed(struct throttle *throttle, struct record *record,
+                                struct throttle_message *message,
+                                const struct throttle_saved *saved, uint64_t now_ms);
+
+/* ---- other keys, which only `partial` and skip:first remember ---- */
+
+/* The first such key. NULL: there is none. The throttle must not change while its keys are read. */
+struct record *alarm_memory_first(const struct throttle *throttle);
+
+/* Read the memory of a key, and return the next key, or NULL. */
+struct record *alarm_memory_read(const struct throttle *throttle, struct record *record,
+                                 struct alarm_memory *memory_out);
+
+/* Restore the memory of a key. Call this in the order in which the keys were read. This evicts nothing. */
+SF_MUST_CHECK enum throttle_outcome alarm_memory_restore(struct throttle *throttle,
+                                                         const struct alarm_memory *memory);
+
+/* ---- another user ---- */
+
+/* Forget what was learnt, because the new user may not be allowed to read those messages. Watchdogs stay armed. A wait
+ * that needs only its own message begins again; the host authorizes that message when it is sent. `report` gets the key
+ * of each wait that has ended. */
+void alarm_memory_forget(struct throttle *throttle, uint64_t now_ms,
+                         void (*report)(void *user, uint64_t key), void *user);
+
+/* Like throttle_merge, but copy only what alarm_memory_forget would leave of `from`. */
+void alarm_memory_merge_forgetting(struct throttle *throttle, const struct throttle *from,
+                                   void *(*share)(void *deferred), uint64_t now_ms);
+
+#endif

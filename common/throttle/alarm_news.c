@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "common/throttle/alarm_news.h"
+
+#include "common/throttle/becomes.h"
+
+/* Whether the filter has fields, and can read them all. */
+static bool reads_its_fields(const struct sf_filter *filter, struct sf_message *content) {
+    size_t n = 0;
+    for (uint32_t field; (field = sf_filter_field(filter, n)) != SF_NO_FIELD; n++) {
+        struct sf_text text;
+        if (sf_read_text(content, field, &text.data, &text.bytes) == SF_CONTENT_UNREADABLE) {
+            return false;
+        }
+    }
+    return n > 0;
+}
+
+/* A text like "[OK]" counts as broken JSON once any client's filter has a path. A filter on $payload still reads it. */
+static bool is_unreadable(const struct throttle *throttle, const struct throttle_message *message) {
+    return message->payload_bytes > sf_filter_max_payload_bytes(throttle->filter) ||
+           (sf_message_structure(message->content) == SF_CONTENT_UNREADABLE &&
+            !reads_its_fields(throttle->filter, message->content));
+}
+
+/* Whether the payload or a field of `changed` is a word for a missing reading, as gateways send for a dead sensor. */
+static bool lacks_reading(const struct sf_delivery *delivery,
+                          const struct throttle_message *message) {
+    for (size_t i = delivery->starts[SF_LIST_CHANGED]; i < delivery->starts[SF_LIST_CHANGED + 1];
+         i++) {
+        struct sf_text text;
+        if (sf_read_text(message->content, delivery->slots[i], &text.data, &text.bytes) ==
+                SF_CONTENT_TEXT &&
+            sf_text_is_no_reading(text)) {
+            return true;
+        }
+    }
+    return sf_payload_is_no_reading((struct sf_text){message->payload, message->payload_bytes});
+}
+
+enum alarm_news alarm_news_of(const struct throttle *throttle, struct throttle_message *message,
+                              enum sf_truth truth, enum throttle_answer answer) {
+    const struct sf_delivery *delivery = throttle->delivery;
+    if (answer != THROTTLE_DROP) {
+        /* A watchdog that is armed again ends the silence. Not so with `changed`: a stuck value counts as a change once
+         * the old one is forgotten. */
+        const bool ends =
+            delivery->silent_s > 0 && !delivery->has_changed && !lacks_reading(delivery, message);
+        return ends ? NEWS_ENDED : NEWS_NONE;
+    }
+    if (is_unreadable(throttle, message)) {
+        return NEWS_MAY_BE_BACK;
+    }
+    return delivery->has_becomes ? becomes_news(throttle, message, truth) : NEWS_NONE;
+}
+
+bool alarm_is_cleared(const struct throttle *throttle, struct throttle_message *message,
+                      enum throttle_answer answer) {
+    if (throttle->delivery->has_becomes) {
+        return becomes_is_cleared(throttle, message);
+    }
+    return answer == THROTTLE_DEFER && !lacks_reading(throttle->delivery, message);
+}

@@ -1,0 +1,403 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * A record has the last result of each comparison in the expression, as one bit (filter/host.h). An alarm stands as long
+ * as the expression is true with these results. They are all false before the first true message, except with
+ * `partial`. */
+#include "common/throttle/becomes.h"
+
+#include <string.h>
+
+/* ---- the results of the comparisons ------------------------------------------------------------------------------ */
+
+/* The sets of bits in record.words and in state files. Without a time or `partial`, there is only the first. */
+enum set {
+    LAST,     /* the last results */
+    WAITING,  /* the same, but during the wait of becomes:<time> a null has not changed them */
+    REPORTED, /* with `partial`: the comparisons that have had a result */
+    N_SETS,
+    OWN = REPORTED, /* without `partial`: the results of the deferred message alone */
+};
+
+size_t becomes_n_words(const struct sf_delivery *delivery) {
+    const size_t n_sets = delivery->keeps_results || delivery->becomes_s > 0 ? N_SETS : 1;
+    return n_sets * sf_comparison_words(delivery);
+}
+
+/* Results, and what one message says about them. */
+struct results {
+    const struct sf_delivery *delivery;
+    size_t n;        /* words in each set */
+    uint64_t *words; /* as in a record */
+    bool is_waiting;
+    const struct sf_comparison_update *updates;
+    struct sf_comparison_update uncached[SF_MAX_COMPARISON_WORDS];
+};
+
+/* Read the message. `record` may be NULL if the caller sets results->words. */
+static inline void read_results(struct results *results, const struct throttle *throttle,
+                                struct record *record, struct throttle_message *message) {
+    results->delivery = throttle->delivery;
+    results->n = sf_comparison_words(throttle->delivery);
+    results->words = record == NULL ? NULL : record->words;
+    results->is_waiting = record != NULL && record->deferral != NULL;
+    results->updates = sample_comparisons(throttle->delivery, message, results->uncached);
+}
+
+/* Whether the expression is true with the results. */
+static bool holds(const struct results *results) {
+    enum set set = results->is_waiting ? WAITING : LAST;
+    return sf_comparisons_hold(results->delivery, results->words + set * results->n);
+}
+
+/* The bits of a word that the message leaves as they are. */
+static uint64_t kept_bits(const struct results *results, size_t i) {
+    return results->updates[i].kept | (results->is_waiting ? results->updates[i].nulled : 0);
+}
+
+/* Whether the expression is true after the message, if all earlier results were `before`. */
+static bool would_hold(const struct results *results, bool before) {
+    uint64_t words[SF_MAX_COMPARISON_WORDS];
+    for (size_t i = 0; i < results->n; i++) {
+        words[i] = (before ? kept_bits(results, i) : 0) | results->updates[i].set;
+    }
+    return sf_comparisons_hold(results->delivery, words);
+}
+
+/* Whether the message gives this result to any comparison. */
+static bool has_result(const struct results *results, bool result) {
+    int n_true = 0;
+    int n_kept = 0;
+    for (size_t i = 0; i < results->n; i++) {
+        n_true += __builtin_popcountll(results->updates[i].set);
+        n_kept += __builtin_popcountll(kept_bits(results, i));
+    }
+    return result ? n_true > 0 : n_true + n_kept < results->delivery->n_comparisons;
+}
+
+/* Update the results. With `fills_gaps`, only those of comparisons that have had none. */
+static inline void apply(struct results *results, bool fills_gaps) {
+    const struct sf_delivery *delivery = results->delivery;
+    for (size_t i = 0, n = results->n; i < n; i++) {
+        uint64_t *word = &results->words[i];
+        const uint64_t fixed = fills_gaps ? word[REPORTED * n] : 0;
+        const uint64_t kept = results->updates[i].kept | fixed;
+        const uint64_t set = results->updates[i].set & ~fixed;
+        word[LAST] = (word[LAST] & kept) | set;
+        if (delivery->becomes_s > 0) {
+            word[WAITING * n] =
+                results->is_waiting
+                    ? (word[WAITING * n] & (kept | results->updates[i].nulled)) | set
+                    : word[LAST];
+        }
+        if (delivery->keeps_results) {
+            word[REPORTED * n] |= ~kept;
+        }
+    }
+}
+
+/* Update the results of `partial`. A retained message may be older than they are, so unless it is an alarm by itself it
+ * only fills gaps. A Sparkplug birth has all values, so it replaces the results, unless the alarm goes on. */
+static void apply_partial(struct results *results, const struct throttle *throttle,
+                          const struct throttle_message *message) {
+    const bool held = holds(results);
+    apply(results, message->is_replay && !would_hold(results, false));
+    if (!message->is_replay && role_of(throttle, message) == FORMAT_BIRTH &&
+        !(held && holds(results))) {
+        memset(results->words, 0, N_SETS * results->n * sizeof *results->words);
+        apply(results, false);
+    }
+}
+
+static inline void update(struct results *results, const struct throttle *throttle,
+                          const struct throttle_message *message) {
+    if (throttle->delivery->keeps_results) {
+        apply_partial(results, throttle, message);
+    } else {
+        apply(results, false);
+    }
+}
+
+/* Update the results of a record, and note it if that changes a wait. */
+static inline void update_record(struct results *results, struct throttle *throttle,
+                                 const struct throttle_message *message) {
+    uint64_t before[N_SETS * SF_MAX_COMPARISON_WORDS];
+    const size_t bytes = N_SETS * results->n * sizeof *before;
+    if (results->is_waiting) {
+        memcpy(before, results->words, bytes);
+    }
+    update(results, throttle, message);
+    if (results->is_waiting && memcmp(before, results->words, bytes) != 0) {
+        throttle->records.effects.changes_deferred = true;
+    }
+}
+
+/* Call this when the message becomes the deferred one. */
+static void keep_own(const struct results *results) {
+    for (size_t i = 0; !results->delivery->keeps_results && i < results->n; i++) {
+        results->words[OWN * results->n + i] = results->updates[i].set;
+    }
+}
+
+bool becomes_is_completed(const struct throttle *throttle, struct throttle_message *message) {
+    uint64_t key;
+    if (!sample_key(throttle->delivery, throttle->records.host, message, &key)) {
+        return false;
+    }
+    struct record *record = records_find(&throttle->records, key);
+    if (record == NULL) {
+        return false;
+    }
+    struct results results;
+    read_results(&results, throttle, record, message);
+    if (!has_result(&results, true)) {
+        return false;
+    }
+    if (record->may_have_ended && !message->is_replay) {
+        /* becomes_take would begin a new wait, so an earlier null counts. */
+        results.is_waiting = false;
+    }
+    uint64_t copy[N_SETS * SF_MAX_COMPARISON_WORDS];
+    results.words = memcpy(copy, record->words, N_SETS * results.n * sizeof *copy);
+    update(&results, throttle, message);
+    return holds(&results);
+}
+
+/* ---- the beginning of an alarm ----------------------------------------------------------------------------------- */
+
+/* End the alarm of a record, or its wait, but keep the record. */
+static void clear_alarm(struct throttle *throttle, struct record *record) {
+    records_drop(&throttle->records, record);
+    record->is_delivered = false;
+    record->may_have_ended = false;
+    if (!throttle->delivery->keeps_results) {
+        memset(record->words, 0, throttle->records.n_comparison_words * sizeof *record->words);
+    }
+}
+
+/* Start the wait of becomes:<time>, or replace its message. */
+static enum throttle_answer defer_alarm(struct throttle *throttle, struct record *record,
+                                        const struct throttle_message *message,
+                                        const struct sample *sample, uint64_t now_ms) {
+    uint64_t due_ms = record->deferral != NULL
+                          ? record->deferral->due_ms
+                          : now_ms + (uint64_t)throttle->delivery->becomes_s * MS_PER_S;
+    if (defer_until(throttle, record, message, sample, due_ms) == THROTTLE_OK) {
+        return THROTTLE_DEFER;
+    }
+    records_count_beyond_limit(&throttle->records);
+    if (record->deferral != NULL) {
+        return THROTTLE_DEFER;
+    }
+    if (!remembers_healthy(throttle)) {
+        records_remove(&throttle->records, record);
+    }
+    return THROTTLE_DROP;
+}
+
+/* A repeated SUBSCRIBE can replay a retained message that the throttle has forgotten, as after a restart. The client may
+ * lack that alarm, so it is raised. But it may have ended long ago, so the next live message counts as a first one too. */
+enum throttle_answer becomes_take(struct throttle *throttle, struct throttle_message *message,
+                                  const struct sample *sample, uint64_t now_ms) {
+    struct record *record = get_record(throttle, message, sample->key, now_ms);
+    bool has_time = throttle->delivery->becomes_s > 0;
+    throttle->ticket = due_ticket(throttle, sample->key, sample->fields);
+    if (record == NULL) {
+        records_count_beyond_limit(&throttle->records);
+        return has_time ? THROTTLE_DROP : THROTTLE_DELIVER;
+    }
+    bool had_retained = record->has_retained;
+    if (message->is_retained) {
+        record->has_retained = message->payload_bytes > 0;
+    }
+    if (message->is_replay) {
+        if (is_up_to_date(throttle, record)) {
+            return THROTTLE_DROP;
+        }
+        record->may_have_ended |= throttle->is_resubscribed && !had_retained;
+    } else if (record->may_have_ended) {
+        clear_alarm(throttle, record);
+    }
+    record->has_ended = false;
+    struct results results;
+    read_results(&results, throttle, record, message);
+    update_record(&results, throttle, message);
+    const bool is_raised = record->deferral == NULL && is_known(throttle, record);
+    if ((is_raised && !is_refresh_due(throttle, record, now_ms)) ||
+        (throttle->delivery->skips_first && !record->was_healthy)) {
+        throttle->ticket.is_repeat = is_raised;
+        records_move(&throttle->records, record, PLACE_IDLE);
+        return THROTTLE_DROP;
+    }
+    if (has_time && !is_raised) {
+        keep_own(&results);
+        return defer_alarm(throttle, record, message, sample, now_ms);
+    }
+    remember(throttle, record, sample->words, message->is_losable, now_ms);
+    return THROTTLE_DELIVER;
+}
+
+/* A null does not end a wait. If the condition holds only because a null was ignored, the device may be healthy. Set
+ * may_have_ended then, so that this alarm does not hide the next one. */
+void becomes_end_wait(const struct throttle *throttle, struct record *record) {
+    const struct sf_delivery *delivery = throttle->delivery;
+    const uint64_t *waiting = record->words + WAITING * sf_comparison_words(delivery);
+    record->may_have_ended |=
+        sf_comparisons_hold(delivery, waiting) && !sf_comparisons_hold(delivery, record->words);
+}
+
+/* ---- a wait after a restart, or for another user ----------------------------------------------------------------- */
+
+/* For a wait without saved results. If its message is not true by itself, as with `partial`, assume that the other
+ * comparisons are true. */
+static void guess_results(struct results *results) {
+    const bool is_whole = would_hold(results, false);
+    memset(results->words, 0, N_SETS * results->n * sizeof *results->words);
+    for (size_t i = 0; !is_whole && i < results->n; i++) {
+        results->words[WAITING * results->n + i] = kept_bits(results, i);
+    }
+    apply(results, false);
+}
+
+void becomes_restore_wait(const struct throttle *throttle, struct record *record,
+                          struct throttle_message *message, const uint64_t *saved) {
+    struct results results;
+    read_results(&results, throttle, record, message);
+    if (saved != NULL) {
+        memcpy(record->words, saved, N_SETS * results.n * sizeof *saved);
+    } else {
+        guess_results(&results);
+    }
+    keep_own(&results);
+    /* With skip:first, a wait begins only after a healthy message. */
+    record->was_healthy = true;
+    record->has_retained = message->is_retained;
+}
+
+/* Rules may hide the deferred message from the new user, so the next true one must begin a wait of its own
+ * (may_have_ended). If that flag is already set, the wait has had only one true message, and keeps its time. */
+void becomes_begin_again(struct throttle *throttle, struct record *record, uint64_t now_ms) {
+    const size_t n = sf_comparison_words(throttle->delivery);
+    if (!record->may_have_ended) {
+        record->may_have_ended = true;
+        record->deferral->due_ms = now_ms + (uint64_t)throttle->delivery->becomes_s * MS_PER_S;
+        records_move(&throttle->records, record, PLACE_TIMED);
+    }
+    for (uint64_t *word = record->words; word < record->words + n; word++) {
+        word[LAST] = word[WAITING * n] = word[OWN * n];
+    }
+}
+
+/* ---- the end of an alarm ----------------------------------------------------------------------------------------- */
+
+/* The record for a message that is not true. `partial` and skip:first get a new one if the message has any result.
+ * NULL: the message has no effect. */
+static struct record *record_for_untrue(struct throttle *throttle, struct throttle_message *message,
+                                        uint64_t now_ms) {
+    const uint64_t key = throttle->ticket.key;
+    struct record *record = records_find(&throttle->records, key);
+    if (record != NULL || !remembers_healthy(throttle)) {
+        bool is_outdated = message->is_replay && !throttle->delivery->keeps_results;
+        return is_outdated ? NULL : record;
+    }
+    struct results results;
+    read_results(&results, throttle, NULL, message);
+    if (has_result(&results, true) || has_result(&results, false)) {
+        record = get_record(throttle, message, key, now_ms);
+        if (record == NULL) {
+            records_count_beyond_limit(&throttle->records);
+        }
+    }
+    return record;
+}
+
+/* Update a record with a message that is not true. Returns whether the message shows that there is no alarm. */
+static bool take_results(struct throttle *throttle, struct record *record,
+                         struct throttle_message *message) {
+    const struct sf_delivery *delivery = throttle->delivery;
+    struct results results;
+    read_results(&results, throttle, record, message);
+    const bool held = holds(&results);
+    if (held && delivery->by > 0 && sample_is_near_threshold(throttle->filter, message->content)) {
+        return false;
+    }
+    if (held || delivery->keeps_results) {
+        update_record(&results, throttle, message);
+    }
+    const bool ends = !holds(&results);
+    record->was_healthy |= ends && delivery->skips_first && has_result(&results, false);
+    throttle->ticket.clears_alarm =
+        held && ends && record->deferral == NULL && record->is_delivered;
+    return held ? ends : !would_hold(&results, true);
+}
+
+void becomes_take_end(struct throttle *throttle, struct throttle_message *message,
+                      uint64_t now_ms) {
+    struct records *records = &throttle->records;
+    if (!sample_key(throttle->delivery, records->host, message, &throttle->ticket.key)) {
+        return;
+    }
+    struct record *record = record_for_untrue(throttle, message, now_ms);
+    if (record == NULL || !take_results(throttle, record, message) || message->is_replay) {
+        return;
+    }
+    /* If the retained message is still true, keep the record, so that a replay does not raise the alarm again. */
+    record->has_retained = record->has_retained && !message->is_retained;
+    record->has_ended = record->has_retained;
+    if (record->has_retained || remembers_healthy(throttle)) {
+        clear_alarm(throttle, record);
+        records_move(records, record, PLACE_IDLE);
+    } else {
+        records_remove(records, record);
+    }
+}
+
+/* Read a message as evidence for the end of an alarm: null and the words for a missing reading make no comparison
+ * false. Returns whether the message has any of these in place of a result. */
+static bool read_evidence(struct results *results, const struct throttle *throttle,
+                          struct throttle_message *message) {
+    uint64_t lacking[SF_MAX_COMPARISON_WORDS];
+    bool lacks_any = false;
+    read_results(results, throttle, NULL, message);
+    sf_comparisons_lack_readings(throttle->delivery, message->content,
+                                 (struct sf_text){message->payload, message->payload_bytes},
+                                 lacking);
+    for (size_t i = 0; i < results->n; i++) {
+        struct sf_comparison_update update = results->updates[i];
+        const uint64_t unproven = update.nulled | (lacking[i] & ~update.set & ~update.kept);
+        lacks_any |= unproven != 0;
+        update.kept |= unproven;
+        results->uncached[i] = update;
+    }
+    results->updates = results->uncached;
+    return lacks_any;
+}
+
+enum alarm_news becomes_news(const struct throttle *throttle, struct throttle_message *message,
+                             enum sf_truth truth) {
+    struct results results;
+    (void)read_evidence(&results, throttle, message);
+    if (truth != SF_FALSE || would_hold(&results, true)) {
+        return has_result(&results, true) ? NEWS_MAY_BE_BACK : NEWS_NONE;
+    }
+    const bool is_near =
+        throttle->delivery->by > 0 && sample_is_near_threshold(throttle->filter, message->content);
+    return is_near ? NEWS_NONE : NEWS_ENDED;
+}
+
+bool becomes_is_cleared(const struct throttle *throttle, struct throttle_message *message) {
+    struct results results;
+    return throttle->ticket.clears_alarm && !read_evidence(&results, throttle, message);
+}
+
+bool throttle_alarm_rests_on(const struct throttle *throttle, const uint64_t *comparisons) {
+    const struct record *record = records_find(&throttle->records, throttle->ticket.key);
+    if (record == NULL || (record->deferral == NULL && !is_known(throttle, record))) {
+        return false;
+    }
+    uint64_t others[SF_MAX_COMPARISON_WORDS];
+    for (size_t i = 0; i < sf_comparison_words(throttle->delivery); i++) {
+        others[i] = record->words[i] & ~comparisons[i];
+    }
+    return sf_comparisons_hold(throttle->delivery, record->words) &&
+           !sf_comparisons_hold(throttle->delivery, others);
+}

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Which messages of a key stay deferred with mean:, min: and max:. Only for this folder.
+ *
+ * The result of a field arrives in the newest message that has a number in it: the field's *carrier*. If the result
+ * differs from that number, the carrier arrives again after the next interval, with its own number: the *true value*.
+ * Usually the newest message carries all fields. An older one stays deferred only until it has delivered its results
+ * and true values.
+ *
+ * A message that stays deferred when its interval ends is *overdue*. Two rules keep it from outdating newer messages:
+ *
+ *  1. A message without numbers never repeats. It waits behind the overdue ones, and no newer message replaces it.
+ *  2. An overdue message brings its other fields too. The newest message with such a field is a *correction*: it
+ *     follows the overdue one, even if it has arrived before.
+ *
+ *     published in the interval   at its end                      published next   at the next end
+ *     {p:9} {p:0} {on:0}          {p:3}                           {rssi:7}         {p:0} {on:0} {rssi:7}
+ *     {p:9} {p:0,on:1} {v:5,on:0} {p:3,on:1} {v:5,on:0}           {rssi:7}         {p:0,on:1} {v:5,on:0} {rssi:7} */
+#ifndef THROTTLE_CARRIER_H
+#define THROTTLE_CARRIER_H
+
+#include "common/throttle/state.h"
+
+/* Stored in each deferral, after its words. The sets of fields are those of aggregate.h. */
+struct carrier {
+    uint32_t numbers, gaps; /* as in struct readings */
+    /* The fields whose results it must deliver, unless a newer message has a number. */
+    uint32_t results;
+    /* The fields whose numbers it must deliver, unless a newer message has any value. */
+    uint32_t true_values;
+    bool is_overdue;    /* such messages come first in their list */
+    bool is_correction; /* the message stays deferred only as a correction */
+    struct reading of[];
+};
+
+/* The size of struct carrier for these options. 0: they have no aggregates. */
+static inline size_t carrier_size(const struct sf_delivery *delivery) {
+    const size_t n = sf_delivery_n_aggregates(delivery);
+    return n == 0 ? 0 : sizeof(struct carrier) + n * sizeof(struct reading);
+}
+
+static inline struct carrier *carrier_of(const struct throttle *throttle,
+                                         struct deferral *deferral) {
+    return (struct carrier *)(deferral->words + throttle->records.n_words);
+}
+
+static inline bool carrier_is_needed(const struct carrier *carrier) {
+    return (carrier->results | carrier->true_values) != 0;
+}
+
+/* Whether no newer message makes up for this one, once it is due. */
+static inline bool carrier_must_arrive(const struct carrier *carrier) {
+    return carrier->numbers != 0 || carrier->is_overdue || carrier->is_correction;
+}
+
+/* The newest message of a record that has one. */
+struct carrier *carrier_newest(const struct throttle *throttle, const struct record *record);
+
+/* The fields in which this message has a number, and no newer one has any value. */
+uint32_t carrier_last_numbers(const struct throttle *throttle, struct deferral *deferral);
+
+/* A message arrives with results in the fields `edited`. Older ones that are still deferred will arrive after it.
+ * Returns whether it must arrive again: with a true value that a result or an older message replaces, as a correction,
+ * or so that an older message does not arrive last. */
+bool carrier_arrive(const struct throttle *throttle, const struct record *record,
+                    struct deferral *deferral, uint32_t edited);
+
+/* Whether a newer message could replace this one. Only a mirrored message replaces a mirrored one. */
+bool carrier_has_successor(const struct deferral *deferral);
+
+/* Treat all deferred messages as overdue: after a restart, or when the newest was replayed. */
+void carrier_set_overdue(const struct throttle *throttle, const struct record *record);
+
+/* Like defer_until, but keep the older messages that are still needed. The new numbers hold from `now_ms` on. */
+SF_MUST_CHECK enum throttle_outcome carrier_defer(struct throttle *throttle, struct record *record,
+                                                  const struct throttle_message *message,
+                                                  const struct sample *sample,
+                                                  const struct readings *readings, uint64_t due_ms,
+                                                  uint64_t now_ms);
+
+#endif

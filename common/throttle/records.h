@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The records of a throttle: one for each key, in a hash table, each with the deferred messages. This module alone
+ * knows the limits: it counts what is used for the client and for all clients. Each record is in one of two places:
+ *
+ *     timed    its message is due at a time; the first is found at once (a heap)
+ *     idle     it has no deferred message; the one used longest ago comes first */
+#ifndef THROTTLE_RECORDS_H
+#define THROTTLE_RECORDS_H
+
+#include "common/throttle/deferral.h"
+#include "common/throttle/throttle.h"
+
+/* What is remembered of one key. Keep it small, as there may be a million: 64 bytes, 8 for each value, and 24 more with
+ * per:. */
+struct record {
+    uint64_t key;
+    struct record *next_in_slot;
+    union {
+        struct { /* if it is idle */
+            struct record *older;
+            struct record *newer;
+        };
+        struct {                 /* if it is timed: what the heap is sorted by */
+            uint64_t heap_ms;    /* deferral->due_ms */
+            uint64_t heap_order; /* deferral->order, or an earlier value of it (records_first) */
+        };
+    };
+    struct deferral *deferral; /* the oldest; NULL: none */
+    uint64_t until_ms;         /* when the interval of `every` ends */
+    uint64_t delivered_ms;     /* when the last message was delivered */
+    unsigned epoch : 25;       /* throttle.epoch at that time; 0: nothing was delivered */
+    bool is_delivered : 1;     /* a message was delivered, and not reported lost */
+    bool is_losable : 1;       /* of that message, as in struct throttle_message */
+    bool is_mirrored : 1;      /* likewise */
+    bool has_retained : 1;     /* becomes: the retained message satisfies the expression … */
+    bool has_ended : 1;        /* … but a newer message does not */
+    bool may_have_ended : 1;   /* … or the throttle may have missed such a message */
+    bool was_healthy : 1;      /* skip:first: a message has shown that there is no alarm */
+    uint32_t place;            /* PLACE_IDLE, or PLACE_TIMED + the index in the heap */
+    /* The values that were delivered last (struct sample). With becomes: the results of its comparisons (becomes.c). */
+    uint64_t words[];
+};
+
+enum { MAX_EPOCH = (1 << 25) - 1 };
+
+enum place { PLACE_IDLE, PLACE_TIMED };
+
+/* The budgets that records are charged to. */
+enum scope { SCOPE_CLIENT, SCOPE_ALL, N_SCOPES };
+
+struct records {
+    struct throttle_host *host;
+    struct throttle_budget *budget;  /* of the client */
+    struct throttle_counts counts;   /* of this subscription */
+    struct throttle_effects effects; /* of the message that throttle_take is judging */
+    size_t n_words;                  /* compared values in each record and deferral */
+    /* Words in each record for the comparison bits of `becomes`. If there are any, n_words is 0. */
+    size_t n_comparison_words;
+    size_t aggregates_bytes; /* in each record, after its words (aggregate.h) */
+    size_t carrier_bytes;    /* in each deferral, after its words (carrier.h) */
+    bool has_topics;         /* with per:, a second table finds records by topic */
+    bool is_evictable;       /* idle records make room when a limit is reached */
+    bool is_silent;          /* its deferred messages count in host->n_watchdogs */
+    const void *subscriber;  /* for throttle_replace (peers.h); NULL: that is not used */
+    size_t n;
+    size_t n_slots;        /* a power of two, or 0 */
+    struct record **slots; /* by key, then as many by topic */
+    struct record **heap;
+    uint32_t n_timed;
+    uint32_t heap_size;
+    size_t waiting_bytes;
+    struct record *oldest; /* of the idle ones */
+    struct record *newest;
+    struct ring {
+        struct records *prev, *next; /* NULL: not in throttle_budget.evictable */
+    } rings[N_SCOPES];
+};
+
+/* Add `n`, which may be -1, to a member of throttle_counts: for the subscription, the client and all clients. */
+#define COUNT(records, member, n)                                                                  \
+    ((records)->counts.member += (uint64_t)(n), (records)->budget->counts.member += (uint64_t)(n), \
+     (records)->host->all.counts.member += (uint64_t)(n))
+
+/* A limit has kept something from being remembered. */
+static inline void records_count_beyond_limit(struct records *records) {
+    COUNT(records, beyond_limit, 1);
+    records->effects.is_beyond_limit = true;
+}
+
+/* Forget all records, and free the deferred messages. */
+void records_deinit(struct records *records);
+
+/* NULL: there is none. */
+struct record *records_find(const struct records *records, uint64_t key);
+
+/* A record of the topic with this hash, if `has_topics`. NULL: there is none. */
+struct record *records_find_topic(const struct records *records, uint64_t topic);
+
+/* The next one of the same topic. */
+struct record *records_next_of_topic(const struct records *records, struct record *record);
+
+/* Like records_find_topic, but also for a table whose keys are topics. */
+static inline struct record *records_any_of_topic(const struct records *records, uint64_t topic) {
+    return records->has_topics ? records_find_topic(records, topic) : records_find(records, topic);
+}
+
+/* The record after `record` (NULL: the first), in no order. NULL: there is none. */
+struct record *records_next(const struct records *records, const struct record *record);
+
+/* Whether the limits allow one more record without an eviction. */
+bool records_have_room(const struct records *records);
+
+/* Add an idle record, all zeros. This may evict an idle one. NULL: a limit is reached, or, if records_have_room, memory
+ * has run out. */
+SF_MUST_CHECK struct record *records_add(struct records *records, uint64_t key, uint64_t topic);
+
+/* Add a copy of a record of another table. One with a deferred message may evict an idle one. NULL: a limit is reached. */
+SF_MUST_CHECK struct record *records_add_copy(struct records *records, struct record *original,
+                                              void *(*share)(void *deferred));
+
+/* The hash of the topic that a record is filed under. 0 without `has_topics`. */
+uint64_t records_topic(const struct records *records, struct record *record);
+
+/* File a record under the topic with this hash, which its last message had. Only if `has_topics`. */
+void records_set_topic(struct records *records, struct record *record, uint64_t topic);
+
+/* Charge everything to another client. */
+void records_set_budget(struct records *records, struct throttle_budget *budget);
+
+/* Forget a record, and free its message. */
+void records_remove(struct records *records, struct record *record);
+
+/* Defer a message with these values, as the newest. `place` is a link of the record's list: the message there is
+ * replaced, or it is the end. All are due at `due_ms`. After a failure nothing has changed. */
+SF_MUST_CHECK enum throttle_outcome records_defer(struct records *records, struct record *record,
+                                                  struct deferral **place,
+                                                  const struct throttle_message *message,
+                                                  uint64_t fields, const uint64_t *words,
+                                                  uint64_t due_ms);
+
+/* Take out the deferred message at `place`, a link of the record's list. After the last one the record is idle. */
+SF_MUST_CHECK void *records_take_at(struct records *records, struct record *record,
+                                    struct deferral **place);
+
+/* Take out the oldest deferred message. */
+SF_MUST_CHECK static inline void *records_take(struct records *records, struct record *record) {
+    return records_take_at(records, record, &record->deferral);
+}
+
+/* Free all deferred messages. */
+void records_drop(struct records *records, struct record *record);
+
+/* PLACE_TIMED: put a record into the heap, by deferral->due_ms. PLACE_IDLE: make it the newest idle record. */
+void records_move(struct records *records, struct record *record, enum place place);
+
+/* When the first record is due. n_timed must not be 0. */
+static inline uint64_t records_first_ms(const struct records *records) {
+    return records->heap[0]->heap_ms;
+}
+
+/* The record that is due first. n_timed must not be 0. */
+struct record *records_first(struct records *records);
+
+#endif

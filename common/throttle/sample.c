@@ -1,0 +1,467 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "common/throttle/sample.h"
+
+#include "filter/base/hash.h"
+#include "filter/base/number.h"
+
+#include <float.h>
+#include <math.h>
+#include <string.h>
+
+/* ---- hashes ---------------------------------------------------------------------------------------------------- */
+
+/* The hash of a text. Equal texts with another `kind` have another hash. */
+static uint64_t hash(const struct throttle_host *host, uint64_t kind, const void *text,
+                     size_t bytes) {
+    const uint64_t key[2] = {host->key[0] ^ kind, host->key[1]};
+    return sf_hash(key, (struct sf_text){text, bytes});
+}
+
+/* Hash a long value once for all subscriptions. A full cache forgets its shortest value. */
+static uint64_t hash_once(const struct throttle_host *host, struct sample_cache *cache,
+                          struct sf_text text) {
+    size_t i = 0;
+    for (; i < cache->n_hashes && cache->hashes[i].text.bytes >= text.bytes; i++) {
+        const struct cached_hash *known = &cache->hashes[i];
+        if (known->text.data == text.data && known->text.bytes == text.bytes) {
+            return known->hash;
+        }
+    }
+    const uint64_t result = hash(host, 0, text.data, text.bytes);
+    if (i < N_CACHED_HASHES) {
+        cache->n_hashes += cache->n_hashes < N_CACHED_HASHES;
+        struct cached_hash *place = &cache->hashes[i];
+        memmove(place + 1, place, (cache->n_hashes - 1 - i) * sizeof *place);
+        *place = (struct cached_hash){text, result};
+    }
+    return result;
+}
+
+/* The hash of a value of the message. For a long one, `kind` is added afterwards, so that all kinds share the work. */
+static uint64_t hash_value(const struct throttle_host *host, struct throttle_message *message,
+                           uint64_t kind, struct sf_text text) {
+    enum { LONG_BYTES = 64 };
+    if (text.bytes < LONG_BYTES) {
+        return hash(host, kind, text.data, text.bytes);
+    }
+    const uint64_t result = message->cache == NULL ? hash(host, 0, text.data, text.bytes)
+                                                   : hash_once(host, message->cache, text);
+    return kind == 0 ? result : hash(host, kind, &result, sizeof result);
+}
+
+/* Encode a value in 64 bits. Up to seven bytes are stored as they are, and the last byte encodes their length, or null.
+ * Longer values are hashed. */
+static uint64_t word_of(const struct throttle_host *host, struct throttle_message *message,
+                        bool is_null, struct sf_text text) {
+    char bytes[sizeof(uint64_t)] = {0};
+    uint64_t word;
+    if (text.bytes >= sizeof bytes) {
+        return hash_value(host, message, 0, text);
+    }
+    memcpy(bytes, text.data, text.bytes);
+    bytes[sizeof bytes - 1] = (char)(1 + (is_null ? sizeof bytes : text.bytes));
+    memcpy(&word, bytes, sizeof word);
+    return word;
+}
+
+static uint64_t hash_payload(const struct throttle_host *host, struct throttle_message *message) {
+    if (message->payload_hash == 0) {
+        message->payload_hash = hash(host, 0, message->payload, message->payload_bytes);
+    }
+    return message->payload_hash;
+}
+
+/* ---- topics ---------------------------------------------------------------------------------------------------- */
+
+/* Whether per: may give two topics the same key. That can be switched off, because access control may hide one of the
+ * topics from the subscriber (docs/guarantees.md, promise 5). */
+static bool may_join_topics(const struct sf_delivery *delivery, const struct throttle_host *host) {
+    if (sf_delivery_n_aggregates(delivery) > 0) {
+        return false; /* a result would reveal the numbers of the hidden topic */
+    }
+    return !delivery->is_per_topic && host->per_topic == PER_TOPIC_OFF;
+}
+
+/* Whether the births, data and deaths of one Sparkplug node or device may share one key. */
+static bool may_join_births(const struct sf_delivery *delivery, const struct throttle_host *host) {
+    return !delivery->is_per_topic && host->per_topic != PER_TOPIC_ON;
+}
+
+static bool has_formats(const struct throttle_host *host) {
+    return host->formats != NULL && formats_has_any(host->formats);
+}
+
+enum format_role sample_role(const struct sf_delivery *delivery, const struct throttle_host *host,
+                             const struct throttle_message *message) {
+    char data_topic[BIRTH_TOPIC_BYTES];
+    if (!has_formats(host) || !may_join_births(delivery, host)) {
+        return FORMAT_OTHER;
+    }
+    return formats_role(host->formats, message->topic, data_topic);
+}
+
+/* Hash the topic when Sparkplug is configured. The hash for a birth or death depends on the subscription's
+ * options, so it is not cached in the message. Not inline: the buffer is large. */
+__attribute__((noinline)) static uint64_t
+hash_topic_with_formats(const struct sf_delivery *delivery, const struct throttle_host *host,
+                        struct throttle_message *message) {
+    char data_topic[BIRTH_TOPIC_BYTES];
+    const bool is_birth_or_death =
+        formats_role(host->formats, message->topic, data_topic) != FORMAT_OTHER;
+    if (is_birth_or_death && may_join_births(delivery, host)) {
+        return hash(host, 0, data_topic, strlen(data_topic));
+    }
+    const uint64_t result = hash(host, 0, message->topic, message->topic_bytes);
+    message->topic_hash = is_birth_or_death ? 0 : result;
+    return result;
+}
+
+uint64_t sample_hash_topic(const struct sf_delivery *delivery, const struct throttle_host *host,
+                           struct throttle_message *message) {
+    if (has_formats(host)) {
+        return hash_topic_with_formats(delivery, host, message);
+    }
+    message->topic_hash = hash(host, 0, message->topic, message->topic_bytes);
+    return message->topic_hash;
+}
+
+/* ---- the key --------------------------------------------------------------------------------------------------- */
+
+bool sample_key(const struct sf_delivery *delivery, const struct throttle_host *host,
+                struct throttle_message *message, uint64_t *key_out) {
+    uint64_t key = 0;
+    bool is_whole = sf_delivery_n(delivery, SF_LIST_PER) > 0 && may_join_topics(delivery, host);
+    for (size_t i = delivery->starts[SF_LIST_PER]; i < delivery->starts[SF_LIST_PER + 1]; i++) {
+        struct sf_text text;
+        enum sf_content content =
+            sf_read_text(message->content, delivery->slots[i], &text.data, &text.bytes);
+        if (content == SF_CONTENT_UNREADABLE) {
+            return false;
+        }
+        if (content == SF_CONTENT_MISSING || content == SF_CONTENT_NULL) {
+            is_whole = false;
+        } else {
+            key = hash_value(host, message, ~(key + i), text); /* i tells the fields apart */
+        }
+    }
+    /* Add the topic to the key, unless the message has all per: fields and topics may share a key. */
+    *key_out = is_whole ? key : key ^ sample_topic(delivery, host, message);
+    return true;
+}
+
+uint64_t sample_own_key(const struct sf_delivery *delivery, const struct throttle_host *host,
+                        struct throttle_message *message) {
+    return sample_topic(delivery, host, message) + hash_payload(host, message);
+}
+
+/* ---- values ---------------------------------------------------------------------------------------------------- */
+
+size_t sample_n_changed(const struct sf_delivery *delivery) {
+    size_t n = sf_delivery_n(delivery, SF_LIST_CHANGED);
+    return n == 0 && delivery->has_changed ? 1 : n;
+}
+
+size_t sample_n_words(const struct sf_delivery *delivery) {
+    return sample_n_changed(delivery) + sf_delivery_n(delivery, SF_LIST_UNLESS_CHANGED) +
+           (sf_delivery_n(delivery, SF_LIST_ONLY) > 0 ? 1 : 0);
+}
+
+/* False: the text is not a number. */
+static bool read_number(struct sf_text text, double *number_out) {
+    struct sf_number number = sf_number_parse(text);
+    bool is_number = number.kind != SF_NUMBER_NONE;
+    *number_out = is_number ? sf_number_to_real(number) : 0;
+    return is_number;
+}
+
+static bool has_by(const struct sf_delivery *delivery) {
+    return delivery->by > 0 || delivery->by_percent > 0;
+}
+
+/* With by:, a word is a double with all bits inverted. Other values are NaNs that contain their hash, and WORD_MISSING is
+ * a NaN too. */
+static uint64_t numeric_word(const struct throttle_host *host, struct throttle_message *message,
+                             bool is_null, struct sf_text text) {
+    enum { NAN_BITS = 13 }; /* the highest, which are all set */
+    double number;
+    uint64_t bits;
+    if (!read_number(text, &number)) {
+        return hash_value(host, message, is_null, text) >> NAN_BITS;
+    }
+    memcpy(&bits, &number, sizeof bits);
+    return ~bits;
+}
+
+double sample_number(uint64_t word) {
+    const uint64_t bits = ~word;
+    double number;
+    memcpy(&number, &bits, sizeof number);
+    return number;
+}
+
+/* Read the fields of a list into `words`. Returns their end. NULL: the payload cannot be read. */
+static inline uint64_t *read_words(const struct sf_delivery *delivery,
+                                   const struct throttle_host *host,
+                                   struct throttle_message *message, enum sf_option_list list,
+                                   uint64_t *words) {
+    for (size_t i = delivery->starts[list]; i < delivery->starts[list + 1]; i++) {
+        struct sf_text text;
+        enum sf_content content =
+            sf_read_text(message->content, delivery->slots[i], &text.data, &text.bytes);
+        if (content == SF_CONTENT_UNREADABLE) {
+            return NULL;
+        }
+        if (content == SF_CONTENT_MISSING) {
+            *words++ = WORD_MISSING;
+        } else if (list == SF_LIST_CHANGED && has_by(delivery)) {
+            *words++ = numeric_word(host, message, content == SF_CONTENT_NULL, text);
+        } else {
+            *words++ = word_of(host, message, content == SF_CONTENT_NULL, text);
+        }
+    }
+    return words;
+}
+
+/* Whether a text is a list or object without anything in it. */
+static bool is_empty_container(struct sf_text text) {
+    char first = text.data[0];
+    char last = text.data[text.bytes - 1];
+    return text.bytes > 1 && ((first == '[' && last == ']') || (first == '{' && last == '}')) &&
+           sf_text_trim((struct sf_text){text.data + 1, text.bytes - 2}).bytes == 0;
+}
+
+/* Whether a value triggers unless:. An empty text, list or object, false in any letter case, 0 and null do not. */
+static bool says_something(enum sf_content content, struct sf_text text) {
+    double number;
+    bool is_there = content == SF_CONTENT_TEXT || content == SF_CONTENT_NUMBER;
+    return is_there && text.bytes > 0 && !sf_text_is_word(text, "false") &&
+           !is_empty_container(text) && (!read_number(text, &number) || number != 0);
+}
+
+/* False: the payload cannot be read. */
+static bool read_events(const struct sf_delivery *delivery, struct sf_message *message,
+                        struct sample *sample) {
+    for (size_t i = delivery->starts[SF_LIST_UNLESS]; i < delivery->starts[SF_LIST_UNLESS + 1];
+         i++) {
+        struct sf_text text;
+        enum sf_content content =
+            sf_read_text(message, delivery->slots[i], &text.data, &text.bytes);
+        if (content == SF_CONTENT_UNREADABLE) {
+            return false;
+        }
+        sample->is_event |= says_something(content, text);
+    }
+    return true;
+}
+
+struct hasher {
+    const struct throttle_host *host;
+    struct throttle_message *message;
+    uint64_t hash;
+};
+
+static void add_to_hash(void *user, const char *text, size_t bytes) {
+    struct hasher *hasher = user;
+    hasher->hash =
+        hash_value(hasher->host, hasher->message, hasher->hash, (struct sf_text){text, bytes});
+}
+
+/* Hash the payload for a `changed` without fields. With get:, hash only what the subscriber would receive. */
+static void read_payload(const struct sf_filter *filter, const struct throttle_host *host,
+                         struct throttle_message *message, struct sample *sample) {
+    struct hasher hasher = {.host = host, .message = message};
+    enum sf_content content =
+        sf_delivery_n(sf_filter_delivery(filter), SF_LIST_GET) == 0
+            ? SF_CONTENT_UNREADABLE
+            : sf_write_payload(filter, message->content, add_to_hash, &hasher);
+    sample->words[0] = content == SF_CONTENT_TEXT ? hasher.hash : hash_payload(host, message);
+}
+
+/* ---- except:, only: and partial ---------------------------------------------------------------------------------- */
+
+_Static_assert(SF_LIST_EXCEPT + 1 == SF_LIST_ONLY && SF_LIST_ONLY + 1 == SF_LIST_PARTIAL,
+               "their slots are in a row");
+
+static bool needs_digests(const struct sf_delivery *delivery) {
+    return delivery->starts[SF_LIST_EXCEPT] < delivery->starts[SF_LIST_PARTIAL + 1];
+}
+
+/* A hash of the payload's values, without the fields of except:, and of only: too if `last` is SF_LIST_ONLY. */
+static uint64_t digest_without(const struct sf_delivery *delivery, const struct throttle_host *host,
+                               struct throttle_message *message, enum sf_option_list last) {
+    const uint32_t *ignored = delivery->slots + delivery->starts[SF_LIST_EXCEPT];
+    size_t n = (size_t)(delivery->starts[last + 1] - delivery->starts[SF_LIST_EXCEPT]);
+    struct sample_cache *cache = message->cache;
+    for (size_t i = 0; cache != NULL && i < cache->n_digests; i++) {
+        const struct cached_digest *known = &cache->digests[i];
+        if (known->n_ignored == n && memcmp(known->ignored, ignored, n * sizeof *ignored) == 0) {
+            return known->digest;
+        }
+    }
+    uint64_t digest = sf_digest_values(message->content, host->key, ignored, n);
+    if (cache != NULL && cache->n_digests < N_CACHED) {
+        cache->digests[cache->n_digests++] = (struct cached_digest){ignored, n, digest};
+    }
+    return digest;
+}
+
+static uint64_t shape_of(const struct throttle_host *host, struct throttle_message *message) {
+    uint64_t uncached = 0;
+    uint64_t *shape = message->cache == NULL ? &uncached : &message->cache->shape;
+    if (*shape == 0) {
+        *shape = sf_digest_shape(message->content, host->key);
+    }
+    return *shape;
+}
+
+/* Returns throttle_ticket.fields for a message with `partial`. `shape` is the hash of its field names.
+ *
+ * A message makes an older one obsolete if its `fields` include all bits of the older one's. Here that must happen only
+ * for equal shapes. The result therefore has 31 bits of the hash and their complement: of two different results, each
+ * has a bit that the other lacks. FIELDS_REST is always set, because messages with a common bit stay in order. */
+static uint64_t fields_of_shape(uint64_t shape) {
+    const uint64_t mask = INT32_MAX;
+    return FIELDS_REST | (~shape & mask) << 31 | (shape & mask);
+}
+
+/* False: the payload cannot be read. */
+static bool read_digests(const struct sf_delivery *delivery, const struct throttle_host *host,
+                         struct throttle_message *message, struct sample *sample) {
+    enum sf_content structure = sf_message_structure(message->content);
+    bool has_fields = structure == SF_CONTENT_TEXT;
+    if (structure == SF_CONTENT_UNREADABLE) {
+        return false;
+    }
+    if (sf_delivery_n(delivery, SF_LIST_EXCEPT) > 0 && has_fields) {
+        sample->words[0] = digest_without(delivery, host, message, SF_LIST_EXCEPT);
+    }
+    if (sf_delivery_n(delivery, SF_LIST_ONLY) > 0) {
+        /* a change in a field of except: or only: is not an event */
+        sample->words[sample_n_words(delivery) - 1] =
+            has_fields ? digest_without(delivery, host, message, SF_LIST_ONLY)
+                       : hash_payload(host, message);
+        sample->fields |= FIELDS_REST;
+        sample->is_event |= !has_fields;
+    }
+    if (delivery->has_partial) {
+        sample->fields = fields_of_shape(has_fields ? shape_of(host, message) : 0);
+    }
+    return true;
+}
+
+/* ---- the whole sample -------------------------------------------------------------------------------------------- */
+
+/* throttle_ticket.fields for `n` values: one bit for each that the message has. With more than 63, a hash of which ones
+ * it has is used instead (fields_of_shape). */
+static uint64_t fields_of(const struct sf_delivery *delivery, const struct throttle_host *host,
+                          const uint64_t *words, size_t n) {
+    if (n > 63) {
+        bool is_there[MAX_WORDS];
+        for (size_t i = 0; i < n; i++) {
+            is_there[i] = words[i] != WORD_MISSING;
+        }
+        return fields_of_shape(hash(host, 0, is_there, n * sizeof is_there[0]));
+    }
+    uint64_t fields = 0;
+    for (size_t i = 0; i < n; i++) {
+        fields |= (uint64_t)(words[i] != WORD_MISSING) << i;
+    }
+    return delivery->has_changed && fields != 0 ? fields : fields | FIELDS_REST;
+}
+
+static bool read_values(const struct sf_filter *filter, const struct throttle_host *host,
+                        struct throttle_message *message, struct sample *sample_out) {
+    const struct sf_delivery *delivery = sf_filter_delivery(filter);
+    uint64_t *end = sample_out->words;
+    if (delivery->has_changed && sf_delivery_n(delivery, SF_LIST_CHANGED) == 0) {
+        read_payload(filter, host, message, sample_out);
+        end++;
+    }
+    end = read_words(delivery, host, message, SF_LIST_CHANGED, end);
+    end = end == NULL ? NULL : read_words(delivery, host, message, SF_LIST_UNLESS_CHANGED, end);
+    if (end == NULL) {
+        return false;
+    }
+    sample_out->is_event = false;
+    sample_out->fields =
+        fields_of(delivery, host, sample_out->words, (size_t)(end - sample_out->words));
+    return read_events(delivery, message->content, sample_out) &&
+           (!needs_digests(delivery) || read_digests(delivery, host, message, sample_out));
+}
+
+static void copy_values(struct sample *to, const struct sample *from, size_t n_words) {
+    to->fields = from->fields;
+    to->is_event = from->is_event;
+    for (size_t i = 0; i < n_words; i++) {
+        to->words[i] = from->words[i];
+    }
+}
+
+bool sample_values(const struct sf_filter *filter, const struct throttle_host *host,
+                   struct throttle_message *message, struct sample *sample_out) {
+    struct sample_cache *cache = message->cache;
+    if (cache != NULL && cache->filter == filter) {
+        copy_values(sample_out, &cache->last, cache->n_words);
+        return true;
+    }
+    if (!read_values(filter, host, message, sample_out)) {
+        return false;
+    }
+    if (cache != NULL) {
+        cache->filter = filter;
+        cache->n_words = sample_n_words(sf_filter_delivery(filter));
+        copy_values(&cache->last, sample_out, cache->n_words);
+    }
+    return true;
+}
+
+void sample_unreadable(const struct sf_delivery *delivery, const struct throttle_host *host,
+                       struct throttle_message *message, struct sample *sample_out) {
+    memset(sample_out->words, WORD_MISSING, sizeof sample_out->words);
+    sample_out->fields =
+        delivery->has_partial ? fields_of_shape(hash_payload(host, message)) : THROTTLE_ALL_FIELDS;
+}
+
+/* ---- comparing --------------------------------------------------------------------------------------------------- */
+
+/* A bound for the rounding error of a - b. It lets 12345678.1 and 12345678.2 count as differing by 0.1. */
+static double rounding(double a, double b) {
+    return (fabs(a) + fabs(b)) * DBL_EPSILON;
+}
+
+/* Whether two unequal words differ by as much as by: demands. If one is not a number, they always do. */
+static bool differs_by(const struct sf_delivery *delivery, uint64_t word, uint64_t old_word) {
+    double number = sample_number(word);
+    double old = sample_number(old_word);
+    if (isnan(number) || isnan(old)) {
+        return true;
+    }
+    double distance = fabs(number - old) + rounding(number, old);
+    return number != old && distance >= delivery->by &&
+           distance >= fabs(old) * (delivery->by_percent / 100);
+}
+
+bool sample_has_changed(const struct sf_delivery *delivery, const uint64_t *words,
+                        const uint64_t *old_words) {
+    for (size_t i = 0, n = sample_n_changed(delivery); i < n; i++) {
+        if (sample_differs(&words[i], &old_words[i], 1) &&
+            (!has_by(delivery) || differs_by(delivery, words[i], old_words[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool sample_is_near_threshold(const struct sf_filter *filter, struct sf_message *message) {
+    const struct sf_delivery *delivery = sf_filter_delivery(filter);
+    struct sf_text text;
+    double number;
+    (void)sf_read_text(message, sf_filter_field(filter, 0), &text.data, &text.bytes);
+    if (!read_number(text, &number)) {
+        return false;
+    }
+    double distance = fabs(number - delivery->threshold);
+    double error = rounding(number, delivery->threshold);
+    return delivery->includes_threshold ? distance - error <= delivery->by
+                                        : distance + error < delivery->by;
+}

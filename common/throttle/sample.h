@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * What the options of a filter read from a message: the key that it belongs to, and the values that are compared with
+ * those delivered last. */
+#ifndef THROTTLE_SAMPLE_H
+#define THROTTLE_SAMPLE_H
+
+#include "common/throttle/aggregate.h"
+#include "common/throttle/throttle.h"
+#include "filter/host.h"
+
+enum { MAX_WORDS = 2 * SF_MAX_OPTION_FIELDS + 1, WORD_MISSING = 0 };
+
+/* The bit in throttle_ticket.fields that stands for the rest of a message, apart from its compared fields. */
+#define FIELDS_REST (UINT64_C(1) << 63)
+
+/* The compared values of a message, each encoded or hashed as a *word* of 64 bits. First come the fields of `changed`,
+ * or one word for the whole payload if it names none. Then come the values whose change is delivered at once: the
+ * fields of unless:changed, and one word for all fields that only: does not name. */
+struct sample {
+    uint64_t key;
+    /* One bit for each compared field that the message has. With `partial`: equal for messages with the same field
+     * names. The ticket gets this value. */
+    uint64_t fields;
+    bool is_event; /* deliver the message at once, whatever was delivered before */
+    uint64_t words[MAX_WORDS];
+};
+
+enum {
+    N_CACHED = 16,
+    N_CACHED_HASHES = 512, /* nested objects overlap, so a message can have many long values */
+};
+
+/* The numbers of a message in the fields of spike:. */
+struct spike_numbers {
+    const struct sf_delivery *delivery; /* whose fields these are; NULL: nobody's */
+    uint64_t present;                   /* one bit for each field that has a number */
+    double of[SF_MAX_OPTION_FIELDS];
+};
+
+/* Results for the current message. The first subscription that needs one calculates it, and later ones reuse it. */
+struct sample_cache {
+    const struct sf_filter *filter; /* whose values are in `last`; NULL: nobody's */
+    uint64_t shape;                 /* sf_digest_shape; 0: not needed yet */
+    size_t n_hashes;
+    size_t n_digests;
+    struct cached_hash { /* of a long value, which is known by its address; the longest first */
+        struct sf_text text;
+        uint64_t hash;
+    } hashes[N_CACHED_HASHES];
+    struct cached_digest { /* sf_digest_values */
+        const uint32_t *ignored;
+        size_t n_ignored;
+        uint64_t digest;
+    } digests[N_CACHED];
+    size_t n_words; /* of `last` */
+    struct sample last;
+    const struct sf_delivery *compared; /* whose comparisons are in `updates`; NULL: nobody's */
+    struct sf_comparison_update updates[SF_MAX_COMPARISON_WORDS];
+    const struct sf_delivery *aggregated; /* whose fields are in `readings`; NULL: nobody's */
+    struct readings readings;
+    struct spike_numbers spike;
+};
+
+/* Call this for each message, and when a filter was freed. Returns `cache`. */
+static inline struct sample_cache *sample_cache_clear(struct sample_cache *cache) {
+    cache->filter = NULL;
+    cache->compared = NULL;
+    cache->aggregated = NULL;
+    cache->spike.delivery = NULL;
+    cache->shape = 0;
+    cache->n_hashes = 0;
+    cache->n_digests = 0;
+    return cache;
+}
+
+/* How many words of a sample belong to `changed`, and how many it has in all. */
+size_t sample_n_changed(const struct sf_delivery *delivery);
+size_t sample_n_words(const struct sf_delivery *delivery);
+
+/* Whether these options treat the message as a birth or death. */
+enum format_role sample_role(const struct sf_delivery *delivery, const struct throttle_host *host,
+                             const struct throttle_message *message);
+
+/* The slow part of sample_topic. */
+uint64_t sample_hash_topic(const struct sf_delivery *delivery, const struct throttle_host *host,
+                           struct throttle_message *message);
+
+/* The hash of the topic, or for a birth or death that of its DATA topic. Without per: this is the key. */
+static inline uint64_t sample_topic(const struct sf_delivery *delivery,
+                                    const struct throttle_host *host,
+                                    struct throttle_message *message) {
+    return message->topic_hash != 0 ? message->topic_hash
+                                    : sample_hash_topic(delivery, host, message);
+}
+
+/* Find out to which key a message belongs. False: the payload cannot be read. */
+bool sample_key(const struct sf_delivery *delivery, const struct throttle_host *host,
+                struct throttle_message *message, uint64_t *key_out);
+
+/* A substitute key for a message whose per: fields cannot be read. It is a hash of topic and payload. */
+uint64_t sample_own_key(const struct sf_delivery *delivery, const struct throttle_host *host,
+                        struct throttle_message *message);
+
+/* Read all values. False: the payload cannot be read. */
+bool sample_values(const struct sf_filter *filter, const struct throttle_host *host,
+                   struct throttle_message *message, struct sample *sample_out);
+
+/* Make the sample of an unreadable message: all values are missing, and the key stays. With `partial`, only an equal
+ * payload has the same `fields`. */
+void sample_unreadable(const struct sf_delivery *delivery, const struct throttle_host *host,
+                       struct throttle_message *message, struct sample *sample_out);
+
+/* Whether one of `n` values is there and differs from the old one. */
+static inline bool sample_differs(const uint64_t *words, const uint64_t *old_words, size_t n) {
+    for (size_t i = 0; i < n; i++) {
+        if (words[i] != old_words[i] && words[i] != WORD_MISSING) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The same for the values of `changed`, where numbers must differ by as much as by: says. */
+bool sample_has_changed(const struct sf_delivery *delivery, const uint64_t *words,
+                        const uint64_t *old_words);
+
+/* The number in a word of `changed` with by:. NaN: the field is missing, or is not a number. */
+double sample_number(uint64_t word);
+
+/* What the message says about the comparisons of `becomes`. The result is in its cache, or else in `uncached`. */
+static inline const struct sf_comparison_update *
+sample_comparisons(const struct sf_delivery *delivery, struct throttle_message *message,
+                   struct sf_comparison_update uncached[SF_MAX_COMPARISON_WORDS]) {
+    struct sample_cache *cache = message->cache;
+    if (cache == NULL) {
+        sf_comparisons_read(delivery, message->content, uncached);
+        return uncached;
+    }
+    if (cache->compared != delivery) {
+        sf_comparisons_read(delivery, message->content, cache->updates);
+        cache->compared = delivery;
+    }
+    return cache->updates;
+}
+
+/* Hysteresis: whether a message for which the expression is false is still closer to its threshold than by: says. */
+bool sample_is_near_threshold(const struct sf_filter *filter, struct sf_message *message);
+
+#endif

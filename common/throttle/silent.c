@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * A record stays after its alarm. So neither a replay of the retained message nor, with `changed`, the same value starts
+ * the watchdog again. */
+#include "common/throttle/silent.h"
+
+#include <string.h>
+
+/* The values of a key's last sign of life. */
+static const uint64_t *last_values(const struct throttle *throttle, const struct record *record) {
+    static const uint64_t nothing[MAX_WORDS];
+    if (record == NULL || !is_up_to_date(throttle, record)) {
+        return nothing;
+    }
+    return record->deferral != NULL ? record->deferral->words : record->words;
+}
+
+/* With `changed`: read the values of a message, and return whether they differ from the last sign of life. Fields that
+ * the message lacks get their old values. */
+static bool read_change(struct throttle *throttle, struct throttle_message *message,
+                        struct sample *sample) {
+    if (!sample_values(throttle->filter, throttle->records.host, message, sample)) {
+        return false;
+    }
+    struct record *record = find_record(throttle, message, sample->key);
+    const uint64_t *last = last_values(throttle, record);
+    if (!sample_has_changed(throttle->delivery, sample->words, last)) {
+        COUNT(&throttle->records, unchanged, record != NULL);
+        if (record != NULL && record->deferral == NULL) {
+            records_move(&throttle->records, record, PLACE_IDLE); /* evict it last */
+        }
+        return false;
+    }
+    for (size_t i = 0; i < throttle->n_changed; i++) {
+        if (sample->words[i] == WORD_MISSING) {
+            sample->words[i] = last[i];
+        }
+    }
+    sample->fields = FIELDS_REST; /* the alarms of a key stay in order, whatever fields they have */
+    return true;
+}
+
+enum throttle_answer silent_take(struct throttle *throttle, struct throttle_message *message,
+                                 struct sample *sample, uint64_t now_ms) {
+    if (is_no_sign_of_life(throttle, message) ||
+        (throttle->delivery->has_changed && !read_change(throttle, message, sample))) {
+        return THROTTLE_DROP;
+    }
+    uint64_t due_ms = now_ms + (uint64_t)throttle->delivery->silent_s * MS_PER_S;
+    struct record *record = get_record(throttle, message, sample->key, now_ms);
+    if (message->is_replay && record != NULL && is_up_to_date(throttle, record)) {
+        return THROTTLE_DROP;
+    }
+    if (record != NULL && record->deferral != NULL) {
+        record->deferral->was_restored = false;
+    }
+    if (record != NULL && defer_until(throttle, record, message, sample, due_ms) == THROTTLE_OK) {
+        return THROTTLE_DEFER;
+    }
+    records_count_beyond_limit(&throttle->records);
+    if (record != NULL && record->deferral != NULL) {
+        /* Keep the older message, with the new time and values: the alarm must come. */
+        record->deferral->due_ms = due_ms;
+        memcpy(record->deferral->words, sample->words, throttle->n_changed * sizeof *sample->words);
+        records_move(&throttle->records, record, PLACE_TIMED);
+        return THROTTLE_DEFER;
+    }
+    if (record != NULL) {
+        records_remove(&throttle->records, record);
+    }
+    return THROTTLE_DROP;
+}

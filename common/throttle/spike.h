@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The option spike:, which drops single false readings. A message *jumps* if one of its numbers is too far from the last
+ * that was accepted. Of several jumps in a row, only the first is dropped.
+ *
+ * The accepted numbers are in a table of their own, throttle.spikes, because the other options remove their records when
+ * those have expired. A number stays until its topic is retired, its reader changes, or a limit evicts it. */
+#ifndef THROTTLE_SPIKE_H
+#define THROTTLE_SPIKE_H
+
+#include "common/throttle/state.h"
+
+/* Make the table, once throttle->records is set up. The other functions need it. NULL: out of memory. */
+SF_MUST_CHECK struct records *spike_new_table(const struct throttle *throttle);
+
+/* Learn from a message. True: drop it, as if it had never been published. */
+SF_MUST_CHECK bool spike_take(struct throttle *throttle, struct throttle_message *message);
+
+struct spike_jump {
+    uint32_t slot; /* of the field */
+    double number, accepted, limit;
+};
+
+/* Find the first field in which a message jumps, without learning from it. False: there is none. */
+bool spike_find_jump(const struct throttle *throttle, struct throttle_message *message,
+                     struct spike_jump *jump_out);
+
+void spike_forget_topic(struct throttle *throttle, struct throttle_message *message);
+void spike_forget_all(struct throttle *throttle);
+
+#endif

@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * The inside of a throttle, and what all delivery options do with its records. Only for this folder. */
+#ifndef THROTTLE_STATE_H
+#define THROTTLE_STATE_H
+
+#include "common/throttle/records.h"
+#include "common/throttle/sample.h"
+
+enum { MS_PER_S = 1000 };
+
+struct throttle {
+    struct sf_filter *filter;
+    const struct sf_delivery *delivery;
+    struct records *spikes; /* the numbers of spike: (spike.h); NULL without that option */
+    struct records records;
+    struct throttle_ticket ticket;
+    size_t n_changed; /* how many of the words are those of `changed` */
+    throttle_early_fn *send_early;
+    void *user;
+    /* throttle_forget_values starts a new `epoch`, and throttle_forget also sets `first_epoch` to it. A record's values
+     * count only if it has the current epoch, and its interval only if its epoch is at least `first_epoch`. */
+    uint32_t epoch;
+    uint32_t first_epoch;
+    bool has_losable;      /* a losable message was delivered since throttle_lost_since */
+    bool counts_all;       /* it has aggregates, but neither unless: nor only: */
+    bool has_numbers;      /* a number may have been stored since throttle_forget_numbers */
+    bool watches_commands; /* the topic filter names Sparkplug commands */
+    bool is_resubscribed;  /* throttle_forget was called */
+    bool is_ending;        /* throttle_end_every */
+};
+
+/* ---- messages -------------------------------------------------------------------------------------------------- */
+
+static inline enum format_role role_of(const struct throttle *throttle,
+                                       const struct throttle_message *message) {
+    return message->topic_hash != 0
+               ? FORMAT_OTHER
+               : sample_role(throttle->delivery, throttle->records.host, message);
+}
+
+/* Whether `silent` ignores a message. A death is no sign of life, and a command does not come from the device. Neither
+ * arms nor stops a watchdog. */
+static inline bool is_no_sign_of_life(const struct throttle *throttle,
+                                      const struct throttle_message *message) {
+    if (throttle->delivery->silent_s == 0) {
+        return false;
+    }
+    return role_of(throttle, message) == FORMAT_DEATH ||
+           (!throttle->watches_commands &&
+            formats_is_command(throttle->records.host->formats, message->topic));
+}
+
+/* Whether the message is a Sparkplug birth or death under `every`, which never defers those. */
+static inline bool skips_interval(const struct throttle *throttle,
+                                  const struct throttle_message *message) {
+    return throttle->delivery->every_s > 0 && role_of(throttle, message) != FORMAT_OTHER;
+}
+
+static inline uint64_t topic_hash_of(const struct throttle *throttle,
+                                     struct throttle_message *message) {
+    return sample_topic(throttle->delivery, throttle->records.host, message);
+}
+
+/* ---- records --------------------------------------------------------------------------------------------------- */
+
+static inline bool has_aggregates(const struct throttle *throttle) {
+    return throttle->records.aggregates_bytes > 0;
+}
+
+static inline struct aggregates *aggregates_of(const struct throttle *throttle,
+                                               struct record *record) {
+    return (struct aggregates *)(record->words + throttle->records.n_words);
+}
+
+/* Whether the record's last delivery still counts: it was neither lost nor forgotten. */
+static inline bool is_known(const struct throttle *throttle, const struct record *record) {
+    return record->is_delivered && record->epoch == throttle->epoch;
+}
+
+/* Whether an interval of `every` has begun, and is not forgotten. */
+static inline bool has_interval(const struct throttle *throttle, const struct record *record) {
+    return record->epoch >= throttle->first_epoch;
+}
+
+static inline bool is_running(const struct throttle *throttle, const struct record *record,
+                              uint64_t now_ms) {
+    return now_ms < record->until_ms && has_interval(throttle, record);
+}
+
+static inline bool is_alarm(const struct throttle *throttle) {
+    return sf_delivery_has_alarms(throttle->delivery);
+}
+
+/* Whether a record knows at least as much as the retained message of its topic. */
+static inline bool is_up_to_date(const struct throttle *throttle, const struct record *record) {
+    return record->deferral != NULL || is_known(throttle, record) || record->has_ended;
+}
+
+/* Whether the time of refresh: has passed since the last delivery. */
+static inline bool is_refresh_due(const struct throttle *throttle, const struct record *record,
+                                  uint64_t now_ms) {
+    uint64_t refresh_ms = (uint64_t)throttle->delivery->refresh_s * MS_PER_S;
+    return refresh_ms > 0 && now_ms >= record->delivered_ms + refresh_ms;
+}
+
+/* Whether `becomes` keeps a record for a key that has no alarm. */
+static inline bool remembers_healthy(const struct throttle *throttle) {
+    return throttle->delivery->keeps_results || throttle->delivery->skips_first;
+}
+
+/* Whether the next message would be treated the same without this idle record. */
+static inline bool is_useless(const struct throttle *throttle, const struct record *record,
+                              uint64_t now_ms) {
+    const struct sf_delivery *delivery = throttle->delivery;
+    if (is_running(throttle, record, now_ms) || record->has_retained ||
+        remembers_healthy(throttle) || has_aggregates(throttle)) {
+        return false;
+    }
+    if (!is_known(throttle, record)) {
+        return true;
+    }
+    /* After the refresh time the next message is delivered anyway. But with several `changed` fields the record is
+     * still needed, for the fields which that message lacks. */
+    bool is_refreshed =
+        is_refresh_due(throttle, record, now_ms) && sf_delivery_n(delivery, SF_LIST_CHANGED) <= 1;
+    return !is_alarm(throttle) && (!delivery->has_changed || is_refreshed) &&
+           throttle->records.n_words == throttle->n_changed;
+}
+
+/* Find the record of a key. With per:, also file it under the topic of a message that is not a replay. NULL: there is
+ * none. */
+static inline struct record *find_record(struct throttle *throttle,
+                                         struct throttle_message *message, uint64_t key) {
+    struct records *records = &throttle->records;
+    struct record *record = records_find(records, key);
+    if (records->has_topics && record != NULL && !message->is_replay) {
+        records_set_topic(records, record, topic_hash_of(throttle, message));
+    }
+    return record;
+}
+
+/* Like find_record, but add an empty, idle record if there is none. NULL: a limit is reached. */
+static inline struct record *get_record(struct throttle *throttle, struct throttle_message *message,
+                                        uint64_t key, uint64_t now_ms) {
+    struct records *records = &throttle->records;
+    struct record *record = find_record(throttle, message, key);
+    if (record != NULL) {
+        return record;
+    }
+    /* Remove two useless records for each new one, so the table shrinks again when topics come and go. */
+    for (size_t i = 0; i < 2; i++) {
+        if (records->oldest != NULL && is_useless(throttle, records->oldest, now_ms)) {
+            records_remove(records, records->oldest);
+        }
+    }
+    return records_add(records, key, topic_hash_of(throttle, message));
+}
+
+/* The link to the deferred message that a new one would replace. It leads to NULL if there is none. */
+static inline struct deferral **place_for(const struct throttle *throttle, struct record *record,
+                                          const struct throttle_message *message,
+                                          const struct sample *sample) {
+    struct deferral **place = &record->deferral;
+    while (*place != NULL &&
+           ((*place)->is_mirrored != message->is_mirrored ||
+            (throttle->delivery->has_partial && (*place)->fields != sample->fields))) {
+        place = &(*place)->newer;
+    }
+    return place;
+}
+
+static inline enum throttle_outcome defer_until(struct throttle *throttle, struct record *record,
+                                                const struct throttle_message *message,
+                                                const struct sample *sample, uint64_t due_ms) {
+    return records_defer(&throttle->records, record, place_for(throttle, record, message, sample),
+                         message, sample->fields, sample->words, due_ms);
+}
+
+/* The ticket of an alarm, or of a deferred message. */
+static inline struct throttle_ticket due_ticket(const struct throttle *throttle, uint64_t key,
+                                                uint64_t fields) {
+    return (struct throttle_ticket){
+        .key = key, .fields = fields, .is_event = is_alarm(throttle), .is_owed = true};
+}
+
+/* Remember what is delivered now. Fields that the message lacks keep their old values. */
+static inline void remember(struct throttle *throttle, struct record *record, const uint64_t *words,
+                            bool is_losable, uint64_t now_ms) {
+    bool keeps_old = is_known(throttle, record);
+    for (size_t i = 0; i < throttle->records.n_words; i++) {
+        if (words[i] != WORD_MISSING || !keeps_old) {
+            record->words[i] = words[i];
+        }
+    }
+    if (!is_running(throttle, record, now_ms)) {
+        record->until_ms = now_ms + (uint64_t)throttle->delivery->every_s * MS_PER_S;
+    }
+    record->delivered_ms = now_ms;
+    record->epoch = throttle->epoch & MAX_EPOCH;
+    record->is_delivered = true;
+    record->is_losable = is_losable;
+    throttle->has_losable |= is_losable;
+    if (record->deferral == NULL) {
+        records_move(&throttle->records, record, PLACE_IDLE);
+    }
+}
+
+#endif

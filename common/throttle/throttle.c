@@ -1,0 +1,543 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Decides what a subscriber gets. `every` and `changed` are in pace.c, alarms in becomes.c and silent.c. */
+#include "common/throttle/throttle.h"
+
+#include "common/throttle/alarm_memory.h"
+#include "common/throttle/becomes.h"
+#include "common/throttle/carrier.h"
+#include "common/throttle/pace.h"
+#include "common/throttle/results.h"
+#include "common/throttle/silent.h"
+#include "common/throttle/spike.h"
+#include "common/throttle/state.h"
+
+#include <stdlib.h>
+
+/* ---- messages -------------------------------------------------------------------------------------------------- */
+
+/* Whether the message has values for get:. SF_CONTENT_TEXT: it has, or there is no get:. Consecutive subscribers with
+ * the same filter reuse a positive answer. */
+static enum sf_content find_values(const struct throttle *throttle,
+                                   struct throttle_message *message) {
+    if (sf_delivery_n(throttle->delivery, SF_LIST_GET) == 0) {
+        return SF_CONTENT_TEXT;
+    }
+    if (message->has_values_for == throttle->filter) {
+        return SF_CONTENT_TEXT;
+    }
+    enum sf_content content =
+        sf_write_payload(throttle->filter, message->content, sf_write_nothing, NULL);
+    if (content == SF_CONTENT_TEXT) {
+        message->has_values_for = throttle->filter;
+    }
+    return content;
+}
+
+static void forget_topic(struct throttle *throttle, struct throttle_message *message) {
+    for (uint64_t key; throttle_retire_key(throttle, message, &key);) {
+    }
+}
+
+static uint64_t topic_key(const struct throttle *throttle, struct throttle_message *message) {
+    bool has_one = throttle->records.has_topics && !is_alarm(throttle);
+    return has_one ? ~topic_hash_of(throttle, message) : 0;
+}
+
+/* With per:, a message without a key may hold the newest value of any key on its topic. Send the topic's deferred
+ * messages first, and forget its records. */
+static void take_keyless(struct throttle *throttle, struct throttle_message *message,
+                         uint64_t now_ms) {
+    if (throttle->ticket.topic_key == 0 || message->is_replay) {
+        return;
+    }
+    results_report_unread(throttle, message);
+    pace_release_topic(throttle, topic_hash_of(throttle, message), now_ms);
+    forget_topic(throttle, message);
+    throttle->ticket.key = throttle->ticket.topic_key;
+    throttle->ticket.fields = THROTTLE_ALL_FIELDS;
+}
+
+static enum throttle_answer take_true(struct throttle *throttle, struct throttle_message *message,
+                                      uint64_t now_ms) {
+    const struct sf_delivery *delivery = throttle->delivery;
+    struct sample sample;
+    sample.fields = FIELDS_REST;
+    enum sf_content content = find_values(throttle, message);
+    if (content == SF_CONTENT_MISSING) {
+        becomes_take_untrue(throttle, message, now_ms);
+        results_take_gaps(throttle, message, now_ms);
+        return THROTTLE_DROP;
+    }
+    throttle->ticket.topic_key = topic_key(throttle, message);
+    /* With per:, a birth or death follows the deferred messages of all keys of its node or device. */
+    if ((throttle->records.has_topics && skips_interval(throttle, message)) ||
+        !sample_key(delivery, throttle->records.host, message, &sample.key)) {
+        take_keyless(throttle, message, now_ms);
+        /* Without a key no timer can run. Options with a timer drop the message, which would be a false alarm now. */
+        return delivery->silent_s > 0 || delivery->becomes_s > 0 ? THROTTLE_DROP : THROTTLE_DELIVER;
+    }
+    throttle->ticket.key = sample.key;
+    if (delivery->silent_s > 0) {
+        return silent_take(throttle, message, &sample, now_ms);
+    }
+    if (delivery->every_s > 0 || delivery->has_changed) {
+        return pace_take(throttle, message, &sample, content == SF_CONTENT_TEXT, now_ms);
+    }
+    return delivery->has_becomes ? becomes_take(throttle, message, &sample, now_ms)
+                                 : THROTTLE_DELIVER;
+}
+
+bool throttle_retire_key(struct throttle *throttle, struct throttle_message *message,
+                         uint64_t *key_out) {
+    struct records *records = &throttle->records;
+    struct record *record = records_any_of_topic(records, topic_hash_of(throttle, message));
+    if (record == NULL) {
+        return false;
+    }
+    *key_out = record->key;
+    records_remove(records, record);
+    return true;
+}
+
+/* Handle an empty retained message: forget its topic. Deliver it if it is true, but never as an alarm. */
+static enum throttle_answer take_deletion(struct throttle *throttle,
+                                          struct throttle_message *message, enum sf_truth truth) {
+    struct throttle_ticket *ticket = &throttle->ticket;
+    forget_topic(throttle, message);
+    ticket->topic_key = topic_key(throttle, message);
+    ticket->key = ticket->topic_key != 0 ? ticket->topic_key : topic_hash_of(throttle, message);
+    ticket->fields = THROTTLE_ALL_FIELDS;
+    return truth == SF_TRUE && !is_alarm(throttle) ? THROTTLE_DELIVER : THROTTLE_DROP;
+}
+
+/* spike: without another option that remembers. Like a plain filter it tracks no message, not even a deletion: if that
+ * were sent again, it could follow a newer value. */
+static enum throttle_answer take_untracked(struct throttle *throttle,
+                                           struct throttle_message *message, enum sf_truth truth) {
+    if (truth != SF_TRUE) {
+        return THROTTLE_DROP;
+    }
+    const bool lacks_values = !throttle_retires(throttle->delivery, message, truth) &&
+                              find_values(throttle, message) == SF_CONTENT_MISSING;
+    return lacks_values ? THROTTLE_DROP : THROTTLE_DELIVER;
+}
+
+static enum throttle_answer take(struct throttle *throttle, struct throttle_message *message,
+                                 enum sf_truth truth, uint64_t now_ms) {
+    if (throttle->spikes != NULL) {
+        if (throttle_retires(throttle->delivery, message, truth)) {
+            spike_forget_topic(throttle, message);
+        } else if (spike_take(throttle, message)) {
+            throttle->ticket.is_spike = true;
+            return THROTTLE_DROP;
+        }
+        if (!sf_delivery_tracks(throttle->delivery)) {
+            return take_untracked(throttle, message, truth);
+        }
+    }
+    if (throttle_retires(throttle->delivery, message, truth)) {
+        return take_deletion(throttle, message, truth);
+    }
+    if (truth == SF_TRUE ||
+        (throttle->delivery->keeps_results && becomes_is_completed(throttle, message))) {
+        return take_true(throttle, message, now_ms);
+    }
+    if (truth == SF_UNKNOWN) {
+        results_take_gaps(throttle, message, now_ms);
+    }
+    becomes_take_untrue(throttle, message, now_ms);
+    return THROTTLE_DROP;
+}
+
+struct throttle_result throttle_take(struct throttle *throttle, struct throttle_message *message,
+                                     enum sf_truth truth, uint64_t now_ms) {
+    throttle->ticket = (struct throttle_ticket){.is_mirrored = message->is_mirrored};
+    throttle->records.effects = (struct throttle_effects){0};
+    const enum throttle_answer answer = take(throttle, message, truth, now_ms);
+    return (struct throttle_result){answer, throttle->records.effects};
+}
+
+/* ---- deferred messages ------------------------------------------------------------------------------------------- */
+
+uint64_t throttle_next_ms(const struct throttle *throttle) {
+    if (throttle->records.n_timed == 0) {
+        return THROTTLE_NEVER;
+    }
+    return throttle->is_ending ? 0 : records_first_ms(&throttle->records);
+}
+
+void *throttle_due(struct throttle *throttle, uint64_t now_ms) {
+    if (throttle->records.n_timed == 0 || throttle_next_ms(throttle) > now_ms) {
+        return NULL;
+    }
+    struct record *record = records_first(&throttle->records);
+    if (throttle->delivery->has_becomes) {
+        becomes_end_wait(throttle, record);
+    }
+    if (has_aggregates(throttle)) {
+        return pace_take_results(throttle, record, now_ms);
+    }
+    return pace_take_due(throttle, record, &throttle->ticket, now_ms);
+}
+
+void throttle_on_early(struct throttle *throttle, throttle_early_fn *send, void *user) {
+    throttle->send_early = send;
+    throttle->user = user;
+}
+
+/* ---- what became of a message ------------------------------------------------------------------------------------ */
+
+const struct throttle_ticket *throttle_ticket(const struct throttle *throttle) {
+    return &throttle->ticket;
+}
+
+void throttle_sent(struct throttle *throttle, uint64_t key, uint64_t now_ms) {
+    struct record *record = records_find(&throttle->records, key);
+    if (record == NULL || !has_interval(throttle, record)) {
+        return;
+    }
+    throttle->has_losable |= record->is_losable;
+    record->delivered_ms = now_ms;
+    if (has_aggregates(throttle)) {
+        return; /* intervals keep their length, so that all results weigh the same */
+    }
+    record->until_ms = now_ms + (uint64_t)throttle->delivery->every_s * MS_PER_S;
+    /* Postpone the key's next deferred message to the end of the new interval. With `partial`, messages that are
+     * already due stay due. */
+    if (record->deferral != NULL && throttle->delivery->every_s > 0 &&
+        !(throttle->delivery->has_partial && record->deferral->due_ms <= now_ms)) {
+        record->deferral->due_ms = record->until_ms;
+        records_move(&throttle->records, record, PLACE_TIMED);
+    }
+}
+
+bool throttle_relies_on(const struct throttle *throttle, const struct throttle_ticket *ticket) {
+    const struct sf_delivery *delivery = throttle->delivery;
+    if (delivery->has_changed && !is_alarm(throttle) && ticket->fields == FIELDS_REST) {
+        /* An event without the fields of `changed` has left the remembered values as they were. */
+        return ticket->is_mirrored || delivery->refresh_s > 0 ||
+               sf_delivery_n(delivery, SF_LIST_ONLY) > 0;
+    }
+    /* If a message has no compared field, any newer message makes up for its loss. */
+    return ticket->fields != 0;
+}
+
+void throttle_lost(struct throttle *throttle, uint64_t key) {
+    struct record *record = records_find(&throttle->records, key);
+    if (record == NULL) {
+        return;
+    }
+    record->is_delivered = false;
+    if (record->deferral == NULL && is_useless(throttle, record, record->delivered_ms)) {
+        records_remove(&throttle->records, record);
+    }
+}
+
+void throttle_lost_since(struct throttle *throttle, uint64_t since_ms) {
+    struct record *record = NULL;
+    while (throttle->has_losable && (record = records_next(&throttle->records, record)) != NULL) {
+        if (record->is_losable && record->delivered_ms >= since_ms) {
+            record->is_delivered = false;
+        }
+    }
+    throttle->has_losable = false;
+}
+
+/* ---- when the subscription changes ------------------------------------------------------------------------------- */
+
+void throttle_forget_values(struct throttle *throttle) {
+    if (!is_alarm(throttle)) {
+        throttle->epoch = throttle->epoch % MAX_EPOCH + 1;
+    }
+}
+
+void throttle_forget(struct throttle *throttle) {
+    throttle_forget_values(throttle);
+    throttle->first_epoch = throttle->epoch;
+    throttle->is_resubscribed = true;
+    if (throttle->records.subscriber != NULL && throttle->records.n_timed > 0) {
+        struct throttle_host *host = throttle->records.host;
+        host->peers.forgotten = host->last_order;
+    }
+}
+
+bool throttle_end_every(struct throttle *throttle, bool is_ending) {
+    throttle->is_ending = is_ending && throttle->delivery->every_s > 0;
+    return throttle->is_ending && throttle->records.n_timed > 0;
+}
+
+void throttle_set_budget(struct throttle *throttle, struct throttle_budget *budget) {
+    records_set_budget(&throttle->records, budget);
+    if (throttle->spikes != NULL) {
+        records_set_budget(throttle->spikes, budget);
+    }
+}
+
+void throttle_forget_numbers(struct throttle *throttle) {
+    struct record *record = NULL;
+    while (throttle->has_numbers && (record = records_next(&throttle->records, record)) != NULL) {
+        results_forget(throttle, record);
+    }
+    throttle->has_numbers = false;
+    if (throttle->spikes != NULL) {
+        spike_forget_all(throttle);
+    }
+}
+
+static uint64_t last_event_ms(const struct record *record) {
+    return record->deferral == NULL ? record->delivered_ms : record->deferral->due_ms;
+}
+
+bool throttle_give_up_topic(struct throttle *throttle) {
+    struct records *records = &throttle->records;
+    if (!is_alarm(throttle) || records->is_evictable || records->oldest == NULL) {
+        return false;
+    }
+    records_remove(records, records->oldest);
+    records_count_beyond_limit(records);
+    return true;
+}
+
+/* false: a limit is reached. */
+static bool merge_record(struct throttle *throttle, const struct throttle *from,
+                         struct record *original, void *(*share)(void *deferred)) {
+    throttle->has_losable |= from->has_losable;
+    throttle->has_numbers |= from->has_numbers;
+    struct record *own = records_find(&throttle->records, original->key);
+    if (own != NULL && last_event_ms(own) >= last_event_ms(original)) {
+        return true;
+    }
+    if (own != NULL) {
+        records_remove(&throttle->records, own);
+    }
+    if (original->deferral != NULL && !records_have_room(&throttle->records)) {
+        (void)throttle_give_up_topic(throttle);
+    }
+    struct record *record = records_add_copy(&throttle->records, original, share);
+    if (record == NULL) {
+        results_count_beyond_limit(throttle);
+        return false;
+    }
+    record->is_delivered = is_known(from, original);
+    record->epoch = has_interval(from, original) ? throttle->epoch & MAX_EPOCH : 0;
+    return true;
+}
+
+void throttle_merge(struct throttle *throttle, const struct throttle *from,
+                    void *(*share)(void *deferred)) {
+    for (uint32_t i = 0; i < from->records.n_timed; i++) {
+        (void)merge_record(throttle, from, from->records.heap[i], share);
+    }
+    throttle_merge_idle(throttle, from);
+}
+
+void throttle_merge_idle(struct throttle *throttle, const struct throttle *from) {
+    for (struct record *idle = from->records.oldest; idle != NULL; idle = idle->newer) {
+        (void)merge_record(throttle, from, idle, NULL);
+    }
+}
+
+bool throttle_merge_key(struct throttle *throttle, const struct throttle *from, uint64_t key,
+                        void *(*share)(void *deferred)) {
+    return merge_record(throttle, from, records_find(&from->records, key), share);
+}
+
+void throttle_drop_deferred(struct throttle *throttle, throttle_drop_fn *must_go,
+                            void (*report)(void *user, uint64_t key), void *user) {
+    struct records *records = &throttle->records;
+    for (struct record *record = records_next(records, NULL), *next; record != NULL;
+         record = next) {
+        const uint64_t key = record->key;
+        const bool goes = record->deferral != NULL && must_go(user, key, record->deferral->message);
+        next = records_next(records, record); /* only now: must_go may have evicted idle records */
+        if (goes) {
+            records_remove(records, record);
+            report(user, key);
+        }
+    }
+}
+
+/* ---- restarts ---------------------------------------------------------------------------------------------------- */
+
+const void *throttle_deferred(const struct throttle *throttle, uint64_t key) {
+    const struct record *record = records_find(&throttle->records, key);
+    return record == NULL || record->deferral == NULL ? NULL : record->deferral->message;
+}
+
+void throttle_send_results(struct throttle *throttle, uint64_t now_ms) {
+    for (uint32_t i = 0; has_aggregates(throttle) && i < throttle->records.n_timed; i++) {
+        pace_send_results(throttle, throttle->records.heap[i], now_ms);
+    }
+}
+
+void throttle_save(const struct throttle *throttle, uint64_t now_ms, throttle_save_fn *save,
+                   void *user) {
+    for (uint32_t i = 0; i < throttle->records.n_timed; i++) {
+        const struct record *record = throttle->records.heap[i];
+        uint64_t due_ms = record->deferral->due_ms;
+        for (const struct deferral *each = record->deferral; each != NULL; each = each->newer) {
+            save(user, record->key, each->message, due_ms > now_ms ? due_ms - now_ms : 0);
+        }
+    }
+}
+
+/* Read a message that was saved, and make its ticket. It may not be readable any more: a limit has changed, or its
+ * Sparkplug birth is forgotten. False: it is unreadable, and has a key of its own. */
+static bool read_saved(struct throttle *throttle, struct throttle_message *message,
+                       struct sample *sample) {
+    const struct throttle_host *host = throttle->records.host;
+    bool has_key = sample_key(throttle->delivery, host, message, &sample->key);
+    if (!has_key) {
+        sample->key = sample_own_key(throttle->delivery, host, message);
+    }
+    if (!sample_values(throttle->filter, host, message, sample)) {
+        sample_unreadable(throttle->delivery, host, message, sample);
+    }
+    if (throttle->delivery->silent_s > 0 && throttle->delivery->has_changed) {
+        sample->fields = FIELDS_REST; /* as in silent_take */
+    }
+    throttle->ticket = due_ticket(throttle, sample->key, sample->fields);
+    throttle->ticket.is_mirrored = message->is_mirrored;
+    /* The restored message may carry results, so no newer one may replace it. */
+    throttle->ticket.is_event |= has_aggregates(throttle);
+    return has_key;
+}
+
+enum throttle_outcome throttle_restore(struct throttle *throttle, struct throttle_message *message,
+                                       uint64_t now_ms, const struct throttle_saved *saved) {
+    const struct sf_delivery *delivery = throttle->delivery;
+    uint32_t whole_s = delivery->becomes_s > 0 ? delivery->becomes_s : delivery->silent_s;
+    struct sample sample;
+    /* If its key cannot be read, an alarm is refused, because no message could stop it. A message of `every` is due at
+     * once instead, so that it cannot arrive after a newer one. */
+    bool has_key = read_saved(throttle, message, &sample);
+    if (delivery->every_s == 0 && (whole_s == 0 || !has_key)) {
+        return THROTTLE_NOT_DEFERRABLE;
+    }
+    if (is_no_sign_of_life(throttle, message)) {
+        /* Earlier versions have saved watchdogs for deaths and commands. Drop these without an error. */
+        return THROTTLE_OK;
+    }
+    const uint64_t left_ms = has_key ? saved->left_ms : 0;
+    struct record *record = get_record(throttle, message, sample.key, now_ms);
+    if (record == NULL) {
+        return records_have_room(&throttle->records) ? THROTTLE_NO_MEMORY : THROTTLE_BEYOND_LIMIT;
+    }
+    uint64_t due_ms =
+        now_ms + (whole_s > 0 && !saved->keeps_time ? (uint64_t)whole_s * MS_PER_S : left_ms);
+    if (has_aggregates(throttle)) {
+        struct readings uncached;
+        const struct readings *readings = results_read(throttle, message, &uncached);
+        const enum throttle_outcome outcome =
+            carrier_defer(throttle, record, message, &sample, readings, due_ms, now_ms);
+        aggregates_begin(aggregates_of(throttle, record), delivery, now_ms);
+        /* The restored messages may have arrived before the restart, so treat them as overdue. Exception: a topic
+         * without numbers is paced as by every: alone. */
+        if (outcome == THROTTLE_OK && carrier_of(throttle, record->deferral)->numbers != 0) {
+            carrier_set_overdue(throttle, record);
+        }
+        return outcome;
+    }
+    enum throttle_outcome outcome = defer_until(throttle, record, message, &sample, due_ms);
+    if (outcome != THROTTLE_OK) {
+        return outcome;
+    }
+    record->deferral->was_restored = true;
+    alarm_memory_restore_timed(throttle, record, message, saved, now_ms);
+    return THROTTLE_OK;
+}
+
+bool throttle_keeps_time(const struct throttle *throttle, uint64_t key) {
+    const struct record *record = records_find(&throttle->records, key);
+    return is_alarm(throttle) && record != NULL && record->deferral != NULL &&
+           record->deferral->was_restored;
+}
+
+void throttle_restore_due(struct throttle *throttle, struct throttle_message *message,
+                          uint64_t now_ms) {
+    struct sample sample;
+    if (!read_saved(throttle, message, &sample) ||
+        throttle_retires(throttle->delivery, message, SF_TRUE)) {
+        struct throttle_ticket *ticket = &throttle->ticket;
+        ticket->topic_key = topic_key(throttle, message);
+        ticket->key = ticket->topic_key != 0 ? ticket->topic_key : ticket->key;
+        return;
+    }
+    /* For `silent`, remember the alarm as delivered. Not for `becomes`: its condition may have ended since, and the
+     * next alarm must come. */
+    struct record *record =
+        throttle->delivery->silent_s > 0 ? get_record(throttle, message, sample.key, now_ms) : NULL;
+    if (record != NULL) {
+        remember(throttle, record, sample.words, message->is_losable, now_ms);
+    }
+}
+
+/* ---- the whole ------------------------------------------------------------------------------------------------- */
+
+struct throttle *throttle_new(struct sf_filter *filter, struct throttle_host *host,
+                              struct throttle_budget *budget) {
+    struct throttle *throttle = calloc(1, sizeof *throttle);
+    if (throttle != NULL) {
+        throttle->filter = filter;
+        throttle->delivery = sf_filter_delivery(filter);
+        bool has_per = sf_delivery_n(throttle->delivery, SF_LIST_PER) > 0;
+        throttle->records = (struct records){
+            .host = host,
+            .budget = budget,
+            .n_words = sample_n_words(throttle->delivery),
+            .n_comparison_words = becomes_n_words(throttle->delivery),
+            .aggregates_bytes = aggregates_size(throttle->delivery),
+            .carrier_bytes = carrier_size(throttle->delivery),
+            .has_topics = has_per,
+            .is_evictable = has_per || throttle->delivery->silent_s > 0,
+            .is_silent = throttle->delivery->silent_s > 0,
+        };
+        throttle->n_changed = sample_n_changed(throttle->delivery);
+        throttle->counts_all = has_aggregates(throttle) && throttle->records.n_words == 0 &&
+                               sf_delivery_n(throttle->delivery, SF_LIST_UNLESS) == 0;
+        throttle->epoch = throttle->first_epoch = 1;
+        if (sf_delivery_has_spike(throttle->delivery) &&
+            (throttle->spikes = spike_new_table(throttle)) == NULL) {
+            free(throttle);
+            return NULL;
+        }
+    }
+    return throttle;
+}
+
+void throttle_set_topic_filter(struct throttle *throttle, const char *topic_filter) {
+    throttle->watches_commands = topic_filter != NULL && format_names_commands(topic_filter);
+}
+
+void throttle_set_subscriber(struct throttle *throttle, const void *subscriber) {
+    struct records *records = &throttle->records;
+    bool newest_always_replaces = throttle->delivery->every_s > 0 && records->n_words == 0 &&
+                                  !records->has_topics && !throttle->delivery->has_partial &&
+                                  !has_aggregates(throttle) && throttle->spikes == NULL;
+    records->subscriber = newest_always_replaces ? subscriber : NULL;
+}
+
+void throttle_free(struct throttle *throttle) {
+    if (throttle != NULL) {
+        records_deinit(&throttle->records);
+        if (throttle->spikes != NULL) {
+            records_deinit(throttle->spikes);
+            free(throttle->spikes);
+        }
+        free(throttle);
+    }
+}
+
+const struct throttle_counts *throttle_counts(const struct throttle *throttle) {
+    return &throttle->records.counts;
+}
+
+size_t throttle_n_keys(const struct throttle *throttle) {
+    return throttle->records.n + (throttle->spikes == NULL ? 0 : throttle->spikes->n);
+}
+
+void throttle_reset_counts(struct throttle *throttle) {
+    struct throttle_counts *counts = &throttle->records.counts;
+    *counts = (struct throttle_counts){.waiting = counts->waiting};
+}

@@ -1,0 +1,332 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * What a subscription remembers, to carry out the options that can stand before an expression (docs/options.md), such
+ * as every:1m and changed:.temperature. This module has no clock and knows no broker. The host says what time it is,
+ * in milliseconds of any clock that never goes back, and hands over each message with the verdict of the filter.
+ *
+ *     throttle_take      a message has come: deliver it now, hold it back, or defer it
+ *     throttle_next_ms   when the host should call throttle_due
+ *     throttle_due       a deferred message that is due
+ *
+ * What is remembered belongs to a *key*: the topic of the message, or with per: the values of these fields. Each key
+ * has one record, with at most one deferred message, or with `partial` one of each *shape* (set of field names).
+ * A Sparkplug birth or death counts as a message on the DATA topic of its node or device, but `every` never defers it.
+ *
+ * With mean:, min: or max:, a due message is delivered as a copy with the results in it (aggregate.h). The message
+ * itself stays deferred for another interval, so the true last value arrives if nothing follows. An older message stays
+ * deferred too while it is the last with a number in some field (carrier.h).
+ *
+ * spike: comes before the expression and the other options, which never see a message that it drops (spike.h).
+ *
+ * A message counts as delivered once the host has it. A host that can lose it afterwards reads its ticket, and either
+ * sends it again or calls throttle_lost.
+ *
+ * Beyond a limit a message is delivered rather than lost, except with silent: and becomes:<time>, where it would be a
+ * false alarm. Running out of memory is such a limit. */
+#ifndef THROTTLE_THROTTLE_H
+#define THROTTLE_THROTTLE_H
+
+#include "common/formats/formats.h"
+#include "filter/host.h"
+
+/* ---- what the throttles of a host share -------------------------------------------------------------------------- */
+
+/* Numbers for operators, with the names that they have in $SYS. */
+struct throttle_counts {
+    uint64_t waiting;      /* deferred messages now */
+    uint64_t unchanged;    /* messages that `changed` has held back */
+    uint64_t late;         /* deferred messages that were delivered */
+    uint64_t beyond_limit; /* messages that a limit has kept from being remembered */
+};
+
+/* What the subscriptions of one client may remember, or those of all clients together. Set the limits; the rest begins
+ * with zeros. It must live longer than its throttles. */
+struct throttle_budget {
+    size_t max_topics; /* topics, or values of per: */
+    size_t max_waiting_bytes;
+    size_t n_topics;
+    size_t waiting_bytes;
+    struct throttle_counts counts;
+    /* a ring of the tables whose idle records may be evicted at max_topics */
+    struct records *evictable;
+};
+
+enum { THROTTLE_PEER_FILTERS = 16 };
+
+/* The current message's position in its list of peers (peers.h). */
+struct throttle_peers {
+    uint64_t number;       /* of the message */
+    struct deferral *last; /* the peer that it was last stored in; NULL: that was freed */
+    /* last_order at the last throttle_forget. throttle_replace refuses peers that were deferred before that. */
+    uint64_t forgotten;
+    size_t n_filters;
+    const struct sf_filter *filters[THROTTLE_PEER_FILTERS]; /* that have deferred the message */
+};
+
+/* How the host keeps deferred messages. */
+struct throttle_host {
+    /* Make a deferred message from throttle_message.own. NULL: there is no memory. */
+    void *(*copy)(const void *own);
+    void (*free)(void *deferred);
+    /* Only for mean:, min: and max:. with_payload makes a new message that differs only in its payload, or returns NULL.
+     * miss_results says that a subscriber lacks results, and may get unchanged numbers in their place. `user` is that of
+     * throttle_on_early, and `reason` is static (reason.h). */
+    struct sf_text (*payload_of)(const void *deferred);
+    void *(*with_payload)(const void *deferred, struct sf_text payload);
+    void (*miss_results)(void *user, const char *reason);
+    /* Subscriptions share one deferred message. The host adds it to all.waiting_bytes, and refuses it beyond that limit. */
+    bool shares_messages;
+    enum per_topic per_topic;
+    const struct formats *formats; /* says which topics have births and deaths; NULL: none */
+    struct throttle_budget all;    /* of all clients */
+    uint64_t key[2];               /* random, for hashes: sf_hash_make_key */
+    /* The host zeroes these at the start. */
+    uint64_t last_order; /* sequence number of the newest deferred message */
+    struct throttle_peers peers;
+    uint64_t n_watchdogs; /* the deferred messages of all throttles with `silent` */
+};
+
+/* ---- messages -------------------------------------------------------------------------------------------------- */
+
+struct sample_cache;
+
+/* A message, for all subscriptions that it is offered to. */
+struct throttle_message {
+    const char *topic;
+    size_t topic_bytes;
+    const void *payload;
+    size_t payload_bytes;
+    struct sf_message *content; /* with everything that filters can read */
+    const void *own;            /* for throttle_host.copy */
+    size_t deferred_bytes;      /* the memory that it takes if it is deferred */
+    uint64_t number;            /* unique and not 0; only needed after throttle_set_subscriber */
+    bool is_losable;            /* a broken connection can lose it */
+    bool is_retained;           /* it was published with the retain flag */
+    /* A message is *mirrored* if it is retained, and the subscriber retains it too, as a bridge does. Only another
+     * mirrored message may replace it. Otherwise the subscriber would keep an outdated retained message. */
+    bool is_mirrored;
+    bool is_replay;             /* it is retained, and comes because of a SUBSCRIBE */
+    struct sample_cache *cache; /* cleared for this message (sample.h); NULL: no work is shared */
+    /* Calculated for the first subscription that needs them. The host sets them to 0. */
+    uint64_t topic_hash; /* stays 0 for a birth or death */
+    uint64_t payload_hash;
+    /* the last filter whose get: has found values in the message */
+    const struct sf_filter *has_values_for;
+};
+
+/* Whether the message *retires* its topic, so that nothing of the topic is remembered or watched any more. An empty
+ * retained message does, unless it raises an alarm by being empty, as with becomes&$payload!=Home. */
+static inline bool throttle_retires(const struct sf_delivery *delivery,
+                                    const struct throttle_message *message, enum sf_truth truth) {
+    return message->is_retained && message->payload_bytes == 0 &&
+           !(delivery->compares_payload && truth == SF_TRUE);
+}
+
+enum throttle_answer {
+    THROTTLE_DROP,    /* do not deliver it */
+    THROTTLE_DELIVER, /* deliver it now */
+    THROTTLE_DEFER,   /* do not deliver it now: it is deferred */
+};
+
+/* What a message has done to the throttle. */
+struct throttle_effects {
+    /* Its key has got or lost a deferred message, or the key's wait has learnt something (alarm_memory_of_wait). A host
+     * that saves alarms must save this key again. */
+    bool changes_deferred;
+    bool is_beyond_limit; /* a limit has kept something from being remembered */
+};
+
+struct throttle_result {
+    enum throttle_answer answer;
+    struct throttle_effects effects;
+};
+
+/* ---- one subscription, or one share group ---------------------------------------------------------------------- */
+
+struct throttle;
+
+/* `filter`, `host` and `budget` are borrowed, and must outlive the throttle. NULL: out of memory. */
+SF_MUST_CHECK struct throttle *throttle_new(struct sf_filter *filter, struct throttle_host *host,
+                                            struct throttle_budget *budget);
+
+/* `silent` ignores Sparkplug commands, unless the subscription's topic filter names them. Call this before the first
+ * message. NULL is allowed. */
+void throttle_set_topic_filter(struct throttle *throttle, const char *topic_filter);
+
+/* Forget everything, and free the deferred messages. NULL is allowed. */
+void throttle_free(struct throttle *throttle);
+
+/* A message has come, and `truth` is what the filter says. Call it for each message that the filter has judged, also if
+ * it is not true: becomes and spike: need to know. */
+SF_MUST_CHECK struct throttle_result throttle_take(struct throttle *throttle,
+                                                   struct throttle_message *message,
+                                                   enum sf_truth truth, uint64_t now_ms);
+
+/* With `becomes`, after throttle_take: whether that message's alarm or wait goes on, but would end if the comparisons
+ * with these bits were false (filter/host.h). */
+bool throttle_alarm_rests_on(const struct throttle *throttle, const uint64_t *comparisons);
+
+/* Set the pointer that identifies the subscriber in throttle_replace (peers.h). Call this before the first message.
+ * If the subscriber later starts or stops mirroring (is_mirrored), call throttle_forget. */
+void throttle_set_subscriber(struct throttle *throttle, const void *subscriber);
+
+/* When the next message is due. THROTTLE_NEVER: none is deferred. */
+#define THROTTLE_NEVER UINT64_MAX
+uint64_t throttle_next_ms(const struct throttle *throttle);
+
+/* Take out a deferred message that is due. The caller frees it. It counts as delivered, unless its ticket has is_repeat:
+ * then `changed` holds it back. Call this until it returns NULL: nothing more is due. */
+SF_MUST_CHECK void *throttle_due(struct throttle *throttle, uint64_t now_ms);
+
+/* ---- for hosts that can lose a message --------------------------------------------------------------------------- */
+
+#define THROTTLE_ALL_FIELDS UINT64_MAX
+
+/* A *ticket* describes one message that the throttle has judged. The host keeps it with the copy until that has left.
+ * It tells the host which messages may replace or overtake this one, and what to do if this one is lost. */
+struct throttle_ticket {
+    uint64_t key;
+    /* One bit for each compared field that the message has. A newer message of the key with all these bits makes it
+     * obsolete. Messages with a bit in common must stay in order. 0: the message has no key. */
+    uint64_t fields;
+    /* With per:, the key for deletions and unreadable messages on this topic. They may be about any key of the topic,
+     * and must stay in order with all of them. 0: the options have no per:, or raise alarms. */
+    uint64_t topic_key;
+    bool is_event;     /* a newer message should not replace it: it is an alarm, for example */
+    bool is_mirrored;  /* as in struct throttle_message */
+    bool is_owed;      /* send it again if it is lost: no later message may make up for it */
+    bool is_repeat;    /* it is held back only because an earlier one counts as delivered */
+    bool is_spike;     /* spike: has dropped it */
+    bool clears_alarm; /* it has ended an alarm that `becomes` has raised */
+};
+
+static inline bool throttle_is_keyless(const struct throttle_ticket *ticket) {
+    return ticket->topic_key != 0 && ticket->key == ticket->topic_key;
+}
+
+/* The ticket of the message that the last call was about. */
+const struct throttle_ticket *throttle_ticket(const struct throttle *throttle);
+
+/* With `partial`, per:, mean:, births and deaths, throttle_take can make older messages due, which must arrive before the new
+ * one. It passes them to this function, as throttle_due would return them. With mean:, throttle_due does that too. The
+ * function must not change the throttle. Set it before the first message. */
+typedef void throttle_early_fn(void *user, const struct throttle_ticket *ticket, void *deferred);
+void throttle_on_early(struct throttle *throttle, throttle_early_fn *send, void *user);
+
+/* The host has sent a deferred message with this key only now, so the interval begins now. */
+void throttle_sent(struct throttle *throttle, uint64_t key, uint64_t now_ms);
+
+/* A message with this key will not arrive, so the next one is not a repeat. */
+void throttle_lost(struct throttle *throttle, uint64_t key);
+
+/* Whether the loss of a message with this ticket needs throttle_lost. */
+bool throttle_relies_on(const struct throttle *throttle, const struct throttle_ticket *ticket);
+
+/* Like throttle_lost, for all keys whose last message was losable, and delivered at `since_ms` or later. */
+void throttle_lost_since(struct throttle *throttle, uint64_t since_ms);
+
+/* Forget one key of the topic that `message` retires. False: none is left. throttle_take forgets them all. */
+bool throttle_retire_key(struct throttle *throttle, struct throttle_message *message,
+                         uint64_t *key_out);
+
+/* ---- when the subscription changes ------------------------------------------------------------------------------- */
+
+/* The client subscribes again: forget what `every` and `changed` have delivered, and when. Deferred messages stay, and
+ * so does the state of `becomes` and `silent`. This takes constant time. */
+void throttle_forget(struct throttle *throttle);
+
+/* The same, but the intervals of `every` go on. */
+void throttle_forget_values(struct throttle *throttle);
+
+/* Stop `every` from deferring, and make its deferred messages due now, so that the client misses nothing when the
+ * filter is removed. Returns whether anything is due. `is_ending` false undoes this. */
+bool throttle_end_every(struct throttle *throttle, bool is_ending);
+
+/* Charge everything to another client, even beyond its limits. */
+void throttle_set_budget(struct throttle *throttle, struct throttle_budget *budget);
+
+/* Forget the numbers of mean:, min:, max: and spike:. Call this when the subscribers change, because the new ones may
+ * not be allowed to read the earlier messages. A repeated call returns at once. */
+void throttle_forget_numbers(struct throttle *throttle);
+
+/* With `becomes`, make room for a wait: forget the key without a wait that reported longest ago, and count it as beyond
+ * the limit. false: there is none, or the limits evict such keys by themselves, as with per:. */
+bool throttle_give_up_topic(struct throttle *throttle);
+
+/* Copy the records of `from` that `throttle` lacks or has in an older state, as far as the limits allow. Those with a
+ * deferred message come first, and a wait may take the place of another key. Both throttles have the same filter and
+ * host. `share` returns another reference to a deferred message. */
+void throttle_merge(struct throttle *throttle, const struct throttle *from,
+                    void *(*share)(void *deferred));
+
+/* The same for the keys without a deferred message. */
+void throttle_merge_idle(struct throttle *throttle, const struct throttle *from);
+
+/* throttle_merge for one key that `from` has. false: a limit is reached. */
+SF_MUST_CHECK bool throttle_merge_key(struct throttle *throttle, const struct throttle *from,
+                                      uint64_t key, void *(*share)(void *deferred));
+
+/* Ask `must_go` about each key with a deferred message. If it says so, forget the key and report that. It may merge the
+ * key into other throttles first. */
+typedef bool throttle_drop_fn(void *user, uint64_t key, const void *deferred);
+void throttle_drop_deferred(struct throttle *throttle, throttle_drop_fn *must_go,
+                            void (*report)(void *user, uint64_t key), void *user);
+
+/* ---- restarts ---------------------------------------------------------------------------------------------------- */
+
+/* The deferred message with this key. NULL: none. */
+const void *throttle_deferred(const struct throttle *throttle, uint64_t key);
+
+/* Send the results of mean:, min: and max: so far (throttle_on_early), because throttle_save cannot save them. */
+void throttle_send_results(struct throttle *throttle, uint64_t now_ms);
+
+/* Receives a deferred message, and the time that is left until it is due. */
+typedef void throttle_save_fn(void *user, uint64_t key, const void *deferred, uint64_t left_ms);
+
+/* Call `save` for all deferred messages. Those of one key come in their order. */
+void throttle_save(const struct throttle *throttle, uint64_t now_ms, throttle_save_fn *save,
+                   void *user);
+
+enum throttle_outcome {
+    THROTTLE_OK,
+    THROTTLE_NOT_DEFERRABLE, /* the options do not defer it, or its per: fields cannot be read */
+    THROTTLE_BEYOND_LIMIT,
+    THROTTLE_NO_MEMORY, /* an allocation has failed, or throttle_host.copy has returned NULL */
+};
+
+/* What was saved with a deferred message. */
+struct throttle_saved {
+    uint64_t left_ms;
+    /* throttle_keeps_time was true. Otherwise silent: and becomes:<time> begin their time anew. */
+    bool keeps_time;
+    /* Newer messages may have come, so silent: with `changed` must not compare with this one. */
+    bool is_outdated;
+    bool is_of_another_user;           /* keep only what alarm_memory_forget would keep */
+    const struct alarm_memory *memory; /* of a wait. NULL: take the results from the message */
+};
+
+/* Defer a saved message again. */
+SF_MUST_CHECK enum throttle_outcome throttle_restore(struct throttle *throttle,
+                                                     struct throttle_message *message,
+                                                     uint64_t now_ms,
+                                                     const struct throttle_saved *saved);
+
+/* Whether the alarm timer of this key was restored in a restart; save that as `keeps_time` for throttle_restore. The
+ * timer must not begin anew a second time, or a nightly restart would keep silent:1d from ever firing. */
+bool throttle_keeps_time(const struct throttle *throttle, uint64_t key);
+
+/* Make the ticket of a message that was due before the restart. */
+void throttle_restore_due(struct throttle *throttle, struct throttle_message *message,
+                          uint64_t now_ms);
+
+/* ---- for operators --------------------------------------------------------------------------------------------- */
+
+const struct throttle_counts *throttle_counts(const struct throttle *throttle);
+
+/* How many keys count against max_topics. */
+size_t throttle_n_keys(const struct throttle *throttle);
+
+/* Begin to count anew. `waiting` stays. */
+void throttle_reset_counts(struct throttle *throttle);
+
+#endif

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "common/util/read_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Read all of `fd` into `text`, which has room for one byte more than a file can have. -1: errno says why. */
+static ssize_t read_all(int fd, char *text) {
+    size_t used = 0;
+    while (used <= READ_FILE_MAX_BYTES) {
+        ssize_t bytes = read(fd, text + used, READ_FILE_MAX_BYTES + 1 - used);
+        if (bytes == 0) {
+            return (ssize_t)used;
+        }
+        if (bytes < 0 && errno != EINTR) {
+            return -1;
+        }
+        used += bytes < 0 ? 0 : (size_t)bytes;
+    }
+    errno = EFBIG;
+    return -1;
+}
+
+/* Whether the text is UTF-16, as Windows programs may write: it starts with that byte order mark, or its first
+ * character has a zero byte. */
+static bool is_utf16(const char *text, size_t bytes) {
+    return bytes >= 2 &&
+           (memcmp(text, "\xFF\xFE", 2) == 0 || memcmp(text, "\xFE\xFF", 2) == 0 || text[0] == '\0' || text[1] == '\0');
+}
+
+static size_t drop_byte_order_mark(char *text, size_t bytes) {
+    static const char mark[] = "\xEF\xBB\xBF";
+    size_t n = sizeof mark - 1;
+    if (bytes < n || memcmp(text, mark, n) != 0) {
+        return bytes;
+    }
+    memmove(text, text + n, bytes - n);
+    return bytes - n;
+}
+
+char *read_file(const char *path, bool may_wait, size_t *bytes_out, const char **why_out) {
+    int fd = open(path, O_RDONLY | O_CLOEXEC | (may_wait ? 0 : O_NONBLOCK));
+    char *text = fd < 0 ? NULL : malloc(READ_FILE_MAX_BYTES + 1);
+    ssize_t bytes = text == NULL ? -1 : read_all(fd, text);
+    *why_out = bytes >= 0 ? NULL : errno == EFBIG ? "it is larger than 10 MB" : strerror(errno);
+    if (fd >= 0) {
+        close(fd);
+    }
+    if (bytes >= 0 && is_utf16(text, (size_t)bytes)) {
+        *why_out = "it is UTF-16; save it as UTF-8";
+    }
+    if (*why_out != NULL) {
+        free(text);
+        return NULL;
+    }
+    *bytes_out = drop_byte_order_mark(text, (size_t)bytes);
+    return text;
+}

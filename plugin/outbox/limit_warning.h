@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * limit_warning: tells the operator what the limits of delivery options have cost a client. Each kind of loss is logged
+ * at most once a minute. Only limit_warning_tick logs, so READ may call the other functions (docs/broker.md, F15).
+ */
+#ifndef PLUGIN_LIMIT_WARNING_H
+#define PLUGIN_LIMIT_WARNING_H
+
+#include "common/throttle/throttle.h"
+#include "plugin/broker/log.h"
+
+enum limit_loss {
+    LIMIT_NOT_REMEMBERED,
+    LIMIT_ALARM_DROPPED,
+    LIMIT_ALARM_NOT_KEPT,
+    LIMIT_SENT_NOT_KEPT,
+    LIMIT_NO_RESULTS,
+    LIMIT_NOT_MERGED,
+    N_LIMIT_LOSSES
+};
+
+struct limit_warning {
+    uint64_t n;                  /* losses since the last line */
+    char client[LOG_TEXT_BYTES]; /* the client that had the first of these losses */
+    const char *setting;         /* the limit that was reached; NULL: out of memory, or too many sent alarms */
+    size_t value;                /* of that limit */
+    const char *reason;          /* only for LIMIT_NO_RESULTS, which has no setting */
+    uint64_t quiet_until_ms;
+};
+
+struct limit_warnings {
+    struct limit_warning of[N_LIMIT_LOSSES];
+};
+
+/* A message of `bytes` was beyond a limit of the client (`own`) or of `all` clients. */
+void limit_warning_not_remembered(struct limit_warnings *warnings, const char *client,
+                                  const struct throttle_budget *own, const struct throttle_budget *all, size_t bytes);
+
+/* A share group had no room for `n` keys, perhaps 0, of the group that a member came from. */
+void limit_warning_not_merged(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
+                              const struct throttle_budget *all, uint64_t n);
+
+/* A share group has given the place of one key to a watchdog. */
+void limit_warning_topic_given_up(struct limit_warnings *warnings, const char *client,
+                                  const struct throttle_budget *all);
+
+/* An alarm was dropped, because pending copies have used up their share of memory (pending_may_use). */
+void limit_warning_alarm_dropped(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
+                                 const struct throttle_budget *all);
+
+/* For the same reason, an alarm cannot be sent again if the broker has dropped it. */
+void limit_warning_alarm_not_kept(struct limit_warnings *warnings, const char *client,
+                                  const struct throttle_budget *own, const struct throttle_budget *all);
+
+/* An alarm that has left is not kept for a crash (sent_alarms.h): memory is short, or more than `most` are kept. */
+void limit_warning_sent_not_kept(struct limit_warnings *warnings, const char *client, const struct throttle_budget *own,
+                                 const struct throttle_budget *all);
+void limit_warning_many_sent(struct limit_warnings *warnings, const char *client, size_t most);
+
+/* A client lacks results of mean:, min: or max:. `reason` is kept, so it must be a static text (common/throttle/reason.h). */
+void limit_warning_no_results(struct limit_warnings *warnings, const char *client, const char *reason);
+
+void limit_warning_tick(struct limit_warnings *warnings, uint64_t now_ms);
+
+#endif

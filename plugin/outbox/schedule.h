@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * schedule: the state of one subscription with delivery options, or of one share group. scheduler.c makes and ends it.
+ * Each part names the module that writes it.
+ */
+#ifndef PLUGIN_SCHEDULE_H
+#define PLUGIN_SCHEDULE_H
+
+#include "filter/host.h"
+#include "plugin/outbox/calendar.h"
+#include "plugin/store/subscriptions.h"
+
+#include <stdbool.h>
+
+/* The copies of a schedule. */
+struct pending_lists {
+    struct pending *unsent; /* in their order */
+    struct pending *handed;
+    size_t bytes;
+};
+
+/* The place of a schedule among those that want to send. */
+struct schedule_turn {
+    struct outbox *outbox;        /* NULL: the schedule has nothing that it can send */
+    struct schedule *prev, *next; /* utlist: outbox->ready */
+};
+
+/* Lists a schedule whose default filter changes as soon as its deferred messages have left. */
+struct schedule_ending {
+    struct schedule *prev, *next; /* utlist: scheduler->ending; `prev` is NULL if it is not listed */
+    unsigned n_checks;            /* since it was listed */
+};
+
+/* A share group that may get watchdogs from a schedule (group_split.h). */
+struct heir {
+    struct section *group;
+    struct heir *next;
+};
+
+struct schedule {
+    struct calendar_entry calendar;        /* calendar.c; first, so that an entry is its schedule */
+    struct pending_lists copies;           /* pending.c */
+    struct schedule_turn turn;             /* turns.c */
+    struct journal_entry *journal_entries; /* alarm_journal.c */
+    struct sent_alarm *sent_alarms;        /* sent_alarms.c; the restored ones are first */
+    struct schedule_ending ending;         /* scheduler_list_ending; defaults.c counts the checks */
+    uint64_t replays_read_ms;              /* replays.c: as in queue_watch, for its own alarms, sent or not */
+    uint32_t mark_epoch;                   /* ended.c; never 0 */
+
+    /* scheduler.c and group_merge.c write the rest, and group_split.c the first two */
+    struct heir *heirs;  /* only during a reload */
+    bool has_unreadable; /* it keeps watchdogs that no group may read */
+    struct scheduler *scheduler;
+    struct outboxes *outboxes;
+    struct throttle *throttle;
+    struct throttle_budget *budget;    /* of the client, or of the group's first member */
+    struct sf_filter *filter;          /* a reference */
+    const struct sf_delivery *options; /* of the filter */
+    struct subscription *subscription; /* NULL: the schedule belongs to `group` */
+    struct section *group;
+    /* The alarms of a topic keep their order across a client's subscriptions, so its outbox lists them. NULL: the
+     * schedule has no alarms, or belongs to a share group. */
+    struct outbox *alarm_outbox;
+    size_t name_bytes;    /* charged with each message, since the state file repeats long IDs and topic filters */
+    uint64_t number;      /* unique */
+    uint64_t merged_from; /* `number` of the schedule that was last merged into this one */
+    uint64_t merged_at;   /* scheduler.n_ticks at that time: a group is merged once, not once for each member */
+    bool has_alarms;      /* sf_delivery_has_alarms */
+    bool is_moving;       /* the last member of its group is taking it to another group */
+    bool is_ending;       /* the filter is about to end, so `every` defers nothing (scheduler_end_every) */
+    bool keeps_entry;     /* with is_ending: terms.default_number still means the entry that gave the filter */
+};
+
+/* The *payer* is the client against whose limits the schedule counts: the subscriber, or a group's first member. */
+static inline struct session *schedule_payer(const struct schedule *schedule) {
+    return (schedule->group == NULL ? schedule->subscription : schedule->group->members)->session;
+}
+
+/* The waits of becomes:<time> count as watchdogs here. */
+static inline bool has_watchdogs(const struct sf_delivery *options) {
+    return options->becomes_s > 0 || options->silent_s > 0;
+}
+
+static inline bool schedule_has_per(const struct schedule *schedule) {
+    return sf_delivery_n(schedule->options, SF_LIST_PER) > 0;
+}
+
+#endif

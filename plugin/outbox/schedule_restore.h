@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * schedule_restore: at a start, gives schedules back the deferred messages and alarms that the state file has kept.
+ */
+#ifndef PLUGIN_SCHEDULE_RESTORE_H
+#define PLUGIN_SCHEDULE_RESTORE_H
+
+#include "plugin/outbox/scheduler.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* How far a saved message had come before the restart. */
+struct saved_progress {
+    enum { SAVED_NOT_DUE, SAVED_DUE, SAVED_MAY_BE_QUEUED, SAVED_SENT } stage;
+    bool is_never_handed;           /* it is an alarm that the broker has never had */
+    bool is_event;                  /* a newer message must not replace it */
+    bool has_ended;                 /* it is an alarm with a mark (ended.h) */
+    struct throttle_saved deferral; /* if it is not due */
+};
+
+enum restore_outcome {
+    RESTORE_OK,
+    RESTORE_BEYOND_LIMIT,
+    RESTORE_UNREADABLE,
+    RESTORE_DAMAGED,
+    RESTORE_NO_MEMORY,
+    RESTORE_OUTCOMES
+};
+
+/* Give a saved message back to its subscription. For a share group, `subscription` is any member. Watchdogs and
+ * alarms may exceed the common limit of bytes. */
+enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subscription *subscription,
+                                       struct sf_message *content, const struct mosquitto_evt_acl_check *check,
+                                       uint64_t number, struct saved_progress progress)
+    __attribute__((warn_unused_result));
+
+/* Make all hashes with this seed. False: it is too late, because some hashes exist. */
+bool scheduler_set_seed(struct scheduler *scheduler, const uint64_t seed[2]) __attribute__((warn_unused_result));
+
+/* Give a subscription back what it knew of a key without a deferred message. */
+enum restore_outcome scheduler_restore_memory(struct scheduler *scheduler, struct subscription *subscription,
+                                              const struct alarm_memory *memory) __attribute__((warn_unused_result));
+
+#endif

@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/outbox/sent_alarms.h"
+
+#include "common/throttle/sample.h"
+#include "plugin/outbox/ordering.h"
+#include "plugin/store/broker_saves.h"
+
+#include <stdlib.h>
+
+#include <utlist.h>
+
+enum { MAX_UNSAVED = 20000 };
+
+/* ---- the tables ---- */
+
+static struct sent_alarm *look_up(const struct map *map, const struct schedule *schedule, uint64_t hash) {
+    const struct pair pair = pending_pair(schedule, hash);
+    return schedule->sent_alarms == NULL ? NULL : map_get(map, pair.a, pair.b);
+}
+
+struct sent_alarm *sent_alarms_find(const struct schedule *schedule, uint64_t key) {
+    return look_up(&schedule->outboxes->sent.by_key, schedule, key);
+}
+
+static void link_topic(struct sent_alarm *sent, struct map *by_topic) {
+    struct throttle_message message = {.topic = sent->message->text, .topic_bytes = sent->message->topic_bytes};
+    sent->topic_hash = sample_topic(sent->schedule->options, &sent->schedule->outboxes->host, &message);
+    struct sent_alarm *list = look_up(by_topic, sent->schedule, sent->topic_hash);
+    DL_APPEND2(list, sent, prev_of_topic, next_of_topic);
+    pending_set_pair(by_topic, pending_pair(sent->schedule, sent->topic_hash), list);
+}
+
+static void unlink_topic(struct sent_alarm *sent, struct map *by_topic) {
+    struct sent_alarm *list = look_up(by_topic, sent->schedule, sent->topic_hash);
+    DL_DELETE2(list, sent, prev_of_topic, next_of_topic);
+    pending_set_pair(by_topic, pending_pair(sent->schedule, sent->topic_hash), list);
+}
+
+static void report(const struct sent_alarm *sent) {
+    const struct alarm_observer *observer = &sent->schedule->outboxes->observer;
+    observer->on_sent(observer->user, sent);
+}
+
+/* Replace the alarm of a key. The caller makes the new one unsaved or restored. NULL: out of memory. */
+static struct sent_alarm *add(struct schedule *schedule, const struct throttle_ticket *ticket,
+                              struct deferred_message *message) {
+    struct sent_alarms *all = &schedule->outboxes->sent;
+    struct sent_alarm *sent = malloc(sizeof *sent);
+    sent_alarms_drop(sent_alarms_find(schedule, ticket->key));
+    if (sent == NULL || !map_reserve(&all->by_key) || !map_reserve(&all->by_topic)) {
+        free(sent);
+        return NULL;
+    }
+    *sent = (struct sent_alarm){.schedule = schedule, .ticket = *ticket, .message = message};
+    pending_set_pair(&all->by_key, pending_pair(schedule, ticket->key), sent);
+    DL_APPEND2(schedule->sent_alarms, sent, prev_sibling, next_sibling);
+    if (schedule_has_per(schedule)) {
+        link_topic(sent, &all->by_topic);
+    }
+    report(sent);
+    return sent;
+}
+
+void sent_alarms_drop(struct sent_alarm *sent) {
+    if (sent == NULL) {
+        return;
+    }
+    struct schedule *schedule = sent->schedule;
+    struct sent_alarms *all = &schedule->outboxes->sent;
+    if (sent->is_restored) {
+        DL_DELETE(schedule->alarm_outbox->restored, sent);
+        deferred_message_unref(sent->message);
+    } else {
+        DL_DELETE(all->unsaved, sent);
+        all->n_unsaved--;
+        all->bytes -= deferred_message_unpin(sent->message) + schedule->name_bytes;
+    }
+    sent->message = NULL;
+    report(sent);
+    if (schedule_has_per(schedule)) {
+        unlink_topic(sent, &all->by_topic);
+    }
+    pending_set_pair(&all->by_key, pending_pair(schedule, sent->ticket.key), NULL);
+    DL_DELETE2(schedule->sent_alarms, sent, prev_sibling, next_sibling);
+    free(sent);
+}
+
+void sent_alarms_retire(const struct schedule *schedule, uint64_t topic_hash) {
+    const struct sent_alarms *all = &schedule->outboxes->sent;
+    const struct map *map = schedule_has_per(schedule) ? &all->by_topic : &all->by_key;
+    for (struct sent_alarm *sent; (sent = look_up(map, schedule, topic_hash)) != NULL;) {
+        sent_alarms_drop(sent);
+    }
+}
+
+/* ---- until the broker saves ---- */
+
+/* Drop the alarms that are saved, and the oldest at a limit: their clients have most likely read them. Unsaved alarms
+ * may use half of the memory that deferred messages leave free. */
+static void trim(struct outboxes *outboxes) {
+    const struct sent_alarms *all = &outboxes->sent;
+    const struct throttle_budget *budget = &outboxes->host.all;
+    while (all->unsaved != NULL && all->unsaved->save != all->saves->number) {
+        sent_alarms_drop(all->unsaved);
+    }
+    while (all->unsaved != NULL) {
+        const char *client = schedule_payer(all->unsaved->schedule)->id;
+        if (all->n_unsaved > MAX_UNSAVED) {
+            limit_warning_many_sent(&outboxes->warnings, client, MAX_UNSAVED);
+        } else if (budget->waiting_bytes + 2 * all->bytes > budget->max_waiting_bytes) {
+            limit_warning_sent_not_kept(&outboxes->warnings, client, budget, budget);
+        } else {
+            return;
+        }
+        sent_alarms_drop(all->unsaved);
+    }
+}
+
+void sent_alarms_tick(struct outboxes *outboxes) {
+    if (outboxes->sent.unsaved != NULL) {
+        (void)broker_saves_look(outboxes->sent.saves, outboxes->sent.folder);
+        trim(outboxes);
+    }
+}
+
+/* Check whether the broker has saved its queues. A save from before this delivery lacks the message. If it were noticed
+ * only later, the alarm would count as saved. One check serves all subscribers of the message. */
+static void look_for_saves(struct sent_alarms *all, uint64_t order) {
+    if (all->looked_at != order) {
+        all->looked_at = order;
+        broker_saves_begin_event(all->saves);
+        (void)broker_saves_look(all->saves, all->folder);
+    }
+}
+
+void sent_alarms_keep(const struct pending *copy, uint8_t qos) {
+    struct schedule *schedule = copy->schedule;
+    struct outboxes *outboxes = schedule->outboxes;
+    struct sent_alarms *all = &outboxes->sent;
+    if (schedule->alarm_outbox == NULL || qos == 0 || all->saves == NULL || copy->has_ended ||
+        pending_newest_own(schedule, copy->ticket.key) != copy) {
+        return;
+    }
+    look_for_saves(all, copy->handover.order);
+    const struct session *session = schedule_payer(schedule);
+    if (!session->may_be_saved && !all->saves->keeps_removed) { /* only persist-sqlite saves after a Clean Start */
+        return;
+    }
+    struct sent_alarm *sent = copy->message == NULL ? NULL : add(schedule, &copy->ticket, copy->message);
+    if (sent == NULL) {
+        limit_warning_sent_not_kept(&outboxes->warnings, session->id, schedule->budget, &outboxes->host.all);
+        return;
+    }
+    sent->save = all->saves->number;
+    DL_APPEND(all->unsaved, sent);
+    all->n_unsaved++;
+    all->bytes += deferred_message_pin(sent->message) + schedule->name_bytes;
+    trim(outboxes);
+}
+
+/* ---- after a crash ---- */
+
+bool sent_alarms_restore(struct schedule *schedule, const struct throttle_ticket *ticket, struct live_message *live) {
+    struct deferred_message *message = live_message_pack(live);
+    struct sent_alarm *sent = message == NULL ? NULL : add(schedule, ticket, message);
+    if (sent == NULL) {
+        deferred_message_unref(message);
+        return false;
+    }
+    sent->is_restored = true;
+    DL_APPEND(schedule->alarm_outbox->restored, sent);
+    return true;
+}
+
+/* If memory runs out, the rest waits for the next connection. */
+void sent_alarms_resend(struct outbox *outbox) {
+    while (outbox->restored != NULL && pending_reserve(outbox->outboxes)) {
+        struct sent_alarm *sent = outbox->restored;
+        if (pending_newest_own(sent->schedule, sent->ticket.key) == NULL) {
+            pending_set_resent(ordering_due(sent->schedule, &sent->ticket, deferred_message_ref(sent->message)));
+        }
+        sent_alarms_drop(sent);
+    }
+}

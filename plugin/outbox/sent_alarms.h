@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * sent_alarms: keeps an alarm in the journal after it has left, until the broker has saved its queues. No event says
+ * that the client has read it (docs/broker.md, F68), so after a crash it is sent again.
+ *
+ *     pending copy -- MESSAGE_OUT --> unsaved -- crash --> restored -- CONNECT --> pending copy
+ *                                        +-- the broker saves, or a limit is reached --> gone
+ *
+ * An alarm should not be repeated after its end (ended.h), so only the newest of a key is kept, and only until it ends.
+ * A restored alarm waits here for its client, because as a pending copy it would hold up newer alarms.
+ *
+ * Sent alarms count against no budget, nor against the broker's memory_limit. They never take the place of a watchdog
+ * or another message.
+ */
+#ifndef PLUGIN_SENT_ALARMS_H
+#define PLUGIN_SENT_ALARMS_H
+
+#include "plugin/outbox/pending.h"
+
+struct sent_alarm {
+    struct schedule *schedule;
+    struct throttle_ticket ticket;
+    struct deferred_message *message; /* pinned; a reference if is_restored */
+    uint64_t topic_hash;              /* only with per: */
+    uint32_t save;                    /* broker_saves.number when it left */
+    bool is_restored;
+    struct sent_alarm *prev, *next;                   /* utlist: sent_alarms.unsaved, or outbox->restored */
+    struct sent_alarm *prev_sibling, *next_sibling;   /* utlist: schedule->sent_alarms */
+    struct sent_alarm *prev_of_topic, *next_of_topic; /* utlist: a value of sent_alarms.by_topic */
+};
+
+/* A copy has left with this QoS. Keep it if it is a standing alarm that the broker will save. */
+void sent_alarms_keep(const struct pending *copy, uint8_t qos);
+
+/* Keep an alarm from the state file. false: out of memory. */
+bool sent_alarms_restore(struct schedule *schedule, const struct throttle_ticket *ticket, struct live_message *live)
+    __attribute__((warn_unused_result));
+
+/* The client has connected: turn its restored alarms into unsent copies. */
+void sent_alarms_resend(struct outbox *outbox);
+
+/* The alarm of a key. NULL: there is none. */
+struct sent_alarm *sent_alarms_find(const struct schedule *schedule, uint64_t key);
+
+/* Forget an alarm. NULL is allowed. */
+void sent_alarms_drop(struct sent_alarm *sent);
+
+/* Forget the alarms of a retired topic (sample_topic). After a crash, the throttle does not know their keys. */
+void sent_alarms_retire(const struct schedule *schedule, uint64_t topic_hash);
+
+/* TICK: forget the alarms that the broker has saved, and those that deferred messages leave no room for. */
+void sent_alarms_tick(struct outboxes *outboxes);
+
+#endif
