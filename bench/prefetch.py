@@ -117,11 +117,14 @@ class Crowd:
 
 def measure(arguments: argparse.Namespace, name: str, load: Load) -> bool:
     """Print one row, and return whether it is within its limit."""
-    n_rounds = 1 if arguments.smoke else 15 if load.n_subscribers > 3000 or load.copies == 'all' else 150
+    # Two brokers of one build differ by some percent, so each build gets several if they are quick to fill and to run.
+    n_pairs = 3 if load.n_topics == 1 and load.copies != 'all' else 1
+    n_rounds = 1 if arguments.smoke else 7 if load.n_subscribers > 3000 else 31
     with ExitStack() as stack, ThreadPoolExecutor(1 if load.is_scattered else 2) as pool:
-        plugins = arguments.old or arguments.plugin, arguments.plugin
+        plugins = [arguments.old or arguments.plugin, arguments.plugin] * n_pairs
         crowds = list(pool.map(lambda plugin: Crowd(stack, arguments.mosquitto, plugin, load), plugins))
-        rounds = [[crowd.round() for crowd in crowds] for _ in range(n_rounds)]
+        pairs = list(zip(crowds[::2], crowds[1::2]))
+        rounds = [(first.round(), second.round()) for _ in range(n_rounds) for first, second in pairs]
     old, new = (statistics.median(costs[i] for costs in rounds) for i in (0, 1))
     ratios = sorted(after / max(before, 1e-9) for before, after in rounds)
     low, ratio, high = (ratios[len(ratios) * quarter // 4] for quarter in (1, 2, 3))
