@@ -332,47 +332,50 @@ bool broker_await_line(struct broker *broker, const char *mark, const char *text
 
 /* ---- start and end ------------------------------------------------------------------------------------------- */
 
-static void set_preload(const struct broker *broker) {
+/* The command that runs a broker. It begins with env, so that the child process need not change its environment. */
+struct command {
+    const char *words[MAX_WRAPPER + 9];
+    char preload[4 * PATH_MAX];
+    char wrapper[PATH_MAX];
+    char program[PATH_MAX];
+};
+
+static void make_command(const struct broker *broker, struct command *command) {
     const char *allocator = getenv("TEST_BROKER_ALLOCATOR");
-    char libraries[4 * PATH_MAX];
-    snprintf(libraries, sizeof libraries, "%s %s %s", TEST_BROKER_PRELOAD,
+    const char *wrapper = getenv("TEST_BROKER_WRAPPER");
+    snprintf(command->preload, sizeof command->preload, "LD_PRELOAD=%s %s %s", TEST_BROKER_PRELOAD,
              allocator == NULL ? "" : allocator, broker->clocks == NULL ? "" : TEST_STOPPED_CLOCKS);
-    setenv("LD_PRELOAD", libraries, 1);
+    snprintf(command->wrapper, sizeof command->wrapper, "%s", wrapper == NULL ? "" : wrapper);
+    find_part("sbin/mosquitto", TEST_BROKER, command->program, sizeof command->program);
+
+    const char **next = command->words;
+    *next++ = "/usr/bin/env";
+    if (broker->keeps_freed_memory) {
+        *next++ = "-u";
+        *next++ = "MALLOC_PERTURB_";
+    }
+    *next++ = command->preload;
+    if (TEST_BROKER_PRELOAD[0] != '\0') {
+        *next++ = "LSAN_OPTIONS=print_suppressions=0:suppressions=" TEST_SOURCE_DIR
+                  "/tests/support/broker-leaks.supp";
+    }
+    char *word = strtok(command->wrapper, " ");
+    for (size_t n = 0; word != NULL && n < MAX_WRAPPER; n++, word = strtok(NULL, " ")) {
+        *next++ = word;
+    }
+    *next++ = command->program;
+    *next++ = "-c";
+    *next++ = "mosquitto.conf";
+    *next = NULL;
 }
 
-/* In the child: become the broker. */
-static void exec_broker(const struct broker *broker, int log) {
-    const char *arguments[MAX_WRAPPER + 4];
-    size_t n = 0;
-    const char *wrapper = getenv("TEST_BROKER_WRAPPER");
-    char *words = strdup(wrapper == NULL ? "" : wrapper);
-    for (char *word = strtok(words, " "); word != NULL && n < MAX_WRAPPER;
-         word = strtok(NULL, " ")) {
-        arguments[n++] = word;
-    }
-    char program[PATH_MAX];
-    find_part("sbin/mosquitto", TEST_BROKER, program, sizeof program);
-    arguments[n++] = program;
-    arguments[n++] = "-c";
-    arguments[n++] = "mosquitto.conf";
-    arguments[n] = NULL;
-
+/* In the child: become the broker. Allocate nothing here. Another thread of the test may have held a lock of
+ * AddressSanitizer's allocator during the fork, and nobody would release it. */
+static void exec_broker(const struct broker *broker, const struct command *command, int log) {
     prctl(PR_SET_PDEATHSIG, SIGKILL); /* a test that is killed leaves no broker */
-    if (chdir(broker->dir) != 0 || dup2(log, STDOUT_FILENO) < 0 || dup2(log, STDERR_FILENO) < 0) {
-        _exit(127);
+    if (chdir(broker->dir) == 0 && dup2(log, STDOUT_FILENO) >= 0 && dup2(log, STDERR_FILENO) >= 0) {
+        execv(command->words[0], (char *const *)(uintptr_t)command->words);
     }
-    set_preload(broker);
-    if (broker->keeps_freed_memory) {
-        unsetenv("MALLOC_PERTURB_");
-    }
-    if (TEST_BROKER_PRELOAD[0] != '\0') {
-        setenv("LSAN_OPTIONS",
-               "print_suppressions=0:suppressions=" TEST_SOURCE_DIR
-               "/tests/support/broker-leaks.supp",
-               1);
-    }
-    execv(arguments[0], (char *const *)(uintptr_t)arguments);
-    dprintf(STDERR_FILENO, "%s: %s\n", arguments[0], strerror(errno));
     _exit(127);
 }
 
@@ -405,11 +408,13 @@ bool broker_try_run(struct broker *broker) {
     broker_log(broker);
     broker->run_offset = broker->log_bytes;
 
+    struct command command;
+    make_command(broker, &command);
     fflush(NULL);
     pid_t pid = fork();
     REQUIRE(pid >= 0, "fork: %s", strerror(errno));
     if (pid == 0) {
-        exec_broker(broker, log);
+        exec_broker(broker, &command, log);
     }
     close(log);
     close(life[1]); /* only the broker holds it now */
@@ -418,7 +423,9 @@ bool broker_try_run(struct broker *broker) {
 
     size_t offset = broker->run_offset;
     bool runs = await_log(broker, " running\n", &offset);
-    REQUIRE(runs || broker->pid == 0, "the broker does not get ready");
+    REQUIRE(runs || broker->pid == 0,
+            "the broker in %s does not get ready; it has logged %zu bytes", broker->dir,
+            broker->log_bytes - broker->run_offset);
     return runs;
 }
 

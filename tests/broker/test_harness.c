@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 static void test_messages_arrive_as_published(void) {
     struct broker *broker = broker_start("%s", "");
@@ -315,6 +316,26 @@ static void test_raw_clients_withhold_acknowledgements(void) {
     CHECK(raw_read(raw, &last) == RAW_CLOSED, "closed");
 }
 
+static pid_t only_allocator; /* 0: any process may allocate */
+
+/* AddressSanitizer calls this for each allocation. */
+void __sanitizer_malloc_hook(const volatile void *memory, size_t bytes);  /* NOLINT */
+void __sanitizer_malloc_hook(const volatile void *memory, size_t bytes) { /* NOLINT */
+    (void)memory, (void)bytes;
+    if (only_allocator != 0 && getpid() != only_allocator) {
+        _exit(126);
+    }
+}
+
+/* Otherwise a start can hang in a test with threads. Only the run with sanitizers sees an allocation. */
+static void test_nothing_is_allocated_between_fork_and_exec(void) {
+    struct broker *broker = broker_new("%s", "");
+    only_allocator = getpid();
+    bool runs = broker_try_run(broker);
+    only_allocator = 0;
+    CHECK(runs, "status %d", broker_status(broker));
+}
+
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_messages_arrive_as_published),
@@ -332,6 +353,7 @@ int main(int argc, char **argv) {
         TEST(test_the_brokers_plugins_are_found),
         TEST(test_raw_clients_choose_what_they_send),
         TEST(test_raw_clients_withhold_acknowledgements),
+        TEST(test_nothing_is_allocated_between_fork_and_exec),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }
