@@ -117,12 +117,15 @@ static inline void tracker_end_replay(struct tracker *tracker) {
 }
 
 /* Whether READ is for the member that is expected next, as it nearly always is. If so, the caller must advance
- * now->next. */
+ * now->next. Each condition needs its own branch hint: with one for all, gcc puts a jump into the common path. */
 static inline bool tracker_is_expected(const struct tracker *tracker, const struct mosquitto_evt_acl_check *check,
                                        uint32_t hash) {
     const struct fan_out *now = tracker->now;
-    return now != NULL && now->changes == tracker->subscriptions->changes && now->next != now->end &&
-           now->next->client == check->client && now->next->hash == hash && now->topic == check->topic;
+    return __builtin_expect(now != NULL, true) &&
+           __builtin_expect(now->changes == tracker->subscriptions->changes, true) &&
+           __builtin_expect(now->next != now->end, true) &&
+           __builtin_expect(now->next->client == check->client, true) &&
+           __builtin_expect(now->next->hash == hash, true) && __builtin_expect(now->topic == check->topic, true);
 }
 
 /* Find out what a READ is about if tracker_is_expected says no. */
