@@ -4,8 +4,8 @@
 
 Prefetching pays only if the processor's cache does not hold the crowd. In the rows cold-…, a broker therefore has 16
 topics with 10,000 subscribers each, and each message goes to another topic. Only 160 of these clients are online.
-Figures are CPU time, from the median round. The exit status is 1 if a ratio is above its limit. Without --old, both
-brokers have the same build, which shows the noise.
+Figures are CPU time, from the median burst of messages. The exit status is 1 if a ratio is above its limit. Without
+--old, both brokers have the same build, which shows the noise.
 """
 
 import argparse
@@ -68,10 +68,12 @@ class Crowd:
         self.readers: list[Client] = []
         for topic in range(load.n_topics):
             self.add_subscribers(stack, f't{topic}')
-        self.messages = [
+        messages = [
             message(f't{topic}', reading(0, device=device)) for device in self.devices for topic in range(load.n_topics)
         ]
-        self.publish()  # the first messages make the plugin's arrays, and pass every:
+        self.bursts = [messages[i : i + BURST] for i in range(0, len(messages), BURST)]
+        for burst in self.bursts:  # the first messages make the plugin's arrays, and pass every:
+            self.broker.publish(burst)
         self.count_copies()
 
     def add_subscribers(self, stack: ExitStack, topic: str) -> None:
@@ -94,12 +96,6 @@ class Crowd:
                 hand_over(stack, listeners)
         hand_over(stack, listeners)
 
-    def publish(self) -> float:
-        """Returns the CPU time for each message."""
-        return statistics.mean(
-            self.broker.publish(self.messages[i : i + BURST]) for i in range(0, len(self.messages), BURST)
-        )
-
     def count_copies(self) -> set[int]:
         counts = set()
         for reader in self.readers:
@@ -108,25 +104,33 @@ class Crowd:
             reader.received = 0
         return counts
 
-    def round(self) -> float:
-        cost, counts = self.publish(), self.count_copies()
-        wanted = {'one': 1, 'all': len(self.messages), 'none': 0}[self.load.copies]
+    def check_copies(self) -> None:
+        counts = self.count_copies()
+        wanted = {'one': 1, 'all': sum(map(len, self.bursts)), 'none': 0}[self.load.copies]
         assert counts == {wanted}, f'readers have got {counts} messages instead of {wanted}'
-        return cost
+
+
+def take_turns(old: Crowd, new: Crowd) -> list[tuple[float, float]]:
+    """The CPU time for a message in each burst. The speed of a machine changes, so both get a burst before the next."""
+    costs = [(old.broker.publish(burst), new.broker.publish(burst)) for burst in old.bursts]
+    old.check_copies()
+    new.check_copies()
+    return costs
 
 
 def measure(arguments: argparse.Namespace, name: str, load: Load) -> bool:
     """Print one row, and return whether it is within its limit."""
     # Two brokers of one build differ by some percent, so each build gets several if they are quick to fill and to run.
-    n_pairs = 3 if load.n_topics == 1 and load.copies != 'all' else 1
+    is_slow = load.n_topics > 1 or load.copies == 'all'
+    n_pairs = 1 if is_slow or arguments.smoke else 24 if load.n_subscribers <= 100 else 3
     n_rounds = 1 if arguments.smoke else 7 if load.n_subscribers > 3000 else 31
     with ExitStack() as stack, ThreadPoolExecutor(1 if load.is_scattered else 2) as pool:
         plugins = [arguments.old or arguments.plugin, arguments.plugin] * n_pairs
         crowds = list(pool.map(lambda plugin: Crowd(stack, arguments.mosquitto, plugin, load), plugins))
         pairs = list(zip(crowds[::2], crowds[1::2]))
-        rounds = [(first.round(), second.round()) for _ in range(n_rounds) for first, second in pairs]
-    old, new = (statistics.median(costs[i] for costs in rounds) for i in (0, 1))
-    ratios = sorted(after / max(before, 1e-9) for before, after in rounds)
+        bursts = [costs for _ in range(n_rounds) for pair in pairs for costs in take_turns(*pair)]
+    old, new = (statistics.median(costs[i] for costs in bursts) for i in (0, 1))
+    ratios = sorted(after / max(before, 1e-9) for before, after in bursts)
     low, ratio, high = (ratios[len(ratios) * quarter // 4] for quarter in (1, 2, 3))
     old_ns = 1000 * old / load.n_subscribers
     limit = load.cold_limit if arguments.old and old_ns > COLD_NS else SAME
