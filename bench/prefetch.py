@@ -38,7 +38,7 @@ def kinds(prefix: str, load: Load) -> dict[str, Load]:
     return {
         prefix + 'guard': replace(load, cold_limit=COLD),
         prefix + 'scattered': replace(load, is_scattered=True, cold_limit=COLD),
-        prefix + 'no-guard': replace(load, filter='sql:.device * 2 = {} * 2'.format),
+        prefix + 'no-guard': replace(load, filter='sql:.device * 2 = {} * 2'.format, cold_limit=COLD),
         prefix + 'every': replace(load, filter=lambda k: 'every:1h', copies='none'),
     }
 
@@ -50,6 +50,7 @@ LOADS = {
     '1000-all': Load(1000, filter='.seq>{}'.format, copies='all'),
     '10000-all': Load(10000, filter='.seq>{}'.format, copies='all'),
     **kinds('', Load(10000)),
+    'scattered-every': Load(10000, filter=lambda k: 'every:1h', copies='none', is_scattered=True),
     **kinds('cold-', Load(10000, n_topics=16)),
 }
 
@@ -112,7 +113,10 @@ class Crowd:
 
 def take_turns(old: Crowd, new: Crowd) -> list[tuple[float, float]]:
     """The CPU time for a message in each burst. The speed of a machine changes, so both get a burst before the next."""
-    costs = [(old.broker.publish(burst), new.broker.publish(burst)) for burst in old.bursts]
+    costs = []
+    for burst in old.bursts:
+        cost = {crowd: crowd.broker.publish(burst) for crowd in random.sample([old, new], 2)}
+        costs.append((cost[old], cost[new]))
     old.check_copies()
     new.check_copies()
     return costs
