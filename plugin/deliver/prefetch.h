@@ -38,7 +38,7 @@ __attribute__((always_inline)) static inline void prefetch_filter(const struct f
 }
 
 /* In a large section, prefetch a later client. If this member needs its filter, the next ones probably need theirs too.
- * It does not if it has a guard, or if the message only replaces what every: has deferred.
+ * A member needs no filter if it has a guard, or if the message only replaces what every: has deferred.
  * The branch hints keep the common path straight. */
 __attribute__((always_inline)) static inline void prefetch_members(const struct fan_out *now,
                                                                    const struct scheduler *scheduler) {
