@@ -112,7 +112,10 @@ class Crowd:
 
 
 def take_turns(old: Crowd, new: Crowd) -> list[tuple[float, float]]:
-    """The CPU time for a message in each burst. The speed of a machine changes, so both get a burst before the next."""
+    """Returns the CPU time per message in each burst, as (old, new).
+
+    The machine's speed drifts, so each burst goes to both brokers before the next one starts.
+    """
     costs = []
     for burst in old.bursts:
         cost = {crowd: crowd.broker.publish(burst) for crowd in random.sample([old, new], 2)}
@@ -124,7 +127,7 @@ def take_turns(old: Crowd, new: Crowd) -> list[tuple[float, float]]:
 
 def measure(arguments: argparse.Namespace, name: str, load: Load) -> bool:
     """Print one row, and return whether it is within its limit."""
-    # Two brokers of one build differ by some percent, so each build gets several if they are quick to fill and to run.
+    # Even two brokers of one build differ in speed by a few percent. Use several per build, unless the load is slow.
     is_slow = load.n_topics > 1 or load.copies == 'all'
     n_pairs = 1 if is_slow or arguments.smoke else 24 if load.n_subscribers <= 100 else 3
     n_rounds = 1 if arguments.smoke else 7 if load.n_subscribers > 3000 else 31

@@ -327,7 +327,8 @@ void __sanitizer_malloc_hook(const volatile void *memory, size_t bytes) { /* NOL
     }
 }
 
-/* Otherwise a start can hang in a test with threads. Only the run with sanitizers sees an allocation. */
+/* In a test with threads, an allocation between fork and exec can hang the broker's start. Only the build with
+ * sanitizers detects one. */
 static void test_nothing_is_allocated_between_fork_and_exec(void) {
     struct broker *broker = broker_new("%s", "");
     only_allocator = getpid();
