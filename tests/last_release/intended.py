@@ -6,29 +6,6 @@ changelog announces it. The test runs each example with both builds. A key hides
 one shape of input.
 """
 
-import re
+from difference import Intended
 
-from broker_histories import CORRELATION, REORDERED
-from difference import Intended, Key
-
-INTENDED: list[Intended] = [
-    Intended(
-        'corrected',
-        'members of a shared subscription each got every job if their clauses were in another order',
-        REORDERED,
-        '2 times granted 1 | 2 times {"a":1,"b":2,"job":1} | 2 times {"a":1,"b":2,"job":2}',
-        '2 times granted 1 | {"a":1,"b":2,"job":1} | {"a":1,"b":2,"job":2}',
-        [
-            Key('persistence', r'\$share/g/t\?.*', re.escape(f'members with {pair}'), 'fewer')
-            for pair in ['.a=1&.b=2 and .b=2&.a=1', 'sql:.a IN (1, 3) OR .b = 1 and sql:.b = 1 OR .a IN (3, 1)']
-        ],
-    ),
-    Intended(
-        'new',
-        'the attribute $correlation_data',
-        CORRELATION,
-        'refused 0x87',
-        'granted 1',
-        [Key('persistence', r't\?\$correlation_data=a', 'a new attribute', 'accepted')],
-    ),
-]
+INTENDED: list[Intended] = []
