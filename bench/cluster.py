@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What several brokers can carry beside one (docs/cluster.md).
+"""What several brokers can carry beside one (examples/cluster/README.md).
 
     python3 bench/cluster.py MOSQUITTO PLUGIN [--smoke] [--json]
 

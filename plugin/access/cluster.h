@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
  * cluster: several brokers (nodes). Each one subscribes to all others over ordinary bridges, with the filter
- * `cluster IS NULL` (docs/cluster.md). Messages from other nodes get the User Property `cluster`, so they are not
- * passed on again. Each message reaches each node once, in one hop.
+ * `cluster IS NULL` (examples/cluster/README.md). Messages from other nodes get the User Property `cluster`, so they
+ * are not passed on again. Each message reaches each node once, in one hop.
  *
  *     local_clientid cluster.b     on a, for its bridge to b: messages from b get cluster=b
  *     remote_clientid node.a       shows b that this client is another node

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause
  *
- * Three nodes, each of which subscribes at the other two with `cluster IS NULL` (docs/cluster.md). A reader at each node takes
+ * Three nodes, each of which subscribes at the other two with `cluster IS NULL` (examples/cluster/README.md). A reader at each node takes
  * everything: it must get what is published anywhere once, and what comes from one publisher in order.
  */
 #include "tests/broker/program.h"
@@ -401,7 +401,7 @@ static void test_a_node_is_added(void) {
     check_everywhere(&cluster, "y", "y1");
 }
 
-/* An ordinary broker becomes a node with the bridge of docs/cluster.md, and keeps its retained messages. */
+/* An ordinary broker becomes a node with the bridge of examples/cluster/README.md, and keeps its retained messages. */
 static void test_an_existing_broker_becomes_a_node(void) {
     struct broker *old = broker_start(PERSISTENT);
     retain(client_open(old, "writer"), "kept", "1");
@@ -416,7 +416,7 @@ static void test_an_existing_broker_becomes_a_node(void) {
     CHECK(message_user(client_message(reader, 0), "cluster") == NULL, "it belongs to this node");
 }
 
-/* End the sessions of a node at the others, as docs/cluster.md says. */
+/* End the sessions of a node at the others, as examples/cluster/README.md says. */
 static void end_sessions(const struct cluster *cluster, size_t i) {
     char name[16];
     snprintf(name, sizeof name, "node.%s", names[i]);

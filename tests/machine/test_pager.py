@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""docs/paging.md from top to bottom, with logins and an ACL. The check runs on the pager's machine."""
+"""examples/pager/README.md from top to bottom, with logins and an ACL. The check runs on the pager's machine."""
 
 import shlex
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A broker and a pager as docs/paging.md sets them up."""
+"""A broker and a pager as examples/pager/README.md sets them up."""
 
 import http.server
 import os

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The installation steps of docs/paging.md, as printed. The test then runs what the unit files say."""
+"""The installation steps of examples/pager/README.md, as printed. The test then runs what the unit files say."""
 
 import os
 import re
