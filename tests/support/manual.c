@@ -74,6 +74,7 @@ static void free_blocks(void *first) {
 static void find_pages(glob_t *paths) {
     static const char *const patterns[] = {
         TEST_SOURCE_DIR "/README.md",
+        TEST_SOURCE_DIR "/CHANGELOG.md",
         TEST_SOURCE_DIR "/docs/*.md",
         TEST_SOURCE_DIR "/docs/*.scd",
         TEST_SOURCE_DIR "/addon/*.md",
