@@ -123,7 +123,8 @@ SF_PUBLIC SF_MUST_CHECK enum sf_status
 sf_subscription_reorder(char *text, size_t bytes, size_t *bytes_out, struct sf_error *error);
 
 /* Errors in a rewritten string have offsets from its start. Convert them to offsets in `sent` (borrowed), the string
- * before sf_subscription_reorder. Does nothing if the string was not rewritten. */
+ * before sf_subscription_reorder. If a '/' seems to have cut the expression, the text then says so. Does nothing if the
+ * string was not rewritten. */
 SF_PUBLIC void sf_subscription_restore_spot(const char *sent, size_t sent_bytes,
                                             struct sf_error *error);
 

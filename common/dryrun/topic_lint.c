@@ -2,6 +2,7 @@
 #include "common/dryrun/topic_lint.h"
 
 #include "common/util/topics.h"
+#include "filter/base/subscription.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -50,6 +51,10 @@ void topic_lint(const char *entry, bool all, sf_write_fn *write, void *user) {
         if (strstr(entry, "%3F") != NULL) {
             write(user, escaped, strlen(escaped));
         }
+        return;
+    }
+    if (sf_subscription_seems_cut((struct sf_text){entry, strlen(entry)})) {
+        write(user, SF_CUT_ADVICE, strlen(SF_CUT_ADVICE));
         return;
     }
     if (!all && is_visible_ascii(entry)) {

@@ -126,6 +126,11 @@ static bool find_share_spelling(struct sf_text text, struct share_spelling *foun
     return true;
 }
 
+bool sf_subscription_has_share_spelling(struct sf_text sent) {
+    struct share_spelling found;
+    return find_share_spelling(sent, &found);
+}
+
 /* Refuse a second expression, and a second $share/. */
 static enum sf_status check_said_once(struct sf_text text, const struct share_spelling *found,
                                       struct sf_error *error) {
@@ -208,6 +213,77 @@ enum sf_status sf_subscription_reorder(char *text, size_t bytes, size_t *bytes_o
     return SF_OK;
 }
 
+/* ---- a slash in the expression --------------------------------------------------------------------------------- */
+
+/* Whether the '/' at `slash` is inside a value that is known to have one. */
+static bool cuts_value(struct sf_text text, size_t slash) {
+    static const char *const values[] = {
+        "content_type=application/",
+        "=application/json",
+        "=text/csv",
+        "=text/html",
+        "=text/plain",
+        "=text/xml",
+        "=image/jpeg",
+        "=image/png",
+        "://",
+    };
+    for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
+        const size_t before = strcspn(values[i], "/");
+        if (before <= slash && sf_text_starts_with((struct sf_text){text.data + slash - before,
+                                                                    text.bytes - slash + before},
+                                                   values[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether a topic filter has signs of an expression. An = or & alone is also common in topics. */
+static bool continues_expression(struct sf_text topic, bool is_refused) {
+    bool has_clause = false;
+    for (size_t i = 0; i < topic.bytes; i++) {
+        const char c = topic.data[i];
+        const bool is_spaced = i > 0 && topic.data[i - 1] == ' ';
+        has_clause = c == '&' || (has_clause && c != '/');
+        if (c == '<' || c == '>' || (c == '=' && is_spaced) ||
+            (has_clause && (c == '=' || c == ':')) ||
+            (is_refused && (c == '\'' || c == '"' || c == ')'))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool seems_cut(struct sf_text text, const struct share_spelling *found, bool is_refused) {
+    const size_t slash = found->expression_offset + found->expression_bytes;
+    const struct sf_text topic = {text.data + slash + 1, text.bytes - slash - 1};
+    const bool begins_value = is_refused && text.data[slash - 1] == '=' && sf_text_has(topic, '/');
+    return begins_value || cuts_value(text, slash) || continues_expression(topic, is_refused);
+}
+
+bool sf_subscription_seems_cut(struct sf_text sent) {
+    struct share_spelling found;
+    return find_share_spelling(sent, &found) && seems_cut(sent, &found, false);
+}
+
+/* ---- errors in a rewritten string ------------------------------------------------------------------------------ */
+
+static void restore_offsets(struct sf_text text, const struct share_spelling *found,
+                            struct sf_error *error) {
+    size_t topic_end = found->front_bytes + text.bytes - found->topic_offset;
+    if (error->offset <= topic_end) {
+        error->offset += found->topic_offset - found->front_bytes;
+        return;
+    }
+    struct sf_text expression = {text.data + found->expression_offset, found->expression_bytes};
+    size_t start = error->offset - topic_end - 1; /* after the '?' */
+    size_t end = offset_before_decoding(expression, start + error->length);
+    start = offset_before_decoding(expression, start);
+    error->offset = found->expression_offset + start;
+    error->length = end - start;
+}
+
 void sf_subscription_restore_spot(const char *sent, size_t sent_bytes, struct sf_error *error) {
     struct sf_text text = {sent, sent_bytes};
     struct share_spelling found;
@@ -216,17 +292,13 @@ void sf_subscription_restore_spot(const char *sent, size_t sent_bytes, struct sf
     if (!was_rewritten || error->offset < found.front_bytes) {
         return;
     }
-    size_t topic_end = found.front_bytes + sent_bytes - found.topic_offset;
-    if (error->offset <= topic_end) {
-        error->offset += found.topic_offset - found.front_bytes;
-        return;
+    restore_offsets(text, &found, error);
+    if (error->code != SF_E_NOMEM && seems_cut(text, &found, true)) {
+        const struct sf_error cause = *error;
+        /* The advice comes first, because the end of a long text is cut. */
+        (void)sf_error_set(error, cause.code, cause.offset, cause.length, "%s; as it is, %s",
+                           SF_CUT_ADVICE, cause.text);
     }
-    struct sf_text expression = {sent + found.expression_offset, found.expression_bytes};
-    size_t start = error->offset - topic_end - 1; /* after the '?' */
-    size_t end = offset_before_decoding(expression, start + error->length);
-    start = offset_before_decoding(expression, start);
-    error->offset = found.expression_offset + start;
-    error->length = end - start;
 }
 
 /* ---- topic filters --------------------------------------------------------------------------------------------- */

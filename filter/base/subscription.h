@@ -10,6 +10,14 @@
 /* The dialect of an expression. *body_out is the offset after its prefix. */
 enum sf_dialect sf_dialect_of(struct sf_text expression, size_t *body_out);
 
+/* Whether a subscription string has its expression in the share name. */
+bool sf_subscription_has_share_spelling(struct sf_text sent);
+
+/* Whether it has, and the '/' that ends the expression was probably meant as a part of it. */
+bool sf_subscription_seems_cut(struct sf_text sent);
+
+#define SF_CUT_ADVICE "a / ends a filter in a share name, so write %2F for a / in the filter"
+
 /* Where the first wildcard is that MQTT does not allow: one that is not a whole level, or a # that is not the last one. The length
  * of `topic`: there is none. `has_escapes`: %2B and %23 are wildcards too. */
 size_t sf_topic_wrong_wildcard(struct sf_text topic, bool has_escapes);
