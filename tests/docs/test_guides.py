@@ -14,10 +14,10 @@ from process import Broker
 TOLERANCE_MS = 500  # the timelines show whole seconds
 
 
-def start(name):
+def start(name, more=''):
     """A broker with this configuration. Only its paths and its listener differ."""
     broker = Broker('', 'mosquitto.db')
-    lines = manual.example(name)
+    lines = manual.example(name) + more
     for setting, value in (
         ('global_plugin', os.environ['TEST_PLUGIN']),
         ('persistence_location', broker.folder),
@@ -79,7 +79,7 @@ def test_timeline(table, column, option):
 
 def test_a_zigbee_plug():
     command, table = manual.examples('zigbee-plug')
-    play(start('configuration-plain'), table, 2, shlex.split(command)[-1])
+    play(start('configuration-loading', 'listener 1883\nallow_anonymous true\n'), table, 2, shlex.split(command)[-1])
 
 
 def test_an_alarm_survives_a_crash():

@@ -1,0 +1,166 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Takes the steps of docs/operations.md on a broker with its complete configuration. Only the paths and the listener
+differ, and the test does what systemctl would."""
+
+import getpass
+import json
+import os
+import re
+import shlex
+import shutil
+import signal
+import subprocess
+from pathlib import Path
+
+import manual
+import mqtt
+import pytest
+from cases import to_close
+from connection import Connection
+from process import Broker
+
+PASSWORD = 'PASSWORD'
+SYS = '$SYS/broker/subscription-filter/'
+SUBSCRIBE, PUBLISH = manual.examples('operations-try')
+WATCH, FIGURES = manual.examples('operations-figures')
+FILTER = shlex.split(SUBSCRIBE)[-1]
+LARGE, BOTH = [500], [20, 500]
+
+
+class Site:
+    def __init__(self):
+        self.broker = Broker('', 'mosquitto.db')
+        lines = re.sub(r'/usr/\S+', os.environ['TEST_PLUGIN'], manual.example('operations-configuration'))
+        lines = self.localize(lines).replace('listener 1883', f'listener 0 {self.broker.address}')
+        self.broker.configuration = lines + 'log_dest stdout\n'
+        self.broker.write('acl', manual.example('operations-acl'))
+        self.run(manual.example('operations-files'))
+        self.broker.start()
+        to_close.append(self.broker.close)
+
+    def localize(self, text):
+        return re.sub('/etc/mosquitto|/var/lib/mosquitto', str(self.broker.folder), text)
+
+    def run(self, commands):
+        script = self.localize(re.sub('sudo (systemctl .*)?', '', commands))
+        script = script.replace('chown mosquitto:', f'chown {getpass.getuser()}')
+        script = script.replace('mosquitto_passwd', f"printf '{PASSWORD}\\n{PASSWORD}\\n' | mosquitto_passwd")
+        script = script.replace('mosquitto_pub', f'mosquitto_pub --unix {self.broker.address} -q 1')
+        path = f'{Path(os.environ["MOSQUITTO"]).parents[1]}/bin:{os.environ["PATH"]}'
+        subprocess.run(['sh', '-ec', script], env={**os.environ, 'PATH': path}, check=True, start_new_session=True)
+
+    def connect(self, user):
+        return Connection(self.broker.address, user, user, password=PASSWORD)
+
+    def subscriber(self, user='billing', subscription=FILTER):
+        client = self.connect(user)
+        client.subscribe(subscription, 1)
+        return client
+
+    def amounts(self, client):
+        """Publish the two orders. Returns the amounts that the client gets."""
+        self.run(PUBLISH)
+        return [json.loads(message.payload)['amount'] for message in arrived(client)]
+
+    def reload(self, client):
+        self.broker.process.send_signal(signal.SIGHUP)
+        assert arrived(client) == []
+
+    def stop(self):
+        self.broker.process.terminate()
+        self.broker.await_exit()
+
+    def troubles(self):
+        """Those of the three figures that are missing or not 0."""
+        self.broker.pass_time(11_000)
+        monitor = Connection(self.broker.address, 'monitor', 'monitor', expiry_s=0, password=PASSWORD)
+        monitor.subscribe(shlex.split(WATCH)[-1], 0)
+        values = {message.topic: message.payload for message in arrived(monitor)}
+        monitor.disconnect()
+        return [name for name in re.findall(r'(?m)^\| `(.+?)`', FIGURES) if values.get(SYS + name) != b'0']
+
+
+def arrived(client):
+    for _ in range(3):  # the broker handles its timers and signals between two packets
+        client.ping()
+    return client.take(set())
+
+
+@pytest.fixture
+def site():
+    return Site()
+
+
+def test_only_the_large_order_arrives(site):
+    assert site.amounts(site.subscriber()) == LARGE
+    assert site.amounts(site.subscriber('monitor')) == [], 'the ACL applies'
+    assert site.troubles() == []
+    with pytest.raises(ConnectionError):
+        Connection(site.broker.address, 'stranger', '')
+
+
+def test_a_throttle_is_refused_and_both_client_and_operator_learn_it(site):
+    client = site.subscriber(subscription=SYS + 'refused/billing')
+    [throttle] = manual.code_spans(manual.example('operations-stateless'))
+    with pytest.raises(ConnectionError, match='is refused'):
+        client.subscribe(throttle, 1)
+    assert [json.loads(message.payload)['subscription'] for message in arrived(client)] == [throttle]
+    assert site.troubles() == ['refused/count']
+
+
+def test_a_payload_above_64_kb_is_held_back_and_counted(site):
+    client = site.subscriber()
+    fits, too_long = (b'{"amount":500}'.ljust(size) for size in (64 * 1024, 64 * 1024 + 1))
+    shop = site.connect('shop')
+    for payload in fits, too_long:
+        shop.ping(mqtt.publication('orders/new', payload, [], qos=1))
+    assert [message.payload for message in arrived(client)] == [fits]
+    assert site.troubles() == ['messages/payloadTooLong']
+
+
+def test_a_damaged_config_file_is_a_problem(site):
+    client = site.subscriber()
+    site.run(manual.example('operations-switch').replace('}', ''))
+    site.reload(client)
+    assert site.troubles() == ['problems']
+
+
+def test_the_switch(site):
+    client = site.subscriber()
+    site.run(manual.example('operations-switch'))
+    site.reload(client)
+    assert site.amounts(client) == LARGE
+    client.subscribe(FILTER, 1)
+    assert site.amounts(client) == BOTH
+
+    site.run(manual.example('operations-switch').replace('"enabled": "deliver"', ''))
+    site.reload(client)
+    client.subscribe(FILTER, 1)
+    assert site.amounts(client) == LARGE
+
+
+@pytest.mark.parametrize(
+    'restored, expected', [(['mosquitto.db', 'subscription-filter.jsonl'], LARGE), (['mosquitto.db'], BOTH)]
+)
+def test_a_backup_needs_both_files(site, tmp_path, restored, expected):
+    site.subscriber().disconnect()
+    site.stop()
+    for name in 'mosquitto.db', 'subscription-filter.jsonl':
+        shutil.move(site.broker.folder / name, tmp_path)
+    for name in restored:
+        shutil.copy2(tmp_path / name, site.broker.folder)
+    site.broker.start()
+    assert site.amounts(site.connect('billing')) == expected
+
+
+def test_removing_the_plugin(site):
+    site.subscriber().disconnect()
+    site.stop()
+    site.broker.configuration = re.sub('(?m)^(global_plugin|plugin_opt_).*', '', site.broker.configuration)
+    site.broker.start()
+    assert 'problems' in site.troubles()
+    client = site.connect('billing')
+    assert site.amounts(client) == BOTH
+    client.unsubscribe(FILTER.partition('?')[0])
+    client.subscribe(FILTER, 1)
+    assert site.amounts(client) == []
