@@ -161,6 +161,7 @@ def test_removing_the_plugin(site):
     assert 'problems' in site.troubles()
     client = site.connect('billing')
     assert site.amounts(client) == BOTH
-    client.unsubscribe(FILTER.partition('?')[0])
+    topic = mqtt.text(FILTER.partition('?')[0])
+    client.ask(mqtt.packet(mqtt.UNSUBSCRIBE, b'\0\1' + mqtt.with_length(b'') + topic), mqtt.UNSUBACK)
     client.subscribe(FILTER, 1)
     assert site.amounts(client) == []
