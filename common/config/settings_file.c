@@ -231,12 +231,6 @@ static void write_dialects(unsigned dialects, char out[VALUE_BYTES]) {
     }
 }
 
-/* One of the two words in option->takes, which is "<word> or <word>". */
-static void write_word(const struct option *option, bool is_second, char out[VALUE_BYTES]) {
-    const char *word = is_second ? strrchr(option->takes, ' ') + 1 : option->takes;
-    snprintf(out, VALUE_BYTES, "%.*s", (int)strcspn(word, " "), word);
-}
-
 /* The value of an option as mosquitto.conf would have it. Empty if a reload cannot change it. */
 static void write_value(const struct option *option, const struct settings *settings, char out[VALUE_BYTES]) {
     const void *member = (const char *)settings + option->offset;
@@ -248,7 +242,7 @@ static void write_value(const struct option *option, const struct settings *sett
         snprintf(out, VALUE_BYTES, "%zu", *(const size_t *)member);
         break;
     case OPTION_LIVE_TEXT:
-        write_word(option, *(const bool *)member, out);
+        snprintf(out, VALUE_BYTES, "%s", option->words[*(const bool *)member]);
         break;
     case OPTION_LIVE_LIST:
         write_dialects(*(const unsigned *)member, out);
