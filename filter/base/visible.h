@@ -18,7 +18,7 @@ bool sf_is_visible(uint32_t code);
 /* The first character of a text, in the form in which it is shown. */
 struct sf_glyph {
     /* the character itself, its name, or \xHH for a byte that is not UTF-8. It has room for any
-     * `code`, because gcc does not always see that six digits are enough. */
+     * `code`, because gcc 12 does not always see that six digits are enough. */
     char shown[sizeof "<U+FFFFFFFF>"];
     size_t bytes; /* of the text */
     uint32_t code;

@@ -115,7 +115,7 @@ enum sf_status sf_message_reset(struct sf_message *message) {
     for (uint32_t i = 0; i < message->n_touched; i++) {
         memcpy(&values[message->touched[i]], &absent, sizeof absent);
     }
-    /* One memcpy for all would be slower: beyond 256 bytes, gcc uses rep movs. */
+    /* One memcpy for all would be slower: beyond 256 bytes, gcc 12 uses rep movs. */
 #pragma GCC unroll 16
     for (unsigned i = 0; i < SF_N_ATTRIBUTES; i++) {
         memcpy(&values[i], &absent, sizeof absent);

@@ -5,7 +5,7 @@
  * measures the gain.
  *
  * Call these only after tracker_is_expected has said yes, because the section's arrays are valid then. They must be
- * inlined: gcc takes a function that only prefetches for one without effect, and removes its calls.
+ * inlined: gcc 12 takes a function that only prefetches for one without effect, and removes its calls.
  */
 #ifndef PLUGIN_PREFETCH_H
 #define PLUGIN_PREFETCH_H

@@ -117,7 +117,7 @@ static inline void tracker_end_replay(struct tracker *tracker) {
 }
 
 /* Whether READ is for the member that is expected next, as it nearly always is. If so, the caller must advance
- * now->next. Each condition needs its own branch hint: with one for all, gcc puts a jump into the common path. */
+ * now->next. Each condition needs its own branch hint: with one for all, gcc 12 puts a jump into the common path. */
 static inline bool tracker_is_expected(const struct tracker *tracker, const struct mosquitto_evt_acl_check *check,
                                        uint32_t hash) {
     const struct fan_out *now = tracker->now;
