@@ -83,6 +83,13 @@ def report(broker, messages):
     browser.run('showMessages()')
 
 
+def warns():
+    """Whether the default filter has the warning, once."""
+    row = browser.run('return document.querySelector(\'[data-name="Default filter"]\').textContent')
+    assert row.count('leak') <= 1, row
+    return 'This filter can hold back a leak or smoke alarm' in row
+
+
 def let_changes_wait(paths):
     says('#unnamed', f'Each change of {paths} arrives at once.')
     browser.click('#unnamed button')
@@ -103,7 +110,7 @@ def test_throttle_keeps_switches_and_buttons_quick():
     follow_advice('button', '.action')
     await_filter('every:1m&unless:changed:.state,.water_leak&unless:.action')
     says('#parts', 'changes of .state, .water_leak at once')
-    assert not texts('[data-name="Default filter"] pre'), 'a smoke alarm would still wait'
+    assert warns(), 'a smoke alarm would still wait'
     follow_advice('may wait', '.power')
     await_filter('every:1m&unless:changed:.state,.water_leak&unless:.action&only:.power')
     assert browser.text('#delays') == ''
@@ -154,35 +161,28 @@ def test_mean_hides_no_leak():
     assert house.home.history[ZIGBEE[1]] == [0, 200]
 
 
-def test_no_offered_throttle_hides_a_leak():
+def offer(topic, filter):
+    """The default filter that the console has for this subscription."""
+    try_filter(topic, filter)
+    says('[data-name="Default filter"]', f'"topic": "{topic}", "filter": "{filter}"')
+    return snippet('Default filter')
+
+
+def test_throttle_without_a_warning_hides_no_leak():
     open_devices()
     examples = [text for text in texts('#examples button') if 'every:' in text]
-    endings = ['', '&changed', '&partial', '&per:.id', '&unless:.action', '&changed&except:.water_leak', '&get:.power']
-    endings += ['&changed:.battery', '&.battery>95', '&sql:.power > 1', ',.water_leak']
-    others = ['every:1m&mean:.power', 'every:1m&unless:changed:.water_leak', 'spike:.power:5&every:1m']
+    harmless = ['', '&changed', '&partial', '&per:.id', '&unless:.action']
+    hiding = ['&get:.power', '&changed:.battery', '&.battery>95', '&sql:.power > 1']
+    others = ['every:1m&mean:.power', 'every:1m&unless:changed:.water_leak', 'spike:.power:5&every:1m', '.battery<20']
     open_snippets()
-    n_offered = 0
-    for filter in *examples, *others, *('every:1m&only:.power' + ending for ending in endings):
-        try_filter('zigbee2mqtt/+', filter)
-        await_filter(filter)
-        entries = texts('[data-name="Default filter"] pre')
-        print(filter, entries)
-        if entries:
-            n_offered += 1
-            check_short_leak(entries[0])
-        else:
-            says('[data-name="Default filter"]', 'This throttle could hide a leak or smoke alarm')
-    assert n_offered == 7
-    try_filter('zigbee2mqtt/+', '.battery<20')
-    says('[data-name="Default filter"]', 'This filter can hold back a leak or smoke alarm')
-
-
-def offers(topic, filter):
-    """Whether the console has a default filter to copy for this subscription."""
-    try_filter(topic, filter)
-    browser.wait(f'offered?.topic == {topic!r}')
-    await_filter(filter)
-    return bool(texts('[data-name="Default filter"] pre'))
+    for filter in *others, *('every:1m&only:.power' + ending for ending in hiding):
+        offer('zigbee2mqtt/+', filter)
+        assert warns(), filter
+    for filter in *examples, *('every:1m&only:.power' + ending for ending in harmless):
+        entry = offer('zigbee2mqtt/+', filter)
+        assert warns() == ('only:' not in filter), filter
+        if not warns():
+            check_short_leak(entry)
 
 
 def open_retained(messages):
@@ -193,55 +193,34 @@ def open_retained(messages):
     return broker
 
 
-def await_offer(topic, filter):
-    try_filter(topic, filter)
-    says('[data-name="Default filter"]', f'"topic": "{topic}", "filter": "{filter}"')
-
-
 def test_only_changes_hides_no_leak():
     """A leak sensor seldom reports, so the console has not seen it."""
-    broker = open_retained([(PLUG, '{"state":"ON","power":60}')])
+    open_retained([(PLUG, '{"state":"ON","power":60}')])
     for filter in 'changed', 'changed:$payload', 'changed&except:.power,.linkquality':
-        await_offer('zigbee2mqtt/+', filter)
-        assert 'leak' not in browser.text('[data-name="Default filter"]')
-        check_short_leak(snippet('Default filter'))
-    for filter in (
-        'changed:.power',
-        'changed:$payload&by:5',
-        'changed&.power>5',
-        'changed&get:.power',
-        'changed&except:.smoke',
-        'changed&except:.state',
-    ):
-        assert not offers('zigbee2mqtt/+', filter), filter
-    await_offer(PLUG, 'changed:.power,.state&by:20')
-    Client(broker).publish([(PLUG, '{"power":60,"smoke":false}')])
-    says('[data-name="Default filter"]', 'there is nothing to copy yet')
+        entry = offer('zigbee2mqtt/+', filter)
+        assert not warns(), filter
+        check_short_leak(entry)
+    for filter in 'changed:.power', 'changed:$payload&by:5', 'changed&.power>5', 'changed&get:.power':
+        offer('zigbee2mqtt/+', filter)
+        assert warns(), filter
 
 
-def test_field_that_any_sensor_can_have():
-    open_retained([('zwave/kitchen/temperature', '{"value":21.5}')])
-    mean = 'every:1m&mean:.value&only:.value'
-    await_offer('zwave/+/temperature', mean)
-    assert not offers('zwave/kitchen/+', mean)
-    says('[data-name="Default filter"]', 'A leak sensor can report in .value too')
-
-
-def test_bare_numbers_are_throttled_only_where_no_leak_sensor_can_appear():
-    open_retained([('home/hall/temperature', '21.5'), ('home/hall/co2', '600')])
-    for topic in 'home/hall/co2', 'home/+/temperature':
-        await_offer(topic, 'every:1m')
-        says('[data-name="Default filter"]', 'Make sure that no leak or smoke sensor uses them')
-    for topic in 'home/#', 'home/hall/+', 'home/cellar/unseen':
-        assert not offers(topic, 'every:1m'), topic
-
-
-@pytest.mark.parametrize('device, payload', [('lamp', 'OFF'), ('pump', '0'), ('smoke', '7')])
-def test_bare_numbers_are_throttled_only_by_themselves(device, payload):
-    broker = open_retained([('home/plug/power', '21.5')])
-    await_offer('home/+/power', 'every:1m')
-    Client(broker).publish([(f'home/{device}/power', payload)])
-    says('[data-name="Default filter"]', 'there is nothing to copy yet')
+@pytest.mark.parametrize(
+    'topic, payload, filter, has_warning',
+    [
+        ('dsmr/gas', '1234.5', 'every:1m', True),
+        ('tele/air/SENSOR', '{"Time":"08:00","BME680":{"Gas":52.1}}', 'changed&except:.Time,.BME680.Gas', False),
+        ('zwave/kitchen/smoke', '{"value":21.5}', 'every:1m&mean:.value&only:.value', False),
+        ('home/hall/temperature', '21.5', 'every:1m', True),
+        ('home/lamp/power', 'OFF', 'every:1m', True),
+    ],
+    ids=['gas_meter', 'gas_field', 'general_field', 'temperature', 'word'],
+)
+def test_names_decide_neither_the_offer_nor_the_warning(topic, payload, filter, has_warning):
+    open_retained([(topic, payload)])
+    for chosen in topic, topic.rsplit('/', 1)[0] + '/+', 'home/cellar/unseen':
+        offer(chosen, filter)
+        assert warns() == has_warning, chosen
 
 
 def test_advice_fits_the_filter():
