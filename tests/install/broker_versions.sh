@@ -147,6 +147,7 @@ test_a_broker_from_source() {
 test_only_the_setup_sees_the_users_choice_of_a_broker() {
     local show='echo "${0##*/}: ${MOSQUITTO:-} ${MOSQUITTO_SOURCE:-}"'
     install -D -t scripts "$root/scripts/test"
+    install -D -t scripts/lib "$root/scripts/lib/common.sh"
     install -D /dev/null build/build.ninja
     install -D /dev/null sbin/mosquitto
     stand_in setup <<< "$show \$MOSQUITTO_URL"
