@@ -52,17 +52,23 @@ bool share_is_same(const char *a, const char *b) {
            strcmp(a + topic_a, b + topic_b) == 0;
 }
 
+/* FNV-1a */
+static uint64_t add_to_hash(uint64_t hash, const char *text, size_t bytes) {
+    for (size_t i = 0; i < bytes; i++) {
+        hash = (hash ^ (unsigned char)text[i]) * 1099511628211U;
+    }
+    return hash;
+}
+
+uint64_t share_member_hash(const char *client_id, const char *text) {
+    const char *topic = text + share_topic_offset(text) - 1; /* with the slash before it */
+    uint64_t hash = add_to_hash(14695981039346656037U, client_id, strlen(client_id) + 1);
+    hash = add_to_hash(hash, text, head_bytes(text));
+    return add_to_hash(hash, topic, strlen(topic));
+}
+
 uintptr_t share_hash(const char *text) {
-    size_t topic = share_topic_offset(text);
-    if (topic == 0) {
-        return 0;
-    }
-    size_t head = head_bytes(text);
-    uint64_t hash = 14695981039346656037U; /* FNV-1a */
-    for (const char *c = text; *c != '\0'; c = c + 1 == text + head ? text + topic - 1 : c + 1) {
-        hash = (hash ^ (unsigned char)*c) * 1099511628211U;
-    }
-    return (uintptr_t)hash | 1;
+    return share_topic_offset(text) == 0 ? 0 : (uintptr_t)share_member_hash("", text) | 1;
 }
 
 /* Bytes of the prefix, the group's own name, the separator and the filter. */

@@ -56,4 +56,7 @@ char *subscription_entry(const char *share, const char *plain, const char *filte
 /* A hash of what share_is_same compares; 0 if `text` is not shared. */
 uintptr_t share_hash(const char *text);
 
+/* A hash of a client identifier and the plain form of a shared subscription. It must never change (witnesses.h). */
+uint64_t share_member_hash(const char *client_id, const char *text);
+
 #endif

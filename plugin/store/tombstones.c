@@ -25,7 +25,7 @@ void tombstones_begin_event(struct tombstones *tombstones) {
 
 bool tombstones_have_groups(struct tombstones *tombstones) {
     (void)broker_saves_look(&tombstones->saves, tombstones->folder);
-    return tombstones->saves.keeps_removed || (!tombstones->saves.has_saved && !tombstones->has_database);
+    return !tombstones->has_database && (tombstones->saves.keeps_removed || !tombstones->saves.has_saved);
 }
 
 bool tombstones_keep(struct tombstones *tombstones, struct subscription *subscription, enum ended why) {
