@@ -43,15 +43,40 @@ bool broker_tree_remove(const char *client_id, const char *text) {
     return count(client_id) < before;
 }
 
-bool broker_tree_has(const struct subscription *subscription) {
+bool broker_tree_take_out(const struct subscription *subscription) {
     const char *client_id = subscription->session->id;
-    int before = count(client_id);
-    if (before == 0 || !broker_tree_add(subscription)) {
-        return before != 0; /* out of memory: assume that the broker has it */
+    const struct mosquitto *client = mosquitto_client(client_id);
+    const int before = mosquitto_client_sub_count(client);
+    broker_tree_init();
+    if (kept != NULL) {
+        (void)mosquitto_subscription_delete(client_id, subscription->section->text);
     }
-    if (count(client_id) == before) {
+    return mosquitto_client_sub_count(client) < before;
+}
+
+bool broker_tree_add_again(const struct subscription *subscription) {
+    if (broker_tree_add(subscription)) {
         return true;
     }
+    broker_tree_deinit();
+    const bool is_added = broker_tree_add(subscription);
+    broker_tree_init();
+    return is_added;
+}
+
+enum tree_answer broker_tree_find(const struct subscription *subscription) {
+    const char *client_id = subscription->session->id;
+    const struct mosquitto *client = mosquitto_client(client_id);
+    int before = mosquitto_client_sub_count(client);
+    if (before == 0) {
+        return TREE_LACKS_IT;
+    }
+    if (!broker_tree_add(subscription)) {
+        return TREE_NO_MEMORY;
+    }
+    if (mosquitto_client_sub_count(client) == before) {
+        return TREE_HAS_IT;
+    }
     (void)broker_tree_remove(client_id, subscription->section->text);
-    return false;
+    return TREE_LACKS_IT;
 }

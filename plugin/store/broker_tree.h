@@ -23,8 +23,20 @@ bool broker_tree_add(const struct subscription *subscription) __attribute__((war
 /* Remove the subscription of a client to `text`, in the broker's form. Returns whether the broker had it. */
 bool broker_tree_remove(const char *client_id, const char *text);
 
+/* The two steps of moving a subscription to the end of its list. The first does not use the reserve, and the second
+ * does. So if the first succeeds, memory_limit cannot stop the second. false: nothing has changed. */
+bool broker_tree_take_out(const struct subscription *subscription) __attribute__((warn_unused_result));
+bool broker_tree_add_again(const struct subscription *subscription) __attribute__((warn_unused_result));
+
+enum tree_answer { TREE_HAS_IT, TREE_LACKS_IT, TREE_NO_MEMORY };
+
 /* Whether the broker has a subscription. The order of subscribers does not change, so this can be called while the
  * broker delivers a message. */
-bool broker_tree_has(const struct subscription *subscription);
+enum tree_answer broker_tree_find(const struct subscription *subscription);
+
+/* The same. If memory runs out, assume that the broker has it. */
+static inline bool broker_tree_has(const struct subscription *subscription) {
+    return broker_tree_find(subscription) != TREE_LACKS_IT;
+}
 
 #endif
