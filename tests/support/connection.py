@@ -89,6 +89,8 @@ class Connection:
         expiry_s: int = YEAR_S,
         will: tuple[str, bytes, int, int] | None = None,
         password: str = '',
+        clean_start: bool = False,
+        packets_after: bytes = b'',  # in the same write as CONNECT
     ):
         self.socket = open_socket(address)
         self.unread = b''
@@ -97,10 +99,11 @@ class Connection:
         self.releases: list[bytes] = []  # the packet identifiers of unanswered PUBRELs
         properties = mqtt.session_expiry(expiry_s) + struct.pack('!BH', mqtt.RECEIVE_MAXIMUM, window)
         numbered_will = (*will[:3], numbered(will[3])) if will else None
-        body = mqtt.connection(name, user, properties=properties, will=numbered_will, password=password)
-        answer = self.ask(packet(mqtt.CONNECT, body), mqtt.CONNACK)
+        body = mqtt.connection(name, user, clean_start, properties, numbered_will, password)
+        answer = self.ask(packet(mqtt.CONNECT, body) + packets_after, mqtt.CONNACK)
         if answer[1] != 0:
             raise ConnectionError(f'{name} is refused with {answer[1]:#x}')
+        self.is_resumed = answer[0] == 1
 
     def fileno(self) -> int:
         return self.socket.fileno()
@@ -142,6 +145,10 @@ class Connection:
     def subscribe(self, text: str, options: int = 0, identifier: int = 0) -> None:
         if self.ask(packet(mqtt.SUBSCRIBE, mqtt.subscription([text], options, identifier)), mqtt.SUBACK)[-1] > 2:
             raise ConnectionError(f'{text} is refused')
+
+    def unsubscribe(self, text: str) -> int:
+        """Returns the reason code."""
+        return self.ask(packet(mqtt.UNSUBSCRIBE, b'\0\1\0' + mqtt.text(text)), mqtt.UNSUBACK)[-1]
 
     def take(self, unreleased: set[bytes]) -> list[Received]:
         """Acknowledge and return the messages that have been read. `unreleased` is the session's state for QoS 2: the packet

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: BSD-3-Clause
+ *
+ * Linked between the plugin and the broker, so that memory runs out where the environment says:
+ *
+ *     FAILED_ADDITIONS=3   after every fifth move (rotation.h), adding that member fails three times
+ *     FAILED_WITNESSES=3   the first three additions of a witness fail
+ *     AT_MEMORY_LIMIT=1    moves have 0 to 800 bytes of the broker's memory_limit
+ */
+#include "plugin/broker/broker.h"
+#include "plugin/store/rotation.h"
+#include "plugin/store/witnesses.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+__typeof__(mosquitto_subscription_add) __real_mosquitto_subscription_add,
+    __wrap_mosquitto_subscription_add;
+__typeof__(mosquitto_subscription_delete) __real_mosquitto_subscription_delete,
+    __wrap_mosquitto_subscription_delete;
+__typeof__(rotation_shuffle) __real_rotation_shuffle, __wrap_rotation_shuffle;
+
+enum { MAX_BLOCKS = 256 };
+
+static bool is_shuffling;
+static struct {
+    char client[64];
+    char text[256];
+    long n_left;
+} failing;
+
+static long setting(const char *name) {
+    const char *value = getenv(name);
+    return value == NULL ? 0 : strtol(value, NULL, 10);
+}
+
+int __wrap_mosquitto_subscription_delete(const char *client, const char *text) {
+    static unsigned n_moves;
+    if (is_shuffling && ++n_moves % 5 == 0) {
+        snprintf(failing.client, sizeof failing.client, "%s", client);
+        snprintf(failing.text, sizeof failing.text, "%s", text);
+        failing.n_left = setting("FAILED_ADDITIONS");
+    }
+    return __real_mosquitto_subscription_delete(client, text);
+}
+
+static bool must_fail(const struct mosquitto_subscription *subscription) {
+    static long n_witnesses;
+    if (witness_is_topic(subscription->topic_filter)) {
+        return ++n_witnesses <= setting("FAILED_WITNESSES");
+    }
+    return strcmp(subscription->clientid, failing.client) == 0 &&
+           strcmp(subscription->topic_filter, failing.text) == 0 && failing.n_left-- > 0;
+}
+
+int __wrap_mosquitto_subscription_add(const struct mosquitto_subscription *subscription) {
+    const int rc =
+        must_fail(subscription) ? MOSQ_ERR_NOMEM : __real_mosquitto_subscription_add(subscription);
+    if (rc == MOSQ_ERR_NOMEM) {
+        fputs("an addition has failed\n", stderr);
+    }
+    return rc;
+}
+
+/* Returns the number of blocks. */
+static size_t take_memory(void *blocks[MAX_BLOCKS], size_t spared_bytes) {
+    void *spared = mosquitto_malloc(spared_bytes);
+    size_t n = 0;
+    for (size_t bytes = 1 << 16; bytes > 0; bytes /= 2) {
+        while (n < MAX_BLOCKS && (blocks[n] = mosquitto_malloc(bytes)) != NULL) {
+            n++;
+        }
+    }
+    mosquitto_free(spared);
+    return n;
+}
+
+void __wrap_rotation_shuffle(struct sections *sections) {
+    static size_t n_calls;
+    void *blocks[MAX_BLOCKS];
+    size_t n_blocks =
+        setting("AT_MEMORY_LIMIT") == 0 ? 0 : take_memory(blocks, 1 + n_calls++ % 100 * 8);
+    is_shuffling = true;
+    __real_rotation_shuffle(sections);
+    is_shuffling = false;
+    if (sections->to_shuffle != NULL) {
+        fputs("a member is left out\n", stderr);
+    }
+    while (n_blocks > 0) {
+        mosquitto_free(blocks[--n_blocks]);
+    }
+}
