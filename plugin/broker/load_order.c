@@ -89,10 +89,12 @@ int load_order_check(bool is_loaded, char error[SETTINGS_ERROR_BYTES]) {
         return MOSQ_ERR_ALREADY_EXISTS;
     }
     if (load_order_other_plugin(other)) {
-        snprintf(error, SETTINGS_ERROR_BYTES,
-                 "the plugin %s is loaded before it. Move the line of that plugin below the line that loads the "
-                 "subscription filter",
-                 other);
+        snprintf(
+            error, SETTINGS_ERROR_BYTES,
+            "the plugin %s is loaded before it. Move the subscription filter's lines to the top of mosquitto.conf: "
+            "global_plugin, then its plugin_opt_ lines. If you have per_listener_settings, move that line above "
+            "them. Leave the other plugin's lines where they are, or a listener can lose its password check",
+            other);
         return MOSQ_ERR_INVAL;
     }
     return MOSQ_ERR_SUCCESS;
