@@ -56,6 +56,7 @@ static const struct mix mixes[] = {
     {"plugins", PUBLISHES | ADDS | SHARES | SESSIONS | WILLS},
     {"turns", TURNS | RETAINED | FILTERS_RETAINED | SHARES | SESSIONS | WILLS},
     {"turns-defaults", TURNS | DEFAULTS | RETAINED | FILTERS_RETAINED | SESSIONS | WILLS},
+    {"turns-few", TURNS | FEW_FILTERS | SHARES | SESSIONS | WILLS},
     {"turns-kicks", TURNS | KICKS | MQTT3 | RETAINED | SHARES | SESSIONS | WILLS},
 };
 
@@ -214,6 +215,7 @@ static bool end(void) {
                  side == PLAIN ? "without" : "with", status);
         }
     }
+    compare_checks();
     return run.kind == NULL;
 }
 

@@ -12,6 +12,11 @@
 
 enum { NO_SUBSCRIBERS = 0x10 };
 
+/* It records each access check for asked.c, and answers with an error for other users. "-" is a client without one. */
+#define BACKEND                                                                                    \
+    "plugin " TEST_PLUGINS_DIR "/test_backend.so\n"                                                \
+    "plugin_opt_users - admin c0 c1 c2 c3 c4 c5 c6 c7 c8 c9 c10 c11 c12 c13 c14 c15\n"
+
 const char *name_of(int client) {
     static const char *const ids[CLIENTS] = {"c0", "c1", "c2",  "c3",  "c4",  "c5",  "c6",  "c7",
                                              "c8", "c9", "c10", "c11", "c12", "c13", "c14", "c15"};
@@ -72,7 +77,7 @@ static void configure(enum side side) {
                         "plugin_opt_config_file @DIR@/dynsec.json\n";
     broker_configure(
         run.brokers[side],
-        "%s%smax_queued_messages 0\nupgrade_outgoing_qos %s\n%splugin " TEST_PLUGINS_DIR
+        "%s%smax_queued_messages 0\nupgrade_outgoing_qos %s\n%s" BACKEND "plugin " TEST_PLUGINS_DIR
         "/test_command.so\n%s%slistener @PORT1@ 127.0.0.1\nallow_anonymous true\n%s",
         getenv("TWIN_LOG") != NULL ? "" : quiet, log, has(UPGRADE) ? "true" : "false", plugin,
         has(ROLES) ? roles : "", persistence(), has(VISITS) ? HTTP_LISTENER : "");
@@ -85,6 +90,7 @@ static void remove_files(struct broker *broker) {
         "mosquitto.db.new",
         "filters",
         "others",
+        "asked",
         "mosquitto.sqlite3",
         "mosquitto.sqlite3-wal",
         "mosquitto.sqlite3-shm",

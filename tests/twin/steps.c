@@ -235,7 +235,8 @@ static unsigned invent_subscription(int client) {
         strcpy(subscription->group, five ? pool_group() : "");
     }
     subscription->client = client;
-    subscription->filter = five && often(has(TURNS) ? 60 : 75) ? pool_filter() : NO_FILTER;
+    bool may_filter = five && (client == 0 || !has(FEW_FILTERS));
+    subscription->filter = may_filter && often(has(TURNS) ? 60 : 75) ? pool_filter() : NO_FILTER;
     if (subscription->filter == NO_FILTER) {
         subscription->filter = pool_default_filter(subscription);
         subscription->is_default = subscription->filter != NO_FILTER;

@@ -19,6 +19,7 @@
  *     turns.c      several of these in one turn of the brokers' loops
  *     others.c     what other plugins do
  *     judge.c      whether the copies are right
+ *     asked.c      whether an authorization plugin is asked only about the same clients and topics
  *     excuses.c    all other differences, each with a fixed history in the steps of script.h
  *     main.c       runs, and leaving steps out of a run that failed
  */
@@ -75,6 +76,7 @@ enum feature {
     CHANGED =
         1
         << 21, /* filters have the option `changed`. All payloads differ, so nobody may notice it. Not with --in-doubt */
+    FEW_FILTERS = 1 << 22, /* only one client has filters, so the last one often goes */
 };
 
 struct mix {
@@ -425,5 +427,10 @@ void write_roles(enum side side);
 
 /* Wait until nothing more is coming to any client, and compare what they have received. */
 void settle(void);
+
+/* ---- asked.c --------------------------------------------------------------------------------------------------- */
+
+/* Compare the access checks of a run, when both brokers have stopped. */
+void compare_checks(void);
 
 #endif
