@@ -277,6 +277,7 @@ void becomes_restore_wait(const struct throttle *throttle, struct record *record
  * (may_have_ended). If that flag is already set, the wait has had only one true message, and keeps its time. */
 void becomes_begin_again(struct throttle *throttle, struct record *record, uint64_t now_ms) {
     const size_t n = sf_comparison_words(throttle->delivery);
+    record->is_delivered = false;
     if (!record->may_have_ended) {
         record->may_have_ended = true;
         record->deferral->due_ms = now_ms + (uint64_t)throttle->delivery->becomes_s * MS_PER_S;
@@ -325,8 +326,7 @@ static bool take_results(struct throttle *throttle, struct record *record,
     }
     const bool ends = !holds(&results);
     record->was_healthy |= ends && delivery->skips_first && has_result(&results, false);
-    throttle->ticket.clears_alarm =
-        held && ends && record->deferral == NULL && record->is_delivered;
+    throttle->ticket.clears_alarm = held && ends && record->is_delivered;
     return held ? ends : !would_hold(&results, true);
 }
 

@@ -78,6 +78,11 @@ static inline bool is_known(const struct throttle *throttle, const struct record
     return record->is_delivered && record->epoch == throttle->epoch;
 }
 
+/* Whether the host will send the record's alarm again (throttle_suspend). Until then it is not known. */
+static inline bool is_suspended(const struct record *record) {
+    return record->is_delivered && record->epoch == 0;
+}
+
 /* Whether an interval of `every` has begun, and is not forgotten. */
 static inline bool has_interval(const struct throttle *throttle, const struct record *record) {
     return record->epoch >= throttle->first_epoch;
@@ -118,7 +123,7 @@ static inline bool is_useless(const struct throttle *throttle, const struct reco
         return false;
     }
     if (!is_known(throttle, record)) {
-        return true;
+        return !is_suspended(record);
     }
     /* After the refresh time the next message is delivered anyway. But with several `changed` fields the record is
      * still needed, for the fields which that message lacks. */

@@ -174,6 +174,12 @@ void *throttle_due(struct throttle *throttle, uint64_t now_ms) {
     struct record *record = records_first(&throttle->records);
     if (throttle->delivery->has_becomes) {
         becomes_end_wait(throttle, record);
+        if (is_known(throttle, record) && !is_refresh_due(throttle, record, now_ms)) {
+            /* The wait began while the alarm was suspended, and the host has sent that alarm since. */
+            throttle->ticket = due_ticket(throttle, record->key, record->deferral->fields);
+            throttle->ticket.is_repeat = true;
+            return records_take(&throttle->records, record);
+        }
     }
     if (has_aggregates(throttle)) {
         return pace_take_results(throttle, record, now_ms);
@@ -231,6 +237,27 @@ void throttle_lost(struct throttle *throttle, uint64_t key) {
     record->is_delivered = false;
     if (record->deferral == NULL && is_useless(throttle, record, record->delivered_ms)) {
         records_remove(&throttle->records, record);
+    }
+}
+
+static bool is_half_full(const struct throttle_budget *budget) {
+    return budget->n_topics > budget->max_topics / 2;
+}
+
+void throttle_suspend(struct throttle *throttle, uint64_t key) {
+    struct records *records = &throttle->records;
+    struct record *record = records_find(records, key);
+    if (is_half_full(records->budget) || is_half_full(&records->host->all)) {
+        throttle_lost(throttle, key);
+    } else if (record != NULL && throttle->delivery->has_becomes) {
+        record->epoch = 0;
+    }
+}
+
+void throttle_resume(struct throttle *throttle, uint64_t key) {
+    struct record *record = records_find(&throttle->records, key);
+    if (record != NULL && is_suspended(record)) {
+        record->epoch = throttle->epoch & MAX_EPOCH;
     }
 }
 
@@ -319,7 +346,7 @@ static bool merge_record(struct throttle *throttle, const struct throttle *from,
         results_count_beyond_limit(throttle);
         return false;
     }
-    record->is_delivered = is_known(from, original);
+    record->is_delivered = is_known(from, original) || is_suspended(original);
     record->epoch = has_interval(from, original) ? throttle->epoch & MAX_EPOCH : 0;
     return true;
 }

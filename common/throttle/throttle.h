@@ -175,7 +175,7 @@ void throttle_set_subscriber(struct throttle *throttle, const void *subscriber);
 uint64_t throttle_next_ms(const struct throttle *throttle);
 
 /* Take out a deferred message that is due. The caller frees it. It counts as delivered, unless its ticket has is_repeat:
- * then `changed` holds it back. Call this until it returns NULL: nothing more is due. */
+ * then it is held back. Call this until it returns NULL: nothing more is due. */
 SF_MUST_CHECK void *throttle_due(struct throttle *throttle, uint64_t now_ms);
 
 /* ---- for hosts that can lose a message --------------------------------------------------------------------------- */
@@ -218,6 +218,13 @@ void throttle_sent(struct throttle *throttle, uint64_t key, uint64_t now_ms);
 
 /* A message with this key will not arrive, so the next one is not a repeat. */
 void throttle_lost(struct throttle *throttle, uint64_t key);
+
+/* The alarm of this key has not arrived, and the host will send it again later. `becomes` still notices its end, but the
+ * next true message is not a repeat. Above half of max_topics this acts as throttle_lost, to leave room for other keys. */
+void throttle_suspend(struct throttle *throttle, uint64_t key);
+
+/* The host sends that alarm again now, so it counts as delivered. */
+void throttle_resume(struct throttle *throttle, uint64_t key);
 
 /* Whether the loss of a message with this ticket needs throttle_lost. */
 bool throttle_relies_on(const struct throttle *throttle, const struct throttle_ticket *ticket);

@@ -48,6 +48,7 @@ size_t counters_read(const struct status *status, struct counter counters[MAX_CO
         {"alarms/watchdogs", "alarms", "watchdogs", *status->n_watchdogs},
         {"alarms/lostAtStart", "alarms", "lostAtStart", *status->n_lost_alarms},
         {"alarms/replaced", "alarms", "replaced", *status->n_replaced_alarms},
+        {"alarms/denied", "alarms", "denied", *status->n_denied_alarms},
         {"problems", NULL, "problems", status_count_problems(status)},
     };
     _Static_assert(sizeof rows <= MAX_COUNTERS * sizeof rows[0], "raise MAX_COUNTERS");

@@ -59,6 +59,10 @@ struct deferred_message *live_message_defer(struct live_message *live) __attribu
 /* The same for a message that takes none of the broker's memory_limit. NULL: out of memory. */
 struct deferred_message *live_message_pack(struct live_message *live) __attribute__((warn_unused_result));
 
+/* A new reference to `message` if it is packed, or else to a packed copy that counts in `budget`. NULL: out of memory. */
+struct deferred_message *deferred_message_pack(struct deferred_message *message, struct throttle_budget *budget)
+    __attribute__((warn_unused_result));
+
 /* A new deferred message that differs from `deferred` only in its payload. NULL: over budget, or out of memory. */
 void *deferred_message_rewrite(const void *deferred, struct sf_text payload) __attribute__((warn_unused_result));
 

@@ -7,6 +7,7 @@
 #include "plugin/broker/packed_properties.h"
 #include "plugin/broker/quirks.h"
 #include "plugin/message/decoding.h"
+#include "plugin/outbox/denied_alarms.h"
 #include "plugin/outbox/ended.h"
 #include "plugin/outbox/ordering.h"
 #include "plugin/outbox/turns.h"
@@ -218,7 +219,12 @@ static void go_on(struct deferred_sender *sender, size_t place, bool was_used) {
 static void end_probe(struct deferred_sender *sender, enum probe_result result) {
     struct pending *pending = take(&sender->probed);
     sender->probe_topic = NULL;
-    if (pending != NULL && !pending->handover.outbox->session->is_offline) {
+    if (pending == NULL || pending->handover.outbox->session->is_offline) {
+        return;
+    }
+    if (result == PROBE_DENIED && sender->has_passed_rules) {
+        denied_alarms_take(pending, sender->now_ms);
+    } else {
         confirm_probed(pending, result, sender->now_ms);
     }
 }
@@ -248,6 +254,7 @@ static void route_probe(struct deferred_sender *sender, struct pending *pending,
         end_probe(sender, PROBE_CONGESTED);
     } else {
         sender->probe_topic = topic;
+        sender->has_passed_rules = false;
     }
 }
 

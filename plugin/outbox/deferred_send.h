@@ -54,6 +54,7 @@ struct deferred_sender {
     int epoll_fd;             /* the broker's epoll instance; set when the dispatcher is added */
     struct pending *probed;   /* NULL: no probe is under way */
     const char *probe_topic;  /* the probe's topic in the broker, only compared; NULL: no probe */
+    bool has_passed_rules;    /* this plugin has allowed the probe, so only access control can deny it */
     bool is_writable;         /* the empty message sent before a probe got through, so the socket is not full */
     uint8_t route_options;    /* subscription options of the current route, if any */
     struct text_buffer topic; /* scratch memory */
@@ -75,6 +76,8 @@ int deferred_send_dispatch(struct deferred_sender *sender, const struct mosquitt
 static inline void deferred_send_allowed(struct deferred_sender *sender, const struct mosquitto_evt_acl_check *check) {
     if (check->topic != sender->probe_topic) { /* a probe is never queued, so it does not count */
         traffic_allowed(sender->scheduler, check, sender->tracker->messages);
+    } else {
+        sender->has_passed_rules = true;
     }
 }
 

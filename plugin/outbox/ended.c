@@ -62,10 +62,11 @@ static void update_key(struct schedule *schedule, struct pending *alarm, const s
     }
 }
 
-/* The key's alarm has ended: once it has left, a crash must not bring it again. */
+/* The key's alarm has ended: neither a crash nor the retry of a denied alarm may bring it again. */
 static void prevent_repeat(struct schedule *schedule, uint64_t key, const struct throttle_message *message) {
     struct sent_alarm *sent = sent_alarms_find(schedule, key);
     if (sent != NULL && !may_be_old(schedule, sent->message, message)) {
+        schedule->outboxes->denied.n_given_up += sent->n_denials > 0;
         sent_alarms_drop(sent);
     }
     struct pending *copy = pending_newest_own(schedule, key);
@@ -73,7 +74,9 @@ static void prevent_repeat(struct schedule *schedule, uint64_t key, const struct
         return;
     }
     copy->has_ended = true;
-    if (copy->is_resent) {
+    const bool is_unsent_retry = copy->n_denials > 0 && !pending_is_handed(copy);
+    if (copy->is_resent || is_unsent_retry) {
+        schedule->outboxes->denied.n_given_up += is_unsent_retry;
         confirm_finish(copy);
     }
 }

@@ -8,7 +8,8 @@
  *
  * A subscription under a `read` rule has no marks: the rule could hide a relapse, or deny an alarm for its mark.
  *
- * The same proof ends an alarm that is kept for a crash (sent_alarms.h). There the throttle's records count too.
+ * The same proof ends an alarm that is kept for a crash or after a denial (sent_alarms.h). There the throttle's
+ * records count too.
  */
 #ifndef PLUGIN_ENDED_H
 #define PLUGIN_ENDED_H

@@ -3,6 +3,7 @@
 
 #include "common/throttle/alarm_memory.h"
 #include "common/util/clock.h"
+#include "plugin/outbox/denied_alarms.h"
 #include "plugin/outbox/ordering.h"
 #include "plugin/outbox/scheduler.h"
 #include "plugin/outbox/turns.h"
@@ -36,6 +37,7 @@ static void copy_owed(struct schedule *schedule, const struct pending *list) {
     for (const struct pending *p = list; p != NULL; p = p->next) {
         /* Leave out results of mean:, min: and max:, because rules cannot check the messages that they come from. */
         if (p->duty == PENDING_OWED && !p->message->is_rewritten && !owes_too(schedule, p)) {
+            denied_alarms_replace(schedule, p->ticket.key);
             ordering_due(schedule, &p->ticket, deferred_message_ref(p->message));
         }
     }
@@ -102,6 +104,7 @@ static void merge(struct schedule *schedule, struct schedule *from, enum move_ca
     if (!is_repeated) {
         copy_owed(schedule, from->copies.handed);
         copy_owed(schedule, from->copies.unsent);
+        denied_alarms_merge(schedule, from, (uint64_t)clock_ms());
     }
     schedule_refile(schedule);
     schedule_report_all(schedule);

@@ -91,10 +91,21 @@ struct sent_alarms {
     size_t bytes; /* of their messages */
 };
 
+enum { DENIED_RETRIES = 6 };
+
+/* The alarms that are kept after a denial (denied_alarms.h). */
+struct denied_alarms {
+    struct sent_alarm *lists[DENIED_RETRIES]; /* by n_denials - 1, so each is in the order of due_ms */
+    size_t bytes;                             /* the sum of their sent_alarms_bytes */
+    struct throttle_budget messages;          /* counts their messages in place of the common budget */
+    uint64_t n_given_up;
+};
+
 /* What all outboxes share. */
 struct outboxes {
     const struct permissions *permissions; /* modules.c; NULL: there are no rules */
     struct sent_alarms sent;               /* sent_alarms.c; modules.c sets it up */
+    struct denied_alarms denied;           /* sent_alarms.c and denied_alarms.c; ended.c counts too */
 
     /* scheduler.c */
     struct throttle_host host; /* common/throttle/, pending.c, deferred_message.c and group_merge.c count in host.all */

@@ -8,6 +8,8 @@
  *               ^                          ^  |
  *               |         READ allows it --+  +-- denied, or lost and not owed --> gone, and the throttle forgets it
  *               +------- lost and owed -------+
+ *
+ * A denied alarm can come back as a new copy (denied_alarms.h).
  */
 #ifndef PLUGIN_PENDING_H
 #define PLUGIN_PENDING_H
@@ -76,18 +78,22 @@ struct handover {
     uint8_t max_qos;   /* of the subscription */
 };
 
+enum { MAX_DENIALS = 7 };
+_Static_assert((int)DENIED_RETRIES <= MAX_DENIALS, "pending.n_denials is too narrow");
+
 struct pending {
     struct schedule *schedule;
     struct throttle_ticket ticket;
     enum pending_state state;
     enum pending_duty duty;
     enum pending_content content : 8; /* narrow, because the size of a copy counts against the limits */
-    bool is_late_replay; /* a retained message for a SUBSCRIBE that has to wait. It keeps its retain flag */
-    bool was_handed;     /* false: the broker has never had this copy, even if it is PENDING_HANDED_RESTORED */
-    bool is_resent : 1;  /* it repeats an alarm that had left before a crash (sent_alarms.h) */
-    bool had_crash : 1;  /* it has survived a crash, so the broker's saved queue can be older than this copy */
-    bool has_ended : 1;  /* ended.c: the alarm has ended, even if it has no mark */
-    uint32_t mark_epoch; /* ended.c: the alarm is marked if this equals its schedule's */
+    bool is_late_replay;    /* a retained message for a SUBSCRIBE that has to wait. It keeps its retain flag */
+    bool was_handed;        /* false: the broker has never had this copy, even if it is PENDING_HANDED_RESTORED */
+    bool is_resent : 1;     /* it repeats an alarm that had left before a crash (sent_alarms.h) */
+    bool had_crash : 1;     /* it has survived a crash, so the broker's saved queue can be older than this copy */
+    bool has_ended : 1;     /* ended.c: the alarm has ended, even if it has no mark */
+    unsigned n_denials : 3; /* denied_alarms.c: how often this alarm was denied before */
+    uint32_t mark_epoch;    /* ended.c: the alarm is marked if this equals its schedule's */
     struct deferred_message *message; /* a reference; NULL with PENDING_NO_MESSAGE and PENDING_OVERTAKEN */
     struct pending **publication;     /* deferred_send.c's pointer to this copy; NULL: not published now */
 

@@ -2,6 +2,7 @@
 #include "plugin/outbox/retry.h"
 
 #include "plugin/outbox/confirm.h"
+#include "plugin/outbox/denied_alarms.h"
 #include "plugin/outbox/turns.h"
 
 #include <utlist.h>
@@ -77,6 +78,7 @@ void retry_review(struct outboxes *outboxes, uint64_t now_ms) {
         return;
     }
     outboxes->reviewed_ms = now_ms;
+    denied_alarms_retry(outboxes, now_ms);
     struct outbox *outbox, *next;
     DL_FOREACH_SAFE2(outboxes->to_review, outbox, next, next_review) {
         review(outbox, now_ms);

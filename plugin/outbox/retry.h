@@ -10,7 +10,7 @@
 
 enum { RETRY_REVIEW_MS = 100 };
 
-/* TICK: look at the outboxes whose copies did not leave at once, every RETRY_REVIEW_MS. */
+/* TICK: look at denied alarms, and at the outboxes whose copies did not leave at once, every RETRY_REVIEW_MS. */
 void retry_review(struct outboxes *outboxes, uint64_t now_ms);
 
 #endif

@@ -42,7 +42,8 @@ struct schedule {
     struct pending_lists copies;           /* pending.c */
     struct schedule_turn turn;             /* turns.c */
     struct journal_entry *journal_entries; /* alarm_journal.c */
-    struct sent_alarm *sent_alarms;        /* sent_alarms.c; the restored ones are first */
+    struct sent_alarm *sent_alarms;        /* sent_alarms.c */
+    size_t denied_bytes;                   /* sent_alarms.c: its part of denied_alarms.bytes */
     struct schedule_ending ending;         /* scheduler_list_ending; defaults.c counts the checks */
     uint64_t replays_read_ms;              /* replays.c: as in queue_watch, for its own alarms, sent or not */
     uint32_t mark_epoch;                   /* ended.c; never 0 */

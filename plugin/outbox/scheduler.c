@@ -9,6 +9,7 @@
 #include "plugin/broker/invariant.h"
 #include "plugin/message/decoding.h"
 #include "plugin/outbox/confirm.h"
+#include "plugin/outbox/denied_alarms.h"
 #include "plugin/outbox/ended.h"
 #include "plugin/outbox/ordering.h"
 #include "plugin/outbox/retry.h"
@@ -49,6 +50,7 @@ static size_t collect(struct schedule *schedule, uint64_t now_ms, size_t most_by
         if (message == NULL) {
             break;
         }
+        denied_alarms_replace(schedule, throttle_ticket(schedule->throttle)->key);
         ordering_due(schedule, throttle_ticket(schedule->throttle), message);
     }
     return n;
@@ -103,7 +105,7 @@ int scheduler_next_ms(const struct scheduler *scheduler) {
         return 1;
     }
     if (scheduler->calendar.n_filed == 0) {
-        return scheduler->outboxes.to_review == NULL ? -1 : RETRY_REVIEW_MS;
+        return scheduler->outboxes.to_review == NULL && scheduler->outboxes.denied.bytes == 0 ? -1 : RETRY_REVIEW_MS;
     }
     return calendar_next_ms(&scheduler->calendar, RETRY_REVIEW_MS);
 }
@@ -181,6 +183,7 @@ static void report_state(void *schedule, const struct saved_deferral *saved) {
 void schedule_report_all(struct schedule *schedule) {
     if (schedule->has_alarms) {
         schedule_save(schedule, (uint64_t)clock_ms(), report_state, schedule);
+        sent_alarms_report_all(schedule);
     }
 }
 
@@ -305,6 +308,7 @@ void scheduler_deinit(struct scheduler *scheduler, const struct session *session
     }
     live_message_clear(&scheduler->live);
     INVARIANT(scheduler->outboxes.host.all.waiting_bytes == 0 && scheduler->restored.waiting_bytes == 0);
+    INVARIANT(scheduler->outboxes.denied.messages.waiting_bytes == 0);
     free(scheduler->outboxes.spare);
     map_deinit(&scheduler->outboxes.by_key);
     map_deinit(&scheduler->outboxes.by_identity);
@@ -410,6 +414,7 @@ bool scheduler_take(struct scheduler *scheduler, struct subscription *subscripti
         ended_take(schedule, message, truth, answer);
     }
     if (answer == THROTTLE_DELIVER) {
+        denied_alarms_replace(schedule, throttle_ticket(schedule->throttle)->key);
         return ordering_live(schedule, subscription, &scheduler->live, message->is_replay);
     }
     if (answer == THROTTLE_DEFER) {
@@ -462,9 +467,9 @@ static void save_pending(const struct pending *list, const struct saving *saving
 
 void schedule_save(const struct schedule *schedule, uint64_t now_ms, schedule_save_fn *save, void *user) {
     struct saving saving = {save, user};
-    for (const struct sent_alarm *s = schedule->sent_alarms; s != NULL && s->is_restored; s = s->next_sibling) {
-        /* Skip a sent alarm whose key has a newer pending alarm. A restart could reverse their order. */
-        if (pending_newest_own(schedule, s->ticket.key) == NULL) {
+    for (const struct sent_alarm *s = schedule->sent_alarms; s != NULL; s = s->next_sibling) {
+        /* Skip a restored alarm whose key has a newer pending alarm. A restart could reverse their order. */
+        if (s->n_denials > 0 || (s->is_restored && pending_newest_own(schedule, s->ticket.key) == NULL)) {
             save(user, &(struct saved_deferral){.message = s->message, .key = s->ticket.key, .is_sent = true});
         }
     }
@@ -485,6 +490,7 @@ const struct throttle_counts *scheduler_counts(const struct subscription *subscr
 void scheduler_reset_counters(struct scheduler *scheduler, const struct session *sessions) {
     struct throttle_budget *all = &scheduler->outboxes.host.all;
     all->counts = (struct throttle_counts){.waiting = all->counts.waiting};
+    scheduler->outboxes.denied.n_given_up = 0;
     for (struct subscription *s = subscriptions_first(sessions); s != NULL; s = subscription_after(s)) {
         struct schedule *schedule = *place_of(s);
         if (schedule != NULL) {

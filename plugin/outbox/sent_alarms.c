@@ -22,6 +22,11 @@ struct sent_alarm *sent_alarms_find(const struct schedule *schedule, uint64_t ke
     return look_up(&schedule->outboxes->sent.by_key, schedule, key);
 }
 
+struct sent_alarm *sent_alarms_find_denied(const struct schedule *schedule, uint64_t key) {
+    struct sent_alarm *sent = schedule->denied_bytes == 0 ? NULL : sent_alarms_find(schedule, key);
+    return sent != NULL && sent->n_denials > 0 ? sent : NULL;
+}
+
 static void link_topic(struct sent_alarm *sent, struct map *by_topic) {
     struct throttle_message message = {.topic = sent->message->text, .topic_bytes = sent->message->topic_bytes};
     sent->topic_hash = sample_topic(sent->schedule->options, &sent->schedule->outboxes->host, &message);
@@ -38,10 +43,19 @@ static void unlink_topic(struct sent_alarm *sent, struct map *by_topic) {
 
 static void report(const struct sent_alarm *sent) {
     const struct alarm_observer *observer = &sent->schedule->outboxes->observer;
-    observer->on_sent(observer->user, sent);
+    if (observer->on_sent != NULL) {
+        observer->on_sent(observer->user, sent);
+    }
 }
 
-/* Replace the alarm of a key. The caller makes the new one unsaved or restored. NULL: out of memory. */
+void sent_alarms_report_all(const struct schedule *schedule) {
+    for (const struct sent_alarm *sent = schedule->sent_alarms; sent != NULL; sent = sent->next_sibling) {
+        report(sent);
+    }
+}
+
+/* Replace the alarm of a key. The caller must append the new one to the unsaved, restored or denied alarms.
+ * NULL: out of memory. */
 static struct sent_alarm *add(struct schedule *schedule, const struct throttle_ticket *ticket,
                               struct deferred_message *message) {
     struct sent_alarms *all = &schedule->outboxes->sent;
@@ -69,6 +83,11 @@ void sent_alarms_drop(struct sent_alarm *sent) {
     struct sent_alarms *all = &schedule->outboxes->sent;
     if (sent->is_restored) {
         DL_DELETE(schedule->alarm_outbox->restored, sent);
+        deferred_message_unref(sent->message);
+    } else if (sent->n_denials > 0) {
+        DL_DELETE(schedule->outboxes->denied.lists[sent->n_denials - 1], sent);
+        schedule->outboxes->denied.bytes -= sent_alarms_bytes(schedule, sent->message);
+        schedule->denied_bytes -= sent_alarms_bytes(schedule, sent->message);
         deferred_message_unref(sent->message);
     } else {
         DL_DELETE(all->unsaved, sent);
@@ -138,7 +157,8 @@ void sent_alarms_keep(const struct pending *copy, uint8_t qos) {
     struct outboxes *outboxes = schedule->outboxes;
     struct sent_alarms *all = &outboxes->sent;
     if (schedule->alarm_outbox == NULL || qos == 0 || all->saves == NULL || copy->has_ended ||
-        pending_newest_own(schedule, copy->ticket.key) != copy) {
+        pending_newest_own(schedule, copy->ticket.key) != copy ||
+        sent_alarms_find_denied(schedule, copy->ticket.key) != NULL) {
         return;
     }
     look_for_saves(all, copy->handover.order);
@@ -156,6 +176,25 @@ void sent_alarms_keep(const struct pending *copy, uint8_t qos) {
     all->n_unsaved++;
     all->bytes += deferred_message_pin(sent->message) + schedule->name_bytes;
     trim(outboxes);
+}
+
+/* ---- after a denial ---- */
+
+bool sent_alarms_keep_denied(struct schedule *schedule, const struct throttle_ticket *ticket,
+                             struct deferred_message *message, unsigned n_denials, uint64_t due_ms) {
+    struct denied_alarms *denied = &schedule->outboxes->denied;
+    struct deferred_message *packed = deferred_message_pack(message, &denied->messages);
+    struct sent_alarm *sent = packed == NULL ? NULL : add(schedule, ticket, packed);
+    if (sent == NULL) {
+        deferred_message_unref(packed);
+        return false;
+    }
+    sent->n_denials = (uint8_t)n_denials;
+    sent->due_ms = due_ms;
+    DL_APPEND(denied->lists[n_denials - 1], sent);
+    denied->bytes += sent_alarms_bytes(schedule, packed);
+    schedule->denied_bytes += sent_alarms_bytes(schedule, packed);
+    return true;
 }
 
 /* ---- after a crash ---- */

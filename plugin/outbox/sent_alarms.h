@@ -11,6 +11,8 @@
  *
  * Sent alarms count against no budget, nor against the broker's memory_limit. They never take the place of a watchdog
  * or another message.
+ *
+ * The same tables hold the alarms that were sent but denied (denied_alarms.h). A restart makes them restored ones.
  */
 #ifndef PLUGIN_SENT_ALARMS_H
 #define PLUGIN_SENT_ALARMS_H
@@ -20,17 +22,29 @@
 struct sent_alarm {
     struct schedule *schedule;
     struct throttle_ticket ticket;
-    struct deferred_message *message; /* pinned; a reference if is_restored */
+    struct deferred_message *message; /* pinned if it is unsaved, or else a reference */
     uint64_t topic_hash;              /* only with per: */
     uint32_t save;                    /* broker_saves.number when it left */
     bool is_restored;
-    struct sent_alarm *prev, *next;                   /* utlist: sent_alarms.unsaved, or outbox->restored */
+    uint8_t n_denials;                                /* 0: it is unsaved or restored */
+    uint64_t due_ms;                                  /* when a denied alarm is tried again */
+    struct sent_alarm *prev, *next;                   /* utlist: the unsaved, restored or denied alarms */
     struct sent_alarm *prev_sibling, *next_sibling;   /* utlist: schedule->sent_alarms */
     struct sent_alarm *prev_of_topic, *next_of_topic; /* utlist: a value of sent_alarms.by_topic */
 };
 
 /* A copy has left with this QoS. Keep it if it is a standing alarm that the broker will save. */
 void sent_alarms_keep(const struct pending *copy, uint8_t qos);
+
+/* The memory that a denied alarm with this message takes. */
+static inline size_t sent_alarms_bytes(const struct schedule *schedule, const struct deferred_message *message) {
+    return sizeof(struct sent_alarm) + message->bytes + schedule->name_bytes;
+}
+
+/* Keep an alarm that has been denied 1 to DENIED_RETRIES times. false: out of memory. */
+bool sent_alarms_keep_denied(struct schedule *schedule, const struct throttle_ticket *ticket,
+                             struct deferred_message *message, unsigned n_denials, uint64_t due_ms)
+    __attribute__((warn_unused_result));
 
 /* Keep an alarm from the state file. false: out of memory. */
 bool sent_alarms_restore(struct schedule *schedule, const struct throttle_ticket *ticket, struct live_message *live)
@@ -41,6 +55,12 @@ void sent_alarms_resend(struct outbox *outbox);
 
 /* The alarm of a key. NULL: there is none. */
 struct sent_alarm *sent_alarms_find(const struct schedule *schedule, uint64_t key);
+
+/* The same, but only if it is a denied one. */
+struct sent_alarm *sent_alarms_find_denied(const struct schedule *schedule, uint64_t key);
+
+/* Tell the alarm observer about all sent alarms of a schedule. */
+void sent_alarms_report_all(const struct schedule *schedule);
 
 /* Forget an alarm. NULL is allowed. */
 void sent_alarms_drop(struct sent_alarm *sent);

@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "plugin/outbox/denied_alarms.h"
+
+#include "plugin/outbox/confirm.h"
+#include "plugin/outbox/ordering.h"
+#include "plugin/outbox/sent_alarms.h"
+
+#include <utlist.h>
+
+enum { RETRIES_AT_ONCE = 32 }; /* a new alarm may have to wait for their access checks */
+
+static uint64_t delay_ms(unsigned n_denials) {
+    static const uint64_t seconds[DENIED_RETRIES] = {4, 16, 60, 180, 300, 360};
+    return seconds[n_denials - 1] * 1000;
+}
+
+/* ---- keeping ---- */
+
+static bool has_room(const struct schedule *schedule, const struct deferred_message *message) {
+    const struct outboxes *outboxes = schedule->outboxes;
+    const size_t bytes = sent_alarms_bytes(schedule, message);
+    return schedule->denied_bytes + bytes <= schedule->budget->max_waiting_bytes &&
+           outboxes->denied.bytes + bytes <= outboxes->host.all.max_waiting_bytes / 4;
+}
+
+/* After this, the key's next report can raise the alarm again. */
+static void give_up(const struct schedule *schedule, uint64_t key) {
+    schedule->outboxes->denied.n_given_up++;
+    throttle_lost(schedule->throttle, key);
+}
+
+void denied_alarms_take(struct pending *copy, uint64_t now_ms) {
+    struct schedule *schedule = copy->schedule;
+    const uint64_t key = copy->ticket.key;
+    if (!schedule->has_alarms || copy->handover.standby != NULL) {
+        confirm_probed(copy, PROBE_DENIED, now_ms);
+        return;
+    }
+    const bool has_newer = pending_newest_own(schedule, key) != copy || sent_alarms_find_denied(schedule, key) != NULL;
+    if (copy->has_ended || has_newer) {
+        schedule->outboxes->denied.n_given_up += copy->has_ended;
+        confirm_give_up(copy);
+        return;
+    }
+    const unsigned n_denials = copy->n_denials + 1U;
+    if (n_denials <= DENIED_RETRIES && has_room(schedule, copy->message) &&
+        sent_alarms_keep_denied(schedule, &copy->ticket, copy->message, n_denials, now_ms + delay_ms(n_denials))) {
+        throttle_suspend(schedule->throttle, key);
+    } else {
+        give_up(schedule, key);
+    }
+    confirm_finish(copy);
+}
+
+void denied_alarms_replace(const struct schedule *schedule, uint64_t key) {
+    sent_alarms_drop(sent_alarms_find_denied(schedule, key));
+}
+
+/* A share group has no other sent alarms than denied ones. */
+void denied_alarms_merge(struct schedule *schedule, const struct schedule *from, uint64_t now_ms) {
+    for (const struct sent_alarm *alarm = from->sent_alarms; alarm != NULL; alarm = alarm->next_sibling) {
+        const uint64_t key = alarm->ticket.key;
+        if (sent_alarms_find(schedule, key) != NULL || pending_newest(schedule, key) != NULL) {
+            continue;
+        }
+        if (!has_room(schedule, alarm->message) ||
+            !sent_alarms_keep_denied(schedule, &alarm->ticket, alarm->message, 1, now_ms + delay_ms(1))) {
+            give_up(schedule, key);
+        }
+    }
+}
+
+/* ---- trying again ---- */
+
+/* The alarm that has been due for the longest time. NULL: none is due. */
+static struct sent_alarm *first_due(const struct denied_alarms *all, uint64_t now_ms) {
+    struct sent_alarm *first = NULL;
+    for (size_t i = 0; i < DENIED_RETRIES; i++) {
+        struct sent_alarm *alarm = all->lists[i];
+        if (alarm != NULL && alarm->due_ms <= now_ms && (first == NULL || alarm->due_ms < first->due_ms)) {
+            first = alarm;
+        }
+    }
+    return first;
+}
+
+/* The copies of a slow or offline client pile up. Retries must leave most of its memory to new alarms. */
+static bool has_backlog(const struct schedule *schedule) {
+    return schedule->copies.bytes > schedule->budget->max_waiting_bytes / 16;
+}
+
+static void postpone(struct sent_alarm *alarm, uint64_t now_ms) {
+    struct sent_alarm **list = &alarm->schedule->outboxes->denied.lists[alarm->n_denials - 1];
+    alarm->due_ms = now_ms + delay_ms(alarm->n_denials);
+    DL_DELETE(*list, alarm);
+    DL_APPEND(*list, alarm);
+}
+
+/* Call pending_reserve first. */
+static void send_again(struct sent_alarm *alarm) {
+    struct pending *copy = ordering_due(alarm->schedule, &alarm->ticket, deferred_message_ref(alarm->message));
+    copy->n_denials = alarm->n_denials & (unsigned)MAX_DENIALS;
+    throttle_resume(alarm->schedule->throttle, alarm->ticket.key);
+    sent_alarms_drop(alarm);
+}
+
+void denied_alarms_retry(struct outboxes *outboxes, uint64_t now_ms) {
+    const size_t n = outboxes->active == NULL ? RETRIES_AT_ONCE : 1; /* a burst of other copies goes first */
+    for (size_t i = 0; i < n; i++) {
+        struct sent_alarm *alarm = first_due(&outboxes->denied, now_ms);
+        if (alarm == NULL || !pending_reserve(outboxes)) {
+            return;
+        }
+        if (has_backlog(alarm->schedule)) {
+            postpone(alarm, now_ms);
+        } else {
+            send_again(alarm);
+        }
+    }
+}

@@ -1,0 +1,492 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Alarms beside an authorization plugin whose backend fails (plugins/backend.c). The tests move the broker's clocks."""
+
+import json
+import os
+import random
+import select
+import signal
+
+import pytest
+from cases import to_close
+from connection import Connection, publish_packets
+from process import Broker
+
+SEED = int(os.environ.get('TEST_SEED', 1))
+LEAK, DRY = '{"leak":true}', '{"leak":false}'
+SILENT, BECOMES, WAIT = 't/%23?silent:2s', 't/%23?becomes&.leak=true', 't/%23?becomes:2s&.leak=true'
+ALARMS = [SILENT, BECOMES, WAIT]
+DELAYS_S = [4, 16, 60, 180, 300, 360]
+CONTROL = '$CONTROL/subscription-filter/v1'
+HIDDEN = 'deny READ t/hidden/#\n'
+
+
+class Site:
+    """A broker whose backend hides t/hidden/#, and its clients."""
+
+    def __init__(self, settings='', store='mosquitto.db', store_lines='', rule=None):
+        lines = f'''
+global_plugin {os.environ['TEST_PLUGIN']}
+plugin_opt_per_topic true
+plugin_opt_control true
+plugin_opt_config_file {{folder}}/rules.json
+{settings}
+plugin {os.environ['TEST_PLUGINS_DIR']}/test_backend.so
+plugin_opt_users device pager a b
+upgrade_outgoing_qos true
+max_queued_messages 20000
+'''
+        self.broker = Broker(lines, store, store_lines)
+        self.broker.write('acl', 'pattern readwrite #\npattern readwrite $CONTROL/#\npattern read $SYS/#\n')
+        self.write_rule(rule)
+        self.recover()
+        self.start()
+        to_close.extend([self.broker.close, self.stop])
+
+    def start(self):
+        self.broker.start()
+        self.clients, self.received, self.acknowledges = {}, {}, True
+        self.device = Connection(self.broker.address, 'device', 'device', expiry_s=0)
+
+    def stop(self):
+        self.broker.process.terminate()
+        self.device.socket.close()
+        self.broker.await_exit()
+
+    def crash(self):
+        self.signal(signal.SIGUSR1)  # the broker saves its sessions
+        self.wait(1)
+        self.broker.kill()
+
+    def signal(self, number):
+        self.broker.process.send_signal(number)
+        self.settle()
+
+    def write_rule(self, read):
+        rules = [{'name': 'r', 'topic': 't/#', 'read': read}] if read else []
+        self.broker.write('rules.json', json.dumps({'rules': rules}))
+
+    def change_rule(self, read):
+        self.write_rule(read)
+        self.signal(signal.SIGHUP)
+
+    def fail(self, answer='deny'):
+        self.broker.write('answers', f'{answer} READ t/#\n')
+
+    def recover(self):
+        self.broker.write('answers', HIDDEN)
+
+    def connect(self, *subscriptions, name='pager', qos=1, window=20):
+        self.clients[name] = Connection(self.broker.address, name, name, window)
+        for text in subscriptions:
+            self.clients[name].subscribe(text, qos)
+        self.settle()
+
+    def disconnect(self, name='pager', **how):
+        self.clients.pop(name).disconnect(**how)
+
+    def publish(self, payload, *topics, retain=False):
+        packets = b''.join(publish_packets(topic, payload.encode(), 0, retain, 0) for topic in topics or ['t/1'])
+        try:
+            self.device.ping(packets)
+        except ConnectionError:  # the broker disconnects the publisher if a check for a subscriber fails
+            self.device = Connection(self.broker.address, 'device', 'device', expiry_s=0)
+        self.settle()
+
+    def settle(self):
+        """Return when the broker has nothing more to send. Each ping takes a turn of its loop."""
+        quiet_turns = 0
+        while quiet_turns < 4:
+            self.device.ping()
+            quiet_turns += 1
+            for name, client in self.clients.items():
+                if select.select([client], [], [], 0)[0]:
+                    client.read()
+                    quiet_turns = 0
+                if self.acknowledges:
+                    self.received.setdefault(name, []).extend(client.take(set()))
+
+    def wait(self, *steps_s):
+        for seconds in steps_s:
+            self.broker.pass_time(round(seconds * 1000))
+            self.settle()
+
+    def messages(self, name='pager'):
+        return self.received.pop(name, [])
+
+    def payloads(self, name='pager'):
+        return [message.payload.decode() for message in self.messages(name)]
+
+    def topics(self, name='pager'):
+        return sorted(message.topic for message in self.messages(name))
+
+    def checks(self):
+        return (self.broker.folder / 'asked').read_text().count('READ\tpager\t')
+
+    def command(self, name):
+        self.device.subscribe(CONTROL + '/response')
+        self.publish(json.dumps({'commands': [{'command': name}]}), CONTROL)
+        return json.loads(self.device.inbox.pop().payload)['responses'][0]
+
+    def given_up(self):
+        return self.command('getStats')['data']['alarms']['denied']
+
+    def raise_in_outage(self, answer='deny', payload=LEAK, after_s=3):
+        self.fail(answer)
+        self.publish(payload)
+        self.wait(after_s)
+
+
+def numbered(prefix, n):
+    return sorted(f'{prefix}/{i}' for i in range(n))
+
+
+# ---- a standing alarm arrives, once ----
+
+
+@pytest.mark.parametrize('answer, qos', [('error', 1), ('deny', 1), ('error', 0)])
+@pytest.mark.parametrize('subscription', [*ALARMS, '$share/g/' + SILENT, BECOMES.replace('?', '?per:.leak&')])
+def test_short_outage(subscription, answer, qos):
+    site = Site()
+    site.connect(subscription, qos=qos)
+    site.raise_in_outage(answer)
+    assert site.payloads() == []
+    site.recover()
+    site.wait(4)
+    [alarm] = site.messages()
+    assert (alarm.payload.decode(), alarm.properties[b'n']) == (LEAK, b'0')
+    site.wait(*DELAYS_S)
+    assert (site.payloads(), site.given_up()) == ([], 0)
+
+
+def test_without_persistence():
+    site = Site(store_lines='persistence false\n')
+    site.connect(SILENT)
+    site.raise_in_outage()
+    site.recover()
+    site.wait(4)
+    assert site.payloads() == [LEAK]
+
+
+def test_outage_of_15_minutes():
+    site = Site()
+    site.connect(SILENT)
+    site.raise_in_outage('error')
+    site.wait(*[4] * 225)
+    site.recover()
+    site.wait(20)
+    assert (site.payloads(), site.given_up()) == ([LEAK], 0)
+
+
+@pytest.mark.parametrize('subscription', ALARMS)
+@pytest.mark.parametrize('interrupt', [Site.stop, Site.crash, Site.disconnect])
+def test_interruption_in_an_outage(subscription, interrupt):
+    site = Site()
+    site.connect(subscription)
+    site.raise_in_outage()
+    site.wait(4)
+    interrupt(site)
+    if interrupt is not Site.disconnect:
+        site.start()
+    site.wait(*DELAYS_S, 3600)  # an absence uses up no tries
+    site.connect()
+    site.recover()
+    site.wait(*DELAYS_S)
+    assert site.payloads() == [LEAK]
+
+
+def test_backend_that_fails_half_of_the_time():
+    site, draw, topics = Site(), random.Random(SEED), numbered('t', 100)
+    site.connect(SILENT)
+    site.publish('alive', *topics)
+    for _ in range(120):
+        site.broker.write('answers', ''.join(f'error READ {topic}\n' for topic in draw.sample(topics, 50)))
+        site.wait(5)
+    site.recover()
+    site.wait(*DELAYS_S)
+    assert site.topics() == topics
+
+
+def test_each_subscription_gets_its_alarm():
+    site = Site()
+    site.connect(SILENT, 't/1?becomes:2s&.leak=true')
+    site.raise_in_outage()
+    site.recover()
+    site.wait(*DELAYS_S)
+    assert sorted(b'silent' in alarm.properties for alarm in site.messages()) == [False, True]
+
+
+@pytest.mark.parametrize('pause_s', [0, 20])
+@pytest.mark.parametrize('subscription', [BECOMES, WAIT])
+def test_one_leak_is_one_alarm(subscription, pause_s):
+    site = Site()
+    site.connect(subscription)
+    site.raise_in_outage()
+    site.recover()
+    site.publish(LEAK, 't/hidden/1')  # a new topic makes the plugin forget those that it does not need
+    site.wait(pause_s)
+    for seconds in 1, 1.5, 1, *DELAYS_S:
+        site.publish(LEAK)
+        site.wait(seconds)
+    assert site.payloads() == [LEAK]
+    site.publish(DRY)
+    site.publish(LEAK)
+    site.wait(3)
+    assert site.payloads() == [LEAK]
+
+
+@pytest.mark.parametrize('subscription', ['t/1?becomes:1h&.leak=true', 't/1?silent:1h&changed'])
+def test_reports_do_not_delay_the_alarm_by_another_hour(subscription):
+    site = Site()
+    site.connect(subscription)
+    site.raise_in_outage(after_s=3601)
+    site.publish(LEAK)
+    site.recover()
+    site.wait(4)
+    assert site.payloads() == [LEAK]
+    for _ in range(2):
+        site.publish(LEAK)
+        site.wait(3601)
+    assert site.payloads() == []
+
+
+def test_newer_alarm_replaces_a_denied_one():
+    site = Site()
+    site.connect(BECOMES)
+    site.raise_in_outage()
+    site.recover()
+    site.publish('{"leak":true,"n":2}')
+    site.wait(*DELAYS_S)
+    assert (site.payloads(), site.given_up()) == (['{"leak":true,"n":2}'], 0)
+
+
+@pytest.mark.parametrize('subscription', [*ALARMS, 't/%23?changed'])
+def test_slow_client_gets_no_duplicates(subscription):
+    site, topics = Site(), numbered('t', 4)
+    site.connect(subscription, window=1)
+    site.acknowledges = False
+    site.publish(LEAK, *topics, *topics)
+    site.wait(3)
+    site.fail()
+    site.wait(*DELAYS_S)
+    site.recover()
+    site.acknowledges = True
+    site.wait(*DELAYS_S)
+    assert site.topics() == topics
+
+
+def test_alarm_follows_an_older_one_in_the_queue():
+    site = Site()
+    site.connect(BECOMES, 'other', window=1)
+    site.acknowledges = False
+    site.publish('first', 'other')
+    site.publish(LEAK)
+    site.publish(DRY)
+    site.raise_in_outage(payload='{"leak":true,"n":2}')
+    site.recover()
+    site.wait(4)
+    site.acknowledges = True
+    site.wait(*DELAYS_S)
+    assert site.payloads() == ['first', LEAK, '{"leak":true,"n":2}']
+
+
+# ---- an alarm that has ended does not ----
+
+
+@pytest.mark.parametrize('is_away', [False, True])
+@pytest.mark.parametrize('options', ['silent:1h', 'becomes&.leak=true', 'becomes:1h&sql:.leak = TRUE OR .smoke = TRUE'])
+def test_ended_alarm_is_only_counted(options, is_away):
+    site = Site()
+    site.connect('t/1?' + options)
+    site.raise_in_outage(after_s=3601)
+    if 'becomes' in options:
+        site.publish(LEAK)
+    if is_away:
+        site.disconnect()
+        site.wait(60)
+    site.publish(DRY)
+    site.recover()
+    if is_away:
+        site.connect()
+    site.wait(*DELAYS_S)
+    assert (site.payloads(), site.given_up()) == ([], 1)
+
+
+def test_retired_topic_has_no_alarm():
+    site = Site()
+    site.connect(SILENT)
+    site.raise_in_outage()
+    site.publish('', retain=True)
+    site.recover()
+    site.wait(*DELAYS_S)
+    assert site.payloads() == []
+
+
+# ---- shared subscriptions ----
+
+BY_OWNER = '.owner = $username'
+
+
+def group_in_outage(subscription, **how):
+    site = Site(**how)
+    site.fail()
+    for name in 'ab':
+        site.connect('$share/g/' + subscription, name=name)
+    report_leaks(site)
+    return site
+
+
+def report_leaks(site):
+    for name in 'ab':
+        site.publish(json.dumps({'leak': True, 'owner': name}), 't/' + name)
+    site.wait(3)
+
+
+@pytest.mark.parametrize('subscription', ALARMS)
+def test_rule_divides_a_group(subscription):
+    site = group_in_outage(subscription)
+    site.change_rule(BY_OWNER)
+    site.recover()
+    site.wait(*DELAYS_S)
+    if subscription != SILENT:
+        report_leaks(site)
+    assert (site.topics('a'), site.topics('b'), site.given_up()) == (['t/a'], ['t/b'], 0)
+
+
+@pytest.mark.parametrize('subscription', ALARMS)
+@pytest.mark.parametrize('rules', [[BY_OWNER, None], [None, BY_OWNER, None]])
+def test_groups_merge(subscription, rules):
+    site = group_in_outage(subscription, rule=rules[0])
+    for rule in rules[1:]:
+        site.change_rule(rule)
+    site.recover()
+    site.wait(*DELAYS_S)
+    assert sorted(site.topics('a') + site.topics('b')) == ['t/a', 't/b']
+
+
+def test_first_member_leaves_while_retries_wait():
+    site = group_in_outage(SILENT)
+    site.disconnect('a', expiry_s=60)
+    site.disconnect('b')
+    site.wait(*DELAYS_S)
+    site.recover()
+    site.connect(name='b')
+    assert site.topics('b') == ['t/a', 't/b']
+
+
+@pytest.mark.parametrize('interrupt', [Site.stop, Site.crash])
+def test_divided_group_restarts(interrupt):
+    site = group_in_outage(SILENT, store='sqlite')
+    site.change_rule(BY_OWNER)
+    interrupt(site)
+    site.recover()
+    site.start()
+    for name in 'ab':
+        site.connect(name=name)
+    site.wait(*DELAYS_S)
+    assert (site.topics('a'), site.topics('b')) == (['t/a'], ['t/b'])
+
+
+# ---- topics that are hidden for good ----
+
+
+def test_hidden_alarms_are_bounded_and_counted():
+    site, n = Site(), 300
+    site.connect(SILENT)
+    site.publish('alive', *numbered('t/hidden', n))
+    for seconds in 3, *DELAYS_S, 3600, 3600:
+        site.wait(seconds, *[0.1] * 10)
+    assert (site.payloads(), site.checks(), site.given_up()) == ([], 14 * n, n)
+    site.connect(*(f'$SYS/broker/subscription-filter/{name}' for name in ['alarms/denied', 'problems']), name='a')
+    assert site.payloads('a') == [str(n), '0']
+    site.command('resetStats')
+    assert site.given_up() == 0
+
+
+def test_few_retries_come_before_a_visible_alarm():
+    site = Site()
+    site.connect(SILENT)
+    site.publish('alive', *numbered('t/hidden', 1000))
+    site.wait(3)
+    before = site.checks()
+    site.publish('visible')
+    site.wait(4)
+    assert site.payloads() == ['visible']
+    assert 1 < site.checks() - before < 100
+
+
+@pytest.mark.parametrize('limit', ['max_waiting_bytes_per_client', 'max_waiting_bytes'])
+def test_alarms_beyond_the_memory_are_counted(limit):
+    site = Site(f'plugin_opt_{limit} 100000')
+    site.connect(BECOMES)
+    for part in range(20):
+        site.publish(LEAK, *numbered(f't/hidden/{part}', 50))
+    site.publish(LEAK)
+    assert site.payloads() == [LEAK]
+    assert 500 < site.given_up() < 1000
+
+
+@pytest.mark.parametrize(
+    'limit', ['max_waiting_bytes_per_client 100000', 'max_topics_per_client 100', 'max_topics 100']
+)
+def test_hidden_alarms_leave_room_for_visible_ones(limit):
+    site, topics = Site('plugin_opt_' + limit), numbered('t', 50)
+    site.connect(WAIT)
+    for part in range(10):
+        site.publish(LEAK, *numbered(f't/hidden/{part}', 50))
+        site.wait(3)
+    site.disconnect()
+    site.wait(*[60] * 20)
+    site.publish(LEAK, *topics)
+    site.wait(3)
+    site.connect()
+    assert site.topics() == topics
+
+
+# ---- docs/edge-cases.md ----
+
+
+def test_new_right_brings_a_standing_alarm():
+    site = Site()
+    site.connect(SILENT)
+    site.publish('alive', 't/hidden/1')
+    site.wait(3, *DELAYS_S[:-1])
+    site.broker.write('answers', '')
+    site.wait(DELAYS_S[-1])
+    assert site.payloads() == ['alive']
+
+
+def test_after_a_longer_outage_the_next_report_raises_the_alarm():
+    site = Site()
+    site.connect(BECOMES)
+    site.raise_in_outage()
+    site.wait(*DELAYS_S)
+    site.recover()
+    site.wait(3600)
+    assert (site.payloads(), site.given_up()) == ([], 1)
+    site.publish(LEAK)
+    assert site.payloads() == [LEAK]
+
+
+@pytest.mark.parametrize('subscription', [*ALARMS, 't/%23?changed'])
+def test_heartbeat_frees_a_message_after_one_failed_check(subscription):
+    site = Site()
+    site.connect(subscription, 'heartbeat')
+    site.raise_in_outage('once')
+    if subscription != SILENT:
+        site.publish(LEAK)
+    site.wait(*DELAYS_S)
+    site.publish('beat', 'heartbeat')
+    assert site.topics() == ['heartbeat', 't/1']
+    assert site.checks() <= 5
+
+
+def test_next_report_makes_up_for_a_deferred_value():
+    site = Site()
+    site.connect('t/1?every:2s&changed')
+    site.publish('1')
+    site.raise_in_outage('error', '2')
+    site.recover()
+    site.wait(*DELAYS_S)
+    site.publish('2')
+    assert site.payloads() == ['1', '2']
