@@ -66,6 +66,7 @@ subfilter_sources = files(
     'explain/name_notes.c',
     'explain/notes.c',
     'explain/simplify.c',
+    'explain/string_notes.c',
     'explain/suggest.c',
     'explain/value_notes.c',
 )

@@ -65,7 +65,7 @@ __attribute__((noinline)) static void decode_payload(struct sf_message *message)
     keep_undecoded(message);
     const char *reason = message->decode(message->decode_user, &json);
     if (json.bytes > message->schema->max_payload_bytes) {
-        reason = "the payload is too long as JSON";
+        reason = SF_TOO_LONG_AS_JSON;
         json.bytes = 0;
     }
     sf_json_load(&message->json, json);
@@ -372,6 +372,17 @@ enum sf_content sf_read_place(struct sf_message *message, uint32_t slot, struct 
     place_out->at = (uint32_t)(message->json.skipped + (size_t)(json.data - message->json.text));
     place_out->bytes = (uint32_t)json.bytes;
     return content;
+}
+
+bool sf_filter_cannot_read(const struct sf_filter *filter, struct sf_message *message) {
+    struct sf_text text;
+    uint32_t field;
+    for (size_t i = 0; (field = sf_filter_field(filter, i)) != SF_NO_FIELD; i++) {
+        if (sf_read_text(message, field, &text.data, &text.bytes) == SF_CONTENT_UNREADABLE) {
+            return true;
+        }
+    }
+    return false;
 }
 
 size_t sf_filter_max_payload_bytes(const struct sf_filter *filter) {

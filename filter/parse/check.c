@@ -20,10 +20,14 @@ struct checker {
     struct sf_text text; /* the text in which nodes have their positions */
 };
 
+static struct sf_text text_of(const struct checker *checker, const struct sf_node *node) {
+    return (struct sf_text){checker->text.data + node->start, node->bytes};
+}
+
 /* The operand as it was written, for error texts. */
 static const char *quote(const struct checker *checker, const struct sf_node *node,
                          struct sf_quoted *quoted) {
-    return sf_quote(quoted, (struct sf_text){checker->text.data + node->start, node->bytes});
+    return sf_quote(quoted, text_of(checker, node));
 }
 
 static void refuse(struct checker *checker, const struct sf_node *operand, const char *word,
@@ -76,6 +80,15 @@ static void check_numeric(struct checker *checker, const struct sf_node *operand
                           const char *rule) {
     if (!is_numeric(operand)) {
         refuse(checker, operand, word, rule);
+    }
+}
+
+static void check_ordered(struct checker *checker, const struct sf_node *node, const char *word) {
+    for (const struct sf_node *operand = node->first; operand != NULL; operand = operand->next) {
+        const bool is_date = operand->type == SF_NODE_STRING && sf_foreign_has_month(operand->text);
+        check_numeric(checker, operand, word,
+                      is_date ? "compares numbers only; " SF_NO_DATES("")
+                              : "compares numbers only");
     }
 }
 
@@ -138,26 +151,25 @@ static void check_comparison(struct checker *checker, const struct sf_node *node
         check_equality(checker, node);
         return;
     }
-    for (const struct sf_node *operand = node->first; operand != NULL; operand = operand->next) {
-        check_numeric(checker, operand, sf_relation_name(node->relation), "compares numbers only");
-    }
+    check_ordered(checker, node, sf_relation_name(node->relation));
 }
 
 static void check_between(struct checker *checker, const struct sf_node *node) {
-    for (const struct sf_node *operand = node->first; operand != NULL; operand = operand->next) {
-        check_numeric(checker, operand, "BETWEEN", "compares numbers only");
-    }
+    check_ordered(checker, node, "BETWEEN");
     const struct sf_node *low = node->first->next;
     const struct sf_node *high = low->next;
     if (low->is_constant && high->is_constant && low->number.kind != SF_NUMBER_NONE &&
         high->number.kind != SF_NUMBER_NONE &&
         sf_number_compare(low->number, high->number) == SF_GREATER) {
+        const bool has_date = sf_foreign_has_month(text_of(checker, low)) ||
+                              sf_foreign_has_month(text_of(checker, high));
         struct sf_quoted low_text;
         struct sf_quoted high_text;
         sf_parse_refuse(checker->parse, SF_E_BOUNDS, low->start,
                         high->start + high->bytes - low->start,
-                        "no number is between %s and %s; the lower bound comes first",
-                        quote(checker, low, &low_text), quote(checker, high, &high_text));
+                        "no number is between %s and %s; %s", quote(checker, low, &low_text),
+                        quote(checker, high, &high_text),
+                        has_date ? SF_BARE_DATE : "the lower bound comes first");
     }
 }
 

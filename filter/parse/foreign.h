@@ -6,13 +6,17 @@
 
 #include "filter/base/text.h"
 
-/* What to say about a word that is not an option, such as throttle or avg. Letter case and underscores do not count.
+/* What to say about a word that is not an option, such as throttle or avg. Letter case, _ and - do not count.
  * NULL: the word is not known. */
 const char *sf_foreign_option(struct sf_text word);
 
 /* The same for a word that is not a function or an attribute, such as avg or timestamp. `rest` follows the word.
  * A rule has no options, and gets no advice on them. */
 const char *sf_foreign_function(struct sf_text word, struct sf_text rest, bool is_rule);
+
+/* Whether a text begins with a month such as 2026-12, or with a whole date such as 2026-12-30. */
+bool sf_foreign_has_month(struct sf_text text);
+bool sf_foreign_has_date(struct sf_text text);
 
 /* Whether a name is the present time in other languages. */
 bool sf_foreign_is_clock(struct sf_text word);
@@ -29,6 +33,10 @@ bool sf_foreign_is_query(struct sf_text text);
 #define SF_NO_CLOCK                                                                                \
     "filters do not know the time. A publisher's Message Expiry Interval drops old messages, "     \
     "and a subscription with silent:15m reports a quiet topic"
+#define SF_NO_DATES(prefix)                                                                        \
+    "select a day or month by its text, as in " prefix                                             \
+    ".day STARTSWITH '2026-12', or send and compare seconds since 1970"
+#define SF_BARE_DATE       "a date without quotes is a subtraction; " SF_NO_DATES("")
 #define SF_GET_ONLY_COPIES "get: cannot calculate, round or rename, so the subscriber must do that"
 
 #endif

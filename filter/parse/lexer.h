@@ -52,6 +52,9 @@ bool sf_lexer_next(struct sf_lexer *lexer, struct sf_token *token);
 /* Where an operand is expected: an operator word that is not reserved is a name here. */
 void sf_token_expect_operand(struct sf_token *token);
 
+/* Whether the digits and hyphens just before `end` are the start of a date. */
+bool sf_lexer_follows_date(const struct sf_lexer *lexer, size_t end);
+
 /* Whether a name needs no quotes in SQL. */
 bool sf_lexer_is_plain_name(struct sf_text name);
 

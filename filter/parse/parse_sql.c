@@ -61,10 +61,17 @@ static const char *hint(const struct parser *parser, char room[HINT_BYTES]) {
         is_next(parser, SF_TOKEN_OPEN) && parser->lexer.name_end == parser->token.start;
     const struct sf_text all = parser->lexer.text;
     const struct sf_text rest = {all.data + parser->token.start, all.bytes - parser->token.start};
+    const bool is_function = is_call || sf_text_is_word(parser->previous, "EXISTS");
     const char *foreign =
-        is_call ? sf_foreign_function(parser->previous, rest, parser->parse->has_client) : NULL;
+        is_function ? sf_foreign_function(parser->previous, rest, parser->parse->has_client) : NULL;
     if (foreign != NULL) {
         return foreign;
+    }
+    if (sf_lexer_follows_date(&parser->lexer, parser->end)) {
+        return SF_BARE_DATE;
+    }
+    if (is_next(parser, SF_TOKEN_STRING) && sf_foreign_has_date(parser->token.text)) {
+        return SF_NO_DATES(""); /* as in DATE '2026-12-30' */
     }
     if (is_call || next_operator(parser) == SF_NODE_TEXT) {
         snprintf(room, HINT_BYTES,
