@@ -269,3 +269,21 @@ void settings_describe_change(const struct live_settings *old, const struct live
         }
     }
 }
+
+void settings_write_overrides(const struct settings *settings, const struct live_settings *configured,
+                              sf_write_fn *write, void *user) {
+    const struct settings lines = {.live = *configured};
+    for (size_t i = 0; i < settings_n_options; i++) {
+        const struct option *option = &settings_options[i];
+        char given[VALUE_BYTES], in_force[VALUE_BYTES], text[SETTINGS_ERROR_BYTES];
+        write_value(option, &lines, given);
+        write_value(option, settings, in_force);
+        if ((settings->given >> i & 1) != 0 && strcmp(given, in_force) != 0) {
+            snprintf(text, sizeof text,
+                     "plugin_opt_%s %s has no effect, because the config_file sets it to %s. Change or remove \"%s\" "
+                     "in '%s'",
+                     option->name, given, in_force, option->name, settings->config_file);
+            write(user, text, strlen(text));
+        }
+    }
+}
