@@ -15,13 +15,28 @@ static size_t skip(struct sf_text text, size_t at, const char *set) {
 
 /* ---- a time ---- */
 
+/* Whether the cell at `at` is the topic -, as OwnTracks Recorder writes it: it stands between tabs, and only a payload
+ * follows. Before another topic, or a record of mosquitto_sub, the dash is punctuation. */
+static bool is_dash_a_topic(struct sf_text line, size_t at) {
+    const size_t end = skip(line, at + 1, " ");
+    if (end >= line.bytes || line.data[at - 1] != '\t' || line.data[at] != '-' ||
+        line.data[end] != '\t') {
+        return false;
+    }
+    const struct sf_text rest = sf_text_trim((struct sf_text){line.data + end, line.bytes - end});
+    if (sf_text_starts_with(rest, "{") || sf_text_starts_with(rest, "[")) {
+        return !sf_text_starts_with(rest, "{\"tst\":\"");
+    }
+    return !sf_text_has(rest, ' ') && !sf_text_has(rest, '\t');
+}
+
 /* Skip the separator after a time. Colons and dashes count only before a blank: 08:00:27:12:34:56 is a topic, and -5 a
  * payload. */
 static size_t skip_separator(struct sf_text line, size_t at) {
     at = skip(line, at, " \t,;|");
     const size_t word_end = skip(line, at, ":-=>");
     const size_t end = skip(line, word_end, " \t");
-    return end > word_end ? end : at;
+    return end > word_end && !is_dash_a_topic(line, at) ? end : at;
 }
 
 struct log_prefix log_prefix_read(struct sf_text line) {
@@ -70,14 +85,15 @@ bool log_prefix_is_suspected(struct sf_text topic, struct sf_text payload) {
     const struct sf_text start = sf_text_trim(payload);
     const bool is_json = sf_text_starts_with(start, "{") || sf_text_starts_with(start, "[");
     const bool has_word_in_front = slash && memchr(topic.data, ' ', (size_t)(slash - topic.data));
+    const bool is_dash = sf_text_is_word(sf_text_trim(topic), "-");
     const bool has_punctuation = sf_text_has(topic, '\t') || sf_text_has(topic, ';') ||
                                  is_one_of(topic.data[0], "[(<") ||
-                                 is_one_of(topic.data[topic.bytes - 1], ":=]>|,;-'");
+                                 (!is_dash && is_one_of(topic.data[topic.bytes - 1], ":=]>|,;-'"));
     const bool hides_json = !is_json && sf_text_has(start, '{');
     const bool hides_topic =
         !is_json && !slash && sf_text_has(start, '/') && sf_text_has(start, ' ');
     return has_word_in_front || has_punctuation || hides_json || hides_topic ||
-           is_like_a_time(topic);
+           (!is_dash && is_like_a_time(topic));
 }
 
 const char *log_prefix_guess_separator(struct sf_text text) {
