@@ -4,71 +4,107 @@
  *
  *     {"expr": "location=roomA", "props": [["location", "roomA"]], "payload": "21", "attrs": {"$qos": 1}, …}
  *
- * Other members are ignored, so lines can contain notes or the expected answer. Memory does not grow with the input:
+ * "expr" can also be a whole subscription. Other members are ignored, with a note. Memory does not grow with the input:
  * filters are cached in a table of fixed size.
  */
 #include "cli/cli.h"
 #include "cli/log/log_record.h"
+#include "filter/base/error.h"
 
 #include <jansson.h>
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { N_SLOTS = 256 };
+enum { N_SLOTS = 256, MAX_NOTES = 100 };
 
-/* An expression and its filter, which is NULL if the expression is invalid. */
 struct slot {
     char *text; /* NULL: the slot is free */
-    size_t bytes;
-    struct sf_filter *filter;
+    struct subject subject;
+    enum sf_status status;
 };
 
 struct matcher {
-    const struct sf_options *options;
+    const struct cli *cli;
     struct sf_schema *schema;
     struct sf_message *message;
     struct slot slots[N_SLOTS];
     struct log_record record; /* the line, for its payload */
     const struct line *line;
+    uint32_t notes[MAX_NOTES]; /* hashes of those that were printed */
+    size_t n_notes;
 };
 
 /* ---- filters ---- */
 
 static void empty_slot(struct slot *slot) {
     free(slot->text);
-    sf_filter_unref(slot->filter);
+    subject_free(&slot->subject);
     *slot = (struct slot){0};
 }
 
-/* FNV-1a is good enough: a collision only means that an expression is compiled again. */
-static struct slot *find_slot(struct matcher *matcher, const char *text, size_t bytes) {
+/* FNV-1a is good enough: a collision only means that an expression is compiled again, or a note is left out. */
+static uint32_t hash_of(const char *text, size_t bytes) {
     uint32_t hash = 2166136261u;
     for (size_t i = 0; i < bytes; i++) {
         hash = (hash ^ (unsigned char)text[i]) * 16777619u;
     }
-    return &matcher->slots[(hash ^ hash >> 16) % N_SLOTS];
+    return hash ^ hash >> 16;
 }
 
-/* Find the filter of an expression. NULL: the expression is invalid. The slot keeps the reference. */
-static enum cli_exit find_filter(struct matcher *matcher, const char *text, size_t bytes,
-                                 struct sf_filter **filter_out) {
-    struct slot *slot = find_slot(matcher, text, bytes);
-    if (!slot->text || slot->bytes != bytes || memcmp(slot->text, text, bytes) != 0) {
-        empty_slot(slot);
-        enum sf_status status = sf_compile_delivery(matcher->schema, matcher->options, text, bytes,
-                                                    &slot->filter, NULL);
-        char *copy = malloc(bytes + 1);
-        if (!copy || status == SF_E_NOMEM) {
-            free(copy);
-            return out_of_memory();
-        }
-        memcpy(copy, text, bytes);
-        slot->text = copy;
-        slot->bytes = bytes;
+/* Find or compile an expression or a subscription. NULL: it is invalid. The slot keeps the subject. */
+static enum cli_exit find_subject(struct matcher *matcher, const char *text, size_t bytes,
+                                  const struct subject **subject_out) {
+    struct slot *slot = &matcher->slots[hash_of(text, bytes) % N_SLOTS];
+    *subject_out = NULL;
+    if (strlen(text) < bytes) {
+        return CLI_OK; /* it has a NUL */
     }
-    *filter_out = slot->filter;
-    return CLI_OK;
+    if (!slot->text || strcmp(slot->text, text) != 0) {
+        struct sf_error error;
+        empty_slot(slot);
+        slot->text = strdup(text);
+        slot->subject.schema = matcher->schema;
+        slot->status = slot->text ? subject_read(&slot->subject, slot->text, matcher->cli, &error)
+                                  : SF_E_NOMEM;
+        slot->subject.schema = NULL; /* the matcher owns it */
+    }
+    if (slot->status == SF_OK) {
+        *subject_out = &slot->subject;
+    }
+    return slot->status == SF_E_NOMEM ? out_of_memory() : CLI_OK;
+}
+
+/* ---- notes ---- */
+
+/* Print a note with the number of the line, unless an earlier line has had it. */
+static void print_once(void *user, const char *text, size_t bytes) {
+    struct matcher *matcher = user;
+    const uint32_t hash = hash_of(text, bytes);
+    for (size_t i = 0; i < matcher->n_notes; i++) {
+        if (matcher->notes[i] == hash) {
+            return;
+        }
+    }
+    if (matcher->n_notes < MAX_NOTES) {
+        matcher->notes[matcher->n_notes++] = hash;
+        complain("note: line %zu: %.*s", matcher->line->number, (int)bytes, text);
+    }
+}
+
+static void note_members(struct matcher *matcher, json_t *object) {
+    const char *name;
+    json_t *value;
+    json_object_foreach(object, name, value) {
+        if (strcmp(name, "expr") != 0 && strcmp(name, "props") != 0 &&
+            strcmp(name, "payload") != 0 && strcmp(name, "attrs") != 0) {
+            char note[sizeof(struct sf_shown) + 100];
+            snprintf(note, sizeof note,
+                     "\"%s\" is ignored; the members are expr, props, payload and attrs",
+                     sf_show((struct sf_text){name, strlen(name)}).text);
+            print_once(matcher, note, strlen(note));
+        }
+    }
 }
 
 /* ---- one line ---- */
@@ -117,6 +153,20 @@ static enum cli_exit bind_payload(struct matcher *matcher, const json_t *object)
     return CLI_OK;
 }
 
+/* The answer for the message that is bound. */
+static const char *judge(struct matcher *matcher, const struct subject *subject,
+                         const json_t *attrs) {
+    struct sf_filter *filter = subject->filter;
+    if (subject_may_be_subscription(subject)) {
+        print_once(matcher, READ_AS_EXPRESSION, strlen(READ_AS_EXPRESSION));
+    }
+    subject_note_topic(subject, json_string_value(json_object_get(attrs, "$topic")), print_once,
+                       matcher);
+    const bool arrives =
+        sf_eval(filter, matcher->message) == SF_TRUE && options_allow(filter, matcher->message);
+    return arrives ? "match" : "nomatch";
+}
+
 static enum cli_exit answer_object(struct matcher *matcher, json_t *object) {
     const json_t *expression = json_object_get(object, "expr");
     const json_t *properties = json_object_get(object, "props");
@@ -124,6 +174,7 @@ static enum cli_exit answer_object(struct matcher *matcher, json_t *object) {
     if (!json_is_object(object)) {
         return bad_line(matcher->line, "not an object");
     }
+    note_members(matcher, object);
     if (!json_is_string(expression)) {
         return bad_line(matcher->line, "expr must be a string");
     }
@@ -134,9 +185,9 @@ static enum cli_exit answer_object(struct matcher *matcher, json_t *object) {
         return bad_line(matcher->line, "attrs must be an object");
     }
     /* compile before binding: a message only keeps properties that filters read */
-    struct sf_filter *filter = NULL;
-    enum cli_exit result = find_filter(matcher, json_string_value(expression),
-                                       json_string_length(expression), &filter);
+    const struct subject *subject = NULL;
+    enum cli_exit result = find_subject(matcher, json_string_value(expression),
+                                        json_string_length(expression), &subject);
     if (result == CLI_OK && sf_message_reset(matcher->message) != SF_OK) {
         result = out_of_memory();
     }
@@ -150,9 +201,7 @@ static enum cli_exit answer_object(struct matcher *matcher, json_t *object) {
         result = bind_attributes(matcher, attrs);
     }
     if (result == CLI_OK) {
-        bool match = filter && sf_eval(filter, matcher->message) == SF_TRUE &&
-                     options_allow(filter, matcher->message);
-        puts(match ? "match" : filter ? "nomatch" : "invalid");
+        puts(subject ? judge(matcher, subject, attrs) : "invalid");
     }
     return result;
 }
@@ -190,7 +239,7 @@ static enum cli_exit answer_line(void *user, const struct line *line) {
 }
 
 enum cli_exit match_lines(const struct cli *cli, FILE *in) {
-    struct matcher matcher = {.options = &cli->options, .schema = sf_schema_new()};
+    struct matcher matcher = {.cli = cli, .schema = sf_schema_new()};
     if (matcher.schema) {
         sf_schema_set_max_payload_bytes(matcher.schema, cli->max_payload_bytes);
     }

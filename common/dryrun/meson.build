@@ -7,6 +7,7 @@ dryrun_sources = files(
     'as_sent.c',
     'attributes.c',
     'format_lint.c',
+    'per_lint.c',
     'property_lint.c',
     'simulator.c',
     'topic_lint.c',

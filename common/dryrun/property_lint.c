@@ -6,7 +6,27 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { NAME_BYTES = 200, MAX_PREFIXES = 8 /* of a filter; each searches all properties */ };
+enum { NAME_BYTES = 200 };
+enum { MAX_PREFIXES = 8, MAX_SEARCHES = 16 }; /* of a filter; each reads all properties */
+
+struct search {
+    const char *wanted;
+    char *found;
+};
+
+static void consider(void *user, const char *name, size_t bytes) {
+    const struct search *search = user;
+    if (sf_text_is_word((struct sf_text){name, bytes}, search->wanted) && strcmp(search->found, search->wanted) != 0) {
+        snprintf(search->found, NAME_BYTES, "%.*s", (int)bytes, name);
+    }
+}
+
+/* Find the property `wanted`, or else one with that name in another letter case. `found` gets its spelling. */
+static bool find(struct property_names names, const char *wanted, char found[NAME_BYTES]) {
+    found[0] = '\0';
+    names.write_names(names.properties, consider, &(struct search){wanted, found});
+    return found[0] != '\0';
+}
 
 static bool lacks(struct sf_message *message, uint32_t field) {
     struct sf_text value;
@@ -14,8 +34,8 @@ static bool lacks(struct sf_message *message, uint32_t field) {
     return content == SF_CONTENT_MISSING || content == SF_CONTENT_UNREADABLE;
 }
 
-void property_lint_prefixes(const struct sf_filter *filter, struct sf_message *message, has_property_fn *has,
-                            const void *properties, sf_write_fn *write, void *user) {
+void property_lint_prefixes(const struct sf_filter *filter, struct sf_message *message, struct property_names names,
+                            sf_write_fn *write, void *user) {
     uint32_t field;
     for (size_t i = 0, n = 0; n < MAX_PREFIXES && (field = sf_filter_field(filter, i)) != SF_NO_FIELD; i++) {
         bool is_property;
@@ -23,12 +43,12 @@ void property_lint_prefixes(const struct sf_filter *filter, struct sf_message *m
         if (!is_property || !sf_text_has(written, '.') || written.bytes >= NAME_BYTES || !lacks(message, field)) {
             continue;
         }
-        char name[NAME_BYTES], note[2 * NAME_BYTES + 100];
+        char name[NAME_BYTES], found[NAME_BYTES], note[2 * NAME_BYTES + 100];
         snprintf(name, sizeof name, "%.*s", (int)written.bytes, written.data);
         for (const char *dot = strchr(name, '.'); dot && n++ < MAX_PREFIXES; dot = strchr(dot + 1, '.')) {
-            if (has(properties, dot + 1)) {
+            if (find(names, dot + 1, found)) {
                 snprintf(note, sizeof note, "the message has the User Property %s, which is written without \"%.*s\"",
-                         dot + 1, (int)(dot + 1 - name), name);
+                         found, (int)(dot + 1 - name), name);
                 write(user, note, strlen(note));
                 break;
             }
@@ -36,21 +56,42 @@ void property_lint_prefixes(const struct sf_filter *filter, struct sf_message *m
     }
 }
 
-void property_lint(const struct sf_filter *filter, struct sf_message *message, has_property_fn *has,
-                   const void *properties, sf_write_fn *write, void *user) {
-    property_lint_prefixes(filter, message, has, properties, write, user);
-    uint32_t field;
-    for (size_t i = 0; (field = sf_filter_field(filter, i)) != SF_NO_FIELD; i++) {
-        bool is_property;
-        struct sf_text path = sf_filter_field_name(filter, field, &is_property);
-        if (is_property || path.data[0] != '.' || path.bytes > NAME_BYTES || !lacks(message, field)) {
-            continue;
+void property_lint_field(const struct sf_filter *filter, uint32_t field, struct property_names names,
+                         sf_write_fn *write, void *user) {
+    bool is_property;
+    const struct sf_text written = sf_filter_field_name(filter, field, &is_property);
+    if (written.bytes >= NAME_BYTES) {
+        return;
+    }
+    const char *attribute = is_property ? sf_foreign_attribute(written) : NULL;
+    char name[NAME_BYTES], found[NAME_BYTES], note[2 * NAME_BYTES + 100];
+    snprintf(name, sizeof name, "%.*s", (int)written.bytes, written.data);
+    if (!is_property && name[0] == '.' && find(names, name + 1, found)) {
+        snprintf(note, sizeof note, "the message has the User Property %s, which is written without the dot", found);
+    } else if (is_property && find(names, name, found)) {
+        snprintf(note, sizeof note, "the message has no User Property %s; it has %s", name, found);
+    } else if (attribute != NULL) {
+        snprintf(note, sizeof note, "the message has no User Property %s; the %s of the message itself is %s", name,
+                 attribute + 1, attribute);
+    } else {
+        return;
+    }
+    write(user, note, strlen(note));
+}
+
+void property_lint(const struct sf_filter *filter, struct sf_message *message, struct property_names names,
+                   sf_write_fn *write, void *user) {
+    const struct sf_delivery *options = sf_filter_delivery(filter);
+    const size_t n_of_options = options == NULL ? 0 : options->starts[SF_LIST_EXCEPT];
+    property_lint_prefixes(filter, message, names, write, user);
+    for (size_t i = 0, n = 0; n < MAX_SEARCHES; i++) {
+        const uint32_t field = i < n_of_options ? options->slots[i] : sf_filter_field(filter, i - n_of_options);
+        if (field == SF_NO_FIELD) {
+            return;
         }
-        char name[NAME_BYTES], note[NAME_BYTES + 100];
-        snprintf(name, sizeof name, "%.*s", (int)path.bytes - 1, path.data + 1);
-        if (has(properties, name)) {
-            snprintf(note, sizeof note, "the message has the User Property %s, which is written without the dot", name);
-            write(user, note, strlen(note));
+        if (lacks(message, field)) {
+            property_lint_field(filter, field, names, write, user);
+            n++;
         }
     }
 }

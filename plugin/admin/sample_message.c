@@ -38,6 +38,20 @@ static bool add_properties(struct sf_message *message, json_t *properties) {
     return good;
 }
 
+void sample_message_write_names(const void *command, sf_write_fn *write, void *user) {
+    json_t *properties = json_object_get(command, "properties");
+    size_t index;
+    const char *name;
+    json_t *item;
+    json_object_foreach(properties, name, item) {
+        write(user, name, strlen(name));
+    }
+    json_array_foreach(properties, index, item) {
+        const json_t *key = json_array_get(item, 0);
+        write(user, json_string_value(key), json_string_length(key));
+    }
+}
+
 static bool set_attributes(struct sf_message *message, json_t *values) {
     const char *name;
     json_t *value;

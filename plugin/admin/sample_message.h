@@ -49,4 +49,7 @@ void control_note(json_t *data, const char *text, size_t bytes);
 /* The same for each key of `object` that is not one of the words in `known`. */
 void control_note_ignored(json_t *data, json_t *object, const char *known);
 
+/* Write the name of each User Property of a command, for struct property_names. */
+void sample_message_write_names(const void *command, sf_write_fn *write, void *user);
+
 #endif

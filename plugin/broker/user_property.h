@@ -6,6 +6,7 @@
 #ifndef PLUGIN_USER_PROPERTY_H
 #define PLUGIN_USER_PROPERTY_H
 
+#include "filter/subfilter.h"
 #include "plugin/broker/broker.h"
 
 #include <stdbool.h>
@@ -19,6 +20,9 @@ struct user_property {
 /* The first User Property of `list` that has one of the names, or NULL. A property that cannot be read for lack of
  * memory counts as a match, so that a forged one never gets through. */
 const mosquitto_property *user_property_find(const mosquitto_property *list, const char *const *names, size_t n);
+
+/* Write the name of each User Property of `list`, a mosquitto_property. Without memory, names are left out. */
+void user_property_write_names(const void *list, sf_write_fn *write, void *user);
 
 /* For MESSAGE_IN: add `n` User Properties to the message. MOSQ_ERR_SUCCESS, or MOSQ_ERR_NOMEM, which the callback must return:
  * the broker drops the message then. */

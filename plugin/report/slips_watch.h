@@ -65,6 +65,16 @@ void slips_watch(struct slips_watch *watch, struct subscription *subscription, s
 void slips_watch_fit(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
                      const struct mosquitto_evt_acl_check *check, enum sf_truth truth);
 
+/* The filter of a subscription is unknown for a message. If max_payload_bytes is the cause, tell the operator, and set
+ * `told_size`. It can be called in the middle of a delivery. */
+void slips_note_size(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
+                     const struct mosquitto_evt_acl_check *check);
+
+/* A filter with delivery options has given `truth`, and `per_found` is not PER_LINT_ALL. Add a note if enough messages have
+ * lacked a field of per:, and none has had it. It can be called in the middle of a delivery. */
+void slips_watch_per(struct slips_watch *watch, struct subscription *subscription, struct sf_message *message,
+                     const struct mosquitto_evt_acl_check *check, enum sf_truth truth);
+
 /* The filter of a subscription delivers its first message. Add a note if it matched only because of the form of a
  * value, as a list does in .tags!=a: then all other messages will match too. It can be called in the middle of a
  * delivery. */

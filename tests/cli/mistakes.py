@@ -3,7 +3,7 @@
 
 import json
 
-from follow_advice import rules, run
+from follow_advice import advice_in, rules, run
 
 # ---- the config_file ----
 
@@ -79,6 +79,89 @@ def test_two_values_in_any_order():
         assert 'two values' not in run('check', text).stderr, text
 
 
+def test_right_strings_and_subtractions():
+    for text in (
+        ".day = '2026-12-30' OR .text = 'it''s on 2026-12-30' OR .\"on 2026-12-30\" > 1",
+        '.a > 2026 - 12 - 30 OR .a > 2048-10 OR .a > 4096-12-30 OR .a > 2000-50-1 OR .a > 12026-12-30',
+        "LOWER(.s) = 'on' AND UPPER(.s) LIKE 'A_1%' AND .t = 'Küche' AND LOWER(.s) = LOWER(.T)",
+        "LOWER(.s) IN ('20 °c', '東京', '5 × 5 €', 'straße')",
+        "LOWER(.s) = 'österreich' OR LOWER(.s) = 'Österreich'",
+        "LOWER(.s) LIKE 'aX_%' ESCAPE 'X'",
+        r".s LIKE 'a\_%' ESCAPE '\' OR .s LIKE 'C:\%' ESCAPE '!' OR .s LIKE 'C:\logs\%' OR .s CONTAINS '\_'",
+    ):
+        result = run('check', 'sql:' + text)
+        assert (result.returncode, result.stderr) == (0, ''), result
+    assert run('check', '.day=2026-12-30').stderr == ''
+    assert 'the lower bound comes first' in run('check', 'sql:.a BETWEEN 2026 AND 12').stderr
+    assert 'lower bound' not in run('check', 'sql:.a BETWEEN 2026-01-01 AND 2026-12-31').stderr
+
+
+def test_no_proposal_hides_another_mistake():
+    for other in '.d > 2026-12-30', ".t LIKE '%250%'":
+        notes = run('check', f"sql:LOWER(.s) = 'ON' AND {other}").stderr
+        assert notes.count('note:') == 2 and 'write sql:' not in notes, notes
+
+
+def test_a_date_in_the_config_file():
+    rule = {'rules': [{'name': 'a', 'topic': 't', 'read': '.d > 2026-12-30'}]}
+    for config in rule, default_filter('sql:.d > 2026-12-30'):
+        assert 'is a subtraction' in rules(config).stderr, config
+
+
+def test_letters_with_two_cases():
+    for letter in 'àöøþÿāķĺňŋŷźžəơưǎǟșάέόώαρσёаяґӂәաḁạỹ':
+        for known in letter, letter.upper(), letter + letter.upper():
+            assert ('only ASCII' in run('check', f"sql:LOWER(.s) = '{known}'").stderr) == (len(known) == 1), known
+
+
+def test_a_level_of_the_topic():
+    level = advice_in(run('check', "sql:topic(2) = 'hall'"), r'topic\(2\) is ')
+    assert run('grep', f"sql:{level} = 'hall'", text='home/hall 1\nhall/lamp 2\n').stdout == 'home/hall 1\n'
+
+
+def test_other_names_of_attributes():
+    for attribute, names in {
+        'content_type': ['content-type', 'Content-Type', 'sys.ContentType', 'msg.contentType'],
+        'correlation_data': ['correlation-data', 'JMSCorrelationID', 'sys.CorrelationId'],
+        'response_topic': ['response-topic', 'JMSReplyTo'],
+    }.items():
+        for name in names:
+            message = '--attr', f'{attribute}=a'
+            advice = advice_in(run('check', f'{name}=a'), 'itself is ')
+            assert advice_in(run('match', f'{name}=a&.b=1', '--payload', '{"b":1}', *message), 'itself is ') == advice
+            assert run('match', f'{advice}=a', *message).returncode == 0, advice
+            assert run('match', f'{name}=a', f'{name}=b').stderr == '', name
+
+
+def test_a_property_in_another_letter_case():
+    record = json.dumps({'topic': 't', 'payload': '1', 'properties': {'user-properties': [{'room': 'x'}]}}) + '\n'
+    for form in '{}=x', "sql:{} = 'x'", "sql:LOWER({}) = 'x'", 'changed:{}':
+        for result in run('match', form.format('Room'), 'room=x'), run('grep', form.format('Room'), text=record):
+            mended = run('match', form.format(advice_in(result, 'no User Property Room; it has ')), 'room=x')
+            assert (mended.returncode, mended.stderr) == (0, ''), mended
+    for properties in ['Room=y', 'room=x'], ['rooms=x']:
+        assert run('match', 'Room=x', *properties).stderr == '', properties
+    assert 'Property room,' in run('match', '.room=x', 'room=x', 'ROOM=y').stderr
+
+
+def test_a_field_of_per_that_no_message_has():
+    log = ''.join(f'2026-03-14T08:00:{i:02}Z t {{"deviceId":{i * (i < 3)},"v":1}}\n' for i in range(60))
+    for field in '.deviceid', 'deviceId', '.v,.devcieId':
+        wrong = run('grep', '-c', f'silent:10s&per:{field}', text=log)
+        assert wrong.stdout == '0\n', wrong
+        right = run('grep', '-c', 'silent:10s&per:' + advice_in(wrong, 'per: cannot .* has '), text=log)
+        assert (right.stdout, right.stderr) == ('2\n', ''), right
+    for text in 'every:1m&per:.serial', 'becomes&per:.serial&.v>5':
+        assert run('grep', text, text=log * 5).stderr.count('no message so far has .serial') == 1, text
+
+
+def test_a_field_of_per_that_some_messages_have(tmp_path):
+    assert said('changed&per:.a,.b', {}, {'a': 1}, {'b': None}, {}) == ''
+    assert said('changed&per:.id&.type=door', {'type': 'lamp'}) == ''
+    (tmp_path / 'log').write_text('t {}\n' * 300 + 't {"id":1}\n')
+    assert run('grep', 'changed&per:.id', str(tmp_path / 'log')).stderr == ''
+
+
 def said(text, *payloads):
     return run('grep', text, text=''.join(f't {json.dumps(payload)}\n' for payload in payloads)).stderr
 
@@ -88,8 +171,9 @@ PARTS = {'parts': {'pump': {'want': 1, 'temp': 90}}}
 
 def test_elements_of_an_object():
     for text in 'sql:.parts[*].want IS NOT NULL', '.parts[*].temp>80', '.on=1&.parts[*].temp>80':
-        for payloads in [PARTS], [{'on': 1}, PARTS | {'on': 0}, {'on': 1}]:
+        for payloads in [PARTS], [{'on': 1}, PARTS | {'on': 1}, {'on': 1}]:
             assert said(text, *payloads).count('.parts is an object, not a list') == 1, f'{text} on {payloads}'
+    assert said('.on=1&.parts[*].temp>80', PARTS | {'on': 0}) == ''
     assert 'the payload is an object' in said('[*].temp>80', PARTS['parts'])
 
 
@@ -101,7 +185,91 @@ def test_an_object_beside_lists():
     assert 'object' not in said('[*].v>1', {'device': {'id': 1}, 'state': 'ON'}, {})
 
 
+# ---- a user's tests ----
+
+
+def jsonl(*lines):
+    return run('match', '--jsonl', text=''.join(json.dumps(line) + '\n' for line in lines))
+
+
+def test_subscriptions_are_read_alike():
+    for text, answer in {
+        "orders?sql:region = 'EU'": 'match',
+        "orders?SQL:region = 'US'": 'nomatch',
+        "switch:0?sql:region = 'EU'": 'match',
+        "orders?sql:region = 'EU": 'invalid',
+        'orders?tag:a=b': 'match',
+        'orders?tag:': 'invalid',
+        'orders?changed': 'match',
+        'orders/new?.amount>100': 'match',
+        '$share/g?.amount>900/orders/#': 'nomatch',
+        'orders/#?.amount>100': 'invalid',
+        'kv:orders?sql:region=EU': 'nomatch',
+        'tag:a?tag:a=b': 'nomatch',
+    }.items():
+        status = run('match', text, '--payload', '{"amount":500}', 'region=EU', 'TAGS=a=b').returncode
+        line = {'expr': text, 'payload': {'amount': 500}, 'props': [['region', 'EU'], ['TAGS', 'a=b']]}
+        result = jsonl(line, line)
+        assert ['match', 'nomatch', 'invalid'][status] == answer, text
+        assert (result.stdout.split(), result.stderr) == ([answer] * 2, ''), text
+        assert run('check', text).returncode == (answer == 'invalid'), text
+    assert "an expression that contains a '?'" in jsonl({'expr': 'orders?region=EU'}).stderr
+
+
+def test_unknown_members():
+    result = jsonl(*[{'expr': 'a=1', 'id': 7}] * 200, {'expr': 'a=1', 'id': 8, 'properties': [['a', '1']]})
+    assert result.returncode == 0 and result.stdout == 'nomatch\n' * 201
+    assert result.stderr.count('\n') == 2 and 'line 201: "properties" is ignored' in result.stderr, result
+    assert jsonl(*({'expr': 'a=1', f'a\n{i}': 1} for i in range(500))).stderr.count('\n') == 100
+
+
+def test_a_topic_outside_the_subscription():
+    for text in 'orders/new?a=1', 'orders/%23?a=1', '$share/g/orders/%2B?a=1', '$share/?a=1/orders/+':
+        for topic in 'orders/new', 'invoices/new':
+            for result in (
+                run('match', text, '--attr', f'topic={topic}', 'a=1'),
+                run('match', '--subscription', text, '--attr', f'topic={topic}', 'a=1'),
+                jsonl({'expr': text, 'attrs': {'$topic': topic}, 'props': [['a', '1']]}),
+            ):
+                assert result.returncode == 0 and result.stdout.startswith('match\n'), result
+                assert (f'{topic} is outside orders/' in result.stderr) == (topic == 'invoices/new'), result
+
+
 # ---- tables ----
+
+
+def test_an_export_of_influxdb():
+    annotations = (
+        '#group,false,false,true,true,false,false,true\n'
+        '#datatype,string,long,dateTime:RFC3339,dateTime:RFC3339,dateTime:RFC3339,double,string\n'
+        '#default,_result,,,,,,\n'
+    )
+    header = ',result,table,_start,_stop,_time,_value,_field\n'
+    rows = [
+        f',,0,2026-03-14T00:00:00Z,2026-03-15T00:00:00Z,2026-03-14T08:{m:02}:00Z,{m},temp\n' for m in (0, 1, 40, 41)
+    ]
+    for above in '', annotations:
+        for end in '\n', '\r\n':
+            result = run(
+                'grep', 'silent:10m&._value<50', text=(above + header + ''.join(rows) + '\n').replace('\n', end)
+            )
+            assert result.returncode == 0 and [row for row in rows if row in result.stdout] == [rows[1]], result
+    assert run('grep', '-c', '--time-column', '_start', 'silent:10m', text=header + ''.join(rows)).stdout == '0\n'
+
+
+def test_a_dash_between_tabs():
+    for width in 1, 18:
+        for topics in '**-**', '-****':
+            for form, field in ('{{"_type": "{}"}}', '._type'), ('{}', '$payload'):
+                payloads = {'*': form.format('location'), '-': form.format('lwt')}
+                rows = [f'2026-03-14T08:0{i}:00Z\t{t:{width}}\t{payloads[t]}\n' for i, t in enumerate(topics)]
+                result = run('grep', f"every:1m&sql:{field} = 'lwt' AND $topic STARTSWITH '-'", text=''.join(rows))
+                assert (result.returncode, result.stdout, result.stderr) == (0, rows[topics.index('-')], ''), result
+
+
+def test_a_dash_that_is_punctuation():
+    for rest in 'a/b\t-\t5', 'a/b 5', '{"tst":"2026-03-14T08:00:00Z","topic":"a/b","payload":"5"}':
+        assert run('grep', '-c', 'a/b?$payload=5', text=f'2026-03-14T08:00:00Z\t-\t{rest}\n').stdout == '1\n', rest
 
 
 def table(text, *rows, separator=';'):

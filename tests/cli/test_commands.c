@@ -129,7 +129,8 @@ static void test_check_of_a_subscription(void) {
         {{"check", "--subscription", "a/#"}, 0, "valid, without a filter\n"},
         /* probably meant as a subscription string */
         {{"check", "a?x=1"}, 0, "valid\n", "...note: "},
-        {{"check", "a?sql:x = 'y'"}, 0, "valid\n", "...note: this was read as an expression that contains a '?'"},
+        {{"check", "a?x = 'y'"}, 0, "valid\n", "...note: this was read as an expression that contains a '?'"},
+        {{"check", "a?sql:.x = 'y'"}, 0, "valid\n"},
         {{"check", "x=1?2"}, 0, "valid\n"},
         {{"check", "sql:x ? 1"}, 1, NULL, "...syntax at offset 6: "},
         {{"check", "%2Ehumidity%3E80"}, 1, NULL, "...has no operator"},

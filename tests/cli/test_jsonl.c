@@ -55,7 +55,8 @@ static const struct row {
      "{\"expr\": \"get:.t\", \"props\": [], \"payload\": {\"t\": 2}}\n"
      "{\"expr\": \"get:.t\", \"props\": [], \"payload\": {\"u\": 2}}\n"
      "{\"expr\": \"changed:.t\", \"props\": [], \"payload\": {\"u\": 2}}\n", 0, "match\nmatch\nnomatch\nnomatch\n", ""},
-    {"other members are ignored", "{\"id\": 7, \"expr\": \"a=1\", \"props\": [], \"expect\": \"match\"}\n", 0, "nomatch\n", ""},
+    {"other members are ignored", "{\"id\": 7, \"expr\": \"a=1\", \"props\": [], \"expect\": \"match\"}\n", 0, "nomatch\n",
+     "...note: line 1: \"expect\" is ignored"},
     {"a repeated name: the last one for sql, any for kv",
      "{\"expr\": \"sql:a = '1'\", \"props\": [[\"a\", \"1\"], [\"a\", \"2\"]]}\n"
      "{\"expr\": \"a=1\", \"props\": [[\"a\", \"1\"], [\"a\", \"2\"]]}\n", 0, "nomatch\nmatch\n", ""},

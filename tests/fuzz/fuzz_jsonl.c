@@ -140,6 +140,11 @@ static bool has_options(struct ref_text expr) {
     return has_options;
 }
 
+/* Nor does it know whole subscriptions. */
+static bool may_be_subscription(struct ref_text expr) {
+    return expr.text[strcspn(expr.text, "?=<>'\"")] == '?';
+}
+
 /* Returns whether the line gets an answer, and which. */
 static bool expect(const char *text, size_t bytes, enum answer *answer_out) {
     static struct ref_property properties[MAX_PROPERTIES];
@@ -153,7 +158,7 @@ static bool expect(const char *text, size_t bytes, enum answer *answer_out) {
     if (fine) {
         struct ref_text expr = text_from(expression);
         struct ref_filter *filter = NULL;
-        run.is_open = run.is_open || has_options(expr);
+        run.is_open = run.is_open || has_options(expr) || may_be_subscription(expr);
         bool refused = ref_parse(NULL, expr.text, expr.bytes, &filter) != 0;
         *answer_out = refused                                 ? ANSWER_INVALID
                       : ref_eval(filter, &message) == SF_TRUE ? ANSWER_MATCH

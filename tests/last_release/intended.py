@@ -7,5 +7,43 @@ one shape of input.
 """
 
 from difference import Intended
+from through_grep import Grep, Jsonl
 
-INTENDED: list[Intended] = []
+INTENDED: list[Intended] = [
+    Intended(
+        'corrected',
+        'the tool took orders?sql:a for the name of a User Property',
+        Grep('orders?sql:.a = 1', ['orders {"a":1}']),
+        'exit 1',
+        'orders {"a":1}',
+        [],
+    ),
+    Intended(
+        'corrected',
+        'match --jsonl took the topic of a subscription for a part of a name',
+        Jsonl('{"expr":"orders/new?.amount>100","payload":{"amount":500}}'),
+        'nomatch',
+        'match',
+        [],
+    ),
+    Intended(
+        'corrected',
+        'grep took the start of an InfluxDB query for the time of each row',
+        Grep(
+            'silent:10m',
+            ['_start,_time,_value', *(f'2026-03-14T00:00:00Z,2026-03-14T08:{m}:00Z,1' for m in (10, 40))],
+            ('-c',),
+        ),
+        '0 | exit 1',
+        '1',
+        [],
+    ),
+    Intended(
+        'corrected',
+        'grep took the topic - between tabs for punctuation',
+        Grep('$topic=-', ['2026-03-14T08:00:00Z\t-\t{"_type":"lwt"}'], ('-c',)),
+        '0 | exit 1',
+        '1',
+        [],
+    ),
+]

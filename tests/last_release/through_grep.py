@@ -81,6 +81,15 @@ class Grep(NamedTuple):
             )
 
 
+class Jsonl(NamedTuple):
+    """An example for `match --jsonl`."""
+
+    line: str
+
+    def result(self, build: Build) -> str:
+        return subprocess.check_output([build.tool, 'match', '--jsonl'], input=self.line, encoding='utf-8').strip()
+
+
 def record(at_ms: int, topic: str, payload: str, properties: dict[str, str], retain: bool = False) -> str:
     """As mosquitto_sub -F %j prints it."""
     return json.dumps(
