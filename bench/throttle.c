@@ -93,7 +93,8 @@ __attribute__((noinline)) static bool bench_message(struct row *row, int i) {
         .own = row->payload,
         .deferred_bytes = row->payload_bytes + 1,
     };
-    return throttle_take(row->throttle, &message, truth, 1000).answer == THROTTLE_DELIVER;
+    struct throttle_ticket ticket;
+    return throttle_take(row->throttle, &message, truth, 1000, &ticket).answer == THROTTLE_DELIVER;
 }
 
 /* Returns false if the messages did not fare as the row says. */

@@ -10,7 +10,7 @@ bool alarm_lint(const struct simulator *simulator, struct sf_message *message, s
     }
     uint64_t comparisons[SF_MAX_COMPARISON_WORDS];
     if (!sf_comparisons_lack_lists(options, message, comparisons) ||
-        !throttle_alarm_rests_on(simulator->throttle, comparisons)) {
+        !throttle_alarm_rests_on(simulator->throttle, simulator->last_key, comparisons)) {
         return false;
     }
     sf_filter_write_list_note(simulator->filter, message, write, user);

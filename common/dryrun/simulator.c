@@ -163,9 +163,10 @@ void simulator_advance(struct simulator *simulator, uint64_t now_ms) {
     simulator->reason_to_free = THROTTLE_REASON_WHEN_DUE;
     for (uint64_t due_ms; (due_ms = simulator_next_ms(simulator)) < end_ms;) {
         simulator->now_ms = due_ms; /* for receive_early */
-        void *deferred = throttle_due(simulator->throttle, due_ms);
+        struct throttle_ticket ticket;
+        void *deferred = throttle_due(simulator->throttle, due_ms, &ticket);
         if (deferred != NULL) {
-            receive(simulator, throttle_ticket(simulator->throttle), deferred, due_ms);
+            receive(simulator, &ticket, deferred, due_ms);
         }
     }
     simulator->now_ms = end_ms;
@@ -198,9 +199,12 @@ enum throttle_answer simulator_publish(struct simulator *simulator, const struct
         simulator->reason_to_free = throttle_reason_to_replace(simulator->throttle, &offered, truth);
         throttle_write_reason_to_deliver(simulator->throttle, &offered, message->reason_out);
     }
-    enum throttle_answer answer = throttle_take(simulator->throttle, &offered, truth, simulator->now_ms).answer;
+    struct throttle_ticket ticket;
+    enum throttle_answer answer =
+        throttle_take(simulator->throttle, &offered, truth, simulator->now_ms, &ticket).answer;
+    simulator->last_key = ticket.key;
     if (message->reason_out != NULL && answer != THROTTLE_DELIVER) {
-        throttle_write_reason(simulator->throttle, &offered, truth, answer, message->reason_out);
+        throttle_write_reason(simulator->throttle, &offered, truth, answer, &ticket, message->reason_out);
     }
     return answer;
 }

@@ -54,9 +54,9 @@ enum alarm_news alarm_news_of(const struct throttle *throttle, struct throttle_m
 }
 
 bool alarm_is_cleared(const struct throttle *throttle, struct throttle_message *message,
-                      enum throttle_answer answer) {
+                      enum throttle_answer answer, const struct throttle_ticket *ticket) {
     if (throttle->delivery->has_becomes) {
-        return becomes_is_cleared(throttle, message);
+        return becomes_is_cleared(throttle, message, ticket);
     }
     return answer == THROTTLE_DEFER && !lacks_reading(throttle->delivery, message);
 }

@@ -20,6 +20,6 @@ enum alarm_news alarm_news_of(const struct throttle *throttle, struct throttle_m
 /* Whether the message ends the key's last alarm, given the throttle's records. For example, "no smoke" ends an alarm of
  * `leak OR smoke` that only smoke has raised. As for NEWS_ENDED, null and the words for a missing reading do not. */
 bool alarm_is_cleared(const struct throttle *throttle, struct throttle_message *message,
-                      enum throttle_answer answer);
+                      enum throttle_answer answer, const struct throttle_ticket *ticket);
 
 #endif

@@ -197,10 +197,11 @@ static enum throttle_answer defer_alarm(struct throttle *throttle, struct record
 /* A repeated SUBSCRIBE can replay a retained message that the throttle has forgotten, as after a restart. The client may
  * lack that alarm, so it is raised. But it may have ended long ago, so the next live message counts as a first one too. */
 enum throttle_answer becomes_take(struct throttle *throttle, struct throttle_message *message,
-                                  const struct sample *sample, uint64_t now_ms) {
+                                  const struct sample *sample, uint64_t now_ms,
+                                  struct throttle_ticket *ticket) {
     struct record *record = get_record(throttle, message, sample->key, now_ms);
     bool has_time = throttle->delivery->becomes_s > 0;
-    throttle->ticket = due_ticket(throttle, sample->key, sample->fields);
+    *ticket = due_ticket(throttle, sample->key, sample->fields);
     if (record == NULL) {
         records_count_beyond_limit(&throttle->records);
         return has_time ? THROTTLE_DROP : THROTTLE_DELIVER;
@@ -224,7 +225,7 @@ enum throttle_answer becomes_take(struct throttle *throttle, struct throttle_mes
     const bool is_raised = record->deferral == NULL && is_known(throttle, record);
     if ((is_raised && !is_refresh_due(throttle, record, now_ms)) ||
         (throttle->delivery->skips_first && !record->was_healthy)) {
-        throttle->ticket.is_repeat = is_raised;
+        ticket->is_repeat = is_raised;
         records_move(&throttle->records, record, PLACE_IDLE);
         return THROTTLE_DROP;
     }
@@ -293,8 +294,7 @@ void becomes_begin_again(struct throttle *throttle, struct record *record, uint6
 /* The record for a message that is not true. `partial` and skip:first get a new one if the message has any result.
  * NULL: the message has no effect. */
 static struct record *record_for_untrue(struct throttle *throttle, struct throttle_message *message,
-                                        uint64_t now_ms) {
-    const uint64_t key = throttle->ticket.key;
+                                        uint64_t key, uint64_t now_ms) {
     struct record *record = records_find(&throttle->records, key);
     if (record != NULL || !remembers_healthy(throttle)) {
         bool is_outdated = message->is_replay && !throttle->delivery->keeps_results;
@@ -313,7 +313,7 @@ static struct record *record_for_untrue(struct throttle *throttle, struct thrott
 
 /* Update a record with a message that is not true. Returns whether the message shows that there is no alarm. */
 static bool take_results(struct throttle *throttle, struct record *record,
-                         struct throttle_message *message) {
+                         struct throttle_message *message, struct throttle_ticket *ticket) {
     const struct sf_delivery *delivery = throttle->delivery;
     struct results results;
     read_results(&results, throttle, record, message);
@@ -326,18 +326,18 @@ static bool take_results(struct throttle *throttle, struct record *record,
     }
     const bool ends = !holds(&results);
     record->was_healthy |= ends && delivery->skips_first && has_result(&results, false);
-    throttle->ticket.clears_alarm = held && ends && record->is_delivered;
+    ticket->clears_alarm = held && ends && record->is_delivered;
     return held ? ends : !would_hold(&results, true);
 }
 
-void becomes_take_end(struct throttle *throttle, struct throttle_message *message,
-                      uint64_t now_ms) {
+void becomes_take_end(struct throttle *throttle, struct throttle_message *message, uint64_t now_ms,
+                      struct throttle_ticket *ticket) {
     struct records *records = &throttle->records;
-    if (!sample_key(throttle->delivery, records->host, message, &throttle->ticket.key)) {
+    if (!sample_key(throttle->delivery, records->host, message, &ticket->key)) {
         return;
     }
-    struct record *record = record_for_untrue(throttle, message, now_ms);
-    if (record == NULL || !take_results(throttle, record, message) || message->is_replay) {
+    struct record *record = record_for_untrue(throttle, message, ticket->key, now_ms);
+    if (record == NULL || !take_results(throttle, record, message, ticket) || message->is_replay) {
         return;
     }
     /* If the retained message is still true, keep the record, so that a replay does not raise the alarm again. */
@@ -384,13 +384,15 @@ enum alarm_news becomes_news(const struct throttle *throttle, struct throttle_me
     return is_near ? NEWS_NONE : NEWS_ENDED;
 }
 
-bool becomes_is_cleared(const struct throttle *throttle, struct throttle_message *message) {
+bool becomes_is_cleared(const struct throttle *throttle, struct throttle_message *message,
+                        const struct throttle_ticket *ticket) {
     struct results results;
-    return throttle->ticket.clears_alarm && !read_evidence(&results, throttle, message);
+    return ticket->clears_alarm && !read_evidence(&results, throttle, message);
 }
 
-bool throttle_alarm_rests_on(const struct throttle *throttle, const uint64_t *comparisons) {
-    const struct record *record = records_find(&throttle->records, throttle->ticket.key);
+bool throttle_alarm_rests_on(const struct throttle *throttle, uint64_t key,
+                             const uint64_t *comparisons) {
+    const struct record *record = records_find(&throttle->records, key);
     if (record == NULL || (record->deferral == NULL && !is_known(throttle, record))) {
         return false;
     }

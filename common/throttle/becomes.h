@@ -16,17 +16,19 @@ bool becomes_is_completed(const struct throttle *throttle, struct throttle_messa
 /* Take a true message. The first raises the alarm, or starts the wait of becomes:<time>. Later ones replace the deferred
  * message during the wait, and are repeats after it. */
 enum throttle_answer becomes_take(struct throttle *throttle, struct throttle_message *message,
-                                  const struct sample *sample, uint64_t now_ms);
+                                  const struct sample *sample, uint64_t now_ms,
+                                  struct throttle_ticket *ticket);
 
 /* The slow part of becomes_take_untrue. */
-void becomes_take_end(struct throttle *throttle, struct throttle_message *message, uint64_t now_ms);
+void becomes_take_end(struct throttle *throttle, struct throttle_message *message, uint64_t now_ms,
+                      struct throttle_ticket *ticket);
 
 /* Take a message that is false or unknown. It raises no alarm, but it may end one. Without `becomes`, do nothing. */
 static inline void becomes_take_untrue(struct throttle *throttle, struct throttle_message *message,
-                                       uint64_t now_ms) {
+                                       uint64_t now_ms, struct throttle_ticket *ticket) {
     if (throttle->delivery->has_becomes &&
         (remembers_healthy(throttle) || (throttle->records.n > 0 && !message->is_replay))) {
-        becomes_take_end(throttle, message, now_ms);
+        becomes_take_end(throttle, message, now_ms, ticket);
     }
 }
 
@@ -36,7 +38,8 @@ enum alarm_news becomes_news(const struct throttle *throttle, struct throttle_me
                              enum sf_truth truth);
 
 /* alarm_is_cleared for `becomes`. */
-bool becomes_is_cleared(const struct throttle *throttle, struct throttle_message *message);
+bool becomes_is_cleared(const struct throttle *throttle, struct throttle_message *message,
+                        const struct throttle_ticket *ticket);
 
 /* Call this when the deferred message of a record is due, before it is taken out. */
 void becomes_end_wait(const struct throttle *throttle, struct record *record);

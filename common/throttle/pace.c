@@ -116,10 +116,11 @@ static struct deferral **place_of(struct record *record, const struct deferral *
     return place;
 }
 
-/* Returns the message to deliver for a deferral whose interval has ended, and sets the throttle's ticket. That is a
+/* Returns the message to deliver for a deferral whose interval has ended, and fills its ticket. That is a
  * copy if the deferred message has results, or must repeat. The original stays deferred only if it must repeat. */
 static void *take_arrival(struct throttle *throttle, struct record *record,
-                          struct deferral *deferral, uint64_t now_ms) {
+                          struct deferral *deferral, uint64_t now_ms,
+                          struct throttle_ticket *ticket) {
     struct records *records = &throttle->records;
     uint32_t edited;
     void *copy = results_copy(throttle, record, deferral, &edited);
@@ -132,9 +133,9 @@ static void *take_arrival(struct throttle *throttle, struct record *record,
         }
     }
     if (copy == NULL) {
-        return take_at(throttle, record, place_of(record, deferral), &throttle->ticket, now_ms);
+        return take_at(throttle, record, place_of(record, deferral), ticket, now_ms);
     }
-    throttle->ticket = ticket_of(throttle, record, deferral);
+    *ticket = ticket_of(throttle, record, deferral);
     count_as_delivered(throttle, record, deferral, now_ms);
     if (must_repeat) {
         carrier_of(throttle, deferral)->is_overdue = true;
@@ -145,7 +146,8 @@ static void *take_arrival(struct throttle *throttle, struct record *record,
 }
 
 /* The interval has ended. Send all due messages of the record except the last, and return that one. */
-static void *take_arrivals(struct throttle *throttle, struct record *record, uint64_t now_ms) {
+static void *take_arrivals(struct throttle *throttle, struct record *record, uint64_t now_ms,
+                           struct throttle_ticket *ticket) {
     void *arrival = NULL;
     for (struct deferral *each = record->deferral, *next; each != NULL; each = next) {
         next = each->newer;
@@ -156,9 +158,9 @@ static void *take_arrivals(struct throttle *throttle, struct record *record, uin
             continue;
         }
         if (arrival != NULL) {
-            throttle->send_early(throttle->user, &throttle->ticket, arrival);
+            throttle->send_early(throttle->user, ticket, arrival);
         }
-        arrival = take_arrival(throttle, record, each, now_ms);
+        arrival = take_arrival(throttle, record, each, now_ms, ticket);
     }
     return arrival;
 }
@@ -173,11 +175,12 @@ static uint64_t next_end_ms(const struct throttle *throttle, uint64_t due_ms, ui
     return now_ms + every_ms;
 }
 
-void *pace_take_results(struct throttle *throttle, struct record *record, uint64_t now_ms) {
+void *pace_take_results(struct throttle *throttle, struct record *record, uint64_t now_ms,
+                        struct throttle_ticket *ticket) {
     struct aggregates *aggregates = aggregates_of(throttle, record);
     const uint64_t until_ms = next_end_ms(throttle, record->deferral->due_ms, now_ms);
     aggregates_count(aggregates, throttle->delivery, now_ms);
-    void *last = take_arrivals(throttle, record, now_ms);
+    void *last = take_arrivals(throttle, record, now_ms, ticket);
     aggregates_begin(aggregates, throttle->delivery, now_ms);
     if (aggregates->seen != 0) { /* a topic without numbers is paced as by every: alone */
         record->until_ms = until_ms;
@@ -266,12 +269,12 @@ void pace_release_topic(struct throttle *throttle, uint64_t topic, uint64_t now_
  * first. */
 static void replace_deferral(struct throttle *throttle, struct record *record,
                              const struct throttle_message *message, const struct sample *sample,
-                             uint64_t now_ms) {
+                             uint64_t now_ms, struct throttle_ticket *ticket) {
     while (record->deferral != NULL) {
         if (place_for(throttle, record, message, sample) == &record->deferral &&
             (sample->fields == THROTTLE_ALL_FIELDS ||
              !is_unrelated(throttle, record->deferral, sample))) {
-            throttle->ticket.is_owed = true;
+            ticket->is_owed = true;
             throttle->records.host->free(records_take(&throttle->records, record));
         } else {
             send_oldest(throttle, record, now_ms);
@@ -326,9 +329,10 @@ static bool defer(struct throttle *throttle, struct record *record,
 
 static enum throttle_answer deliver(struct throttle *throttle, struct record *record,
                                     const struct throttle_message *message,
-                                    const struct sample *sample, uint64_t now_ms) {
+                                    const struct sample *sample, uint64_t now_ms,
+                                    struct throttle_ticket *ticket) {
     if (record->deferral != NULL && !may_overtake(throttle, record, message, sample)) {
-        replace_deferral(throttle, record, message, sample, now_ms);
+        replace_deferral(throttle, record, message, sample, now_ms, ticket);
     }
     remember(throttle, record, sample->words, message->is_losable, now_ms);
     record->is_mirrored = message->is_mirrored;
@@ -350,21 +354,22 @@ static bool must_defer(const struct throttle *throttle, const struct record *rec
 
 static enum throttle_answer pace(struct throttle *throttle, struct record *record,
                                  const struct throttle_message *message,
-                                 const struct sample *sample, bool is_urgent, uint64_t now_ms) {
+                                 const struct sample *sample, bool is_urgent, uint64_t now_ms,
+                                 struct throttle_ticket *ticket) {
     if (!is_urgent && must_defer(throttle, record, message, sample, now_ms) &&
         !skips_interval(throttle, message)) {
         if (defer(throttle, record, message, sample, now_ms)) {
             return THROTTLE_DEFER;
         }
         records_count_beyond_limit(&throttle->records);
-        return deliver(throttle, record, message, sample, now_ms);
+        return deliver(throttle, record, message, sample, now_ms, ticket);
     }
     if (is_urgent || has_changed(throttle, record, sample->words, message->is_mirrored, now_ms)) {
-        throttle->ticket.is_event = is_urgent || skips_interval(throttle, message);
-        return deliver(throttle, record, message, sample, now_ms);
+        ticket->is_event = is_urgent || skips_interval(throttle, message);
+        return deliver(throttle, record, message, sample, now_ms, ticket);
     }
     COUNT(&throttle->records, unchanged, 1);
-    throttle->ticket.is_repeat = true;
+    ticket->is_repeat = true;
     if (throttle->records.is_evictable && record->deferral == NULL) {
         records_move(&throttle->records, record, PLACE_IDLE); /* evict it last */
     }
@@ -375,7 +380,8 @@ static enum throttle_answer pace(struct throttle *throttle, struct record *recor
  * and waits for its end. The subscriber would otherwise take a peak of seconds for the mean of a whole interval. */
 __attribute__((noinline)) static enum throttle_answer
 pace_numbers(struct throttle *throttle, struct record *record, struct throttle_message *message,
-             const struct sample *sample, bool is_urgent, uint64_t now_ms) {
+             const struct sample *sample, bool is_urgent, uint64_t now_ms,
+             struct throttle_ticket *ticket) {
     /* A replay that gets here equals the newest deferred message. */
     if (message->is_replay && record->deferral != NULL) {
         const bool has_numbers = carrier_newest(throttle, record)->numbers != 0;
@@ -404,7 +410,7 @@ pace_numbers(struct throttle *throttle, struct record *record, struct throttle_m
         record->until_ms = now_ms + (uint64_t)throttle->delivery->every_s * MS_PER_S;
     }
     if (is_urgent || skips_interval(throttle, message)) {
-        throttle->ticket.is_event = true;
+        ticket->is_event = true;
     } else if (record->deferral != NULL || must_defer(throttle, record, message, sample, now_ms)) {
         const enum throttle_outcome outcome =
             carrier_defer(throttle, record, message, sample, readings, due_ms_of(record), now_ms);
@@ -418,15 +424,15 @@ pace_numbers(struct throttle *throttle, struct record *record, struct throttle_m
     }
     cut_interval(throttle, record, readings->numbers, now_ms);
     aggregates_hold(aggregates, readings);
-    return deliver(throttle, record, message, sample, now_ms);
+    return deliver(throttle, record, message, sample, now_ms, ticket);
 }
 
 /* The fast path of pace_numbers: an interval has a deferred message, and the options let none through at once. False:
  * nothing has changed. */
 static bool only_count(struct throttle *throttle, struct record *record,
-                       struct throttle_message *message, struct sample *sample, uint64_t now_ms) {
+                       struct throttle_message *message, const struct sample *sample,
+                       uint64_t now_ms) {
     struct readings uncached;
-    sample->fields = throttle->ticket.fields = FIELDS_REST;
     return !message->is_replay && !skips_interval(throttle, message) &&
            carrier_defer(throttle, record, message, sample,
                          results_read(throttle, message, &uncached), record->deferral->due_ms,
@@ -454,27 +460,30 @@ static bool defers_retained(const struct record *record) {
 /* The payload is unreadable. Deliver it after the key's deferred messages, and treat the next as changed. */
 static enum throttle_answer take_unreadable(struct throttle *throttle, struct record *record,
                                             struct throttle_message *message, struct sample *sample,
-                                            uint64_t now_ms) {
+                                            uint64_t now_ms, struct throttle_ticket *ticket) {
     sample_unreadable(throttle->delivery, throttle->records.host, message, sample);
-    throttle->ticket.fields = sample->fields;
-    throttle->ticket.is_event = throttle->delivery->has_partial;
+    ticket->fields = sample->fields;
+    ticket->is_event = throttle->delivery->has_partial;
     results_report_unread(throttle, message);
     if (record != NULL && record->deferral != NULL && has_aggregates(throttle)) {
         cut_interval(throttle, record, 0, now_ms);
     }
     if (record != NULL) {
-        replace_deferral(throttle, record, message, sample, now_ms);
+        replace_deferral(throttle, record, message, sample, now_ms, ticket);
         record->is_delivered = false;
     }
     return THROTTLE_DELIVER;
 }
 
 enum throttle_answer pace_take(struct throttle *throttle, struct throttle_message *message,
-                               struct sample *sample, bool is_readable, uint64_t now_ms) {
+                               struct sample *sample, bool is_readable, uint64_t now_ms,
+                               struct throttle_ticket *ticket) {
     struct record *record = find_record(throttle, message, sample->key);
-    if (throttle->counts_all && record != NULL && record->deferral != NULL && is_readable &&
-        only_count(throttle, record, message, sample, now_ms)) {
-        return THROTTLE_DEFER;
+    if (throttle->counts_all && record != NULL && record->deferral != NULL && is_readable) {
+        ticket->fields = FIELDS_REST; /* these options compare no field */
+        if (only_count(throttle, record, message, sample, now_ms)) {
+            return THROTTLE_DEFER;
+        }
     }
     if (message->is_replay && is_replay_outdated(throttle, record)) {
         /* Drop the outdated replay, unless the subscriber mirrors retained messages and no retained one is deferred for
@@ -485,21 +494,21 @@ enum throttle_answer pace_take(struct throttle *throttle, struct throttle_messag
         release_deferral(throttle, record, now_ms);
     }
     if (!is_readable || !sample_values(throttle->filter, throttle->records.host, message, sample)) {
-        return take_unreadable(throttle, record, message, sample, now_ms);
+        return take_unreadable(throttle, record, message, sample, now_ms, ticket);
     }
     bool is_urgent = is_event(throttle, record, sample);
     if (throttle->delivery->has_changed && !is_urgent &&
         !has_any(sample->words, throttle->n_changed)) {
         return THROTTLE_DROP;
     }
-    throttle->ticket.fields = sample->fields;
+    ticket->fields = sample->fields;
     record = record == NULL ? get_record(throttle, message, sample->key, now_ms) : record;
     if (record == NULL) {
         results_count_beyond_limit(throttle);
         return THROTTLE_DELIVER;
     }
     if (has_aggregates(throttle)) {
-        return pace_numbers(throttle, record, message, sample, is_urgent, now_ms);
+        return pace_numbers(throttle, record, message, sample, is_urgent, now_ms, ticket);
     }
-    return pace(throttle, record, message, sample, is_urgent, now_ms);
+    return pace(throttle, record, message, sample, is_urgent, now_ms, ticket);
 }

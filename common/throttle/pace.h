@@ -6,18 +6,20 @@
 
 #include "common/throttle/state.h"
 
-/* Decide about a message that satisfies the expression. The caller sets sample->key. `is_readable` is false if get:
- * cannot read the payload. */
+/* Decide about a message that satisfies the expression. The caller sets sample->key and sample->fields.
+ * `is_readable` is false if get: cannot read the payload. */
 enum throttle_answer pace_take(struct throttle *throttle, struct throttle_message *message,
-                               struct sample *sample, bool is_readable, uint64_t now_ms);
+                               struct sample *sample, bool is_readable, uint64_t now_ms,
+                               struct throttle_ticket *ticket);
 
 /* Take out the oldest message of a record. It counts as delivered, unless `changed` makes it a repeat. */
 void *pace_take_due(struct throttle *throttle, struct record *record,
                     struct throttle_ticket *ticket_out, uint64_t now_ms);
 
-/* pace_take_due with mean:, min: or max:, which sets the throttle's ticket. It ends the interval, sends the older
+/* pace_take_due with mean:, min: or max:. It ends the interval, sends the older
  * messages early, and returns the last that arrives now. Some may stay deferred for another interval (carrier.h). */
-void *pace_take_results(struct throttle *throttle, struct record *record, uint64_t now_ms);
+void *pace_take_results(struct throttle *throttle, struct record *record, uint64_t now_ms,
+                        struct throttle_ticket *ticket);
 
 /* Send the results so far of a timed record, before it is saved. Its carriers stay deferred. */
 void pace_send_results(struct throttle *throttle, struct record *record, uint64_t now_ms);

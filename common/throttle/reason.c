@@ -220,9 +220,10 @@ static bool lacks_changed(const struct throttle *throttle, const struct throttle
     return n > 0;
 }
 
-static const char *why_dropped(const struct throttle *throttle, struct throttle_message *message) {
+static const char *why_dropped(const struct throttle *throttle, struct throttle_message *message,
+                               const struct throttle_ticket *ticket) {
     struct sample sample;
-    if (throttle->ticket.is_repeat) {
+    if (ticket->is_repeat) {
         return why_repeat(throttle->delivery);
     }
     if (throttle_retires(throttle->delivery, message, SF_TRUE)) {
@@ -260,13 +261,14 @@ static const char *why_dropped(const struct throttle *throttle, struct throttle_
 
 static const char *why_not_delivered(const struct throttle *throttle,
                                      struct throttle_message *message, enum sf_truth truth,
-                                     enum throttle_answer answer) {
+                                     enum throttle_answer answer,
+                                     const struct throttle_ticket *ticket) {
     if (answer == THROTTLE_DEFER) {
         return why_deferred(throttle->delivery);
     }
     /* With `partial`, an untrue message that completes the condition has the ticket of an alarm. */
-    if (truth == SF_TRUE || throttle->ticket.is_event) {
-        return why_dropped(throttle, message);
+    if (truth == SF_TRUE || ticket->is_event) {
+        return why_dropped(throttle, message, ticket);
     }
     return throttle->delivery->keeps_results && truth == SF_UNKNOWN
                ? "it does not complete the condition, even with the fields of earlier messages"
@@ -275,16 +277,16 @@ static const char *why_not_delivered(const struct throttle *throttle,
 
 void throttle_write_reason(const struct throttle *throttle, struct throttle_message *message,
                            enum sf_truth truth, enum throttle_answer answer,
+                           const struct throttle_ticket *ticket,
                            char reason[THROTTLE_REASON_BYTES]) {
-    if (throttle->ticket.is_spike &&
-        write_jump(throttle, message, "so it counts as a spike", reason)) {
+    if (ticket->is_spike && write_jump(throttle, message, "so it counts as a spike", reason)) {
         return;
     }
     snprintf(reason, THROTTLE_REASON_BYTES, "%s",
-             why_not_delivered(throttle, message, truth, answer));
-    const struct record *record = records_find(&throttle->records, throttle->ticket.key);
+             why_not_delivered(throttle, message, truth, answer, ticket));
+    const struct record *record = records_find(&throttle->records, ticket->key);
     struct sample sample;
-    if (throttle->ticket.is_repeat && record != NULL &&
+    if (ticket->is_repeat && record != NULL &&
         sample_values(throttle->filter, throttle->records.host, message, &sample)) {
         (void)write_fields(throttle, SF_LIST_CHANGED, false, sample.words, record->words, reason);
     }

@@ -17,6 +17,7 @@ void throttle_write_reason_to_deliver(const struct throttle *throttle,
 /* Call this right after throttle_take has dropped or deferred a message. "": the expression has decided. */
 void throttle_write_reason(const struct throttle *throttle, struct throttle_message *message,
                            enum sf_truth truth, enum throttle_answer answer,
+                           const struct throttle_ticket *ticket,
                            char reason[THROTTLE_REASON_BYTES]);
 
 /* Why a deferred message is delivered. Returns a static string. */

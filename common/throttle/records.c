@@ -39,9 +39,12 @@ static bool has_room(const struct throttle_budget *budget, size_t more, size_t l
 }
 
 /* Whether the limits allow a message of `more` bytes instead of one of `less`. */
-static bool may_use_bytes(const struct records *records, size_t more, size_t less) {
+static bool may_use_bytes(const struct records *records, size_t more, size_t less,
+                          bool may_exceed_common) {
     return has_room(records->budget, more, less) &&
-           has_room(&records->host->all, common_bytes(records, more), common_bytes(records, less));
+           (has_room(&records->host->all, common_bytes(records, more),
+                     common_bytes(records, less)) ||
+            may_exceed_common);
 }
 
 bool records_have_room(const struct records *records) {
@@ -472,7 +475,8 @@ enum throttle_outcome records_defer(struct records *records, struct record *reco
                                     struct deferral **place, const struct throttle_message *message,
                                     uint64_t fields, const uint64_t *words, uint64_t due_ms) {
     bool is_new = *place == NULL;
-    if (!may_use_bytes(records, message->deferred_bytes, is_new ? 0 : (*place)->bytes)) {
+    if (!may_use_bytes(records, message->deferred_bytes, is_new ? 0 : (*place)->bytes,
+                       message->may_exceed_limit)) {
         return THROTTLE_BEYOND_LIMIT;
     }
     struct deferral *deferral = is_new ? new_deferral(records) : *place;
@@ -529,7 +533,7 @@ static bool copy_deferrals(struct records *records, struct record *record,
                            const struct deferral *original, void *(*share)(void *deferred)) {
     for (struct deferral **end = &record->deferral; original != NULL; original = original->newer) {
         struct deferral *deferral =
-            may_use_bytes(records, original->bytes, 0) ? new_deferral(records) : NULL;
+            may_use_bytes(records, original->bytes, 0, false) ? new_deferral(records) : NULL;
         if (deferral == NULL) {
             return false;
         }

@@ -14,7 +14,6 @@ struct throttle {
     const struct sf_delivery *delivery;
     struct records *spikes; /* the numbers of spike: (spike.h); NULL without that option */
     struct records records;
-    struct throttle_ticket ticket;
     size_t n_changed; /* how many of the words are those of `changed` */
     throttle_early_fn *send_early;
     void *user;
@@ -155,9 +154,10 @@ static inline struct record *get_record(struct throttle *throttle, struct thrott
     }
     /* Remove two useless records for each new one, so the table shrinks again when topics come and go. */
     for (size_t i = 0; i < 2; i++) {
-        if (records->oldest != NULL && is_useless(throttle, records->oldest, now_ms)) {
-            records_remove(records, records->oldest);
+        if (records->oldest == NULL || !is_useless(throttle, records->oldest, now_ms)) {
+            break;
         }
+        records_remove(records, records->oldest);
     }
     return records_add(records, key, topic_hash_of(throttle, message));
 }

@@ -47,44 +47,44 @@ static uint64_t topic_key(const struct throttle *throttle, struct throttle_messa
 /* With per:, a message without a key may hold the newest value of any key on its topic. Send the topic's deferred
  * messages first, and forget its records. */
 static void take_keyless(struct throttle *throttle, struct throttle_message *message,
-                         uint64_t now_ms) {
-    if (throttle->ticket.topic_key == 0 || message->is_replay) {
+                         uint64_t now_ms, struct throttle_ticket *ticket) {
+    if (ticket->topic_key == 0 || message->is_replay) {
         return;
     }
     results_report_unread(throttle, message);
     pace_release_topic(throttle, topic_hash_of(throttle, message), now_ms);
     forget_topic(throttle, message);
-    throttle->ticket.key = throttle->ticket.topic_key;
-    throttle->ticket.fields = THROTTLE_ALL_FIELDS;
+    ticket->key = ticket->topic_key;
+    ticket->fields = THROTTLE_ALL_FIELDS;
 }
 
 static enum throttle_answer take_true(struct throttle *throttle, struct throttle_message *message,
-                                      uint64_t now_ms) {
+                                      uint64_t now_ms, struct throttle_ticket *ticket) {
     const struct sf_delivery *delivery = throttle->delivery;
     struct sample sample;
     sample.fields = FIELDS_REST;
     enum sf_content content = find_values(throttle, message);
     if (content == SF_CONTENT_MISSING) {
-        becomes_take_untrue(throttle, message, now_ms);
+        becomes_take_untrue(throttle, message, now_ms, ticket);
         results_take_gaps(throttle, message, now_ms);
         return THROTTLE_DROP;
     }
-    throttle->ticket.topic_key = topic_key(throttle, message);
+    ticket->topic_key = topic_key(throttle, message);
     /* With per:, a birth or death follows the deferred messages of all keys of its node or device. */
     if ((throttle->records.has_topics && skips_interval(throttle, message)) ||
         !sample_key(delivery, throttle->records.host, message, &sample.key)) {
-        take_keyless(throttle, message, now_ms);
+        take_keyless(throttle, message, now_ms, ticket);
         /* Without a key no timer can run. Options with a timer drop the message, which would be a false alarm now. */
         return delivery->silent_s > 0 || delivery->becomes_s > 0 ? THROTTLE_DROP : THROTTLE_DELIVER;
     }
-    throttle->ticket.key = sample.key;
+    ticket->key = sample.key;
     if (delivery->silent_s > 0) {
         return silent_take(throttle, message, &sample, now_ms);
     }
     if (delivery->every_s > 0 || delivery->has_changed) {
-        return pace_take(throttle, message, &sample, content == SF_CONTENT_TEXT, now_ms);
+        return pace_take(throttle, message, &sample, content == SF_CONTENT_TEXT, now_ms, ticket);
     }
-    return delivery->has_becomes ? becomes_take(throttle, message, &sample, now_ms)
+    return delivery->has_becomes ? becomes_take(throttle, message, &sample, now_ms, ticket)
                                  : THROTTLE_DELIVER;
 }
 
@@ -102,8 +102,8 @@ bool throttle_retire_key(struct throttle *throttle, struct throttle_message *mes
 
 /* Handle an empty retained message: forget its topic. Deliver it if it is true, but never as an alarm. */
 static enum throttle_answer take_deletion(struct throttle *throttle,
-                                          struct throttle_message *message, enum sf_truth truth) {
-    struct throttle_ticket *ticket = &throttle->ticket;
+                                          struct throttle_message *message, enum sf_truth truth,
+                                          struct throttle_ticket *ticket) {
     forget_topic(throttle, message);
     ticket->topic_key = topic_key(throttle, message);
     ticket->key = ticket->topic_key != 0 ? ticket->topic_key : topic_hash_of(throttle, message);
@@ -124,12 +124,13 @@ static enum throttle_answer take_untracked(struct throttle *throttle,
 }
 
 static enum throttle_answer take(struct throttle *throttle, struct throttle_message *message,
-                                 enum sf_truth truth, uint64_t now_ms) {
+                                 enum sf_truth truth, uint64_t now_ms,
+                                 struct throttle_ticket *ticket) {
     if (throttle->spikes != NULL) {
         if (throttle_retires(throttle->delivery, message, truth)) {
             spike_forget_topic(throttle, message);
         } else if (spike_take(throttle, message)) {
-            throttle->ticket.is_spike = true;
+            ticket->is_spike = true;
             return THROTTLE_DROP;
         }
         if (!sf_delivery_tracks(throttle->delivery)) {
@@ -137,24 +138,25 @@ static enum throttle_answer take(struct throttle *throttle, struct throttle_mess
         }
     }
     if (throttle_retires(throttle->delivery, message, truth)) {
-        return take_deletion(throttle, message, truth);
+        return take_deletion(throttle, message, truth, ticket);
     }
     if (truth == SF_TRUE ||
         (throttle->delivery->keeps_results && becomes_is_completed(throttle, message))) {
-        return take_true(throttle, message, now_ms);
+        return take_true(throttle, message, now_ms, ticket);
     }
     if (truth == SF_UNKNOWN) {
         results_take_gaps(throttle, message, now_ms);
     }
-    becomes_take_untrue(throttle, message, now_ms);
+    becomes_take_untrue(throttle, message, now_ms, ticket);
     return THROTTLE_DROP;
 }
 
 struct throttle_result throttle_take(struct throttle *throttle, struct throttle_message *message,
-                                     enum sf_truth truth, uint64_t now_ms) {
-    throttle->ticket = (struct throttle_ticket){.is_mirrored = message->is_mirrored};
+                                     enum sf_truth truth, uint64_t now_ms,
+                                     struct throttle_ticket *ticket) {
+    *ticket = (struct throttle_ticket){.is_mirrored = message->is_mirrored};
     throttle->records.effects = (struct throttle_effects){0};
-    const enum throttle_answer answer = take(throttle, message, truth, now_ms);
+    const enum throttle_answer answer = take(throttle, message, truth, now_ms, ticket);
     return (struct throttle_result){answer, throttle->records.effects};
 }
 
@@ -167,7 +169,7 @@ uint64_t throttle_next_ms(const struct throttle *throttle) {
     return throttle->is_ending ? 0 : records_first_ms(&throttle->records);
 }
 
-void *throttle_due(struct throttle *throttle, uint64_t now_ms) {
+void *throttle_due(struct throttle *throttle, uint64_t now_ms, struct throttle_ticket *ticket) {
     if (throttle->records.n_timed == 0 || throttle_next_ms(throttle) > now_ms) {
         return NULL;
     }
@@ -176,15 +178,15 @@ void *throttle_due(struct throttle *throttle, uint64_t now_ms) {
         becomes_end_wait(throttle, record);
         if (is_known(throttle, record) && !is_refresh_due(throttle, record, now_ms)) {
             /* The wait began while the alarm was suspended, and the host has sent that alarm since. */
-            throttle->ticket = due_ticket(throttle, record->key, record->deferral->fields);
-            throttle->ticket.is_repeat = true;
+            *ticket = due_ticket(throttle, record->key, record->deferral->fields);
+            ticket->is_repeat = true;
             return records_take(&throttle->records, record);
         }
     }
     if (has_aggregates(throttle)) {
-        return pace_take_results(throttle, record, now_ms);
+        return pace_take_results(throttle, record, now_ms, ticket);
     }
-    return pace_take_due(throttle, record, &throttle->ticket, now_ms);
+    return pace_take_due(throttle, record, ticket, now_ms);
 }
 
 void throttle_on_early(struct throttle *throttle, throttle_early_fn *send, void *user) {
@@ -193,10 +195,6 @@ void throttle_on_early(struct throttle *throttle, throttle_early_fn *send, void 
 }
 
 /* ---- what became of a message ------------------------------------------------------------------------------------ */
-
-const struct throttle_ticket *throttle_ticket(const struct throttle *throttle) {
-    return &throttle->ticket;
-}
 
 void throttle_sent(struct throttle *throttle, uint64_t key, uint64_t now_ms) {
     struct record *record = records_find(&throttle->records, key);
@@ -412,7 +410,7 @@ void throttle_save(const struct throttle *throttle, uint64_t now_ms, throttle_sa
 /* Read a message that was saved, and make its ticket. It may not be readable any more: a limit has changed, or its
  * Sparkplug birth is forgotten. False: it is unreadable, and has a key of its own. */
 static bool read_saved(struct throttle *throttle, struct throttle_message *message,
-                       struct sample *sample) {
+                       struct sample *sample, struct throttle_ticket *ticket) {
     const struct throttle_host *host = throttle->records.host;
     bool has_key = sample_key(throttle->delivery, host, message, &sample->key);
     if (!has_key) {
@@ -424,21 +422,22 @@ static bool read_saved(struct throttle *throttle, struct throttle_message *messa
     if (throttle->delivery->silent_s > 0 && throttle->delivery->has_changed) {
         sample->fields = FIELDS_REST; /* as in silent_take */
     }
-    throttle->ticket = due_ticket(throttle, sample->key, sample->fields);
-    throttle->ticket.is_mirrored = message->is_mirrored;
+    *ticket = due_ticket(throttle, sample->key, sample->fields);
+    ticket->is_mirrored = message->is_mirrored;
     /* The restored message may carry results, so no newer one may replace it. */
-    throttle->ticket.is_event |= has_aggregates(throttle);
+    ticket->is_event |= has_aggregates(throttle);
     return has_key;
 }
 
 enum throttle_outcome throttle_restore(struct throttle *throttle, struct throttle_message *message,
-                                       uint64_t now_ms, const struct throttle_saved *saved) {
+                                       uint64_t now_ms, const struct throttle_saved *saved,
+                                       struct throttle_ticket *ticket) {
     const struct sf_delivery *delivery = throttle->delivery;
     uint32_t whole_s = delivery->becomes_s > 0 ? delivery->becomes_s : delivery->silent_s;
     struct sample sample;
     /* If its key cannot be read, an alarm is refused, because no message could stop it. A message of `every` is due at
      * once instead, so that it cannot arrive after a newer one. */
-    bool has_key = read_saved(throttle, message, &sample);
+    bool has_key = read_saved(throttle, message, &sample, ticket);
     if (delivery->every_s == 0 && (whole_s == 0 || !has_key)) {
         return THROTTLE_NOT_DEFERRABLE;
     }
@@ -482,11 +481,10 @@ bool throttle_keeps_time(const struct throttle *throttle, uint64_t key) {
 }
 
 void throttle_restore_due(struct throttle *throttle, struct throttle_message *message,
-                          uint64_t now_ms) {
+                          uint64_t now_ms, struct throttle_ticket *ticket) {
     struct sample sample;
-    if (!read_saved(throttle, message, &sample) ||
+    if (!read_saved(throttle, message, &sample, ticket) ||
         throttle_retires(throttle->delivery, message, SF_TRUE)) {
-        struct throttle_ticket *ticket = &throttle->ticket;
         ticket->topic_key = topic_key(throttle, message);
         ticket->key = ticket->topic_key != 0 ? ticket->topic_key : ticket->key;
         return;

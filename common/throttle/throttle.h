@@ -106,6 +106,7 @@ struct throttle_message {
      * mirrored message may replace it. Otherwise the subscriber would keep an outdated retained message. */
     bool is_mirrored;
     bool is_replay;             /* it is retained, and comes because of a SUBSCRIBE */
+    bool may_exceed_limit;      /* it may be deferred beyond the max_waiting_bytes of all clients */
     struct sample_cache *cache; /* cleared for this message (sample.h); NULL: no work is shared */
     /* Calculated for the first subscription that needs them. The host sets them to 0. */
     uint64_t topic_hash; /* stays 0 for a birth or death */
@@ -141,45 +142,6 @@ struct throttle_result {
     struct throttle_effects effects;
 };
 
-/* ---- one subscription, or one share group ---------------------------------------------------------------------- */
-
-struct throttle;
-
-/* `filter`, `host` and `budget` are borrowed, and must outlive the throttle. NULL: out of memory. */
-SF_MUST_CHECK struct throttle *throttle_new(struct sf_filter *filter, struct throttle_host *host,
-                                            struct throttle_budget *budget);
-
-/* `silent` ignores Sparkplug commands, unless the subscription's topic filter names them. Call this before the first
- * message. NULL is allowed. */
-void throttle_set_topic_filter(struct throttle *throttle, const char *topic_filter);
-
-/* Forget everything, and free the deferred messages. NULL is allowed. */
-void throttle_free(struct throttle *throttle);
-
-/* A message has come, and `truth` is what the filter says. Call it for each message that the filter has judged, also if
- * it is not true: becomes and spike: need to know. */
-SF_MUST_CHECK struct throttle_result throttle_take(struct throttle *throttle,
-                                                   struct throttle_message *message,
-                                                   enum sf_truth truth, uint64_t now_ms);
-
-/* With `becomes`, after throttle_take: whether that message's alarm or wait goes on, but would end if the comparisons
- * with these bits were false (filter/host.h). */
-bool throttle_alarm_rests_on(const struct throttle *throttle, const uint64_t *comparisons);
-
-/* Set the pointer that identifies the subscriber in throttle_replace (peers.h). Call this before the first message.
- * If the subscriber later starts or stops mirroring (is_mirrored), call throttle_forget. */
-void throttle_set_subscriber(struct throttle *throttle, const void *subscriber);
-
-/* When the next message is due. THROTTLE_NEVER: none is deferred. */
-#define THROTTLE_NEVER UINT64_MAX
-uint64_t throttle_next_ms(const struct throttle *throttle);
-
-/* Take out a deferred message that is due. The caller frees it. It counts as delivered, unless its ticket has is_repeat:
- * then it is held back. Call this until it returns NULL: nothing more is due. */
-SF_MUST_CHECK void *throttle_due(struct throttle *throttle, uint64_t now_ms);
-
-/* ---- for hosts that can lose a message --------------------------------------------------------------------------- */
-
 #define THROTTLE_ALL_FIELDS UINT64_MAX
 
 /* A *ticket* describes one message that the throttle has judged. The host keeps it with the copy until that has left.
@@ -204,8 +166,47 @@ static inline bool throttle_is_keyless(const struct throttle_ticket *ticket) {
     return ticket->topic_key != 0 && ticket->key == ticket->topic_key;
 }
 
-/* The ticket of the message that the last call was about. */
-const struct throttle_ticket *throttle_ticket(const struct throttle *throttle);
+/* ---- one subscription, or one share group ---------------------------------------------------------------------- */
+
+struct throttle;
+
+/* `filter`, `host` and `budget` are borrowed, and must outlive the throttle. NULL: out of memory. */
+SF_MUST_CHECK struct throttle *throttle_new(struct sf_filter *filter, struct throttle_host *host,
+                                            struct throttle_budget *budget);
+
+/* `silent` ignores Sparkplug commands, unless the subscription's topic filter names them. Call this before the first
+ * message. NULL is allowed. */
+void throttle_set_topic_filter(struct throttle *throttle, const char *topic_filter);
+
+/* Forget everything, and free the deferred messages. NULL is allowed. */
+void throttle_free(struct throttle *throttle);
+
+/* A message has come, and `truth` is what the filter says. Call it for each message that the filter has judged, also if
+ * it is not true: becomes and spike: need to know. It fills `ticket`, whatever the answer. */
+SF_MUST_CHECK struct throttle_result throttle_take(struct throttle *throttle,
+                                                   struct throttle_message *message,
+                                                   enum sf_truth truth, uint64_t now_ms,
+                                                   struct throttle_ticket *ticket);
+
+/* With `becomes`: whether the alarm or wait of this key goes on, but would end if the comparisons
+ * with these bits were false (filter/host.h). */
+bool throttle_alarm_rests_on(const struct throttle *throttle, uint64_t key,
+                             const uint64_t *comparisons);
+
+/* Set the pointer that identifies the subscriber in throttle_replace (peers.h). Call this before the first message.
+ * If the subscriber later starts or stops mirroring (is_mirrored), call throttle_forget. */
+void throttle_set_subscriber(struct throttle *throttle, const void *subscriber);
+
+/* When the next message is due. THROTTLE_NEVER: none is deferred. */
+#define THROTTLE_NEVER UINT64_MAX
+uint64_t throttle_next_ms(const struct throttle *throttle);
+
+/* Take out a deferred message that is due, and fill its ticket. The caller frees the message. It counts as delivered,
+ * unless the ticket has is_repeat. Call this until it returns NULL: nothing more is due. */
+SF_MUST_CHECK void *throttle_due(struct throttle *throttle, uint64_t now_ms,
+                                 struct throttle_ticket *ticket);
+
+/* ---- for hosts that can lose a message --------------------------------------------------------------------------- */
 
 /* With `partial`, per:, mean:, births and deaths, throttle_take can make older messages due, which must arrive before the new
  * one. It passes them to this function, as throttle_due would return them. With mean:, throttle_due does that too. The
@@ -312,19 +313,18 @@ struct throttle_saved {
     const struct alarm_memory *memory; /* of a wait. NULL: take the results from the message */
 };
 
-/* Defer a saved message again. */
-SF_MUST_CHECK enum throttle_outcome throttle_restore(struct throttle *throttle,
-                                                     struct throttle_message *message,
-                                                     uint64_t now_ms,
-                                                     const struct throttle_saved *saved);
+/* Defer a saved message again, and fill its ticket. */
+SF_MUST_CHECK enum throttle_outcome
+throttle_restore(struct throttle *throttle, struct throttle_message *message, uint64_t now_ms,
+                 const struct throttle_saved *saved, struct throttle_ticket *ticket);
 
 /* Whether the alarm timer of this key was restored in a restart; save that as `keeps_time` for throttle_restore. The
  * timer must not begin anew a second time, or a nightly restart would keep silent:1d from ever firing. */
 bool throttle_keeps_time(const struct throttle *throttle, uint64_t key);
 
-/* Make the ticket of a message that was due before the restart. */
+/* Fill the ticket of a message that was due before the restart. */
 void throttle_restore_due(struct throttle *throttle, struct throttle_message *message,
-                          uint64_t now_ms);
+                          uint64_t now_ms, struct throttle_ticket *ticket);
 
 /* ---- for operators --------------------------------------------------------------------------------------------- */
 

@@ -14,14 +14,16 @@ enum { PROPERTY_BYTES = 128 }; /* what the broker allocates for a property, apar
 void live_message_clear(struct live_message *live) {
     deferred_message_unref(live->deferred);
     deferred_message_unref(live->packed);
-    *live = (struct live_message){.budget = live->budget};
+    *live = (struct live_message){0};
 }
 
-void live_message_set(struct live_message *live, const struct mosquitto_evt_acl_check *check, uint64_t number) {
+void live_message_set(struct live_message *live, const struct mosquitto_evt_acl_check *check, uint64_t number,
+                      struct throttle_budget *budget) {
     live_message_clear(live);
     const struct property_size properties = property_size(check->properties);
     live->check = check;
     live->number = number;
+    live->budget = budget;
     live->bytes = sizeof(struct deferred_message) + strlen(check->topic) + 1 + check->payloadlen +
                   properties.n * PROPERTY_BYTES + properties.bytes;
 }

@@ -47,7 +47,8 @@ struct live_message {
 };
 
 /* Make `live` describe another message, or none. Both release the deferred message of the previous one. */
-void live_message_set(struct live_message *live, const struct mosquitto_evt_acl_check *check, uint64_t number);
+void live_message_set(struct live_message *live, const struct mosquitto_evt_acl_check *check, uint64_t number,
+                      struct throttle_budget *budget);
 void live_message_clear(struct live_message *live);
 
 /* Whether the budget has room to defer the live message. */

@@ -82,7 +82,7 @@ static void prevent_repeat(struct schedule *schedule, uint64_t key, const struct
 }
 
 void ended_take(struct schedule *schedule, struct throttle_message *message, enum sf_truth truth,
-                enum throttle_answer answer) {
+                enum throttle_answer answer, const struct throttle_ticket *ticket) {
     /* A replayed message may be older than the alarms. */
     if (message->is_replay) {
         return;
@@ -100,7 +100,7 @@ void ended_take(struct schedule *schedule, struct throttle_message *message, enu
     if (newest != NULL && may_have_marks(schedule)) {
         update_key(schedule, newest, message, news);
     }
-    if (news == NEWS_ENDED || alarm_is_cleared(schedule->throttle, message, answer)) {
+    if (news == NEWS_ENDED || alarm_is_cleared(schedule->throttle, message, answer, ticket)) {
         prevent_repeat(schedule, key, message);
     }
 }

@@ -26,10 +26,10 @@ static inline bool ended_is_marked(const struct pending *pending) {
 /* Whether a copy is sent with ENDED_PROPERTY. `own` are the properties of its message. */
 bool ended_needs_property(const struct pending *pending, const mosquitto_property *own);
 
-/* Update the marks and the sent alarms of a schedule with alarms. Call this after throttle_take, with its `truth` and
- * its answer. */
+/* Update the marks and the sent alarms of a schedule with alarms. Call this after throttle_take, with its `truth`,
+ * answer and ticket. */
 void ended_take(struct schedule *schedule, struct throttle_message *message, enum sf_truth truth,
-                enum throttle_answer answer);
+                enum throttle_answer answer, const struct throttle_ticket *ticket);
 
 /* Mark an alarm, unless a `read` rule applies to its subscription. */
 void ended_mark(struct pending *alarm);

@@ -48,10 +48,10 @@ static void note_dropped(const struct schedule *schedule) {
 }
 
 /* Free the unsent copies that a new copy makes obsolete. Returns whether the new copy must wait behind one that
- * stays. */
-static bool replace_unsent(struct pending *pending) {
+ * stays. Without `has_room`, it replaces events too. */
+static bool replace_unsent(struct pending *pending, bool has_room) {
     INVARIANT(!pending_is_handed(pending) && pending->newer == NULL);
-    bool has_room = pending_may_use(pending->schedule, 0), must_wait = false;
+    bool must_wait = false;
     struct pending *older = pending->older;
     for (size_t i = 0; older != NULL && i < MAX_OF_KEY; i++) {
         struct pending *next = older->older;
@@ -262,9 +262,8 @@ static struct pending *new_live(struct schedule *schedule, const struct throttle
     return pending_new(schedule, ticket);
 }
 
-bool ordering_live(struct schedule *schedule, struct subscription *subscription, struct live_message *live,
-                   bool is_replay) {
-    const struct throttle_ticket *ticket = throttle_ticket(schedule->throttle);
+bool ordering_live(struct schedule *schedule, const struct throttle_ticket *ticket, struct subscription *subscription,
+                   struct live_message *live, bool is_replay) {
     if (ticket->fields == 0) { /* the message has no key, so it needs no pending copy */
         return !is_replay || !owes_retained(schedule, ticket->key);
     }
@@ -285,7 +284,7 @@ bool ordering_live(struct schedule *schedule, struct subscription *subscription,
         return true;
     }
 
-    bool is_behind_own_key = replace_unsent(pending);
+    bool is_behind_own_key = replace_unsent(pending, pending_may_use(schedule, 0));
     pending->is_late_replay = is_replay && replays_defer(pending, qos);
     schedule->outboxes->has_long_queue |= pending->is_late_replay;
     bool must_wait = is_behind_own_key || is_behind || pending->is_late_replay || pending_is_blocked(pending, qos) ||
@@ -346,8 +345,7 @@ static void take_repeat(struct pending *pending, const struct throttle_ticket *t
     }
 }
 
-void ordering_repeat(struct schedule *schedule, struct live_message *live) {
-    const struct throttle_ticket *ticket = throttle_ticket(schedule->throttle);
+void ordering_repeat(struct schedule *schedule, const struct throttle_ticket *ticket, struct live_message *live) {
     struct pending *pending = find_repeated(schedule, ticket, live->check->topic);
     if (pending == NULL) {
         return;
@@ -362,8 +360,8 @@ void ordering_repeat(struct schedule *schedule, struct live_message *live) {
 
 /* ---- deferred messages ---- */
 
-struct pending *ordering_due(struct schedule *schedule, const struct throttle_ticket *ticket,
-                             struct deferred_message *message) {
+static struct pending *add_due(struct schedule *schedule, const struct throttle_ticket *ticket,
+                               struct deferred_message *message, bool may_exceed_limit) {
     struct pending *pending =
         ticket->is_repeat ? find_repeated(schedule, ticket, message->text) : pending_new(schedule, ticket);
     if (pending == NULL) {
@@ -372,9 +370,20 @@ struct pending *ordering_due(struct schedule *schedule, const struct throttle_ti
         take_repeat(pending, ticket, message);
     } else {
         pending_set_message(pending, message, PENDING_OWED);
-        (void)replace_unsent(pending);
+        const bool has_room = may_exceed_limit ? pending_payer_has_room(schedule) : pending_may_use(schedule, 0);
+        (void)replace_unsent(pending, has_room);
         turns_enlist(schedule);
     }
     pending_report(schedule, ticket->key, NULL);
     return pending;
+}
+
+struct pending *ordering_due(struct schedule *schedule, const struct throttle_ticket *ticket,
+                             struct deferred_message *message) {
+    return add_due(schedule, ticket, message, false);
+}
+
+struct pending *ordering_restore(struct schedule *schedule, const struct throttle_ticket *ticket,
+                                 struct deferred_message *message, bool may_exceed_limit) {
+    return add_due(schedule, ticket, message, may_exceed_limit);
 }

@@ -11,19 +11,23 @@
 
 struct subscription;
 
-/* READ: the throttle has let a message through. This reads the throttle's ticket. Returns whether the message is
+/* READ: the throttle has let a message through. Returns whether the message is
  * delivered now. If not, it is sent later, or it is a replay and older than a copy that is on its way. */
-bool ordering_live(struct schedule *schedule, struct subscription *subscription, struct live_message *live,
-                   bool is_replay) __attribute__((warn_unused_result));
+bool ordering_live(struct schedule *schedule, const struct throttle_ticket *ticket, struct subscription *subscription,
+                   struct live_message *live, bool is_replay) __attribute__((warn_unused_result));
 
 /* READ: the throttle has held a message back as a repeat. Keep it, to send it if the handed copy that it repeats is
- * lost. This reads the throttle's ticket. */
-void ordering_repeat(struct schedule *schedule, struct live_message *live);
+ * lost. */
+void ordering_repeat(struct schedule *schedule, const struct throttle_ticket *ticket, struct live_message *live);
 
 /* Make an unsent copy of a deferred message that is due. If the ticket says that the message is a repeat, give it to
  * the handed copy that it repeats instead. This takes over the reference. Returns the copy. NULL: there is none. */
 struct pending *ordering_due(struct schedule *schedule, const struct throttle_ticket *ticket,
                              struct deferred_message *message);
+
+/* The same for a message from the state file. `may_exceed_limit` is as in struct throttle_message. */
+struct pending *ordering_restore(struct schedule *schedule, const struct throttle_ticket *ticket,
+                                 struct deferred_message *message, bool may_exceed_limit);
 
 /* Record that the broker gets an unsent copy now, as a deferred message. Call map_reserve for by_identity first. */
 void ordering_send(struct pending *pending, const struct subscription *receiver,

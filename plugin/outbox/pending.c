@@ -27,6 +27,10 @@ bool pending_may_use(const struct schedule *schedule, size_t bytes) {
     return has_room(schedule->budget, bytes) && has_room(&schedule->outboxes->host.all, bytes);
 }
 
+bool pending_payer_has_room(const struct schedule *schedule) {
+    return has_room(schedule->budget, 0);
+}
+
 /* ---- by key ---- */
 
 static struct pair key_pair(const struct schedule *schedule, uint64_t key) {

@@ -195,6 +195,9 @@ void pending_set_probe(struct pending *pending, bool needs_probe);
 /* Whether pending copies may use `bytes` more memory. They leave a quarter of each limit to the throttle. */
 bool pending_may_use(const struct schedule *schedule, size_t bytes);
 
+/* Whether they are within that part of the payer's limit, whatever the limit of all clients says. */
+bool pending_payer_has_room(const struct schedule *schedule);
+
 /* Tell the alarm observer (outbox.h) that `alarm` has changed. NULL: the watchdog of `key` has. */
 void pending_report(struct schedule *schedule, uint64_t key, const struct pending *alarm);
 

@@ -15,8 +15,8 @@
 static enum restore_outcome restore_due(struct schedule *schedule, const struct subscription *subscription,
                                         struct throttle_message *message, const struct saved_progress *progress) {
     struct scheduler *scheduler = schedule->scheduler;
-    throttle_restore_due(schedule->throttle, message, scheduler->now_ms);
-    struct throttle_ticket ticket = *throttle_ticket(schedule->throttle);
+    struct throttle_ticket ticket;
+    throttle_restore_due(schedule->throttle, message, scheduler->now_ms, &ticket);
     ticket.is_event |= progress->is_event;
     /* The broker would have queued a message with QoS 1 or 2, so no newer one may replace it. */
     ticket.is_event |= outbox_qos(schedule->outboxes, scheduler->live.check->qos, subscription) > 0;
@@ -27,7 +27,7 @@ static enum restore_outcome restore_due(struct schedule *schedule, const struct 
     if (deferred == NULL) {
         return live_message_fits(&scheduler->live) ? RESTORE_NO_MEMORY : RESTORE_BEYOND_LIMIT;
     }
-    struct pending *pending = ordering_due(schedule, &ticket, deferred);
+    struct pending *pending = ordering_restore(schedule, &ticket, deferred, message->may_exceed_limit);
     if (pending == NULL) {
         return RESTORE_NO_MEMORY;
     }
@@ -46,7 +46,8 @@ static enum restore_outcome restore_due(struct schedule *schedule, const struct 
 static enum restore_outcome restore_deferred(struct schedule *schedule, struct throttle_message *message,
                                              const struct throttle_saved *saved) {
     struct scheduler *scheduler = schedule->scheduler;
-    switch (throttle_restore(schedule->throttle, message, scheduler->now_ms, saved)) {
+    struct throttle_ticket ticket;
+    switch (throttle_restore(schedule->throttle, message, scheduler->now_ms, saved, &ticket)) {
     case THROTTLE_NOT_DEFERRABLE:
         return RESTORE_UNREADABLE;
     case THROTTLE_BEYOND_LIMIT:
@@ -56,7 +57,7 @@ static enum restore_outcome restore_deferred(struct schedule *schedule, struct t
     case THROTTLE_OK:
         break;
     }
-    pending_report(schedule, throttle_ticket(schedule->throttle)->key, NULL);
+    pending_report(schedule, ticket.key, NULL);
     schedule_refile(schedule);
     return RESTORE_OK;
 }
@@ -73,18 +74,12 @@ enum restore_outcome scheduler_restore(struct scheduler *scheduler, struct subsc
     }
     struct throttle_message *message =
         schedule_describe(schedule, subscription, content, check, number, FROM_PUBLISHER);
-    struct throttle_budget *all = &scheduler->outboxes.host.all;
-    const size_t max_bytes = all->max_waiting_bytes;
-    if (schedule->has_alarms) {
-        scheduler->live.budget = &scheduler->restored;
-        all->max_waiting_bytes = SIZE_MAX; /* for the deferral, which stays in the common budget */
+    message->may_exceed_limit = schedule->has_alarms;
+    scheduler->live.budget = schedule->has_alarms ? &scheduler->restored : &scheduler->outboxes.host.all;
+    if (progress.stage == SAVED_NOT_DUE) {
+        return restore_deferred(schedule, message, &progress.deferral);
     }
-    const enum restore_outcome outcome = progress.stage == SAVED_NOT_DUE
-                                             ? restore_deferred(schedule, message, &progress.deferral)
-                                             : restore_due(schedule, subscription, message, &progress);
-    scheduler->live.budget = all;
-    all->max_waiting_bytes = max_bytes;
-    return outcome;
+    return restore_due(schedule, subscription, message, &progress);
 }
 
 bool scheduler_set_seed(struct scheduler *scheduler, const uint64_t seed[2]) {

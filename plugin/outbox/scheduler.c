@@ -46,12 +46,13 @@ static bool may_collect(struct outboxes *outboxes, size_t most_bytes) {
 static size_t collect(struct schedule *schedule, uint64_t now_ms, size_t most_bytes) {
     size_t n = 0;
     for (; n < COLLECT_IN_TURN && may_collect(schedule->outboxes, most_bytes); n++) {
-        struct deferred_message *message = throttle_due(schedule->throttle, now_ms);
+        struct throttle_ticket ticket;
+        struct deferred_message *message = throttle_due(schedule->throttle, now_ms, &ticket);
         if (message == NULL) {
             break;
         }
-        denied_alarms_replace(schedule, throttle_ticket(schedule->throttle)->key);
-        ordering_due(schedule, throttle_ticket(schedule->throttle), message);
+        denied_alarms_replace(schedule, ticket.key);
+        ordering_due(schedule, &ticket, message);
     }
     return n;
 }
@@ -291,7 +292,6 @@ void scheduler_init(struct scheduler *scheduler, struct subscriptions *subscript
     };
     sf_hash_make_key(host->key);
     scheduler->subscriptions = subscriptions;
-    scheduler->live.budget = &host->all;
     scheduler->restored = budget_of(0, 0);
     scheduler->spare = budget_of(settings->max_topics_per_client, settings->max_waiting_bytes_per_client);
     scheduler->outboxes.client_limits = scheduler->spare;
@@ -338,7 +338,7 @@ struct throttle_message *schedule_describe(const struct schedule *schedule, cons
     struct scheduler *scheduler = schedule->scheduler;
     struct throttle_message *message = &scheduler->message;
     if (scheduler->live.number != number) {
-        live_message_set(&scheduler->live, check, number);
+        live_message_set(&scheduler->live, check, number, &scheduler->outboxes.host.all);
         scheduler->now_ms = (uint64_t)clock_ms();
         *message = (struct throttle_message){
             .topic = check->topic,
@@ -378,11 +378,12 @@ static void retire(struct schedule *schedule, struct throttle_message *message) 
 }
 
 /* Ask the throttle, and report what it has armed, disarmed or refused. */
-static enum throttle_answer ask(struct schedule *schedule, struct throttle_message *message, enum sf_truth truth) {
+static enum throttle_answer ask(struct schedule *schedule, struct throttle_message *message, enum sf_truth truth,
+                                struct throttle_ticket *ticket) {
     struct scheduler *scheduler = schedule->scheduler;
-    const struct throttle_result result = throttle_take(schedule->throttle, message, truth, scheduler->now_ms);
+    const struct throttle_result result = throttle_take(schedule->throttle, message, truth, scheduler->now_ms, ticket);
     if (result.effects.changes_deferred) {
-        pending_report(schedule, throttle_ticket(schedule->throttle)->key, NULL);
+        pending_report(schedule, ticket->key, NULL);
     }
     if (result.effects.is_beyond_limit) {
         limit_warning_not_remembered(&scheduler->outboxes.warnings, schedule_payer(schedule)->id, schedule->budget,
@@ -409,18 +410,19 @@ bool scheduler_take(struct scheduler *scheduler, struct subscription *subscripti
         /* Raise due alarms first, or this message would disarm them. */
         (void)collect(schedule, scheduler->now_ms, SIZE_MAX);
     }
-    enum throttle_answer answer = ask(schedule, message, truth);
+    struct throttle_ticket ticket;
+    enum throttle_answer answer = ask(schedule, message, truth, &ticket);
     if (schedule->has_alarms && (schedule->copies.bytes > 0 || schedule->sent_alarms != NULL)) {
-        ended_take(schedule, message, truth, answer);
+        ended_take(schedule, message, truth, answer, &ticket);
     }
     if (answer == THROTTLE_DELIVER) {
-        denied_alarms_replace(schedule, throttle_ticket(schedule->throttle)->key);
-        return ordering_live(schedule, subscription, &scheduler->live, message->is_replay);
+        denied_alarms_replace(schedule, ticket.key);
+        return ordering_live(schedule, &ticket, subscription, &scheduler->live, message->is_replay);
     }
     if (answer == THROTTLE_DEFER) {
         schedule_refile(schedule);
-    } else if (schedule->copies.handed != NULL && throttle_ticket(schedule->throttle)->is_repeat) {
-        ordering_repeat(schedule, &scheduler->live);
+    } else if (schedule->copies.handed != NULL && ticket.is_repeat) {
+        ordering_repeat(schedule, &ticket, &scheduler->live);
     }
     return false;
 }

@@ -25,6 +25,7 @@ static struct {
     struct throttle_host host;
     struct throttle_budget budget;
     struct throttle *throttle;
+    struct throttle_ticket ticket;
     uint64_t now_ms;
     size_t n_copies; /* that wait */
 } run;
@@ -134,7 +135,7 @@ static void close_filter(void) {
 
 static void wait_until(uint64_t now_ms) {
     run.now_ms = now_ms;
-    for (void *copy; (copy = throttle_due(run.throttle, now_ms)) != NULL;) {
+    for (void *copy; (copy = throttle_due(run.throttle, now_ms, &run.ticket)) != NULL;) {
         free_copy(copy);
     }
     must(throttle_next_ms(run.throttle) > now_ms, "something is due, but does not come");
@@ -158,7 +159,8 @@ static void take_message(const char *text, size_t bytes) {
     (void)sf_message_set_payload(run.message, message.payload, message.payload_bytes);
     enum sf_truth truth = sf_eval(run.filter, run.message);
     size_t n_before = run.n_copies;
-    enum throttle_answer answer = throttle_take(run.throttle, &message, truth, run.now_ms).answer;
+    enum throttle_answer answer =
+        throttle_take(run.throttle, &message, truth, run.now_ms, &run.ticket).answer;
     /* With becomes&partial, earlier messages supply the fields that this one lacks. The test throttle-model judges that. */
     const struct sf_delivery *options = sf_filter_delivery(run.filter);
     const bool may_be_completed = truth == SF_UNKNOWN && options->keeps_results;
@@ -180,7 +182,7 @@ static void take_part(const char *text, size_t bytes) {
     } else if (what == '<') {
         throttle_lost_since(run.throttle, 0);
     } else if (what == '>') {
-        throttle_lost(run.throttle, throttle_ticket(run.throttle)->key);
+        throttle_lost(run.throttle, run.ticket.key);
     } else {
         throttle_forget(run.throttle);
     }

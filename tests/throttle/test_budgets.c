@@ -90,7 +90,8 @@ static enum throttle_answer publish(struct subscription *to, size_t topic, const
         return THROTTLE_DROP;
     }
     (void)sf_message_set_payload(world.content, payload, strlen(payload));
-    return throttle_take(to->throttle, &message, sf_eval(world.filter, world.content), world.now_ms)
+    return throttle_take(to->throttle, &message, sf_eval(world.filter, world.content), world.now_ms,
+                         &(struct throttle_ticket){0})
         .answer;
 }
 
@@ -176,7 +177,8 @@ static void check_charges(size_t n_subscriptions, int step) {
 
 static void pass_time(struct subscription *subscription) {
     world.now_ms += pick(1000);
-    for (void *copy; (copy = throttle_due(subscription->throttle, world.now_ms)) != NULL;) {
+    for (void *copy; (copy = throttle_due(subscription->throttle, world.now_ms,
+                                          &(struct throttle_ticket){0})) != NULL;) {
         free_message(copy);
     }
 }

@@ -114,7 +114,7 @@ static void test_a_million_topics(void) {
         }
     }
     size_t n = 0;
-    for (void *copy; (copy = throttle_due(world->throttle, 60000)) != NULL; n++) {
+    for (void *copy; (copy = throttle_due(world->throttle, 60000, &world->ticket)) != NULL; n++) {
         world->host.free(copy);
     }
     CHECK(n == N, "%zu messages", n);

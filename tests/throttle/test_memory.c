@@ -140,8 +140,8 @@ static enum throttle_outcome restore(struct world *world) {
                                        .content = world->message,
                                        .own = "a 1",
                                        .deferred_bytes = 100};
-    return throttle_restore(world->throttle, &message, 0,
-                            &(struct throttle_saved){.left_ms = 1000});
+    return throttle_restore(world->throttle, &message, 0, &(struct throttle_saved){.left_ms = 1000},
+                            &world->ticket);
 }
 
 /* The log tells the operator either to raise a limit or to find memory. */

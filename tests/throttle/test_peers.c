@@ -160,8 +160,10 @@ static void offer(struct subscriber *subscriber, int i, struct throttle_message 
     message->is_losable = message->number % 6 == 0 || subscriber->is_qos0;
     message->is_mirrored = message->is_retained && subscriber->is_mirror;
     enum sf_truth truth = sf_eval(subscriber->filter, world.content);
-    if (throttle_take(side->throttle, message, truth, world.now_ms).answer == THROTTLE_DELIVER) {
-        write_down(side, throttle_ticket(side->throttle), message->own);
+    struct throttle_ticket ticket;
+    if (throttle_take(side->throttle, message, truth, world.now_ms, &ticket).answer ==
+        THROTTLE_DELIVER) {
+        write_down(side, &ticket, message->own);
     }
 }
 
@@ -228,8 +230,9 @@ static void pass_time(uint64_t ms) {
     world.now_ms += ms;
     for (size_t k = 0; k < 2 * N_SUBSCRIBERS; k++) {
         struct side *side = &world.subscribers[k / 2].sides[k % 2];
-        for (void *copy; (copy = throttle_due(side->throttle, world.now_ms)) != NULL;) {
-            send_deferred(side, throttle_ticket(side->throttle), copy);
+        struct throttle_ticket ticket;
+        for (void *copy; (copy = throttle_due(side->throttle, world.now_ms, &ticket)) != NULL;) {
+            send_deferred(side, &ticket, copy);
         }
     }
 }

@@ -98,7 +98,7 @@ static void test_what_the_options_do_not_defer_is_refused(void) {
 static void test_a_sign_of_life_lets_the_time_begin_anew_in_the_next_restart(void) {
     struct world *world = world_open("silent:1m");
     CHECK(world_restore(world, "a", "1", 0), "it waits");
-    uint64_t key = throttle_ticket(world->throttle)->key;
+    uint64_t key = world->ticket.key;
     CHECK(throttle_keeps_time(world->throttle, key), "it has begun anew once");
     world_run(world, "1 a 2");
     CHECK(!throttle_keeps_time(world->throttle, key), "the sensor has reported since");
@@ -110,7 +110,7 @@ static void test_times_count_from_when_a_message_was_sent(void) {
     for (size_t i = 0; i < N_ROWS(filters); i++) {
         struct world *world = world_open(filters[i]);
         world_run(world, "0 a 1");
-        throttle_sent(world->throttle, throttle_ticket(world->throttle)->key, 50000);
+        throttle_sent(world->throttle, world->ticket.key, 50000);
         const char *got = world_run(world, i == 0 ? "70 a 1; 110" : "70 a 1; 110 a 1");
         CHECK(strcmp(got, "110 a 1") == 0, "%s: %s", filters[i], got);
     }

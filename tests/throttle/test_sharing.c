@@ -56,8 +56,9 @@ static void offer_to_all(const char *first, const char *second) {
     memset(n_calls, 0, sizeof n_calls);
     for (size_t i = 0; i < N_SUBSCRIBERS; i++) {
         struct throttle *throttle = throttle_new(filters[i % 2], &world->host, &world->budget);
-        CHECK(throttle_take(throttle, &message, SF_TRUE, 0).answer == THROTTLE_DELIVER, "%s",
-              first);
+        CHECK(throttle_take(throttle, &message, SF_TRUE, 0, &(struct throttle_ticket){0}).answer ==
+                  THROTTLE_DELIVER,
+              "%s", first);
         throttle_free(throttle);
     }
     sf_filter_unref(filters[1]);

@@ -10,7 +10,7 @@
 static struct throttle_ticket ticket_of(struct world *world, const char *topic,
                                         const char *payload) {
     (void)world_send(world, topic, payload);
-    return *throttle_ticket(world->throttle);
+    return world->ticket;
 }
 
 static void test_no_newer_message_replaces_an_event(void) {

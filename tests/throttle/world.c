@@ -76,9 +76,9 @@ void world_wait(struct world *w, uint64_t now_ms) {
     for (uint64_t next;
          (next = throttle_next_ms(w->throttle)) <= now_ms && next != THROTTLE_NEVER;) {
         w->now_ms = next > w->now_ms ? next : w->now_ms;
-        char *copy = throttle_due(w->throttle, w->now_ms);
+        char *copy = throttle_due(w->throttle, w->now_ms, &w->ticket);
         if (copy != NULL) {
-            if (!throttle_ticket(w->throttle)->is_repeat) {
+            if (!w->ticket.is_repeat) {
                 write_down(copy);
             }
             free_message(copy);
@@ -122,7 +122,7 @@ enum throttle_answer world_send(struct world *w, const char *topic, const char *
     struct throttle_message *message = make_message(topic, payload);
     const struct throttle_counts before = w->budget.counts;
     const struct throttle_result result =
-        throttle_take(w->throttle, message, sf_eval(w->filter, w->message), w->now_ms);
+        throttle_take(w->throttle, message, sf_eval(w->filter, w->message), w->now_ms, &w->ticket);
     w->effects = result.effects;
     CHECK(w->effects.is_beyond_limit == (w->budget.counts.beyond_limit != before.beyond_limit),
           "%s %s: is_beyond_limit disagrees with the counter", topic, payload);
@@ -136,12 +136,13 @@ enum throttle_answer world_send(struct world *w, const char *topic, const char *
 
 bool world_restore(struct world *w, const char *topic, const char *payload, uint64_t left_ms) {
     return throttle_restore(w->throttle, make_message(topic, payload), w->now_ms,
-                            &(struct throttle_saved){.left_ms = left_ms}) == THROTTLE_OK;
+                            &(struct throttle_saved){.left_ms = left_ms},
+                            &w->ticket) == THROTTLE_OK;
 }
 
 struct throttle_ticket world_restore_due(struct world *w, const char *topic, const char *payload) {
-    throttle_restore_due(w->throttle, make_message(topic, payload), w->now_ms);
-    return *throttle_ticket(w->throttle);
+    throttle_restore_due(w->throttle, make_message(topic, payload), w->now_ms, &w->ticket);
+    return w->ticket;
 }
 
 static void *share_message(void *copy) {
@@ -158,7 +159,7 @@ static void merge(void) {
 }
 
 static void take_event(const char *event) {
-    uint64_t key = throttle_ticket(world.throttle)->key;
+    uint64_t key = world.ticket.key;
     if (strcmp(event, "!forget") == 0) {
         throttle_forget(world.throttle);
     } else if (strcmp(event, "!end") == 0 || strcmp(event, "!stay") == 0) {

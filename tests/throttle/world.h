@@ -30,6 +30,7 @@ struct world {
     struct throttle *throttle;
     uint64_t now_ms;
     char got[4096];
+    struct throttle_ticket ticket;   /* of the last message that came or was due */
     struct throttle_effects effects; /* of the last message */
     size_t n_copies;                 /* that live now */
     bool is_mirror, is_qos0;
