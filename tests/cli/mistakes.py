@@ -254,6 +254,11 @@ def test_an_export_of_influxdb():
                 'grep', 'silent:10m&._value<50', text=(above + header + ''.join(rows) + '\n').replace('\n', end)
             )
             assert result.returncode == 0 and [row for row in rows if row in result.stdout] == [rows[1]], result
+    for n in 1, 10:
+        first = annotations + header + ''.join(rows * n)
+        second = annotations + header.replace('\n', ',room\n') + rows[0].replace('\n', ',hall\n')
+        result = run('grep', '-c', '.room=hall', text=first + '\n' + second)
+        assert (result.returncode, result.stdout) == (0, '1\n'), result
     assert run('grep', '-c', '--time-column', '_start', 'silent:10m', text=header + ''.join(rows)).stdout == '0\n'
 
 

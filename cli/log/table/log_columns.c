@@ -157,14 +157,6 @@ static size_t find_time(const struct log_header *header, const struct column *co
     return NO_COLUMN;
 }
 
-/* In an export of InfluxDB, _start and _stop are the range of the query. A row's own time is in _time. */
-static size_t skip_query_range(const struct log_header *header, size_t time) {
-    const struct sf_text title = cells_at(&header->syntax, header->line, time);
-    const size_t own = log_header_find(header, "_time");
-    const bool is_range = sf_text_is_word(title, "_start") || sf_text_is_word(title, "_stop");
-    return is_range && is_free(header, own) ? own : time;
-}
-
 static bool are_all_named(const struct log_header *header) {
     return header->is_named[ROLE_TIME] && header->is_named[ROLE_TOPIC] &&
            header->is_named[ROLE_PAYLOAD];
@@ -172,7 +164,7 @@ static bool are_all_named(const struct log_header *header) {
 
 static void guess_time(struct log_header *header, const struct column *columns) {
     if (!log_header_has(header, ROLE_TIME)) {
-        log_header_guess(header, ROLE_TIME, skip_query_range(header, find_time(header, columns)));
+        log_header_guess(header, ROLE_TIME, find_time(header, columns));
     }
     const size_t time = header->column_of[ROLE_TIME];
     if (time != NO_COLUMN && !log_header_has(header, ROLE_DATE) && !are_all_named(header) &&
