@@ -250,7 +250,7 @@ static void test_mqtt_js(void) {
         test_skip("scripts/setup installs MQTT.js where node and npm are");
         return;
     }
-    check_examples("js", "node", 4);
+    check_examples("js", "node", 3);
     check_refusal("js", "node");
     static const char options[] = "protocolVersion: 5, clientId: 'alarms', clean: false, "
                                   "properties: { sessionExpiryInterval: 4294967295 }";
