@@ -174,7 +174,7 @@ def test_a_dead_worker_keeps_its_turns_until_it_is_removed(site, interrupt):
 
 
 def test_a_member_that_wants_every_job_survives_a_restart(site):
-    command = STARTS[0].replace('.amount>100', 'sql:TRUE')
+    command = STARTS[0].replace('.amount>100', '$qos>=0')
     Worker(site, command).stop()
     site.restart()
     site.publish('any job')
