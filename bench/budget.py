@@ -42,6 +42,18 @@ def count_crowd(mosquitto: str, plugin: str) -> float:
     return instructions
 
 
+def count_workers(mosquitto: str, plugin: str) -> float:
+    """In the plugin, for each message. Every second one is a job for two workers, which needs the most moves (rotation.h)."""
+    messages = [rig.message("orders", {"amount": amount}) for amount in (5, 500) * 500]
+    callbacks = ["--toggle-collect=on_acl_check", "--toggle-collect=on_message_in"]
+    with contextlib.ExitStack() as stack:
+        broker = rig.CountedMosquitto(stack, [*callbacks, mosquitto], plugin, [["$share/w/orders?.amount>100"]] * 2)
+        broker.publish(messages)
+        instructions = broker.publish(messages)
+        broker.expect(len(messages))
+    return instructions
+
+
 def count(function: str, command: list[str]) -> float:
     """Instructions in `function` and what it calls, for each call of the workload, which prints how many it made."""
     with tempfile.TemporaryDirectory() as folder:
@@ -75,6 +87,7 @@ def main(arguments: list[str], update: bool) -> int:
     rig.prepare_counting()
     counted = {name: round(count(function, command), 1) for name, function, command in workloads(*programs)}
     counted["crowd"] = round(count_crowd(mosquitto, plugin), 1)
+    counted["workers"] = round(count_workers(mosquitto, plugin), 1)
     binary, text = (sparkplug.LOADS[name].cost(mosquitto, plugin, 2000) for name in ("sparkplug", "json"))
     counted["sparkplug/100 json"] = round(100 * binary / text, 1)  # for each 100 instructions of the same message as JSON
     if update:
@@ -88,7 +101,7 @@ def main(arguments: list[str], update: bool) -> int:
     failed = False
     for name, instructions in counted.items():
         budget = budgets[build].get(name, 0)
-        slack = CROWD_SLACK if name == "crowd" else SLACK
+        slack = CROWD_SLACK if name in ("crowd", "workers") else SLACK
         remark = ""
         if instructions > budget * (1 + slack):
             remark = "too many"

@@ -401,6 +401,22 @@ def start_watchdogs(run: Run, hard: bool) -> Callable[[], float]:
     return measure
 
 
+def start_members(run: Run, hard: bool) -> Callable[[], float]:
+    n = run.scaled(10000)
+    broker = run.broker(settings=['persistence true', 'autosave_interval 0'])
+    subscription = '$share/w/orders?.amount>100' if hard else 'orders?.amount>100'
+    for i in range(n):
+        broker.connect(f'worker{i}', [subscription], persistent=True).close()
+
+    def measure() -> float:
+        cost = broker.restart()
+        restored = (broker.folder / 'subscription-filter.jsonl').read_text().count('amount')
+        assert restored == n, f'{restored} filters were restored'
+        return cost
+
+    return measure
+
+
 class Shape(NamedTuple):
     limit: float | None  # None: the ratio of times depends on the machine, so only instructions are judged
     counted_limit: float | None  # with --count; None: it measures amounts, which need no callgrind
@@ -463,6 +479,8 @@ SHAPES = {
                                   'the same with persistent sessions', counted_rounds=1),
     'start_watchdogs': Shape(8, 11.5, 3, start_watchdogs,
                              'a start with 250 messages of 60 KB: watchdogs / retained', counted_rounds=1),
+    'start_members': Shape(1.2, 1.2, 5, start_members,
+                           'a start with 10,000 filters: members of a share group / unshared', counted_rounds=1),
 }
 # fmt: on
 
