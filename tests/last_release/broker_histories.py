@@ -159,12 +159,24 @@ def two_members(one: str, two: str) -> History:
     return History(PLAIN, steps, f'members with {one} and {two}')
 
 
+GROUP_RESTART = History(
+    PLAIN,
+    [
+        ('subscribe', 'c', ['$share/g/t?.a=1']),
+        ('leave', 'c'),
+        ('restart',),
+        ('publish', 't', b'{"a":1}'),
+        ('connect', 'c'),
+    ],
+)
+
 # Random histories have one member in each share group, and read no new attribute.
 REORDERED = two_members('.a=1&.b=2', '.b=2&.a=1')
 CORRELATION = History(PLAIN, [('subscribe', 'c', ['t?$correlation_data=a'])], 'a new attribute')
 RARE = [
     TWO_RESTARTS,
     UNAVAILABLE,
+    GROUP_RESTART,
     REORDERED,
     two_members('sql:.a IN (1, 3) OR .b = 1', 'sql:.b = 1 OR .a IN (3, 1)'),
     two_members('.a=1&.b=2', 'sql:.b = 2 AND .a = 1'),

@@ -6,10 +6,23 @@ changelog announces it. The test runs each example with both builds. A key hides
 one shape of input.
 """
 
-from difference import Intended
+from broker_histories import GROUP_RESTART
+from difference import Intended, Key
+from on_brokers import AGAIN_AFTER_RESTART, AS_WITHOUT_RESTART
 from through_grep import Grep, Jsonl
 
 INTENDED: list[Intended] = [
+    Intended(
+        'corrected',
+        'with mosquitto.db, a restart ended the filtered shared subscriptions of a session that it kept',
+        GROUP_RESTART,
+        'granted 1',
+        'granted 1 | {"a":1}',
+        [
+            Key('(?!persist-sqlite|only the plugin).*', r'\$share/\w+/.*\?.*', situation, 'more')
+            for situation in (AS_WITHOUT_RESTART, AGAIN_AFTER_RESTART)
+        ],
+    ),
     Intended(
         'corrected',
         'the tool took orders?sql:a for the name of a User Property',
