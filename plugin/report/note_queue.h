@@ -18,11 +18,16 @@
 
 enum { NOTES_KEPT = 100, NOTES_LOGGED = 1024, NOTES_CLIENTS = 256 };
 
-enum note_audience { NOTE_FOR_CLIENT = 1, NOTE_FOR_OPERATOR = 2 };
+enum note_audience {
+    NOTE_FOR_CLIENT = 1,
+    NOTE_FOR_OPERATOR = 2,
+    NOTE_URGENT = 4, /* with NOTE_FOR_OPERATOR: the first such note in ten seconds is logged even beyond the limits */
+};
 
 struct note {
     time_t at_s;
     bool is_sent;       /* to the log */
+    bool is_urgent;     /* NOTE_URGENT */
     char *client;       /* in `texts`, like those below */
     char *subscription; /* topic?expression; a long one is cut */
     char *text;         /* without control characters */
@@ -44,6 +49,7 @@ struct note_queue {
     time_t since_s;                  /* when the counts of lines began */
     unsigned lines;                  /* in the log since then */
     uint8_t lines_of[NOTES_CLIENTS]; /* the same by client, by the hash of its identifier */
+    bool has_urgent_line;            /* among them */
 };
 
 /* Free everything. */
