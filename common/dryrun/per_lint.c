@@ -36,7 +36,7 @@ bool per_lint_write(const struct sf_filter *filter, uint8_t found, struct sf_mes
     const struct sf_delivery *options = sf_filter_delivery(filter);
     const uint32_t field = options->slots[options->starts[SF_LIST_PER] + __builtin_ctz(~(unsigned)found)];
     char meant[MEANT_BYTES] = "", note[MEANT_BYTES + sizeof(struct sf_shown) + 100];
-    property_lint_field(filter, field, names, keep_meant, meant);
+    property_lint_field(filter, message, field, names, keep_meant, meant);
     sf_filter_write_meant(filter, message, payload, field, keep_meant, meant);
     snprintf(note, sizeof note, "no message so far has %s, so per: cannot tell devices apart by it%s",
              sf_show(sf_filter_field_name(filter, field, &(bool){false})).text, meant);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/dryrun/property_lint.h"
 
+#include "common/dryrun/attributes.h"
 #include "filter/host.h"
 
 #include <stdio.h>
@@ -56,8 +57,13 @@ void property_lint_prefixes(const struct sf_filter *filter, struct sf_message *m
     }
 }
 
-void property_lint_field(const struct sf_filter *filter, uint32_t field, struct property_names names,
-                         sf_write_fn *write, void *user) {
+static bool has_attribute(struct sf_message *message, struct property_names names, const char *name) {
+    const uint32_t field = (uint32_t)(attribute_find(name) - attributes);
+    return !lacks(message, field) || (field == SF_ATTRIBUTE_CORRELATION_DATA && names.has_correlation_data);
+}
+
+void property_lint_field(const struct sf_filter *filter, struct sf_message *message, uint32_t field,
+                         struct property_names names, sf_write_fn *write, void *user) {
     bool is_property;
     const struct sf_text written = sf_filter_field_name(filter, field, &is_property);
     if (written.bytes >= NAME_BYTES) {
@@ -70,7 +76,7 @@ void property_lint_field(const struct sf_filter *filter, uint32_t field, struct 
         snprintf(note, sizeof note, "the message has the User Property %s, which is written without the dot", found);
     } else if (is_property && find(names, name, found)) {
         snprintf(note, sizeof note, "the message has no User Property %s; it has %s", name, found);
-    } else if (attribute != NULL) {
+    } else if (attribute != NULL && has_attribute(message, names, attribute)) {
         snprintf(note, sizeof note, "the message has no User Property %s; the %s of the message itself is %s", name,
                  attribute + 1, attribute);
     } else {
@@ -83,15 +89,20 @@ void property_lint(const struct sf_filter *filter, struct sf_message *message, s
                    sf_write_fn *write, void *user) {
     const struct sf_delivery *options = sf_filter_delivery(filter);
     const size_t n_of_options = options == NULL ? 0 : options->starts[SF_LIST_EXCEPT];
+    uint32_t searched[MAX_SEARCHES]; /* options and conditions can name the same field */
     property_lint_prefixes(filter, message, names, write, user);
     for (size_t i = 0, n = 0; n < MAX_SEARCHES; i++) {
         const uint32_t field = i < n_of_options ? options->slots[i] : sf_filter_field(filter, i - n_of_options);
         if (field == SF_NO_FIELD) {
             return;
         }
-        if (lacks(message, field)) {
-            property_lint_field(filter, field, names, write, user);
-            n++;
+        bool is_new = true;
+        for (size_t k = 0; k < n; k++) {
+            is_new &= searched[k] != field;
+        }
+        if (is_new && lacks(message, field)) {
+            property_lint_field(filter, message, field, names, write, user);
+            searched[n++] = field;
         }
     }
 }

@@ -12,6 +12,7 @@
 struct property_names {
     void (*write_names)(const void *properties, sf_write_fn *write, void *user);
     const void *properties;
+    bool has_correlation_data; /* for the broker, which binds it only if a filter reads it */
 };
 
 /* Write a sentence for each field that `message` lacks, if one of its properties or attributes was probably meant. */
@@ -23,7 +24,7 @@ void property_lint_prefixes(const struct sf_filter *filter, struct sf_message *m
                             sf_write_fn *write, void *user);
 
 /* The other part, for one field that the message lacks. */
-void property_lint_field(const struct sf_filter *filter, uint32_t field, struct property_names names,
-                         sf_write_fn *write, void *user);
+void property_lint_field(const struct sf_filter *filter, struct sf_message *message, uint32_t field,
+                         struct property_names names, sf_write_fn *write, void *user);
 
 #endif

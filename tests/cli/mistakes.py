@@ -133,9 +133,15 @@ def test_other_names_of_attributes():
             assert run('match', f'{name}=a', f'{name}=b').stderr == '', name
 
 
+def test_a_field_that_is_named_like_an_attribute():
+    assert 'write .correlation_id;' in run('check', 'correlation_id=5').stderr
+    notes = run('match', 'correlation_id=5', '--payload', '{"correlation_id":5}').stderr
+    assert 'has .correlation_id' in notes and '$correlation_data' not in notes, notes
+
+
 def test_a_property_in_another_letter_case():
     record = json.dumps({'topic': 't', 'payload': '1', 'properties': {'user-properties': [{'room': 'x'}]}}) + '\n'
-    for form in '{}=x', "sql:{} = 'x'", "sql:LOWER({}) = 'x'", 'changed:{}':
+    for form in '{}=x', "sql:{} = 'x'", "sql:LOWER({}) = 'x'", 'changed:{}', 'changed:{0}&{0}=x':
         for result in run('match', form.format('Room'), 'room=x'), run('grep', form.format('Room'), text=record):
             mended = run('match', form.format(advice_in(result, 'no User Property Room; it has ')), 'room=x')
             assert (mended.returncode, mended.stderr) == (0, ''), mended
