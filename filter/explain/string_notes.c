@@ -91,30 +91,38 @@ static void mend_case(struct sf_advice *advice, const struct sf_function *functi
 
 /* ---- LIKE ---- */
 
-/* Whether a pattern has \_ or \%. If a single backslash also stands before a letter, as in C:\logs\%, all are meant as
- * they are. */
-static bool has_escapes(struct sf_text pattern) {
+/* Add ESCAPE to a pattern with \_ or \%, unless it is a Windows path such as C:\%, \\server\% or logs\2026\%. */
+static void mend_escape(struct sf_advice *advice, struct sf_node *like) {
+    const struct sf_text pattern = like->text;
+    bool is_path = sf_text_starts_with(pattern, "\\\\") ||
+                   (pattern.bytes > 2 && memcmp(pattern.data + 1, ":\\", 2) == 0);
     bool found = false;
+    bool is_doubled = false; /* in \\_, ESCAPE would leave the _ a wildcard */
     bool is_escaped = false;
     for (size_t i = 1; i < pattern.bytes; i++) {
         const char c = pattern.data[i];
         const bool follows_backslash = pattern.data[i - 1] == '\\';
         is_escaped = follows_backslash && !is_escaped;
-        if (is_escaped && sf_is_letter(c)) {
-            return false;
+        is_path |= is_escaped && (sf_is_letter(c) || sf_is_digit(c));
+        if (follows_backslash && (c == '_' || c == '%')) {
+            found = true;
+            is_doubled |= !is_escaped;
         }
-        found |= follows_backslash && (c == '_' || c == '%');
     }
-    return found;
+    if (found && !is_path) {
+        sf_advice_add_reason(advice,
+                             "to match _ or % itself, LIKE needs one backslash and ESCAPE '\\'");
+        like->escape = (struct sf_text){"\\", 1};
+        advice->is_incomplete |= is_doubled;
+    }
 }
 
 /* ---- the tree ---- */
 
 static void mend(struct sf_advice *advice, struct sf_node *node, struct letters *letters) {
     const struct sf_function *function = find_folding(node);
-    if (node->type == SF_NODE_LIKE && node->escape.data == NULL && has_escapes(node->text)) {
-        sf_advice_add_reason(advice, "a backslash escapes _ and % only with ESCAPE '\\'");
-        node->escape = (struct sf_text){"\\", 1};
+    if (node->type == SF_NODE_LIKE && node->escape.data == NULL) {
+        mend_escape(advice, node);
     }
     if (function != NULL && (node->type == SF_NODE_LIKE || node->type == SF_NODE_TEXT)) {
         mend_case(advice, function, node);

@@ -14,7 +14,7 @@ const char *sf_foreign_option(struct sf_text word);
  * A rule has no options, and gets no advice on them. */
 const char *sf_foreign_function(struct sf_text word, struct sf_text rest, bool is_rule);
 
-/* Whether a text begins with a month such as 2026-12, or with a whole date such as 2026-12-30. */
+/* Whether a text begins with a month such as 2026-12, or with a whole date such as 2026-12-30 or 30/12/2026. */
 bool sf_foreign_has_month(struct sf_text text);
 bool sf_foreign_has_date(struct sf_text text);
 
@@ -36,7 +36,7 @@ bool sf_foreign_is_query(struct sf_text text);
 #define SF_NO_DATES(prefix)                                                                        \
     "select a day or month by its text, as in " prefix                                             \
     ".day STARTSWITH '2026-12', or send and compare seconds since 1970"
-#define SF_BARE_DATE       "a date without quotes is a subtraction; " SF_NO_DATES("")
+#define SF_BARE_DATE       "a date without quotes is a calculation; " SF_NO_DATES("")
 #define SF_GET_ONLY_COPIES "get: cannot calculate, round or rename, so the subscriber must do that"
 
 #endif

@@ -87,6 +87,8 @@ def test_right_strings_and_subtractions():
         "LOWER(.s) IN ('20 °c', '東京', '5 × 5 €', 'straße')",
         "LOWER(.s) = 'österreich' OR LOWER(.s) = 'Österreich'",
         "LOWER(.s) LIKE 'aX_%' ESCAPE 'X'",
+        r".s LIKE 'C:\%' OR .s LIKE '\\server\%' OR .s LIKE 'logs\2026\%'",
+        '.a > 2000/60/60 OR .a > 2000/10-1 OR .a > 30-30-2026 OR .a > 1/2/1000',
         r".s LIKE 'a\_%' ESCAPE '\' OR .s LIKE 'C:\%' ESCAPE '!' OR .s LIKE 'C:\logs\%' OR .s CONTAINS '\_'",
     ):
         result = run('check', 'sql:' + text)
@@ -102,10 +104,15 @@ def test_no_proposal_hides_another_mistake():
         assert notes.count('note:') == 2 and 'write sql:' not in notes, notes
 
 
+def test_no_proposal_for_a_doubled_backslash():
+    notes = run('check', r"sql:.s LIKE 'pump\\_%'").stderr
+    assert 'one backslash and ESCAPE' in notes and 'write sql:' not in notes, notes
+
+
 def test_a_date_in_the_config_file():
     rule = {'rules': [{'name': 'a', 'topic': 't', 'read': '.d > 2026-12-30'}]}
     for config in rule, default_filter('sql:.d > 2026-12-30'):
-        assert 'is a subtraction' in rules(config).stderr, config
+        assert 'is a calculation' in rules(config).stderr, config
 
 
 def test_letters_with_two_cases():
