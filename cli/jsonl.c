@@ -162,8 +162,8 @@ static const char *judge(struct matcher *matcher, const struct subject *subject,
     }
     subject_note_topic(subject, json_string_value(json_object_get(attrs, "$topic")), print_once,
                        matcher);
-    const bool arrives =
-        sf_eval(filter, matcher->message) == SF_TRUE && options_allow(filter, matcher->message);
+    const bool arrives = !filter || (sf_eval(filter, matcher->message) == SF_TRUE &&
+                                     options_allow(filter, matcher->message));
     return arrives ? "match" : "nomatch";
 }
 

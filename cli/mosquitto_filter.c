@@ -381,7 +381,7 @@ static const char *find_misuse(const struct cli *cli, const struct command *comm
         return "--topic is missing";
     }
     if (cli->jsonl) {
-        return cli->n_arguments > 0 || cli->subscription || cli->has_attributes
+        return cli->n_arguments > 0 || cli->has_attributes
                    ? "--jsonl reads expression, properties and attributes from standard input"
                    : NULL;
     }

@@ -201,8 +201,8 @@ def test_an_object_beside_lists():
 # ---- a user's tests ----
 
 
-def jsonl(*lines):
-    return run('match', '--jsonl', text=''.join(json.dumps(line) + '\n' for line in lines))
+def jsonl(*lines, flags=()):
+    return run('match', '--jsonl', *flags, text=''.join(json.dumps(line) + '\n' for line in lines))
 
 
 def test_subscriptions_are_read_alike():
@@ -227,6 +227,12 @@ def test_subscriptions_are_read_alike():
         assert (result.stdout.split(), result.stderr) == ([answer] * 2, ''), text
         assert run('check', text).returncode == (answer == 'invalid'), text
     assert "an expression that contains a '?'" in jsonl({'expr': 'orders?region=EU'}).stderr
+
+
+def test_lines_that_are_all_subscriptions():
+    texts = 'orders?region=EU', 'orders?region=US', 'orders/#', 'orders?'
+    result = jsonl(*({'expr': text, 'props': [['region', 'EU']]} for text in texts), flags=['--subscription'])
+    assert (result.stdout.split(), result.stderr) == (['match', 'nomatch', 'match', 'invalid'], ''), result
 
 
 def test_unknown_members():

@@ -17,7 +17,7 @@
 #define MAX_PROPERTIES 400
 #define MAX_LINES      100
 
-enum answer { ANSWER_NO_MATCH, ANSWER_MATCH, ANSWER_INVALID };
+enum answer { ANSWER_NO_MATCH, ANSWER_MATCH, ANSWER_INVALID, ANSWER_ANY };
 
 static const char *const words[] = {"nomatch", "match", "invalid"};
 
@@ -36,7 +36,8 @@ int __wrap_puts(const char *text) {
     if (run.n_given >= run.n_answers) {
         fuzz_fault("an answer to a bad line", run.data, run.size);
     }
-    if (strcmp(text, words[run.answers[run.n_given]]) != 0) {
+    if (run.answers[run.n_given] != ANSWER_ANY &&
+        strcmp(text, words[run.answers[run.n_given]]) != 0) {
         char what[128];
         snprintf(what, sizeof what, "line %zu: %.20s, the reference says %s", run.n_given + 1, text,
                  words[run.answers[run.n_given]]);
@@ -140,9 +141,10 @@ static bool has_options(struct ref_text expr) {
     return has_options;
 }
 
-/* Nor does it know whole subscriptions. */
+/* Nor does it know whole subscriptions. No topic is taken from a text that begins like a path, or with kv:. */
 static bool may_be_subscription(struct ref_text expr) {
-    return expr.text[strcspn(expr.text, "?=<>'\"")] == '?';
+    return expr.text[strcspn(expr.text, "?=<>'\"")] == '?' && strchr(".[", expr.text[0]) == NULL &&
+           strncmp(expr.text, "kv:", 3) != 0;
 }
 
 /* Returns whether the line gets an answer, and which. */
@@ -158,9 +160,10 @@ static bool expect(const char *text, size_t bytes, enum answer *answer_out) {
     if (fine) {
         struct ref_text expr = text_from(expression);
         struct ref_filter *filter = NULL;
-        run.is_open = run.is_open || has_options(expr) || may_be_subscription(expr);
+        run.is_open = run.is_open || has_options(expr);
         bool refused = ref_parse(NULL, expr.text, expr.bytes, &filter) != 0;
-        *answer_out = refused                                 ? ANSWER_INVALID
+        *answer_out = may_be_subscription(expr)               ? ANSWER_ANY
+                      : refused                               ? ANSWER_INVALID
                       : ref_eval(filter, &message) == SF_TRUE ? ANSWER_MATCH
                                                               : ANSWER_NO_MATCH;
         ref_free(filter);
