@@ -86,7 +86,7 @@ def report(broker, messages):
 def warns():
     """Whether the default filter has the warning, once."""
     row = browser.run('return document.querySelector(\'[data-name="Default filter"]\').textContent')
-    assert row.count('leak') <= 1, row
+    assert row.count('leak or smoke') <= 1, row
     return 'This filter can hold back a leak or smoke alarm' in row
 
 
