@@ -341,7 +341,7 @@ def test_ten_jobs_in_one_visit() -> None:
     says('[data-name="Node-RED"]', 'switch off "Automatically unsubscribe when disconnecting"')
     assert (
         snippet('Node-RED') == '$share/?becomes&.temperature>-15.5/zigbee2mqtt/freezer'
-    ), 'a restart would end an alarm with a share name'
+    ), 'a crash could lose an alarm with a share name'
 
 
 # ---- radio sensors. The field names are those in the documentation of each project ----
