@@ -95,3 +95,13 @@ def test_a_wrong_password_still_fails(advice, layout, tmp_path, monkeypatch):
                 assert [message.payload for message in client.inbox] == [b'yes']
         finally:
             broker.kill()
+
+
+def test_per_listener_settings_below_include_dir(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / 'conf.d').mkdir()
+    (tmp_path / 'mosquitto.conf').write_text(INCLUDE + PER_LISTENER + OPEN)
+    package(tmp_path)
+    with start(tmp_path) as broker:
+        broker.kill()
+    assert broker.has_started, broker.log
