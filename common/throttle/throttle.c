@@ -198,8 +198,14 @@ void throttle_on_early(struct throttle *throttle, throttle_early_fn *send, void 
 
 void throttle_sent(struct throttle *throttle, uint64_t key, uint64_t now_ms) {
     struct record *record = records_find(&throttle->records, key);
-    if (record == NULL || !has_interval(throttle, record)) {
+    if (record == NULL) {
         return;
+    }
+    if (!has_interval(throttle, record)) {
+        if (!is_suspended(record)) {
+            return;
+        }
+        record->epoch = throttle->epoch & MAX_EPOCH;
     }
     throttle->has_losable |= record->is_losable;
     record->delivered_ms = now_ms;
@@ -249,13 +255,6 @@ void throttle_suspend(struct throttle *throttle, uint64_t key) {
         throttle_lost(throttle, key);
     } else if (record != NULL && throttle->delivery->has_becomes) {
         record->epoch = 0;
-    }
-}
-
-void throttle_resume(struct throttle *throttle, uint64_t key) {
-    struct record *record = records_find(&throttle->records, key);
-    if (record != NULL && is_suspended(record)) {
-        record->epoch = throttle->epoch & MAX_EPOCH;
     }
 }
 

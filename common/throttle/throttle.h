@@ -214,7 +214,8 @@ SF_MUST_CHECK void *throttle_due(struct throttle *throttle, uint64_t now_ms,
 typedef void throttle_early_fn(void *user, const struct throttle_ticket *ticket, void *deferred);
 void throttle_on_early(struct throttle *throttle, throttle_early_fn *send, void *user);
 
-/* The host has sent a deferred message with this key only now, so the interval begins now. */
+/* The host has sent a deferred message with this key only now, so the interval begins now. A suspended alarm counts as
+ * delivered again. */
 void throttle_sent(struct throttle *throttle, uint64_t key, uint64_t now_ms);
 
 /* A message with this key will not arrive, so the next one is not a repeat. */
@@ -223,9 +224,6 @@ void throttle_lost(struct throttle *throttle, uint64_t key);
 /* The alarm of this key has not arrived, and the host will send it again later. `becomes` still notices its end, but the
  * next true message is not a repeat. Above half of max_topics this acts as throttle_lost, to leave room for other keys. */
 void throttle_suspend(struct throttle *throttle, uint64_t key);
-
-/* The host sends that alarm again now, so it counts as delivered. */
-void throttle_resume(struct throttle *throttle, uint64_t key);
 
 /* Whether the loss of a message with this ticket needs throttle_lost. */
 bool throttle_relies_on(const struct throttle *throttle, const struct throttle_ticket *ticket);

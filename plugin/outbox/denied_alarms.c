@@ -4,6 +4,7 @@
 #include "plugin/outbox/confirm.h"
 #include "plugin/outbox/ordering.h"
 #include "plugin/outbox/sent_alarms.h"
+#include "plugin/outbox/turns.h"
 
 #include <utlist.h>
 
@@ -53,7 +54,22 @@ void denied_alarms_take(struct pending *copy, uint64_t now_ms) {
 }
 
 void denied_alarms_replace(const struct schedule *schedule, uint64_t key) {
+    if (!schedule->has_alarms) {
+        return;
+    }
     sent_alarms_drop(sent_alarms_find_denied(schedule, key));
+    struct pending *copy = schedule->copies.unsent == NULL ? NULL : pending_newest_own(schedule, key);
+    if (copy != NULL && pending_is_unsent_retry(copy)) {
+        confirm_finish(copy);
+    }
+}
+
+bool denied_alarms_restore(struct schedule *schedule, const struct throttle_ticket *ticket, struct live_message *live,
+                           uint64_t now_ms) {
+    struct deferred_message *message = live_message_pack(live);
+    const bool is_kept = message != NULL && sent_alarms_keep_denied(schedule, ticket, message, 1, now_ms);
+    deferred_message_unref(message);
+    return is_kept;
 }
 
 /* A share group has no other sent alarms than denied ones. */
@@ -84,9 +100,12 @@ static struct sent_alarm *first_due(const struct denied_alarms *all, uint64_t no
     return first;
 }
 
-/* The copies of a slow or offline client pile up. Retries must leave most of its memory to new alarms. */
+/* The copies of a slow or offline client pile up. Retries must leave memory for new alarms, even if the client has
+ * many subscriptions. */
 static bool has_backlog(const struct schedule *schedule) {
-    return schedule->copies.bytes > schedule->budget->max_waiting_bytes / 16;
+    const struct throttle_budget *budget = schedule->budget;
+    return schedule->copies.bytes > budget->max_waiting_bytes / 16 ||
+           (budget->waiting_bytes > budget->max_waiting_bytes / 2 && !turns_is_anybody_online(schedule));
 }
 
 static void postpone(struct sent_alarm *alarm, uint64_t now_ms) {
@@ -100,7 +119,6 @@ static void postpone(struct sent_alarm *alarm, uint64_t now_ms) {
 static void send_again(struct sent_alarm *alarm) {
     struct pending *copy = ordering_due(alarm->schedule, &alarm->ticket, deferred_message_ref(alarm->message));
     copy->n_denials = alarm->n_denials & (unsigned)MAX_DENIALS;
-    throttle_resume(alarm->schedule->throttle, alarm->ticket.key);
     sent_alarms_drop(alarm);
 }
 

@@ -17,8 +17,12 @@
 /* Access control has denied the probe of a handed copy. Settle the copy, and keep it if it is a standing alarm. */
 void denied_alarms_take(struct pending *copy, uint64_t now_ms);
 
-/* A key has a newer alarm: forget its denied one. */
+/* A key has a newer alarm: forget its denied one, or the retry that has not been sent yet. */
 void denied_alarms_replace(const struct schedule *schedule, uint64_t key);
+
+/* Keep a share group's denied alarm from the state file. Its tries begin anew. false: out of memory. */
+bool denied_alarms_restore(struct schedule *schedule, const struct throttle_ticket *ticket, struct live_message *live,
+                           uint64_t now_ms) __attribute__((warn_unused_result));
 
 /* Give a share group the denied alarms of another one. Their tries begin anew. */
 void denied_alarms_merge(struct schedule *schedule, const struct schedule *from, uint64_t now_ms);

@@ -74,7 +74,7 @@ static void prevent_repeat(struct schedule *schedule, uint64_t key, const struct
         return;
     }
     copy->has_ended = true;
-    const bool is_unsent_retry = copy->n_denials > 0 && !pending_is_handed(copy);
+    const bool is_unsent_retry = pending_is_unsent_retry(copy);
     if (copy->is_resent || is_unsent_retry) {
         schedule->outboxes->denied.n_given_up += is_unsent_retry;
         confirm_finish(copy);

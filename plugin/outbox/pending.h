@@ -121,6 +121,10 @@ static inline bool pending_is_handed(const struct pending *pending) {
     return pending->state != PENDING_UNSENT;
 }
 
+static inline bool pending_is_unsent_retry(const struct pending *pending) {
+    return pending->n_denials > 0 && !pending_is_handed(pending);
+}
+
 /* Whether a copy is a client's alarm that the broker has never had. `pending` may be NULL. */
 static inline bool pending_is_never_handed(const struct pending *pending) {
     return pending != NULL && pending->schedule->alarm_outbox != NULL && !pending->was_handed;

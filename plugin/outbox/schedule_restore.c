@@ -4,6 +4,7 @@
 #include "common/throttle/alarm_memory.h"
 #include "plugin/broker/broker.h"
 #include "plugin/outbox/confirm.h"
+#include "plugin/outbox/denied_alarms.h"
 #include "plugin/outbox/ended.h"
 #include "plugin/outbox/ordering.h"
 #include "plugin/outbox/sent_alarms.h"
@@ -20,8 +21,11 @@ static enum restore_outcome restore_due(struct schedule *schedule, const struct 
     ticket.is_event |= progress->is_event;
     /* The broker would have queued a message with QoS 1 or 2, so no newer one may replace it. */
     ticket.is_event |= outbox_qos(schedule->outboxes, scheduler->live.check->qos, subscription) > 0;
-    if (progress->stage == SAVED_SENT && schedule->alarm_outbox != NULL) {
-        return sent_alarms_restore(schedule, &ticket, &scheduler->live) ? RESTORE_OK : RESTORE_NO_MEMORY;
+    if (progress->stage == SAVED_SENT && schedule->has_alarms) {
+        const bool is_kept = schedule->alarm_outbox != NULL
+                                 ? sent_alarms_restore(schedule, &ticket, &scheduler->live)
+                                 : denied_alarms_restore(schedule, &ticket, &scheduler->live, scheduler->now_ms);
+        return is_kept ? RESTORE_OK : RESTORE_NO_MEMORY;
     }
     struct deferred_message *deferred = live_message_defer(&scheduler->live);
     if (deferred == NULL) {

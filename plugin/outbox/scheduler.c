@@ -51,7 +51,9 @@ static size_t collect(struct schedule *schedule, uint64_t now_ms, size_t most_by
         if (message == NULL) {
             break;
         }
-        denied_alarms_replace(schedule, ticket.key);
+        if (!ticket.is_repeat) {
+            denied_alarms_replace(schedule, ticket.key);
+        }
         ordering_due(schedule, &ticket, message);
     }
     return n;

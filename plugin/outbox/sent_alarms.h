@@ -12,7 +12,8 @@
  * Sent alarms count against no budget, nor against the broker's memory_limit. They never take the place of a watchdog
  * or another message.
  *
- * The same tables hold the alarms that were sent but denied (denied_alarms.h). A restart makes them restored ones.
+ * The same tables hold the alarms that were sent but denied (denied_alarms.h). A restart makes them restored ones,
+ * except in a share group.
  */
 #ifndef PLUGIN_SENT_ALARMS_H
 #define PLUGIN_SENT_ALARMS_H

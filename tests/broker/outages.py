@@ -24,10 +24,10 @@ HIDDEN = 'deny READ t/hidden/#\n'
 class Site:
     """A broker whose backend hides t/hidden/#, and its clients."""
 
-    def __init__(self, settings='', store='mosquitto.db', store_lines='', rule=None):
+    def __init__(self, settings='', store='mosquitto.db', store_lines='', rule=None, per_topic='true'):
         lines = f'''
 global_plugin {os.environ['TEST_PLUGIN']}
-plugin_opt_per_topic true
+plugin_opt_per_topic {per_topic}
 plugin_opt_control true
 plugin_opt_config_file {{folder}}/rules.json
 {settings}
@@ -250,12 +250,19 @@ def test_reports_do_not_delay_the_alarm_by_another_hour(subscription):
     assert site.payloads() == []
 
 
-def test_newer_alarm_replaces_a_denied_one():
+@pytest.mark.parametrize('subscription, is_away', [(BECOMES, False), (BECOMES, True), (WAIT, True)])
+def test_newer_alarm_replaces_a_denied_one(subscription, is_away):
     site = Site()
-    site.connect(BECOMES)
+    site.connect(subscription)
     site.raise_in_outage()
+    if is_away:
+        site.disconnect()
+        site.wait(60)
     site.recover()
     site.publish('{"leak":true,"n":2}')
+    if is_away:
+        site.wait(3)
+        site.connect()
     site.wait(*DELAYS_S)
     assert (site.payloads(), site.given_up()) == (['{"leak":true,"n":2}'], 0)
 
@@ -374,6 +381,24 @@ def test_first_member_leaves_while_retries_wait():
     assert site.topics('b') == ['t/a', 't/b']
 
 
+def test_member_leaves_with_a_retry_in_its_queue():
+    site = Site()
+    for name in 'ba':
+        site.connect('$share/g/t/1?becomes:1h&.leak=true', 'to/' + name, name=name, window=1)
+    site.disconnect('b')
+    site.raise_in_outage(after_s=3601)
+    site.publish(LEAK)  # begins another wait
+    site.recover()
+    site.acknowledges = False
+    site.publish('first', 'to/a')
+    site.wait(4)
+    site.disconnect('a', expiry_s=0)
+    site.wait(1, 3601)
+    site.acknowledges = True
+    site.connect(name='b')
+    assert site.payloads('b') == [LEAK]
+
+
 @pytest.mark.parametrize('interrupt', [Site.stop, Site.crash])
 def test_divided_group_restarts(interrupt):
     site = group_in_outage(SILENT, store='sqlite')
@@ -388,6 +413,12 @@ def test_divided_group_restarts(interrupt):
 
 
 # ---- topics that are hidden for good ----
+
+
+def raise_hidden_alarms(site, n_parts):
+    for part in range(n_parts):
+        site.publish(LEAK, *numbered(f't/hidden/{part}', 50))
+        site.wait(3)
 
 
 def test_hidden_alarms_are_bounded_and_counted():
@@ -432,15 +463,57 @@ def test_alarms_beyond_the_memory_are_counted(limit):
 def test_hidden_alarms_leave_room_for_visible_ones(limit):
     site, topics = Site('plugin_opt_' + limit), numbered('t', 50)
     site.connect(WAIT)
-    for part in range(10):
-        site.publish(LEAK, *numbered(f't/hidden/{part}', 50))
-        site.wait(3)
+    raise_hidden_alarms(site, 10)
     site.disconnect()
     site.wait(*[60] * 20)
     site.publish(LEAK, *topics)
     site.wait(3)
     site.connect()
     assert site.topics() == topics
+
+
+def test_hidden_alarms_of_many_subscriptions_leave_room():
+    site, topics = Site('plugin_opt_max_waiting_bytes_per_client 100000'), numbered('t/visible/0', 50)
+    site.connect(*(WAIT.replace('t/', f't/%2B/{part}/') for part in range(20)))
+    raise_hidden_alarms(site, 20)
+    site.disconnect()
+    site.wait(*[60] * 30)
+    site.publish(LEAK, *topics)
+    site.wait(3)
+    site.connect()
+    assert site.topics() == topics
+
+
+@pytest.mark.parametrize('interrupt', [Site.stop, Site.crash])
+@pytest.mark.parametrize('subscription', [WAIT, '$share/g/' + WAIT])
+def test_hidden_alarms_leave_room_after_a_restart(subscription, interrupt):
+    site, topics = Site('plugin_opt_max_waiting_bytes_per_client 100000', 'sqlite'), numbered('t', 50)
+    site.connect(subscription)
+    raise_hidden_alarms(site, 10)
+    site.publish(LEAK, *topics)
+    interrupt(site)
+    site.start()
+    site.connect()
+    site.wait(*DELAYS_S)
+    assert site.topics() == topics
+
+
+@pytest.mark.parametrize('is_away', [False, True])
+@pytest.mark.parametrize('subscription', [BECOMES, WAIT])
+def test_hidden_alarm_holds_back_no_visible_one_of_its_key(subscription, is_away):
+    site = Site(per_topic='false')
+    site.connect(subscription.replace('?', '?per:.leak&'))
+    site.publish(LEAK, 't/hidden/1')
+    site.wait(3)
+    if is_away:
+        site.disconnect()
+        site.wait(60)
+    site.publish(LEAK)
+    site.wait(5)
+    if is_away:
+        site.connect()
+    site.wait(*DELAYS_S)
+    assert site.topics() == ['t/1']
 
 
 # ---- docs/edge-cases.md ----
