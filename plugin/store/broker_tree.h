@@ -23,8 +23,8 @@ bool broker_tree_add(const struct subscription *subscription) __attribute__((war
 /* Remove the subscription of a client to `text`, in the broker's form. Returns whether the broker had it. */
 bool broker_tree_remove(const char *client_id, const char *text);
 
-/* The two steps of moving a subscription to the end of its list. The first does not use the reserve, and the second
- * does. So if the first succeeds, memory_limit cannot stop the second. false: nothing has changed. */
+/* The two steps of moving a subscription to the end of its list. Only the second may use the reserve of memory, so
+ * memory_limit cannot stop a move halfway. false: nothing has changed. */
 bool broker_tree_take_out(const struct subscription *subscription) __attribute__((warn_unused_result));
 bool broker_tree_add_again(const struct subscription *subscription) __attribute__((warn_unused_result));
 
