@@ -4,10 +4,12 @@
  *
  *     FAILED_ADDITIONS=3   after every fifth move (rotation.h), adding that member fails three times
  *     FAILED_WITNESSES=3   the first three additions of a witness fail
+ *     FAILED_MEMBERS=3     the first three additions of a member to the group for its filter fail
  *     AT_MEMORY_LIMIT=1    moves have 0 to 800 bytes of the broker's memory_limit
  */
 #include "plugin/broker/broker.h"
 #include "plugin/store/rotation.h"
+#include "plugin/store/subscription_text.h"
 #include "plugin/store/witnesses.h"
 
 #include <stdio.h>
@@ -45,7 +47,11 @@ int __wrap_mosquitto_subscription_delete(const char *client, const char *text) {
 }
 
 static bool must_fail(const struct mosquitto_subscription *subscription) {
-    static long n_witnesses;
+    static long n_witnesses, n_members;
+    if (!marker_is_id(subscription->clientid) && share_has_filter(subscription->topic_filter) &&
+        ++n_members <= setting("FAILED_MEMBERS")) {
+        return true;
+    }
     if (witness_is_topic(subscription->topic_filter)) {
         return ++n_witnesses <= setting("FAILED_WITNESSES");
     }

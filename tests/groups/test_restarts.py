@@ -204,6 +204,38 @@ def test_witnesses_are_added_when_there_is_memory_again(monkeypatch):
 
 
 @pytest.mark.parametrize('store', STORES)
+def test_memory_runs_out_while_the_groups_are_restored(monkeypatch, store):
+    monkeypatch.setenv('FAILED_MEMBERS', '2')
+    with WorkQueue(store=store) as queue:
+        queue.worker('large', GROUP)
+        queue.worker('small', UNFILTERED + '?.amount<100')
+        queue.restart()
+        assert 'memory ran out' not in queue.log()
+        queue.switch_to(SCARCE_MEMORY)
+        assert 'memory ran out while 2 shared subscriptions were restored' in queue.log()
+        queue.send_jobs()
+        large, small = queue.worker('large'), queue.worker('small')
+        assert max(large.numbers()) < 10 <= min(small.numbers())
+        queue.send_jobs()
+        assert (large.numbers(), small.numbers()) == (list(range(10)), list(range(10, 20)))
+
+
+def test_a_state_file_that_is_missing_and_put_back(queue):
+    queue.worker('w', GROUP)
+    queue.stop()
+    path = queue.folder / 'subscription-filter.jsonl'
+    backup = path.rename(queue.folder / 'backup')
+    queue.start()
+    assert queue.is_group_empty()
+    assert 'shared subscriptions get none' in queue.log()
+    queue.stop()
+    backup.rename(path)
+    queue.start()
+    queue.send_jobs()
+    assert queue.queued('w') == 10
+
+
+@pytest.mark.parametrize('store', STORES)
 @pytest.mark.parametrize('option, crashes', [('silent:5m', False), ('silent:5m', True), ('every:5m', False)])
 def test_watchdogs_and_deferred_messages(store, option, crashes):
     with WorkQueue(store=store) as queue:
