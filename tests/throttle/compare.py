@@ -268,6 +268,13 @@ def read_result(text: str) -> list[tuple[int, bool]]:
     return result
 
 
+def without_per_note(notes: str, options: Options, messages: list[Message]) -> str:
+    """The note on per: is right only for a field that no message has."""
+    missing = [name for name in options.per if name[0] != '$' and all(name not in m.fields for m in messages)]
+    right = tuple(f'mosquitto_filter: note: no message so far has {name}, so per:' for name in missing)
+    return ''.join(line for line in notes.splitlines(keepends=True) if not line.startswith(right))
+
+
 def main() -> None:
     program = sys.argv[1]
     is_long = os.environ.get('TEST_LONG', '0') not in ('', '0')
@@ -284,7 +291,8 @@ def main() -> None:
             [program, 'grep', text], input=log, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, check=False
         )
         got, expected = read_result(run.stdout), replay(options, messages)
-        is_quiet = run.stderr in ('', LIST_NOTE + '\n', NO_JSON_NOTE + '\n', BROKEN_NOTE + '\n')
+        notes = without_per_note(run.stderr, options, messages)
+        is_quiet = notes in ('', LIST_NOTE + '\n', NO_JSON_NOTE + '\n', BROKEN_NOTE + '\n')
         if got != expected or not is_quiet:
             print(f'not ok 1 - log {i}: {text}\n{log}# expected {expected}\n# got      {got}\n# {run.stderr}\n1..1')
             sys.exit(1)
