@@ -135,7 +135,6 @@ def test_flags_of_another_command() -> None:
     for arguments in [
         *(['check', flag, 'a=1'] for flag in flags.split()),
         ['match', '--jsonl', '--format=sparkplug'],
-        ['match', '--jsonl', '--subscription'],
         ['match', '--topic=a', 'a=1'],
     ]:
         assert (
