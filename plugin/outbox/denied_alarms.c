@@ -40,7 +40,11 @@ void denied_alarms_take(struct pending *copy, uint64_t now_ms) {
     const bool has_newer = pending_newest_own(schedule, key) != copy || sent_alarms_find_denied(schedule, key) != NULL;
     if (copy->has_ended || has_newer) {
         schedule->outboxes->denied.n_given_up += copy->has_ended;
-        confirm_give_up(copy);
+        if (has_newer) {
+            confirm_finish(copy); /* the throttle must remember the newer alarm, or the next report would repeat it */
+        } else {
+            confirm_give_up(copy);
+        }
         return;
     }
     const unsigned n_denials = copy->n_denials + 1U;
