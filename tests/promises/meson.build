@@ -35,3 +35,13 @@ test('known_failures', pytest,
     depends: [plugin_module, stopped_clocks],
     timeout: 600,
 )
+
+# In this history, access control denies an older alarm of a key that has a newer one. That must cause no repeat.
+test('promises-denied_twice', import('python').find_installation('python3'),
+    args: [files('judge.py'), 'access', '--seed', '8812003', '--rounds', '1'],
+    env: promises_env,
+    suite: ['broker', 'extra'],
+    protocol: 'tap',
+    depends: [plugin_module, stopped_clocks],
+    timeout: 600,
+)
