@@ -21,5 +21,6 @@ foreach name : ['restarts', 'random_restarts', 'turns', 'random_turns', 'version
         protocol: 'tap',
         depends: broker_test_depends + [scarce_memory],
         timeout: 300,
+        priority: name == 'turns' ? 1 : 0,
     )
 endforeach
