@@ -37,7 +37,8 @@ void denied_alarms_take(struct pending *copy, uint64_t now_ms) {
         confirm_probed(copy, PROBE_DENIED, now_ms);
         return;
     }
-    const bool has_newer = pending_newest_own(schedule, key) != copy || sent_alarms_find_denied(schedule, key) != NULL;
+    const struct pending *newest = pending_newest_own(schedule, key);
+    const bool has_newer = (newest != NULL && newest != copy) || sent_alarms_find_denied(schedule, key) != NULL;
     if (copy->has_ended || has_newer) {
         schedule->outboxes->denied.n_given_up += copy->has_ended;
         if (has_newer) {

@@ -150,7 +150,7 @@ void pending_free(struct pending *pending);
 /* The newest copy with this key. With alarm_outbox it may be that of another schedule. NULL: there is none. */
 struct pending *pending_newest(const struct schedule *schedule, uint64_t key);
 
-/* The same, but only among the schedule's own copies. */
+/* The same, but only among the schedule's own copies. Also NULL if MAX_OF_KEY copies of other schedules are newer. */
 struct pending *pending_newest_own(const struct schedule *schedule, uint64_t key);
 
 /* Whether `newer` makes `older` obsolete: it has all the fields of `older`, and the subscriber retains it if it retains

@@ -216,6 +216,18 @@ def test_each_subscription_gets_its_alarm():
     assert sorted(b'silent' in alarm.properties for alarm in site.messages()) == [False, True]
 
 
+def test_alarm_before_a_burst_for_another_subscription():
+    site = Site()
+    site.connect(BECOMES, 't/1?becomes&.open=1')
+    site.fail()
+    burst = [LEAK, *['{"open":0}', '{"open":1}'] * 200]
+    site.device.ping(b''.join(publish_packets('t/1', payload.encode(), 0, False, 0) for payload in burst))
+    site.wait(1, 1, 1)
+    site.recover()
+    site.wait(*DELAYS_S)
+    assert sorted(site.payloads()) == [LEAK, '{"open":1}']
+
+
 @pytest.mark.parametrize('pause_s', [0, 20])
 @pytest.mark.parametrize('subscription', [BECOMES, WAIT])
 def test_one_leak_is_one_alarm(subscription, pause_s):
@@ -552,6 +564,20 @@ def test_heartbeat_frees_a_message_after_one_failed_check(subscription):
     site.publish('beat', 'heartbeat')
     assert site.topics() == ['heartbeat', 't/1']
     assert site.checks() <= 5
+
+
+def test_an_absent_client_gets_only_the_newer_of_two_subscriptions_alarms():
+    site = Site()
+    site.connect(BECOMES, 't/1?becomes&.open=1')
+    site.disconnect()
+    site.raise_in_outage()
+    site.publish('{"open":1}')
+    site.recover()
+    site.connect()
+    site.wait(*DELAYS_S)
+    assert site.payloads() == ['{"open":1}']
+    site.publish(LEAK)
+    assert site.payloads() == [LEAK]
 
 
 def test_next_report_makes_up_for_a_deferred_value():
