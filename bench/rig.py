@@ -4,6 +4,7 @@
 import argparse
 import contextlib
 import json
+import mmap
 import os
 import re
 import resource
@@ -345,6 +346,21 @@ def prepare_counting() -> None:
         skip('valgrind is not installed')
 
 
+class StoppedClocks:
+    """Clocks that stand still for a program that `launcher` starts (tests/support/stopped_clocks.h)."""
+
+    def __init__(self, stack: contextlib.ExitStack) -> None:
+        library = os.environ.get('STOPPED_CLOCKS', ROOT / 'build/tests/support/libstopped_clocks.so')
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        self.launcher = ['env', f'--chdir={folder}', f'LD_PRELOAD={library}']
+        (folder / 'clocks').write_bytes(struct.pack('qq', 30_000, 1_800_000_000_000))
+        with open(folder / 'clocks', 'r+b') as file:
+            self.times_ms = memoryview(mmap.mmap(file.fileno(), 0)).cast('q')
+
+    def pass_time(self, ms: int) -> None:
+        self.times_ms[0] += ms
+
+
 class CountedMosquitto(Mosquitto):
     """Runs in callgrind, and reports instructions in place of µs. Options for callgrind can precede the program in `command`."""
 
@@ -356,10 +372,12 @@ class CountedMosquitto(Mosquitto):
         subscriptions: Sequence[Sequence[str]] = (),
         config: object = None,
         settings: Sequence[str] = (),
+        launcher: Sequence[object] = (),  # a command that starts callgrind
     ) -> None:
         self.reports = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self.totals: Counter[int] = Counter()  # by process
         callgrind = [
+            *launcher,
             'valgrind',
             '--tool=callgrind',
             '--vgdb=no',

@@ -14,6 +14,7 @@ import argparse
 import itertools
 import math
 import select
+import shutil
 import sys
 import time
 from collections.abc import Callable, Sequence
@@ -23,7 +24,17 @@ from functools import partial
 from pathlib import Path
 from typing import ClassVar, NamedTuple
 
-from rig import TIMEOUT_S, CountedMosquitto, Mosquitto, Properties, message, prepare, prepare_counting, reading
+from rig import (
+    TIMEOUT_S,
+    CountedMosquitto,
+    Mosquitto,
+    Properties,
+    StoppedClocks,
+    message,
+    prepare,
+    prepare_counting,
+    reading,
+)
 
 PROPERTIES = [('location', 'roomA'), ('unit', 'celsius'), ('value', '26.5'), ('region', 'EU'), ('amount', '150')]
 
@@ -59,10 +70,16 @@ class Run:
 
 @dataclass
 class CountedRun(Run):
-    """A start in callgrind takes two seconds, so all shapes with the same settings use the same broker."""
+    """A start in callgrind takes two seconds, so all shapes with the same settings use the same broker.
+
+    Its clocks stand still. Otherwise a busy machine would add the work of timers, and empty the cache of get: more often.
+    """
 
     brokers: dict[object, Mosquitto] = field(default_factory=dict)
     is_counted: ClassVar[bool] = True
+
+    def __post_init__(self) -> None:
+        self.clocks = StoppedClocks(self.stack)
 
     def broker(
         self,
@@ -75,10 +92,11 @@ class CountedRun(Run):
         if key not in self.brokers:
             self.brokers[key] = CountedMosquitto(
                 self.stack,
-                [self.arguments.mosquitto],
+                [Path(shutil.which(self.arguments.mosquitto) or self.arguments.mosquitto).absolute()],
                 self.arguments.plugin if plugin else None,
                 config={} if plugin else None,
                 settings=settings,
+                launcher=self.clocks.launcher,
             )
         broker = self.brokers[key]
         broker.close_subscribers()
@@ -308,7 +326,9 @@ def late_copy(run: Run, broker: Mosquitto, burst: Sequence[bytes]) -> float:
     """The cost of each copy, if each subscriber gets each message later."""
     start = broker.cpu_us()
     broker.publish(burst)
-    if not run.is_counted:  # in callgrind, copies can be due before all messages are in
+    if isinstance(run, CountedRun):
+        run.clocks.pass_time(1500)
+    else:
         start = broker.cpu_us()
     for client in broker.subscribers:
         client.input.peek()  # wait here: polling the broker's count would cost it more than the copies
@@ -325,7 +345,7 @@ def every_late(run: Run, hard: bool) -> Callable[[], float]:
 def get_late(run: Run, hard: bool) -> Callable[[], float]:
     broker = run.broker(each(run.scaled(300), 't/%2B?silent:1s&get:.temperature'))
     history = [reading(i) for i in range(700 if hard else 0)]
-    n_topics = 2 if run.is_counted else 10  # each second that callgrind takes empties the cache of get:
+    n_topics = 2 if run.is_counted else 10
     return partial(late_copy, run, broker, [message(f't/{i}', reading(i, history=history)) for i in range(n_topics)])
 
 
@@ -434,7 +454,7 @@ SHAPES = {
     'get_many': Shape(2, 1.8, 7, messages(get_many), 'one client, 2,000 subscriptions: get: / a filter that passes'),
     'get_wildcards': Shape(2, 1.8, 7, messages(partial(get_many, topic='home/d{}/+')), 'the same with wildcards'),
     'get_elsewhere': Shape(2, 1.7, 7, messages(get_elsewhere), '999 filters: with / without a get: on another topic'),
-    'get_late': Shape(2, 20, 5, get_late,
+    'get_late': Shape(2, 12.5, 5, get_late,
                       'a deferred copy with get:, 300 subscribers of ten topics: 60 KB / 100 bytes', counted_rounds=1),
     'lists_many': Shape(2.5, 4.7, 7, messages(lists_many), '500 filters with [*] on 5 KB: 12 paths / 1'),
     'lists_collide': Shape(1.6, 1.2, 7, messages(lists_collide), 'two paths with [*]: with / without unrelated fields'),
