@@ -8,7 +8,7 @@ import mqtt
 import pytest
 from connection import RETAIN_AS_PUBLISHED
 from process import STORES
-from work_queue import COMMANDS, GROUP, SCARCE_MEMORY, TENANTS, UNFILTERED, WorkQueue, orders
+from work_queue import COMMANDS, GROUP, PLUGIN, SCARCE_MEMORY, TENANTS, UNFILTERED, WorkQueue, orders
 
 SEED = 1
 
@@ -133,6 +133,25 @@ def test_exact_turns_with_options_that_remember(queue):
     workers = join(queue, 2, UNFILTERED + '?changed:.n&.amount>100')
     queue.publish(orders('10' * 120))
     assert [len(worker.messages()) for worker in workers] == [120, 0]
+
+
+@pytest.mark.parametrize('expiry_s', [0, 60])
+def test_jobs_directly_after_a_takeover_go_as_without_the_plugin(expiry_s):
+    """Without a persistent session, the old connection still takes its turns in that round, and Mosquitto drops those jobs.
+
+    The twin does not expect this loss. It can fail if its two brokers are at different turns, as with
+    --mix turns-kicks --seed 1798757628077437 --steps 1000.
+    """
+    jobs = b''.join(mqtt.publication('orders', json.dumps(order).encode()) for order in orders('1111'))
+
+    def shares(plugin, text):
+        with WorkQueue(plugin=plugin) as queue:
+            _, other = join(queue, 2, text, expiry_s=expiry_s)
+            return queue.worker('w0', packets_after=jobs).numbers(), other.numbers()
+
+    filtered = shares(PLUGIN, GROUP)
+    assert filtered == shares(None, UNFILTERED)
+    assert expiry_s == 0 or filtered == ([0, 2], [1, 3])
 
 
 def test_different_filters_both_get_a_job(queue):
