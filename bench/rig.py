@@ -350,7 +350,9 @@ class StoppedClocks:
     """Clocks that stand still for a program that `launcher` starts (tests/support/stopped_clocks.h)."""
 
     def __init__(self, stack: contextlib.ExitStack) -> None:
-        library = os.environ.get('STOPPED_CLOCKS', ROOT / 'build/tests/support/libstopped_clocks.so')
+        library = Path(os.environ.get('STOPPED_CLOCKS', ROOT / 'build/tests/support/libstopped_clocks.so')).resolve()
+        if not library.exists():
+            skip(f'counting needs {library}. Run scripts/setup, or set STOPPED_CLOCKS to its path')
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self.launcher = ['env', f'--chdir={folder}', f'LD_PRELOAD={library}']
         (folder / 'clocks').write_bytes(struct.pack('qq', 30_000, 1_800_000_000_000))

@@ -20,7 +20,7 @@ import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
 from typing import ClassVar, NamedTuple
 
@@ -78,8 +78,9 @@ class CountedRun(Run):
     brokers: dict[object, Mosquitto] = field(default_factory=dict)
     is_counted: ClassVar[bool] = True
 
-    def __post_init__(self) -> None:
-        self.clocks = StoppedClocks(self.stack)
+    @cached_property
+    def clocks(self) -> StoppedClocks:
+        return StoppedClocks(self.stack)
 
     def broker(
         self,
@@ -553,7 +554,7 @@ def check(name: str, limit: float | None, rounds: int, hard_run: Run, easy_run: 
     shape = SHAPES[name]
     measure_hard, measure_easy = shape.side(hard_run, True), shape.side(easy_run, False)
     pairs = [(measure_hard(), measure_easy()) for _ in range(rounds)]
-    # A timer that fires during a round can only add instructions.
+    # An idle turn of the broker's loop can only add instructions.
     if hard_run.is_counted:
         pairs = [(min(hard for hard, _ in pairs), min(easy for _, easy in pairs))]
     # The clock of a process that is still running can lag, so a short round may seem to take no time.
