@@ -216,18 +216,6 @@ def test_each_subscription_gets_its_alarm():
     assert sorted(b'silent' in alarm.properties for alarm in site.messages()) == [False, True]
 
 
-def test_alarm_before_a_burst_for_another_subscription():
-    site = Site()
-    site.connect(BECOMES, 't/1?becomes&.open=1')
-    site.fail()
-    burst = [LEAK, *['{"open":0}', '{"open":1}'] * 200]
-    site.device.ping(b''.join(publish_packets('t/1', payload.encode(), 0, False, 0) for payload in burst))
-    site.wait(1, 1, 1)
-    site.recover()
-    site.wait(*DELAYS_S)
-    assert sorted(site.payloads()) == [LEAK, '{"open":1}']
-
-
 @pytest.mark.parametrize('pause_s', [0, 20])
 @pytest.mark.parametrize('subscription', [BECOMES, WAIT])
 def test_one_leak_is_one_alarm(subscription, pause_s):
@@ -574,6 +562,21 @@ def test_an_absent_client_gets_only_the_newer_of_two_subscriptions_alarms():
     site.publish('{"open":1}')
     site.recover()
     site.connect()
+    site.wait(*DELAYS_S)
+    assert site.payloads() == ['{"open":1}']
+    site.publish(LEAK)
+    assert site.payloads() == [LEAK]
+
+
+@pytest.mark.parametrize('end', [[], [DRY]], ids=['standing', 'ended'])
+def test_behind_a_burst_of_other_alarms_the_next_report_raises_the_alarm(end):
+    site = Site()
+    site.connect(BECOMES, 't/1?becomes&.open=1')
+    site.fail()
+    burst = [LEAK, *['{"open":0}', '{"open":1}'] * 130, *end]
+    site.device.ping(b''.join(publish_packets('t/1', payload.encode(), 0, False, 0) for payload in burst))
+    site.wait(1, 1, 1)
+    site.recover()
     site.wait(*DELAYS_S)
     assert site.payloads() == ['{"open":1}']
     site.publish(LEAK)
