@@ -270,7 +270,7 @@ def read_result(text: str) -> list[tuple[int, bool]]:
 
 def without_per_note(notes: str, options: Options, messages: list[Message]) -> str:
     """The note on per: is right only for a field that no message has."""
-    missing = [name for name in options.per if name[0] != '$' and all(name not in m.fields for m in messages)]
+    missing = [name for name in options.per if name != '$topic' and all(name not in m.fields for m in messages)]
     right = tuple(f'mosquitto_filter: note: no message so far has {name}, so per:' for name in missing)
     return ''.join(line for line in notes.splitlines(keepends=True) if not line.startswith(right))
 
