@@ -49,7 +49,7 @@ void denied_alarms_take(struct pending *copy, uint64_t now_ms) {
         return;
     }
     const unsigned n_denials = copy->n_denials + 1U;
-    const bool surely_stands = newest != NULL; /* ended.c has the same limited search, and may have missed the end */
+    const bool surely_stands = newest != NULL; /* if that search fails, ended.c may have missed the alarm's end */
     if (surely_stands && n_denials <= DENIED_RETRIES && has_room(schedule, copy->message) &&
         sent_alarms_keep_denied(schedule, &copy->ticket, copy->message, n_denials, now_ms + delay_ms(n_denials))) {
         throttle_suspend(schedule->throttle, key);
