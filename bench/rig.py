@@ -4,7 +4,6 @@
 import argparse
 import contextlib
 import json
-import mmap
 import os
 import re
 import resource
@@ -21,6 +20,7 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / 'tests' / 'support'))
+import stopped_clocks  # noqa: E402
 from brokers import USER_LINE, reserve_port  # noqa: E402
 from mqtt import (  # noqa: E402, F401
     CONNACK,
@@ -346,8 +346,8 @@ def prepare_counting() -> None:
         skip('valgrind is not installed')
 
 
-class StoppedClocks:
-    """Clocks that stand still for a program that `launcher` starts (tests/support/stopped_clocks.h)."""
+class StoppedClocks(stopped_clocks.StoppedClocks):
+    """Clocks that stand still for a program that `launcher` starts."""
 
     def __init__(self, stack: contextlib.ExitStack) -> None:
         library = Path(os.environ.get('STOPPED_CLOCKS', ROOT / 'build/tests/support/libstopped_clocks.so')).resolve()
@@ -355,12 +355,7 @@ class StoppedClocks:
             skip(f'counting needs {library}. Run scripts/setup, or set STOPPED_CLOCKS to its path')
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self.launcher = ['env', f'--chdir={folder}', f'LD_PRELOAD={library}']
-        (folder / 'clocks').write_bytes(struct.pack('qq', 30_000, 1_800_000_000_000))
-        with open(folder / 'clocks', 'r+b') as file:
-            self.times_ms = memoryview(mmap.mmap(file.fileno(), 0)).cast('q')
-
-    def pass_time(self, ms: int) -> None:
-        self.times_ms[0] += ms
+        super().__init__(folder, has_fixed_date=True)
 
 
 class CountedMosquitto(Mosquitto):

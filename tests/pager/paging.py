@@ -112,7 +112,8 @@ def start(lines='', **settings):
 
 
 def expect_result(broker, pattern, watchdogs=0, **variables):
-    """Run the check."""
+    """Run the check. It waits for figures and for its test alarm, so it needs real time."""
+    broker.clocks.start()
     login = (EXAMPLE / 'check.conf').read_text().replace('1883', str(broker.port)).replace('PASSWORD', PASSWORD)
     for name in 'mosquitto_sub', 'mosquitto_rr':
         broker.write(name, login)

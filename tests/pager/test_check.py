@@ -87,6 +87,7 @@ def a_lost_file(name, pattern):
 def a_watchdog_that_has_fired():
     broker, pager = start(subscribe=f'{WATCHDOG}\nfreezer/2?silent:1s')
     broker.report(2, 'ok')
+    broker.wait(1)
     pager.log.await_line(': paged')
     expect_result(broker, 'CRITICAL: 1 of 2 watchdogs', 2, TEST='')
 

@@ -27,6 +27,7 @@ class Site(Broker):
         plugin = PLUGIN.replace('sys_clients pager', f'sys_clients {clients}')
         plugin = plugin.replace('per_topic true', f'per_topic {per_topic}')
         super().__init__(lines, plugin, f'topic $SYS/#\ntopic $CONTROL/#\n{acl}\n')
+        self.clocks.start()
 
     def subscribe(self, name, *lines):
         client = self.connect(name)

@@ -61,6 +61,7 @@ def test_the_steps_of_the_manual():
     edit('/etc/pager/pager.ini', 'becomes:5m', 'becomes:1s')
     edit('/etc/pager/check.conf', 'PASSWORD', PASSWORD)
     service, broker = serve_pages(Path('/etc/pager/page')), Broker('listener 1883 127.0.0.1\n')
+    broker.clocks.start()
     expect(run_steps(manual.example('pager-enable'), EXAMPLE, folder), 'enable --now pager\n')
     start_unit('pager.service', log)
     log.await_line('subscribed to pagertest')

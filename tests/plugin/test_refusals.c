@@ -26,12 +26,13 @@ static size_t count(const char *line) {
 }
 
 static void test_a_flood_is_logged_in_parts(void) {
+    time_t before_s = time(NULL);
     refuse("flood", 40);
     refuse("polite", 5);
     CHECK(count("client flood: subscription 't?x' refused: too many") == 5, "%s", broker.log);
     CHECK(count("client polite: subscription 't?x' refused: too many") == 5, "%s", broker.log);
     time_t now_s = time(NULL);
-    refusals_tick(&refusals, now_s + 5);
+    refusals_tick(&refusals, before_s + 5);
     CHECK(count("more subscriptions refused") == 0, "too early: %s", broker.log);
     refusals_tick(&refusals, now_s + 10);
     refusals_tick(&refusals, now_s + 20);

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A broker's process, files and clocks (stopped_clocks.h)."""
 
-import mmap
 import os
 import re
 import tempfile
@@ -9,6 +8,7 @@ from pathlib import Path
 
 from brokers import Mosquitto
 from connection import PATIENCE_S
+from stopped_clocks import StoppedClocks
 
 STORES = {
     'mosquitto.db': 'persistence true\nautosave_interval 0\n',
@@ -25,9 +25,7 @@ acl_file {folder}/acl
 persistence_location {folder}/
 listener 0 {folder}/socket
 '''
-UPTIME_MS = 30_000
-DOWNTIME_MS = 60_003  # no wall time may come twice: the broker numbers its messages by it
-MONOTONIC, WALL_AHEAD = range(2)
+DOWNTIME_MS = 60_002
 
 
 class Broker:
@@ -40,33 +38,24 @@ class Broker:
         self.configuration = (CONFIGURATION + lines + (store_lines or STORES[store])).format(
             folder=self.folder, plugins=os.environ['MOSQUITTO_PLUGINS']
         )
-        with open(self.folder / 'clocks', 'w+b') as file:
-            file.truncate(16)
-            self.clocks = memoryview(mmap.mmap(file.fileno(), 0)).cast('q')
+        self.clocks = StoppedClocks(self.folder, has_fixed_date=True)
         self.unread_log = open(self.folder / 'log', 'a+', errors='replace')
-        self.clocks[WALL_AHEAD] = 1_800_000_000_000
 
     def write(self, name: str, text: str) -> None:
         (self.folder / name).touch(0o600)
         (self.folder / name).write_text(text)
 
     def pass_time(self, ms: int) -> None:
-        self.clocks[MONOTONIC] += ms
+        self.clocks.pass_time(ms)
 
     def step_wall_clock(self, ms: int) -> None:
-        self.clocks[WALL_AHEAD] += ms
+        self.clocks.step_wall_clock(ms)
 
     def try_start(self, more_lines: str = '') -> bool:
-        """As after a reboot: the monotonic clock begins anew."""
-        self.step_wall_clock(self.clocks[MONOTONIC] - UPTIME_MS + DOWNTIME_MS)
-        self.clocks[MONOTONIC] = UPTIME_MS
+        self.clocks.reboot()
+        self.step_wall_clock(DOWNTIME_MS)
         with open(self.folder / 'log', 'a') as log:
-            self.process = Mosquitto(
-                self.folder,
-                self.configuration + more_lines,
-                log,
-                {**os.environ, 'LD_PRELOAD': os.environ['TEST_PRELOAD']},
-            )
+            self.process = Mosquitto(self.folder, self.configuration + more_lines, log)
         self.process.stdout.close()  # nobody reads it after the start
         return self.process.has_started
 

@@ -16,6 +16,7 @@ import mqtt
 from brokers import Mosquitto, reserve_port
 from cases import to_close
 from connection import PATIENCE_S, Connection, Received
+from stopped_clocks import StoppedClocks
 
 ROOT = Path(__file__).resolve().parents[2]
 Settings = dict[str, Any]
@@ -121,6 +122,7 @@ class Broker(Process):
 
     def __init__(self, lines: str, user: str, acl: str) -> None:
         self.folder, self.port, self.log = new_folder(), new_port(), Log()
+        self.clocks = StoppedClocks(self.folder)
         self.lines = (
             'log_type all\nallow_anonymous true\npassword_file passwords\nacl_file acl\nlistener 0 socket\n'
             f'listener {self.port} 127.0.0.1\npersistence_location {self.folder}/\n{lines}'
@@ -156,6 +158,12 @@ class Broker(Process):
         self.process.send_signal(number)
         self.log.await_line(answer, start)
         self.client.ping()
+
+    def wait(self, seconds: int) -> None:
+        """Move the clocks, and let the broker send what is due. Each ping takes a round of its loop."""
+        self.clocks.pass_time(1000 * seconds + 20)  # timers are rounded up
+        for _ in range(4):
+            self.client.ping()
 
     def reload(self) -> None:
         self.signal(signal.SIGHUP, 'Reloading config')

@@ -27,6 +27,10 @@ int clock_gettime(clockid_t id, struct timespec *now) {
         return (int)syscall(SYS_clock_gettime, id, now);
     }
     int64_t ns = clocks->monotonic_ms * 1000000;
+    if (clocks->started_ms != 0) {
+        syscall(SYS_clock_gettime, CLOCK_MONOTONIC, now);
+        ns += (int64_t)now->tv_sec * 1000000000 + now->tv_nsec - clocks->started_ms * 1000000;
+    }
     if (id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE) {
         /* Each reading takes a nanosecond: the broker sends no two TICKs at the same time. */
         ns += clocks->wall_ahead_ms * 1000000 + ++readings;

@@ -14,6 +14,8 @@
 struct stopped_clocks {
     _Atomic int64_t monotonic_ms;
     _Atomic int64_t wall_ahead_ms; /* of the monotonic clock */
+    _Atomic int64_t
+        started_ms; /* the real monotonic time since which both run by themselves; 0: stopped */
 };
 
 #endif

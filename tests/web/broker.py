@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A broker with the plugin that serves the page, and the clients of Mosquitto."""
 import contextlib
-import mmap
 import os
 import shutil
 import socket
@@ -15,6 +14,7 @@ from pathlib import Path
 import mqtt
 from brokers import Mosquitto, reserve_port
 from connection import Connection
+from stopped_clocks import StoppedClocks
 
 LISTENERS = '''
 listener {port} 127.0.0.1
@@ -56,27 +56,19 @@ class Broker:
         for name, text in files:
             with open(os.path.join(self.folder, name), 'w', encoding='utf-8') as file:
                 file.write(text)
-        self.environment = None
-        if stops_clocks:
-            self.stop_clocks()
+        self.clocks = StoppedClocks(Path(self.folder), has_fixed_date=stops_clocks)
+        if not stops_clocks:
+            self.clocks.start()
         self.log = []
         self.login = []  # arguments of the clients
         self.reserved = [reserve_port() for _ in range(3)]
         self.port, self.websockets, self.http = (port for port, _ in self.reserved)
         self.start()
 
-    def stop_clocks(self):
-        """Only Client.wait moves them (tests/support/stopped_clocks.h)."""
-        with open(os.path.join(self.folder, 'clocks'), 'w+b') as file:
-            file.truncate(16)
-            self.clocks = memoryview(mmap.mmap(file.fileno(), 0)).cast('q')
-        self.clocks[0], self.clocks[1] = 30_000, 1_800_000_000_000
-        self.environment = {**os.environ, 'LD_PRELOAD': os.environ['TEST_PRELOAD']}
-
     def start(self):
         self.process = Mosquitto(Path(self.folder), self.text.format(
             port=self.port, websockets=self.websockets, http=self.http, folder=self.folder, page=os.path.join(os.environ['TEST_SOURCE_DIR'], 'web'),
-            plugin=os.environ['TEST_PLUGIN']), env=self.environment)
+            plugin=os.environ['TEST_PLUGIN']))
         self.log += self.process.log
         if not self.process.has_started:
             self.process.wait()
@@ -146,7 +138,7 @@ class Client(Connection):
 
     def wait(self, seconds: int) -> None:
         """Move the broker's stopped clocks. A deferred message needs one turn of its loop to become due, and one to be sent."""
-        self.broker.clocks[0] += 1000 * seconds
+        self.broker.clocks.pass_time(1000 * seconds)
         for _ in range(3):
             self.ping()
 

@@ -172,7 +172,7 @@ class House:
 
     def wait(self, seconds):
         for passed in range(0, seconds, STEP_S):
-            self.broker.clocks[0] += 1000 * min(STEP_S, seconds - passed)
+            self.broker.clocks.pass_time(1000 * min(STEP_S, seconds - passed))
             self.settle()
 
     def restart_broker(self):
