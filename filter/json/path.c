@@ -23,7 +23,8 @@ static void add_name(struct sf_buffer *path, struct sf_text name, bool looks_lik
 }
 
 void sf_path_add_name(struct sf_buffer *path, struct sf_text name) {
-    bool looks_like_number = path->bytes == 0 && sf_is_digit(name.data[0]); /* .5 */
+    bool looks_like_number =
+        path->bytes == 0 && name.bytes > 0 && sf_is_digit(name.data[0]); /* .5 */
     sf_buffer_add_char(path, '.');
     add_name(path, name, looks_like_number);
 }

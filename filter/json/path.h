@@ -111,10 +111,10 @@ static inline struct sf_interned *sf_paths_at(const struct sf_paths *paths, uint
 uint32_t sf_paths_before_selector(const struct sf_paths *paths, uint32_t path);
 
 static inline size_t sf_step_shape(struct sf_text step) {
-    return (step.bytes << 5 ^ (unsigned char)step.data[0]) % SF_N_SHAPES;
+    return step.bytes == 0 ? 0 : (step.bytes << 5 ^ (unsigned char)step.data[0]) % SF_N_SHAPES;
 }
 
-/* Find the path that consists of `path` and `step`, which must not be empty. SF_NO_PATH: it is not in the tree. */
+/* Find the path that consists of `path` and `step`. SF_NO_PATH: it is not in the tree. */
 uint32_t sf_paths_find(const struct sf_paths *paths, uint32_t path, struct sf_text step);
 
 #endif
