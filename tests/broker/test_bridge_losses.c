@@ -353,6 +353,35 @@ static void test_sparkplug_crosses_a_star(void) {
     await_edge(b, "spBv1.0/plant/DDATA/node/device", a);
 }
 
+static void retain_state(struct client *host, const char *payload) {
+    const char *topic = "spBv1.0/STATE/host";
+    client_publish(host,
+                   &(struct publish){.topic = topic, .payload = payload, .qos = 1, .retain = true});
+}
+
+/* The host is at the hub, and goes offline while the node's broker is down. */
+static void test_a_sparkplug_host_stays_offline(void) {
+    struct broker *hub = broker_start("allow_anonymous true\n" LISTENER(""));
+    struct broker *edge = start_star_edge(hub, 'b', manual_example("sparkplug-bridge"));
+    REQUIRE(broker_await_log(hub, "Sending SUBACK to edge-b"), "b does not subscribe");
+    await_edge(edge, "spBv1.0/plant/NDATA/node", hub);
+    struct client *host = client_open(hub, "host");
+    retain_state(host, "online");
+    await_edge(hub, "spBv1.0/plant/NCMD/node", edge);
+    broker_stop(edge);
+    retain_state(host, "offline");
+
+    broker_run(edge);
+    await_edge(hub, "spBv1.0/plant/DCMD/node/device", edge);
+    await_edge(edge, "spBv1.0/plant/DDATA/node/device", hub);
+    struct broker *const brokers[] = {hub, edge};
+    for (size_t i = 0; i < N_ROWS(brokers); i++) {
+        struct client *late = client_open(brokers[i], "late");
+        subscribe(late, "spBv1.0/STATE/host", 1);
+        CHECK_ARRIVED(late, late, "offline");
+    }
+}
+
 /* Two edges with the same filter: one goes away for good, and the other one sends many messages at once. */
 static void test_a_burst_after_an_edge_has_expired(void) {
     enum { N = 150 };
@@ -385,11 +414,17 @@ static void test_a_burst_after_an_edge_has_expired(void) {
 
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
-        TEST(test_loss_of_the_edge),           TEST(test_loss_of_the_hub),
-        TEST(test_retained_messages),          TEST(test_a_bridge_that_returns),
-        TEST(test_qos_0_waits_for_a_bridge),   TEST(test_the_line_of_a_star_is_cut),
-        TEST(test_an_edge_of_a_star_restarts), TEST(test_a_star_keeps_qos_0),
-        TEST(test_sparkplug_crosses_a_star),   TEST(test_a_burst_after_an_edge_has_expired),
+        TEST(test_loss_of_the_edge),
+        TEST(test_loss_of_the_hub),
+        TEST(test_retained_messages),
+        TEST(test_a_bridge_that_returns),
+        TEST(test_qos_0_waits_for_a_bridge),
+        TEST(test_the_line_of_a_star_is_cut),
+        TEST(test_an_edge_of_a_star_restarts),
+        TEST(test_a_star_keeps_qos_0),
+        TEST(test_sparkplug_crosses_a_star),
+        TEST(test_a_sparkplug_host_stays_offline),
+        TEST(test_a_burst_after_an_edge_has_expired),
     };
     return run_tests(argc, argv, cases, N_ROWS(cases));
 }

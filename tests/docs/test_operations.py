@@ -16,8 +16,9 @@ import manual
 import mqtt
 import pytest
 from cases import to_close
-from connection import Connection
+from connection import PATIENCE_S, Connection
 from process import Broker
+from stage import make_certificates, new_port
 
 PASSWORD = 'PASSWORD'
 SYS = '$SYS/broker/subscription-filter/'
@@ -41,13 +42,13 @@ class Site:
     def localize(self, text):
         return re.sub('/etc/mosquitto|/var/lib/mosquitto', str(self.broker.folder), text)
 
-    def run(self, commands):
+    def run(self, commands, address=''):
         script = self.localize(re.sub('sudo (systemctl .*)?', '', commands))
         script = script.replace('chown mosquitto:', f'chown {getpass.getuser()}')
         script = script.replace('mosquitto_passwd', f"printf '{PASSWORD}\\n{PASSWORD}\\n' | mosquitto_passwd")
-        script = script.replace('mosquitto_pub', f'mosquitto_pub --unix {self.broker.address} -q 1')
-        path = f'{Path(os.environ["MOSQUITTO"]).parents[1]}/bin:{os.environ["PATH"]}'
-        subprocess.run(['sh', '-ec', script], env={**os.environ, 'PATH': path}, check=True, start_new_session=True)
+        script = re.sub('mosquitto_[ps]ub', rf'\g<0> {address or "--unix " + self.broker.address} -q 1', script)
+        env = os.environ | {'PATH': f'{Path(os.environ["MOSQUITTO"]).parents[1]}/bin:{os.environ["PATH"]}'}
+        return subprocess.check_output(['sh', '-ec', script], env=env, start_new_session=True, timeout=PATIENCE_S)
 
     def connect(self, user):
         return Connection(self.broker.address, user, user, password=PASSWORD)
@@ -71,13 +72,14 @@ class Site:
         self.broker.await_exit()
 
     def troubles(self):
-        """Those of the three figures that are missing or not 0."""
+        """Those of the four figures that call for an alert."""
         self.broker.pass_time(11_000)
         monitor = Connection(self.broker.address, 'monitor', 'monitor', expiry_s=0, password=PASSWORD)
         monitor.subscribe(shlex.split(WATCH)[-1], 0)
         values = {message.topic: message.payload for message in arrived(monitor)}
         monitor.disconnect()
-        return [name for name in re.findall(r'(?m)^\| `(.+?)`', FIGURES) if values.get(SYS + name) != b'0']
+        names = re.findall(r'(?m)^\| `(.+?)`', FIGURES)
+        return [name for name in names if values.get(SYS + name) != (b'1' if name == 'enabled' else b'0')]
 
 
 def arrived(client):
@@ -97,6 +99,32 @@ def test_only_the_large_order_arrives(site):
     assert site.troubles() == []
     with pytest.raises(ConnectionError):
         Connection(site.broker.address, 'stranger', '')
+
+
+def test_tls(site):
+    lines, advice = manual.examples('operations-tls')
+    authority = make_certificates()[1]['cafile']
+    plain, secure = new_port(), new_port()
+    listeners = {'1883': str(plain), '8883': f'{secure} 127.0.0.1'}
+    lines = re.sub('[18]883', lambda port: listeners[port[0]], lines)
+    site.stop()
+    site.broker.configuration = site.broker.configuration.replace(
+        f'listener 0 {site.broker.address}', lines.replace('/etc/mosquitto/certs/broker', f'{authority.parent}/cloud')
+    )
+    site.broker.start()
+
+    [remote] = manual.code_spans(advice)
+    remote = remote.replace('broker.example.net -p 8883', f'127.0.0.1 -p {secure}').replace('ca.crt', str(authority))
+    site.run(SUBSCRIBE, f'{remote} -c -i billing -E')
+    site.run(PUBLISH, f'-h 127.0.0.1 -p {plain}')
+    assert site.run(SUBSCRIBE, f'{remote} -c -i billing -C 1') == b'{"amount":500}\n'
+    with pytest.raises(subprocess.CalledProcessError):
+        site.run(PUBLISH.replace(PASSWORD, 'wrong'), remote)
+
+
+def test_the_check_after_an_upgrade(site):
+    site.broker.pass_time(11_000)
+    assert site.run(manual.example('upgrade-check')) == b'0\n'
 
 
 def test_a_throttle_is_refused_and_both_client_and_operator_learn_it(site):
@@ -132,6 +160,7 @@ def test_the_switch(site):
     assert site.amounts(client) == LARGE
     client.subscribe(FILTER, 1)
     assert site.amounts(client) == BOTH
+    assert site.troubles() == ['enabled']
 
     site.run(manual.example('operations-switch').replace('"enabled": "deliver"', ''))
     site.reload(client)
@@ -151,6 +180,35 @@ def test_a_backup_needs_both_files(site, tmp_path, restored, expected):
         shutil.copy2(tmp_path / name, site.broker.folder)
     site.broker.start()
     assert site.amounts(site.connect('billing')) == expected
+
+
+@pytest.mark.parametrize('subscribes_again, expected', [(False, LARGE), (True, [])])
+def test_a_restart_ends_only_a_shared_subscription_that_has_lost_its_filter(site, subscribes_again, expected):
+    shared = f'$share/workers/{FILTER}'
+    client = site.subscriber(subscription=shared)
+    site.run(manual.example('operations-switch'))
+    site.reload(client)
+    if subscribes_again:
+        client.subscribe(shared, 1)
+    site.stop()
+    site.broker.start()
+    assert site.amounts(site.connect('billing')) == expected
+
+
+@pytest.mark.parametrize('is_within_a_line', [True, False])
+def test_a_state_file_whose_end_is_cut_off(site, is_within_a_line):
+    site.subscriber().disconnect()
+    site.stop()
+    path = site.broker.folder / 'subscription-filter.jsonl'
+    kept = path.read_bytes().partition(b'.amount')[0]
+    os.truncate(path, len(kept) if is_within_a_line else kept.rindex(b'\n') + 1)
+    site.broker.start()
+    assert any('Warning' in line and 'state file' in line for line in site.broker.process.log) == is_within_a_line
+    assert site.troubles() == []
+    client = site.connect('billing')
+    assert site.amounts(client) == BOTH
+    client.subscribe(FILTER, 1)
+    assert site.amounts(client) == LARGE
 
 
 def test_removing_the_plugin(site):
