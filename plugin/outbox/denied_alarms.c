@@ -24,10 +24,11 @@ static bool has_room(const struct schedule *schedule, const struct deferred_mess
            outboxes->denied.bytes + bytes <= outboxes->host.all.max_waiting_bytes / 4;
 }
 
-/* After this, the key's next report can raise the alarm again. */
-static void give_up(const struct schedule *schedule, uint64_t key) {
+void denied_alarms_give_up(const struct schedule *schedule, uint64_t key, enum give_up_reason reason) {
     schedule->outboxes->denied.n_given_up++;
-    throttle_lost(schedule->throttle, key);
+    if (reason != GIVE_UP_ENDED) {
+        throttle_lost(schedule->throttle, key);
+    }
 }
 
 void denied_alarms_take(struct pending *copy, uint64_t now_ms) {
@@ -40,7 +41,9 @@ void denied_alarms_take(struct pending *copy, uint64_t now_ms) {
     const struct pending *newest = pending_newest_own(schedule, key);
     const bool has_newer = (newest != NULL && newest != copy) || sent_alarms_find_denied(schedule, key) != NULL;
     if (copy->has_ended || has_newer) {
-        schedule->outboxes->denied.n_given_up += copy->has_ended;
+        if (copy->has_ended) {
+            denied_alarms_give_up(schedule, key, GIVE_UP_ENDED);
+        }
         if (has_newer) {
             confirm_finish(copy); /* the throttle must remember the newer alarm, or the next report would repeat it */
         } else {
@@ -50,11 +53,13 @@ void denied_alarms_take(struct pending *copy, uint64_t now_ms) {
     }
     const unsigned n_denials = copy->n_denials + 1U;
     const bool surely_stands = newest != NULL; /* if that search fails, ended.c may have missed the alarm's end */
-    if (surely_stands && n_denials <= DENIED_RETRIES && has_room(schedule, copy->message) &&
-        sent_alarms_keep_denied(schedule, &copy->ticket, copy->message, n_denials, now_ms + delay_ms(n_denials))) {
+    if (!surely_stands || n_denials > DENIED_RETRIES) {
+        denied_alarms_give_up(schedule, key, GIVE_UP_NO_RETRY);
+    } else if (has_room(schedule, copy->message) && sent_alarms_keep_denied(schedule, &copy->ticket, copy->message,
+                                                                            n_denials, now_ms + delay_ms(n_denials))) {
         throttle_suspend(schedule->throttle, key);
     } else {
-        give_up(schedule, key);
+        denied_alarms_give_up(schedule, key, GIVE_UP_NO_MEMORY);
     }
     confirm_finish(copy);
 }
@@ -87,7 +92,7 @@ void denied_alarms_merge(struct schedule *schedule, const struct schedule *from,
         }
         if (!has_room(schedule, alarm->message) ||
             !sent_alarms_keep_denied(schedule, &alarm->ticket, alarm->message, 1, now_ms + delay_ms(1))) {
-            give_up(schedule, key);
+            denied_alarms_give_up(schedule, key, GIVE_UP_NO_MEMORY);
         }
     }
 }

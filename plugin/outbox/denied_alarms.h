@@ -17,6 +17,16 @@
 /* Access control has denied the probe of a handed copy. Settle the copy, and keep it if it is a standing alarm. */
 void denied_alarms_take(struct pending *copy, uint64_t now_ms);
 
+enum give_up_reason {
+    GIVE_UP_ENDED,
+    GIVE_UP_NO_RETRY, /* its tries are used up, or it may have ended */
+    GIVE_UP_NO_MEMORY,
+};
+
+/* The denied alarm of a key will not be tried again: count it. If it has not ended, the key's next report can raise it
+ * again. The caller frees the alarm or its copy. */
+void denied_alarms_give_up(const struct schedule *schedule, uint64_t key, enum give_up_reason reason);
+
 /* A key has a newer alarm: forget its denied one, or the retry that has not been sent yet. */
 void denied_alarms_replace(const struct schedule *schedule, uint64_t key);
 

@@ -7,6 +7,7 @@
 #include "plugin/broker/property_size.h"
 #include "plugin/broker/user_property.h"
 #include "plugin/outbox/confirm.h"
+#include "plugin/outbox/denied_alarms.h"
 #include "plugin/outbox/sent_alarms.h"
 
 #include <string.h>
@@ -66,7 +67,9 @@ static void update_key(struct schedule *schedule, struct pending *alarm, const s
 static void prevent_repeat(struct schedule *schedule, uint64_t key, const struct throttle_message *message) {
     struct sent_alarm *sent = sent_alarms_find(schedule, key);
     if (sent != NULL && !may_be_old(schedule, sent->message, message)) {
-        schedule->outboxes->denied.n_given_up += sent->n_denials > 0;
+        if (sent->state == SENT_DENIED) {
+            denied_alarms_give_up(schedule, key, GIVE_UP_ENDED);
+        }
         sent_alarms_drop(sent);
     }
     struct pending *copy = pending_newest_own(schedule, key);
@@ -74,9 +77,10 @@ static void prevent_repeat(struct schedule *schedule, uint64_t key, const struct
         return;
     }
     copy->has_ended = true;
-    const bool is_unsent_retry = pending_is_unsent_retry(copy);
-    if (copy->is_resent || is_unsent_retry) {
-        schedule->outboxes->denied.n_given_up += is_unsent_retry;
+    if (pending_is_unsent_retry(copy)) {
+        denied_alarms_give_up(schedule, key, GIVE_UP_ENDED);
+        confirm_finish(copy);
+    } else if (copy->is_resent) {
         confirm_finish(copy);
     }
 }

@@ -105,7 +105,7 @@ struct denied_alarms {
 struct outboxes {
     const struct permissions *permissions; /* modules.c; NULL: there are no rules */
     struct sent_alarms sent;               /* sent_alarms.c; modules.c sets it up */
-    struct denied_alarms denied;           /* sent_alarms.c and denied_alarms.c; ended.c counts too */
+    struct denied_alarms denied;           /* sent_alarms.c and denied_alarms.c */
 
     /* scheduler.c */
     struct throttle_host host; /* common/throttle/, pending.c, deferred_message.c and group_merge.c count in host.all */

@@ -473,7 +473,8 @@ void schedule_save(const struct schedule *schedule, uint64_t now_ms, schedule_sa
     struct saving saving = {save, user};
     for (const struct sent_alarm *s = schedule->sent_alarms; s != NULL; s = s->next_sibling) {
         /* Skip a restored alarm whose key has a newer pending alarm. A restart could reverse their order. */
-        if (s->n_denials > 0 || (s->is_restored && pending_newest_own(schedule, s->ticket.key) == NULL)) {
+        if (s->state == SENT_DENIED ||
+            (s->state == SENT_RESTORED && pending_newest_own(schedule, s->ticket.key) == NULL)) {
             save(user, &(struct saved_deferral){.message = s->message, .key = s->ticket.key, .is_sent = true});
         }
     }

@@ -24,7 +24,7 @@ struct sent_alarm *sent_alarms_find(const struct schedule *schedule, uint64_t ke
 
 struct sent_alarm *sent_alarms_find_denied(const struct schedule *schedule, uint64_t key) {
     struct sent_alarm *sent = schedule->denied_bytes == 0 ? NULL : sent_alarms_find(schedule, key);
-    return sent != NULL && sent->n_denials > 0 ? sent : NULL;
+    return sent != NULL && sent->state == SENT_DENIED ? sent : NULL;
 }
 
 static void link_topic(struct sent_alarm *sent, struct map *by_topic) {
@@ -54,9 +54,8 @@ void sent_alarms_report_all(const struct schedule *schedule) {
     }
 }
 
-/* Replace the alarm of a key. The caller must append the new one to the unsaved, restored or denied alarms.
- * NULL: out of memory. */
-static struct sent_alarm *add(struct schedule *schedule, const struct throttle_ticket *ticket,
+/* Replace the alarm of a key. The caller must append the new one to the list of its state. NULL: out of memory. */
+static struct sent_alarm *add(struct schedule *schedule, enum sent_state state, const struct throttle_ticket *ticket,
                               struct deferred_message *message) {
     struct sent_alarms *all = &schedule->outboxes->sent;
     struct sent_alarm *sent = malloc(sizeof *sent);
@@ -65,7 +64,7 @@ static struct sent_alarm *add(struct schedule *schedule, const struct throttle_t
         free(sent);
         return NULL;
     }
-    *sent = (struct sent_alarm){.schedule = schedule, .ticket = *ticket, .message = message};
+    *sent = (struct sent_alarm){.schedule = schedule, .ticket = *ticket, .message = message, .state = state};
     pending_set_pair(&all->by_key, pending_pair(schedule, ticket->key), sent);
     DL_APPEND2(schedule->sent_alarms, sent, prev_sibling, next_sibling);
     if (schedule_has_per(schedule)) {
@@ -81,18 +80,22 @@ void sent_alarms_drop(struct sent_alarm *sent) {
     }
     struct schedule *schedule = sent->schedule;
     struct sent_alarms *all = &schedule->outboxes->sent;
-    if (sent->is_restored) {
+    switch (sent->state) {
+    case SENT_RESTORED:
         DL_DELETE(schedule->alarm_outbox->restored, sent);
         deferred_message_unref(sent->message);
-    } else if (sent->n_denials > 0) {
+        break;
+    case SENT_DENIED:
         DL_DELETE(schedule->outboxes->denied.lists[sent->n_denials - 1], sent);
         schedule->outboxes->denied.bytes -= sent_alarms_bytes(schedule, sent->message);
         schedule->denied_bytes -= sent_alarms_bytes(schedule, sent->message);
         deferred_message_unref(sent->message);
-    } else {
+        break;
+    case SENT_UNSAVED:
         DL_DELETE(all->unsaved, sent);
         all->n_unsaved--;
         all->bytes -= deferred_message_unpin(sent->message) + schedule->name_bytes;
+        break;
     }
     sent->message = NULL;
     report(sent);
@@ -166,7 +169,7 @@ void sent_alarms_keep(const struct pending *copy, uint8_t qos) {
     if (!session->may_be_saved && !all->saves->keeps_removed) { /* only persist-sqlite saves after a Clean Start */
         return;
     }
-    struct sent_alarm *sent = copy->message == NULL ? NULL : add(schedule, &copy->ticket, copy->message);
+    struct sent_alarm *sent = copy->message == NULL ? NULL : add(schedule, SENT_UNSAVED, &copy->ticket, copy->message);
     if (sent == NULL) {
         limit_warning_sent_not_kept(&outboxes->warnings, session->id, schedule->budget, &outboxes->host.all);
         return;
@@ -184,12 +187,12 @@ bool sent_alarms_keep_denied(struct schedule *schedule, const struct throttle_ti
                              struct deferred_message *message, unsigned n_denials, uint64_t due_ms) {
     struct denied_alarms *denied = &schedule->outboxes->denied;
     struct deferred_message *packed = deferred_message_pack(message, &denied->messages);
-    struct sent_alarm *sent = packed == NULL ? NULL : add(schedule, ticket, packed);
+    struct sent_alarm *sent = packed == NULL ? NULL : add(schedule, SENT_DENIED, ticket, packed);
     if (sent == NULL) {
         deferred_message_unref(packed);
         return false;
     }
-    sent->n_denials = (uint8_t)n_denials;
+    sent->n_denials = n_denials;
     sent->due_ms = due_ms;
     DL_APPEND(denied->lists[n_denials - 1], sent);
     denied->bytes += sent_alarms_bytes(schedule, packed);
@@ -201,12 +204,11 @@ bool sent_alarms_keep_denied(struct schedule *schedule, const struct throttle_ti
 
 bool sent_alarms_restore(struct schedule *schedule, const struct throttle_ticket *ticket, struct live_message *live) {
     struct deferred_message *message = live_message_pack(live);
-    struct sent_alarm *sent = message == NULL ? NULL : add(schedule, ticket, message);
+    struct sent_alarm *sent = message == NULL ? NULL : add(schedule, SENT_RESTORED, ticket, message);
     if (sent == NULL) {
         deferred_message_unref(message);
         return false;
     }
-    sent->is_restored = true;
     DL_APPEND(schedule->alarm_outbox->restored, sent);
     return true;
 }

@@ -20,16 +20,25 @@
 
 #include "plugin/outbox/pending.h"
 
+/* The state says which list has the alarm, and how it holds its message. It never changes. */
+enum sent_state {
+    SENT_UNSAVED,  /* in sent_alarms.unsaved; the message is pinned */
+    SENT_RESTORED, /* in outbox.restored; the message is a reference */
+    SENT_DENIED,   /* in denied_alarms.lists; the message is a reference */
+};
+
 struct sent_alarm {
     struct schedule *schedule;
     struct throttle_ticket ticket;
-    struct deferred_message *message; /* pinned if it is unsaved, or else a reference */
-    uint64_t topic_hash;              /* only with per: */
-    uint32_t save;                    /* broker_saves.number when it left */
-    bool is_restored;
-    uint8_t n_denials;                                /* 0: it is unsaved or restored */
-    uint64_t due_ms;                                  /* when a denied alarm is tried again */
-    struct sent_alarm *prev, *next;                   /* utlist: the unsaved, restored or denied alarms */
+    struct deferred_message *message;
+    uint64_t topic_hash; /* only with per: */
+    enum sent_state state;
+    union {
+        uint32_t save;      /* SENT_UNSAVED: broker_saves.number when it left */
+        unsigned n_denials; /* SENT_DENIED: 1 to DENIED_RETRIES */
+    };
+    uint64_t due_ms;                                  /* SENT_DENIED: when it is tried again */
+    struct sent_alarm *prev, *next;                   /* utlist: the list of its state */
     struct sent_alarm *prev_sibling, *next_sibling;   /* utlist: schedule->sent_alarms */
     struct sent_alarm *prev_of_topic, *next_of_topic; /* utlist: a value of sent_alarms.by_topic */
 };
