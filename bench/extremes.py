@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from probe import Counting, Probed
-from rig import PUBLISH, SUBACK, SUBSCRIBE, Client, Mosquitto, message, packet, reading, subscription
+from rig import PUBLISH, SUBACK, SUBSCRIBE, Client, Mosquitto, message, packet, publication, reading, subscription
 
 LONG = 'x' * 245
 
@@ -28,6 +28,19 @@ def repeated(letter: str) -> bytes:
     return message('t', 0, [('p', letter * 250)] * 250)
 
 
+def any_of(n: int, part: str) -> str:
+    return 'sql:' + many(n, part, ' OR ')
+
+
+def unparsed(**members: object) -> bytes:
+    """A message with a JSON object, whose values are written as they are given."""
+    return publication('t', ('{' + ','.join(f'"{name}":{value}' for name, value in members.items()) + '}').encode())
+
+
+ONES = [1] * 256
+LONG_REAL = '1' + '0' * 30 + '.' + '1' * 60000
+HUGE = '9' * 240
+
 COSTLY = {
     'LIKE with _': (f"sql:p LIKE '%25{'a' * 57}_b{{0}}%25'", message('t', 0, [('p', 'a' * 64000)])),
     'LOWER($payload) LIKE': (f"sql:LOWER($payload) LIKE '%25{'a' * 40}_b{{0}}%25'", message('t', 'A' * 65000)),
@@ -39,6 +52,43 @@ COSTLY = {
         'sql:' + many(140, '.a@.b = 1', ' OR '),
         message('t', [{'a101': {'b': 7}}] * 3800),
     ),
+    '[*] beside a number of 60,000 digits': (any_of(16, '.a[*] > .x') + ' OR p = {0}', unparsed(a=ONES, x=LONG_REAL)),
+    '[*] beside a LIKE': (
+        any_of(8, ".a[*] = (.s LIKE '%25a_b@%25')"),
+        message('t', {'a': [True] * 256, 's': 'a' * 63000}),
+    ),
+    '[*] beside 150 operators': ('sql:.a[*] < ' + '.x * ' * 150 + '.x - {0}', unparsed(a=ONES, x=1)),
+    '[*] beside LOWER of a long text': (
+        "sql:UPPER($payload) = '{0}' OR UPPER(.s) CONTAINS 'x' OR UPPER($payload) CONTAINS 'x' OR .a[*] = LOWER(.s) OR .a[*] = LOWER($payload)",
+        message('t', {'a': ['a'] * 256, 's': 'a' * 63000}),
+    ),
+    '[*] in a LIKE with 120 parts': (
+        f"sql:.a[*] LIKE '{'%25a_' * 120}%25b{{0}}'",
+        message('t', {'a': ['a' * 250] * 256}),
+    ),
+    '[*] in 256 numbers': (f"sql:.a[*] IN ({many(256, '2@', ',')})", unparsed(a=ONES)),
+    'becomes, [*] with long numbers': ('becomes&' + any_of(16, '.a[*] < @'), unparsed(a=f'[{LONG_REAL},null]')),
+    '16 members that 32,000 elements lack': (any_of(16, '.a[*].k@ = 1'), message('t', {'a': [1] * 32000})),
+    'a long name after [*]': (f".a[*].{LONG * 16}{{0}}=1", message('t', {'a': [1] * 32000})),
+    'a long number in a selector after [*]': (f".a[*][k:1.{HUGE * 16}{{0}}]=1", message('t', {'a': [[]] * 21000})),
+    'selectors with integers of 240 digits': (
+        any_of(8, f".a[k:'{HUGE}@'] = 1"),
+        message('t', {'a': [{'k': 1}] * 8000}),
+    ),
+    '500 operators on a number of 60,000 digits': ('sql:' + '.x - ' * 499 + '1 = {0}', unparsed(x=LONG_REAL)),
+    '160 BITs of an integer after 60,000 zeros': (
+        any_of(160, 'BIT(p,63)=2@'),
+        message('t', 0, [('p', '0' * 60000 + HUGE)]),
+    ),
+    '100 comparisons beyond 64 bits, 250 properties': (
+        many(100, f"p<{'9' * 25}@"),
+        message('t', 0, [('p', '1')] + [('p', '9' * 250)] * 249),
+    ),
+    '250 IS NULL, broken JSON after 65,000 blanks': (
+        any_of(249, '.a IS NULL') + ' OR p = {0}',
+        publication('t', b' ' * 65000 + b'{'),
+    ),
+    '150 levels that a long topic lacks': (any_of(150, '$topic[-999] < @'), message('t' + f'/{LONG}' * 199, 0)),
 }
 
 
@@ -50,7 +100,8 @@ def costly_filters(arguments: argparse.Namespace) -> list[str]:
             client, n = broker.connect('costly'), 0
             while (
                 n < (2 if arguments.smoke else 1000)
-                and client.request(SUBSCRIBE, subscription([f'$share/g{n}/t?' + expression.format(n)]), SUBACK)[3] == 0
+                and client.request(SUBSCRIBE, subscription([f'$share/g{n}/t/%23?' + expression.format(n)]), SUBACK)[3]
+                == 0
             ):
                 n += 1
             assert n > 0, f'refused: {description}'

@@ -16,6 +16,7 @@ struct compiler {
     bool strict_integers;
     uint16_t open_truths; /* how many truth registers are in use */
     bool is_in_each;      /* a field with [*] is the present element */
+    bool has_hoisted;     /* the computed operands of this comparison are in registers already */
 };
 
 static void emit_condition(struct compiler *c, const struct sf_node *node, bool negated,
@@ -75,8 +76,10 @@ static void prepare(struct compiler *c, struct sf_node *node) {
         node->slot = sf_emit_field(&c->out, &node->field);
     }
     node->is_costly = is_costly_itself(node);
+    uint16_t position = 0;
     for (struct sf_node *child = has_star(node) ? NULL : node->first; child != NULL;
          child = child->next) {
+        child->position = position++;
         prepare(c, child);
         node->is_costly = node->is_costly || child->is_costly;
     }
@@ -193,6 +196,60 @@ static void emit_number(struct compiler *c, const struct sf_node *node, uint16_t
     }
 }
 
+/* ---- operands beside a [*] ------------------------------------------------------------------------------------- */
+
+/* A comparison with [*] runs for each element. Its other operands are the same for all, so they are hoisted out of
+ * that loop: they go into registers before it. */
+
+static bool is_computed(const struct sf_node *operand) {
+    return operand->first != NULL && !operand->is_constant;
+}
+
+static bool is_hoisted(const struct compiler *c, const struct sf_node *operand) {
+    return c->has_hoisted && is_computed(operand);
+}
+
+/* The registers 0 and 1 stay free for the loop. */
+static uint16_t register_of_hoisted(const struct sf_node *number) {
+    return (uint16_t)(2 + number->position);
+}
+
+/* Returns whether the comparison has operands to hoist. */
+static bool hoist_operands(struct compiler *c, const struct sf_node *comparison,
+                           const struct sf_group *group) {
+    bool has_hoisted = false;
+    for (const struct sf_node *operand = comparison->first; operand != NULL;
+         operand = operand->next) {
+        if (!is_computed(operand)) {
+            continue;
+        }
+        if (sf_node_kind(operand) == SF_KIND_NUMBER) {
+            emit_number(c, operand, register_of_hoisted(operand));
+        } else {
+            emit_truth(c, operand, (uint16_t)(c->open_truths + operand->position), group);
+        }
+        has_hoisted = true;
+    }
+    return has_hoisted;
+}
+
+/* Returns the register that has the number: `register_`, unless the operand was hoisted. */
+static uint16_t emit_compared_number(struct compiler *c, const struct sf_node *operand,
+                                     uint16_t register_) {
+    if (is_hoisted(c, operand)) {
+        return register_of_hoisted(operand);
+    }
+    emit_number(c, operand, register_);
+    return register_;
+}
+
+static void emit_compared_truth(struct compiler *c, const struct sf_node *operand,
+                                const struct sf_group *group) {
+    if (!is_hoisted(c, operand)) {
+        emit_truth(c, operand, c->open_truths, group);
+    }
+}
+
 /* ---- fields ---------------------------------------------------------------------------------------------------- */
 
 /* Emit a condition on the value of a field; `special` is described in program.h. */
@@ -255,12 +312,12 @@ static void emit_number_comparison(struct compiler *c, const struct sf_node *lef
     } else if (right->type == SF_NODE_FIELD && left->is_constant) {
         emit_slot_comparison(c, right, left, sf_relation_mirrored(relation), false, group);
     } else {
-        emit_number(c, left, 0);
-        emit_number(c, right, 1);
+        const uint16_t left_register = emit_compared_number(c, left, 0);
+        const uint16_t right_register = emit_compared_number(c, right, 1);
         struct sf_instruction *compare = sf_group_emit(&c->out, group, SF_OP_COMPARE_NUMBERS, true);
         compare->relation = (uint8_t)relation;
-        compare->left = 0;
-        compare->right = 1;
+        compare->left = left_register;
+        compare->right = right_register;
     }
 }
 
@@ -328,9 +385,9 @@ static void emit_truth_equality(struct compiler *c, const struct sf_node *left,
         emit_condition(c, right, left->is_true != accepted, group);
     } else {
         uint16_t register_ = c->open_truths;
-        emit_truth(c, left, register_, group);
+        emit_compared_truth(c, left, group);
         c->open_truths = (uint16_t)(register_ + 1);
-        emit_truth(c, right, c->open_truths, group);
+        emit_compared_truth(c, right, group);
         c->open_truths = register_;
         struct sf_instruction *equal = sf_group_emit(&c->out, group, SF_OP_EQUAL_TRUTHS, accepted);
         equal->left = register_;
@@ -579,11 +636,13 @@ static bool is_negative(const struct sf_node *node) {
 static void emit_for_elements(struct compiler *c, const struct sf_node *node, bool negated,
                               const struct sf_node *elements, struct sf_group *group) {
     uint16_t register_ = c->open_truths;
-    size_t each = sf_emit_each(&c->out, elements->slot, register_);
+    c->has_hoisted = hoist_operands(c, node, group);
+    size_t each = sf_emit_each(&c->out, elements->slot, register_, c->has_hoisted);
     struct sf_group inner = sf_group_inside(&c->out, SF_FALSE, group);
     c->is_in_each = true;
     emit_condition(c, node, is_negative(node), &inner);
     c->is_in_each = false;
+    c->has_hoisted = false;
     sf_group_return(&c->out, &inner);
     sf_emit_each_end(&c->out, each);
     sf_group_emit(&c->out, group, SF_OP_HOLDS, negated == is_negative(node))->left = register_;

@@ -203,11 +203,13 @@ void sf_group_store(struct sf_emitter *emitter, const struct sf_group *group,
     use_truth(emitter, register_);
 }
 
-size_t sf_emit_each(struct sf_emitter *emitter, uint32_t slot, uint16_t register_) {
+size_t sf_emit_each(struct sf_emitter *emitter, uint32_t slot, uint16_t register_,
+                    bool reads_registers) {
     size_t at = emitter->n_code;
     struct sf_instruction *each = sf_emit(emitter, SF_OP_EACH);
     each->result = register_;
     each->other_slot = slot;
+    each->reads_registers = reads_registers;
     use_truth(emitter, register_);
     return at;
 }

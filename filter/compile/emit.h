@@ -84,7 +84,8 @@ void sf_group_store(struct sf_emitter *emitter, const struct sf_group *group,
 
 /* Start a part of the program that runs for each element of a list. It ends with sf_group_return. Whether it holds for any
  * element goes into a register. Returns the place of the instruction, for the call at the end. */
-size_t sf_emit_each(struct sf_emitter *emitter, uint32_t slot, uint16_t register_);
+size_t sf_emit_each(struct sf_emitter *emitter, uint32_t slot, uint16_t register_,
+                    bool reads_registers);
 void sf_emit_each_end(struct sf_emitter *emitter, size_t each);
 
 /* End the outermost group, and the program, or a part that runs for each element. */

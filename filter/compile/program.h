@@ -89,8 +89,9 @@ struct sf_instruction {
          * value of the field may hold; SF_VALUE_UNCONVERTED must be converted first; in all others the condition is
          * unknown. With SF_VALUE_TEXT it asks for a JSON number, and any other value is unequal. */
         uint8_t special;
-        uint8_t relation; /* COMPARE_NUMBERS */
-        bool is_first;    /* JOIN: the outer group has no bits yet */
+        uint8_t relation;     /* COMPARE_NUMBERS */
+        bool reads_registers; /* EACH: its condition reads operands that were computed before it */
+        bool is_first;        /* JOIN: the outer group has no bits yet */
     };
     uint8_t deciding : 1; /* conditions: the truth that decides their group */
     uint8_t indent : 7;   /* in listings: the depth of the group, modulo 128 */

@@ -26,7 +26,8 @@ struct sf_element_cache {
 struct walk {
     const struct sf_json *json;
     struct sf_elements *out;
-    struct sf_text last; /* the value that was found last, as it stands in the document */
+    const struct sf_step *end; /* of the steps that it follows */
+    struct sf_text last;       /* the value that was found last, as it stands in the document */
     uint32_t indexes[SF_MAX_STEPS]; /* of the present element in each list */
     uint32_t n_indexes;
     /* for sf_elements_write_path: where to put the indexes of out->values[wanted] */
@@ -59,14 +60,14 @@ static void add_value(struct walk *walk, const char *start, const char *end) {
     out->texts[out->n++] = text.data;
 }
 
-static const char *collect(struct walk *walk, const char *at, struct sf_text path);
+static const char *collect(struct walk *walk, const char *at, const struct sf_step *step);
 
 /* Collect what is in each element of the list at `at`. Returns its end. */
-static const char *collect_elements(struct walk *walk, const char *at, struct sf_text path) {
+static const char *collect_elements(struct walk *walk, const char *at, const struct sf_step *step) {
     uint32_t *index = &walk->indexes[walk->n_indexes++];
     *index = 0;
     for (at = sf_json_skip_space(at + 1); *at != ']'; ++*index) {
-        at = sf_json_skip_space(collect(walk, at, path));
+        at = sf_json_skip_space(collect(walk, at, step + 1));
         at = *at == ',' ? sf_json_skip_space(at + 1) : at;
     }
     walk->n_indexes--;
@@ -75,8 +76,7 @@ static const char *collect_elements(struct walk *walk, const char *at, struct sf
 
 /* Collect what is in one member or element of the container at `at`. Returns the end of the container. If several
  * members have this name, only the last one counts. */
-static const char *collect_one(struct walk *walk, const char *at, const struct sf_step *step,
-                               struct sf_text path) {
+static const char *collect_one(struct walk *walk, const char *at, const struct sf_step *step) {
     const uint32_t n = walk->out->n;
     const bool is_cut = walk->out->is_cut;
     const bool has_absent = walk->out->has_absent;
@@ -94,45 +94,55 @@ static const char *collect_one(struct walk *walk, const char *at, const struct s
             walk->out->has_absent = has_absent;
             walk->out->has_null = has_null;
         }
-        item.at = is_here ? collect(walk, item.at, path) : sf_json_skip_value(item.at);
+        item.at = is_here ? collect(walk, item.at, step + 1) : sf_json_skip_value(item.at);
     }
     walk->out->has_absent |= !is_found;
     return item.at;
 }
 
 /* Collect what is in the element that a selector chooses from the value at `at`. Returns the end of that value. */
-static const char *collect_selected(struct walk *walk, const char *at, const struct sf_step *step,
-                                    struct sf_text path) {
+static const char *collect_selected(struct walk *walk, const char *at, const struct sf_step *step) {
     const struct sf_selection selection = sf_select(walk->json, at, step);
     walk->out->is_repeated |= selection.is_repeated;
     if (selection.element != NULL) {
-        (void)collect(walk, selection.element, path);
+        (void)collect(walk, selection.element, step + 1);
     } else {
         walk->out->has_absent = true;
     }
     return selection.end;
 }
 
-/* Collect the values at `path` in the value at `at`. Returns its end. Recursive; a path has at most SF_MAX_STEPS
- * steps. */
-static const char *collect(struct walk *walk, const char *at, struct sf_text path) {
-    if (path.bytes == 0) {
+/* Collect the values to which the steps from `step` on lead in the value at `at`. Returns its end. Recursive; a path has
+ * at most SF_MAX_STEPS steps. */
+static const char *collect(struct walk *walk, const char *at, const struct sf_step *step) {
+    if (step == walk->end) {
         const char *end = sf_json_skip_value(at);
         add_value(walk, at, end);
         return end;
     }
-    const struct sf_step step = sf_path_next(&path);
-    if (step.type == SF_STEP_SELECTOR) {
-        return collect_selected(walk, at, &step, path);
+    if (step->type == SF_STEP_SELECTOR) {
+        return collect_selected(walk, at, step);
     }
-    bool is_member = step.type == SF_STEP_NAME || step.type == SF_STEP_QUOTED;
+    bool is_member = step->type == SF_STEP_NAME || step->type == SF_STEP_QUOTED;
     if (*at != (is_member ? '{' : '[')) {
         walk->out->has_absent = true;
         walk->out->has_null |= *at == 'n';
         return sf_json_skip_value(at);
     }
-    return step.type == SF_STEP_ANY ? collect_elements(walk, at, path)
-                                    : collect_one(walk, at, &step, path);
+    return step->type == SF_STEP_ANY ? collect_elements(walk, at, step)
+                                     : collect_one(walk, at, step);
+}
+
+/* Collect the values at `path` in the value at `at`. The path is parsed once for all elements. */
+static void collect_path(struct walk *walk, const char *at, struct sf_text path) {
+    struct sf_step steps[SF_MAX_STEPS];
+    size_t n = 0;
+    do {
+        steps[n++] = sf_path_next(&path);
+    } while (path.bytes > 0 && n < SF_MAX_STEPS);
+    walk->end = steps + n;
+    (void)collect(walk, at, steps);
+    walk->end = NULL;
 }
 
 /* ---- fields ----------------------------------------------------------------------------------------------------- */
@@ -182,7 +192,7 @@ static void collect_field(struct sf_message *message, uint32_t slot, struct walk
     walk->out->is_list = list != NULL && *list == '[';
     walk->out->has_absent = !walk->out->is_list;
     if (walk->out->is_list) {
-        (void)collect(walk, list, path);
+        collect_path(walk, list, path);
     }
     message->elements->n_values += walk->out->n;
 }
@@ -230,7 +240,7 @@ void sf_elements_select(struct sf_message *message, uint32_t slot, uint32_t cont
     struct sf_elements one = {.values = &message->values[slot], .texts = &message->texts[slot]};
     struct walk walk = {.json = json, .out = &one};
     if (at != NULL) {
-        (void)collect(&walk, at, from_selector((struct sf_text){field->text, field->bytes}));
+        collect_path(&walk, at, from_selector((struct sf_text){field->text, field->bytes}));
     }
     if (one.n == 0) {
         message->values[slot] = sf_value_absent();

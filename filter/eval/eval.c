@@ -31,7 +31,9 @@ static bool are_equal(struct sf_message *message, uint32_t left, uint32_t right)
             return sf_number_compare(a, b) == SF_EQUAL;
         }
     }
-    return sf_text_equal(sf_message_text(message, left), sf_message_text(message, right));
+    /* The lengths come first, because sf_message_text may have to convert a long text to another case. */
+    return message->values[left].bytes == message->values[right].bytes &&
+           sf_text_equal(sf_message_text(message, left), sf_message_text(message, right));
 }
 
 static unsigned test_fields(const struct sf_instruction *ip, struct sf_message *message,
@@ -153,22 +155,31 @@ static unsigned equal_truths(const struct sf_instruction *ip, const uint8_t *tru
     return is_unknown ? (unsigned)SF_HAS_UNKNOWN : sf_bits_of(left == right, ip);
 }
 
+static enum sf_truth run(const struct sf_instruction *ip, uint64_t bits, struct sf_message *message,
+                         struct registers *registers);
+
+static enum sf_truth run_for_one(const struct sf_instruction *each, struct sf_message *message,
+                                 struct registers *registers) {
+    return each->reads_registers ? run(each + 1, 0, message, registers)
+                                 : sf_run_fast(each + 1, message);
+}
+
 /* Whether the condition after `each` holds for any element of its list. */
-static enum sf_truth run_for_elements(const struct sf_instruction *each,
-                                      struct sf_message *message) {
+static enum sf_truth run_for_elements(const struct sf_instruction *each, struct sf_message *message,
+                                      struct registers *registers) {
     const uint32_t slot = each->other_slot;
     struct sf_elements *list = sf_elements_read(message, slot);
     enum sf_truth truth = list->is_cut ? SF_UNKNOWN : SF_FALSE;
     for (uint32_t i = 0; i < list->n && truth != SF_TRUE; i++) {
         message->values[slot] = list->values[i];
         message->texts[slot] = list->texts[i];
-        enum sf_truth own = sf_run_fast(each + 1, message);
+        enum sf_truth own = run_for_one(each, message, registers);
         list->values[i] = message->values[slot]; /* it may have been converted */
         truth = own == SF_FALSE ? truth : own;
     }
     message->values[slot] = sf_value_absent();
     if (list->has_absent && truth != SF_TRUE) {
-        enum sf_truth own = sf_run_fast(each + 1, message);
+        enum sf_truth own = run_for_one(each, message, registers);
         truth = own == SF_FALSE ? truth : own;
     }
     return truth;
@@ -192,10 +203,9 @@ static uint64_t end_group(const struct sf_instruction *ip, uint64_t bits,
                : bits >> 2;
 }
 
-enum sf_truth sf_run_from(const struct sf_instruction *ip, uint64_t bits,
-                          struct sf_message *message) {
-    struct registers registers;
-    struct sf_number *numbers = registers.numbers;
+static enum sf_truth run(const struct sf_instruction *ip, uint64_t bits, struct sf_message *message,
+                         struct registers *registers) {
+    struct sf_number *numbers = registers->numbers;
     for (;;) {
         switch ((enum sf_opcode)ip->opcode) {
         /* conditions */
@@ -225,18 +235,18 @@ enum sf_truth sf_run_from(const struct sf_instruction *ip, uint64_t bits,
             bits |= test_known(ip, message, numbers[ip->left].kind != SF_NUMBER_NONE);
             break;
         case SF_OP_EQUAL_TRUTHS:
-            bits |= equal_truths(ip, registers.truths);
+            bits |= equal_truths(ip, registers->truths);
             break;
         case SF_OP_IS_KNOWN:
-            bits |= test_known(ip, message, registers.truths[ip->left] != SF_UNKNOWN);
+            bits |= test_known(ip, message, registers->truths[ip->left] != SF_UNKNOWN);
             break;
         case SF_OP_HOLDS:
-            bits |= registers.truths[ip->left] == SF_UNKNOWN
+            bits |= registers->truths[ip->left] == SF_UNKNOWN
                         ? (unsigned)SF_HAS_UNKNOWN
-                        : sf_bits_of(registers.truths[ip->left], ip);
+                        : sf_bits_of(registers->truths[ip->left], ip);
             break;
         case SF_OP_JOIN:
-            bits = (ip->is_first ? bits & ~UINT64_C(3) : end_group(ip, bits, &registers)) |
+            bits = (ip->is_first ? bits & ~UINT64_C(3) : end_group(ip, bits, registers)) |
                    sf_bits_of_nested(bits & 3);
             break;
         /* everything else continues with the next instruction */
@@ -266,16 +276,16 @@ enum sf_truth sf_run_from(const struct sf_instruction *ip, uint64_t bits,
             ip++;
             continue;
         case SF_OP_EACH:
-            registers.truths[ip->result] = (uint8_t)run_for_elements(ip, message);
+            registers->truths[ip->result] = (uint8_t)run_for_elements(ip, message, registers);
             ip += ip->jump;
             continue;
         case SF_OP_BEGIN:
-            bits = begin_group(ip, bits, &registers);
+            bits = begin_group(ip, bits, registers);
             ip++;
             continue;
         case SF_OP_STORE:
-            registers.truths[ip->result] = (uint8_t)sf_truth_at_end(ip, bits);
-            bits = end_group(ip, bits, &registers);
+            registers->truths[ip->result] = (uint8_t)sf_truth_at_end(ip, bits);
+            bits = end_group(ip, bits, registers);
             ip++;
             continue;
         case SF_OP_RETURN:
@@ -286,6 +296,12 @@ enum sf_truth sf_run_from(const struct sf_instruction *ip, uint64_t bits,
         }
         ip += ip->jump != 0 && (bits & SF_DECIDED) != 0 ? ip->jump : 1;
     }
+}
+
+enum sf_truth sf_run_from(const struct sf_instruction *ip, uint64_t bits,
+                          struct sf_message *message) {
+    struct registers registers;
+    return run(ip, bits, message, &registers);
 }
 
 enum sf_truth sf_run(const struct sf_program *program, struct sf_message *message) {

@@ -58,6 +58,23 @@ static void test_a_comparison_holds_for_any_element(void) {
     check_rows(rows, N_ROWS(rows));
 }
 
+static void test_each_element_meets_the_same_computed_operands(void) {
+    static const char payload[] =
+        "{\"n\":[1,null,7,12],\"f\":[false,true],\"g\":[true,true],\"x\":3,\"s\":\"ab\"}";
+    static const struct row rows[] = {
+        {"sql:.n[*] = .x * 4", payload, SF_TRUE},
+        {"sql:.x * 4 < .n[*]", payload, SF_UNKNOWN},
+        {"sql:.n[*] BETWEEN .x * (.x - 1) AND .x * (.x - (.x - 3))", payload, SF_TRUE},
+        {"sql:.x * 2 BETWEEN .n[*] AND .x - 1", payload, SF_FALSE},
+        {"sql:.x * 3 BETWEEN -.x AND .n[*]", payload, SF_TRUE},
+        {"sql:.f[*] = (.s LIKE 'a_')", payload, SF_TRUE},
+        {"sql:((.x > 1) = (.x > 5)) = .g[*]", payload, SF_FALSE},
+        {"sql:(.x > 5) = (.g[*] <> ((.x > 1) = (.x > 2)))", payload, SF_TRUE},
+        {"sql:.g[*] = (.y > 1)", payload, SF_UNKNOWN},
+    };
+    check_rows(rows, N_ROWS(rows));
+}
+
 static void test_negations_hold_for_no_element(void) {
     static const struct row rows[] = {
         {"sql:.z[*] <> 'porch'", "{\"z\":[\"yard\",\"porch\"]}", SF_FALSE},
@@ -298,6 +315,7 @@ static void test_many_lists_in_one_message(void) {
 int main(int argc, char **argv) {
     static const struct test_case cases[] = {
         TEST(test_a_comparison_holds_for_any_element),
+        TEST(test_each_element_meets_the_same_computed_operands),
         TEST(test_negations_hold_for_no_element),
         TEST(test_an_empty_list_has_no_element_and_without_a_list_nothing_is_known),
         TEST(test_an_element_is_chosen_by_its_name),
