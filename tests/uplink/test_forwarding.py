@@ -156,6 +156,28 @@ def test_the_edge_restarts_while_a_message_is_on_its_way() -> None:
     assert uplink.payloads() in (numbers(5), ['0', *numbers(5)]), 'only the first may come twice'
 
 
+def test_a_message_from_before_a_crash_does_not_acknowledge_a_later_one() -> None:
+    """The edge gives both the same packet identifier."""
+    edge, uplink, cloud = start()
+    edge.save()
+    cloud.process.send_signal(signal.SIGSTOP)
+    line = len(edge.log.lines)
+    edge.publish('before')
+    edge.log.await_line('Sending PUBLISH to uplink', line)
+    edge.client.ping()
+    edge.stop(signal.SIGKILL)
+    uplink.log.await_line('cannot connect to the edge')
+    line = len(edge.log.lines)
+    edge.start()
+    edge.publish('after')
+    uplink.log.await_line('connected to the edge', times=2)
+    cloud.process.send_signal(signal.SIGCONT)
+    expect(uplink.payloads(), ['before', 'after'])
+    edge.stop()
+    acknowledged = [text.partition('Mid: ')[2] for text in edge.log.having('Received PUBACK from uplink', line)]
+    expect(acknowledged.count(acknowledged[0]), 1)
+
+
 def test_an_edge_that_has_lost_the_session() -> None:
     edge, uplink, _ = start()
     edge.stop(signal.SIGKILL)
