@@ -23,6 +23,14 @@ PROGRAM = manual.example('workers-program')
 STARTS = manual.example('workers-start').splitlines()
 CHANGE = manual.example('workers-change')
 LEAVE, END_SESSION = manual.examples('workers-remove')
+BAD_JOB = '{"amount":666}'
+THROWING = PROGRAM.replace('console.log(job)', f"if (job === '{BAD_JOB}') throw new Error('bad job'); console.log(job)")
+# Its first job lasts until SIGUSR2, and the others never end. It then publishes "over", behind any PUBACK.
+SLOW = PROGRAM.replace('console.log(job)', 'console.log(job); await new Promise((end) => (globalThis.end ??= end))')
+SLOW += """process.on('SIGUSR2', () => {
+    end();
+    setImmediate(() => (client.publish('over', 'over'), console.error('over')));
+});"""
 
 skip_without('node')
 if not MODULES.exists():
@@ -32,14 +40,15 @@ if not MODULES.exists():
 class Site(Process):
     """The broker, a publisher, and the jobs that all workers have printed."""
 
-    def __init__(self):
+    def __init__(self, more_lines=''):
         self.folder, self.port, self.log, self.done = new_folder(), new_port(), Log(), Log()
-        self.n_orders = 0
+        self.n_orders, self.more_lines = 0, more_lines
         self.start()
 
     def start(self):
         lines = re.sub(r'/usr/\S+', os.environ['TEST_PLUGIN'], manual.example('configuration-loading'))
         lines += manual.example('workers-settings').replace('/var/lib/mosquitto', str(self.folder))
+        lines += self.more_lines
         broker = Mosquitto(self.folder, f'{lines}listener {self.port} 127.0.0.1\nallow_anonymous true\n')
         self.watch(broker, broker.stdout)
         assert broker.has_started, broker.log
@@ -54,17 +63,24 @@ class Site(Process):
         self.stop()
         self.start()
 
-    def crash_after_a_save(self):
+    def save(self):
         start = len(self.log.lines)
         self.process.send_signal(signal.SIGUSR1)
         self.log.await_line('Saving in-memory database', start)
         self.shop.ping()
+
+    def crash_after_a_save(self):
+        self.save()
         self.stop(signal.SIGKILL)
         self.start()
 
     def run(self, command):
-        arguments = [*shlex.split(command), '-h', '127.0.0.1', '-p', str(self.port)]
-        subprocess.run(arguments, env=os.environ | {'PATH': PATH}, check=True, timeout=PATIENCE_S)
+        arguments = ['sh', '-c', f'exec {command.strip()} -h 127.0.0.1 -p {self.port}']
+        subprocess.run(arguments, cwd=self.folder, env=os.environ | {'PATH': PATH}, check=True, timeout=PATIENCE_S)
+
+    def collect_failures(self, until):
+        self.run(f'{manual.example("workers-failures").strip()} {until}')
+        return (self.folder / 'failed.log').read_text().splitlines()
 
     def publish(self, payload):
         self.shop.ping(mqtt.publication('orders', payload.encode(), [], qos=1))
@@ -162,7 +178,7 @@ def test_a_dead_worker_keeps_its_turns_until_it_is_removed(site, interrupt):
     Worker(site, STARTS[2]).stop(signal.SIGKILL)
     interrupt(site)
     jobs = site.order(60)
-    leaver = Worker(site, LEAVE)
+    leaver = Worker(site, LEAVE, answer='w3 has left')
     later = site.order(30)
     site.await_only(jobs | later)
     assert leaver.jobs and leaver.jobs <= jobs
@@ -182,12 +198,56 @@ def test_a_member_that_wants_every_job_survives_a_restart(site):
     site.await_only({'any job\n'})
 
 
-def test_a_job_that_throws_comes_again(site):
-    failing = Worker(site, STARTS[0], PROGRAM.replace('console.log(job)', 'throw new Error(job)'))
-    jobs = site.order(3)
-    assert failing.process.wait(PATIENCE_S) == 1
+def test_a_failed_job_is_kept_and_blocks_nothing(site):
+    site.collect_failures('-E')
+    Worker(site, STARTS[0], THROWING)
+    site.publish(BAD_JOB)
+    site.await_only(site.order(3))
+    assert site.collect_failures('-C 1') == [BAD_JOB]
+
+
+def test_a_failed_job_stays_queued_if_its_publish_is_denied(tmp_path):
+    (tmp_path / 'acl').write_text('topic orders\n')
+    site = Site(f'acl_file {tmp_path}/acl\n')
+    worker = Worker(site, STARTS[0], THROWING)
+    site.publish(BAD_JOB)
+    assert worker.process.wait(PATIENCE_S) == 1
+    worker.log.await_line('Not authorized')
     Worker(site, STARTS[0])
+    site.await_only({BAD_JOB + '\n'})
+
+
+@pytest.mark.parametrize('ends_offline', [True, False])
+def test_a_job_from_before_a_crash_does_not_acknowledge_a_later_one(ends_offline):
+    site = Site('log_type all\n')
+    worker = Worker(site, STARTS[0], SLOW)
+    site.save()
+    jobs = site.order(1)
     site.await_only(jobs)
+    site.stop(signal.SIGKILL)
+    worker.log.await_line('ECONNREFUSED')
+    if ends_offline:
+        worker.process.send_signal(signal.SIGUSR2)
+        worker.log.await_line('over')
+    worker.process.send_signal(signal.SIGSTOP)
+    site.start()
+    [later] = site.order(1)  # it gets the packet identifier of the first
+    worker.process.send_signal(signal.SIGCONT)
+    site.done.await_line(later)
+    worker.process.send_signal(signal.SIGUSR2)
+    site.log.await_line('Received PUBLISH from w1')
+    assert not site.log.having('Received PUBACK from w1')
+
+    worker.stop(signal.SIGKILL)
+    Worker(site, STARTS[0])
+    site.done.await_line(later, times=2)
+
+
+def test_leaving_under_a_wrong_name_says_so(site):
+    Worker(site, STARTS[2]).stop()
+    Worker(site, LEAVE.replace('w3', 'w33'), answer='w33 was not a member')
+    Worker(site, LEAVE, answer='w3 has left').stop()
+    Worker(site, LEAVE, answer='w3 was not a member')
 
 
 def test_a_refused_filter_stops_the_worker(site):
