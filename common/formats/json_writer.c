@@ -143,6 +143,47 @@ static bool add_short_real(struct json_writer *out, double number, bool is_float
     return false;
 }
 
+/* Add the same text as add_long_real, several times faster, for a double that needs no exponent. Both neighbours of the
+ * double must be equally far away. That holds except for powers of two, which add_short_real takes.
+ * false: nothing was added. */
+static bool add_plain_double(struct json_writer *out, double number) {
+#ifdef __SIZEOF_INT128__
+    enum { FRACTION_BITS = DBL_MANT_DIG - 1, EXPONENT_BIAS = DBL_MAX_EXP - 1 };
+    if (number < 1e-4 || number >= 1e15) {
+        return false;
+    }
+    uint64_t bits;
+    memcpy(&bits, &number, sizeof bits);
+    const uint64_t leading_bit = UINT64_C(1) << FRACTION_BITS;
+    const unsigned shift = EXPONENT_BIAS + FRACTION_BITS - (unsigned)(bits >> FRACTION_BITS);
+    /* Fixed point: scaled / one is exactly number * 10^decimals, and the neighbours are at scaled ± gap. 17 digits
+     * always suffice, so there are at most 20 decimals, and `scaled` stays below 2^120. */
+    const __uint128_t one = (__uint128_t)1 << shift;
+    const __uint128_t least_with_15_digits = one * UINT64_C(100000000000000);
+    __uint128_t scaled = leading_bit + bits % leading_bit;
+    __uint128_t gap = 1;
+    for (int decimals = 0;; decimals++, scaled *= 10, gap *= 10) {
+        if (scaled < least_with_15_digits) {
+            continue;
+        }
+        uint64_t digits = (uint64_t)(scaled >> shift);
+        const __uint128_t rest = scaled & (one - 1);
+        const bool rounds_up = 2 * rest + digits % 2 > one; /* a tie goes to the even digit */
+        const __uint128_t error = rounds_up ? one - rest : rest;
+        if (2 * error < gap) {
+            for (digits += rounds_up; decimals > 0 && digits % 10 == 0; decimals--) {
+                digits /= 10;
+            }
+            add_decimal(out, digits, decimals);
+            return true;
+        }
+    }
+#else
+    (void)out, (void)number;
+    return false;
+#endif
+}
+
 static void add_long_real(struct json_writer *out, double number, bool is_float) {
     char text[NUMBER_BYTES];
     int digits = is_float ? FLT_DIG : DBL_DIG;
@@ -170,7 +211,10 @@ void writer_add_real(struct json_writer *out, double number, bool is_float) {
         writer_add(out, "-");
         number = -number;
     }
-    if (!add_short_real(out, number, is_float)) {
+    if (add_short_real(out, number, is_float)) {
+        return;
+    }
+    if (is_float || !add_plain_double(out, number)) {
         add_long_real(out, number, is_float);
     }
 }

@@ -9,6 +9,13 @@ test('formats-sparkplug',
     timeout: 120,
 )
 
+test('formats-doubles',
+    executable('test_doubles', 'test_doubles.c', dependencies: [test_support_dep, formats_dep, m_dep]),
+    suite: 'unit',
+    protocol: 'tap',
+    timeout: 120,
+)
+
 node = find_program('node', required: false)
 if node.found()
     test('formats-peer', node,
