@@ -185,8 +185,7 @@ static bool is_negative(struct sf_number number) {
     return number.digits[0] == '-';
 }
 
-/* Without the sign and the zeros at the start. */
-static struct sf_text digits_of(struct sf_number number) {
+struct sf_text sf_digits_of(struct sf_number number) {
     struct sf_text digits = {number.digits, number.n_digits};
     while (digits.data[0] == '-' || digits.data[0] == '0') {
         digits.data++;
@@ -196,8 +195,8 @@ static struct sf_text digits_of(struct sf_number number) {
 }
 
 enum sf_relation sf_digits_compare(struct sf_number left, struct sf_number right) {
-    struct sf_text a = digits_of(left);
-    struct sf_text b = digits_of(right);
+    struct sf_text a = sf_digits_of(left);
+    struct sf_text b = sf_digits_of(right);
     if (is_negative(left) != is_negative(right)) {
         return is_negative(left) ? SF_LESS : SF_GREATER;
     }
@@ -208,7 +207,7 @@ enum sf_relation sf_digits_compare(struct sf_number left, struct sf_number right
 
 double sf_number_to_real(struct sf_number number) {
     if (number.kind == SF_NUMBER_DIGITS) {
-        double real = to_double(digits_of(number), 0);
+        double real = to_double(sf_digits_of(number), 0);
         return is_negative(number) ? -real : real;
     }
     return number.kind == SF_NUMBER_INTEGER ? (double)number.integer : number.real;
@@ -339,7 +338,7 @@ struct sf_number sf_number_remainder(struct sf_number left, struct sf_number rig
 
 /* The lowest 64 bits of a larger integer, such as an unsigned status word with its highest bit set. */
 static uint64_t lowest_bits(struct sf_number number) {
-    const struct sf_text digits = digits_of(number);
+    const struct sf_text digits = sf_digits_of(number);
     uint64_t bits = 0;
     for (size_t i = 0; i < digits.bytes; i++) {
         bits = bits * 10 + (uint64_t)(digits.data[i] - '0');

@@ -105,6 +105,9 @@ static inline enum sf_relation sf_rank_compare(struct sf_rank left, struct sf_ra
                                            : SF_GREATER;
 }
 
+/* Those of SF_NUMBER_DIGITS, without the sign and the zeros at the start. */
+struct sf_text sf_digits_of(struct sf_number number);
+
 /* Both must be SF_NUMBER_DIGITS. */
 enum sf_relation sf_digits_compare(struct sf_number left, struct sf_number right);
 

@@ -185,13 +185,26 @@ void sf_paths_deinit(struct sf_paths *paths) {
     sf_intern_deinit(&paths->steps);
 }
 
+/* Count a step that enters the tree (1) or leaves it (-1). */
+static void count_step(struct sf_paths *paths, struct sf_text step, int change) {
+    const bool has_brackets = step.bytes > 1 && step.data[0] == SF_INDEX_MARK;
+    paths->n_steps[sf_step_shape(step)] += (uint32_t)change;
+    if (has_brackets && sf_is_digit(step.data[1])) {
+        paths->n_indexes += (uint32_t)change;
+    } else if (has_brackets && sf_is_selector_start(step.data[1])) {
+        paths->n_selectors += (uint32_t)change;
+    }
+}
+
 /* Get a reference to a step, which may be new. */
 static enum sf_status add_step(struct sf_paths *paths, struct sf_text step, uint32_t *path) {
     uint32_t id = 0;
     if (sf_intern_acquire_in(&paths->steps, *path, step, &id) != SF_OK) {
         return SF_E_NOMEM;
     }
-    paths->n_steps[sf_step_shape(step)] += sf_intern_at(&paths->steps, id)->n_references == 1;
+    if (sf_intern_at(&paths->steps, id)->n_references == 1) {
+        count_step(paths, step, 1);
+    }
     *path = id + SF_FIRST_PATH;
     return SF_OK;
 }
@@ -201,8 +214,10 @@ static void release_steps(struct sf_paths *paths, uint32_t path) {
     while (path != SF_ROOT) {
         const struct sf_interned *step = sf_paths_at(paths, path);
         uint32_t before = step->scope;
-        size_t shape = sf_step_shape((struct sf_text){step->text, step->bytes});
-        paths->n_steps[shape] -= sf_intern_release(&paths->steps, path - SF_FIRST_PATH);
+        if (step->n_references == 1) {
+            count_step(paths, (struct sf_text){step->text, step->bytes}, -1);
+        }
+        (void)sf_intern_release(&paths->steps, path - SF_FIRST_PATH);
         path = before;
     }
 }

@@ -89,6 +89,8 @@ struct sf_paths {
      * read. */
     struct sf_intern steps;
     uint32_t n_steps[SF_N_SHAPES];
+    uint32_t n_indexes;   /* steps like [5] */
+    uint32_t n_selectors; /* steps like [id:7] */
 };
 
 void sf_paths_init(struct sf_paths *paths, const uint64_t key[2]);
