@@ -5,9 +5,12 @@
  * removes the subscription without an event if a plugin denies it.
  *
  * Other plugins must see the name of a share group as the client wrote it, not the name that it has in the broker
- * because of its filter (sections.h). So until the check is over, the tree has the client's text, and the client is
- * also a member of the group with that name. If a plugin denies it, the broker removes that membership, and we see that
- * it is gone.
+ * because of its filter (sections.h). So we overwrite the text with the client's. Until the check is over, the client
+ * is also a member of the group with that name. If a plugin denies it, the broker removes that membership, and we see
+ * that it is gone.
+ *
+ * The text is never written back, because the broker may free it before our next event. The subscription stays in its
+ * group all the same (docs/broker.md, F111).
  *
  * The number of the client's subscriptions shows which ones the broker has kept. Asking the broker would make it search
  * all subscribers of each topic filter, for each client of a fleet (docs/broker.md, F76).
@@ -42,10 +45,10 @@ struct kicks {
 /* The broker asks whether a kicked client may keep the subscription `text`, which is in its tree. */
 void kicks_check(struct kicks *kicks, struct store *store, const struct mosquitto *client, const char *text);
 
-/* The client has been disconnected: restore the tree, and mark the subscriptions that were denied. */
+/* The client has been disconnected: remove the added memberships, and mark the subscriptions that were denied. */
 void kicks_end(struct kicks *kicks, struct store *store, const struct mosquitto *client);
 
-/* Another event came before kicks_end: mark what was denied, but do not write into the tree, which may have changed. */
+/* Another event came before kicks_end: do the same for all kicked clients. */
 void kicks_forget(struct kicks *kicks, struct store *store);
 
 #endif

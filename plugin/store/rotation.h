@@ -27,6 +27,10 @@ static inline void rotation_count(struct sections *sections, struct subscription
     }
 }
 
+/* Add a member that the plugin has taken out of its group. If that fails, the other members get its jobs until a later
+ * event adds it. Can be called while the broker delivers a message. */
+void rotation_add_again(struct sections *sections, struct subscription *member);
+
 /* Move a member in each group of sections.to_shuffle. Call this at each event that cannot come in the middle of a
  * delivery, when no session is unsure. */
 void rotation_shuffle(struct sections *sections);

@@ -6,10 +6,11 @@ scarce_memory = shared_module('scarce_memory', 'scarce_memory.c',
     objects: plugin_module.extract_all_objects(recursive: false),
     dependencies: plugin_parts_dep,
     gnu_symbol_visibility: 'hidden',
-    link_args: '-Wl,--wrap=mosquitto_subscription_add,--wrap=mosquitto_subscription_delete,--wrap=rotation_shuffle',
+    link_args: ['-Wl,--wrap=mosquitto_subscription_add,--wrap=mosquitto_subscription_delete',
+        '-Wl,--wrap=rotation_shuffle,--wrap=parking_settle'],
 )
 
-foreach name : ['restarts', 'random_restarts', 'turns', 'random_turns', 'versions']
+foreach name : ['restarts', 'random_restarts', 'turns', 'random_turns', 'offline', 'skip', 'random_skip', 'logins', 'versions']
     test('groups-' + name, pytest,
         args: files('test_' + name + '.py'),
         env: promises_env + {

@@ -5,9 +5,12 @@
  *     FAILED_ADDITIONS=3   after every fifth move (rotation.h), adding that member fails three times
  *     FAILED_WITNESSES=3   the first three additions of a witness fail
  *     FAILED_MEMBERS=3     the first three additions of a member to the group for its filter fail
+ *     FAILED_UNPARKINGS=3  adding a member that was parked (parking.h) fails three times
  *     AT_MEMORY_LIMIT=1    moves have 0 to 800 bytes of the broker's memory_limit
+ *     BYTES_TO_PARK=100    parking_settle has 100 bytes of it, unless the file "enough-memory" exists
  */
 #include "plugin/broker/broker.h"
+#include "plugin/store/parking.h"
 #include "plugin/store/rotation.h"
 #include "plugin/store/subscription_text.h"
 #include "plugin/store/witnesses.h"
@@ -15,12 +18,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 __typeof__(mosquitto_subscription_add) __real_mosquitto_subscription_add,
     __wrap_mosquitto_subscription_add;
 __typeof__(mosquitto_subscription_delete) __real_mosquitto_subscription_delete,
     __wrap_mosquitto_subscription_delete;
 __typeof__(rotation_shuffle) __real_rotation_shuffle, __wrap_rotation_shuffle;
+__typeof__(parking_settle) __real_parking_settle, __wrap_parking_settle;
 
 enum { MAX_BLOCKS = 256 };
 
@@ -36,12 +41,19 @@ static long setting(const char *name) {
     return value == NULL ? 0 : strtol(value, NULL, 10);
 }
 
+static void plan_failures(const char *client, const char *text, long n) {
+    snprintf(failing.client, sizeof failing.client, "%s", client);
+    snprintf(failing.text, sizeof failing.text, "%s", text);
+    failing.n_left = n;
+}
+
 int __wrap_mosquitto_subscription_delete(const char *client, const char *text) {
     static unsigned n_moves;
     if (is_shuffling && ++n_moves % 5 == 0) {
-        snprintf(failing.client, sizeof failing.client, "%s", client);
-        snprintf(failing.text, sizeof failing.text, "%s", text);
-        failing.n_left = setting("FAILED_ADDITIONS");
+        plan_failures(client, text, setting("FAILED_ADDITIONS"));
+    } else if (share_is_parked(text)) {
+        plan_failures(client, text, setting("FAILED_UNPARKINGS"));
+        share_write_unparked(failing.text);
     }
     return __real_mosquitto_subscription_delete(client, text);
 }
@@ -92,6 +104,17 @@ void __wrap_rotation_shuffle(struct sections *sections) {
     if (sections->to_shuffle != NULL) {
         fputs("a member is left out\n", stderr);
     }
+    while (n_blocks > 0) {
+        mosquitto_free(blocks[--n_blocks]);
+    }
+}
+
+void __wrap_parking_settle(struct parking *parking) {
+    void *blocks[MAX_BLOCKS];
+    const size_t spared_bytes = (size_t)setting("BYTES_TO_PARK");
+    const bool is_scarce = spared_bytes > 0 && access("enough-memory", F_OK) != 0;
+    size_t n_blocks = is_scarce ? take_memory(blocks, spared_bytes) : 0;
+    __real_parking_settle(parking);
     while (n_blocks > 0) {
         mosquitto_free(blocks[--n_blocks]);
     }

@@ -1,22 +1,27 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Upgrading from 1.11.0, the last version that restores no share groups, and going back to it."""
+"""Upgrading, and going back: to 1.11.0, which restores no share groups, and to 1.12.0, which parks no members."""
 
 import os
 
 import builds
 import pytest
-from work_queue import GROUP, PLUGIN, UNSHARED, WorkQueue
+from process import STORES
+from work_queue import GROUP, PLUGIN, SKIP, UNSHARED, WorkQueue
+
+
+def plugin_of(commit):
+    try:
+        return builds.build(commit).plugin
+    except builds.MissingCommit as missing:
+        if 'CI' in os.environ:
+            raise
+        pytest.skip(str(missing))
 
 
 @pytest.fixture(scope='module')
 def old():
     """TEST_OLD can name the commit of an earlier version."""
-    try:
-        return builds.build(os.environ.get('TEST_OLD', 'bf9c8c5d')).plugin
-    except builds.MissingCommit as missing:
-        if 'CI' in os.environ:
-            raise
-        pytest.skip(str(missing))
+    return plugin_of(os.environ.get('TEST_OLD', 'bf9c8c5d'))
 
 
 def test_an_upgrade_ends_the_groups_and_names_their_members(old):
@@ -42,3 +47,18 @@ def test_a_group_that_was_left_under_the_old_version_stays_left(old):
         queue.worker('w', GROUP).unsubscribe(GROUP)
         queue.switch_to(PLUGIN)
         assert queue.is_group_empty()
+
+
+@pytest.mark.parametrize('store', STORES)
+@pytest.mark.parametrize('crashes', [False, True])
+def test_going_back_with_parked_members(store, crashes):
+    plugin = plugin_of('0792dba8')
+    with WorkQueue(SKIP, store=store) as queue:
+        queue.worker('live', GROUP)
+        queue.worker('dead', GROUP).leave()
+        queue.save()
+        queue.template = queue.template.replace(SKIP, '')
+        queue.use(plugin)
+        queue.restart(crashes)
+        queue.send_jobs()
+        assert queue.queued('live') == queue.queued('dead') == 5

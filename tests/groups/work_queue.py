@@ -4,6 +4,7 @@
 import json
 import os
 import signal
+import socket
 import struct
 
 import mqtt
@@ -13,10 +14,14 @@ from process import Broker
 PLUGIN = os.environ['TEST_PLUGIN']
 SCARCE_MEMORY = os.environ['TEST_SCARCE_MEMORY']
 COMMANDS = f"plugin {os.environ['TEST_PLUGINS_DIR']}/test_command.so\n"
+CONTROL = 'plugin_opt_control true\n'
+SKIP = 'plugin_opt_offline_members skip\n'
 UNSHARED = 'orders?.amount>100'
 GROUP = '$share/workers/' + UNSHARED
 UNFILTERED = '$share/workers/orders'
 TENANTS = [{'name': 'tenants', 'topic': '#', 'read': '.tenant = $username'}]
+JOBS = list(range(10))  # those of send_jobs
+WILL = ('orders', b'{"n":-1,"amount":500}', 1, 0)
 
 
 def seeds(n):
@@ -52,12 +57,22 @@ class Worker(Connection):
         self.disconnect(self.expiry_s)
         self.socket.close()
 
+    def drop(self):
+        """Lose the connection, and wait until the broker knows."""
+        self.socket.shutdown(socket.SHUT_WR)
+        while self.socket.recv(1 << 16):
+            pass
+
+    def command(self, text):
+        """See tests/broker/plugins/command.c."""
+        self.ping(mqtt.publication('$CONTROL/test/v1', text.encode()))
+
 
 class WorkQueue(Broker):
     """`lines` follow those of the plugin. With `rules`, it has a config_file."""
 
-    def __init__(self, lines='', rules=None, plugin=PLUGIN, store='mosquitto.db', user='ann'):
-        super().__init__('max_queued_messages 0\nPLUGIN\n' + lines, store)
+    def __init__(self, lines='', rules=None, plugin=PLUGIN, store='mosquitto.db', user='ann', **options):
+        super().__init__('max_queued_messages 0\nPLUGIN\n' + lines, store, **options)
         self.user = user  # of clients that name no other
         self.template = self.configuration.replace(f'acl_file {self.folder}/acl\n', '')
         self.workers = []  # keeps their sockets open
@@ -127,6 +142,10 @@ class WorkQueue(Broker):
     def save(self):
         self.signal(signal.SIGUSR1)
 
+    def reload(self, rules):
+        self.set_rules(rules)
+        self.signal(signal.SIGHUP)
+
     def freeze(self):
         """Until the next publish, so that the broker reads everything in one round."""
         self.process.send_signal(signal.SIGSTOP)
@@ -141,6 +160,14 @@ class WorkQueue(Broker):
         for text in subscriptions:
             worker.subscribe(text, qos)
         return worker
+
+    def add_offline(self, n, text=GROUP, **options):
+        """Returns the names of the new members."""
+        names = [f'offline{i}' for i in range(n)]
+        for name in names:
+            self.worker(name, text, **options).leave()
+        self.settle()
+        return names
 
     def publish(self, payloads, topic='orders', qos=1, run=20, retain=False):
         """In one write. With QoS 2, the PUBRELs follow each `run` of messages."""
@@ -157,12 +184,33 @@ class WorkQueue(Broker):
         self.publisher.ping()
 
     def command(self, text):
-        """See tests/broker/plugins/command.c."""
-        self.publisher.ping(mqtt.publication('$CONTROL/test/v1', text.encode()))
+        self.publisher.command(text)
+
+    def control(self, command, **arguments):
+        """The data of the answer. This needs the line CONTROL."""
+        topic = '$CONTROL/subscription-filter/v1'
+        operator = self.worker('operator', topic + '/response', expiry_s=0)
+        operator.ping(mqtt.publication(topic, json.dumps({'commands': [{'command': command, **arguments}]}).encode()))
+        while not operator.inbox:
+            operator.read()
+        operator.leave()
+        return json.loads(operator.inbox[0].payload)['responses'][0].get('data')
 
     def send_jobs(self, n=10, topic='orders'):
         """As many orders follow that are not jobs."""
         self.publish(orders('1' * n + '0' * n), topic)
+
+    def collect(self, *workers):
+        """Take the jobs of these workers. For a name, resume that session meanwhile."""
+        resumed = {name: self.worker(name) for name in workers if isinstance(name, str)}
+        numbers = sorted(number for worker in workers for number in resumed.get(worker, worker).numbers())
+        for worker in resumed.values():
+            worker.leave()
+        return numbers
+
+    def deal(self, *workers):
+        self.send_jobs()
+        return self.collect(*workers)
 
     def queued(self, name, **options):
         """Take and count the messages of a session."""

@@ -82,7 +82,7 @@ def open_socket(address: str | int) -> socket.socket:
 class Connection:
     def __init__(
         self,
-        address: str | int,
+        address: str | int | socket.socket,
         name: str,
         user: str,
         window: int = 20,
@@ -91,15 +91,17 @@ class Connection:
         password: str = '',
         clean_start: bool = False,
         packets_after: bytes = b'',  # in the same write as CONNECT
+        keepalive_s: int = 0,
+        will_delay_s: int = 0,
     ):
-        self.socket = open_socket(address)
+        self.socket = open_socket(address) if isinstance(address, str | int) else address
         self.unread = b''
         self.answers: dict[int, bytes] = {}  # the last of each type
         self.inbox: list[Received] = []
         self.releases: list[bytes] = []  # the packet identifiers of unanswered PUBRELs
         properties = mqtt.session_expiry(expiry_s) + struct.pack('!BH', mqtt.RECEIVE_MAXIMUM, window)
         numbered_will = (*will[:3], numbered(will[3])) if will else None
-        body = mqtt.connection(name, user, clean_start, properties, numbered_will, password)
+        body = mqtt.connection(name, user, clean_start, properties, numbered_will, password, keepalive_s, will_delay_s)
         answer = self.ask(packet(mqtt.CONNECT, body) + packets_after, mqtt.CONNACK)
         if answer[1] != 0:
             raise ConnectionError(f'{name} is refused with {answer[1]:#x}')

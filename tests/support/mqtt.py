@@ -8,7 +8,7 @@ from typing import IO
 # The first byte of each packet, with the flags that it must have.
 CONNECT, CONNACK, PUBLISH, PUBACK, PUBREC, PUBREL, PUBCOMP = 0x10, 0x20, 0x30, 0x40, 0x50, 0x62, 0x70
 SUBSCRIBE, SUBACK, UNSUBSCRIBE, UNSUBACK, PINGREQ, PINGRESP, DISCONNECT = 0x82, 0x90, 0xA2, 0xB0, 0xC0, 0xD0, 0xE0
-SUBSCRIPTION_ID, SESSION_EXPIRY, RECEIVE_MAXIMUM, USER_PROPERTY = 0x0B, 0x11, 0x21, 0x26
+SUBSCRIPTION_ID, SESSION_EXPIRY, WILL_DELAY, RECEIVE_MAXIMUM, USER_PROPERTY = 0x0B, 0x11, 0x18, 0x21, 0x26
 
 Properties = Sequence[tuple[str, str]]  # User Properties
 Will = tuple[str, bytes, int, Properties]  # topic, payload, QoS
@@ -34,8 +34,9 @@ def packet(first_byte: int, body: bytes = b'') -> bytes:
     return bytes([first_byte]) + with_length(body)
 
 
-def user_properties(properties: Properties) -> bytes:
-    return with_length(b''.join(bytes([USER_PROPERTY]) + text(name) + text(value) for name, value in properties))
+def user_properties(properties: Properties, others: bytes = b'') -> bytes:
+    pairs = b''.join(bytes([USER_PROPERTY]) + text(name) + text(value) for name, value in properties)
+    return with_length(others + pairs)
 
 
 def session_expiry(seconds: int) -> bytes:
@@ -49,20 +50,23 @@ def connection(
     properties: bytes = b'',
     will: Will | None = None,
     password: str = '',
+    keepalive_s: int = 0,
+    will_delay_s: int = 0,
 ) -> bytes:
-    """The body of a CONNECT without Keep Alive."""
+    """The body of a CONNECT."""
     flags, fields = 2 * clean_start, text(name)
     if will:
         topic, payload, qos, will_properties = will
         flags |= 4 | qos << 3
-        fields += user_properties(will_properties) + text(topic) + binary(payload)
+        delay = struct.pack('!BI', WILL_DELAY, will_delay_s) if will_delay_s else b''
+        fields += user_properties(will_properties, delay) + text(topic) + binary(payload)
     if user:
         flags |= 0x80
         fields += text(user)
     if password:
         flags |= 0x40
         fields += text(password)
-    return text('MQTT') + bytes([5, flags, 0, 0]) + with_length(properties) + fields
+    return text('MQTT') + struct.pack('!BBH', 5, flags, keepalive_s) + with_length(properties) + fields
 
 
 def subscription(topics: Sequence[str], options: int = 0, identifier: int = 0) -> bytes:

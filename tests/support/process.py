@@ -29,7 +29,7 @@ DOWNTIME_MS = 60_002
 
 
 class Broker:
-    def __init__(self, lines: str, store: str, store_lines: str = ''):
+    def __init__(self, lines: str, store: str, store_lines: str = '', has_fixed_date: bool = True):
         """`store_lines` replace those of STORES."""
         self.store = store
         self.temporary = tempfile.TemporaryDirectory(prefix='subfilter-broker-')
@@ -38,7 +38,7 @@ class Broker:
         self.configuration = (CONFIGURATION + lines + (store_lines or STORES[store])).format(
             folder=self.folder, plugins=os.environ['MOSQUITTO_PLUGINS']
         )
-        self.clocks = StoppedClocks(self.folder, has_fixed_date=True)
+        self.clocks = StoppedClocks(self.folder, has_fixed_date)
         self.unread_log = open(self.folder / 'log', 'a+', errors='replace')
 
     def write(self, name: str, text: str) -> None:
