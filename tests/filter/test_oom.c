@@ -31,6 +31,8 @@ static const char *const expressions[] = {
     "$payload.a=1&.a.c>2&.a=x&$payload=%41",
     "sql:.a.l[*].b = 'x' OR [*] BETWEEN 1 AND .a",
     "sql:LOWER(a) = 'x' AND LENGTH(.a) > 9 AND UPPER(b) = LOWER(\"new one\")",
+    "sql:AGE(.t) < 5 OR FLOOR(.\"\".a) = 1 OR a BETWEEN '2026-01-01' AND EPOCH(b) OR '2026-01-01' "
+    "< .u",
     "sql:a > 'x'", /* refused */
     "sql:a = 1 AND new1 = 2 AND (new2 = 3",
     "a=1&b=2&new1",

@@ -84,6 +84,7 @@ bool engine_bind(struct sf_message *message, const struct ref_message *source) {
     if (sf_message_reset(message) != SF_OK) {
         return false;
     }
+    sf_message_set_time(message, REF_NOW_MS);
     for (size_t i = 0; i < source->n_properties; i++) {
         add_property(message, &source->properties[i]);
     }

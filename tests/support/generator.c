@@ -36,6 +36,12 @@ const char *const gen_numbers[GEN_N_NUMBERS] = {
     "3037000500", "4611686018427387904", "2147483648", "1700000000000",
 };
 
+const char *const gen_times[GEN_N_TIMES] = {
+    "1969-12-31T23:59:59.5Z", "1970-01-01 00:00:02", "2024-02-29", "2025-12-31t23:59:60z", " 2026-01-01",
+    "2026-01-01T05:30:02+0530", "2026-01-01T00:00:03", "2025-12-31 23:00:04.5000009-01", "2026-01-01T01:01+01:00",
+    "1767225602.5", "1767225604000", "20260101000000", "2026-02-29", "2026-01-01T00",
+};
+
 static const char *const odd_numbers[] = {
     "9223372036854775808", "-9223372036854775809", "1e400", "99999999999999999999", " 5 ",
     "\t5\r\n", "+5", "-5", "-5.0", "-0", "- 5", "5 5", "0x5", "inf", "nan", "5L", "1_0", "5,5",
@@ -296,7 +302,9 @@ static struct ref_text text_of(const char *text) {
 }
 
 static struct ref_text random_value(uint64_t *state) {
-    switch (test_random(state) % 8) {
+    switch (test_random(state) % 9) {
+    case 8:
+        return text_of(gen_times[test_random(state) % GEN_N_TIMES]);
     case 0:
     case 1:
         return text_of(gen_texts[test_random(state) % GEN_N_TEXTS]);

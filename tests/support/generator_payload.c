@@ -17,6 +17,7 @@ static const struct {
     {"a", true}, {"a", true}, {"b", true}, {"b", true}, {"c", true}, {"and", true}, {"5", true}, {"$x", true},
     {"\xE6\xB8\xA9\xE5\xBA\xA6", true}, {"device-type", false}, {"x.y", false}, {"k=v&", false}, {"q\"q", false},
     {"\"q", false}, {" sp ", false}, {"[0]", false}, {"%41", false}, {"a name of many letters", false},
+    {"", false},
 };
 
 static const char *const numbers[] = {
@@ -76,7 +77,7 @@ static void put_name(struct generator *g, bool is_sql, bool is_like_number) {
     size_t step = gen_chance(g, 60) ? gen_pick(g, 4) : gen_pick(g, COUNT(steps));
     const char *name = steps[step].name;
     if (!is_sql) {
-        put_kv_name(g, name, is_like_number ? "\"5" : "\"");
+        put_kv_name(g, name[0] == '\0' ? "a" : name, is_like_number ? "\"5" : "\"");
     } else if (!steps[step].plain || (is_like_number && name[0] == '5') ||
                gen_spell_chance(g, 15)) {
         put_quoted(g, name);
@@ -182,6 +183,8 @@ static void add_value(struct writer *writer, size_t depth) {
         add_labelled(writer, depth);
     } else if (kind < 2) {
         add(writer, numbers[pick(writer, pick(writer, 2) == 0 ? 6 : COUNT(numbers))]);
+    } else if (kind == 2 && pick(writer, 3) == 0) {
+        add_string(writer, gen_times[pick(writer, GEN_N_TIMES)]);
     } else if (kind < 4) {
         const char *const *pool = pick(writer, 2) == 0 ? gen_texts : gen_numbers;
         add_string(writer, pool[pick(writer, pool == gen_texts ? GEN_N_TEXTS : GEN_N_NUMBERS)]);
@@ -221,7 +224,7 @@ struct ref_text generate_payload(uint64_t *state, char text[GENERATOR_MAX_PAYLOA
         add_value(&writer, 1);
         add(&writer, ",\"b\":");
         add_value(&writer, 1);
-        add(&writer, ", \"c\" : ");
+        add(&writer, pick(&writer, 3) == 0 ? ",\"\":" : ", \"c\" : ");
         add_value(&writer, 1);
         add(&writer, pick(&writer, 20) == 0 ? "" : "}");
     }

@@ -128,7 +128,8 @@ static void put_field(struct generator *g) {
     } else if (gen_chance(g, 5)) {
         put_token(g, gen_level(g));
     } else if (gen_chance(g, 2)) {
-        put_token(g, gen_chance(g, 50) ? "mod" : "BIT"); /* not reserved */
+        static const char *const unreserved[] = {"mod", "BIT", "age", "EPOCH", "floor"};
+        put_token(g, unreserved[gen_pick(g, COUNT(unreserved))]);
     } else if (gen_chance(g, 25)) {
         put_white_space(g, would_join(g, '.'));
         gen_path(g, true);
@@ -195,8 +196,10 @@ static void put_number_primary(struct generator *g) {
         return;
     }
     size_t n = open(g, LEVEL_FACTOR, LEVEL_FACTOR);
-    if (gen_chance(g, 8)) {
-        put_function(g, "LENGTH");
+    if (gen_chance(g, 20)) {
+        static const char *const functions[] = {"LENGTH", "FLOOR", "EPOCH", "AGE"};
+        /* a rule for reading cannot have AGE */
+        put_function(g, functions[gen_pick(g, COUNT(functions) - g->is_rule)]);
     } else {
         put_unsigned(g);
     }
@@ -335,12 +338,24 @@ static void put_equality(struct generator *g, enum level place) {
     close(g, n);
 }
 
+/* An operand beside a quoted time. Some are invalid there. */
+static void put_time(struct generator *g) {
+    if (gen_chance(g, 20)) {
+        put_function(g, gen_chance(g, 90) ? "EPOCH" : "FLOOR");
+    } else if (gen_chance(g, 10)) {
+        put_quoted(g, gen_times[gen_pick(g, GEN_N_TIMES)], '\'');
+    } else {
+        put_name(g);
+    }
+}
+
 static void put_ordering(struct generator *g, enum level place) {
     static const char *const ops[] = {"<", "<=", ">", ">="};
     size_t n = open(g, LEVEL_RELATION, place);
-    put_numeric(g, LEVEL_SUM);
+    bool has_times = gen_chance(g, 15);
+    has_times ? put_time(g) : put_numeric(g, LEVEL_SUM);
     put_token(g, ops[gen_pick(g, COUNT(ops))]);
-    put_numeric(g, LEVEL_SUM);
+    has_times ? put_quoted(g, gen_times[gen_pick(g, 9)], '\'') : put_numeric(g, LEVEL_SUM);
     close(g, n);
 }
 
@@ -352,10 +367,15 @@ static void put_negation(struct generator *g) {
 
 static void put_between(struct generator *g, enum level place) {
     size_t n = open(g, LEVEL_RELATION, place);
-    put_numeric(g, LEVEL_SUM);
+    bool has_times = gen_chance(g, 15);
+    has_times ? put_time(g) : put_numeric(g, LEVEL_SUM);
     put_negation(g);
     put_keyword(g, "BETWEEN");
-    if (gen_chance(g, 50)) { /* in order, mostly */
+    if (has_times) {
+        put_quoted(g, gen_times[gen_pick(g, 5)], '\'');
+        put_keyword(g, "AND");
+        gen_chance(g, 30) ? put_time(g) : put_quoted(g, gen_times[3 + gen_pick(g, 6)], '\'');
+    } else if (gen_chance(g, 50)) { /* in order, mostly */
         size_t low = gen_pick(g, 5);
         put_token(g, gen_numbers[low]);
         put_keyword(g, "AND");

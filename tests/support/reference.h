@@ -24,6 +24,9 @@ struct ref_property {
     struct ref_text value;
 };
 
+/* The present for AGE, in milliseconds: 2026-01-01T00:00:05Z. */
+#define REF_NOW_MS INT64_C(1767225605000)
+
 /* A message in tests. All text is borrowed. */
 struct ref_message {
     const struct ref_property *properties;

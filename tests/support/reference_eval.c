@@ -2,6 +2,7 @@
  *
  * Evaluates the tree of the reference. Each question (which text? which number? true?) is a function that asks the
  * children. Properties are looked up by name each time. */
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -238,6 +239,22 @@ static struct ref_number length_of(struct ref_text text) {
     return text.text == NULL ? unknown_number : ref_number_integer(n);
 }
 
+static struct ref_number floor_of(struct ref_number number) {
+    if (!number.known || number.is_integer) {
+        return number;
+    }
+    const double whole = floor(number.real);
+    return fabs(whole) < 0x1p53 ? ref_number_integer((int64_t)whole) : ref_number_real(whole);
+}
+
+static struct ref_number seconds_of(struct ref_text text, bool is_age) {
+    const struct ref_time time = ref_time_parse(text);
+    if (!time.known || (is_age && time.lacks_zone)) {
+        return unknown_number;
+    }
+    return ref_seconds(is_age ? REF_NOW_MS * 1000 - time.us : time.us);
+}
+
 static struct ref_number number_of(const struct context *context, const struct ref_node *node) {
     const struct ref_message *message = context->message;
     switch (node->op) {
@@ -254,6 +271,11 @@ static struct ref_number number_of(const struct context *context, const struct r
                    : ref_number_real((double)message->payload_bytes);
     case REF_OP_LENGTH:
         return length_of(text_of(context, node->left));
+    case REF_OP_FLOOR:
+        return floor_of(number_of(context, node->left));
+    case REF_OP_AGE:
+    case REF_OP_EPOCH:
+        return seconds_of(text_of(context, node->left), node->op == REF_OP_AGE);
     case REF_OP_PLUS:
         return number_of(context, node->left);
     case REF_OP_MINUS:
@@ -290,7 +312,8 @@ bool ref_is_constant(const struct ref_node *node) {
         return true;
     }
     return node->kind == REF_NUMBER && node->op != REF_OP_QOS && node->op != REF_OP_PAYLOAD_BYTES &&
-           node->op != REF_OP_LENGTH && ref_is_constant(node->left) && ref_is_constant(node->right);
+           !ref_is_numeric_function(node->op) && ref_is_constant(node->left) &&
+           ref_is_constant(node->right);
 }
 
 struct ref_number ref_constant(const struct ref_node *node) {

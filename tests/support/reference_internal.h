@@ -28,9 +28,12 @@ enum ref_op {
     REF_OP_PAYLOAD_BYTES,
     REF_OP_RETAIN,
     REF_OP_PAYLOAD, /* steps; none: all of it */
-    REF_OP_LOWER,   /* left; the next two too */
+    REF_OP_LOWER,   /* left; the next five too */
     REF_OP_UPPER,
     REF_OP_LENGTH,
+    REF_OP_FLOOR,
+    REF_OP_AGE,
+    REF_OP_EPOCH,
     REF_OP_STRING,  /* text */
     REF_OP_LITERAL, /* number */
     REF_OP_TRUE,
@@ -72,6 +75,10 @@ enum ref_op {
     REF_OP_TAG,
     REF_OP_TAG_ANY,
 };
+
+static inline bool ref_is_numeric_function(enum ref_op op) {
+    return op >= REF_OP_LENGTH && op <= REF_OP_EPOCH;
+}
 
 /* Of a path into the payload. */
 struct ref_step {
@@ -170,6 +177,17 @@ struct ref_number ref_number_integer(int64_t integer);
 struct ref_number ref_number_real(double real);
 struct ref_number ref_number_arithmetic(enum ref_op op, struct ref_number left,
                                         struct ref_number right);
+
+struct ref_time {
+    bool known;
+    bool is_iso;
+    bool lacks_zone;
+    int64_t us; /* since 1970 */
+};
+
+/* `text` can be missing. */
+struct ref_time ref_time_parse(struct ref_text text);
+struct ref_number ref_seconds(int64_t us);
 
 /* The value of an operand that reads no message: literals, signs, arithmetic. */
 struct ref_number ref_constant(const struct ref_node *node);

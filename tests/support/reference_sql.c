@@ -166,15 +166,17 @@ static struct ref_node *parse_bit(struct ref_parser *parser) {
     return arithmetic(parser, REF_OP_BIT, number, place);
 }
 
-/* LOWER, UPPER or LENGTH, if a parenthesis follows; NULL: it is a name. */
+/* A function such as LOWER, if a parenthesis follows; NULL: it is a name. */
 static struct ref_node *parse_function(struct ref_parser *parser, const struct ref_token *name) {
     static const struct {
         const char *word;
         enum ref_op op;
         enum ref_kind kind;
-    } functions[] = {{"lower", REF_OP_LOWER, REF_NAME},
-                     {"upper", REF_OP_UPPER, REF_NAME},
-                     {"length", REF_OP_LENGTH, REF_NUMBER}};
+    } functions[] = {
+        {"lower", REF_OP_LOWER, REF_NAME},     {"upper", REF_OP_UPPER, REF_NAME},
+        {"length", REF_OP_LENGTH, REF_NUMBER}, {"floor", REF_OP_FLOOR, REF_NUMBER},
+        {"age", REF_OP_AGE, REF_NUMBER},       {"epoch", REF_OP_EPOCH, REF_NUMBER},
+    };
     for (size_t i = 0; i < sizeof functions / sizeof functions[0]; i++) {
         if (!is_word(name, functions[i].word) || !is_token(parser, REF_TOKEN_SYMBOL, "(")) {
             continue;
@@ -313,6 +315,38 @@ static struct ref_node *parse_sum(struct ref_parser *parser) {
     }
 }
 
+static bool can_be_time(const struct ref_node *node) {
+    if (node->op == REF_OP_STRING) {
+        const struct ref_time time = ref_time_parse(node->text);
+        return time.known && time.is_iso;
+    }
+    return node->op == REF_OP_EPOCH || (is_name(node) && node->op != REF_OP_LOWER &&
+                                        node->op != REF_OP_UPPER && !ref_has_list(node));
+}
+
+/* The operands of an ordering are numbers, or else times, which become seconds. */
+static void need_ordered(struct ref_parser *parser, struct ref_node *const operands[], size_t n) {
+    bool has_string = false;
+    bool are_times = true;
+    for (size_t i = 0; i < n; i++) {
+        has_string = has_string || operands[i]->op == REF_OP_STRING;
+        are_times = are_times && can_be_time(operands[i]);
+    }
+    for (size_t i = 0; i < n; i++) {
+        struct ref_node *node = operands[i];
+        if (are_times && node->op == REF_OP_STRING) {
+            *node = (struct ref_node){REF_OP_LITERAL, REF_NUMBER,
+                                      .number = ref_seconds(ref_time_parse(node->text).us)};
+        } else if (are_times && has_string && is_name(node)) {
+            struct ref_node *name = ref_node(parser->filter, node->op, REF_NAME);
+            *name = *node;
+            *node = (struct ref_node){REF_OP_EPOCH, REF_NUMBER, .left = name};
+            count_search(parser);
+        }
+        need_numeric(parser, node);
+    }
+}
+
 static struct ref_node *parse_between(struct ref_parser *parser, struct ref_node *left) {
     struct ref_node *node = ref_node(parser->filter, REF_OP_BETWEEN, REF_CONDITION);
     node->left = left;
@@ -321,9 +355,7 @@ static struct ref_node *parse_between(struct ref_parser *parser, struct ref_node
         stop_unexpected(parser, false);
     }
     node->third = parse_sum(parser);
-    need_numeric(parser, left);
-    need_numeric(parser, node->right);
-    need_numeric(parser, node->third);
+    need_ordered(parser, (struct ref_node *[]){left, node->right, node->third}, 3);
     need_one_list(parser, node);
     if (parser->filter->codes == 0 && ref_is_constant(node->right) &&
         ref_is_constant(node->third)) {
@@ -364,7 +396,7 @@ static struct ref_node *parse_in(struct ref_parser *parser, struct ref_node *lef
     node->left = left;
     ref_note(parser,
              is_name(left) || left->op == REF_OP_QOS || left->op == REF_OP_PAYLOAD_BYTES ||
-                 left->op == REF_OP_LENGTH,
+                 ref_is_numeric_function(left->op),
              SF_E_KIND);
     if (!take_symbol(parser, "(")) {
         stop_unexpected(parser, false);
@@ -451,8 +483,7 @@ static struct ref_node *parse_ordering(struct ref_parser *parser, enum ref_op op
     count_operator(parser);
     ref_advance(parser);
     struct ref_node *right = parse_sum(parser);
-    need_numeric(parser, left);
-    need_numeric(parser, right);
+    need_ordered(parser, (struct ref_node *[]){left, right}, 2);
     return binary(parser, op, REF_CONDITION, left, right);
 }
 

@@ -112,9 +112,6 @@ static void read_quoted(struct ref_parser *parser, struct ref_token *token, char
     token->end = index + 1;
     token->type = quote == '"' ? REF_TOKEN_NAME : REF_TOKEN_STRING;
     token->quoted = true;
-    if (quote == '"' && n == 0) {
-        token->faults |= REF_CODE(SF_E_NAME);
-    }
 }
 
 /* The digits 9223372036854775808 with a '-' directly before. */
@@ -422,6 +419,7 @@ void ref_advance(struct ref_parser *parser) {
         token.type = REF_TOKEN_END;
     } else if (c == '\'' || c == '"') {
         read_quoted(parser, &token, c);
+        token.faults |= c == '"' && token.text.bytes == 0 ? REF_CODE(SF_E_NAME) : 0;
     } else if (is_digit(c) || (c == '.' && is_digit(at(parser, token.start + 1)))) {
         read_number(parser, &token);
     } else if (c == '.' || c == '[' || is_at(parser, token.start, "$.") ||
