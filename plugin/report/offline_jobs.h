@@ -20,8 +20,7 @@ struct offline_warning {
 };
 
 struct offline_jobs {
-    uint64_t count;     /* since the start or the last resetStats */
-    bool skips_offline; /* the setting */
+    uint64_t count; /* since the start or the last resetStats */
     int64_t minute_ends_ms;
     unsigned n_in_minute;
     unsigned n_warnings; /* that wait for the next TICK */

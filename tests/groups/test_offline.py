@@ -60,7 +60,13 @@ def test_deferred_jobs_count(queue):
     queue.wait(2)
     assert figures(queue) == (1, 2)
     assert queue.queued('dead') == 2
-    assert 'offline_members' not in queue.log(), 'the setting would not change this group'
+
+
+def test_no_advice_to_skip_where_options_remember(queue):
+    queue.worker('dead', UNFILTERED + '?changed').leave()
+    queue.worker('live', UNFILTERED + '?changed')
+    named_after(queue, 300)
+    assert 'offline_members' not in queue.log()
 
 
 def test_restored_and_expired_members(queue):
